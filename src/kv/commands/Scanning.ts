@@ -74,10 +74,10 @@ export const work: CommandCost.CommandCost = (words, { keys }) => {
 export const INVALID_CURSOR = "ERR invalid cursor"
 
 /**
- * Parses a cursor, which is a hash: the scan continues at the first name whose hash (`placeOf` in
- * store/HashOrderedMap.ts) is at least the cursor. A number is valid even if no reply contained it.
- * A number above the highest hash counts as the highest hash. As in Redis, everything from the
- * first zero byte on is ignored, and the cursor is invalid if C's `strtoul` cannot read the rest.
+ * Parses a cursor. A cursor is a hash code (`placeOf` in store/HashOrderedMap.ts): the scan
+ * continues at the first name with that code or a higher one. It need not come from an earlier
+ * reply, and is capped at the highest code. As in Redis, only the text before the first zero byte
+ * counts, and C's `strtoul` must be able to read it.
  */
 export const cursorOf = (word: Uint8Array): number | undefined => {
   const end = word.indexOf(0)

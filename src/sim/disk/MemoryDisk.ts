@@ -49,17 +49,17 @@ export const SECTOR_BYTES = 512
 export interface Survival {
   /**
    * How many of the `count` unsynced steps in a file survive, from the oldest on. A step is an
-   * appended byte or a truncation. Default none.
+   * appended byte or a truncation. Default 0.
    */
   readonly steps?: (file: string, count: number) => number
   /**
-   * Whether the surviving unsynced bytes in this sector of the file reached the medium. If not,
-   * they are zeros. Default all.
+   * Whether this sector of the file was written before the crash. If not, the unsynced bytes that
+   * `steps` keeps in it read as zeros. Default true.
    */
   readonly sector?: (file: string, sector: number) => boolean
   /**
    * How many of the `count` unsynced changes of names survive, from the oldest on. A change
-   * creates, renames or removes a file. Default none.
+   * creates, renames or removes a file. Default 0.
    */
   readonly names?: (count: number) => number
 }

@@ -63,7 +63,7 @@ export const required = [
   "lease read needed a heartbeat round",
   "lease revoked by a transfer",
   "lease ended by a pause or a clock jump",
-  "lease shortened by the timeout of another node",
+  "leader lease limited by a voter's shorter election timeout",
   "feature level raised",
   "older version refused the log",
   "stale read served",
@@ -106,7 +106,8 @@ export type Mark = (typeof required)[number]
  */
 const formerNames: Partial<Record<Mark, string>> = {
   "connection lost between two running nodes": "connection lost between two that live on",
-  "lease shortened by the timeout of another node": "lease shorter than the leader's own timeout",
+  "leader lease limited by a voter's shorter election timeout":
+    "lease shorter than the leader's own timeout",
   "part of a transaction's reply deferred": "reply of a transaction given late",
   "pipelined read executed before its turn": "read carried out before a later write",
   "crash after a sync, before others were notified": "crash between durable and told",

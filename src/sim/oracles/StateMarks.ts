@@ -125,7 +125,7 @@ const markShorterLease = (marks: Marks, before: State, { config, lease }: State)
   const isShorter = Object.values(electionTimeouts).some((ticks) =>
     ticks < config.electionTimeoutTicks
   )
-  if (isShorter) marks.hit("lease shortened by the timeout of another node")
+  if (isShorter) marks.hit("leader lease limited by a voter's shorter election timeout")
 }
 
 const markMembers = (marks: Marks, before: State, state: State): void => {

@@ -291,9 +291,9 @@ const removeLargeParts = (search: Search): void => {
 }
 
 /**
- * Runs the scenario with the default random choices, then with the recorded ones, then with the
- * recorded ones in rotated orders, which is as good as making new choices. Stops when the failure
- * occurs again, and returns whether it has.
+ * Tries to reproduce the failure in `scenario`, and returns whether it could. If `search.edit` does
+ * not reproduce it, replays the recorded random choices from several other starting points, which
+ * is as good as making new choices.
  */
 const editWithRotations = (search: Search, scenario: Scenario): boolean => {
   if (search.edit(scenario)) return true

@@ -182,7 +182,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "elected-by-majority":
     "a leader has the votes of a majority; while voters change, of both the old and the new ones",
   "exactly-once": "a command takes effect at most once",
-  "learners-first": "a learner becomes a voter only when it holds the log",
+  "learners-first": "a learner becomes a voter only after it has stored the entry that added it",
   "growing-tokens": "the fencing token of a lease is higher than all before it",
   "invalidation-wins": "no program gets a value that was computed before the value was invalidated",
   "last-configuration": "a node uses the last configuration in its log",
