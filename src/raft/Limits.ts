@@ -69,7 +69,7 @@ export const defaultLimits: Limits = {
   uncommittedBytes: 64 << 20,
   applyBytes: 4 << 20,
   snapshotEntries: 1_000_000,
-  snapshotBytes: 128 << 20,
+  snapshotBytes: 64 << 20,
   trailingEntries: 100_000,
   trailingBytes: 32 << 20,
   chunkBytes: 64 << 10,
