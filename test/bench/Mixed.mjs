@@ -114,8 +114,26 @@ const measureTransactions = async (redis, { millis, rounds }) => {
   return mediansOf(runs)
 }
 
+const cellsOf = ([reading, writing, ...mixes]) => {
+  const cells = [reading.toFixed(0), writing.toFixed(0)]
+  for (let mix = 0; mix < mixes.length; mix += 3) {
+    const [rate, ofParts, p99] = mixes.slice(mix, mix + 3)
+    cells.push(rate.toFixed(0), ` (${ofParts.toFixed(2)}, ${p99.toFixed(1)})`)
+  }
+  return cells
+}
+
+/** The skeleton knows only `GET` and `SET`. Its reads ask no other node. */
+const measureSkeleton = async ({ port }, options) => {
+  const redis = new Redis(port, { disableClientInfo: true, enableReadyCheck: false })
+  await measure(redis, set, options.millis)
+  const measured = await measureMix(redis, reads.GET, options)
+  redis.disconnect()
+  return measured
+}
+
 /** `print` receives each line as soon as it is measured. Returns all figures. */
-export const bench = async ({ follower, leader }, { print, ...options }) => {
+export const bench = async ({ follower, leader, skeleton }, { print, ...options }) => {
   print(
     `one connection (ioredis), ${AT_ONCE} concurrent requests; in brackets: throughput relative to`
   )
@@ -134,17 +152,13 @@ export const bench = async ({ follower, leader }, { print, ...options }) => {
     for (const [name, read] of Object.entries(reads)) {
       const measured = await measureMix(redis, read, options)
       results[`${name} ${at}`] = measured
-      const [reading, writing, ...mixes] = measured
-      const cells = [reading.toFixed(0), writing.toFixed(0)]
-      for (let mix = 0; mix < mixes.length; mix += 3) {
-        const [rate, ofParts, p99] = mixes.slice(mix, mix + 3)
-        cells.push(rate.toFixed(0), ` (${ofParts.toFixed(2)}, ${p99.toFixed(1)})`)
-      }
-      print(row(`${name} and SET, ${at}`, cells))
+      print(row(`${name} and SET, ${at}`, cellsOf(measured)))
     }
   }
-  for (const count of options.pairs) {
-    const measured = await measurePairs(atLeader, count, options.rounds)
+  results.skeleton = await measureSkeleton(skeleton, options)
+  print(row("GET and SET, skeleton", cellsOf(results.skeleton)))
+  for (const { count, rounds } of options.pairs) {
+    const measured = await measurePairs(atLeader, count, rounds)
     results[`${count} pairs`] = measured
     const [alternating, apart, ratio] = measured
     print(

@@ -3,6 +3,7 @@
  */
 import { execFile, spawn } from "node:child_process"
 import { randomInt } from "node:crypto"
+import { readFileSync } from "node:fs"
 import { connect, createServer } from "node:net"
 import { promisify } from "node:util"
 
@@ -98,3 +99,15 @@ export const untilListening = (port) =>
       })
     })
   )
+
+const TICKS_PER_SECOND = 100
+
+/** Processor time of a process in seconds, or NaN if the system has no `/proc`. */
+export const processorSeconds = ({ pid }) => {
+  try {
+    const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ").at(-1).split(" ")
+    return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
+  } catch {
+    return NaN
+  }
+}

@@ -15,7 +15,7 @@ const ABSENT = -1
  * The end of the first reply in `text`, which is a line or a bulk string. Undefined if the reply is
  * incomplete.
  */
-const endOfReply = (text) => {
+export const endOfReply = (text) => {
   const line = text.indexOf("\r\n")
   if (line === -1) return undefined
   const bytes = text[0] === "$" ? Number(text.slice(1, line)) : ABSENT

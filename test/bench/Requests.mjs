@@ -10,7 +10,7 @@ const KEYS = 10_000
 const PIPELINE = 16
 
 /** `pipeline` is the number of requests that a client sends at once. */
-const CELLS = [
+export const CELLS = [
   ...[64, 1].flatMap((connections) =>
     ["leader", "follower"].flatMap((at) =>
       ["set", "get"].map((operation) => ({ at, connections, operation, pipeline: 1 }))
@@ -20,6 +20,10 @@ const CELLS = [
   { at: "leader", connections: 64, operation: "set", pipeline: PIPELINE },
   { at: "leader", connections: 64, operation: "get", pipeline: PIPELINE }
 ]
+
+export const SETS_AT_LEADER = CELLS.filter(({ at, connections, operation, pipeline }) =>
+  at === "leader" && operation === "set" && connections <= 64 && pipeline === 1
+)
 
 const nameOf = ({ at, connections, operation, pipeline }) =>
   `${operation} ${at} c=${connections}${pipeline === 1 ? "" : ` P=${pipeline}`}`
@@ -53,8 +57,8 @@ const contendersOf = (cell, { etcd, raftcache, redis, share, skeleton }) => {
  * Returns the runs of each server for each cell. Cells and servers take turns, so that a slow
  * minute affects all of them.
  */
-export const measure = async (servers, { progress, rounds }) => {
-  const cells = CELLS.map((cell) => {
+export const measure = async (chosen, servers, { progress, rounds }) => {
+  const cells = chosen.map((cell) => {
     const contenders = contendersOf(cell, servers)
     const runs = Object.fromEntries(Object.keys(contenders).map((name) => [name, []]))
     return { name: nameOf(cell), contenders, runs }
@@ -92,10 +96,10 @@ const compared = ({ etcd, raftcache }) => {
   return `   ${ratio(raftcache, etcd)}x${range}`
 }
 
-export const print = (measured, { print, rounds }) => {
+export const print = (measured, { print, rounds, sync }) => {
   const hasEtcd = measured.some(({ runs }) => runs.etcd !== undefined)
   print()
-  print(`${VALUE_BYTES}-byte values, ${KEYS} keys, linearizable; median of ${rounds}`)
+  print(`${VALUE_BYTES}-byte values, ${KEYS} keys, linearizable, sync ${sync}; median of ${rounds}`)
   const etcdTitles = hasEtcd ? ["etcd", "p50 ms", "p99 ms"] : []
   print(row("", ["requests/s", "p50 ms", "p99 ms", ...etcdTitles]))
   for (const { name, runs } of measured) {
@@ -103,7 +107,7 @@ export const print = (measured, { print, rounds }) => {
     print(row(name, cells) + (runs.etcd ? compared(runs) : ""))
   }
   print()
-  print("throughput relative to a skeleton without Raft, and to one Redis that syncs each write")
+  print(`throughput relative to a skeleton without Raft, and to one Redis (appendfsync ${sync})`)
   print(row("", ["skeleton", "Redis"]))
   for (const { name, runs: { raftcache, redis, skeleton } } of measured) {
     if (skeleton === undefined && redis === undefined) continue
@@ -111,11 +115,8 @@ export const print = (measured, { print, rounds }) => {
   }
 }
 
-/**
- * Compares the `SET`s of two servers, which take turns. Returns the ratios of the first one to the
- * other, in ascending order.
- */
-export const compareSets = async (ports, { requests, rounds }) => {
+/** Measures the `SET`s of several servers, which take turns. Returns the runs of each. */
+export const measureSets = async (ports, { requests, rounds }) => {
   const options = {
     connections: 64,
     keys: KEYS,
@@ -131,5 +132,5 @@ export const compareSets = async (ports, { requests, rounds }) => {
       if (round > 0) runs[at].push(run)
     }
   }
-  return ratios(...runs)
+  return runs
 }

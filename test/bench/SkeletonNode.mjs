@@ -5,27 +5,41 @@
  *
  *   node SkeletonNode.mjs FOLDER PORT                  a follower
  *   node SkeletonNode.mjs FOLDER PORT PORT,PORT        the leader, with the ports of its followers
+ *
+ * `--sync` is `fdatasync`, `dsync` (the log is opened with O_DSYNC) or `never`. `--batches` limits
+ * the number of batches that are not committed yet.
  */
-import { fdatasync, openSync, writeSync } from "node:fs"
+import { constants, fdatasync, openSync, write, writeSync } from "node:fs"
 import { connect, createServer } from "node:net"
 import { join } from "node:path"
+import { parseArgs } from "node:util"
 import { crc32 } from "node:zlib"
 
-const [folder, port, followers] = process.argv.slice(2)
+const { positionals: [folder, port, followers], values: { batches, sync } } = parseArgs({
+  allowPositionals: true,
+  options: {
+    batches: { type: "string", default: "Infinity" },
+    sync: { type: "string", default: "fdatasync" }
+  }
+})
 
 /** Length, number and checksum. A frame without records acknowledges the one with this number. */
 const HEAD_BYTES = 12
 const RECORD_HEAD_BYTES = 8
 
-const log = openSync(join(folder, "log"), "w")
+const { O_CREAT, O_DSYNC, O_WRONLY } = constants
+const log = openSync(join(folder, "log"), O_CREAT | O_WRONLY | (sync === "dsync" ? O_DSYNC : 0))
 
 /** Calls `done` when the frame is durable. */
 const append = (frame, done) => {
-  writeSync(log, frame)
-  fdatasync(log, (error) => {
+  const written = (error) => {
     if (error) throw error
     done()
-  })
+  }
+  if (sync === "dsync") return write(log, frame, written)
+  writeSync(log, frame)
+  if (sync === "never") queueMicrotask(done)
+  else fdatasync(log, written)
 }
 
 const sealed = (frame, number) => {
@@ -136,7 +150,7 @@ const lead = (ports) => {
   let isWriting = false
 
   const replicate = () => {
-    if (isWriting || waiting.length === 0) return
+    if (isWriting || waiting.length === 0 || sent.size >= Number(batches)) return
     const number = ++last
     const frame = encode(number, waiting)
     sent.set(number, waiting)
@@ -146,7 +160,6 @@ const lead = (ports) => {
     append(frame, () => {
       isWriting = false
       acknowledged(0, number)
-      replicate()
     })
   }
 
@@ -163,6 +176,7 @@ const lead = (ports) => {
       sent.delete(committed)
     }
     for (const client of touched) client.flush()
+    replicate()
   }
 
   const links = ports.map((port, at) => {

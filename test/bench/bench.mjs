@@ -7,9 +7,11 @@
  * For fair ratios, all servers run all the time and are measured in turns, in alternating order, and
  * the clients are written in C.
  *
- *   npm run bench -- [--quick] [--data FOLDER] [--json FILE]
+ *   npm run bench -- [--quick] [--data FOLDER] [--json FILE] [--only PART,PART]
+ *
+ * `PARTS` has the names of the parts.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from "node:fs"
+import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from "node:fs"
 import * as OperatingSystem from "node:os"
 import { join, resolve } from "node:path"
 import { setTimeout } from "node:timers/promises"
@@ -29,10 +31,11 @@ import { median } from "./Table.mjs"
 const TMPFS = 0x01021994
 const MEMORY_FOLDER = "/dev/shm"
 
-const { data, json, quick } = parseArgs({
+const { data, json, only, quick } = parseArgs({
   options: {
     data: { type: "string" },
     json: { type: "string" },
+    only: { type: "string" },
     quick: { type: "boolean" }
   }
 }).values
@@ -46,8 +49,8 @@ const seconds = quick ? 0.2 : 3
 const idleMillis = quick ? 1_000 : 10_000
 /** Many short rounds, because the servers are measured in turns. */
 const mixed = quick
-  ? { rounds: 1, millis: 100, pairs: [1_000] }
-  : { rounds: 15, millis: 400, pairs: [1_000, 100_000] }
+  ? { rounds: 1, millis: 100, pairs: [{ count: 1_000, rounds }] }
+  : { rounds: 9, millis: 300, pairs: [{ count: 1_000, rounds: 15 }, { count: 100_000, rounds }] }
 
 const print = (line = "") => console.log(line)
 const progress = (line) => console.error(`  ${line}`)
@@ -94,56 +97,69 @@ const membersOf = async (cluster) => {
   return { leader, follower: cluster.nodes.find((node) => node !== leader) }
 }
 
-const TICKS_PER_SECOND = 100
-
-/** Processor time of a process in seconds, or NaN if the system has no `/proc`. */
-const processorSeconds = ({ process: { pid } }) => {
-  try {
-    const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ").at(-1).split(" ")
-    return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
-  } catch {
-    return NaN
-  }
-}
-
 const benchIdle = async ({ nodes }) => {
+  progress("idle nodes")
+  // V8 collects all garbage some seconds after a process has become idle.
+  await setTimeout(2 * idleMillis)
+  const before = nodes.map((node) => Processes.processorSeconds(node.process))
   await setTimeout(idleMillis)
-  const before = nodes.map(processorSeconds)
-  await setTimeout(idleMillis)
-  const used = nodes.map((node, at) => processorSeconds(node) - before[at])
+  const used = nodes.map((node, at) => Processes.processorSeconds(node.process) - before[at])
   results.idlePercents = used.map((each) => 100_000 * each / idleMillis)
   const texts = results.idlePercents.map((percent) => `${percent.toFixed(1)}%`)
   print()
   print(`processor time of the idle nodes: ${texts.join(", ")} of a core`)
 }
 
-const benchRequests = async (cluster, etcd) => {
-  const skeleton = await Skeleton.startCluster(folder)
-  const redis = await Redis.start(folder, "always")
+const newFolder = (within = folder) => mkdtempSync(join(within, "server-"))
+
+/** Measures the cells on the cluster and on all that it is compared with. */
+const compareRequests = async (cells, cluster, { sync, syncs }) => {
+  const skeleton = await Skeleton.startCluster(folder, { share, syncs })
+  const etcd = await startEtcd(newFolder())
+  const redis = await Redis.start(newFolder(), sync)
   const servers = { etcd, raftcache: await membersOf(cluster), redis, share, skeleton }
-  results.requests = await Requests.measure(servers, { progress, rounds })
-  Requests.print(results.requests, { print, rounds })
+  const measured = await Requests.measure(cells, servers, { progress, rounds })
+  Requests.print(measured, { print, rounds, sync })
   for (const server of [etcd, redis, skeleton]) await server?.stop()
+  return measured
+}
+
+const benchRequests = async (cluster) => {
+  results.requests = await compareRequests(Requests.CELLS, cluster, { sync: "always" })
+}
+
+/** Here the skeleton never syncs, and etcd syncs each write, as it always does. */
+const benchEverysec = async () => {
+  const sync = "everysec"
+  const cluster = await Raftcache.startCluster(newFolder(), { sync })
+  const { port } = await cluster.leader()
+  // The members agree on the mode shortly after the election.
+  await Processes.eventually(async () =>
+    await Raftcache.ask(port, "log_sync") === sync || undefined
+  )
+  const options = { sync, syncs: ["never"] }
+  results.everysec = await compareRequests(Requests.SETS_AT_LEADER, cluster, options)
+  await cluster.stop()
 }
 
 const benchMixed = async (cluster) => {
   print()
   progress("reads and writes on one connection")
-  results.mixed = await Mixed.bench(await membersOf(cluster), { ...mixed, print })
+  const skeleton = await Skeleton.startCluster(folder, { share })
+  results.mixed = await Mixed.bench({ ...await membersOf(cluster), skeleton }, { ...mixed, print })
+  await skeleton.stop()
 }
 
 /** Starts the servers in new folders, and compares the `SET`s of the first with the other's. */
 const compare = async (what, within, ...starts) => {
   progress(what)
   const servers = []
-  for (const [at, start] of starts.entries()) {
-    const folder = join(within, `${Object.keys(results).length}-${at}`)
-    mkdirSync(folder)
-    servers.push(await start(folder))
-  }
+  for (const start of starts) servers.push(await start(newFolder(within)))
   const ports = []
   for (const { leader, port } of servers) ports.push(port ?? (await leader()).port)
-  const ratios = await Requests.compareSets(ports, { requests: share * 100_000, rounds })
+  const ratios = Requests.ratios(
+    ...await Requests.measureSets(ports, { requests: share * 60_000, rounds })
+  )
   for (const { stop } of servers) await stop()
   results[what] = ratios
   print(`${what}: ${median(ratios).toFixed(2)}x`)
@@ -161,7 +177,8 @@ const benchVariants = async () => {
   if (isInMemory(folder) || !isInMemory(MEMORY_FOLDER)) return
   const within = mkdtempSync(join(MEMORY_FOLDER, "raftcache-bench-"))
   try {
-    await compare("SETs in memory relative to the skeleton", within, start, Skeleton.startCluster)
+    const skeleton = (folder) => Skeleton.startCluster(folder, { share })
+    await compare("SETs in memory relative to the skeleton", within, start, skeleton)
     await benchStages(within)
   } finally {
     rmSync(within, { recursive: true, force: true })
@@ -180,7 +197,7 @@ const benchStages = async (within) => {
     clusters.push(cluster)
     ports[place] = (await cluster.leader()).port
   }
-  results.stages = await Stages.measure(ports, { requests: share * 20_000, rounds })
+  results.stages = await Stages.measure(ports, { requests: share * 5_000, rounds })
   for (const { stop } of clusters) await stop()
   print()
   Stages.print(results.stages, { print })
@@ -205,20 +222,33 @@ const benchStart = async () => {
   print(`raftcache --version: median ${median(results.startMillis).toFixed(0)} ms`)
 }
 
+/** The parts that share one cluster, in their order. */
+const ON_CLUSTER = {
+  requests: benchRequests,
+  mixed: benchMixed,
+  idle: benchIdle,
+  failover: benchFailover
+}
+const PARTS = { ...ON_CLUSTER, everysec: benchEverysec, variants: benchVariants, start: benchStart }
+
+const benchParts = async (names) => {
+  const unknown = names.find((name) => !Object.hasOwn(PARTS, name))
+  if (unknown !== undefined) {
+    throw new Error(`there is no part ${unknown}: choose from ${Object.keys(PARTS).join(", ")}`)
+  }
+  const cluster = await Raftcache.startCluster(folder)
+  for (const name of names) if (name in ON_CLUSTER) await PARTS[name](cluster)
+  await cluster.stop()
+  for (const name of names) if (!(name in ON_CLUSTER)) await PARTS[name]()
+}
+
 const folder = mkdtempSync(join(resolve(data ?? OperatingSystem.tmpdir()), "raftcache-bench-"))
 try {
   await describeMachine(folder)
   if ((await Processes.ask("redis-benchmark", ["--version"])) === undefined) {
     throw new Error("redis-benchmark is needed: install redis-tools")
   }
-  const cluster = await Raftcache.startCluster(folder)
-  await benchIdle(cluster)
-  await benchRequests(cluster, await startEtcd(folder))
-  await benchMixed(cluster)
-  await benchFailover(cluster)
-  await cluster.stop()
-  await benchVariants()
-  await benchStart()
+  await benchParts(only?.split(",") ?? Object.keys(PARTS))
   if (json !== undefined) writeFileSync(json, JSON.stringify(results, null, 2))
 } catch (error) {
   console.error(`bench: ${error.message}`)
