@@ -227,6 +227,12 @@ const rules: ReadonlyArray<readonly [string, Rule, path: string, breach: string]
     "this.buffer[this.claim(1)] = value"
   ],
   [
+    "has no private accessors, which Node.js 20 calls many times slower than private methods",
+    everyLine(({ code }) => code, mention(/\b[gs]et #/)),
+    "kv/store/KeyRecord.ts",
+    "get #nameAt(): number {"
+  ],
+  [
     "does not use `any`",
     everyLine(({ code }) => code, mention(/(?<![.\w])any\b(?![:(])/)),
     "wire/Frame.ts",

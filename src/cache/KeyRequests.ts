@@ -3,11 +3,12 @@
  * reads of the node's own store.
  */
 import { Effect, Option } from "effect"
+import * as Slab from "../kv/bytes/Slab.js"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import type * as EncodedReply from "../kv/replies/EncodedReply.js"
 import type { Stored } from "../kv/store/Store.js"
-import { Hash } from "../kv/values/Hash.js"
+import { isString, typeOf } from "../kv/values/Types.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid } from "./CacheError.js"
@@ -19,16 +20,16 @@ const decoder = new TextDecoder()
 /** The value of a key as text. */
 export const textOf = ({ value }: Pick<Entry, "value">): string => decoder.decode(value)
 
-/** Converts what `Store.read` found at the key `name`. Fails if the key holds a hash. */
+/** Converts what `Store.read` found at the key `name`. Fails if the key holds no string. */
 export const entryOf = (
   name: string,
   stored: Stored | undefined
 ): Effect.Effect<Option.Option<Entry>, Invalid> => {
   if (stored === undefined) return Effect.succeedNone
   const { revision, value } = stored
-  return value instanceof Hash
-    ? new Invalid({ message: `${name} holds a hash` })
-    : Effect.succeedSome({ value: Command.own(value), revision })
+  return isString(value)
+    ? Effect.succeedSome({ value: Slab.own(value), revision })
+    : new Invalid({ message: `${name} holds a ${typeOf(value).name}` })
 }
 
 const getEntry = ({ read }: Requests.Requests): Service["getEntry"] => (name, reads) =>

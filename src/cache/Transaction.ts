@@ -5,10 +5,12 @@
  * again.
  */
 import { Clock, Duration, Effect, Either, Option } from "effect"
+import * as Slab from "../kv/bytes/Slab.js"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import type { Store } from "../kv/store/Store.js"
-import { Hash } from "../kv/values/Hash.js"
+import type { Stored } from "../kv/store/Store.js"
+import { isString, typeOf } from "../kv/values/Types.js"
 import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
@@ -45,7 +47,7 @@ export interface Transaction {
 
 /** A key as the transaction sees it. */
 interface KeyState {
-  readonly value: Uint8Array | Hash
+  readonly value: Stored["value"]
   readonly revision: number
   readonly expiresAtMillis: number
 }
@@ -82,8 +84,8 @@ class Draft implements Transaction {
     const seen = this.#read(checked(Arguments.key(name)))
     if (seen === undefined) return Option.none()
     const { revision, value } = seen
-    if (value instanceof Hash) throw new Invalid({ message: `${name} holds a hash` })
-    return Option.some({ value: Command.own(value), revision })
+    if (!isString(value)) throw new Invalid({ message: `${name} holds a ${typeOf(value).name}` })
+    return Option.some({ value: Slab.own(value), revision })
   }
 
   readonly ttl = (name: string) => {

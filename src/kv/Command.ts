@@ -115,10 +115,10 @@ export const encode = (command: Command): Uint8Array => {
  * The buffers that encoded requests share. A shared buffer is not retained for long, because the
  * node soon copies each request into a proposal.
  */
-const calls = new Slab(CALLS_PIECE_BYTES)
+const requests = new Slab(CALLS_PIECE_BYTES)
 
 export const encodeCall = (words: Words): Uint8Array => {
-  const bytes = calls.take(1 + sizeOfWords(words))
+  const bytes = requests.take(1 + sizeOfWords(words))
   bytes[0] = CALL
   writeWords(words, bytes, 1)
   return bytes
@@ -127,7 +127,7 @@ export const encodeCall = (words: Words): Uint8Array => {
 const encodeTransaction = ({ calls, watched }: Transaction): Uint8Array => {
   let size = 1 + sizeOfWatched(watched)
   for (const words of calls) size += sizeOfWords(words)
-  const bytes = new Uint8Array(size)
+  const bytes = requests.take(size)
   bytes[0] = TRANSACTION
   let at = writeWatched(watched, bytes, 1)
   for (const words of calls) at = writeWords(words, bytes, at)
@@ -296,17 +296,3 @@ const readWord = (cursor: VarInt.Cursor): Uint8Array | undefined => {
   cursor.at += length
   return cursor.bytes.subarray(from, cursor.at)
 }
-
-/**
- * Maximum length of typed arrays whose bytes V8 keeps on its heap. Reading the `buffer` of such an
- * array would allocate an ArrayBuffer.
- */
-const ON_HEAP_BYTES = 64
-
-/**
- * Returns an argument of a request in a form that can be stored for a long time. A long argument
- * that takes up at least half of its buffer is returned as it is. Any other is copied, so that a
- * small value never retains a large buffer.
- */
-export const own = (word: Uint8Array): Uint8Array =>
-  word.length > ON_HEAP_BYTES && 2 * word.length >= word.buffer.byteLength ? word : word.slice()

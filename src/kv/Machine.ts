@@ -43,7 +43,7 @@ export const begin = (
   featureLevel = Levels.FIRST,
   isAsked = true
 ): Uint8Array | Steps.StepsTo<Uint8Array> => {
-  const entry: Entry = { store, index, featureLevel, ...tools }
+  const entry: Entry = { store, index, featureLevel, writer: tools.writer, costs: tools.costs }
   store.begin(index, featureLevel)
   entry.costs.begin(featureLevel)
   const steps = applyEntry(entry, bytes)

@@ -8,6 +8,7 @@
  * never idle they get a share of the time, so that snapshots still complete.
  */
 import { Scheduler } from "effect"
+import { performance } from "node:perf_hooks"
 import * as Background from "../node/Background.js"
 
 /**

@@ -43,7 +43,7 @@ const make = (folder: string): Effect.Effect<Disk["Type"], DiskError, Scope.Scop
     yield* FolderLock.acquire(folder)
     const directory = yield* Effect.acquireRelease(openDirectory(folder), close)
     const { onHandle, release } = yield* makeHandles(folder)
-    const pathOf = (file: string) => Path.join(folder, file)
+    const pathOf = (file: string) => folder + Path.sep + file
     const read = (file: string) =>
       attempt<Uint8Array>("read", file, (done) => readWhole(pathOf(file), done))
     const append = (file: string, bytes: Uint8Array, done: Done<void>): void =>
@@ -295,6 +295,8 @@ const copyAll = (handle: number, bytes: Uint8Array, from: number): Error | null 
  */
 const errorIfRemoved = (handle: number, path: string): Error | null => {
   try {
+    // This is the usual case, and much faster than `fstat`.
+    if (FileSystem.existsSync(path)) return null
     if (FileSystem.fstatSync(handle).nlink === 0) FileSystem.statSync(path)
     return null
   } catch (error) {

@@ -3,6 +3,7 @@
  * oldest payloads are dropped: Raft repeats lost messages, and the newest ones are the most likely
  * to be still valid.
  */
+import * as Slab from "../kv/bytes/Slab.js"
 import { SequenceMap } from "../node/requests/SequenceMap.js"
 
 /**
@@ -23,7 +24,7 @@ export class SendQueue {
    * the new one is left.
    */
   offer(payload: Uint8Array, limitBytes: number): void {
-    this.payloads.add(this.end, payload)
+    this.payloads.add(this.end, Slab.own(payload))
     this.end += 1
     this.bytes += cost(payload)
     while (this.bytes > limitBytes && this.payloads.size > 1) this.take()

@@ -10,6 +10,7 @@ import type * as Net from "node:net"
 import * as Frame from "../wire/Frame.js"
 import * as Handshake from "../wire/Handshake.js"
 import * as Note from "../wire/Note.js"
+import * as DirectSockets from "./DirectSockets.js"
 
 export const PING_MILLIS = 1000
 
@@ -23,7 +24,7 @@ export const SILENCE_LIMIT_PINGS = 5
  * Maximum size of a payload that is copied behind its header, so that the frame takes a single
  * write.
  */
-export const JOIN_LIMIT_BYTES = 4096
+export const JOIN_LIMIT_BYTES = 16_000
 
 /** Why a connection ended. */
 export interface Ending {
@@ -100,13 +101,14 @@ export const open = (
   handlers: Handlers
 ): Connection => {
   const splitter = new Frame.Splitter(Handshake.HANDSHAKE_LIMIT_BYTES)
+  const writeFrame = frameWriterOf(socket)
   let version: number | undefined
   let ending: Ending | undefined
   let silentPings = 0
   let ping: NodeJS.Timeout | undefined
 
   const write = (payload: Uint8Array): void => {
-    if (ending === undefined) writeFrame(socket, payload)
+    if (ending === undefined) writeFrame(payload)
   }
 
   const establish: Connection["establish"] = (agreed) => {
@@ -139,13 +141,10 @@ export const open = (
     () => close("HandshakeTimeout", `no handshake within ${timeLimits.handshakeMillis} ms`),
     timeLimits.handshakeMillis
   )
-  socket.on("data", (piece: Buffer) => {
+  socket.on("data", (piece: Uint8Array) => {
     silentPings = 0
     if (ending !== undefined) return
-    // Pass on a plain `Uint8Array`. The `slice` of a Buffer returns a view, and code that receives
-    // payloads expects a copy.
-    const bytes = new Uint8Array(piece.buffer, piece.byteOffset, piece.byteLength)
-    const violation = splitter.feed(bytes, deliver, handlers.note)
+    const violation = splitter.feed(plain(piece), deliver, handlers.note)
     if (violation !== undefined && ending === undefined) close(violation, explanation[violation])
   })
   socket.on("drain", handlers.drained)
@@ -169,10 +168,14 @@ export const open = (
   }
 }
 
-const writeFrame = (socket: Net.Socket, payload: Uint8Array): void => {
-  if (payload.length <= JOIN_LIMIT_BYTES) {
-    socket.write(Frame.encode(payload))
-  } else {
+/** The `slice` of a `Buffer` returns a view, and code that receives payloads expects a copy. */
+const plain = (bytes: Uint8Array): Uint8Array =>
+  Buffer.isBuffer(bytes) ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length) : bytes
+
+const frameWriterOf = (socket: Net.Socket): (payload: Uint8Array) => void => {
+  const write = DirectSockets.writerOf(socket)
+  return (payload) => {
+    if (payload.length <= JOIN_LIMIT_BYTES) return write(Frame.encode(payload))
     socket.cork()
     socket.write(Frame.header(payload))
     socket.write(payload)

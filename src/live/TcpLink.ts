@@ -15,9 +15,9 @@ import type { KnownPeers } from "../service/Storage.js"
 import * as Frame from "../wire/Frame.js"
 import * as Handshake from "../wire/Handshake.js"
 import type { ClusterSubscriptions, UnsentCounts } from "./ClusterSubscriptions.js"
+import * as DirectSockets from "./DirectSockets.js"
 import * as PeerAdmission from "./PeerAdmission.js"
 import { SendQueue } from "./SendQueue.js"
-import * as SharedReads from "./SharedReads.js"
 import * as TcpConnection from "./TcpConnection.js"
 import type { Warning, Warnings } from "./Warnings.js"
 
@@ -162,7 +162,7 @@ interface Handlers {
 const dial = (options: Options, handlers: Handlers): Effect.Effect<TcpConnection.Ending> =>
   Effect.async((resume) => {
     const { knownPeers, fork, host, timeLimits, peer, port, receiver, self, versions } = options
-    const socket = SharedReads.connect({ host, port, noDelay: true })
+    const socket = DirectSockets.connect({ host, port, noDelay: true })
     const offeredVersions = versions()
     /** Handlers for data that arrived before the peer was admitted (PeerAdmission.ts). */
     const early: Array<() => void> = []

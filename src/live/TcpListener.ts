@@ -11,8 +11,8 @@ import * as Net from "node:net"
 import { NetworkError } from "../service/Network.js"
 import type { KnownPeers } from "../service/Storage.js"
 import * as Handshake from "../wire/Handshake.js"
+import * as DirectSockets from "./DirectSockets.js"
 import * as PeerAdmission from "./PeerAdmission.js"
-import * as SharedReads from "./SharedReads.js"
 import * as SystemError from "./SystemError.js"
 import * as TcpConnection from "./TcpConnection.js"
 import type { Warnings } from "./Warnings.js"
@@ -64,7 +64,7 @@ export const serve = (options: Options): Effect.Effect<Answer, NetworkError, Sco
     const fork = yield* FiberSet.makeRuntime()
     const inbound: InboundConnections = { established: new Map(), unidentified: 0 }
     const accept = (accepted: Net.Socket): void => {
-      const socket = SharedReads.adopt(accepted)
+      const socket = DirectSockets.adopt(accepted)
       if (inbound.unidentified < unidentifiedLimit) {
         fork(handle(socket, options, inbound, fork))
       } else {

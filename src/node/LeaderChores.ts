@@ -74,7 +74,12 @@ export class LeaderChores {
   next(hasCommands: boolean): ReadonlyArray<ChoreProposal> {
     if (this.#all.length === 0) return []
     const now = this.#now()
-    return this.#all.flatMap((chore) => this.#propose(chore, now, hasCommands) ?? [])
+    const proposals: Array<ChoreProposal> = []
+    for (const chore of this.#all) {
+      const proposal = this.#propose(chore, now, hasCommands)
+      if (proposal !== undefined) proposals.push(proposal)
+    }
+    return proposals
   }
 
   /**

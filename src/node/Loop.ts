@@ -82,7 +82,8 @@ export class Loop {
    * The leader to which writes were last sent, and its term. When either changes, all writes that
    * are not applied yet are sent again.
    */
-  #sentTo = ""
+  #sentTo: NodeId | undefined
+  #sentInTerm = 0
   /** No writes are sent before this time, in ticks. Set to the next tick after a refusal. */
   #writesHeldUntil = 0
   #readsHeldUntil = 0
@@ -334,6 +335,7 @@ export class Loop {
 
   #serveReads(): void {
     const { reads } = this.#parts
+    if (reads.pending === 0) return
     for (const mode of ["linearizable", "lease"] as const) {
       if (!reads.canAsk(mode) || this.#state.leader === undefined) continue
       if (this.#state.now < this.#readsHeldUntil) return
@@ -347,16 +349,21 @@ export class Loop {
     const { leader, now, role, term } = this.#state
     const { forwarded, outbox, writes } = this.#parts
     if (leader === undefined || now < this.#writesHeldUntil) return
-    const to = `${leader} ${term}`
-    if (to !== this.#sentTo) writes.resendAll()
-    this.#sentTo = to
+    if (leader !== this.#sentTo || term !== this.#sentInTerm) writes.resendAll()
+    this.#sentTo = leader
+    this.#sentInTerm = term
     if (role === "Leader") return this.#propose()
-    for (const from of new Set(forwarded.takeAll().map((waiting) => waiting.from))) {
-      outbox.add(from, { _tag: "ForwardRefused", reason: "NotLeader" })
-    }
+    if (!forwarded.isEmpty) this.#refuseForwarded()
     if (!writes.hasUnsent) return
     outbox.add(leader, { _tag: "Forward", proposals: writes.takeUnsent(BATCH_BYTES) })
     if (writes.hasUnsent) this.#parts.offer({ _tag: "Wake" })
+  }
+
+  #refuseForwarded(): void {
+    const { forwarded, outbox } = this.#parts
+    for (const from of new Set(forwarded.takeAll().map((waiting) => waiting.from))) {
+      outbox.add(from, { _tag: "ForwardRefused", reason: "NotLeader" })
+    }
   }
 
   /**
@@ -369,7 +376,7 @@ export class Loop {
     // Let commands wait for the next leader during a leadership transfer.
     if (underWay.length > 0 || transfer !== undefined) return
     if (!this.#proposed.prepare(term, () => applier.lookAhead(log))) return
-    const incomplete = new Set<NodeId>()
+    const incomplete: Array<NodeId> = []
     const admit = (
       items: Array<ProposeItem>,
       from: NodeId | undefined,
@@ -378,7 +385,9 @@ export class Loop {
       const ref = this.#nextRef++
       const verdict = this.#proposed.admit(ref, from, bytes)
       if (verdict === "Apply") items.push({ ref, bytes, from })
-      else if (verdict === "Gap" && from !== undefined) incomplete.add(from)
+      else if (verdict === "Gap" && from !== undefined && !incomplete.includes(from)) {
+        incomplete.push(from)
+      }
     }
     const arrived: Array<ProposeItem> = []
     for (const { from, proposal } of forwarded.takeAll()) admit(arrived, from, proposal)

@@ -8,7 +8,7 @@ import * as PeerMessage from "../wire/PeerMessage.js"
 
 export class Outbox {
   readonly #network: Network["Type"]
-  readonly #messages = new Map<NodeId, Array<PeerMessage.PeerMessage>>()
+  #messages = new Map<NodeId, Array<PeerMessage.PeerMessage>>()
 
   constructor(network: Network["Type"]) {
     this.#network = network
@@ -21,16 +21,17 @@ export class Outbox {
   }
 
   flush(): void {
+    if (this.#messages.size === 0) return
     let last: ReadonlyArray<PeerMessage.PeerMessage> = []
-    let payload: Uint8Array = new Uint8Array(0)
+    let payload: Uint8Array | undefined
     for (const [to, messages] of this.#messages) {
       // Encode again only if the messages differ from those for the previous peer. Most are the
       // same for all followers.
-      if (!areSame(messages, last)) payload = PeerMessage.encode(messages)
+      if (payload === undefined || !areSame(messages, last)) payload = PeerMessage.encode(messages)
       last = messages
       this.#network.send(to, payload)
     }
-    this.#messages.clear()
+    this.#messages = new Map()
   }
 }
 

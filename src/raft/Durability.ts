@@ -107,14 +107,15 @@ const takePersist = (step: Step): Persist | undefined => {
     since: next.now
   }
   next.writes = [...next.writes, write]
-  return {
+  const persist: Persist = {
     _tag: "Persist",
     seq: next.seq,
     hardState: hardStateChanged ? { term: next.term, vote: next.vote } : undefined,
     truncateFrom: truncatedFrom,
-    append,
-    ...(syncsLater(step, append, hardStateChanged) ? { syncsLater: true } : {})
+    append
   }
+  const isLater = syncsLater(step, append, hardStateChanged)
+  return isLater ? Object.assign(persist, { syncsLater: true }) : persist
 }
 
 /**

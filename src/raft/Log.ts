@@ -48,7 +48,7 @@ export class Log {
 
   /** The entry at `index`, or undefined outside base.index + 1..last. */
   at(index: Index): Entry | undefined {
-    return this.#read(index, (page, slot) => page.at(slot, index))
+    return this.#pageOf(index)?.at(this.#slotOf(index), index)
   }
 
   /**
@@ -56,12 +56,12 @@ export class Log {
    * entry.
    */
   termAt(index: Index): Term | undefined {
-    return this.#read(index, (page, slot) => page.termAt(slot))
+    return this.#pageOf(index)?.termAt(this.#slotOf(index))
   }
 
   /** Size of the entry at `index` in bytes, as in `Entry.sizeBytes`; 0 if there is no entry. */
   sizeAt(index: Index): number {
-    return this.#read(index, (page, slot) => page.sizeAt(slot)) ?? 0
+    return this.#pageOf(index)?.sizeAt(this.#slotOf(index)) ?? 0
   }
 
   /** Appends `entries`, the first of which must have index `last + 1`. */
@@ -70,7 +70,7 @@ export class Log {
     let pages = this.#pages
     let last = this.last
     for (const entry of entries) {
-      const slot = (last - this.#start) % PAGE_ENTRIES
+      const slot = this.#slotOf(last + 1)
       const number = (last - this.#start - slot) / PAGE_ENTRIES
       let page = pages[number]
       if (page === undefined) {
@@ -111,11 +111,17 @@ export class Log {
     return new Log(pages, start, EntryIds.make(term, upTo), this.last)
   }
 
-  #read<A>(index: Index, read: (page: LogPage, slot: number) => A): A | undefined {
-    if (!(index >= this.base.index + 1 && index <= this.last)) return undefined
-    const position = index - this.#start - 1
-    const page = this.#pages[Math.floor(position / PAGE_ENTRIES)]
-    return Number.isInteger(position) ? read(page!, position % PAGE_ENTRIES) : undefined
+  /** The page with the entry at `index`; undefined if there is no entry. */
+  #pageOf(index: Index): LogPage | undefined {
+    if (!(index > this.base.index && index <= this.last && Number.isInteger(index))) {
+      return undefined
+    }
+    return this.#pages[Math.floor((index - this.#start - 1) / PAGE_ENTRIES)]
+  }
+
+  #slotOf(index: Index): number {
+    // `PAGE_ENTRIES` is a power of two. `%` is slow if V8 stores the index as a float.
+    return (index - this.#start - 1) & (PAGE_ENTRIES - 1)
   }
 }
 

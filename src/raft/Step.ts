@@ -8,6 +8,7 @@ import * as Configurations from "./Configuration.js"
 import type { Index } from "./EntryId.js"
 import type { NodeId, Ref } from "./Event.js"
 import type { Message } from "./Message.js"
+import type { Progress } from "./replication/Progress.js"
 import type { State } from "./State.js"
 
 export type Draft = { -readonly [Key in keyof State]: State[Key] }
@@ -113,6 +114,13 @@ export const reply = (step: Step, ref: Ref, outcome: Outcome): void => {
 
 export const observe = (step: Step, observation: Observation): void => {
   step.actions.push({ _tag: "Observe", observation })
+}
+
+export const setProgress = (next: Draft, peer: NodeId, progress: Progress): void => {
+  // A spread with a computed key takes several times as long.
+  const all: Record<NodeId, Progress> = Object.assign({}, next.progress)
+  all[peer] = progress
+  next.progress = all
 }
 
 /** All voters except this node. */

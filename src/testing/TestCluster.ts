@@ -243,18 +243,18 @@ export class TestCluster {
   }
 
   /** Whether the test waits for the simulation. Otherwise simulated time stands still. */
-  get #isAwaited(): boolean {
+  #isAwaited(): boolean {
     return !this.#isClosed && (this.#tasks.length > 0 || this.#waits.size > 0)
   }
 
   #turn(): void {
-    for (let events = 0; events < TURN_EVENTS && this.#isAwaited; events++) {
+    for (let events = 0; events < TURN_EVENTS && this.#isAwaited(); events++) {
       const isOver = !NextEvent.run(this.world, this.#hosts, this.#oracles)
       for (const check of this.#conditions) check()
       this.#judge(isOver)
     }
     this.#isTurnDue = false
-    if (this.#isAwaited) this.#arm()
+    if (this.#isAwaited()) this.#arm()
   }
 
   /**
@@ -274,7 +274,7 @@ export class TestCluster {
       const begun = this.#begun
       return this.fail(
         new Error(
-          `the test is stuck: it waits for ${this.#awaited}, but nothing is left to run in the ` +
+          `the test is stuck: it waits for ${this.#awaited()}, but nothing is left to run in the ` +
             `simulated cluster${
               begun === undefined ? "" : `. Perhaps it waits for ${begun}, which is not simulated`
             }`
@@ -286,13 +286,13 @@ export class TestCluster {
       this.fail(
         new Error(
           `the test has not ended after ${limitMillis / 1_000} simulated seconds, and waits for ` +
-            `${this.#awaited}. If it needs more time, set timeLimit`
+            `${this.#awaited()}. If it needs more time, set timeLimit`
         )
       )
     }
   }
 
-  get #awaited(): string {
+  #awaited(): string {
     return [...new Set([...this.#waits].map(({ what }) => what))].join(", ")
   }
 }

@@ -4,6 +4,7 @@
  * or a hostile peer. Whatever it contains, reading it either returns a value or reports that it is
  * malformed, and never goes past its end.
  */
+import * as FixedIntegers from "../kv/bytes/FixedIntegers.js"
 
 /** Thrown by `Reader` and caught by `decode`; must not reach any other code. */
 export class Malformed extends Error {
@@ -30,19 +31,16 @@ export const decode = <A>(bytes: Uint8Array, read: (reader: Reader) => A): A | u
 const utf8Encoder = new TextEncoder()
 const utf8Decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
 
-const HIGH_WORD = 0x1_0000_0000
-
 /**
  * A buffer that grows as it is written. Reused after `clear`, so that a hot path allocates once.
  */
 export class Writer {
   private buffer: Uint8Array<ArrayBuffer>
-  private view: DataView
   private end = 0
 
-  constructor(capacityBytes = 1024) {
-    this.buffer = new Uint8Array(capacityBytes)
-    this.view = new DataView(this.buffer.buffer)
+  /** `room` is the first buffer to write to, or its size in bytes. */
+  constructor(room: Uint8Array<ArrayBuffer> | number = 1024) {
+    this.buffer = typeof room === "number" ? new Uint8Array(room) : room
   }
 
   get length(): number {
@@ -51,20 +49,19 @@ export class Writer {
 
   u8(value: number): void {
     const at = this.claim(1)
-    this.view.setUint8(at, value)
+    this.buffer[at] = value
   }
 
   u32(value: number): void {
     const at = this.claim(4)
-    this.view.setUint32(at, value, true)
+    FixedIntegers.writeWord(value, this.buffer, at)
   }
 
   /** A whole number from 0 to 2^53 - 1, in 8 bytes. */
   integer(value: number): void {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`not encodable: ${value}`)
     const at = this.claim(8)
-    this.view.setUint32(at, value % HIGH_WORD, true)
-    this.view.setUint32(at + 4, Math.floor(value / HIGH_WORD), true)
+    FixedIntegers.writeInteger(value, this.buffer, at)
   }
 
   /** Writes the bytes without a length. */
@@ -89,12 +86,12 @@ export class Writer {
    */
   skip(count: number): number {
     const at = this.claim(count)
-    this.buffer.fill(0, at, at + count)
+    for (let index = at; index < at + count; index++) this.buffer[index] = 0
     return at
   }
 
   patchU32(at: number, value: number): void {
-    this.view.setUint32(at, value, true)
+    FixedIntegers.writeWord(value, this.buffer, at)
   }
 
   /** The bytes written from `start` on: a view, valid until the next write or `clear`. */
@@ -113,7 +110,7 @@ export class Writer {
 
   /**
    * Makes room for `count` more bytes, which the caller must write, and returns their position. May
-   * replace `buffer` and `view`, so call it in a separate statement before using either.
+   * replace `buffer`, so call it in a separate statement before using `buffer`.
    */
   private claim(count: number): number {
     const at = this.end
@@ -122,7 +119,6 @@ export class Writer {
       const grown = new Uint8Array(Math.max(needed, this.buffer.length * 2))
       grown.set(this.buffer.subarray(0, at))
       this.buffer = grown
-      this.view = new DataView(grown.buffer)
     }
     this.end = needed
     return at
@@ -132,12 +128,10 @@ export class Writer {
 /** Reads from the front of the input; throws `Malformed` if it is too short or not valid. */
 export class Reader {
   private readonly input: Uint8Array
-  private readonly view: DataView
   private at = 0
 
   constructor(input: Uint8Array) {
     this.input = input
-    this.view = new DataView(input.buffer, input.byteOffset, input.byteLength)
   }
 
   get remaining(): number {
@@ -145,16 +139,15 @@ export class Reader {
   }
 
   u8(): number {
-    return this.view.getUint8(this.take(1))
+    return this.input[this.take(1)]!
   }
 
   u32(): number {
-    return this.view.getUint32(this.take(4), true)
+    return FixedIntegers.readWord(this.input, this.take(4))
   }
 
   integer(): number {
-    const at = this.take(8)
-    const value = this.view.getUint32(at + 4, true) * HIGH_WORD + this.view.getUint32(at, true)
+    const value = FixedIntegers.readInteger(this.input, this.take(8))
     if (!Number.isSafeInteger(value)) throw new Malformed()
     return value
   }

@@ -8,18 +8,25 @@
  * initial value, so that the two kinds cannot be confused.
  */
 import { crc32 } from "node:zlib"
-import * as Bytes from "./Bytes.js"
+import * as FixedIntegers from "../kv/bytes/FixedIntegers.js"
+import { own, Slab } from "../kv/bytes/Slab.js"
 
 /** Maximum size of a payload that is sent or accepted. */
 export const FRAME_LIMIT_BYTES = 64 * 1024 * 1024
 
 export const HEADER_BYTES = 8
+const CHECKSUM_AT = 4
+
+/** Size of the buffers that short frames share. */
+const PIECE_BYTES = 64 * 1024
+
+const frames = new Slab(PIECE_BYTES)
 
 /**
  * The header of the frame for `payload`. It lets the caller write the header and the payload one
  * after the other, without copying the payload.
  */
-export const header = (payload: Uint8Array): Uint8Array => writeHeader(payload, 0).written()
+export const header = (payload: Uint8Array): Uint8Array => writeHeader(payload, 0)
 
 /**
  * The whole frame in one buffer, for a short payload, which is cheaper to copy than to write
@@ -30,20 +37,20 @@ export const encode = (payload: Uint8Array): Uint8Array => encodeFrom(payload, P
 export const encodeNote = (note: Uint8Array): Uint8Array => encodeFrom(note, NOTE_START)
 
 const encodeFrom = (payload: Uint8Array, checksumStart: number): Uint8Array => {
-  const writer = writeHeader(payload, payload.length, checksumStart)
-  writer.raw(payload)
-  return writer.written()
+  const frame = writeHeader(payload, payload.length, checksumStart)
+  frame.set(payload, HEADER_BYTES)
+  return frame
 }
 
 const writeHeader = (
   payload: Uint8Array,
   roomBytes: number,
   checksumStart = PAYLOAD_START
-): Bytes.Writer => {
-  const writer = new Bytes.Writer(HEADER_BYTES + roomBytes)
-  writer.u32(payload.length)
-  writer.u32(crc32(payload, checksumStart))
-  return writer
+): Uint8Array => {
+  const frame = frames.take(HEADER_BYTES + roomBytes)
+  FixedIntegers.writeWord(payload.length, frame, 0)
+  FixedIntegers.writeWord(crc32(payload, checksumStart), frame, CHECKSUM_AT)
+  return frame
 }
 
 // Initial values of the checksums: "raft" and "note" in ASCII.
@@ -51,7 +58,7 @@ const PAYLOAD_START = 0x72616674
 const NOTE_START = 0x6e6f7465
 
 /**
- * Payloads of at least this size are copied out of the received chunk. They contain mostly log
+ * Payloads of at least this size are copied out of a much larger chunk. They contain mostly log
  * entries, which may stay in memory for long, and a view would keep the whole chunk in memory.
  */
 const COPIED_MIN_BYTES = 1024
@@ -60,10 +67,9 @@ const COPIED_MIN_BYTES = 1024
 export type Violation = "FrameTooLong" | "BadChecksum"
 
 /**
- * Finds the payloads in a stream that arrives in chunks. A small payload within one chunk is a view
- * of it. A large one is copied, because it may be kept for long, and a view would keep the whole
- * chunk. A payload that spans chunks is gathered in a buffer of at most twice the size of what has
- * arrived.
+ * Finds the payloads in a stream that arrives in chunks. A payload within one chunk is a view of
+ * it, or a copy (`COPIED_MIN_BYTES`). A payload that spans chunks is gathered in a buffer of at
+ * most twice the size of what has arrived.
  */
 export class Splitter {
   /**
@@ -98,7 +104,7 @@ export class Splitter {
       if (size > HEADER_BYTES + this.limitBytes) return "FrameTooLong"
       if (size > begun.length) continue
       const payload = begun.subarray(HEADER_BYTES, size)
-      const checksum = new Bytes.Reader(begun.subarray(4)).u32()
+      const checksum = FixedIntegers.readWord(begun, CHECKSUM_AT)
       const isNote = crc32(payload, PAYLOAD_START) !== checksum
       if (isNote && !(this.takesNotes && crc32(payload, NOTE_START) === checksum)) {
         return "BadChecksum"
@@ -106,7 +112,7 @@ export class Splitter {
       if (apart) this.forget()
       else rest = rest.subarray(size)
       if (isNote) note(payload)
-      else deliver(apart || payload.length < COPIED_MIN_BYTES ? payload : payload.slice())
+      else deliver(apart || payload.length < COPIED_MIN_BYTES ? payload : own(payload))
     }
     return undefined
   }
@@ -142,4 +148,4 @@ export class Splitter {
 
 /** Size of the frame at the start of `bytes`; `HEADER_BYTES` if the header is incomplete. */
 const frameBytes = (bytes: Uint8Array): number =>
-  bytes.length < HEADER_BYTES ? HEADER_BYTES : HEADER_BYTES + new Bytes.Reader(bytes).u32()
+  bytes.length < HEADER_BYTES ? HEADER_BYTES : HEADER_BYTES + FixedIntegers.readWord(bytes, 0)

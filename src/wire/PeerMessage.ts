@@ -5,6 +5,7 @@
  * The messages follow each other until the bytes end. Each begins with a tag byte; terms, indexes
  * and rounds take 8 bytes.
  */
+import { Slab } from "../kv/bytes/Slab.js"
 import * as EntryId from "../raft/EntryId.js"
 import type { Message, PreVoteRequest, VoteRequest, VoteResponse } from "../raft/Message.js"
 import * as AppendMessage from "./AppendMessage.js"
@@ -43,11 +44,17 @@ export type OperatorMessage =
   | MembershipMessage.MembershipRequest
   | MembershipMessage.MembershipResponse
 
+/** Size of the buffers that short payloads share. */
+const PIECE_BYTES = 64 * 1024
+
+const payloads = new Slab(PIECE_BYTES)
+
 /**
- * Encodes `messages` as one payload. It belongs to the caller and shares no memory with `messages`.
+ * Encodes `messages` as one payload, which belongs to the caller. A short payload shares its buffer
+ * with other payloads, so a caller that keeps it for long should copy it.
  */
 export const encode = (messages: ReadonlyArray<PeerMessage>): Uint8Array => {
-  const writer = new Bytes.Writer(capacityBytes(messages))
+  const writer = new Bytes.Writer(payloads.take(capacityBytes(messages)))
   for (const message of messages) writeMessage(writer, message)
   return writer.written()
 }

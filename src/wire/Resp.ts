@@ -228,8 +228,10 @@ export class Parser {
       return "Refused"
     }
     const request = new Array<Uint8Array>(bounds.length / 2)
+    const { buffer: memory, byteOffset } = buffer
     for (let index = 0; index < request.length; index++) {
-      request[index] = view(buffer, bounds[2 * index]!, bounds[2 * index + 1]!)
+      const from = bounds[2 * index]!
+      request[index] = new Uint8Array(memory, byteOffset + from, bounds[2 * index + 1]! - from)
     }
     this.request = request
     return "Request"

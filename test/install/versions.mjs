@@ -14,7 +14,7 @@ import { join } from "node:path"
 const VERSIONS = process.argv.length > 2 ? process.argv.slice(2) : ["20.19", "22", "24", "latest"]
 
 const TESTS = [
-  "test/live/SharedReads.test.ts",
+  "test/live/DirectSockets.test.ts",
   "test/live/TcpNetwork.test.ts",
   "test/live/NodeDisk.test.ts",
   "test/promise",

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
+import * as Slab from "../../src/kv/bytes/Slab.js"
 import * as Command from "../../src/kv/Command.js"
 import * as Key from "../../src/kv/Key.js"
 import { anyKey, command } from "./arbitraries.js"
@@ -92,7 +93,7 @@ describe("a command", () => {
     const memoryOf = (source: Uint8Array) => {
       const decoded = Command.decode(source)
       if (decoded?._tag !== "Call") throw new Error("not a call")
-      const kept = Command.own(decoded.words[2]!)
+      const kept = Slab.own(decoded.words[2]!)
       expect(kept).toEqual(value)
       return kept.buffer
     }

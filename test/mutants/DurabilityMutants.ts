@@ -27,8 +27,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A log write is acknowledged without a sync",
     source: "openraft ee460f37",
     file: "node/log/LogWriter.ts",
-    find: `    else this.#disk.appendAndSync(this.#lastSegment.file, frame, written)`,
-    replace: `    else this.#disk.appendWithoutSync(this.#lastSegment.file, frame, written)`
+    find: `    else this.#disk.appendAndSync(this.#lastSegment().file, frame, written)`,
+    replace: `    else this.#disk.appendWithoutSync(this.#lastSegment().file, frame, written)`
   },
   {
     id: "D03",
@@ -74,7 +74,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: `      if (error !== undefined) return done(Exit.fail(this.#fail(error)))
 `,
     replace: `      if (error !== undefined) {
-        const again = Effect.retry(this.#disk.sync(this.#lastSegment.file), { times: 3 })
+        const again = Effect.retry(this.#disk.sync(this.#lastSegment().file), { times: 3 })
         const written = Effect.map(again, () => this.#written(writes, next, frame.length))
         this.#fork(Effect.mapError(written, this.#fail)).addObserver(done)
         return
@@ -154,8 +154,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The recorded size of a segment is too small",
     source: "analysis",
     file: "node/log/LogWriter.ts",
-    find: "sizeBytes: last.sizeBytes + frameBytes }",
-    replace: "sizeBytes: last.sizeBytes + frameBytes - 1 }"
+    find: "sizeBytes: sizeBytes + frameBytes,",
+    replace: "sizeBytes: sizeBytes + frameBytes - 1,"
   },
   {
     id: "D19",

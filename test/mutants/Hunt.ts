@@ -9,6 +9,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { pathToFileURL } from "node:url"
 import { Worker } from "node:worker_threads"
+import { resourceLimits } from "../../src/cli/sim/SimPool.js"
 import * as Mutants from "./Mutant.js"
 import type { Mutant } from "./Mutant.js"
 
@@ -114,12 +115,6 @@ const mutation = (mutant: Mutant, root: string): Plugin => ({
   }
 })
 
-/**
- * Runs create much short-lived garbage. With the default size, collecting it takes a fifth of the
- * time.
- */
-const YOUNG_MEGABYTES = 192
-
 const live = (
   script: string,
   beganMillis: number,
@@ -127,7 +122,6 @@ const live = (
 ): Promise<Outcome> =>
   new Promise((resolve) => {
     const workerData: Task = { seeds, first, shrinks }
-    const resourceLimits = { maxYoungGenerationSizeMb: YOUNG_MEGABYTES }
     const worker = new Worker(pathToFileURL(script), { workerData, resourceLimits })
     const boundMillis = 1_000 * boundSeconds
     let found: Finding | undefined

@@ -28,12 +28,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/reads/HeartbeatRounds.ts",
     find: `round <= progress.round || round > next.round) return
-  next.progress = { ...next.progress, [from]: { ...progress, round, answeredAt: next.now } }`,
+  const updated = Progresses.copy(progress)
+  updated.round = round`,
     replace: `round > next.round) return
-  next.progress = {
-    ...next.progress,
-    [from]: { ...progress, round: next.round, answeredAt: next.now }
-  }`
+  const updated = Progresses.copy(progress)
+  updated.round = next.round`
   },
   {
     id: "Q04",

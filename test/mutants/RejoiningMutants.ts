@@ -59,7 +59,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A frame after one that is not synced yet is taken for a proof that both were",
     source: "analysis",
     file: "node/log/LogWriter.ts",
-    find: `{ isLater, isBehind: !this.#isSynced }`,
+    find: `{ isLater, isBehind: !this.#isSynced() }`,
     replace: `{ isLater, isBehind: false }`
   },
   {
@@ -67,7 +67,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The next segment is begun before the last one is synced",
     source: "analysis",
     file: "node/log/LogWriter.ts",
-    find: `    const synced = Effect.zipRight(Fiber.interrupt(this.#syncing), this.#syncNow)`,
+    find: `    const synced = Effect.zipRight(Fiber.interrupt(this.#syncing), this.#syncNow())`,
     replace: `    const synced = Fiber.interrupt(this.#syncing)`
   }
 ]

@@ -126,11 +126,11 @@ const elections: ReadonlyArray<Mutant> = [
 const replication: ReadonlyArray<Mutant> = [
   {
     id: "Y17",
-    title: "The match indexes are sorted as strings, so 9 is above 10",
+    title: "The match indexes are compared as strings, so 9 is above 10",
     source: "analysis",
     file: "raft/election/Quorum.ts",
-    find: ".sort((a, b) => b - a)",
-    replace: ".sort().reverse()"
+    find: "other >= value",
+    replace: "String(other) >= String(value)"
   },
   {
     id: "Y18",
@@ -153,8 +153,8 @@ const replication: ReadonlyArray<Mutant> = [
     title: "After its first heartbeat, a leader does not detect lost appends",
     source: "analysis",
     file: "raft/replication/Replication.ts",
-    find: "const unmarked: Progress = { ...progress, mark: undefined }",
-    replace: "const unmarked: Progress = progress"
+    find: "  unmarked.mark = undefined\n",
+    replace: ""
   },
   {
     id: "Y21",

@@ -11,6 +11,12 @@ import type { Progress, Shrunk } from "../../sim/report/Shrink.js"
 import type { Engine } from "./SimEngine.js"
 import * as SimSeed from "./SimSeed.js"
 
+/**
+ * Limits of a thread that runs simulations. Runs create much short-lived garbage. With the default
+ * size of the young generation, collecting it takes a fifth of the time.
+ */
+export const resourceLimits = { maxYoungGenerationSizeMb: 192 }
+
 export interface Runner {
   /**
    * Runs the simulation of a seed. Never fails: if the thread dies, the summary reports that as a
@@ -63,7 +69,7 @@ export const inThread = (
       onProgress: (progress: Progress) => void
     ) =>
       Effect.async<A>((resume) => {
-        const worker = thread ??= new Worker(script, { workerData: settings })
+        const worker = thread ??= new Worker(script, { workerData: settings, resourceLimits })
         let failure: Error | undefined
         const onAnswer = (answer: Answer): void => {
           if (answer._tag === "Progress") return onProgress(answer.progress)

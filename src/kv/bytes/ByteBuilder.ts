@@ -3,6 +3,7 @@
  * chunks. Long pieces are not copied until the end, so they must not be modified before that.
  */
 import * as Latin1 from "./Latin1.js"
+import type { Slab } from "./Slab.js"
 import * as VarInt from "./VarInt.js"
 
 const CHUNK_BYTES = 16 * 1024
@@ -11,7 +12,7 @@ const CHUNK_BYTES = 16 * 1024
 const COPIED_BYTES = 1024
 
 export class ByteBuilder {
-  readonly #pieces: Array<Uint8Array> = []
+  #pieces: Array<Uint8Array> = []
   #chunk: Uint8Array = new Uint8Array(CHUNK_BYTES)
   /** The range of the bytes in `#chunk` that were added, but are not in `#pieces` yet. */
   #from = 0
@@ -51,10 +52,10 @@ export class ByteBuilder {
     this.#chunk.set(value, at)
   }
 
-  /** Returns a new array with all pieces. */
-  join(): Uint8Array {
+  /** Returns a new array with all pieces, taken from `slab` if there is one. */
+  join(slab?: Slab): Uint8Array {
     this.#endPiece()
-    const joined = new Uint8Array(this.#lengthBytes)
+    const joined = slab?.take(this.#lengthBytes) ?? new Uint8Array(this.#lengthBytes)
     let at = 0
     for (const piece of this.#pieces) {
       joined.set(piece, at)
@@ -64,7 +65,7 @@ export class ByteBuilder {
   }
 
   clear(): void {
-    this.#pieces.length = 0
+    if (this.#pieces.length > 0) this.#pieces = []
     this.#from = 0
     this.#end = 0
     this.#lengthBytes = 0

@@ -4,8 +4,25 @@
  * because the code in src/kv does not depend on Node.
  */
 
+/** Texts up to this length, such as most keys, are decoded in one piece. */
+const SHORT_BYTES = 128
+
+/** For each length of a short text, an array for its character codes. */
+const codesByLength = Array.from(
+  { length: SHORT_BYTES + 1 },
+  (_, length) => Array.from({ length }, () => 0)
+)
+
 /** Decodes the bytes from `from` up to but not including `to`. */
 export const decode = (bytes: Uint8Array, from: number, to: number): string => {
+  const codes = codesByLength[to - from]
+  if (codes === undefined) return decodeLong(bytes, from, to)
+  // V8 reads a string that was created in one piece faster than one that was concatenated.
+  for (let at = 0; at < codes.length; at++) codes[at] = bytes[from + at]!
+  return String.fromCharCode.apply(undefined, codes)
+}
+
+const decodeLong = (bytes: Uint8Array, from: number, to: number): string => {
   let text = ""
   let at = from
   // Decode eight bytes at once. This is two to three times as fast as decoding single bytes.

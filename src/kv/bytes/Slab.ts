@@ -16,22 +16,41 @@ const SHARES_MIN = 4
 
 export class Slab {
   readonly #pieceBytes: number
-  #piece: Uint8Array = new Uint8Array(0)
+  #piece = new ArrayBuffer(0)
   #end = 0
+  #freeBytes = 0
 
   constructor(pieceBytes: number) {
     this.#pieceBytes = pieceBytes
   }
 
   /** Returns an array of zeros, which belongs to the caller. */
-  take(lengthBytes: number): Uint8Array {
+  take(lengthBytes: number): Uint8Array<ArrayBuffer> {
     if (lengthBytes * SHARES_MIN > this.#pieceBytes) return new Uint8Array(lengthBytes)
-    if (this.#end + lengthBytes > this.#piece.length) {
-      this.#piece = new Uint8Array(this.#pieceBytes)
+    if (lengthBytes > this.#freeBytes) {
+      this.#piece = new ArrayBuffer(this.#pieceBytes)
       this.#end = 0
+      this.#freeBytes = this.#pieceBytes
     }
     const from = this.#end
-    this.#end = from + lengthBytes
-    return this.#piece.subarray(from, this.#end)
+    this.#end += lengthBytes
+    this.#freeBytes -= lengthBytes
+    return new Uint8Array(this.#piece, from, lengthBytes)
   }
 }
+
+/**
+ * Maximum length of typed arrays whose bytes V8 keeps on its heap. Reading the `buffer` of such an
+ * array would allocate an ArrayBuffer.
+ */
+const ON_HEAP_BYTES = 64
+
+/**
+ * Returns the bytes in a form that can be kept for a long time. A long array that takes up at least
+ * half of its buffer is returned as it is. Any other is copied, so that a short array never retains
+ * a large buffer.
+ */
+export const own = (bytes: Uint8Array): Uint8Array =>
+  bytes.length > ON_HEAP_BYTES && 2 * bytes.length >= bytes.buffer.byteLength
+    ? bytes
+    : bytes.slice()

@@ -5,7 +5,7 @@
  */
 import * as Integer from "../bytes/Integer.js"
 import type { Words } from "../Command.js"
-import { Hash } from "../values/Hash.js"
+import { isString } from "../values/Types.js"
 import * as CommandCost from "./CommandCost.js"
 import {
   bulkOrNil,
@@ -89,7 +89,8 @@ const set: Run = (words, context) => {
   if (options.get) store.lookUp(key)
   const before = store.get(key)
   const compares = condition === "ifeq" || condition === "ifne"
-  if ((options.get || compares) && before?.value instanceof Hash) return reply.error(WRONG_TYPE)
+  const isOtherType = before !== undefined && !isString(before.value)
+  if ((options.get || compares) && isOtherType) return reply.error(WRONG_TYPE)
   const holds = condition === undefined ||
     isMet(condition, before?.value as Uint8Array | undefined, operand, before !== undefined)
   if (options.get) bulkOrNil(context, before?.value as Uint8Array | undefined)

@@ -4,6 +4,7 @@
  * reply is stored. A long read only freezes the store, and is executed on the frozen view when its
  * reply is sent.
  */
+import { Slab } from "../bytes/Slab.js"
 import type { Words } from "../Command.js"
 import type { Context, DataCommand } from "../commands/DataCommand.js"
 import { isRead } from "./DeferredReply.js"
@@ -50,6 +51,10 @@ export interface BufferedReply {
  */
 const VIEW_BYTES = 64 * 1024
 
+/** Size of the buffers that short replies share. */
+const PIECE_BYTES = 16 * 1024
+
+const slab = new Slab(PIECE_BYTES)
 const writer = new ReplyEncoder()
 
 const sizeOf = (deferred: DeferredReply): number => isRead(deferred) ? VIEW_BYTES : deferred.length
@@ -66,7 +71,7 @@ export const keep = (
   writer.transaction(1, store.limits.gatheredBytes, deferred)
   const bytes = command.work?.(words, store) ?? 0
   Steps.finish(read(command, words, bytes, context, writer))
-  const encoded = writer.take()
+  const encoded = writer.take(slab)
   return {
     bytes: deferred.reduce((sum, each) => sum + sizeOf(each), encoded.length),
     give: (reply) => {

@@ -6,6 +6,7 @@
  */
 import { ByteBuilder } from "../bytes/ByteBuilder.js"
 import type { Integer } from "../bytes/Integer.js"
+import type { Slab } from "../bytes/Slab.js"
 import type { DeferredRead, DeferredReply } from "./DeferredReply.js"
 import * as EncodedReply from "./EncodedReply.js"
 import type { Reply } from "./Reply.js"
@@ -24,9 +25,12 @@ export class ReplyEncoder implements Reply {
   #deferred: Array<DeferredReply> | undefined
   #gatheredBytes = 0
 
-  /** Returns what was replied since the last call of `take` or `forget`. */
-  take(): Uint8Array {
-    const encoded = this.#pieces.lengthBytes > 0 ? this.#pieces.join() : this.#encoded
+  /**
+   * Returns what was replied since the last call of `take` or `forget`. A caller that does not keep
+   * the result for long can pass a `slab` for its memory.
+   */
+  take(slab?: Slab): Uint8Array {
+    const encoded = this.#pieces.lengthBytes > 0 ? this.#pieces.join(slab) : this.#encoded
     this.forget()
     return encoded
   }

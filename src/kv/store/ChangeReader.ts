@@ -10,10 +10,10 @@
  * then lists all keys. Meanwhile it also returns the new changes in the history, because they may
  * concern keys that it has already listed.
  */
-import * as Command from "../Command.js"
+import * as Slab from "../bytes/Slab.js"
 import type { Key } from "../Key.js"
 import * as Keys from "../Key.js"
-import { Hash } from "../values/Hash.js"
+import { isString } from "../values/Types.js"
 import type { ChangeHistory, Place } from "./ChangeHistory.js"
 import { LOST } from "./ChangeHistory.js"
 import type { Change as Kind, Removal } from "./Events.js"
@@ -145,22 +145,22 @@ export class ChangeReader {
   readonly #found = (key: Key, kind: Kind, index: number): boolean => {
     if (kind !== "Set") this.#changes.push({ _tag: "Removed", key, reason: kind })
     else if (this.#store.revision(key) === index) this.#add(key)
-    return this.#hasRoom
+    return this.#hasRoom()
   }
 
-  get #hasRoom(): boolean {
+  #hasRoom(): boolean {
     return this.#valueBytes < VALUES_LIMIT_BYTES
   }
 
-  /** Adds a `Set` with the key's current value, unless the value is a hash. */
+  /** Adds a `Set` with the key's current value, if it is a string. */
   #add(key: Key): void {
     const stored = this.#store.get(key)
-    if (stored === undefined || stored.value instanceof Hash) return
+    if (stored === undefined || !isString(stored.value)) return
     const { revision } = stored
     const last = this.#changes.at(-1)
     // If one log entry has written the key several times, return the value only once.
     if (last?._tag === "Set" && last.key === key && last.revision === revision) return
-    const value = Command.own(stored.value)
+    const value = Slab.own(stored.value)
     this.#valueBytes += value.length
     this.#changes.push({ _tag: "Set", key, value, revision })
   }
@@ -171,7 +171,7 @@ export class ChangeReader {
     for (const { name, place } of this.#store.keys.inOrder(from)) {
       // Do not stop between two keys with the same hash (`place`). The list could only continue at
       // the first of them.
-      const isFull = ++count > this.#history.settings.readAtOnce || !this.#hasRoom
+      const isFull = ++count > this.#history.settings.readAtOnce || !this.#hasRoom()
       if (isFull && place !== last) return void (this.#listFrom = place)
       last = place
       if (name.startsWith(this.#prefix)) this.#add(name)

@@ -124,7 +124,7 @@ export class KeyRecord {
   }
 
   get name(): Key {
-    const from = this.#nameAt
+    const from = this.#nameAt()
     return Latin1.decode(this.#bytes, from, from + this.nameBytes) as Key
   }
 
@@ -173,7 +173,7 @@ export class KeyRecord {
    */
   get firstItemExpiryMillis(): number {
     if (!this.hasItemTtls) return Infinity
-    const at = this.#itemTtlsAt
+    const at = this.#itemTtlsAt()
     return this.#words[at]! + HIGH_WORD * this.#words[at + 1]!
   }
 
@@ -187,16 +187,16 @@ export class KeyRecord {
    * `hasItemTtls`.
    */
   get itemQueuePlace(): number {
-    return this.#words[this.#itemTtlsAt + 2]!
+    return this.#words[this.#itemTtlsAt() + 2]!
   }
 
   set itemQueuePlace(place: number) {
-    this.#words[this.#itemTtlsAt + 2] = place
+    this.#words[this.#itemTtlsAt() + 2] = place
   }
 
   /** Number of items of the value, such as hash fields, that have a TTL. */
-  get #itemTtlCount(): number {
-    return this.hasItemTtls ? this.#words[this.#itemTtlsAt + 3]! : 0
+  #itemTtlCount(): number {
+    return this.hasItemTtls ? this.#words[this.#itemTtlsAt() + 3]! : 0
   }
 
   /** Index of the value in `LargeValues`; undefined if the value is stored in the record. */
@@ -209,35 +209,35 @@ export class KeyRecord {
   }
 
   /** Length of the value. Valid only if the value is stored in the record. */
-  get #valueBytes(): number {
+  #valueBytes(): number {
     return this.#words[this.#at + 2]! & LENGTH_MASK
   }
 
-  get #packedItems(): number {
+  #packedItems(): number {
     return this.#words[this.#at + 2]! >>> ITEMS_SHIFT
   }
 
-  get #items(): number {
+  #items(): number {
     const { outside } = this
     return outside === undefined
-      ? this.#packedItems
+      ? this.#packedItems()
       : this.#owner.memory.outside.at(outside).items
   }
 
   /** Total length of the strings in the value: for a hash, its fields and their values. */
-  get #wordBytes(): number {
+  #wordBytes(): number {
     const { outside } = this
     return outside === undefined
-      ? this.type.wordBytesOfPacked(this.#valueBytes, this.#packedItems, this.#itemTtlCount)
+      ? this.type.wordBytesOfPacked(this.#valueBytes(), this.#packedItems(), this.#itemTtlCount())
       : this.#owner.memory.outside.at(outside).wordBytes
   }
 
-  get #itemTtlsAt(): number {
+  #itemTtlsAt(): number {
     return this.#at + HEAD_WORDS + (this.hasTtl ? TTL_WORDS : 0)
   }
 
-  get #nameAt(): number {
-    return WORD_BYTES * (this.#itemTtlsAt + (this.hasItemTtls ? ITEM_TTLS_WORDS : 0))
+  #nameAt(): number {
+    return WORD_BYTES * (this.#itemTtlsAt() + (this.hasItemTtls ? ITEM_TTLS_WORDS : 0))
   }
 
   /**
@@ -247,10 +247,10 @@ export class KeyRecord {
   get value(): Value {
     const { outside } = this
     if (outside !== undefined) return this.#owner.memory.outside.at(outside).value
-    const from = this.#nameAt + this.nameBytes
-    const bytes = values.take(this.#valueBytes)
+    const from = this.#nameAt() + this.nameBytes
+    const bytes = values.take(this.#valueBytes())
     bytes.set(this.#bytes.subarray(from, from + bytes.length))
-    return this.type.unpack({ bytes, items: this.#packedItems, ttlCount: this.#itemTtlCount })
+    return this.type.unpack({ bytes, items: this.#packedItems(), ttlCount: this.#itemTtlCount() })
   }
 
   /**
@@ -259,27 +259,27 @@ export class KeyRecord {
    */
   get stringBytes(): Uint8Array | undefined {
     if (this.outside !== undefined || this.type !== strings) return undefined
-    const from = this.#nameAt
-    return this.#bytes.subarray(from, from + this.nameBytes + this.#valueBytes)
+    const from = this.#nameAt()
+    return this.#bytes.subarray(from, from + this.nameBytes + this.#valueBytes())
   }
 
   /** Length of the record. Does not include a value that is stored outside the record. */
   get lengthBytes(): number {
-    const valueBytes = this.#has(IS_OUTSIDE) ? 0 : this.#valueBytes
-    return this.#nameAt - WORD_BYTES * this.#at + this.nameBytes + valueBytes
+    const valueBytes = this.#has(IS_OUTSIDE) ? 0 : this.#valueBytes()
+    return this.#nameAt() - WORD_BYTES * this.#at + this.nameBytes + valueBytes
   }
 
   /** The estimated memory usage of the key, including its name and its value (Size.ts). */
   sizeIn(account: Account): number {
     const { hasTtl, nameBytes, type } = this
     return account.keyBytes + nameBytes + (hasTtl ? account.ttlBytes : 0) +
-      account.fieldTtlBytes * this.#itemTtlCount +
-      type.sizeOf(account, this.#wordBytes, this.#items)
+      account.fieldTtlBytes * this.#itemTtlCount() +
+      type.sizeOf(account, this.#wordBytes(), this.#items())
   }
 
   /** The cost of reading the whole value (commands/CommandCost.ts). */
   get workBytes(): number {
-    return this.type.workOf(this.#wordBytes, this.#items)
+    return this.type.workOf(this.#wordBytes(), this.#items())
   }
 
   /** Approximate size of the value on the V8 heap; 0 if the value is stored in the record. */
@@ -291,7 +291,7 @@ export class KeyRecord {
   /** Compares the name of this key with `name`. The result is negative if this key sorts first. */
   compare(name: string): number {
     const { nameBytes } = this
-    const from = this.#nameAt
+    const from = this.#nameAt()
     const end = Math.min(nameBytes, name.length)
     for (let at = 0; at < end; at++) {
       const order = this.#bytes[from + at]! - name.charCodeAt(at)
@@ -306,7 +306,7 @@ export class KeyRecord {
    */
   write(place: number, name: Key, form: Form, state: State): void {
     this.#writeHead(place, name.length, form.bytes?.length, form, state)
-    const valueAt = Latin1.write(name, this.#bytes, this.#nameAt)
+    const valueAt = Latin1.write(name, this.#bytes, this.#nameAt())
     if (form.bytes !== undefined) this.#bytes.set(form.bytes, valueAt)
   }
 
@@ -325,7 +325,7 @@ export class KeyRecord {
   ): void {
     this.#writeHead(place, nameBytes, to - from - nameBytes, STRING, state)
     const words = this.#words
-    let word = this.#nameAt / WORD_BYTES
+    let word = this.#nameAt() / WORD_BYTES
     let at = from
     if (IS_LITTLE_ENDIAN) {
       for (; at + WORD_BYTES <= to; at += WORD_BYTES) words[word++] = view.getUint32(at, true)
@@ -355,7 +355,7 @@ export class KeyRecord {
       words[at + 7] = expiresAtMillis / HIGH_WORD
     }
     if (ttls !== undefined) {
-      const ttlsAt = this.#itemTtlsAt
+      const ttlsAt = this.#itemTtlsAt()
       words[ttlsAt] = ttls.firstMillis
       words[ttlsAt + 1] = ttls.firstMillis / HIGH_WORD
       words[ttlsAt + 3] = ttls.count

@@ -2,7 +2,7 @@
  * The value of a field as a hash stores it: its bytes or, if the field has a TTL of its own, the
  * bytes together with the time at which the field expires.
  */
-import * as Command from "../Command.js"
+import * as Slab from "../bytes/Slab.js"
 
 /** The expiration time of a field without a TTL. */
 export const NEVER = Infinity
@@ -31,7 +31,7 @@ export const expiryOf = (value: FieldValue): number =>
 
 /** Copies the value if storing it would retain a much larger buffer (`own` in kv/Command.ts). */
 export const own = (value: FieldValue): FieldValue =>
-  make(Command.own(bytesOf(value)), expiryOf(value))
+  make(Slab.own(bytesOf(value)), expiryOf(value))
 
 /** A field and the time at which it expires. */
 export interface FieldExpiry {

@@ -3,7 +3,7 @@
  * https://redis.io/docs/latest/develop/data-types/strings.
  */
 import * as Integer from "../bytes/Integer.js"
-import { own } from "../Command.js"
+import { own } from "../bytes/Slab.js"
 import { STRING } from "../store/SnapshotKind.js"
 import type { ValueType } from "./Value.js"
 

@@ -7,4 +7,6 @@ import type { Value, ValueType } from "./Value.js"
 /** All types. Each one is at the index that is its `code`. */
 export const types: ReadonlyArray<ValueType> = [strings, hashes]
 
+export const isString = (value: Value): value is Uint8Array => typeOf(value) === strings
+
 export const typeOf = (value: Value): ValueType => value instanceof Hash ? hashes : strings

@@ -62,7 +62,7 @@ export class LogWriter {
     this.#disk = disk
     this.#incarnation = incarnation
     this.#tail = recovered
-    this.#syncedBytes = this.#lastSegment.sizeBytes
+    this.#syncedBytes = this.#lastSegment().sizeBytes
     this.#limitBytes = limitBytes
     this.#fork = Runtime.runFork(runtime)
   }
@@ -70,7 +70,7 @@ export class LogWriter {
   /** Syncs what is not synced yet, and waits until no files are being removed any more. */
   readonly close: Effect.Effect<void> = Effect.suspend(() =>
     Fiber.interrupt(this.#syncing).pipe(
-      Effect.zipRight(Effect.ignore(this.#syncNow)),
+      Effect.zipRight(Effect.ignore(this.#syncNow())),
       Effect.zipRight(Fiber.await(this.#removal)),
       Effect.asVoid
     )
@@ -83,7 +83,7 @@ export class LogWriter {
     const records = writes.map(toRecord)
     const formatVersion = Math.max(this.#tail.formatVersion, LogRecord.formatOf(records))
     const needsSegment = formatVersion > this.#tail.formatVersion ||
-      this.#lastSegment.sizeBytes >= this.#limitBytes
+      this.#lastSegment().sizeBytes >= this.#limitBytes
     if (needsSegment) {
       // Run this in a fiber of its own, which is never interrupted: an interrupted write would
       // count as a failed one.
@@ -98,11 +98,11 @@ export class LogWriter {
       if (error !== undefined) return done(Exit.fail(this.#fail(error)))
       this.#written(writes, next, frame.length)
       if (syncsLater) this.#syncSoon()
-      else this.#syncedBytes = this.#lastSegment.sizeBytes
+      else this.#syncedBytes = this.#lastSegment().sizeBytes
       done(Exit.void)
     }
-    if (syncsLater) this.#disk.appendWithoutSync(this.#lastSegment.file, frame, written)
-    else this.#disk.appendAndSync(this.#lastSegment.file, frame, written)
+    if (syncsLater) this.#disk.appendWithoutSync(this.#lastSegment().file, frame, written)
+    else this.#disk.appendAndSync(this.#lastSegment().file, frame, written)
   }
 
   /** Syncs the log a second from now, unless such a sync is already planned or in progress. */
@@ -110,29 +110,29 @@ export class LogWriter {
     if (this.#isSyncing) return
     this.#isSyncing = true
     this.#syncing = this.#fork(
-      Effect.delay(this.#syncNow, SYNC_DELAY_MILLIS).pipe(
+      Effect.delay(this.#syncNow(), SYNC_DELAY_MILLIS).pipe(
         Effect.ensuring(Effect.sync(() => void (this.#isSyncing = false))),
         // Sync once more if something was written during the sync.
-        Effect.tap(() => this.#isSynced ? undefined : this.#syncSoon()),
+        Effect.tap(() => this.#isSynced() ? undefined : this.#syncSoon()),
         Effect.mapError(this.#fail)
       )
     )
   }
 
-  get #isSynced(): boolean {
-    return this.#syncedBytes === this.#lastSegment.sizeBytes
+  #isSynced(): boolean {
+    return this.#syncedBytes === this.#lastSegment().sizeBytes
   }
 
   /**
    * Syncs the last segment. Cannot be interrupted, so that `#beginSegment`, which interrupts
    * `#syncing`, waits for a running sync to end before it creates a new segment.
    */
-  get #syncNow(): Effect.Effect<void, DiskError> {
+  #syncNow(): Effect.Effect<void, DiskError> {
     return Effect.uninterruptible(Effect.suspend(() => {
-      if (this.#isSynced || this.#failure !== undefined) return Effect.void
-      const { file, sequence, sizeBytes } = this.#lastSegment
+      if (this.#isSynced() || this.#failure !== undefined) return Effect.void
+      const { file, sequence, sizeBytes } = this.#lastSegment()
       return Effect.map(this.#disk.sync(file), () => {
-        if (sequence !== this.#lastSegment.sequence) return
+        if (sequence !== this.#lastSegment().sequence) return
         this.#syncedBytes = Math.max(this.#syncedBytes, sizeBytes)
       })
     }))
@@ -142,17 +142,17 @@ export class LogWriter {
     return Effect.gen(this, function*() {
       const next = advance(this.#tail, writes)
       const frame = this.#encode(writes.map(toRecord), false)
-      yield* this.#disk.append(this.#lastSegment.file, frame)
-      yield* this.#disk.sync(this.#lastSegment.file)
+      yield* this.#disk.append(this.#lastSegment().file, frame)
+      yield* this.#disk.sync(this.#lastSegment().file)
       this.#written(writes, next, frame.length)
-      this.#syncedBytes = this.#lastSegment.sizeBytes
+      this.#syncedBytes = this.#lastSegment().sizeBytes
     })
   }
 
   #beginSegment(formatVersion: number): Effect.Effect<void, DiskError> {
     const head = { ...this.#tail, formatVersion }
-    const created = Segment.create(this.#incarnation, this.#lastSegment.sequence + 1, head)
-    const synced = Effect.zipRight(Fiber.interrupt(this.#syncing), this.#syncNow)
+    const created = Segment.create(this.#incarnation, this.#lastSegment().sequence + 1, head)
+    const synced = Effect.zipRight(Fiber.interrupt(this.#syncing), this.#syncNow())
     return Effect.map(
       Effect.zipRight(synced, Effect.provideService(created, Disk, this.#disk)),
       (segment) => {
@@ -198,9 +198,9 @@ export class LogWriter {
 
   /** Returns the frame to append to the last segment. The next call overwrites it. */
   #encode(records: ReadonlyArray<LogRecord.Write>, isLater: boolean): Uint8Array {
-    const { salt, sizeBytes } = this.#lastSegment
+    const { salt, sizeBytes } = this.#lastSegment()
     this.#writer.clear()
-    LogFrame.begin(this.#writer, { isLater, isBehind: !this.#isSynced })
+    LogFrame.begin(this.#writer, { isLater, isBehind: !this.#isSynced() })
     LogRecord.encodeWrites(this.#writer, records)
     LogFrame.seal(this.#writer, salt, sizeBytes)
     return this.#writer.written()
@@ -208,14 +208,22 @@ export class LogWriter {
 
   /** Updates `#tail` after `writes` have been written in a frame of `frameBytes`. */
   #written(writes: ReadonlyArray<Write>, next: Advanced, frameBytes: number): void {
-    const last = this.#lastSegment
-    const grown = { ...last, sizeBytes: last.sizeBytes + frameBytes }
+    // Name the fields: object spreads would take longer than the rest of a write.
+    const { beforeIndex, file, salt, sequence, sizeBytes } = this.#lastSegment()
+    const grown = { sequence, file, salt, sizeBytes: sizeBytes + frameBytes, beforeIndex }
     const { formatVersion, segments } = this.#tail
-    this.#tail = { ...next, formatVersion, segments: [...segments.slice(0, -1), grown] }
+    const { beginning, hardState, lastIndex } = next
+    this.#tail = {
+      formatVersion,
+      hardState,
+      lastIndex,
+      beginning,
+      segments: segments.with(segments.length - 1, grown)
+    }
     if (writes.some((write) => write._tag !== "Persist")) this.#removeUnneeded()
   }
 
-  get #lastSegment(): Segment.LogSegment {
+  #lastSegment(): Segment.LogSegment {
     return this.#tail.segments[this.#tail.segments.length - 1]!
   }
 

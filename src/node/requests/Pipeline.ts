@@ -60,7 +60,7 @@ export class Pipeline<A extends { readonly isRead: boolean }> {
     this.#answered++
     if (this.length > 0 && this.#answered < ANSWERED_LIMIT) return
     this.#removed += this.#answered
-    if (this.length === 0) this.#all.length = 0
+    if (this.length === 0) this.#all = []
     else this.#all.splice(0, this.#answered)
     this.#answered = 0
   }

@@ -19,10 +19,18 @@ export const reached = (
   valueOf: (voter: NodeId) => number
 ): number => Math.min(reachedBy(voters, valueOf), reachedBy(outgoing, valueOf))
 
-const reachedBy = (
-  voters: ReadonlyArray<NodeId>,
-  valueOf: (voter: NodeId) => number
-): number => voters.map(valueOf).sort((a, b) => b - a)[majority(voters.length) - 1] ?? Infinity
+/** Counts instead of sorting, which takes longer for the few voters of a cluster. */
+const reachedBy = (voters: ReadonlyArray<NodeId>, valueOf: (voter: NodeId) => number): number => {
+  if (voters.length === 0) return Infinity
+  const values = voters.map(valueOf)
+  let highest = -Infinity
+  for (const value of values) {
+    let count = 0
+    for (const other of values) if (other >= value) count++
+    if (count >= majority(voters.length)) highest = Math.max(highest, value)
+  }
+  return highest
+}
 
 /**
  * The reply of a voter. `Conditional`: the vote is granted, but the voter may lack entries that it

@@ -61,8 +61,8 @@ export const asOf = (self: Known, index: Index): Configuration => {
  * appended to the log.
  */
 export const appended = (next: Draft, entries: ReadonlyArray<Entry>): void => {
-  const added = entries.flatMap(configurationsOf)
-  if (added.length > 0) Object.assign(next, known([...all(next), ...added]))
+  if (!entries.some(({ kind }) => kind === "Configuration")) return
+  Object.assign(next, known([...all(next), ...entries.flatMap(configurationsOf)]))
 }
 
 /**

@@ -9,7 +9,7 @@
 import * as Quorum from "../election/Quorum.js"
 import type { NodeId } from "../Event.js"
 import * as Followers from "../membership/Followers.js"
-import type { Progress } from "../replication/Progress.js"
+import * as Progresses from "../replication/Progress.js"
 import type { State } from "../State.js"
 import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
@@ -24,16 +24,16 @@ export const begin = (step: Step): void => {
   next.rounds = [...next.rounds, { round: next.round, sentAt: next.now }]
   next.heartbeatDueAt = next.now + next.config.heartbeatTicks
   const { round, term } = next
-  const marked: Record<NodeId, Progress> = {}
   for (const peer of Steps.followers(next)) {
     const progress = next.progress[peer]
     if (progress === undefined || Followers.dismiss(step, peer)) continue
     const commit = Math.min(next.commit, progress.match)
     Steps.send(step, peer, { _tag: "Heartbeat", term, round, commit })
-    const mark = progress.mark ?? { round, next: progress.next, match: progress.match }
-    marked[peer] = { ...progress, mark, commitSent: Math.max(progress.commitSent, commit) }
+    const marked = Progresses.copy(progress)
+    marked.mark ??= { round, next: progress.next, match: progress.match }
+    marked.commitSent = Math.max(progress.commitSent, commit)
+    Steps.setProgress(next, peer, marked)
   }
-  next.progress = { ...next.progress, ...marked }
   confirm(next)
 }
 
@@ -41,7 +41,10 @@ export const begin = (step: Step): void => {
 export const answered = (next: Draft, from: NodeId, round: number): void => {
   const progress = next.progress[from]
   if (progress === undefined || round <= progress.round || round > next.round) return
-  next.progress = { ...next.progress, [from]: { ...progress, round, answeredAt: next.now } }
+  const updated = Progresses.copy(progress)
+  updated.round = round
+  updated.answeredAt = next.now
+  Steps.setProgress(next, from, updated)
   confirm(next)
 }
 

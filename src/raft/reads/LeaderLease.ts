@@ -61,7 +61,7 @@ export const begin = (next: Draft): void => {
 export const extend = (next: Draft, { round, sentAt }: SentRound): void => {
   if (round <= next.lease.afterRound) return
   const length = lengthTicks(shortestTimeout(next, round), next.config.limits)
-  next.lease = { ...next.lease, until: sentAt + Math.max(0, length) }
+  next.lease = { until: sentAt + Math.max(0, length), afterRound: next.lease.afterRound }
 }
 
 /**

@@ -92,6 +92,25 @@ export const unknown = (next: Index): Progress => ({
   stream: undefined
 })
 
+/**
+ * Returns a copy that the caller may modify. Lists every field, because a spread takes several
+ * times as long, and most messages change the progress.
+ */
+export const copy = (self: Progress): { -readonly [Key in keyof Progress]: Progress[Key] } => ({
+  mode: self.mode,
+  match: self.match,
+  next: self.next,
+  paused: self.paused,
+  inflight: self.inflight,
+  inflightBytes: self.inflightBytes,
+  commitSent: self.commitSent,
+  awaited: self.awaited,
+  round: self.round,
+  answeredAt: self.answeredAt,
+  mark: self.mark,
+  stream: self.stream
+})
+
 /** The progress when the leader looks for the matching position again, starting at `next`. */
 export const probe = (self: Progress, next: Index): Progress => ({
   ...self,
@@ -163,31 +182,24 @@ export const accepted = (self: Progress, match: Index): Progress => {
     bytes -= append.bytes
     done += 1
   }
-  return {
-    mode: self.mode,
-    match: known,
-    next: Math.max(self.next, known + 1),
-    paused: self.paused,
-    inflight: done === 0 ? self.inflight : self.inflight.slice(done),
-    inflightBytes: bytes,
-    commitSent: self.commitSent,
-    awaited: self.awaited,
-    round: self.round,
-    answeredAt: self.answeredAt,
-    mark: self.mark,
-    stream: undefined
-  }
+  const progress = copy(self)
+  progress.match = known
+  progress.next = Math.max(self.next, known + 1)
+  progress.inflight = self.inflight.slice(done)
+  progress.inflightBytes = bytes
+  return progress
 }
 
 /** The progress after an append was sent. `last` is the index of its last entry. */
 export const sent = (self: Progress, last: Index, bytes: number, commit: Index): Progress => {
-  if (self.mode === "Probe") return { ...self, paused: true, commitSent: commit }
-  if (last < self.next) return { ...self, commitSent: commit }
-  return {
-    ...self,
-    next: last + 1,
-    inflight: [...self.inflight, { last, bytes }],
-    inflightBytes: self.inflightBytes + bytes,
-    commitSent: commit
+  const progress = copy(self)
+  progress.commitSent = commit
+  if (self.mode === "Probe") {
+    progress.paused = true
+  } else if (last >= self.next) {
+    progress.next = last + 1
+    progress.inflight = [...self.inflight, { last, bytes }]
+    progress.inflightBytes += bytes
   }
+  return progress
 }

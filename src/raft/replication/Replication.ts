@@ -13,13 +13,10 @@ import type { Append, AppendAccepted, AppendRejected, HeartbeatResponse } from "
 import * as SnapshotSending from "../snapshots/SnapshotSending.js"
 import type { State } from "../State.js"
 import type { Draft, Step } from "../Step.js"
+import { setProgress } from "../Step.js"
 import * as Steps from "../Step.js"
 import type { Progress } from "./Progress.js"
 import * as Progresses from "./Progress.js"
-
-const setProgress = (next: Draft, peer: NodeId, progress: Progress): void => {
-  next.progress = { ...next.progress, [peer]: progress }
-}
 
 const windowIsOpen = (next: Draft, { inflight, inflightBytes }: Progress): boolean =>
   inflight.length < next.config.limits.inflightAppends &&
@@ -99,8 +96,10 @@ export const sendCommit = (step: Step): void => {
  */
 export const awaitCommit = ({ next }: Step, peer: NodeId, index: Index): void => {
   if (!Object.hasOwn(next.progress, peer)) return
-  const progress = next.progress[peer]!
-  if (progress.awaited < index) setProgress(next, peer, { ...progress, awaited: index })
+  if (next.progress[peer]!.awaited >= index) return
+  const progress = Progresses.copy(next.progress[peer]!)
+  progress.awaited = index
+  setProgress(next, peer, progress)
 }
 
 /**
@@ -222,7 +221,8 @@ export const heartbeatAnswered = (step: Step, from: NodeId, answer: HeartbeatRes
     setProgress(next, from, Progresses.probe(progress, answer.verifiedTo + 1))
     return replicateTo(step, from)
   }
-  const unmarked: Progress = { ...progress, mark: undefined }
+  const unmarked = Progresses.copy(progress)
+  unmarked.mark = undefined
   const silent = progress.match === mark.match && mark.match < mark.next - 1
   setProgress(next, from, silent ? sendAppend(step, from, unmarked, []) : unmarked)
 }

@@ -33,7 +33,7 @@ export const retryAfter = ({ config, now }: State, failures: number): number =>
 export const POSTPONED_GROWTH = 2
 
 const change = (next: Draft, fields: Partial<Snapshotting>): void => {
-  next.snapshots = { ...next.snapshots, ...fields }
+  next.snapshots = Object.assign({}, next.snapshots, fields)
 }
 
 /**

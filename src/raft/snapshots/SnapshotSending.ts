@@ -54,7 +54,7 @@ const canSendChunk = (next: Draft, stream: Stream): boolean => {
 const proceed = (step: Step, peer: NodeId, progress: Progress, stream: Stream): void => {
   const { next } = step
   const sent = send(step, peer, { ...progress, stream })
-  next.progress = { ...next.progress, [peer]: sent }
+  Steps.setProgress(next, peer, sent)
 }
 
 /**
@@ -135,7 +135,7 @@ export const unreachable = (step: Step, peer: NodeId, progress: Progress): void 
   if (stream === undefined) return
   const offset = Math.min(stream.acknowledged, Math.max(0, stream.snapshot.sizeBytes - 1))
   const probing = probe(stream, offset, next.now)
-  next.progress = { ...next.progress, [peer]: { ...progress, stream: probing } }
+  Steps.setProgress(next, peer, { ...progress, stream: probing })
 }
 
 /** Restarts the transfers of older snapshots with the latest one, which has just become durable. */
@@ -144,7 +144,7 @@ export const supersede = (step: Step): void => {
   for (const peer of Steps.followers(next)) {
     const progress = next.progress[peer]
     if (progress?.stream === undefined) continue
-    next.progress = { ...next.progress, [peer]: begin(step, peer, progress) }
+    Steps.setProgress(next, peer, begin(step, peer, progress))
   }
 }
 
@@ -160,5 +160,5 @@ export const notSent = (step: Step, { snapshot, to }: ChunkNotSent): void => {
   }
   const probing = probe(progress.stream, progress.stream.acknowledged, next.now)
   const waiting: Stream = { ...probing, isAwaiting: true }
-  next.progress = { ...next.progress, [to]: { ...progress, stream: waiting } }
+  Steps.setProgress(next, to, { ...progress, stream: waiting })
 }

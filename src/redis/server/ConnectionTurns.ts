@@ -4,6 +4,7 @@
  * loop. So a client that sends a hundred thousand requests at once, or thousands of clients, do not
  * delay other clients or the messages between nodes.
  */
+import { performance } from "node:perf_hooks"
 import type { Store } from "../../kv/store/Store.js"
 import type { RedisConnection } from "./RedisConnection.js"
 
@@ -56,10 +57,12 @@ export class ConnectionTurns {
     const ready = this.#ready
     let taken = 0
     // A turn can schedule further connections, which are added at the end of `ready`.
-    while (taken < ready.length && !this.isOver(performance.now())) {
+    while (taken < ready.length) {
+      const nowMillis = performance.now()
+      if (this.isOver(nowMillis)) break
       const connection = ready[taken++]!
       connection.scheduled = false
-      connection.turn()
+      connection.turn(nowMillis)
     }
     this.#ready = ready.slice(taken)
     this.#isScheduled = this.#ready.length > 0

@@ -12,17 +12,17 @@ export interface PendingReply {
   /** The outcome; undefined while the reply is pending. */
   outcome: Outcome | undefined
   /** For a completed write: number of clients that received each message that it published. */
-  receivers?: ReadonlyArray<number>
+  receivers: ReadonlyArray<number> | undefined
   /**
    * For a completed transaction: the long replies, which are not part of its encoded answer
    * (kv/replies/DeferredReply.ts).
    */
-  deferred?: ReadonlyArray<DeferredReply>
+  deferred: ReadonlyArray<DeferredReply> | undefined
   /**
    * Number of push messages that were queued when the outcome became known. They are written before
    * the reply.
    */
-  pushes?: number
+  pushes: number
 }
 
 /**
@@ -36,8 +36,16 @@ export interface Computed {
 
 export type Outcome = WriteOutcome | ReadOutcome | Computed
 
+/** Creates a pending reply. All have the same object shape, so that V8 reads them faster. */
+export const pendingReply = (outcome: Outcome | undefined, pushes = 0): PendingReply => ({
+  outcome,
+  receivers: undefined,
+  deferred: undefined,
+  pushes
+})
+
 /** The pending reply of requests that do not have to wait. */
-export const IMMEDIATE: PendingReply = { outcome: { _tag: "Readable" } }
+export const IMMEDIATE: PendingReply = pendingReply({ _tag: "Readable" })
 
 /** The pending reply of requests that are not started because the server is stopping. */
-export const STOPPING: PendingReply = { outcome: { _tag: "Refused", reason: "Stopping" } }
+export const STOPPING: PendingReply = pendingReply({ _tag: "Refused", reason: "Stopping" })

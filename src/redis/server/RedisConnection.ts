@@ -22,13 +22,14 @@
  * written take up memory.
  */
 import type { Socket } from "node:net"
+import { performance } from "node:perf_hooks"
 import type { ReadMode } from "../../node/Node.js"
 import * as Resp from "../../wire/Resp.js"
 import type { Client, Words } from "../commands/RedisCommand.js"
 import * as RedisCommands from "../commands/RedisCommands.js"
 import * as RedisSubscribeCommands from "../commands/RedisSubscribeCommands.js"
 import * as ConnectedClient from "../state/ConnectedClient.js"
-import { IMMEDIATE, STOPPING } from "./PendingReply.js"
+import { IMMEDIATE, pendingReply, STOPPING } from "./PendingReply.js"
 import type { Outcome, PendingReply } from "./PendingReply.js"
 import { RedisOutput } from "./RedisOutput.js"
 import { redirected } from "./RedisRedirection.js"
@@ -54,8 +55,9 @@ export class RedisConnection {
   /** A parsed request that must wait until earlier ones are answered. */
   private held: Request | undefined
   private readonly output: RedisOutput
-  /** The pending reply that all reads of this turn with the same read mode share. */
-  private readonly pendingReads = new Map<ReadMode, PendingReply>()
+  /** The pending reply that consecutive reads of this turn share, if they have `sharedMode`. */
+  private sharedRead: PendingReply | undefined
+  private sharedMode: ReadMode = "linearizable"
   /** The time, read when a turn begins and after each operation that may be slow. */
   private nowMillis = 0
   /**
@@ -75,6 +77,7 @@ export class RedisConnection {
    * answered.
    */
   private draining = false
+  private paused = false
   private ended = false
   private closed = false
 
@@ -98,7 +101,7 @@ export class RedisConnection {
       user: shared.server.users.initial
     })
     this.unanswered = new UnansweredRequests(this.client, shared.server, () => this.output.pushes)
-    socket.on("data", (chunk: Buffer) => {
+    socket.on("data", (chunk: Uint8Array) => {
       if (this.draining) return
       this.client.lastReceivedAtMillis = Date.now()
       shared.server.totals.inputBytes += chunk.length
@@ -124,10 +127,10 @@ export class RedisConnection {
   }
 
   /** Processes requests as far as possible, and schedules another turn for the rest. */
-  turn(): void {
+  turn(nowMillis = performance.now()): void {
     if (this.closed) return
     const { turns } = this.shared
-    if (turns.isOver(performance.now()) || this.process()) {
+    if (turns.isOver(nowMillis) || this.process(nowMillis)) {
       this.stalled = true
       turns.schedule(this)
     }
@@ -138,20 +141,22 @@ export class RedisConnection {
    * Starts requests and writes replies until there is nothing more to do, or until the time is up.
    * Returns whether the time was up first.
    */
-  private process(): boolean {
+  private process(nowMillis: number): boolean {
     const { client, output, shared: { out, turns } } = this
-    this.nowMillis = performance.now()
+    this.nowMillis = nowMillis
     out.protocol = client.protocol
-    let hasProgress = true
+    let mayContinue = true
     let hasMore = false
-    while (hasProgress && !hasMore) {
+    while (mayContinue && !hasMore) {
       const started = this.startRequests()
       const answered = this.writeReplies()
+      const isFull = !output.hasRoom
       if (out.length >= OUTPUT_LIMIT_BYTES) output.send()
-      hasProgress = started || answered
-      hasMore = hasProgress && turns.isOver(performance.now())
+      // Another pass can do more only if requests or replies had to wait in this one.
+      mayContinue = (started || answered) && (this.stalled || isFull)
+      hasMore = mayContinue && turns.isOver(performance.now())
     }
-    this.pendingReads.clear()
+    this.sharedRead = undefined
     if (!output.flush()) this.socket.destroy()
     else if (!hasMore && this.isFinished()) this.socket.destroySoon()
     return hasMore
@@ -180,7 +185,7 @@ export class RedisConnection {
       const isUnknown = request.kind === "Write" || request.kind === "Task"
       pending.outcome ??= isUnknown ? { _tag: "UnknownOutcome" } : STOPPING.outcome
     }
-    if (!this.shared.server.store.isChanging) this.process()
+    if (!this.shared.server.store.isChanging) this.process(performance.now())
     if (this.isFinished() && this.socket.writableLength === 0) this.socket.destroySoon()
     else this.socket.destroy()
   }
@@ -224,7 +229,7 @@ export class RedisConnection {
    */
   private immediate(): PendingReply {
     const { pushes } = this.output
-    return pushes === 0 ? IMMEDIATE : { ...IMMEDIATE, pushes }
+    return pushes === 0 ? IMMEDIATE : pendingReply(IMMEDIATE.outcome, pushes)
   }
 
   private wait(request: Request, pending: PendingReply): void {
@@ -243,9 +248,9 @@ export class RedisConnection {
     const reads = request.reads ?? this.client.reads
     const encoded = request.encoded ?? request.encode?.()
     const { node, server, turns } = this.shared
-    const shared = kind === "Read" ? this.pendingReads.get(reads) : undefined
+    const shared = kind === "Read" && reads === this.sharedMode ? this.sharedRead : undefined
     if (shared !== undefined) return shared
-    const pending: PendingReply = { outcome: undefined }
+    const pending = pendingReply(undefined)
     const resolve = (outcome: Outcome) => {
       pending.outcome = outcome
       pending.pushes = this.output.pushes
@@ -254,7 +259,8 @@ export class RedisConnection {
     if (command?.kind === "Task") {
       command.begin(words, this.client, server, (write) => resolve({ _tag: "Computed", write }))
     } else if (encoded === undefined) {
-      this.pendingReads.set(reads, pending)
+      this.sharedRead = pending
+      this.sharedMode = reads
       node.read(resolve, reads)
     } else {
       const before = this.unanswered.beforeNext()
@@ -350,7 +356,7 @@ export class RedisConnection {
     // A read is executed now, unless it was executed early, just before a later write was applied.
     const isRead = request.kind === "Read" && pending.outcome?._tag !== "Computed"
     const isNow = isRead || request.isBarrier === true
-    output.writePushes(isNow ? Infinity : pending.pushes ?? 0)
+    output.writePushes(isNow ? Infinity : pending.pushes)
     output.begin(RedisReply.write(request, pending, out, client, server))
   }
 
@@ -372,7 +378,8 @@ export class RedisConnection {
 
   private updateReading(): void {
     const full = this.stalled && this.parser.bufferedBytes > INPUT_LIMIT_BYTES
-    if (full === this.socket.isPaused()) return
+    if (full === this.paused) return
+    this.paused = full
     if (full) this.socket.pause()
     else this.socket.resume()
   }

@@ -7,6 +7,7 @@
  */
 import type { Socket } from "node:net"
 import type { Steps } from "../../kv/replies/Steps.js"
+import * as DirectSockets from "../../live/DirectSockets.js"
 import * as RespReply from "../../wire/RespReply.js"
 import type { WriteReply } from "../commands/RedisCommand.js"
 import { PushQueue } from "./PushQueue.js"
@@ -15,6 +16,7 @@ import type { Shared } from "./ServerContext.js"
 
 export class RedisOutput {
   readonly #socket: Socket
+  readonly #writeBytes: (bytes: Uint8Array) => void
   readonly #shared: Shared
   readonly #pushes = new PushQueue()
   /** The remaining steps of the reply that is being written; undefined between two replies. */
@@ -26,6 +28,7 @@ export class RedisOutput {
 
   constructor(socket: Socket, shared: Shared) {
     this.#socket = socket
+    this.#writeBytes = DirectSockets.writerOf(socket)
     this.#shared = shared
   }
 
@@ -93,10 +96,9 @@ export class RedisOutput {
     this.writePushes(Infinity)
     this.send()
     const { written } = this.#pushes
-    const waitingBytes = this.#socket.writableLength + (this.#afterReply?.length ?? 0)
-    const isTooMuch = written > this.#writtenBefore && waitingBytes > PUSHED_LIMIT_BYTES
+    if (written === this.#writtenBefore) return true
     this.#writtenBefore = written
-    return !isTooMuch
+    return this.#socket.writableLength + (this.#afterReply?.length ?? 0) <= PUSHED_LIMIT_BYTES
   }
 
   /** Discards all output, because the connection is closed. */
@@ -119,7 +121,7 @@ export class RedisOutput {
     totals.outputBytes += writer.length
     totals.outputs++
     const parts = writer.written()
-    if (parts.length === 1) return void this.#socket.write(parts[0]!)
+    if (parts.length === 1) return this.#writeBytes(parts[0]!)
     this.#socket.cork()
     for (const part of parts) this.#socket.write(part)
     this.#socket.uncork()

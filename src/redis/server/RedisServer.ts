@@ -8,9 +8,9 @@ import * as Net from "node:net"
 import type { Listener } from "../../kv/store/Events.js"
 import * as HashOrderedMap from "../../kv/store/HashOrderedMap.js"
 import type { Store } from "../../kv/store/Store.js"
+import * as DirectSockets from "../../live/DirectSockets.js"
 import { Endpoints } from "../../live/Endpoints.js"
 import type { Endpoint } from "../../live/Endpoints.js"
-import * as SharedReads from "../../live/SharedReads.js"
 import { codeOf } from "../../live/SystemError.js"
 import * as Warnings from "../../live/Warnings.js"
 import { Cache } from "../../node/Cache.js"
@@ -215,7 +215,7 @@ const make = (
       keepAlive: true,
       keepAliveInitialDelay: KEEP_ALIVE_MILLIS
     }, (accepted) => {
-      const socket = SharedReads.adopt(accepted)
+      const socket = DirectSockets.adopt(accepted)
       if (connections.size >= connectionsLimit) {
         totals.rejectedConnections++
         reject(socket)

@@ -6,6 +6,7 @@
 import type { Before } from "../../node/Node.js"
 import { Pipeline } from "../../node/requests/Pipeline.js"
 import type { Client, Server } from "../commands/RedisCommand.js"
+import { pendingReply } from "./PendingReply.js"
 import type { PendingReply } from "./PendingReply.js"
 import type { Request } from "./RedisRequest.js"
 
@@ -42,7 +43,7 @@ export interface Waiting {
  * The outcome of a read that can no longer be executed: it had to run just before a later write,
  * but this node received the write as part of a snapshot.
  */
-const MISSED: PendingReply = { outcome: { _tag: "Refused", reason: "Behind" } }
+const MISSED: PendingReply = pendingReply({ _tag: "Refused", reason: "Behind" })
 
 export class UnansweredRequests extends Pipeline<Waiting> {
   readonly #client: Client
@@ -130,7 +131,7 @@ export class UnansweredRequests extends Pipeline<Waiting> {
       this.#keptBytes -= bytes
       return give(out)
     }
-    read.pending = { outcome: { _tag: "Computed", write }, pushes: this.#pushes() }
+    read.pending = pendingReply({ _tag: "Computed", write }, this.#pushes())
   }
 }
 

@@ -3,6 +3,7 @@
  * and settings, and what the client has said about itself, such as its name.
  */
 import type { Socket } from "node:net"
+import { descriptorOf } from "../../live/DirectSockets.js"
 import type { ReadMode } from "../../node/Node.js"
 import type { Protocol, Writer } from "../../wire/RespReply.js"
 import type { ClientCaching } from "./ClientCaching.js"
@@ -73,19 +74,23 @@ export interface Client {
   caching: ClientCaching | undefined
 }
 
-/** The file descriptor of a socket; -1 if it has none. Node.js has no documented way to read it. */
-const descriptorOf = (socket: Socket): number => {
-  const handle: unknown = Reflect.get(socket, "_handle")
-  const isOpen = typeof handle === "object" && handle !== null && "fd" in handle
-  return isOpen && typeof handle.fd === "number" ? handle.fd : -1
-}
-
-/** The state of a new connection. */
+/**
+ * The state of a new connection. The fields are listed, because with a spread V8 gives each client
+ * an object shape of its own, which makes every request slower.
+ */
 export const make = (
   socket: Socket,
-  given: Pick<Client, "id" | "kill" | "usage" | "push" | "reads" | "user">
+  { id, kill, push, reads, usage, user }: Pick<
+    Client,
+    "id" | "kill" | "usage" | "push" | "reads" | "user"
+  >
 ): Client => ({
-  ...given,
+  id,
+  kill,
+  push,
+  reads,
+  usage,
+  user,
   descriptor: () => descriptorOf(socket),
   address: () => `${socket.remoteAddress}:${socket.remotePort}`,
   localAddress: () => `${socket.localAddress}:${socket.localPort}`,

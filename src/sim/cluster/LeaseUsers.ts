@@ -89,13 +89,13 @@ export class LeaseUsers {
       }
     })
 
-  get #isOver(): boolean {
+  #isOver(): boolean {
     return this.#world.nowMicros >= this.#world.scenario.safetyMicros
   }
 
   #run(user: LeaseUser, embedding: Embedding): Effect.Effect<void> {
     return Effect.gen(this, function*() {
-      while (!this.#isOver) {
+      while (!this.#isOver()) {
         if (embedding.node.features.level() < Levels.LEASES) {
           yield* Effect.sleep(LEVEL_POLL_MILLIS)
           continue

@@ -13,7 +13,7 @@ import { LOST } from "../../kv/store/ChangeHistory.js"
 import { ChangeReader, placeOf } from "../../kv/store/ChangeReader.js"
 import type { Change, Position } from "../../kv/store/ChangeReader.js"
 import type { Store } from "../../kv/store/Store.js"
-import { Hash } from "../../kv/values/Hash.js"
+import { isString } from "../../kv/values/Types.js"
 import type { Application } from "../Application.js"
 import type { Host } from "../cluster/Host.js"
 import type { Replica } from "../cluster/ReplicaWatch.js"
@@ -199,7 +199,7 @@ const difference = (copy: ReadonlyMap<Key, Copied>, store: Store): string | unde
   let count = 0
   for (const record of store.keys.all()) {
     const { name, revision, value } = record
-    if (store.isExpired(record) || value instanceof Hash) continue
+    if (store.isExpired(record) || !isString(value)) continue
     count++
     const copied = copy.get(name)
     if (copied === undefined) return `lacks ${name}`

@@ -4,6 +4,7 @@ import * as Machine from "../../../src/kv/Machine.js"
 import * as Store from "../../../src/kv/store/Store.js"
 import type { Client, Runnable, Server } from "../../../src/redis/commands/RedisCommand.js"
 import * as RedisCommands from "../../../src/redis/commands/RedisCommands.js"
+import { pendingReply } from "../../../src/redis/server/PendingReply.js"
 import * as RedisRequest from "../../../src/redis/server/RedisRequest.js"
 import {
   KEPT_LIMIT_BYTES,
@@ -21,7 +22,7 @@ const waitingFor = (line: string): Waiting => {
   const request = requestOf(line)
   return {
     request,
-    pending: { outcome: undefined },
+    pending: pendingReply(undefined),
     sinceMillis: 0,
     isRead: request.kind === "Read",
     heldBytes: RedisRequest.heldBytes(request),

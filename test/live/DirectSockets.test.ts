@@ -1,14 +1,14 @@
 import { expect, it } from "@effect/vitest"
 import { once } from "node:events"
 import * as Net from "node:net"
-import * as SharedReads from "../../src/live/SharedReads.js"
+import * as DirectSockets from "../../src/live/DirectSockets.js"
 
 const listen = async () => {
   const server = Net.createServer({ allowHalfOpen: true, pauseOnConnect: true })
   server.listen(0, "127.0.0.1")
   await once(server, "listening")
   const { port } = server.address() as Net.AddressInfo
-  return { server, connect: () => SharedReads.connect({ host: "127.0.0.1", port }) }
+  return { server, connect: () => DirectSockets.connect({ host: "127.0.0.1", port }) }
 }
 
 const echo = (socket: Net.Socket): void => {
@@ -30,7 +30,7 @@ const text = (name: string) =>
 
 it("connections that read at the same time each receive their own bytes", async () => {
   const { connect, server } = await listen()
-  server.on("connection", (accepted) => echo(SharedReads.adopt(accepted)))
+  server.on("connection", (accepted) => echo(DirectSockets.adopt(accepted)))
   const names = ["a", "b", "c", "d"]
   const echoes = await Promise.all(names.map((name) => {
     const socket = connect()
@@ -47,16 +47,16 @@ it("a paused connection delivers nothing until it is resumed", async () => {
   const open = async () => {
     const client = connect()
     const [accepted] = await once(server, "connection")
-    return { client, accepted: SharedReads.adopt(accepted) }
+    return { client, accepted: DirectSockets.adopt(accepted) }
   }
   const [paused, other] = [await open(), await open()]
   const pieces: Array<unknown> = []
-  paused.accepted.on("data", (piece) => pieces.push(String(piece)))
+  paused.accepted.on("data", (piece) => pieces.push(String(Buffer.from(piece))))
   paused.accepted.pause()
   paused.client.write("one")
   // The other connection is served meanwhile, although its bytes were sent later.
   other.client.write("two")
-  expect(String(await once(other.accepted, "data"))).toBe("two")
+  expect(String(Buffer.concat(await once(other.accepted, "data")))).toBe("two")
   expect(pieces).toEqual([])
   paused.accepted.resume()
   await once(paused.accepted, "data")
@@ -71,6 +71,44 @@ it("a paused connection delivers nothing until it is resumed", async () => {
 
 it("without a handle to take over, the accepted connection is used as it is", async () => {
   const accepted = new Net.Socket()
-  expect(SharedReads.adopt(accepted)).toBe(accepted)
+  expect(DirectSockets.adopt(accepted)).toBe(accepted)
   expect(accepted.isPaused()).toBe(false)
+})
+
+it("writes arrive in order, before the connection is open and when it is full", async () => {
+  const { connect, server } = await listen()
+  const client = connect()
+  const write = DirectSockets.writerOf(client)
+  const sent = [text("early")]
+  write(sent[0]!)
+  const [[accepted]] = await Promise.all([once(server, "connection"), once(client, "connect")])
+  const reader = DirectSockets.adopt(accepted)
+  const received = all(reader)
+  await new Promise((flushed) => client.write("", flushed))
+  // The other end cannot read during this loop.
+  for (let at = 0; at < 1_000 && client.writableLength < 1_000_000; at++) {
+    sent.push(text(`${at}:`))
+    write(sent.at(-1)!)
+  }
+  expect(client.writableLength).toBeGreaterThan(0)
+  client.end()
+  expect((await received).equals(Buffer.concat(sent))).toBe(true)
+  reader.destroy()
+  server.close()
+})
+
+it("a write to a closed socket does not reach the next owner of its descriptor", async () => {
+  const { connect, server } = await listen()
+  server.on("connection", (accepted) => echo(DirectSockets.adopt(accepted)))
+  const closed = connect().on("error", () => {})
+  await once(closed, "connect")
+  const write = DirectSockets.writerOf(closed)
+  write(Buffer.from("first"))
+  await once(closed, "data")
+  closed.destroy()
+  const next = connect()
+  await once(next, "connect")
+  write(Buffer.from("late"))
+  expect(String(await all(next.end("own")))).toBe("own")
+  server.close()
 })
