@@ -8,7 +8,13 @@ import * as Raftcache from "./Raftcache.mjs"
 export const start = async (folder, fsync) => {
   if (await Processes.ask("redis-server", ["--version"]) === undefined) return undefined
   const [port] = await Processes.freePorts(1)
-  const words = Processes.flags({ port, save: "", appendonly: "yes", appendfsync: fsync })
+  const words = Processes.flags({
+    bind: "127.0.0.1",
+    port,
+    save: "",
+    appendonly: "yes",
+    appendfsync: fsync
+  })
   const server = Processes.start(
     "redis-server",
     [...words, "--dir", folder, "--loglevel", "warning"]

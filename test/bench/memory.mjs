@@ -58,7 +58,13 @@ const folder = mkdtempSync(join(tmpdir(), "raftcache-memory-"))
 const memoryOfRedis = async () => {
   if (await Processes.ask("redis-server", ["--version"]) === undefined) return undefined
   const [port] = await Processes.freePorts(1)
-  const words = Processes.flags({ port, save: "", appendonly: "no", loglevel: "warning" })
+  const words = Processes.flags({
+    bind: "127.0.0.1",
+    port,
+    save: "",
+    appendonly: "no",
+    loglevel: "warning"
+  })
   const redis = Processes.start("redis-server", [...words, "--dir", folder])
   await Processes.eventually(() => Raftcache.sendTo(port, "PING"))
   await Writer.writeAll({ port }, { count: keys, nameOf, value })

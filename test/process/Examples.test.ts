@@ -58,7 +58,7 @@ interface Servers {
 const startRedis = async (context: TestContext, reserved?: number): Promise<Servers> => {
   Tool.need(context, "redis-server")
   const port = reserved ?? (await freePorts(1))[0]
-  const words = ["--port", String(port), "--save", "", "--appendonly", "no"]
+  const words = ["--bind", "127.0.0.1", "--port", String(port), "--save", "", "--appendonly", "no"]
   const program = new Program(words, { command: "redis-server", workingFolder: temporaryFolder() })
   await program.said(/Ready to accept connections/)
   return { ports: [port!], connect: () => RespClient.connect(port!), disturb: async () => {} }
