@@ -43,6 +43,7 @@ const make = (folder: string): Effect.Effect<Disk["Type"], DiskError, Scope.Scop
     yield* FolderLock.acquire(folder)
     const directory = yield* Effect.acquireRelease(openDirectory(folder), close)
     const { onHandle, release } = yield* makeHandles(folder)
+    // Each sync needs a path, and `Path.join` is slow.
     const pathOf = (file: string) => folder + Path.sep + file
     const read = (file: string) =>
       attempt<Uint8Array>("read", file, (done) => readWhole(pathOf(file), done))

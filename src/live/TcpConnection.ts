@@ -22,7 +22,7 @@ export const SILENCE_LIMIT_PINGS = 5
 
 /**
  * Maximum size of a payload that is copied behind its header, so that the frame takes a single
- * write.
+ * write. Such a frame still fits into a shared buffer (wire/Frame.ts).
  */
 export const JOIN_LIMIT_BYTES = 16_000
 

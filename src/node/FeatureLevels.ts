@@ -2,7 +2,8 @@
  * Tracks which feature level each member supports (raft/FeatureLevel.ts). The leader raises the
  * level in force as soon as all members are connected and support a higher one. It waits for
  * disconnected members, because one of them might return with an older version, which the others
- * would then refuse.
+ * would then refuse. It also waits while a removed node with an older version is connected and
+ * still receives the log (raft/membership/Followers.ts), so that it can learn of its removal.
  */
 import * as Configurations from "../raft/Configuration.js"
 import type { NodeId, PeerIntroduced } from "../raft/Event.js"
@@ -59,7 +60,8 @@ export class FeatureLevels {
     const common = Math.min(
       ...Configurations.members(state.configuration).map((id) =>
         this.#highestOf(id, state) ?? FeatureLevel.FIRST
-      )
+      ),
+      ...Object.keys(state.parting).map((id) => this.#peers.get(id) ?? this.highest)
     )
     if (common > inForce) core.step({ _tag: "RaiseFeatureLevel", level: common })
   }

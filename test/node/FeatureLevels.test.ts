@@ -62,6 +62,16 @@ describe("the feature level", () => {
     }])
   })
 
+  it("is not raised while a removed node with an older version still receives the log", () => {
+    const levels = new FeatureLevels(NEWEST)
+    const state = { ...leader(), parting: { n4: { index: 1, until: 100 } } }
+    for (const peer of ["n2", "n3"]) introduce(levels, peer, NEWEST)
+    introduce(levels, "n4", FIRST)
+    assert.deepStrictEqual(raised(levels, state), [])
+    levels.lost("n4")
+    assert.deepStrictEqual(raised(levels, state), [{ _tag: "RaiseFeatureLevel", level: NEWEST }])
+  })
+
   it("is not raised above the highest level that the leader is configured for", () => {
     const levels = new FeatureLevels(FIRST)
     for (const peer of ["n2", "n3"]) introduce(levels, peer, NEWEST)

@@ -208,7 +208,7 @@ export class LogWriter {
 
   /** Updates `#tail` after `writes` have been written in a frame of `frameBytes`. */
   #written(writes: ReadonlyArray<Write>, next: Advanced, frameBytes: number): void {
-    // Name the fields: object spreads would take longer than the rest of a write.
+    // Name the fields: this runs for every batch, and object spreads are slow.
     const { beforeIndex, file, salt, sequence, sizeBytes } = this.#lastSegment()
     const grown = { sequence, file, salt, sizeBytes: sizeBytes + frameBytes, beforeIndex }
     const { formatVersion, segments } = this.#tail

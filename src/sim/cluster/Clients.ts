@@ -12,6 +12,7 @@ import type { Operation } from "../faults/Scenario.js"
 import { longestElectionTimeoutMillis } from "../faults/Scenario.js"
 import type { Call } from "../oracles/History.js"
 import { ReadOracle } from "../oracles/ReadOracle.js"
+import type { Known } from "../oracles/ReadOracle.js"
 import * as ClientPipeline from "./ClientPipeline.js"
 import type { Ending, Host } from "./Host.js"
 
@@ -155,13 +156,15 @@ export class Clients {
       this.#waiting.get(number)!.add(call)
       this.#expectAnswer(call, host)
       const onAnswer = this.#answerOnce(call)
-      this.#reads.invoked(call)
+      const known = this.#reads.invoked()
       pipeline.send(
         call.request,
         call.operation.reads,
         onAnswer,
         (outcome) =>
-          "_tag" in outcome ? this.#writeDone(call, outcome) : this.#readDone(call, host, outcome)
+          "_tag" in outcome
+            ? this.#writeDone(call, outcome)
+            : this.#readDone(call, host, known, outcome)
       )
       onAnswer(undefined)
     }
@@ -223,11 +226,14 @@ export class Clients {
     this.#waiting.get(call.node)!.add(call)
     this.#expectAnswer(call, host)
     const onAnswer = this.#answerOnce(call)
-    this.#reads.invoked(call)
+    const known = this.#reads.invoked()
     if (call.request.kind === "write") {
       node.write(call.request.bytes, (outcome) => onAnswer(() => this.#writeDone(call, outcome)))
     } else {
-      node.read((outcome) => onAnswer(() => this.#read(call, host, outcome)), call.operation.reads)
+      node.read(
+        (outcome) => onAnswer(() => this.#read(call, host, known, outcome)),
+        call.operation.reads
+      )
     }
     onAnswer(undefined)
   }
@@ -292,7 +298,7 @@ export class Clients {
     }
   }
 
-  #read(call: ClientCall, host: Host, outcome: ReadOutcome): void {
+  #read(call: ClientCall, host: Host, known: Known, outcome: ReadOutcome): void {
     if (outcome._tag === "Refused") return this.#refused(call, outcome.reason)
     const { node, replica } = host
     if (node === undefined || replica === undefined) return
@@ -300,11 +306,16 @@ export class Clients {
       this.#world.violate("whole-entries", `${this.#describe(call)} reads a partly applied entry`)
     }
     const answer = replica.machine.read(call.request.bytes)
-    this.#readDone(call, host, { answer, index: replica.appliedIndex })
+    this.#readDone(call, host, known, { answer, index: replica.appliedIndex })
   }
 
-  #readDone(call: ClientCall, { node }: Host, { answer, index }: ClientPipeline.ReadResult): void {
-    if (node !== undefined) this.#reads.returned(call, call.operation.reads, node.state(), index)
+  #readDone(
+    call: ClientCall,
+    { node }: Host,
+    known: Known,
+    { answer, index }: ClientPipeline.ReadResult
+  ): void {
+    if (node !== undefined) this.#reads.returned(known, call.operation.reads, node.state(), index)
     call.answer = answer
     call.index = index
     this.ackedReads += 1

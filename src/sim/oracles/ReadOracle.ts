@@ -18,28 +18,26 @@ export interface Known {
 
 export class ReadOracle {
   readonly #world: World
-  readonly #known = new WeakMap<object, Known>()
 
   constructor(world: World) {
     this.#world = world
   }
 
   /**
-   * Records what is committed when a read is requested. Must be called before `call` is sent to a
-   * node, and again before each retry.
+   * Returns what is committed when a read is sent to a node. Each attempt needs its own result,
+   * because a node may still answer an attempt after the client has made the next one.
    */
-  invoked(call: object): void {
-    this.#known.set(call, { ...this.#world.known })
+  invoked(): Known {
+    return { ...this.#world.known }
   }
 
   /**
    * Checks a read that a node answers. `state` is the state of the node, and `index` is the index
    * of the last command that the node has applied.
    */
-  returned(call: object, reads: Operation["reads"], state: State, index: number): void {
+  returned(known: Known, reads: Operation["reads"], state: State, index: number): void {
     StateMarks.markRead(this.#world.marks, reads, state)
-    const known = this.#known.get(call)
-    if (known === undefined || reads === "stale") return
+    if (reads === "stale") return
     if (index < known.index) {
       this.#world.violate(
         "recent-read",

@@ -24,11 +24,10 @@ const leading: State.State = {
 const violationOf = (reads: "lease" | "stale" | undefined, index: number, term = 1) => {
   const world = Scenarios.world()
   const oracle = new ReadOracle(world)
-  const call = {}
   Object.assign(world.known, { index: 5, term })
-  oracle.invoked(call)
+  const known = oracle.invoked()
   Object.assign(world.known, { index: 9, term: 9 })
-  oracle.returned(call, reads, leading, index)
+  oracle.returned(known, reads, leading, index)
   return world.violation?.oracle
 }
 
