@@ -116,7 +116,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/requests/Writes.ts",
     find: `    write.answer = undefined
     write.proposal`,
-    replace: `    this.#sent.delete(sequence)
+    replace: `    this.#sent.take(sequence)
     write.answer = undefined
     write.proposal`
   },

@@ -5,7 +5,7 @@
  */
 import type { Index, Term } from "../../raft/EntryId.js"
 import * as Log from "../../raft/Log.js"
-import type { Message } from "../../raft/Message.js"
+import type { Message, SnapshotChunk, SnapshotProgress } from "../../raft/Message.js"
 import type { World } from "../engine/World.js"
 import { nodeId } from "../faults/Scenario.js"
 import type { DurableState } from "./DurableState.js"
@@ -20,6 +20,8 @@ export class PromiseOracle {
   readonly #votes = new Map<string, string>()
   /** By term and follower: the last entry that the leader has sent, in an append or a snapshot. */
   readonly #sent = new Map<string, Index>()
+  /** By follower and last index of a snapshot: the end of the furthest chunk that it was sent. */
+  readonly #sentBytes = new Map<string, number>()
 
   constructor(
     world: World,
@@ -47,6 +49,7 @@ export class PromiseOracle {
       case "Append":
         return this.#leaderSent(to, message.term, message.prev.index + message.entries.length)
       case "SnapshotChunk":
+        this.#chunkSent(to, message)
         return this.#leaderSent(to, message.term, message.snapshot.id.index)
       case "AppendAccepted": {
         const { match, term } = message
@@ -69,6 +72,7 @@ export class PromiseOracle {
       case "AppendRejected":
       case "HeartbeatResponse":
       case "SnapshotProgress":
+        if (message._tag === "SnapshotProgress") this.#checkProgress(from, message)
         if (durable.hardState.term === message.term) return
         return this.#broken(from, `answers in term ${message.term}, but this term is not durable`)
       default:
@@ -91,6 +95,16 @@ export class PromiseOracle {
   #leaderSent(to: number, term: Term, last: Index): void {
     const key = `${term}/${to}`
     this.#sent.set(key, Math.max(this.#sent.get(key) ?? 0, last))
+  }
+
+  #chunkSent(to: number, { bytes, offset, snapshot }: SnapshotChunk): void {
+    const key = `${to}/${snapshot.id.index}`
+    this.#sentBytes.set(key, Math.max(this.#sentBytes.get(key) ?? 0, offset + bytes.length))
+  }
+
+  #checkProgress(from: number, { id, receivedBytes }: SnapshotProgress): void {
+    if (receivedBytes <= (this.#sentBytes.get(`${from}/${id.index}`) ?? 0)) return
+    this.#broken(from, `acknowledges ${receivedBytes} bytes of a snapshot, but was sent fewer`)
   }
 
   #checkVote(voter: number, candidate: number, term: Term): void {
