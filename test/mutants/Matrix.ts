@@ -122,7 +122,7 @@ each of them according to this page. \`--write\` writes the results into this pa
   faults, and random choices that are not the default.
 
 Y01 to Y50 were written without knowledge of the simulator. It found ${quick} of them within a minute each.
-It did not find Y02, Y10, Y16, Y26 and Y39, which are not in the table.
+It did not find Y02, Y16, Y26 and Y39, which are not in the table.
 
 ## Bugs that are not in the table
 
@@ -134,8 +134,6 @@ These single edits violate no invariant, because a second mechanism prevents the
 - A late append, or an old refusal, is taken for a conflict: the answer to a heartbeat repairs it.
 - A follower acknowledges its last entry, not the last one that it was sent (Y02): the first append of
   a leader begins right after the last common entry, so it removes all entries that differ.
-- After a refusal, writes are resent from the one after the refused write (Y10): a node resends all
-  writes when the oldest one makes no progress.
 - An entry is handed out twice to be applied: its session skips it.
 - A vote request restarts the election timer: the sender needs the more up-to-date log first.
 - Timeouts use the wall clock: jumps are cut off.

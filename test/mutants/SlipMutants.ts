@@ -77,6 +77,14 @@ const missedBefore: ReadonlyArray<Mutant> = [
       "if (index <= next.applied) Steps.reply(step, ref, { _tag: \"Readable\", index })\n  else",
     replace:
       "if (index <= next.applying) Steps.reply(step, ref, { _tag: \"Readable\", index })\n  else"
+  },
+  {
+    id: "Y10",
+    title: "After a refusal, writes are resent from the one after the refused write",
+    source: "analysis",
+    file: "node/requests/Writes.ts",
+    find: "Math.min(this.#cursor, sequence))",
+    replace: "Math.min(this.#cursor, sequence + 1))"
   }
 ]
 

@@ -17,6 +17,7 @@ import { nodeId } from "../faults/Scenario.js"
 import type { Start } from "../faults/Scenario.js"
 import type { SimNetwork } from "../network/SimNetwork.js"
 import type { Oracles } from "../oracles/Oracles.js"
+import { RetryOracle } from "../oracles/RetryOracle.js"
 import type { OnStep } from "../oracles/SnapshotOracle.js"
 import type { Replica } from "./ReplicaWatch.js"
 import * as ReplicaWatch from "./ReplicaWatch.js"
@@ -67,6 +68,6 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     heartbeatMillis,
     requestTimeoutMillis,
     limits,
-    step: ShellContract.step
+    step: new RetryOracle(world).watch(ShellContract.step)
   }).pipe(Layer.provide(Layer.merge(ports, machine)))
 }

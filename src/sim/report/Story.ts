@@ -219,6 +219,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "transfer-to-voter": "leadership is transferred only to a voter",
   "transfer-true": "a node is reported as the new leader only if it has been leader",
   "transfer-up-to-date": "leadership is transferred only to a node with the leader's whole log",
+  "retried-in-time": "a leader soon repeats a refused write or a lost chunk of a snapshot",
   "removed-is-no-member": "only a node that is not a member is told that it was removed",
   "snapshot-members": "a snapshot contains the members as of its last entry",
   "snapshot-is-needed":

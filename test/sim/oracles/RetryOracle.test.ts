@@ -1,0 +1,103 @@
+import { assert, describe, it } from "@effect/vitest"
+import type { Action } from "../../../src/raft/Action.js"
+import * as Configurations from "../../../src/raft/Configuration.js"
+import * as EntryId from "../../../src/raft/EntryId.js"
+import type { Event } from "../../../src/raft/Event.js"
+import * as Progress from "../../../src/raft/replication/Progress.js"
+import * as State from "../../../src/raft/State.js"
+import { RetryOracle } from "../../../src/sim/oracles/RetryOracle.js"
+import * as Scenarios from "../Scenarios.js"
+
+const TIMEOUT_TICKS = 10
+const bootstrap = Configurations.bootstrap(["n1", "n2"])
+const blank = State.boot(
+  {
+    id: "n1",
+    bootstrap,
+    electionTimeoutTicks: TIMEOUT_TICKS,
+    heartbeatTicks: 1,
+    seed: 1,
+    limits: State.defaultLimits
+  },
+  State.nothing
+)
+
+/** A leader whose steps have the results that the test gives them. */
+const makeLeader = () => {
+  const world = Scenarios.world()
+  const oracle = new RetryOracle(world)
+  let state: State.State = { ...blank, role: "Leader", term: 1 }
+  const step = (event: Event, changes: Partial<State.State> = {}, actions: Array<Action> = []) => {
+    state = oracle.watch(() => [{ ...state, ...changes }, actions])(state, event)[0]
+  }
+  return {
+    step,
+    tick: (count = 1) => step({ _tag: "Tick", count }, { now: state.now + count }),
+    violated: () => world.violation?.oracle
+  }
+}
+
+describe("a write that the leader has refused", () => {
+  const propose: Event = { _tag: "Propose", items: [{ ref: 1, bytes: Uint8Array.of(1) }] }
+  const refused = (changes: Partial<State.State> = {}) => {
+    const leader = makeLeader()
+    leader.step(propose, changes, [{ _tag: "Reply", ref: 1, outcome: { _tag: "Overloaded" } }])
+    leader.tick()
+    return leader
+  }
+
+  it("must be proposed again in the next tick", () => {
+    const leader = refused()
+    assert.isUndefined(leader.violated())
+    leader.tick()
+    assert.strictEqual(leader.violated(), "retried-in-time")
+  })
+
+  it("is done with when it has been proposed again", () => {
+    const leader = refused()
+    leader.step(propose)
+    leader.tick()
+    assert.isUndefined(leader.violated())
+  })
+
+  it("may wait while the leader writes to its disk", () => {
+    const leader = refused({ writes: [{ seq: 1, last: 1, since: 0 }] })
+    leader.tick()
+    assert.isUndefined(leader.violated())
+  })
+})
+
+describe("a transfer of a snapshot to a follower that answers heartbeats", () => {
+  const snapshot = { ...blank.snapshots.latest, id: EntryId.make(1, 5), sizeBytes: 100 }
+  const chunk: Action = {
+    _tag: "SendChunk",
+    to: "n2",
+    term: 1,
+    round: 1,
+    snapshot,
+    offset: 0,
+    lengthBytes: 10
+  }
+  const heartbeatResponse: Event = {
+    _tag: "Receive",
+    from: "n2",
+    message: { _tag: "HeartbeatResponse", term: 1, round: 1, verifiedTo: 0 }
+  }
+  const violatedAfter = (ticks: number, actions: Array<Action> = []) => {
+    const leader = makeLeader()
+    const progress = { n2: Progress.stream(Progress.unknown(1), snapshot, 0) }
+    leader.step(heartbeatResponse, { progress }, [chunk])
+    leader.tick(ticks)
+    leader.step(heartbeatResponse, {}, actions)
+    return leader.violated()
+  }
+
+  it("may stand still for less than an election timeout", () => {
+    assert.isUndefined(violatedAfter(TIMEOUT_TICKS - 1))
+  })
+
+  it("must then continue with a chunk", () => {
+    assert.strictEqual(violatedAfter(TIMEOUT_TICKS), "retried-in-time")
+    assert.isUndefined(violatedAfter(TIMEOUT_TICKS, [chunk]))
+  })
+})
