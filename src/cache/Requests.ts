@@ -253,7 +253,7 @@ export const ofService: Effect.Effect<Requests, never, CacheService.RaftCache> =
   }
 )
 
-/** Encodes a request. Strings must have one character for each byte, as a `Key` has. */
+/** Encodes a request. Strings must be Latin-1, like a `Key`: each character is one byte. */
 export const call = (...words: ReadonlyArray<string | Uint8Array>): Uint8Array =>
   Command.encodeCall(Command.words(...words))
 

@@ -88,7 +88,7 @@ const MEMORY = 10
  */
 const CALLS_PIECE_BYTES = 16 * 1024
 
-/** Makes the arguments of a request. Strings must have one character for each byte. */
+/** Makes the arguments of a request. Strings must be Latin-1: each character is one byte. */
 export const words = (...all: ReadonlyArray<string | Uint8Array>): Words =>
   all.map((word) => typeof word === "string" ? Latin1.encode(word) : word)
 

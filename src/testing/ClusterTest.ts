@@ -217,7 +217,7 @@ const seedsOf = ({ seed, seeds }: RunOptions): readonly [from: number, to: numbe
   if (one !== undefined) return [checkedSeed(one), one]
   const [from, to] = typeof seeds === "object" ? seeds : [1, seeds ?? 1]
   if (checkedSeed(from) <= checkedSeed(to)) return [from, to]
-  throw new RangeError(`there are no seeds from ${from} to ${to}`)
+  throw new RangeError(`the first seed (${from}) must not be greater than the last (${to})`)
 }
 
 /** Runs the test once. */

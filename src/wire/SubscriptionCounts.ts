@@ -12,7 +12,7 @@ export type Kind = "channel" | "pattern" | "shard"
 
 export interface SubscriptionCount {
   readonly kind: Kind
-  /** One character for each byte. */
+  /** Latin-1: each character is one byte. */
   readonly name: string
   /** 0 when no client subscribes to it any more. */
   readonly clients: number

@@ -454,7 +454,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "array",
     "6.0.0",
     readFields,
-    "Returns integers of any length from a string value.",
+    "Returns integer bit fields of a string value.",
     { values: FIELDS, featureLevel: 4 }
   ),
   write(
@@ -464,7 +464,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "array",
     "3.2.0",
     changeFields,
-    "Returns, sets and increments integers of any length in a string value.",
+    "Returns, sets and increments integer bit fields of a string value.",
     {
       flags: ["write", "denyoom"],
       access: "RW access update variable_flags",

@@ -27,10 +27,10 @@ const LEASE = "l"
 /** Prefix for the names of claims, the leases of keys. */
 const CLAIM = "k"
 
-/** The log's name for an application's lease. `name` has one character for each byte. */
+/** Returns the name that an application's lease has in the log. `name` is a Latin-1 string. */
 export const nameOf = (name: string): string => LEASE + name
 
-/** The log's name for the claim of a key. */
+/** Returns the name that the claim of a key has in the log. */
 export const claimOf = (key: Key): string => CLAIM + key
 
 export interface Holder {

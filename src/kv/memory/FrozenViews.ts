@@ -12,7 +12,7 @@ export interface View {
    */
   readonly upTo: number
   /**
-   * The view no longer shows keys whose place, the hash of their name, is less than this. Raised by
+   * The view no longer shows keys whose place (the hash of the name) is less than this. Raised by
    * a reader that goes through the keys in order, such as a snapshot.
    */
   from: number

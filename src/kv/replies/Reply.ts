@@ -16,7 +16,7 @@ export interface Reply {
   readonly error: (text: string) => void
   readonly integer: (value: Integer) => void
   readonly bulk: (value: Uint8Array) => void
-  /** A bulk string, given with one character for each byte. */
+  /** A bulk string, given as Latin-1: each character is one byte. */
   readonly text: (value: string) => void
   /** A number with a fraction, written in decimal. */
   readonly double: (text: string) => void

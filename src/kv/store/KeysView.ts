@@ -36,14 +36,14 @@ export class KeysView {
   }
 
   /**
-   * All keys whose place, the hash of the name, is at least `place`. Ordered by place, then by
+   * All keys whose place (the hash of the name) is at least `place`. Ordered by place, then by
    * name.
    */
   *all(place = 0): Generator<KeyRecord, undefined> {
     for (const ref of this.index.refsFrom(place)) yield new KeyRecord(this, ref)
   }
 
-  /** Like `all`, but also yields the name of each key and its place, the hash of the name. */
+  /** Like `all`, but also yields the name of each key and its place (the hash of the name). */
   *inOrder(place = 0): Generator<Placed<Key, KeyRecord>, undefined> {
     for (const record of this.all(place)) {
       yield { place: record.place, name: record.name, held: record }
@@ -51,7 +51,7 @@ export class KeysView {
   }
 
   /**
-   * Returns the first `count` keys whose place, the hash of the name, is at least `place`. Returns
+   * Returns the first `count` keys whose place (the hash of the name) is at least `place`. Returns
    * more only if several keys share the last place.
    */
   scan(place: number, count: number): Page<Key, KeyRecord> {

@@ -41,12 +41,12 @@ export const choose = (
     ? rest.filter((node) => faulty.includes(node))
     : []
   const others = rest.filter((node) => !first.includes(node))
-  const core: Array<number> = []
-  while (core.length < size || !isMajority(core)) {
+  const healthy: Array<number> = []
+  while (healthy.length < size || !isMajority(healthy)) {
     const from = first.length > 0 ? first : others
-    core.push(...from.splice(chooser.pick("process", from.length), 1))
+    healthy.push(...from.splice(chooser.pick("process", from.length), 1))
   }
-  return core.sort((one, other) => one - other)
+  return healthy.sort((one, other) => one - other)
 }
 
 /**
@@ -57,13 +57,13 @@ export const choose = (
  */
 export const permanentCuts = (
   { chooser, scenario }: World,
-  core: ReadonlyArray<number>
+  healthy: ReadonlyArray<number>
 ): ReadonlyArray<Link> => {
   const links: Array<Link> = []
   for (const node of range(scenario.nodes)) {
-    if (core.includes(node)) continue
+    if (healthy.includes(node)) continue
     const how = chooser.pick("process", 3)
-    for (const member of core) {
+    for (const member of healthy) {
       if (how !== 1) links.push([node, member])
       if (how !== 0) links.push([member, node])
     }

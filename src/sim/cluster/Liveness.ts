@@ -87,7 +87,7 @@ export class Liveness {
   readonly #parts: Parts
   readonly #scenario: Scenario
   readonly #network: LivenessNetwork
-  #core: ReadonlyArray<number> = []
+  #healthy: ReadonlyArray<number> = []
   #stage: Stage = "electing"
   #hasChangedLeader = false
   #handover: Handover | undefined
@@ -134,16 +134,16 @@ export class Liveness {
     // In half of the runs, the healthy majority includes the nodes in `lacking`, which may have
     // lost log entries. The nodes in `whole` elect a leader, which sends these entries again.
     const withLacking = lacking.length > 0 && world.chooser.pick("process", 2) === 1
-    const core = withLacking ? [...whole, ...lacking].sort((one, other) => one - other) : whole
-    this.#core = core
+    const healthy = withLacking ? [...whole, ...lacking].sort((one, other) => one - other) : whole
+    this.#healthy = healthy
     this.#network.begin()
-    network.heal(core)
-    network.cut(HealthyMajority.permanentCuts(world, core))
-    clients.restrictTo(core)
-    injector.endFaultsOf(core)
+    network.heal(healthy)
+    network.cut(HealthyMajority.permanentCuts(world, healthy))
+    clients.restrictTo(healthy)
+    injector.endFaultsOf(healthy)
     this.#beganMicros = this.#stageMicros = world.nowMicros
-    this.#terms.begin(this.#highestTerm(), core.map((node) => hosts[node]!.status))
-    const names = core.map((node) => hosts[node]!.id).join(", ")
+    this.#terms.begin(this.#highestTerm(), healthy.map((node) => hosts[node]!.status))
+    const names = healthy.map((node) => hosts[node]!.id).join(", ")
     world.record({
       _tag: "Phase",
       text: `no more faults for ${names}; the faults of all other nodes remain`
@@ -157,21 +157,21 @@ export class Liveness {
     const leader = this.#leader()
     if (leader === undefined) return []
     const { configuration } = oracles.stateOf(leader)!
-    return this.#core.filter((node) => Configurations.isMember(configuration, hosts[node]!.id))
+    return this.#healthy.filter((node) => Configurations.isMember(configuration, hosts[node]!.id))
   }
 
   /** The nodes of the healthy majority that are voters in the leader's configuration. */
   #voters(): ReadonlyArray<number> {
     const { hosts, oracles } = this.#parts
     const { configuration: { voters } } = oracles.stateOf(this.#leader()!)!
-    return this.#core.filter((node) => voters.includes(hosts[node]!.id))
+    return this.#healthy.filter((node) => voters.includes(hosts[node]!.id))
   }
 
   #check(): void {
     if (this.#stage === "over") return
     const { hosts, world } = this.#parts
     // Restart nodes whose process ended because of a disk fault, as an operator would.
-    for (const node of this.#core) if (hosts[node]!.status === "Failed") hosts[node]!.start()
+    for (const node of this.#healthy) if (hosts[node]!.status === "Failed") hosts[node]!.start()
     // Restart members whose process ended because they had been removed. They have been added again
     // since.
     for (const node of this.#members()) if (hosts[node]!.status === "Removed") hosts[node]!.start()
@@ -197,7 +197,7 @@ export class Liveness {
         if (why === undefined && !this.#network.isSettled) return
         if (why === undefined) return this.#whenIdle()
         if (this.#hasCaughtUp()) return
-        const nonMembers = this.#core.length - this.#members().length
+        const nonMembers = this.#healthy.length - this.#members().length
         const idleMicros = IDLE_TIMEOUTS * timeoutMicros +
           1_000 * this.#scenario.requestTimeoutMillis * (IDLE_REQUEST_TIMEOUTS + nonMembers)
         if (age > idleMicros) this.#fail(why)
@@ -241,7 +241,7 @@ export class Liveness {
   #crashLeader(): void {
     const { hosts, world } = this.#parts
     const leader = this.#leader()!
-    const rest = this.#core.filter((node) => node !== leader)
+    const rest = this.#healthy.filter((node) => node !== leader)
     const { isMajority } = PossibleVoters.of(this.#parts)
     // If logs are synced only once a second, a power cut may destroy the end of the log, and such a
     // node cannot help to elect a leader. So if the vote of the leader is needed, only its process
@@ -249,7 +249,7 @@ export class Liveness {
     const cutPower = this.#scenario.sync === undefined || isMajority(rest)
     hosts[leader]!.crash(cutPower, "goes down, while the cluster is idle")
     if (isMajority(rest)) {
-      this.#core = rest
+      this.#healthy = rest
       this.#parts.clients.restrictTo(rest)
     } else {
       const micros = 2_000 * longestElectionTimeoutMillis(this.#scenario)
@@ -260,9 +260,9 @@ export class Liveness {
 
   #changeLeader(byStopping: boolean): void {
     const from = this.#leader()!
-    const core = this.#voters()
-    const to = core[(core.indexOf(from) + 1) % core.length]!
-    const rest = core.filter((node) => node !== from)
+    const healthy = this.#voters()
+    const to = healthy[(healthy.indexOf(from) + 1) % healthy.length]!
+    const rest = healthy.filter((node) => node !== from)
     const isStop = byStopping && PossibleVoters.of(this.#parts).isMajority(rest)
     const parts = { ...this.#parts, leader: () => this.#leader() }
     this.#enter("changing leader")
@@ -275,7 +275,7 @@ export class Liveness {
    */
   #unanswered(): string | undefined {
     const { clients, leaseUsers } = this.#parts
-    return clients.unanswered(this.#core) ?? leaseUsers.unfinished(this.#core)
+    return clients.unanswered(this.#healthy) ?? leaseUsers.unfinished(this.#healthy)
   }
 
   #hasCaughtUp(): boolean {
@@ -283,7 +283,7 @@ export class Liveness {
     const growthMillis = IDLE_TIMEOUTS * longestElectionTimeoutMillis(this.#scenario) +
       GROWTH_REQUEST_TIMEOUTS * this.#scenario.requestTimeoutMillis
     const mayGrow = world.nowMicros - this.#beganMicros < 1_000 * growthMillis
-    const states = this.#core.map((node) => oracles.stateOf(node))
+    const states = this.#healthy.map((node) => oracles.stateOf(node))
     const hasManyTerms = this.#terms.isTooMany(this.#highestTerm())
     if (!this.#backlog.shrinks(states, mayGrow) || hasManyTerms) return false
     this.#stageMicros = world.nowMicros
@@ -301,13 +301,13 @@ export class Liveness {
   #fail(what: string): void {
     const { world } = this.#parts
     const sinceMillis = Math.floor((world.nowMicros - this.#beganMicros) / 1_000)
-    const names = this.#core.map((node) => this.#parts.hosts[node]!.id).join(", ")
+    const names = this.#healthy.map((node) => this.#parts.hosts[node]!.id).join(", ")
     world.violate("liveness", `${sinceMillis} ms after the last fault for ${names}: ${what}`)
   }
 
   #leader(): number | undefined {
     const leader = this.#parts.injector.leader()
-    return leader !== undefined && this.#core.includes(leader) ? leader : undefined
+    return leader !== undefined && this.#healthy.includes(leader) ? leader : undefined
   }
 
   #highestTerm(): number {
@@ -326,7 +326,7 @@ export class Liveness {
     const unanswered = this.#unanswered()
     if (unanswered !== undefined) return unanswered
     const { configuration, log: { last }, term } = oracles.stateOf(leader)!
-    const names = this.#core.map((node) => hosts[node]!.id)
+    const names = this.#healthy.map((node) => hosts[node]!.id)
     const isVoter = configuration.voters.includes(hosts[leader]!.id)
     if (!isVoter || PossibleVoters.isChanging(configuration, names)) {
       return `a membership change has not ended: ${Configurations.describe(configuration)}`
@@ -381,8 +381,10 @@ export class Liveness {
       this.#fail(`${messages} messages in ${ageMicros / 1_000} ms, although the cluster was idle`)
     } else if (this.#whyNotIdle(0) !== undefined) {
       this.#fail(`no longer idle: ${this.#whyNotIdle(0)}`)
-    } else if (this.#coreTerm() !== this.#termAtQuiet && this.#coreTerm() > this.#termAtQuiet) {
-      this.#fail(`an election in a healthy majority, term ${this.#coreTerm()}`)
+    } else if (
+      this.#healthyTerm() !== this.#termAtQuiet && this.#healthyTerm() > this.#termAtQuiet
+    ) {
+      this.#fail(`an election in a healthy majority, term ${this.#healthyTerm()}`)
     } else if (this.#terms.isTooMany(this.#highestTerm())) {
       this.#fail(
         `the nodes needed ${this.#terms.count(this.#highestTerm())} terms to elect a leader`
@@ -390,16 +392,18 @@ export class Liveness {
     }
     IdleChecks.check(this.#parts, this.#members())
     this.#checkReplicas()
-    if (this.#core.length < hosts.length) world.marks.hit("core without some node converged")
+    if (this.#healthy.length < hosts.length) {
+      world.marks.hit("healthy majority converged without the other nodes")
+    }
     if (this.#parts.oracles.members.last.index > 0) {
-      world.marks.hit("core of changed members converged")
+      world.marks.hit("healthy majority converged after a change of members")
     }
     this.#stage = "over"
   }
 
-  #coreTerm(): number {
+  #healthyTerm(): number {
     const { oracles } = this.#parts
-    return Math.max(...this.#core.map((node) => oracles.termOf(node)))
+    return Math.max(...this.#healthy.map((node) => oracles.termOf(node)))
   }
 
   /**

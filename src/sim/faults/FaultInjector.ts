@@ -107,9 +107,9 @@ export class FaultInjector {
    * Starts the liveness phase: the nodes of the healthy majority have no more faults, and the
    * others keep those that they have.
    */
-  endFaultsOf(core: ReadonlyArray<number>): void {
-    this.#healed = new Set(core)
-    for (const node of core) {
+  endFaultsOf(healthy: ReadonlyArray<number>): void {
+    this.#healed = new Set(healthy)
+    for (const node of healthy) {
       const host = this.#hosts[node]!
       this.#downs[node] = 0
       this.#pauses[node] = 0

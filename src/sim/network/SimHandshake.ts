@@ -28,7 +28,10 @@ export interface Endpoint extends Versioned {
   readonly handshakes: Map<Endpoint, Array<Message> | undefined>
 }
 
-/** The result of checking an incarnation. `Failed`: the storage has failed to record it. */
+/**
+ * Whether a node admits a peer, after it has compared the peer's incarnation, the id of its data
+ * folder, with the one on record. `Failed`: the storage could not record the incarnation.
+ */
 export type Verdict = Admission["_tag"] | "Failed"
 
 export interface Message {

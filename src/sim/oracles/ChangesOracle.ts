@@ -170,8 +170,8 @@ export class ChangesOracle {
       switch (change._tag) {
         case "Reset":
           if (follower.position !== undefined) this.#world.marks.hit("changes began anew")
-          // The copy is incomplete until the next `Synced`, so it cannot be continued on another
-          // node before that.
+          // Forget the position: the copy is incomplete until the next `Synced`, so the follower
+          // must not resume from it on another node.
           follower.position = undefined
           copy.clear()
           break

@@ -103,7 +103,8 @@ export interface Configuration {
    */
   readonly last: number
   /**
-   * The positions before `last` of operations that must take effect and have not yet, ascending.
+   * Operations before `last` that must take effect, but have not done so yet. Holds their positions
+   * in ascending order.
    */
   readonly waiting: ReadonlyArray<number>
   /**

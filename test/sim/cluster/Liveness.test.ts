@@ -20,10 +20,10 @@ const runWith = (changes: Partial<Scenario>, application: Application = cache): 
 const phase = ({ trace }: Report): string => Scenarios.events(trace, "Phase")[0]!.text
 
 /** The nodes for which the faults have ended. */
-const coreOf = (report: Report): ReadonlyArray<string> =>
+const healthyOf = (report: Report): ReadonlyArray<string> =>
   phase(report).match(/n\d/g) as ReadonlyArray<string>
 
-/** Runs with five nodes and a random core. */
+/** Runs with five nodes and a random healthy majority. */
 const five = Array.from(
   { length: 32 },
   (_, at) => runWith({ seed: at + 11, nodes: 5, schedule: { _tag: "Random" } })
@@ -35,7 +35,7 @@ const faulty = (change: (machine: Machine, nth: number) => Machine): Application
   return { ...cache, machine: () => change(cache.machine(), ++count) }
 }
 
-describe("the core, a majority without faults,", () => {
+describe("the healthy majority", () => {
   it("ends the run when it has answered all requests, converged and become idle", () => {
     const report = runWith({})
     assert.isUndefined(report.violation)
@@ -59,9 +59,9 @@ describe("the core, a majority without faults,", () => {
 
   it("loses no messages after it has answered the last request", () => {
     const lossesOf = (report: Report) => {
-      const core = coreOf(report)
+      const healthy = healthyOf(report)
       return Scenarios.events(report.trace, "Lost").filter(({ atMicros, from, to }) =>
-        atMicros > report.scenario.safetyMicros && core.includes(from) && core.includes(to)
+        atMicros > report.scenario.safetyMicros && healthy.includes(from) && healthy.includes(to)
       )
     }
     const lossy = five.filter((report) => lossesOf(report).length > 0)
@@ -82,13 +82,13 @@ describe("the core, a majority without faults,", () => {
 
   it("is random, sometimes without some nodes, which do not disturb it", () => {
     for (const report of five) assert.isUndefined(report.violation)
-    const cores = five.map(coreOf)
-    assert.deepStrictEqual([...new Set(cores.map(({ length }) => length))].sort(), [3, 4, 5])
+    const majorities = five.map(healthyOf)
+    assert.deepStrictEqual([...new Set(majorities.map(({ length }) => length))].sort(), [3, 4, 5])
     for (const [at, { marks, trace }] of five.entries()) {
-      const isMarked = marks["core without some node converged"] === 1
+      const isMarked = marks["healthy majority converged without the other nodes"] === 1
       const lostOne = Scenarios.events(trace, "Process")
         .some(({ why }) => why === "loses power, while the cluster is idle")
-      if (cores[at]!.length < 5) assert.isTrue(isMarked)
+      if (majorities[at]!.length < 5) assert.isTrue(isMarked)
       else assert.strictEqual(isMarked, lostOne)
     }
   })
@@ -96,11 +96,11 @@ describe("the core, a majority without faults,", () => {
   it("is connected to each other node in at most one direction", () => {
     const seen = new Set<string>()
     for (const report of five) {
-      const core = coreOf(report)
+      const healthy = healthyOf(report)
       const directions = new Map<string, Set<string>>()
       for (const { atMicros, from, to } of Scenarios.events(report.trace, "Delivered")) {
-        if (atMicros < 1_510_000 || core.includes(from) === core.includes(to)) continue
-        const [other, direction] = core.includes(from)
+        if (atMicros < 1_510_000 || healthy.includes(from) === healthy.includes(to)) continue
+        const [other, direction] = healthy.includes(from)
           ? [to, "hears"] as const
           : [from, "is heard"] as const
         directions.set(other, (directions.get(other) ?? new Set()).add(direction))
@@ -118,7 +118,7 @@ describe("the core, a majority without faults,", () => {
       const faults = [Scenarios.fault(atMillis, atMillis + 100, { _tag: "Wipe", node: 1 })]
       const report = runWith({ faults })
       assert.isUndefined(report.violation)
-      assert.deepStrictEqual(coreOf(report), ["n1", "n3"])
+      assert.deepStrictEqual(healthyOf(report), ["n1", "n3"])
     }
   })
 
@@ -177,7 +177,7 @@ describe("the oracle convergence", () => {
     assert.include(violation?.message, "n3")
   })
 
-  it("ignores replicas outside of the core", () => {
+  it("ignores replicas outside of the healthy majority", () => {
     const faults = [Scenarios.fault(1_000, 1_100, { _tag: "Wipe", node: 1 })]
     assert.isUndefined(
       runWith(

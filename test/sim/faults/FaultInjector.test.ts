@@ -182,7 +182,7 @@ describe("a fault", () => {
     assert.deepStrictEqual(faults(report), [[`${NAME} is paused`, "begins", 1_000]])
   })
 
-  it("ends for the core when the liveness phase begins", () => {
+  it("ends for the healthy majority when the liveness phase begins", () => {
     const report = during({ _tag: "Pause", node: FOLLOWER }, { safetyMicros: 1_500_000 })
     assert.deepStrictEqual(statuses(report, FOLLOWER), [["is paused", 1_000], ["continues", 1_500]])
   })
