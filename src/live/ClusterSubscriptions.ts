@@ -13,7 +13,7 @@ import type { Reach } from "../kv/store/Events.js"
 import * as Note from "../wire/Note.js"
 import * as SubscriptionCounts from "../wire/SubscriptionCounts.js"
 import type { Kind, SubscriptionCount } from "../wire/SubscriptionCounts.js"
-import type * as TcpConnection from "./TcpConnection.js"
+import type * as TcpConnection from "./tcp/TcpConnection.js"
 
 /**
  * Maximum memory for the names of the channels and patterns to which clients of one node subscribe,

@@ -6,7 +6,7 @@ import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as NodeDisk from "../../src/live/NodeDisk.js"
 import * as NewCluster from "../../src/node/log/NewCluster.js"
 import { Disk } from "../../src/service/Disk.js"
-import { freePort } from "../live/RawPeer.js"
+import { freePort } from "../live/tcp/RawPeer.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 
 const describeOne = (change: Keys.Change<unknown>): string => {

@@ -4,7 +4,7 @@ import { join } from "node:path"
 import * as Keys from "../../src/cache/Keys.js"
 import * as Messages from "../../src/cache/Messages.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
-import { freePort } from "../live/RawPeer.js"
+import { freePort } from "../live/tcp/RawPeer.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 
 /** Three nodes in this process. Those in `cut` are separated from the others. */

@@ -15,7 +15,7 @@ const VERSIONS = process.argv.length > 2 ? process.argv.slice(2) : ["20.19", "22
 
 const TESTS = [
   "test/live/DirectSockets.test.ts",
-  "test/live/TcpNetwork.test.ts",
+  "test/live/tcp/TcpNetwork.test.ts",
   "test/live/NodeDisk.test.ts",
   "test/promise",
   "test/process/Dev.test.ts"

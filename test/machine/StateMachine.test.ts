@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Schema, TestClock } from "effect"
 import { join } from "node:path"
 import * as StateMachine from "../../src/machine/StateMachine.js"
-import { freePort } from "../live/RawPeer.js"
+import { freePort } from "../live/tcp/RawPeer.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 
 const Add = Schema.Struct({ add: Schema.Int })

@@ -5,7 +5,7 @@
  */
 import { Effect } from "effect"
 import * as FileSystem from "node:fs"
-import { UNIDENTIFIED_LIMIT } from "../../live/TcpListener.js"
+import { UNIDENTIFIED_LIMIT } from "../../live/tcp/TcpListener.js"
 import { MEMBERS_LIMIT } from "../../node/Members.js"
 
 /**

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Queue, TestClock } from "effect"
-import { BACK_OFF_MIN_MILLIS, UNCONNECTED_LIMIT_BYTES } from "../../src/live/TcpLink.js"
-import * as TcpNetwork from "../../src/live/TcpNetwork.js"
-import * as Handshake from "../../src/wire/Handshake.js"
-import { join } from "../service/NetworkContract.js"
+import { BACK_OFF_MIN_MILLIS, UNCONNECTED_LIMIT_BYTES } from "../../../src/live/tcp/TcpLink.js"
+import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
+import * as Handshake from "../../../src/wire/Handshake.js"
+import { join } from "../../service/NetworkContract.js"
 import * as RawPeer from "./RawPeer.js"
 
 /** A node n1 that listens on `port` and whose only peer is n2, a raw listener. */

@@ -4,8 +4,8 @@
  */
 import { Effect, Either } from "effect"
 import * as Net from "node:net"
-import * as Members from "../node/Members.js"
-import * as Handshake from "../wire/Handshake.js"
+import * as Members from "../../node/Members.js"
+import * as Handshake from "../../wire/Handshake.js"
 import * as TcpConnection from "./TcpConnection.js"
 import * as TcpLink from "./TcpLink.js"
 

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, HashMap, Logger, Option, Queue } from "effect"
-import * as TcpConnection from "../../src/live/TcpConnection.js"
-import * as TcpNetwork from "../../src/live/TcpNetwork.js"
-import * as Frame from "../../src/wire/Frame.js"
-import * as Handshake from "../../src/wire/Handshake.js"
-import { join } from "../service/NetworkContract.js"
+import * as TcpConnection from "../../../src/live/tcp/TcpConnection.js"
+import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
+import * as Frame from "../../../src/wire/Frame.js"
+import * as Handshake from "../../../src/wire/Handshake.js"
+import { join } from "../../service/NetworkContract.js"
 import * as RawPeer from "./RawPeer.js"
 
 /** A port that no process listens on, not even in other tests. */

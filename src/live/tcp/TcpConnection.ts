@@ -7,10 +7,10 @@
  * partition. Empty frames are not delivered.
  */
 import type * as Net from "node:net"
-import * as Frame from "../wire/Frame.js"
-import * as Handshake from "../wire/Handshake.js"
-import * as Note from "../wire/Note.js"
-import * as DirectSockets from "./DirectSockets.js"
+import * as Frame from "../../wire/Frame.js"
+import * as Handshake from "../../wire/Handshake.js"
+import * as Note from "../../wire/Note.js"
+import * as DirectSockets from "../DirectSockets.js"
 
 export const PING_MILLIS = 1000
 

@@ -3,8 +3,8 @@
  * oldest payloads are dropped: Raft repeats lost messages, and the newest ones are the most likely
  * to be still valid.
  */
-import * as Slab from "../kv/bytes/Slab.js"
-import { SequenceMap } from "../node/requests/SequenceMap.js"
+import * as Slab from "../../kv/bytes/Slab.js"
+import { SequenceMap } from "../../node/requests/SequenceMap.js"
 
 /**
  * Memory of a queued payload in addition to its bytes. It counts towards the limit, so that many

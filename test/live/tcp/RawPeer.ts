@@ -6,9 +6,9 @@ import { Deferred, Effect, FiberSet, Queue } from "effect"
 import type { Scope } from "effect"
 import * as Net from "node:net"
 import type { AddressInfo } from "node:net"
-import * as Frame from "../../src/wire/Frame.js"
-import * as Handshake from "../../src/wire/Handshake.js"
-import * as FakeKnownPeers from "../service/FakeKnownPeers.js"
+import * as Frame from "../../../src/wire/Frame.js"
+import * as Handshake from "../../../src/wire/Handshake.js"
+import * as FakeKnownPeers from "../../service/FakeKnownPeers.js"
 
 export const host = "127.0.0.1"
 

@@ -3,12 +3,12 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Queue } from "effect"
-import { Endpoints } from "../../src/live/Endpoints.js"
-import * as TcpNetwork from "../../src/live/TcpNetwork.js"
-import * as Frame from "../../src/wire/Frame.js"
-import * as Handshake from "../../src/wire/Handshake.js"
-import * as Note from "../../src/wire/Note.js"
-import { join } from "../service/NetworkContract.js"
+import { Endpoints } from "../../../src/live/Endpoints.js"
+import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
+import * as Frame from "../../../src/wire/Frame.js"
+import * as Handshake from "../../../src/wire/Handshake.js"
+import * as Note from "../../../src/wire/Note.js"
+import { join } from "../../service/NetworkContract.js"
 import * as RawPeer from "./RawPeer.js"
 
 const HERE = { host: RawPeer.host, port: 6379 }

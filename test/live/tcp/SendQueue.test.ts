@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
-import { OVERHEAD_BYTES, SendQueue } from "../../src/live/SendQueue.js"
+import { OVERHEAD_BYTES, SendQueue } from "../../../src/live/tcp/SendQueue.js"
 
 const drain = (queue: SendQueue): ReadonlyArray<Uint8Array> => {
   const all: Array<Uint8Array> = []

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Queue } from "effect"
-import * as TcpNetwork from "../../src/live/TcpNetwork.js"
-import * as Members from "../../src/node/Members.js"
-import { contract, join } from "../service/NetworkContract.js"
+import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
+import * as Members from "../../../src/node/Members.js"
+import { contract, join } from "../../service/NetworkContract.js"
 import * as RawPeer from "./RawPeer.js"
 
 /** Three nodes on free ports of this machine. `gate` controls the connections of n1. */

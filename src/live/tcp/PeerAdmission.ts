@@ -5,8 +5,8 @@
  * connection closes in the meantime, the peer is neither admitted nor refused.
  */
 import { Effect } from "effect"
-import type { KnownPeers } from "../service/Storage.js"
-import type * as Handshake from "../wire/Handshake.js"
+import type { KnownPeers } from "../../service/Storage.js"
+import type * as Handshake from "../../wire/Handshake.js"
 import type * as TcpConnection from "./TcpConnection.js"
 
 export interface Handlers {

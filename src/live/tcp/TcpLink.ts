@@ -10,16 +10,16 @@
  * but not minutes of heartbeats for a dead peer.
  */
 import { Effect, Random } from "effect"
-import type { Receiver } from "../service/Network.js"
-import type { KnownPeers } from "../service/Storage.js"
-import * as Frame from "../wire/Frame.js"
-import * as Handshake from "../wire/Handshake.js"
-import type { ClusterSubscriptions, UnsentCounts } from "./ClusterSubscriptions.js"
-import * as DirectSockets from "./DirectSockets.js"
+import type { Receiver } from "../../service/Network.js"
+import type { KnownPeers } from "../../service/Storage.js"
+import * as Frame from "../../wire/Frame.js"
+import * as Handshake from "../../wire/Handshake.js"
+import type { ClusterSubscriptions, UnsentCounts } from "../ClusterSubscriptions.js"
+import * as DirectSockets from "../DirectSockets.js"
+import type { Warning, Warnings } from "../Warnings.js"
 import * as PeerAdmission from "./PeerAdmission.js"
 import { SendQueue } from "./SendQueue.js"
 import * as TcpConnection from "./TcpConnection.js"
-import type { Warning, Warnings } from "./Warnings.js"
 
 /** Maximum size of the payloads that wait for a peer that reads too slowly. */
 export const QUEUE_LIMIT_BYTES = 64 * 1024 * 1024

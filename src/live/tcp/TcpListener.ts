@@ -8,14 +8,14 @@
 import { Effect, FiberSet } from "effect"
 import type { Scope } from "effect"
 import * as Net from "node:net"
-import { NetworkError } from "../service/Network.js"
-import type { KnownPeers } from "../service/Storage.js"
-import * as Handshake from "../wire/Handshake.js"
-import * as DirectSockets from "./DirectSockets.js"
+import { NetworkError } from "../../service/Network.js"
+import type { KnownPeers } from "../../service/Storage.js"
+import * as Handshake from "../../wire/Handshake.js"
+import * as DirectSockets from "../DirectSockets.js"
+import * as SystemError from "../SystemError.js"
+import type { Warnings } from "../Warnings.js"
 import * as PeerAdmission from "./PeerAdmission.js"
-import * as SystemError from "./SystemError.js"
 import * as TcpConnection from "./TcpConnection.js"
-import type { Warnings } from "./Warnings.js"
 
 /** Time limit from accepting a connection to a valid hello. */
 export const HANDSHAKE_LIMIT_MILLIS = 5000
