@@ -14,6 +14,7 @@ import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
 import * as NodeOptions from "../live/NodeOptions.js"
 import type { RedisClientError } from "../live/RedisClient.js"
+import * as TimerAlarm from "../live/TimerAlarm.js"
 import * as Cache from "../node/Cache.js"
 import { Node } from "../node/Node.js"
 import type { Removed } from "../node/Node.js"
@@ -110,7 +111,11 @@ const assemble = <E>(
   const node = Layer.scoped(
     Node,
     Effect.withScheduler(
-      makeNode({ limits: HeapLimit.limits(HeapLimit.sizeBytes()), ...options }),
+      makeNode({
+        limits: HeapLimit.limits(HeapLimit.sizeBytes()),
+        alarm: TimerAlarm.alarm,
+        ...options
+      }),
       ImmediateScheduler.scheduler
     )
   )

@@ -13,6 +13,7 @@ import * as HeapLimit from "../live/HeapLimit.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
 import * as NodeOptions from "../live/NodeOptions.js"
+import * as TimerAlarm from "../live/TimerAlarm.js"
 import type { ReadMode, Removed, Status } from "../node/Node.js"
 import { Node } from "../node/Node.js"
 import * as NodeProgram from "../node/NodeProgram.js"
@@ -159,7 +160,9 @@ export const layer = <Name extends string, State, Command, Answer>(
       const run = Layer.scoped(
         Node,
         Effect.withScheduler(
-          MachineService.orVersionError(NodeProgram.make({ limits, ...valid })),
+          MachineService.orVersionError(
+            NodeProgram.make({ limits, alarm: TimerAlarm.alarm, ...valid })
+          ),
           ImmediateScheduler.scheduler
         )
       )

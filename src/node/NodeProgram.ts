@@ -67,6 +67,8 @@ export interface Options {
    * which also checks the events.
    */
   readonly step?: typeof Raft.step
+  /** Wakes the node when a timeout is due. Default `Ticker.clockAlarm`. */
+  readonly alarm?: Ticker.Alarm
 }
 
 export const defaults = {
@@ -312,7 +314,7 @@ const makeShell = (
         storage.hasRejoined,
         ({ message }) => Effect.logWarning(message)
       ),
-      ticker: yield* Ticker.make(() => offer({ _tag: "Wake" })),
+      ticker: yield* Ticker.make(() => offer({ _tag: "Wake" }), options.alarm),
       drained: yield* Deferred.make<void>(),
       phase: "Running"
     }

@@ -41,16 +41,37 @@ export interface Ticker {
 export const monotonicMillis = (clock: Clock.Clock): number =>
   Number(clock.unsafeCurrentTimeNanos() / 1_000_000n)
 
-export const make = (wake: () => void): Effect.Effect<Ticker, never, Scope.Scope> =>
+/**
+ * Makes a function that sets an alarm: `ring` is called after `millis`, unless the alarm is set
+ * again or the scope is closed before that.
+ */
+export type Alarm = (
+  ring: () => void
+) => Effect.Effect<(millis: number) => void, never, Scope.Scope>
+
+/** An alarm that sleeps on Effect's `Clock`. */
+export const clockAlarm: Alarm = (ring) =>
   Effect.gen(function*() {
-    const clock = yield* Effect.clock
     const sleeper = yield* FiberHandle.make<void>()
     const run = yield* FiberHandle.runtime(sleeper)<never>()
+    return (millis) => void run(Effect.andThen(Effect.sleep(millis), Effect.sync(ring)))
+  })
+
+export const make = (
+  wake: () => void,
+  alarm: Alarm = clockAlarm
+): Effect.Effect<Ticker, never, Scope.Scope> =>
+  Effect.gen(function*() {
+    const clock = yield* Effect.clock
+    let isArmed = false
+    const setAlarm = yield* alarm(() => {
+      isArmed = false
+      wake()
+    })
     let countedTo = monotonicMillis(clock)
     let wallMillis = clock.unsafeCurrentTimeMillis()
     let monotonicAtWall = countedTo
     let armedFor = Infinity
-    let isArmed = false
     /**
      * Whether the machine was suspended since the last call. The monotonic clock may have stopped
      * during that time, but not the wall clock.
@@ -81,14 +102,7 @@ export const make = (wake: () => void): Effect.Effect<Ticker, never, Scope.Scope
         if (isArmed && at >= armedFor) return
         isArmed = true
         armedFor = at
-        const sleep = Effect.sleep(at - monotonicMillis(clock))
-        run(Effect.andThen(
-          sleep,
-          Effect.sync(() => {
-            isArmed = false
-            wake()
-          })
-        ))
+        setAlarm(at - monotonicMillis(clock))
       }
     }
   })
