@@ -60,12 +60,22 @@ export class LeaseUsers {
    */
   unfinished(nodes: ReadonlyArray<number>): string | undefined {
     const found = [...this.#busy].find(({ node }) => nodes.includes(node))
-    return found && `the program of ${nodeId(found.node)} that uses ${found.name} has not ended`
+    return found && `a program on ${nodeId(found.node)} still uses the lease "${found.name}"`
+  }
+
+  /**
+   * No longer expects the programs on these nodes to finish their tasks. Returns whether there were
+   * any that had not.
+   */
+  excuse(nodes: ReadonlyArray<number>): boolean {
+    const excused = [...this.#busy].filter(({ node }) => nodes.includes(node))
+    for (const user of excused) this.#busy.delete(user)
+    return excused.length > 0
   }
 
   processEnded(node: number): void {
     this.#oracle.ended(node)
-    for (const user of this.#busy) if (user.node === node) this.#busy.delete(user)
+    this.excuse([node])
   }
 
   /**

@@ -197,10 +197,14 @@ export class Liveness {
         if (why === undefined && !this.#network.isSettled) return
         if (why === undefined) return this.#whenIdle()
         if (this.#hasCaughtUp()) return
-        const nonMembers = this.#healthy.length - this.#members().length
+        const members = this.#members()
+        const nonMembers = this.#healthy.filter((node) => !members.includes(node))
         const idleMicros = IDLE_TIMEOUTS * timeoutMicros +
-          1_000 * this.#scenario.requestTimeoutMillis * (IDLE_REQUEST_TIMEOUTS + nonMembers)
-        if (age > idleMicros) this.#fail(why)
+          1_000 * this.#scenario.requestTimeoutMillis * (IDLE_REQUEST_TIMEOUTS + nonMembers.length)
+        if (age <= idleMicros) return
+        // A removed node may never learn of its removal, and waiting for a lease has no deadline.
+        const isExcused = members.length > 0 && this.#parts.leaseUsers.excuse(nonMembers)
+        if (!isExcused) this.#fail(why)
         return
       }
       case "changing leader": {
