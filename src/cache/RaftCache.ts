@@ -12,6 +12,7 @@ import * as Endpoints from "../live/Endpoints.js"
 import * as HeapLimit from "../live/HeapLimit.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
+import * as MemoryRelease from "../live/MemoryRelease.js"
 import * as NodeOptions from "../live/NodeOptions.js"
 import type { RedisClientError } from "../live/RedisClient.js"
 import * as TimerAlarm from "../live/TimerAlarm.js"
@@ -168,7 +169,11 @@ export const layer = (
 ): Layer.Layer<Services, StartError> =>
   Layer.unwrapEffect(Effect.map(
     validate(options),
-    (valid) => assemble(valid, NodePorts.layer(options.data, valid, world))
+    (valid) =>
+      Layer.provideMerge(
+        MemoryRelease.layer,
+        assemble(valid, NodePorts.layer(options.data, valid, world))
+      )
   ))
 
 /**

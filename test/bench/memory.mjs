@@ -3,7 +3,7 @@
  * overwritten for minutes, the longest time for which an event loop was blocked, and the number of
  * elections. The keys stay the same, so only the log or a leak can grow. The memory is read every
  * second, and the maximum of each sixth of the time is printed. If Redis is installed, its memory
- * with the same keys is measured, too.
+ * with the same keys is measured, too. At the end all keys are deleted, and the memory is read again.
  *
  *   npm run bench:memory -- [--minutes N] [--keys N] [--bytes N]
  */
@@ -29,6 +29,8 @@ const value = "v".repeat(Number(values.bytes))
 const DEPTH = 1_000
 const LOOK_MILLIS = 1_000
 const PARTS = 6
+/** Time for the nodes to free the memory of deleted keys. */
+const RELEASE_MILLIS = 10_000
 
 const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis))
 
@@ -117,6 +119,9 @@ console.log(`${told.done} writes, ${told.refused} refused; ${lastTerm - firstTer
 
 for (const { port } of nodes) await Raftcache.sendTo(port, "RAFT SNAPSHOT")
 const taken = nodes.map((node) => memoryOf(node.process))
+await Raftcache.sendTo(leader.port, "FLUSHALL")
+await sleep(RELEASE_MILLIS)
+const emptied = nodes.map((node) => memoryOf(node.process))
 const pids = nodes.map((node) => node.process.pid)
 await cluster.stop()
 const millis = pids.map((pid) => Math.round(Number(readFileSync(join(standstills, `${pid}`)))))
@@ -126,5 +131,6 @@ console.log(
   `right after a snapshot: ${taken.map(megabytes).join(" ")} MB; ` +
     (redis === undefined ? "no redis-server is installed" : `Redis: ${megabytes(redis)} MB`)
 )
+console.log(`after FLUSHALL:         ${emptied.map(megabytes).join(" ")} MB`)
 rmSync(folder, { recursive: true, force: true })
 process.exit(0)

@@ -1,0 +1,51 @@
+/**
+ * Frees memory after many keys were deleted. A node that receives few further writes would keep it
+ * for a long time: the log still has the entries that wrote these keys, and V8 frees buffers only
+ * when it collects garbage, which it has no reason to do.
+ */
+import { Effect, Layer } from "effect"
+import { Cache } from "../node/Cache.js"
+import { Node } from "../node/Node.js"
+
+export const POLL_MILLIS = 1_000
+
+/** Less memory than this is not worth a snapshot. */
+export const FREED_MIN_BYTES = 64 << 20
+
+/** Twice the size of the new buffers after which V8 starts a full garbage collection. */
+const PRESSURE_BYTES = 128 << 20
+
+/**
+ * Makes V8 start a full garbage collection, by allocating a large buffer. The buffer is never
+ * written to, so it takes no physical memory. Unlike `gc()`, this needs no flag of Node.js, and the
+ * collection is incremental.
+ */
+const provokeCollection: Effect.Effect<void> = Effect.ignore(
+  Effect.try(() => new ArrayBuffer(PRESSURE_BYTES))
+)
+
+/**
+ * Takes a snapshot, which compacts the log, and then runs `collect`, whenever the keys have shrunk
+ * to half of their peak size. So each snapshot is smaller than what was deleted before it.
+ */
+export const make = (collect: Effect.Effect<void>): Effect.Effect<never, never, Node | Cache> =>
+  Effect.gen(function*() {
+    const node = yield* Node
+    const store = yield* Cache
+    const snapshot = Effect.async<void>((resume) => node.snapshot(() => resume(Effect.void)))
+    let peakBytes = 0
+    for (;;) {
+      const { usedBytes } = store
+      peakBytes = Math.max(peakBytes, usedBytes)
+      if (peakBytes - usedBytes >= Math.max(usedBytes, FREED_MIN_BYTES)) {
+        peakBytes = usedBytes
+        yield* snapshot
+        yield* collect
+      }
+      yield* Effect.sleep(POLL_MILLIS)
+    }
+  })
+
+export const layer: Layer.Layer<never, never, Node | Cache> = Layer.scopedDiscard(
+  Effect.forkScoped(make(provokeCollection))
+)
