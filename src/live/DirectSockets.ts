@@ -22,7 +22,7 @@ const BUFFER_BYTES = 64 * 1024
 const memory = new ArrayBuffer(BUFFER_BYTES)
 const buffer = new Uint8Array(memory)
 
-/** Size of the buffers that the copies of short reads share. */
+/** Received bytes are copied out of `buffer`. Small copies share buffers of this size. */
 const PIECE_BYTES = 16 * 1024
 
 const copies = new Slab(PIECE_BYTES)

@@ -18,7 +18,7 @@ export const run = <A>(work: () => A): Trapped<A> => {
     problem ??= `apply uses ${what}, which is different on each node: ${instead}`
     throw new Error(problem)
   }
-  const time = () => refuse("the clock of its node", "use the argument `now` of `apply`")
+  const time = () => refuse("the clock of its node", "use `now` from the third argument of `apply`")
   Math.random = () =>
     refuse(
       "Math.random",

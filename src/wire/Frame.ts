@@ -17,7 +17,7 @@ export const FRAME_LIMIT_BYTES = 64 * 1024 * 1024
 export const HEADER_BYTES = 8
 const CHECKSUM_AT = 4
 
-/** Size of the buffers that short frames share. */
+/** Short frames share buffers of this size. */
 const PIECE_BYTES = 64 * 1024
 
 const frames = new Slab(PIECE_BYTES)

@@ -44,7 +44,7 @@ export type OperatorMessage =
   | MembershipMessage.MembershipRequest
   | MembershipMessage.MembershipResponse
 
-/** Size of the buffers that short payloads share. */
+/** Short payloads share buffers of this size. */
 const PIECE_BYTES = 64 * 1024
 
 const payloads = new Slab(PIECE_BYTES)

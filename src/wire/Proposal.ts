@@ -26,7 +26,7 @@ const COMMAND = 1
 const CLIENT_BYTES = 16
 const EPOCH_AT = 1 + CLIENT_BYTES
 const SEQUENCE_AT = EPOCH_AT + FixedIntegers.INTEGER_BYTES
-/** Size of the buffers that short proposals share. */
+/** Short proposals share buffers of this size. */
 const PIECE_BYTES = 16 * 1024
 
 /** Number of bytes that a proposal adds to its command. */

@@ -122,7 +122,7 @@ each of them according to this page. \`--write\` writes the results into this pa
   faults, and random choices that are not the default.
 
 Y01 to Y50 were written without knowledge of the simulator. It found ${quick} of them within a minute each.
-It did not find Y02, Y16, Y26 and Y39, which are not in the table.
+It did not find Y02 (see below), Y16, Y26 and Y39. The edits of the last three were not kept.
 
 ## Bugs that are not in the table
 

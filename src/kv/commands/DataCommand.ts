@@ -32,8 +32,9 @@ export interface Context {
   readonly featureLevel: number
   readonly reply: Reply
   /**
-   * A random number from 0 to 2^32 - 1, for commands that return random keys or fields. In the log
-   * it is a function of the index, so that all nodes choose the same.
+   * A random number from 0 to 2^32 - 1, for commands that return random keys or fields. For a
+   * command in the log, it is derived from the entry's index, so that all nodes make the same
+   * choice.
    */
   readonly draw: number
   /** Whether the client's reads count as accesses. False after CLIENT NO-TOUCH. Default true. */

@@ -51,7 +51,7 @@ export interface BufferedReply {
  */
 const VIEW_BYTES = 64 * 1024
 
-/** Size of the buffers that short replies share. */
+/** Short replies share buffers of this size. */
 const PIECE_BYTES = 16 * 1024
 
 const slab = new Slab(PIECE_BYTES)

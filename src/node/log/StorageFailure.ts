@@ -84,7 +84,8 @@ export const ofSnapshot = (location: string) => (cause: DiskError): StorageError
     message: `No snapshot could be written to the data folder ${location} (${cause.operation} of ` +
       `${cause.file}: ` +
       `${cause.reason === "NoSpace" ? "no space is left" : describe(cause.cause)}). Nothing is ` +
-      "lost, but the log grows until a snapshot succeeds: free space, or look at the system's log.",
+      "lost, but the log grows until a snapshot succeeds. Make room on the disk, or look at the " +
+      "system's log.",
     cause
   })
 
@@ -96,11 +97,11 @@ export const ofReceived = (location: string) => (cause: DiskError): StorageError
   new StorageError({
     reason: cause.reason === "NoSpace" ? "Full" : "Failed",
     message: (cause.reason === "NoSpace"
-      ? `no space is left in the data folder ${location}: free space. `
+      ? `no space is left in the data folder ${location}. Make room on the disk. `
       : `the data folder ${location} failed (${cause.operation} of ${cause.file}: ` +
         `${describe(cause.cause)}): look at the system's log. `) +
-      "This node stays behind the others until it has stored the snapshot. It tries again by " +
-      "itself",
+      "This node stays behind the others until it has stored the leader's snapshot. It tries " +
+      "again by itself",
     cause
   })
 
@@ -109,8 +110,8 @@ export const ofPeers = (location: string) => (cause: DiskError): StorageError =>
   new StorageError({
     reason: cause.reason === "NoSpace" ? "Full" : "Failed",
     message: `the list of known peers in the data folder ${location} could not be written ` +
-      `(${cause.operation} of ${cause.file}: ${describe(cause.cause)}): free space, or look at ` +
-      "the system's log",
+      `(${cause.operation} of ${cause.file}: ${describe(cause.cause)}). Make room on the disk, ` +
+      "or look at the system's log",
     cause
   })
 

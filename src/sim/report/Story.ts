@@ -204,7 +204,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "one-vote-per-term": "a node votes for at most one candidate in a term",
   "recent-read": "a read sees everything that was committed before it was invoked",
   "sound-belief":
-    "a node knows correctly how much of its log is durable, and how much equals its leader's",
+    "a node is never wrong about which of its entries are durable, or match the leader's log",
   "new-read-ids": "a process does not reuse the read ids of earlier processes of its node",
   "own-term-commit": "a leader commits by counting only entries of its own term",
   "pipeline-order": "requests of one connection take effect in the order in which they were sent",

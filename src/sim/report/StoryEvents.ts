@@ -19,7 +19,8 @@ export const roleText = (role: Role): string =>
   role === "PreCandidate" ? "pre-candidate" : role.toLowerCase()
 
 /**
- * Log messages about elections. They are left out, because the states of the nodes show the same.
+ * Matches the lines that nodes log about elections. A story omits them, because it already shows
+ * how the roles of the nodes change.
  */
 const KNOWN_LOG = /^(is now the leader$|accepts .* as leader$)/
 
