@@ -30,28 +30,33 @@ const COPIED_LIMIT_BYTES = 4096
 const GROWTH = 1 / 2
 
 /**
- * The expected size of a full page assumes that later entries are as long as the present ones on
+ * The expected size of a full page assumes that later entries are as long as the earlier ones on
  * average. This fraction is added to it, because they may be longer.
  */
-const SPARE = 1 / 64
+const SPARE = 1 / 128
+
+/** The entries from slot `from` on have this term, up to the next run. */
+interface TermRun {
+  readonly from: number
+  readonly term: Term
+}
 
 export class LogPage {
   #length = 0
-  #terms: Float64Array
+  /** Ordered by slot. Most pages have a single run. */
+  #terms: Array<TermRun> = []
   /** The offset in `#bytes` at which each entry ends. */
   #ends: Uint32Array
   #bytes: Uint8Array
   /** Entries stored as objects, by slot: long commands, no-ops and configurations. */
   #kept: Map<number, Entry> | undefined
 
-  /**
-   * Creates an empty page with room for as many bytes as the page `before` uses, if there is one.
-   */
+  /** Creates an empty page, which is expected to be as large as the page `before`, if any. */
   constructor(before?: LogPage) {
-    const entries = before === undefined ? FIRST_ENTRIES : PAGE_ENTRIES
-    this.#terms = new Float64Array(entries)
-    this.#ends = new Uint32Array(entries)
-    this.#bytes = new Uint8Array(before === undefined ? FIRST_BYTES : before.#endOf(before.#length))
+    this.#ends = new Uint32Array(before === undefined ? FIRST_ENTRIES : PAGE_ENTRIES)
+    this.#bytes = new Uint8Array(
+      before === undefined ? FIRST_BYTES : Math.ceil((1 + SPARE) * before.#endOf(before.#length))
+    )
   }
 
   get length(): number {
@@ -64,7 +69,8 @@ export class LogPage {
     const isCopied = entry.kind === "Command" && entry.bytes.length <= COPIED_LIMIT_BYTES
     const end = isCopied ? from + entry.bytes.length : from
     this.#makeRoom(slot + 1, end)
-    this.#terms[slot] = entry.term
+    const { term } = entry
+    if (slot === 0 || term !== this.termAt(slot)) this.#terms.push({ from: slot, term })
     this.#ends[slot] = end
     if (isCopied) this.#bytes.set(entry.bytes, from)
     else (this.#kept ??= new Map()).set(slot, entry)
@@ -72,7 +78,9 @@ export class LogPage {
   }
 
   termAt(slot: number): Term {
-    return this.#terms[slot]!
+    let run = this.#terms.length - 1
+    while (this.#terms[run]!.from > slot) run--
+    return this.#terms[run]!.term
   }
 
   /**
@@ -82,7 +90,7 @@ export class LogPage {
     const kept = this.#kept?.get(slot)
     if (kept !== undefined) return kept
     const bytes = this.#bytes.subarray(this.#endOf(slot), this.#ends[slot])
-    return Entries.command(this.#terms[slot]!, index, bytes)
+    return Entries.command(this.termAt(slot), index, bytes)
   }
 
   /** Size of the entry in bytes, as in `Entry.sizeBytes`. */
@@ -102,7 +110,7 @@ export class LogPage {
     const first = this.#endOf(from)
     copy.#makeRoom(to, this.#endOf(to) - first)
     copy.#length = to
-    copy.#terms.set(this.#terms.subarray(0, to))
+    copy.#terms = this.#terms.filter((run) => run.from < to)
     for (let slot = from; slot < to; slot++) copy.#ends[slot] = this.#ends[slot]! - first
     copy.#bytes.set(this.#bytes.subarray(first, this.#endOf(to)))
     const kept = [...this.#kept ?? []].filter(([slot]) => slot >= from && slot < to)
@@ -122,10 +130,8 @@ export class LogPage {
   #makeRoom(entries: number, bytes: number): void {
     if (entries > this.#ends.length) {
       const room = Math.min(PAGE_ENTRIES, Math.max(entries, this.#ends.length * 4))
-      const [terms, ends] = [new Float64Array(room), new Uint32Array(room)]
-      terms.set(this.#terms)
+      const ends = new Uint32Array(room)
       ends.set(this.#ends)
-      this.#terms = terms
       this.#ends = ends
     }
     if (bytes <= this.#bytes.length) return

@@ -1,8 +1,8 @@
 /**
  * Measures the longest time for which a node's event loop was blocked before the node was told to
  * stop. This includes garbage collections, but not the time of waiting for a processor, which the
- * other processes use as well. Loaded into the node with `node --import`. When the node ends,
- * writes the result to the file `RAFTCACHE_STANDSTILL` plus the process id. Linux only.
+ * other processes use as well. Loaded into the node with `node --import`. Writes each new
+ * maximum to the file `RAFTCACHE_STANDSTILL` plus the process id. Linux only.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs"
 
@@ -34,13 +34,12 @@ const looking = setInterval(() => {
   // During a collection this thread waits for helper threads, which wait for a processor, too.
   const helpers = [...current].filter(([thread]) => thread !== main).map(waited)
   const blockedMillis = now - last - waited([main, current.get(main)]) - Math.max(0, ...helpers)
-  if (now > START_MILLIS) longestMillis = Math.max(longestMillis, blockedMillis)
+  if (now > START_MILLIS && blockedMillis > longestMillis) {
+    longestMillis = blockedMillis
+    writeFileSync(`${process.env["RAFTCACHE_STANDSTILL"]}${process.pid}`, String(longestMillis))
+  }
   last = now
   lastWaits = current
 }, LOOK_MILLIS).unref()
 
 process.once("SIGTERM", () => clearInterval(looking))
-
-process.once("exit", () => {
-  writeFileSync(`${process.env["RAFTCACHE_STANDSTILL"]}${process.pid}`, String(longestMillis))
-})

@@ -85,6 +85,9 @@ process.env["NODE_OPTIONS"] = before
 
 const { nodes } = cluster
 const leader = await cluster.leader()
+const blockedMillis = () =>
+  nodes.map(({ process: { pid } }) => Number(readFileSync(join(standstills, `${pid}`))).toFixed(0))
+    .join(", ")
 const termOf = () => Raftcache.ask(leader.port, "current_term")
 const firstTerm = await termOf()
 await Writer.writeAll(leader, { count: keys, nameOf, value })
@@ -119,18 +122,20 @@ console.log(`${told.done} writes, ${told.refused} refused; ${lastTerm - firstTer
 
 for (const { port } of nodes) await Raftcache.sendTo(port, "RAFT SNAPSHOT")
 const taken = nodes.map((node) => memoryOf(node.process))
+const blocked = blockedMillis()
 await Raftcache.sendTo(leader.port, "FLUSHALL")
 await sleep(RELEASE_MILLIS)
 const emptied = nodes.map((node) => memoryOf(node.process))
-const pids = nodes.map((node) => node.process.pid)
+const blockedAtLast = blockedMillis()
 await cluster.stop()
-const millis = pids.map((pid) => Math.round(Number(readFileSync(join(standstills, `${pid}`)))))
-console.log(`longest time for which the event loop was blocked: ${millis.join(", ")} ms`)
+console.log(`longest time for which the event loop was blocked: ${blocked} ms`)
 const redis = await memoryOfRedis()
 console.log(
   `right after a snapshot: ${taken.map(megabytes).join(" ")} MB; ` +
     (redis === undefined ? "no redis-server is installed" : `Redis: ${megabytes(redis)} MB`)
 )
-console.log(`after FLUSHALL:         ${emptied.map(megabytes).join(" ")} MB`)
+console.log(
+  `after FLUSHALL:         ${emptied.map(megabytes).join(" ")} MB; blocked: ${blockedAtLast} ms`
+)
 rmSync(folder, { recursive: true, force: true })
 process.exit(0)
