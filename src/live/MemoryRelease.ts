@@ -4,6 +4,7 @@
  * when it collects garbage, which it has no reason to do.
  */
 import { Effect, Layer } from "effect"
+import { Buffer } from "node:buffer"
 import { Cache } from "../node/Cache.js"
 import { Node } from "../node/Node.js"
 
@@ -16,12 +17,12 @@ export const FREED_MIN_BYTES = 64 << 20
 const PRESSURE_BYTES = 128 << 20
 
 /**
- * Makes V8 start a full garbage collection, by allocating a large buffer. The buffer is never
- * written to, so it takes no physical memory. Unlike `gc()`, this needs no flag of Node.js, and the
- * collection is incremental.
+ * Makes V8 start a full garbage collection, by allocating a large buffer. The buffer is not
+ * even filled with zeros, so it takes no time and no physical memory. Unlike `gc()`, this needs no
+ * flag of Node.js, and the collection is incremental.
  */
 const provokeCollection: Effect.Effect<void> = Effect.ignore(
-  Effect.try(() => new ArrayBuffer(PRESSURE_BYTES))
+  Effect.try(() => Buffer.allocUnsafeSlow(PRESSURE_BYTES))
 )
 
 /**
