@@ -1,10 +1,14 @@
 /**
- * Removes the declarations that no user of the package can reach.
+ * Keeps the declarations of the package small: removes those that no user can reach, and indents
+ * the others with tabs.
  */
-import { readdirSync, readFileSync, rmSync } from "node:fs"
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join, posix, sep } from "node:path"
 
 const IMPORTED = /\b(?:from|import\()\s*"(\.[^"]+)\.js"/g
+
+/** The compiler indents with four spaces. */
+const withTabs = (text) => text.replace(/^(?: {4})+/gm, (spaces) => "\t".repeat(spaces.length / 4))
 
 /** Keeps the declarations in `folder` that `entries` import, directly or not. */
 export const keepOnly = (folder, entries) => {
@@ -14,7 +18,9 @@ export const keepOnly = (folder, entries) => {
     const module = waiting.pop()
     if (kept.has(module)) continue
     kept.add(module)
-    const text = readFileSync(join(folder, `${module}.d.ts`), "utf8")
+    const file = join(folder, `${module}.d.ts`)
+    const text = readFileSync(file, "utf8")
+    writeFileSync(file, withTabs(text))
     for (const [, imported] of text.matchAll(IMPORTED)) {
       waiting.push(posix.join(posix.dirname(module), imported))
     }
