@@ -72,9 +72,8 @@ export class Timeline {
 
   /** Removes the next event, and advances the time to it. Undefined if there are no more events. */
   next(): Timer | undefined {
-    const first = this.#pop()
-    if (first === undefined) return undefined
-    const chosen = this.#choose(first)
+    if (this.#nextAtMicros() === Infinity) return undefined
+    const chosen = this.#choose(this.#pop())
     this.#nowMicros = Math.max(this.#nowMicros, chosen.atMicros)
     return chosen
   }
@@ -85,13 +84,10 @@ export class Timeline {
    */
   #choose(first: Timer): Timer {
     const until = first.atMicros + this.#options.windowMicros
-    if ((this.#heap[0]?.atMicros ?? Infinity) > until) return first
+    if (this.#nextAtMicros() > until) return first
     const candidates = [first]
-    while (candidates.length < CANDIDATES_LIMIT) {
-      if ((this.#heap[0]?.atMicros ?? Infinity) > until) break
-      const timer = this.#pop()
-      if (timer === undefined) break
-      candidates.push(timer)
+    while (candidates.length < CANDIDATES_LIMIT && this.#nextAtMicros() <= until) {
+      candidates.push(this.#pop())
     }
     const keys = candidates.map(({ owner }) => owner)
     const [chosen] = candidates.splice(this.#chooser.pick("event", candidates.length, keys), 1)
@@ -111,19 +107,21 @@ export class Timeline {
     heap[at] = timer
   }
 
-  /** Removes the first event that is not cancelled. */
-  #pop(): Timer | undefined {
-    while (true) {
-      const first = this.#popAny()
-      if (first === undefined || !first.isCancelled) return first
-    }
+  /**
+   * The time of the first event that is not cancelled, or Infinity if there is none. Removes the
+   * cancelled events before it.
+   */
+  #nextAtMicros(): number {
+    while (this.#heap[0]?.isCancelled === true) this.#pop()
+    return this.#heap[0]?.atMicros ?? Infinity
   }
 
-  #popAny(): Timer | undefined {
+  /** Removes the first event. The queue must not be empty. */
+  #pop(): Timer {
     const heap = this.#heap
-    const first = heap[0]
-    const last = heap.pop()
-    if (first === undefined || last === undefined || heap.length === 0) return first
+    const first = heap[0]!
+    const last = heap.pop()!
+    if (heap.length === 0) return first
     let at = 0
     while (true) {
       let child = 2 * at + 1

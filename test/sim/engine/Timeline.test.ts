@@ -93,14 +93,16 @@ describe("the timeline", () => {
     assert.deepStrictEqual(run(timeline).map(([why]) => why), ["three", "two", "one", "next"])
   })
 
-  it("never delays an event by more than the window", () => {
+  it("never delays an event by more than the window, even next to cancelled events", () => {
     const window = 20
-    const instants = fc.array(fc.nat(200), { maxLength: 100 })
-    fc.assert(fc.property(fc.nat(), instants, (seed, all) => {
+    const events = fc.array(fc.tuple(fc.nat(200), fc.boolean()), { maxLength: 100 })
+    fc.assert(fc.property(fc.nat(), events, (seed, all) => {
       const { timeline } = make({ windowMicros: window, strategy: Chooser.random(seed) })
-      for (const instant of all) timeline.at(instant, NO_NODE, String(instant), nothing)
+      for (const [instant, isCancelled] of all) {
+        timeline.at(instant, NO_NODE, String(instant), nothing).isCancelled = isCancelled
+      }
       const order = run(timeline)
-      assert.lengthOf(order, all.length)
+      assert.lengthOf(order, all.filter(([, isCancelled]) => !isCancelled).length)
       for (const [why, atMicros] of order) {
         assert.isTrue(atMicros >= Number(why) && atMicros <= Number(why) + window)
       }
