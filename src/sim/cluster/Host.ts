@@ -355,15 +355,14 @@ export class Host {
       return this.#world.violate("no-defect", `${this.id} stopped: ${Cause.pretty(cause)}`)
     }
     const { message, reason } = failure.value
-    const { marks, scenario } = this.#world
+    const { marks } = this.#world
     if (reason === "Full") marks.hit("full disk stopped the node")
     if (reason === "Failed") marks.hit("fsync failed and stopped the node")
     if (reason === "Corrupt") marks.hit("damaged log refused")
     // Expect a node that was downgraded to refuse the data of the newer version. It does so until
-    // it is upgraded again. A node that joins may be too old for the log, too, because the members
-    // raise the feature level without waiting for it.
-    const isJoining = this.number >= scenario.nodes - scenario.spares
-    const neededLevel = isJoining ? FeatureLevel.NEWEST : this.#highestLevel
+    // it is upgraded again. A node may also be too old for the feature level that the cluster had
+    // reached before the node joined.
+    const neededLevel = Math.max(this.#highestLevel, this.#oracles.members.levelAtJoining(this.id))
     const isOlder = reason === "Version" && nodeProcess.start.featureLevel < neededLevel
     if (isOlder) marks.hit("older version refused the log")
     const mayReturn = reason === "Full" || reason === "Failed" || isOlder

@@ -385,9 +385,7 @@ export class Liveness {
       this.#fail(`${messages} messages in ${ageMicros / 1_000} ms, although the cluster was idle`)
     } else if (this.#whyNotIdle(0) !== undefined) {
       this.#fail(`no longer idle: ${this.#whyNotIdle(0)}`)
-    } else if (
-      this.#healthyTerm() !== this.#termAtQuiet && this.#healthyTerm() > this.#termAtQuiet
-    ) {
+    } else if (this.#healthyTerm() > this.#termAtQuiet) {
       this.#fail(`an election in a healthy majority, term ${this.#healthyTerm()}`)
     } else if (this.#terms.isTooMany(this.#highestTerm())) {
       this.#fail(

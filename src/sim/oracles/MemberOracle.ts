@@ -66,6 +66,15 @@ export class MemberOracle {
     return this.#committed.findLast((each) => each.index <= index) ?? this.#first
   }
 
+  /**
+   * The cluster's feature level when the node became a member, or the current level if it has not
+   * become one yet.
+   */
+  levelAtJoining(id: string): number {
+    const joined = this.#committed.find((each) => Configurations.members(each).includes(id))
+    return Configurations.featureLevel(joined ?? this.last)
+  }
+
   /** Records a committed entry. Called in the order of the log. */
   commit(entry: Entry): void {
     if (entry.kind === "Configuration") this.#committed.push(entry.configuration)
