@@ -264,6 +264,35 @@ describe("every file of src", () => {
   })
 })
 
+/** The files that are loaded with this one. Imports of types load nothing. */
+const loadedBy = ({ lines, path }: Source): ReadonlyArray<string> =>
+  [...lines.join("\n").matchAll(/^(?:import|export) (?!type\b)(?:[\w\s*,{}]+ from )?"(\..+)\.js"/gm)]
+    .map(([, specifier]) => posix.join(posix.dirname(path), `${specifier!}.ts`))
+
+/** Cycles of imports, each as the list of its files. */
+const importCycles = (all: ReadonlyArray<Source>): ReadonlyArray<ReadonlyArray<string>> => {
+  const unvisited = new Map(all.map((each) => [each.path, loadedBy(each)]))
+  const visit = (path: string, trail: ReadonlyArray<string>): Array<ReadonlyArray<string>> => {
+    if (trail.includes(path)) return [trail.slice(trail.indexOf(path))]
+    const loaded = unvisited.get(path) ?? []
+    unvisited.delete(path)
+    return loaded.flatMap((next) => visit(next, [...trail, path]))
+  }
+  return all.flatMap(({ path }) => visit(path, []))
+}
+
+describe("the imports of src", () => {
+  it("form no cycle, except through types", () => {
+    const log = source("raft/Log.ts", `import {\n  step\n} from "./election/Vote.js"`)
+    const vote = (text: string) => source("raft/election/Vote.ts", `${text} from "../Log.js"`)
+    assert.deepStrictEqual(importCycles([log, vote("export * as Log")]), [
+      ["raft/Log.ts", "raft/election/Vote.ts"]
+    ])
+    assert.deepStrictEqual(importCycles([log, vote("import type { Log }")]), [])
+    assert.deepStrictEqual(importCycles(sources), [])
+  })
+})
+
 describe("every folder of src", () => {
   it(`has at most ${FOLDER_FILES} files`, () => {
     const counts = new Map<string, number>()
