@@ -58,7 +58,7 @@ export interface Definition<Name extends string, State, Command, Answer, Part> {
   /**
    * Returns the next state and the answer. It must be pure: the result may depend only on the
    * arguments, and the function must not modify them. If it throws, the command has no effect, and
-   * the caller of `submit` dies with the error.
+   * `submit` dies with the error (an Effect defect).
    */
   readonly apply: (
     state: State,
@@ -68,8 +68,8 @@ export interface Definition<Name extends string, State, Command, Answer, Part> {
   /** The schema of the parts of a snapshot. They are stored in their encoded form, as JSON. */
   readonly part: SchemaOf<Part>
   /**
-   * Returns the state as parts, such as the entries of a map. The parts are taken and encoded one
-   * by one, while further commands are applied.
+   * Returns the state as parts, such as the entries of a map. The node reads and encodes the parts
+   * one by one, while further commands are applied.
    */
   readonly snapshot: (state: State) => Iterable<Part>
   readonly restore: (parts: Iterable<Part>) => State

@@ -72,7 +72,8 @@ const resultOf = <Answer>(outcome: Outcome<Answer> | undefined): Effect.Effect<A
 
 /**
  * Converts the defect `Unsupported` to a `StorageError`. The defect means that this process cannot
- * take part in the cluster. Its message, which is kept, tells the operator what to do.
+ * take part in the cluster. The error keeps the defect's message, which tells the operator what to
+ * do.
  */
 export const orVersionError = <A, E, R>(
   self: Effect.Effect<A, E, R>

@@ -16,7 +16,6 @@ const TIME_GRAIN_MILLIS = 10
 
 const FIRST_VERSION = 1
 
-/** What a command has returned or thrown. */
 export type Outcome<Answer> =
   | { readonly _tag: "Answered"; readonly answer: Answer }
   | { readonly _tag: "Threw"; readonly defect: unknown }
@@ -80,8 +79,8 @@ export class Replica<State, Command, Answer> {
   }
 
   /**
-   * Encodes a command for the log. Returns an error message on the left side if the command could
-   * not be decoded again: JSON has no `NaN`, for example. Such a command must not enter the log,
+   * Encodes a command for the log. Returns a `Left` with an error message if the command could not
+   * be decoded again: JSON has no `NaN`, for example. Such a command must not enter the log,
    * because it would stop every node.
    */
   encode(command: Command, id?: number): Either.Either<Uint8Array, string> {
@@ -99,7 +98,7 @@ export class Replica<State, Command, Answer> {
     const older = members.filter((member) => this.versionOf(member) < since)
     const { name } = this.#definition
     return `the command needs version ${since} of the state machine ${name}, and not all members ` +
-      `know it yet${older.length === 0 ? "" : `: update ${older.join(", ")}`}`
+      `know it yet${older.length === 0 ? "" : `. To use it, update ${older.join(", ")}`}`
   }
 
   /**
@@ -121,7 +120,7 @@ export class Replica<State, Command, Answer> {
         const command = Schema.decodeEither(this.#command)(entry.json)
         if (Either.isLeft(command)) {
           const why = ParseResult.TreeFormatter.formatErrorSync(command.left)
-          throw this.#unsupported(`it does not know the command at index ${index}: ${why}`)
+          throw this.#unsupported(`it cannot decode the command at index ${index}: ${why}`)
         }
         const outcome = this.#carryOut(command.right, index)
         this.#last = { index, outcome }
@@ -175,8 +174,8 @@ export class Replica<State, Command, Answer> {
   }
 
   /**
-   * Returns the current state in parts. Each part is encoded when it is taken. Later commands do
-   * not change the result.
+   * Returns the current state in parts. Each part is encoded when the iterator reaches it. Later
+   * commands do not change the result.
    */
   snapshot(): Iterable<Uint8Array> {
     const head = encodeHead({
@@ -219,10 +218,10 @@ export class Replica<State, Command, Answer> {
     const part = Schema.decodeEither(this.#part)(text)
     if (Either.isRight(part)) return part.right
     const why = ParseResult.TreeFormatter.formatErrorSync(part.left)
-    throw this.#unsupported(`this version does not know a part of the snapshot: ${why}`)
+    throw this.#unsupported(`it cannot decode a part of the snapshot: ${why}`)
   }
 
-  /** The commands that the leader proposes on its own: only the time of its clock. */
+  /** The commands that the leader proposes on its own: only entries with the current time. */
   get chores(): ReadonlyArray<Chore> {
     return [{
       propose: (millis) =>

@@ -140,7 +140,8 @@ const assemble = <Name extends string, State, Command, Answer, E, R, E2, R2>(
 
 /**
  * Runs a node that replicates the state machine. The nodes of a state machine form a cluster of
- * their own. They need other addresses and other data folders than a cache in the same processes.
+ * their own. If the same processes also run a cache, the two clusters need separate addresses and
+ * data folders.
  *
  * ```ts
  * const CounterLive = StateMachine.layer(Counter, {

@@ -4,9 +4,9 @@
  *
  * - `Persist`, `InstallSnapshot` and `Compact` run in the order of `seq`. Many may share one fsync,
  *   followed by one `Persisted` for the highest `seq`. A failed write must end the process.
- * - `Apply`, `RestoreSnapshot` and the reading of the state machine at the start of `TakeSnapshot`
- *   run in order.
- * - Chunks are stored in order.
+ * - `Apply`, `RestoreSnapshot` and the start of `TakeSnapshot`, which captures the state, run in
+ *   order.
+ * - Snapshot chunks are stored in order.
  * - All other actions may run at once and in any order. A `Send` may be lost, repeated, delayed or
  *   reordered.
  */
@@ -50,7 +50,7 @@ export interface Persist {
   readonly truncateFrom: Index | undefined
   readonly append: ReadonlyArray<Entry>
   /**
-   * Report the write as durable as soon as it survives the end of the process, and sync it within a
+   * Report the write as durable as soon as it would survive a process crash, and sync it within a
    * second. After a power cut, the last of these writes may be missing (`Recovered` in State.ts).
    */
   readonly syncsLater?: true

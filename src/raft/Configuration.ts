@@ -253,7 +253,7 @@ const sameIds = (self: ReadonlyArray<NodeId>, that: ReadonlyArray<NodeId>): bool
   self.length === that.length && self.every((id, at) => id === that[at])
 
 /**
- * A readable description, for logs and traces.
+ * A readable description, for log output and traces.
  *
  * ```ts
  * console.log(Configuration.describe(state.configuration)) // n1 n2 n3, learning: n4
@@ -289,7 +289,7 @@ export const sizeBytes = (self: Configuration): number => {
 /** Size of the length prefix of a string. */
 const LENGTH_BYTES = 4
 
-/** Size of the feature level and its marker (wire/ConfigurationRecord.ts). */
+/** Encoded size of the feature level and its marker (wire/ConfigurationRecord.ts). */
 const FEATURE_LEVEL_BYTES = 8
 
 /** Size of the marker for `everysec`. */

@@ -52,9 +52,9 @@ export const stalledAt = ({ config, writes }: State): number =>
 
 /**
  * How long a leader waits for a write to its own disk before it steps down, in election timeouts.
- * While it waits, it cannot answer any write. But if it steps down, no node can answer writes until
- * a new leader is elected, which takes one or two election timeouts. So if the disk stalls only
- * briefly, clients wait less when the leader does not step down.
+ * While it waits, it cannot answer client writes. But if it steps down, no node can answer them
+ * until a new leader is elected, which takes one or two election timeouts. So if the disk stalls
+ * only briefly, clients wait less when the leader does not step down.
  */
 const LEADER_PATIENCE_TIMEOUTS = 3
 
@@ -119,10 +119,10 @@ const takePersist = (step: Step): Persist | undefined => {
 }
 
 /**
- * Whether this write may be synced later, within a second (`SyncMode` in Configuration.ts). A node
- * can recover if a power cut removes entries at the end of its log, but not if it removes anything
- * else (election/Rejoining.ts). So a write that changes the term, the vote or the configuration, or
- * that removes entries, is always synced before it is reported as durable.
+ * Whether this write may be synced later, within a second (`SyncMode` in Configuration.ts). After a
+ * power cut, a node can recover only from the loss of entries at the end of its log
+ * (election/Rejoining.ts). So a write that changes the term, the vote or the configuration, or that
+ * removes entries, is always synced before it is reported as durable.
  */
 const syncsLater = (
   { next: { configuration }, truncatedFrom }: Step,
@@ -147,10 +147,7 @@ const sendOrDefer = (step: Step, { to, message, upTo }: DurableMessage): void =>
   else next.deferred = [...next.deferred, { afterSeq, action }]
 }
 
-/**
- * Requests one `Apply` at a time, so that a node that is far behind does not queue up large numbers
- * of them.
- */
+/** Requests one `Apply` at a time, so that they do not pile up on a node that is far behind. */
 const apply = (step: Step): void => {
   const { next } = step
   const upTo = Math.min(next.commit, next.stable)

@@ -58,8 +58,8 @@ export type Entry = Plain | Membership
 export type Kind = Entry["kind"]
 
 /**
- * Number of bytes that an entry takes in memory, in network messages and on disk in addition to its
- * content. All limits on the size of entries include them (Limits.ts).
+ * Bytes counted for each entry in addition to its content, in memory, in messages and on disk. All
+ * limits on the size of entries include this overhead (Limits.ts).
  *
  * ```ts
  * const emptyBytes = Entry.sizeBytes(Entry.noop(3, 120)) // Entry.OVERHEAD_BYTES

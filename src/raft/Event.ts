@@ -30,8 +30,8 @@ export type Ref = number
  *
  * `heldUp` means that this process or the whole machine was paused, so that more time may have
  * passed than `count` says. Election timeouts count only the reported ticks, so the node does not
- * mistake its own pause for silence of the leader. Its leader lease ends at once
- * (reads/LeaderLease.ts).
+ * mistake its own pause for silence of the leader. If the node holds a leader lease, the lease ends
+ * at once (reads/LeaderLease.ts).
  *
  * ```ts
  * const [next, actions] = Raft.step(state, { _tag: "Tick", count: 1 })
@@ -164,7 +164,7 @@ export interface ChangeMembership {
 
 /**
  * Reports that every member supports feature level `level` (FeatureLevel.ts). The leader appends
- * the level to its log, unless the log is at that level already or the members are being changed.
+ * the level to its log, unless the level is already in force or a membership change is in progress.
  * There is no reply.
  *
  * ```ts
@@ -178,8 +178,8 @@ export interface RaiseFeatureLevel {
 
 /**
  * Reports the sync mode that this node was configured with. If the cluster uses another mode, the
- * leader appends this one to its log, so that it applies to all members. Other nodes ignore the
- * event, and so does a leader while the members are being changed. There is no reply.
+ * leader appends `mode` to its log, so that it applies to all members. Other nodes ignore the
+ * event, and so does a leader during a membership change. There is no reply.
  *
  * ```ts
  * const [next, actions] = Raft.step(state, { _tag: "ChangeSyncMode", mode: "everysec" })
@@ -281,7 +281,7 @@ export interface SnapshotNotTaken {
 }
 
 /**
- * The chunk is written, but not yet durable.
+ * The snapshot chunk is written, but not yet durable.
  *
  * ```ts
  * if (action._tag === "StoreChunk") {

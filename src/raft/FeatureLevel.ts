@@ -13,10 +13,10 @@
  * - 3: `used_memory`, which decides when keys are evicted and writes refused, is estimated from the
  *   size of the records in which the store keeps its keys (kv/store/Size.ts).
  * - 4: BITPOS, BITFIELD and BITFIELD_RO. TTLs of hash fields: HEXPIRE and related commands. Leases
- *   (kv/leases), which are a part of snapshots.
- * - 5: logs that are synced once a second (`SyncMode` in Configuration.ts). The cost of a
- *   transaction that edits a string (SETBIT, SETRANGE or BITFIELD) several times: after any other
- *   command that names the key, the next edit costs as much as copying the whole string
+ *   for applications (kv/leases), which snapshots include.
+ * - 5: logs that are synced once a second (`SyncMode` in Configuration.ts). A new cost rule for
+ *   transactions that edit a string (SETBIT, SETRANGE or BITFIELD) several times: if another
+ *   command names the key in between, the next edit counts as a copy of the whole string
  *   (kv/store/EditedStrings.ts).
  */
 export const FIRST = 1

@@ -26,8 +26,8 @@ export interface Limits {
   readonly snapshotEntries: number
   /**
    * A snapshot is taken when the entries applied since the last one have this many bytes. If the
-   * last snapshot is larger, its size counts instead: otherwise the node would write more for
-   * snapshots than for the log.
+   * last snapshot is larger than this, its size is the threshold: otherwise the node would write
+   * more for snapshots than for the log.
    */
   readonly snapshotBytes: number
   /**

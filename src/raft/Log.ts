@@ -211,9 +211,9 @@ export const slice = (
 
 /**
  * The last entry at or before `id.index` whose term is at most `id.term`. This is the last entry at
- * which this log may match a log that ends in `id`. Followers send it to the leader when they
- * reject an append, so that the leader can skip all entries of a conflicting term at once (thesis
- * 3.5). `EntryId.zero` if the entry would be before `base`.
+ * which this log may match a log that ends in `id`. Followers send the result to the leader when
+ * they reject an append, so that the leader can skip all entries of a conflicting term at once
+ * (thesis 3.5). `EntryId.zero` if the entry would be before `base`.
  *
  * ```ts
  * const hint = Log.lastPossibleMatch(state.log, EntryId.make(3, 120))

@@ -24,14 +24,14 @@ const FIRST_BYTES = 1024
 const COPIED_LIMIT_BYTES = 4096
 
 /**
- * Spare capacity that is added when a buffer grows, as a fraction of the bytes needed now. Less is
- * added if the full page is expected to need less.
+ * Spare capacity that is added when a buffer grows, as a fraction of the bytes needed now. The
+ * buffer never grows beyond the expected size of the full page.
  */
 const GROWTH = 1 / 2
 
 /**
- * The expected size of a full page assumes that later entries are as long as the earlier ones on
- * average. This fraction is added to it, because they may be longer.
+ * Safety margin, as a fraction, on the expected size of a full page. That size is estimated from
+ * the earlier entries, and later ones may be longer.
  */
 const SPARE = 1 / 128
 

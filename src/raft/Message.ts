@@ -134,7 +134,8 @@ export interface AppendRejected {
 }
 
 /**
- * Asserts that the sender is still the leader. `round` is explained in reads/HeartbeatRounds.ts.
+ * Asserts that the sender is still the leader. `round` numbers its heartbeats
+ * (reads/HeartbeatRounds.ts).
  *
  * ```ts
  * send("n2", { _tag: "Heartbeat", term: 4, round: 18, commit: 121 })
@@ -222,8 +223,8 @@ export interface RejoinRequest {
   readonly _tag: "RejoinRequest"
   readonly term: Term
   /**
-   * The sender's `Config.process` (State.ts). The reply repeats it, so that a restarted node can
-   * ignore replies to its previous process.
+   * Identifies the sender's current process (`Config.process`). The reply repeats it, so that a
+   * restarted node can ignore replies to its previous process.
    */
   readonly process: number
   /** The last entry of the sender's log. */

@@ -12,8 +12,8 @@ export const next = (word: number): readonly [word: number, value: number] => {
 }
 
 /**
- * FNV-1a hash of the name, mixed with the seed, so that the nodes of one cluster draw different
- * numbers.
+ * FNV-1a hash of the name, mixed with the seed, so that the nodes of one cluster get different
+ * random numbers.
  */
 export const seed = (clusterSeed: number, name: string): number => {
   let hash = (0x811c9dc5 ^ clusterSeed) >>> 0

@@ -39,7 +39,7 @@ const breachOf = (state: State, event: Event): string | undefined => {
       return `that write ${event.seq} is durable, but the last write is ${state.seq}`
     case "Applied":
       if (Number.isSafeInteger(event.index) && event.index <= state.applying) return undefined
-      return `entry ${event.index} as applied, but was given entries up to entry ${state.applying}`
+      return `that entry ${event.index} is applied, but got entries up to entry ${state.applying}`
     case "SnapshotTaken":
       return unrequested(state, event.snapshot.id)
     case "SnapshotNotTaken":
@@ -47,7 +47,7 @@ const breachOf = (state: State, event: Event): string | undefined => {
     case "ChunkStored": {
       const { offset, snapshot: { sizeBytes }, upTo } = event
       if (offset >= 0 && offset < upTo && upTo <= sizeBytes) return undefined
-      return `bytes ${offset} to ${upTo} of a snapshot as stored, but it has ${sizeBytes} bytes`
+      return `that it stored bytes ${offset} to ${upTo} of a snapshot of ${sizeBytes} bytes`
     }
     default:
       return undefined
@@ -57,5 +57,5 @@ const breachOf = (state: State, event: Event): string | undefined => {
 const unrequested = ({ snapshots: { taking } }: State, id: Id): string | undefined => {
   if (taking !== undefined && EntryId.equals(taking.id, id)) return undefined
   const requested = taking === undefined ? "none" : `one up to entry ${taking.id.index}`
-  return `on a snapshot up to entry ${id.index}, but ${requested} was requested`
+  return `the result of a snapshot up to entry ${id.index}, but ${requested} was requested`
 }

@@ -65,9 +65,9 @@ export interface Config {
   readonly electionTimeoutTicks: number
   /**
    * For this many ticks after boot, the node grants no vote and starts no election, except in a
-   * leadership transfer. A leader may have a lease that depends on this (reads/LeaderLease.ts). The
-   * value is the longest election timeout that an earlier process of this node may have reported to
-   * a leader. At least `electionTimeoutTicks`, which is the default.
+   * leadership transfer. A leader lease may depend on this delay (reads/LeaderLease.ts). The value
+   * is the longest election timeout that an earlier process of this node may have reported to a
+   * leader. At least `electionTimeoutTicks`, which is the default.
    */
   readonly promisedTicks?: number
   /** At least 1, less than `electionTimeoutTicks`. */
@@ -77,7 +77,7 @@ export interface Config {
    */
   readonly seed: number
   /**
-   * Number of this process of the node: each start of the node gets a new one. Replies to requests
+   * Identifies this process: the number is different at each start of the node. Replies to requests
    * of an earlier process are ignored. Default 0.
    */
   readonly process?: number
@@ -112,8 +112,8 @@ export interface Deferred {
 }
 
 /**
- * The requests (`Event.Ref`) whose commands this leader has appended in this term as consecutive
- * entries, the first one at index `first`.
+ * A batch of requests (`Event.Ref`) that this leader has appended in this term. Their commands are
+ * consecutive entries, from index `first` on.
  *
  * ```ts
  * const waiting: ReadonlyArray<State.Proposals> = state.proposals
@@ -241,8 +241,8 @@ export interface CatchingUp {
 }
 
 /**
- * A node that the configuration at `index` has removed from the cluster. It still receives the log
- * for some time, to learn of its removal (membership/Followers.ts).
+ * A node that was removed by the configuration at `index`. It still receives the log for some time,
+ * to learn of its removal (membership/Followers.ts).
  *
  * ```ts
  * const removed: State.Parting | undefined = state.parting["n4"]
@@ -264,8 +264,8 @@ export interface Parting {
  */
 export interface Rejoining {
   /**
-   * The node has recovered when it holds the log of the leader of term `goal.term` up to
-   * `goal.index`. Undefined until a leader has reported that index.
+   * The node has recovered when its log matches the leader's up to `goal.index`, in term
+   * `goal.term`. Undefined until a leader has reported that index.
    */
   readonly goal: EntryId | undefined
 }
@@ -328,7 +328,7 @@ export interface State {
   readonly electionTimeouts: Readonly<Record<NodeId, number>>
   /**
    * The current random election timeout in ticks: from `electionTimeoutTicks` to less than twice
-   * that. Drawn again at the start and at the end of each campaign.
+   * that. Chosen again when an election or pre-vote starts or ends.
    */
   readonly electionTimeout: number
   readonly electionDueAt: number
@@ -345,8 +345,8 @@ export interface State {
   readonly rejoining: Rejoining | undefined
 
   /**
-   * What the leader knows about each node that it sends its log to: every other member, and the
-   * nodes in `parting`. Used by a leader only, like the following fields up to `parting`.
+   * What the leader knows about each node that it sends its log to: every other member, and
+   * recently removed nodes. Only a leader uses the fields from here to `parting`.
    */
   readonly progress: Readonly<Record<NodeId, Progress>>
   /**
@@ -361,7 +361,7 @@ export interface State {
   readonly proposedAt: number
   /**
    * When entries up to this index are committed, the leader sends the commit index to its followers
-   * at once, and not only with the next entries (`Replication.replicateTo`).
+   * at once, without waiting for the next append (`Replication.replicateTo`).
    */
   readonly urgent: Index
   readonly heartbeatDueAt: number

@@ -20,8 +20,7 @@ export interface DurableMessage {
   readonly to: NodeId
   readonly message: Message
   /**
-   * The message asserts that the entries up to this index are durable, besides the term and the
-   * vote. 0 for no entries.
+   * The term, the vote and the entries up to this index must be durable first. 0 for no entries.
    */
   readonly upTo: Index
 }

@@ -47,16 +47,15 @@ export class Disk extends Context.Tag("raftcache/Disk")<Disk, {
   readonly bootId: string | undefined
   /** The names of all files, in no particular order. */
   readonly list: Effect.Effect<ReadonlyArray<string>, DiskError>
-  /** Returns the whole file. */
   readonly read: (file: string) => Effect.Effect<Uint8Array, DiskError>
   /**
-   * Returns the whole file as it is on the disk itself, where the system allows reads that bypass
-   * its cache. After a failed sync the cache may contain data that was never written.
+   * Reads the whole file from the disk itself, bypassing the page cache if the system allows it.
+   * After a failed sync the cache may contain data that was never written.
    */
   readonly readBack: (file: string) => Effect.Effect<Uint8Array, DiskError>
   /**
    * Fills `target` with the file's bytes from `offset` on. Returns the number of bytes read, which
-   * is smaller than `target` only at the end of the file.
+   * is less than `target.length` only at the end of the file.
    */
   readonly readPart: (
     file: string,
@@ -69,8 +68,8 @@ export class Disk extends Context.Tag("raftcache/Disk")<Disk, {
   readonly sync: (file: string) => Effect.Effect<void, DiskError>
   /**
    * Appends to the file and syncs it, then calls `done`. This is a callback and not an Effect,
-   * because the log does it for every batch, and an Effect would cost more than a short sync. The
-   * caller must not modify `bytes` before `done` is called. `done` may be called before this
+   * because it runs for every batch of log writes, and an Effect would cost more than a short sync.
+   * The caller must not modify `bytes` before `done` is called. `done` may be called before this
    * function returns.
    */
   readonly appendAndSync: (

@@ -11,8 +11,8 @@ export interface Introduction {
   /** The highest feature level that both nodes support (raft/FeatureLevel.ts). */
   readonly featureLevel: number
   /**
-   * How long the process grants no vote after it has heard from a leader. Undefined if the process
-   * runs a version that does not report this time.
+   * How long the peer grants no vote after it has heard from a leader. Undefined if the peer runs a
+   * version that does not report this time.
    */
   readonly electionTimeoutMillis: number | undefined
 }
@@ -23,7 +23,7 @@ export interface Receiver {
    * `from` is the sender's node id, as checked by the network. The receiver may keep the payload.
    */
   readonly received: (from: string, payload: Uint8Array) => void
-  /** Called when a process of `peer` has connected, before the first payload from this process. */
+  /** Called when a process of `peer` has connected, before its first payload. */
   readonly introduced: (peer: string, introduction: Introduction) => void
   /** Called when payloads that were sent to `peer` and not answered may be lost. */
   readonly unreachable: (peer: string) => void
@@ -56,9 +56,8 @@ export class Network extends Context.Tag("raftcache/Network")<Network, {
     self: Introduction
   ) => Effect.Effect<void, NetworkError, Scope.Scope>
   /**
-   * Replaces the set of peers, which is empty at first. It may include the node itself, which is
-   * ignored. Payloads that are queued for a peer that was removed, or whose address has changed,
-   * are dropped.
+   * Replaces the set of peers, which is empty at first. An entry for this node is ignored. Payloads
+   * that are queued for a peer that was removed, or whose address has changed, are dropped.
    *
    * Payloads are received from any node of the cluster, not only from peers: a node that was
    * offline for long does not know the newest members, and learns about them from their messages.

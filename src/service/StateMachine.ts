@@ -34,9 +34,9 @@ export interface Restoring {
 export interface Chore {
   /**
    * Returns the command to propose; undefined if the state machine is up to date. `nowMillis` is
-   * the leader's clock, in milliseconds since 1970. The leader proposes the command before the
-   * client commands that have arrived. While the command is pending, the leader proposes no other
-   * command for the same chore.
+   * the leader's clock, in milliseconds since 1970. The command goes into the log ahead of the
+   * waiting client commands. While the command is pending, the leader proposes no other command for
+   * the same chore.
    */
   readonly propose: (nowMillis: number) => Uint8Array | undefined
   /**
@@ -59,8 +59,9 @@ export interface Chore {
 
 export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMachine, {
   /**
-   * Applies a command and returns its encoded reply. A long command may return its remaining steps
-   * instead. Until they are done, no other command is applied, and the node serves no reads.
+   * Applies a command and returns its encoded reply. For a slow command, it may instead return the
+   * remaining work as steps. Until they are done, no other command is applied, and the node serves
+   * no reads.
    *
    * Must be synchronous and deterministic, and must not throw: the same commands at the same
    * indexes must give the same state and the same replies on every node. A command that cannot be
@@ -72,7 +73,7 @@ export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMac
    *   change the effect of a command only from a new level on. Otherwise replicas of different
    *   versions would diverge.
    * - `isAsked` is true on the node that received the request. Other nodes discard the reply, so
-   *   any may be returned there.
+   *   its content does not matter there.
    */
   readonly apply: (
     command: Uint8Array,
@@ -85,10 +86,10 @@ export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMac
    * `index` is that of the last applied log entry, which need not be a command. All members that
    * may receive the snapshot support `featureLevel`.
    *
-   * The parts are taken one by one while `apply` and `restore` continue, and must not show any
-   * later change. So this returns either a copy, which blocks the node while it is made, or an
-   * iterator that preserves what is overwritten (kv/store/StoreSnapshot.ts). If not all parts are
-   * taken, the iterator's `return` is called.
+   * The node reads the parts one by one while `apply` and `restore` continue. The parts must not
+   * show any later change. So this returns either a copy, which blocks the node while it is made,
+   * or an iterator that preserves what is overwritten (kv/store/StoreSnapshot.ts). If the node
+   * stops early, it calls the iterator's `return`.
    */
   readonly snapshot: (index: number, featureLevel: number) => Iterable<Part>
   /**

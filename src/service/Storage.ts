@@ -20,7 +20,7 @@ export interface Identity {
   readonly clusterId: string
   readonly nodeId: string
   /**
-   * A random id of the data folder, drawn when the folder was created: 16 hex digits. A node whose
+   * A random id of the data folder, generated when it was created: 16 hex digits. A node whose
    * folder was wiped has a new one.
    */
   readonly incarnation: string
@@ -118,9 +118,8 @@ export interface Snapshots {
 }
 
 /**
- * The result of comparing the incarnation of a peer, the random id of its data folder, with the one
- * that is stored for the peer. `Refused`: they differ. `message` says what to do, for the operators
- * of both nodes.
+ * The result of comparing a peer's incarnation (the random id of its data folder) with the stored
+ * one. `Refused`: they differ. `message` says what to do, for the operators of both nodes.
  */
 export type Admission =
   | { readonly _tag: "Admitted" }
@@ -153,7 +152,7 @@ export interface KnownPeers {
  * their leases (raft/reads/LeaderLease.ts), even after the process that promised it has ended.
  */
 export interface VotePromise {
-  /** The longest time that was promised and on which a leader may still rely; 0 if none was. */
+  /** The longest promised time on which a leader may still rely; 0 if there is none. */
   readonly millis: () => number
   /** Saves the promised time. Completes when the promise would survive a power cut. */
   readonly save: (millis: number) => Effect.Effect<void, StorageError>
@@ -163,14 +162,14 @@ export class Storage extends Context.Tag("raftcache/Storage")<Storage, {
   /** What was read from the storage when the layer was built. */
   readonly recovered: Recovered
   /**
-   * Called when the node has taken over the log. It empties `entries` and `memory` in `recovered`,
-   * which would otherwise retain entries that the node has compacted.
+   * Called when the node has loaded the recovered entries. It empties `entries` and `memory` in
+   * `recovered`, which would otherwise retain entries that the node has compacted.
    */
   readonly releaseLog: () => void
   /**
    * Performs the writes in order, and calls `done` when all of them would survive a power cut. For
-   * writes with `syncsLater` (raft/Action.ts), it is enough that they would survive the end of the
-   * process. `done` may be called before this returns. Only one call may be in progress. After a
+   * writes with `syncsLater` (raft/Action.ts), it is enough that they would survive a process
+   * crash. `done` may be called before this returns. Only one call may be in progress. After a
    * failure every call fails: a failed fsync is never retried.
    */
   readonly persist: (

@@ -12,8 +12,8 @@ import * as Bytes from "./Bytes.js"
 import type { Reader, Writer } from "./Bytes.js"
 
 /**
- * Markers of the settings. Without the setting, the number of voters is in the marker's place, and
- * that number is never this large.
+ * Markers that announce a setting. If the setting is absent, the number of voters is at this
+ * position instead, and is never this large.
  */
 const HAS_FEATURE_LEVEL = 0xffff_ffff
 const SYNCS_EVERY_SECOND = 0xffff_fffe

@@ -4,8 +4,9 @@
  * first violation of this format the position of the next frame is unknown, and the connection must
  * be closed.
  *
- * From protocol 2 on there is a second kind of frame, for notes (Note.ts). Its checksum has another
- * initial value, so that the two kinds cannot be confused.
+ * From protocol version 2 on there is a second kind of frame, for notes: messages between the
+ * network layers (Note.ts). Its checksum has another initial value, so that the two kinds cannot be
+ * confused.
  */
 import { crc32 } from "node:zlib"
 import * as FixedIntegers from "../kv/bytes/FixedIntegers.js"
@@ -58,8 +59,9 @@ const PAYLOAD_START = 0x72616674
 const NOTE_START = 0x6e6f7465
 
 /**
- * Payloads of at least this size are copied out of a much larger chunk. They contain mostly log
- * entries, which may stay in memory for long, and a view would keep the whole chunk in memory.
+ * Payloads of at least this size are copied if they arrive in a much larger chunk. They contain
+ * mostly log entries, which may stay in memory for long, and a view would keep the whole chunk in
+ * memory.
  */
 const COPIED_MIN_BYTES = 1024
 

@@ -50,8 +50,8 @@ export interface Identity {
   readonly clusterId: string
   readonly nodeId: string
   /**
-   * Drawn at random when the node's data folder is created. A node whose folder was wiped therefore
-   * returns with another incarnation.
+   * A random id, generated when the node's data folder is created. A node whose folder was wiped
+   * therefore returns with another incarnation.
    */
   readonly incarnation: string
 }
@@ -155,8 +155,8 @@ const examine = (hello: Hello | undefined, listener: Listener): Accepted | Refus
     return refuse(
       "UnsupportedVersion",
       `${self.nodeId} supports protocol versions ${min} to ${max}, and the other node ${theirs}. ` +
-        "Upgrade the node with the lower numbers, and start it without --feature-level. If the " +
-        "new release supports none of the other node's versions, first use one between the two"
+        "Upgrade the node with the lower versions, and start it without --feature-level. If the " +
+        "new release supports none of the other node's versions, use an intermediate release first"
     )
   }
   const { from, to } = hello.introduction
@@ -166,8 +166,8 @@ const examine = (hello: Hello | undefined, listener: Listener): Accepted | Refus
     return refuse(
       "WrongCluster",
       `${name} and ${self.nodeId} were set up for different clusters, ${clusterId} and ` +
-        `${self.clusterId}. If one of them is new, it was first started with another --peers ` +
-        "than the other nodes: stop it, delete its data folder, and start it with exactly the " +
+        `${self.clusterId}. If one of them is new, its first --peers differed from that of ` +
+        "the other nodes. If so, stop it, delete its data folder, and start it with exactly the " +
         "same --peers. Otherwise correct the address that one of them has for the other"
     )
   }
@@ -175,7 +175,7 @@ const examine = (hello: Hello | undefined, listener: Listener): Accepted | Refus
   if (from.nodeId === self.nodeId) {
     return refuse(
       "WrongNode",
-      `two nodes have the id ${self.nodeId}: stop one, and start it with an id and a data folder ` +
+      `two nodes have the id ${self.nodeId}. Stop one, and start it with an id and a data folder ` +
         "of its own"
     )
   }
@@ -190,11 +190,11 @@ const refuse = (reason: Refused["reason"], message: string): Refused => ({
 })
 
 /**
- * The message for data that is no handshake. It names the usual cause: every node has two ports,
+ * The message for data that is not a handshake. It names the usual cause: every node has two ports,
  * and they are easily confused.
  */
 export const NOT_A_NODE = "the other side is not a raftcache node, or this is the wrong port: " +
-  "nodes use the ports in --peers, Redis clients the port of --redis"
+  "nodes use the ports in --peers, and Redis clients use the port in --redis"
 
 /**
  * The refusal if the node `from` has connected to `found`, but expected `wanted` at that address.
@@ -204,7 +204,7 @@ const wrongNode = (from: string, wanted: string, found: string): Refused =>
     "WrongNode",
     `${from} looks for ${printable(wanted)} at the address of ${
       printable(found)
-    }: correct the address of ` +
+    }. Correct the address of ` +
       `${printable(wanted)} in --peers of ${from}`
   )
 

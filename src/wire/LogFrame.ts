@@ -5,17 +5,17 @@
  * One write is one frame, and the next write begins only after the previous one is durable.
  * Anything that follows a bad frame, even if it is only the header of the next one, proves that the
  * bad frame was durable once and has been damaged since. Only the last frame of the last segment
- * can be a torn write. Some disk sectors of a torn write are missing, at the end (the file is
- * short) or anywhere (they read as zeros), while the sectors that were written are correct. To
- * recognize this, the header stores how many sectors of the original body contain only zeros. The
- * header also has its own checksum, so that the body length in it can be trusted.
+ * can be a torn write. In a torn write, the disk sectors that were written are correct, and the
+ * others are missing: the file is too short, or they read as zeros. To recognize this, the header
+ * stores how many sectors of the original body contain only zeros. The header also has its own
+ * checksum, so that the body length in it can be trusted.
  *
  *   header or body too short, or more zero sectors than stored:  torn, never acknowledged
  *   complete, all sectors written, but the checksum is wrong:    damaged
  *
  * Some cases cannot be told apart. A last frame that was acknowledged, and has since been cut short
- * or lost a whole sector to zeros, looks torn. A torn write that left other bytes than zeros is
- * taken for damage, which is the safe mistake.
+ * or lost a whole sector to zeros, looks torn. A torn write that left garbage instead of zeros is
+ * reported as damage, which errs on the safe side.
  *
  * If logs are synced only once a second (`Configuration.SyncMode`), several of the last frames may
  * be torn. So the marker of a frame has two flags. `SYNCED_LATER`: the next frame may have been
@@ -70,7 +70,7 @@ const BODY_CHECKSUM_AT = 12
 const HEADER_CHECKSUM_AT = 16
 
 const WRONG_CHECKSUM = "the checksum of the data there is wrong, and a later write follows, so " +
-  "this is no interrupted write"
+  "an interrupted write is not the cause"
 
 /**
  * The salt of a segment's frames, which binds their header checksums to the data folder and the
@@ -193,7 +193,7 @@ const readWithoutHeader = (segment: Uint8Array, segmentSalt: number, offset: num
   if (proof !== undefined) {
     return damaged(
       `the header of the data there is wrong, and a later write follows at byte ${proof}, so ` +
-        "this is no interrupted write"
+        "an interrupted write is not the cause"
     )
   }
   return zeroSectors(segment, offset, offset + HEADER_BYTES, 0) > 0

@@ -160,10 +160,7 @@ const encodeHardState = (writer: Writer, { term, vote }: HardState): void => {
   if (vote !== undefined) writer.string(vote)
 }
 
-/**
- * Decodes a record. Returns `undefined` if `body` is not a valid one. The content of entries is a
- * view of `body`.
- */
+/** Returns `undefined` if `body` is not a valid record. The entries share memory with `body`. */
 export const decode = (body: Uint8Array): Record | undefined =>
   Bytes.decode(body, (reader) => {
     switch (reader.u8()) {

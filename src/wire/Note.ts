@@ -69,10 +69,7 @@ export const encode = (note: Note): Uint8Array => {
   return writer.written()
 }
 
-/**
- * Decodes a note. Returns `undefined` if it is malformed or of a kind that this build does not
- * know.
- */
+/** Returns `undefined` if the note is malformed or of a kind that this build does not know. */
 export const decode = (bytes: Uint8Array): Note | undefined =>
   Bytes.decode(bytes, (reader) => {
     switch (reader.u8()) {

@@ -1,9 +1,8 @@
 /**
- * Encoding of everything that a node sends to one peer after it has processed the inputs that had
- * arrived (node/Loop.ts), as one payload: the messages of Raft, the proposals and operator requests
- * that the node forwards to the leader, and its answers to those that other nodes have forwarded.
- * The messages follow each other until the bytes end. Each begins with a tag byte; terms, indexes
- * and rounds take 8 bytes.
+ * Encoding of a payload: everything that a node sends to one peer in one iteration of its main loop
+ * (node/Loop.ts). It can hold Raft messages, proposals and operator requests that are forwarded to
+ * the leader, and the answers to them. The messages follow each other until the bytes end. Each
+ * begins with a tag byte; terms, indexes and rounds take 8 bytes.
  */
 import { Slab } from "../kv/bytes/Slab.js"
 import * as EntryId from "../raft/EntryId.js"
@@ -27,7 +26,7 @@ export interface Forward {
 /** The sender did not accept some of the proposals that the receiver had forwarded to it. */
 export interface ForwardRefused {
   readonly _tag: "ForwardRefused"
-  /** `Gap`: a preceding proposal of the receiver is missing. */
+  /** `Gap`: an earlier proposal from the same follower has not arrived. */
   readonly reason: "NotLeader" | "Overloaded" | "Gap"
 }
 
@@ -62,7 +61,7 @@ export const encode = (messages: ReadonlyArray<PeerMessage>): Uint8Array => {
 /**
  * The messages of one payload; `undefined` if it is malformed. The bytes of entries and proposals
  * are views that keep the whole payload in memory. The decoded objects take more memory than the
- * payload: some tens of times its size in the worst case, a payload of the smallest possible items.
+ * payload: up to some tens of times as much, if all its items are as small as possible.
  */
 export const decode = (payload: Uint8Array): ReadonlyArray<PeerMessage> | undefined =>
   Bytes.decode(payload, (reader) => {
@@ -111,10 +110,7 @@ const reasons = { NotLeader: 0, Overloaded: 1, Gap: 2 } as const satisfies Recor
   number
 >
 
-/**
- * Maximum size of a message with its tag, not counting entries, proposals and the contents of
- * snapshots. The longest message is an `Append`.
- */
+/** Bytes reserved per message: the size of an `Append` with its tag and without its entries. */
 const MESSAGE_BYTES_MAX = 1 + 5 * 8 + 4
 
 const PROPOSAL_BYTES_MIN = 4
@@ -125,7 +121,7 @@ const PROPOSAL_BYTES_MIN = 4
  */
 const CHUNK_BYTES_MORE = 256
 
-/** Size of the buffer to allocate, large enough that the writer does not have to grow it. */
+/** Size of the buffer to allocate. It is an estimate: the writer grows the buffer if needed. */
 const capacityBytes = (messages: ReadonlyArray<PeerMessage>): number => {
   let total = messages.length * MESSAGE_BYTES_MAX
   for (const message of messages) {
@@ -222,7 +218,7 @@ const writeEntryId = (writer: Bytes.Writer, id: EntryId.EntryId): void => {
   writer.integer(id.index)
 }
 
-// JavaScript evaluates the fields of an object literal in source order, so the fields are written
+// JavaScript evaluates the fields of an object literal in source order, so the fields are listed
 // here in the order of the encoding.
 const readMessage = (reader: Bytes.Reader): PeerMessage => {
   const tag = reader.u8()

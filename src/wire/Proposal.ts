@@ -13,7 +13,7 @@ export interface Proposal {
    * Identifies the node that proposed the command: the random id of its data folder, 16 hex digits.
    */
   readonly client: string
-  /** The number of the node's start (`Recovered.start`). Each start begins a new session. */
+  /** How often the node has been started (`Recovered.start`). Each start begins a new session. */
   readonly epoch: number
   readonly sequence: number
   /** `undefined` for a skip. A view of the encoded bytes. */
@@ -49,8 +49,8 @@ export const encode = ({ client, command, epoch, sequence }: Proposal): Uint8Arr
 }
 
 /**
- * Decodes a proposal. Returns `undefined` if the bytes are not in this format. Called for every
- * command that is applied, so it does not use the slower `Reader` of Bytes.ts.
+ * Returns `undefined` if the bytes are not a proposal. Called for every command that is applied, so
+ * it does not use the slower `Reader` of Bytes.ts.
  */
 export const decode = (bytes: Uint8Array): Proposal | undefined => {
   const kind = bytes[0]

@@ -35,7 +35,7 @@ export const REQUEST_LIMIT_BYTES = Command.LIMIT_BYTES
 
 const ARGUMENT_TOO_LONG = "ERR string exceeds maximum allowed size (proto-max-bulk-len)"
 const REQUEST_TOO_LONG = `ERR the arguments of one command exceed ${REQUEST_LIMIT_BYTES} bytes, ` +
-  `counting ${ARGUMENT_OVERHEAD_BYTES} more for each: send fewer at once`
+  `counting ${ARGUMENT_OVERHEAD_BYTES} extra bytes for each. Send fewer arguments per command`
 
 const ASTERISK = 0x2a
 const DOLLAR = 0x24
@@ -260,7 +260,7 @@ export class Parser {
 
   /**
    * Position of the next `byte` in the current line. Like Redis, which searches lines with C string
-   * functions, this does not look beyond a NUL byte. A line that contains one therefore has no end.
+   * functions, this does not look beyond a NUL byte. A line with a NUL therefore never ends.
    */
   private find(byte: number): number | undefined {
     const last = Math.min(this.end, this.at + LINE_LIMIT_BYTES + 1)

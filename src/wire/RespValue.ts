@@ -4,7 +4,6 @@
  */
 import * as Latin1 from "../kv/bytes/Latin1.js"
 
-/** An error reply. */
 export interface ErrorReply {
   readonly _tag: "ErrorReply"
   readonly message: string

@@ -24,7 +24,10 @@ export interface SubscriptionCount {
  */
 const KINDS: ReadonlyArray<Kind> = ["channel", "pattern", "shard"]
 
-/** Size of a count without its name: the kind, the number of clients and the name's length. */
+/**
+ * Encoded size of a `SubscriptionCount` without its name: the kind, the number of clients and the
+ * name's length.
+ */
 export const OVERHEAD_BYTES = 9
 
 export const write = (writer: Bytes.Writer, counts: Iterable<SubscriptionCount>): void => {

@@ -32,7 +32,7 @@ describe("a new version of a state machine", () => {
     const replica = make(2)
     replica.apply(announcement("n1", 2), 1)
     assert.deepStrictEqual(replica.apply(add, 2), { _tag: "Answered", answer: 1 })
-    assert.match(String(replica.unknownTo("clear", members)), /needs version 2 .*: update n2$/)
+    assert.match(String(replica.unknownTo("clear", members)), /needs version 2 .*, update n2$/)
     replica.apply(announcement("n2", 2), 3)
     assert.deepStrictEqual(replica.apply(add, 4), { _tag: "Answered", answer: 2 })
     assert.isUndefined(replica.unknownTo("clear", members))

@@ -59,7 +59,7 @@ describe("a handshake", () => {
     for (const { message } of [answer, hello]) {
       assert.strictEqual(
         message,
-        "n1 looks for n2 at the address of n3: correct the address of n2 in --peers of n1"
+        "n1 looks for n2 at the address of n3. Correct the address of n2 in --peers of n1"
       )
     }
   })

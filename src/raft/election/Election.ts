@@ -96,8 +96,8 @@ const startElection = (step: Step, ofTransfer = false): void => {
 }
 
 /**
- * Starts an election at the leader's request. It needs no pre-vote, which would only protect that
- * leader. If the election fails, the next campaign begins with a pre-vote again.
+ * Starts an election at the leader's request. It skips the pre-vote, whose only purpose is to avoid
+ * deposing a working leader. If the election fails, the next campaign begins with a pre-vote again.
  */
 export const startElectionForTransfer = (step: Step): void => {
   const { next } = step
@@ -186,8 +186,7 @@ export const preVoteAnswered = (step: Step, from: NodeId, answer: PreVoteRespons
 /**
  * Grants or refuses a vote. This node is already in the term of the request. It refuses if it has
  * recently heard from a leader of any term, unless the request has `transfer`. `enterTerm` in
- * Raft.ts makes the same check, but not if another message has already made this node enter the
- * term.
+ * Raft.ts makes the same check, but only for a request that would raise this node's term.
  */
 export const voteRequested = (step: Step, from: NodeId, request: VoteRequest): void => {
   const { next } = step

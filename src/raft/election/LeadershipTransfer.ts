@@ -40,8 +40,8 @@ export const request = (step: Step, ref: Ref, target: NodeId | undefined): void 
 }
 
 /**
- * Starts a transfer. `ref` is undefined if the leader was removed from the cluster: there is no
- * request to answer.
+ * Starts a transfer. `ref` is undefined if the leader starts it by itself, because it is not a
+ * voter.
  */
 export const begin = (step: Step, ref: Ref | undefined, to: NodeId): void => {
   const { next } = step
@@ -54,10 +54,9 @@ export const begin = (step: Step, ref: Ref | undefined, to: NodeId): void => {
 
 /**
  * The voter whose log is known to match this leader's log furthest. If several are equal, it is the
- * first one in the configuration. Voters in `except` are not considered, nor are voters that have
- * not answered the last confirmed heartbeat round, because they may be unreachable. Voters that
- * need a snapshot are not considered either, because they would not catch up within the time of a
- * transfer.
+ * first one in the configuration. Skips voters in `except`, voters that missed the last heartbeat
+ * round that a majority answered (they may be unreachable), and voters that need a snapshot (they
+ * would not catch up in time).
  */
 export const mostUpToDate = (next: Draft, except: ReadonlyArray<NodeId>): NodeId | undefined => {
   const heard = HeartbeatRounds.confirmed(next)

@@ -19,7 +19,7 @@ export const reached = (
   valueOf: (voter: NodeId) => number
 ): number => Math.min(reachedBy(voters, valueOf), reachedBy(outgoing, valueOf))
 
-/** Counts instead of sorting, which takes longer for the few voters of a cluster. */
+/** Counts instead of sorting, because counting is faster for a few voters. */
 const reachedBy = (voters: ReadonlyArray<NodeId>, valueOf: (voter: NodeId) => number): number => {
   if (voters.length === 0) return Infinity
   const values = voters.map(valueOf)

@@ -4,12 +4,11 @@
  * may be committed, because the leader counted its acknowledgement. If the node voted for a
  * candidate that lacks these entries, too, they could be lost on all nodes.
  *
- * So the node's vote is conditional at first: it counts only if all voters grant theirs. The vote
- * counts fully again when the node holds everything that the leader of the current term had in its
- * log at some time after this process was started. That includes all entries that the node had
- * acknowledged to this leader before the power cut, and all entries that were committed before this
- * leader was elected. "Viewstamped Replication Revisited", section 4.3, lets a node recover in the
- * same way.
+ * So the node's vote is conditional at first: it counts only if all voters grant theirs. After its
+ * restart, the node asks the current leader where the leader's log ends. The vote counts fully
+ * again when the node holds that log. The log includes all entries that the node had acknowledged
+ * to this leader before the power cut, and all entries that were committed before this leader was
+ * elected. "Viewstamped Replication Revisited", section 4.3, lets a node recover in the same way.
  *
  * If a majority of the voters lose power at once, a candidate needs the votes of all voters. So the
  * node with the most up-to-date log wins, and every committed entry that is still on any disk is
@@ -50,8 +49,8 @@ export const heartbeat = (step: Step, leader: NodeId): void => {
 }
 
 /**
- * Tells the leader where the log of this node ends. Called when the leader has sent entries that do
- * not follow this log: the leader may assume that this node still holds entries that it has lost.
+ * Tells the leader where the log of this node ends. Called when the leader has sent an append that
+ * does not match this log: the leader may not know that this node has lost entries.
  */
 export const rejected = (step: Step, leader: NodeId): void => {
   if (step.next.rejoining !== undefined) ask(step, leader)

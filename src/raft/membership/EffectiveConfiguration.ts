@@ -94,8 +94,8 @@ export const compacted = (next: Draft): void => {
  * configuration may do so only after a node with a less up-to-date log has asked for its vote. The
  * node that asked uses another configuration, in which this node is a voter: one from before this
  * node was removed (thesis 4.2.2, figure 4.6), or a newer one that this node does not have yet. The
- * cluster may then be unable to elect a leader without this node. A node that is not a voter in its
- * own configuration does not count its own vote.
+ * cluster may then be unable to elect a leader without this node. As a non-voter, it does not count
+ * its own vote.
  */
 export const mayStartElection = ({ config: { id }, configuration, isCalledUpon }: State): boolean =>
   isCalledUpon || Configurations.isVoter(configuration, id)

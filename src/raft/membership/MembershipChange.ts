@@ -6,7 +6,7 @@
  * continues where the previous one stopped.
  *
  * There is one change at a time. The next one can start when the previous one is completely
- * committed and the leader has committed an entry of its own term: before that, it may not know of
+ * committed and the leader has committed an entry of its own term: until then, it might not know of
  * the previous change (Ongaro, raft-dev, July 2015).
  *
  * A leader that is being removed completes the change without counting itself (thesis 4.2.2), and
@@ -235,8 +235,8 @@ const haveCaughtUp = (next: Draft): boolean => {
 
 /**
  * Transfers leadership to a voter, or steps down if none is available. Called when the change is
- * complete and this leader is not a voter: it was removed, or it is a learner that had to be
- * elected.
+ * complete and this leader is not a voter: it was removed, or it was elected as a learner
+ * (`mayStartElection`).
  */
 const retire = (step: Step): void => {
   const { next } = step

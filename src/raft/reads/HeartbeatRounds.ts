@@ -2,9 +2,9 @@
  * Numbered heartbeat rounds, by which a leader proves that it is still the leader. Heartbeats,
  * appends and snapshot chunks carry the number of the leader's last round, and the replies repeat
  * it. A reply shows that the follower still recognised this leader after that round had begun. The
- * replies of a majority confirm reads (thesis 6.4). Without them, the leader steps down
- * (check-quorum, thesis 6.2). Leases and timeouts are counted from when a round was sent, not from
- * when it was answered.
+ * replies of a majority confirm reads (thesis 6.4). If no majority replies, the leader steps down
+ * (check-quorum, thesis 6.2). Leader leases and timeouts are counted from when a round was sent,
+ * not from when it was answered.
  */
 import * as Quorum from "../election/Quorum.js"
 import type { NodeId } from "../Event.js"
@@ -15,9 +15,7 @@ import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
 import * as LeaderLease from "./LeaderLease.js"
 
-/**
- * Begins a round: sends a heartbeat to every follower, except to removed nodes that need no more.
- */
+/** Begins a round: sends a heartbeat to every follower, except to dismissed ones (Followers.ts). */
 export const begin = (step: Step): void => {
   const { next } = step
   next.round += 1

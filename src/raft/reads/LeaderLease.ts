@@ -14,7 +14,7 @@
  * difference between them that it tolerates. The lease ends at once if the leader's process or
  * machine was paused, because more time may have passed than the leader has counted (`Tick` in
  * Event.ts). It ends for the rest of the term when the leader tells another node to start an
- * election, because voters do not refuse that node.
+ * election, because voters grant votes to that node without waiting.
  */
 import * as Configurations from "../Configuration.js"
 import type { Limits, SentRound, State } from "../State.js"
@@ -94,5 +94,4 @@ export const revoke = (next: Draft): void => {
   next.lease = { until: 0, afterRound: NEVER }
 }
 
-/** Whether the lease was revoked for the rest of the term. */
 export const isRevoked = ({ lease }: State): boolean => lease.afterRound === NEVER

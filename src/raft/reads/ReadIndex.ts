@@ -2,8 +2,8 @@
  * Linearizable reads without log entries (read index, thesis 6.4). The leader records its commit
  * index and waits until a majority has answered a heartbeat round that began after the read
  * arrived. This proves that it was still the leader. Then any node that has applied that index may
- * serve the read. One round confirms all reads that arrived before it. Reads that arrive while it
- * is in flight wait for the next one.
+ * serve the read. One round confirms all reads that arrived before it began. Later reads wait for
+ * the next round.
  */
 import type { NodeId, Read, Ref } from "../Event.js"
 import type { ReadIndexGranted, ReadIndexRefused, ReadIndexRequest } from "../Message.js"

@@ -1,9 +1,9 @@
 /**
  * What a leader knows about the log of one follower, and how it sends to that follower (like etcd's
  * tracker package). In `Probe`, it sends one message at a time to find the position where the logs
- * match. In `Replicate`, it sends messages without waiting for replies, as many as the window
- * allows. In `Snapshot`, the next entry that the follower needs has been compacted, and the leader
- * sends chunks of a snapshot (SnapshotSending.ts).
+ * match. In `Replicate`, it sends messages without waiting for replies, up to the in-flight limits.
+ * In `Snapshot`, the next entry that the follower needs has been compacted, and the leader sends
+ * chunks of a snapshot (SnapshotSending.ts).
  *
  * Invariants: `match < next`; `match` never exceeds what the follower holds durably.
  */
@@ -17,7 +17,7 @@ export interface InflightAppend {
 
 /**
  * What the leader had sent to a follower when it sent a heartbeat. The follower's reply to that
- * heartbeat shows which of these appends were lost.
+ * heartbeat shows whether any of those appends were lost.
  */
 export interface Mark {
   readonly round: number
@@ -49,7 +49,6 @@ export interface Progress {
    * The highest index that is known to match the leader's log and to be durable on the follower.
    */
   readonly match: Index
-  /** The next index to send. */
   readonly next: Index
   /**
    * In `Probe`: whether an append is in flight. The leader then waits for the reply to it or to a

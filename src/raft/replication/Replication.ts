@@ -103,10 +103,10 @@ export const awaitCommit = ({ next }: Step, peer: NodeId, index: Index): void =>
 }
 
 /**
- * Sends `peer` the entries that it lacks, as far as its window allows. These messages also carry
- * the commit index. It is sent on its own only if a client waits for it or if no further writes are
- * expected soon: during a continuous flow of writes, an extra message for each would cost as much
- * as the write itself.
+ * Sends `peer` the entries that it lacks, up to the in-flight limits. These messages also carry the
+ * commit index. The index gets a message of its own only if a client waits for it or if no further
+ * writes are expected soon: during a continuous flow of writes, an extra message for each would
+ * cost as much as the write itself.
  */
 export const replicateTo = (step: Step, peer: NodeId): void => {
   const { next } = step
@@ -194,7 +194,7 @@ const isStale = ({ match, mode, next }: Progress, rejected: Index): boolean =>
 /**
  * Finds out from the reply to a heartbeat which of the earlier appends have arrived. If entries
  * were lost, the leader probes again. If only replies were lost, it sends an empty append to get a
- * new reply: otherwise a full window might never open again (etcd-io/etcd#14633).
+ * new reply: otherwise it might stay at its in-flight limit forever (etcd-io/etcd#14633).
  */
 export const heartbeatAnswered = (step: Step, from: NodeId, answer: HeartbeatResponse): void => {
   const { next } = step

@@ -9,10 +9,7 @@ import * as Random from "../Random.js"
 import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
 
-/**
- * Draws a new random election timeout, so that nodes that split a vote do not do so again and again
- * (thesis 3.4).
- */
+/** Picks a new random election timeout, so that a split vote is unlikely to repeat (thesis 3.4). */
 export const drawElectionTimeout = (next: Draft): void => {
   const [random, value] = Random.next(next.random)
   next.random = random
@@ -81,11 +78,11 @@ export const heardFromLeader = (step: Step, from: NodeId): void => {
 
 /**
  * Called when the connection to `peer` is lost. If `peer` is the leader, its process has probably
- * died. This node then starts an election after a fixed time instead of a random one, if that is
- * earlier. It waits for the minimum election timeout, on which voters and leases rely, and one
- * heartbeat interval more, because other nodes may have heard from the leader later. Each voter
- * waits one heartbeat interval longer than the previous one in the order of ids, so that their
- * elections do not collide. If the node hears from the leader again, the normal timer applies.
+ * died. This node then starts an election after a fixed delay, unless its random timeout ends
+ * first. The delay is the minimum election timeout, on which voters and leader leases rely, plus
+ * one heartbeat interval, because other nodes may have heard from the leader later. In the order of
+ * their ids, each voter waits one more heartbeat interval, so that their elections do not collide.
+ * If the node hears from the leader again, the normal timer applies.
  */
 export const leaderUnreachable = (step: Step, peer: NodeId): void => {
   const { next } = step

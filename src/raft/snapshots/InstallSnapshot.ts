@@ -44,7 +44,7 @@ const setIncoming = (next: Draft, incoming: Incoming | undefined): void => {
 }
 
 /**
- * The transfer that this chunk belongs to; undefined if it is a late chunk of a superseded
+ * The incoming snapshot that this chunk belongs to; undefined for a late chunk of a superseded
  * snapshot.
  */
 const current = (next: Draft, { round, snapshot }: SnapshotChunk): Incoming | undefined => {
@@ -94,8 +94,8 @@ const answer = (
 }
 
 /**
- * Answers a chunk when it is stored, and not before, so that the leader's window adapts to the
- * speed of this disk.
+ * Answers a chunk when it is stored, and not before, so that the leader sends no faster than this
+ * disk writes.
  */
 export const stored = (step: Step, { offset, snapshot, upTo }: ChunkStored): void => {
   const { next } = step
@@ -144,8 +144,8 @@ export const received = (step: Step, { snapshot }: SnapshotReceived): void => {
 
 /**
  * Replaces the log with the snapshot. The removed entries after the commit index may differ from
- * those that the snapshot covers, so `stable` and `last` of the pending writes no longer include
- * them.
+ * those that the snapshot covers, so they must not count as durable: `stable` and each pending
+ * write's `last` are capped at that index.
  */
 const install = (step: Step, snapshot: Snapshot): void => {
   const { next } = step

@@ -27,9 +27,7 @@ const RETRY_DOUBLINGS_LIMIT = 6
 export const retryAfter = ({ config, now }: State, failures: number): number =>
   now + config.electionTimeoutTicks * 2 ** Math.min(failures, RETRY_DOUBLINGS_LIMIT)
 
-/**
- * A postponed snapshot is taken anyway when the log has grown by this many times the usual limit.
- */
+/** A postponed snapshot is taken anyway at this multiple of the usual snapshot threshold. */
 export const POSTPONED_GROWTH = 2
 
 const change = (next: Draft, fields: Partial<Snapshotting>): void => {
@@ -72,7 +70,7 @@ export const isPostponed = (state: State): boolean =>
   !state.snapshots.isWanted && hasGrown(state, 1) && !hasGrown(state, POSTPONED_GROWTH) &&
   isAnyCatchingUp(state)
 
-/** Whether the log has grown by `times` the limit that triggers a snapshot. */
+/** Whether the log's growth since the last snapshot has reached `times` × the threshold. */
 const hasGrown = (
   { applied: index, config: { limits }, snapshots: { bytesSince, latest } }: State,
   times: number

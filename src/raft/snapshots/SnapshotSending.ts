@@ -1,6 +1,6 @@
 /**
  * Sends the leader's snapshot to a follower whose next entry has been compacted (thesis 5.1). The
- * leader sends as many chunks at a time as a window allows. After a loss, it continues at the
+ * leader sends chunks up to a limit on the bytes in flight. After a loss, it continues at the
  * offset that the follower reports. The core only counts bytes; node/SnapshotWorker.ts reads and
  * sends them.
  *
@@ -27,7 +27,7 @@ export const begin = (step: Step, peer: NodeId, progress: Progress): Progress =>
   return send(step, peer, Progresses.stream(progress, latest, next.now))
 }
 
-/** Sends as many chunks as the window allows. */
+/** Sends chunks until `inflightChunkBytes` is reached; while probing, only one. */
 export const send = (step: Step, peer: NodeId, progress: Progress): Progress => {
   if (progress.stream === undefined) return progress
   let stream: Stream = progress.stream

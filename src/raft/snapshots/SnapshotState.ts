@@ -41,7 +41,7 @@ export interface Snapshotting {
   readonly latest: Snapshot
   /** Total size in bytes of the entries applied after `latest`, as in `Entry.sizeBytes`. */
   readonly bytesSince: number
-  /** The snapshot that is being taken, and the value of `bytesSince` when that began. */
+  /** The snapshot that is being taken, and `bytesSince` at the time it was started. */
   readonly taking: { readonly id: EntryId; readonly bytesSince: number } | undefined
   /** Whether a snapshot was requested on this node, or must be retried after a failure. */
   readonly isWanted: boolean
