@@ -34,8 +34,8 @@ export interface Call {
 }
 
 /**
- * A key and the revision that it must still have when the command is applied. Revision 0 means that
- * the key does not exist.
+ * A key and the revision (log index of its last write) that it must still have when the command is
+ * applied. Revision 0 means that the key does not exist.
  */
 export interface Watched {
   readonly key: Key.Key
@@ -273,10 +273,7 @@ const passWords = (cursor: VarInt.Cursor): boolean => {
   return count > 0
 }
 
-/**
- * Reads the words of one request. Returns undefined for an empty list, since a request has at least
- * a command name.
- */
+/** Reads the arguments of one request. Returns undefined if it lacks even a command name. */
 const readWords = (cursor: VarInt.Cursor): Words | undefined => {
   const count = VarInt.read(cursor)
   if (count === undefined || count === 0) return undefined

@@ -118,8 +118,9 @@ function* refusalOf(entry: Entry, calls: Command.Calls): Steps.StepsTo<string | 
 }
 
 /**
- * Returns the command that a request names. A command that needs a higher feature level counts as
- * unknown. It is unknown to nodes with an older version, too, and replicas must not diverge.
+ * Returns the command that a request names. A command that needs a higher feature level than the
+ * cluster's counts as unknown. Nodes with an older version do not know it, and all replicas must
+ * behave alike.
  */
 const find = ({ featureLevel }: Entry, words: Command.Words): DataCommand | undefined => {
   const command = CommandTable.find(words)
@@ -160,15 +161,15 @@ const run = (entry: Entry, words: Command.Words, at?: number): Steps.Steps | voi
     return bytes > store.limits.copiedAtOnceBytes ? Steps.andRest(steps) : steps
   }
   const draw = placeOf(at === undefined ? String(index) : `${index} ${at}`)
-  // Execute the read on every replica, even where no client waits for the reply. A long read calls
-  // `Store.freeze`, and the next edit of a string in this log entry then copies the string again.
-  // If these copies exceed the limit of the entry (commands/EntryBudget.ts), the edit is refused.
-  // All replicas must refuse the same writes.
+  // Execute the read on every replica, even where no client waits for the reply. A read can affect
+  // later writes: after a long read (`Store.freeze`), the next SETBIT or similar edit copies its
+  // string again. The edit is refused if this log entry has then copied too much
+  // (commands/EntryBudget.ts), and all replicas must refuse the same writes.
   return read(command, words, bytes, { ...context, draw }, writer)
 }
 
-export const NOT_UNDERSTOOD = "ERR command not understood: it comes from a newer version, " +
-  "upgrade every node to that version"
+export const NOT_UNDERSTOOD = "ERR command not understood: it comes from a newer version. " +
+  "Upgrade every node to that version"
 export const LEASE_LOST = "ERR the lease has ended, and the request was not carried out"
 export const TOO_MANY_LEASES = "ERR too many processes hold leases or wait for them"
 const DISCARDED = "EXECABORT Transaction discarded because of:"

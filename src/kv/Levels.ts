@@ -30,7 +30,8 @@ export const LEASES = 4
 
 /**
  * In a transaction, only the first of several edits of a string (SETBIT, SETRANGE, BITFIELD) costs
- * as much as a copy of the string. From this level on, the first edit after any other command that
- * names the key costs the same, even if that command has not read the string (`Store.endEdits`).
+ * as much as a copy of the string. From this level on, any other command that names the key makes
+ * the next edit count as a first edit, even if the command has not read the string
+ * (`Store.endEdits`).
  */
 export const EDITS_END_BY_NAME = 5

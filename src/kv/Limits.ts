@@ -19,7 +19,7 @@ export interface Limits {
   /**
    * A read in a transaction that costs more than this, in bytes as commands/CommandCost.ts counts
    * them, is deferred: it is not executed while the log entry is applied. Only the node that
-   * received the request executes it, when it sends the reply (replies/DeferredReply.ts).
+   * received the request executes the read, while sending the reply (replies/DeferredReply.ts).
    */
   readonly lookedAtOnceBytes: number
   /**
@@ -48,8 +48,8 @@ export interface Limits {
    */
   readonly copied: Sum
   /**
-   * Maximum total size of all requests for leases, because one log entry can end all of them. Each
-   * request counts for the length of its name and `REQUEST_BYTES` (leases/Leases.ts).
+   * Maximum total size of all requests for leases (leases/Leases.ts). It bounds the work of a log
+   * entry that ends all of them. A request's size is the length of its name plus `REQUEST_BYTES`.
    */
   readonly leaseBytes: number
 }

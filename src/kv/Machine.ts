@@ -20,18 +20,18 @@ const makeTools = (): Pick<Entry, "costs" | "writer"> => ({
 })
 
 /**
- * The reply encoder and the cost budget (`EntryBudget`) for the next log entry. Each entry reuses
- * them. But an entry that is applied in several steps keeps them, and the next entry gets new ones.
+ * The reply encoder and the cost budget (`EntryBudget`) for the next log entry. They are reused
+ * from entry to entry, except that an entry that is applied in several steps keeps its own.
  */
 let tools = makeTools()
 
 /**
  * Applies the command in `bytes`, which is at `index` of the log, and returns the encoded reply.
  * `featureLevel` is the feature level at that index. If `isAsked` is false, no client waits for the
- * reply, so any reply may be returned.
+ * reply, and the returned reply is only a placeholder.
  *
- * For a long command, it returns the remaining steps instead of the reply (replies/Steps.ts). The
- * store is inconsistent until all of them are done.
+ * For a long command, this function returns the remaining steps instead of the reply
+ * (replies/Steps.ts). The store is inconsistent until all of them are done.
  *
  * The store keeps values that share memory with `bytes`, so `bytes` must not be modified
  * afterwards.
@@ -91,8 +91,8 @@ export const read = (store: Store, query: Uint8Array): Uint8Array => {
 }
 
 /**
- * Returns the `Time` command that advances the log's clock to `millis`; undefined if the clock is
- * not behind. The log's clock shows the time in the last `Time` command.
+ * Returns the `Time` command that advances the log's clock to `millis`; undefined if that clock has
+ * already reached `millis`. The log's clock shows the time in the last `Time` command.
  */
 export const proposeTime = (store: Store, millis: number): Uint8Array | undefined =>
   millis > store.timeMillis ? Command.encode({ _tag: "Time", millis }) : undefined

@@ -69,9 +69,9 @@ export const admit = (self: Table, { client, epoch, sequence }: Position): Verdi
 }
 
 /**
- * Makes the table accept a command and all later ones of its epoch again. The leader checks each
- * command with `admit` before it appends the command to the log, and calls this function if the
- * command was not appended (node/requests/OwnProposals.ts).
+ * Undoes `admit` for a command and for the client's later commands in the same epoch. The leader
+ * checks each command with `admit` before it appends the command to the log, and calls this
+ * function if the command was not appended (node/requests/OwnProposals.ts).
  */
 export const withdraw = (self: Table, { client, epoch, sequence }: Position): void => {
   const row = (self.rows as Map<string, Row>).get(client)

@@ -37,7 +37,6 @@ export const countAll = (bytes: Uint8Array): number => {
   return bits
 }
 
-/** Number of bits set in a byte. */
 export const countOf = (byte: number): number => BITS[byte]!
 
 /** Units in which a loop processes a string: four bytes at once, or single bytes. */

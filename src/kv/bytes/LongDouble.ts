@@ -108,7 +108,6 @@ export const parse = (text: string): LongDouble | undefined => {
   return isFinite(value) ? value : undefined
 }
 
-/** Parses a number that is written as text in `bytes`. */
 export const fromBytes = (bytes: Uint8Array): LongDouble | undefined =>
   parse(Latin1.decode(bytes, 0, bytes.length))
 

@@ -36,8 +36,8 @@ export class Pattern {
   /** Whether the pattern matches all of `text`. */
   isMatch(text: string): boolean {
     this.steps = 0
-    // As in Redis, only the patterns "" and "*" match an empty text. In Redis's matcher, a star
-    // does not match an empty text, but Redis handles the pattern "*" before it calls the matcher.
+    // As in Redis, only the patterns "" and "*" match an empty text. "**" does not, because Redis
+    // treats a single "*" as a special case.
     if (text === "") return this.#source === "" || this.#source === "*"
     const tokens = this.#tokens
     let at = 0

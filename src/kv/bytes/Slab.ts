@@ -8,10 +8,7 @@
  * value, needs a buffer of its own.
  */
 
-/**
- * An array gets a buffer of its own if fewer than this many arrays of its length would fit into a
- * shared buffer.
- */
+/** An array longer than 1/`SHARES_MIN` of a shared buffer gets a buffer of its own. */
 const SHARES_MIN = 4
 
 export class Slab {

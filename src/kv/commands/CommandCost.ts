@@ -19,10 +19,7 @@ export type CommandCost = (words: Words, store: Store) => number
 /** Visiting a key of the store or a field of a hash costs as much as reading this many bytes. */
 export const VISIT_BYTES = 256
 
-/**
- * Like `VISIT_BYTES`, for a field of a small hash. Visiting it costs less, because the fields are
- * stored together.
- */
+/** Like `VISIT_BYTES`, but less: the fields of a small hash are stored together. */
 export const SMALL_VISIT_BYTES = VISIT_BYTES / 4
 
 /** The cost of a command that is not flagged "fast", but reads little. */
@@ -44,7 +41,7 @@ export const lengthAt = (words: Words, store: Store): number =>
   lengthOf(store, Key.fromBytes(words[1]!))
 
 /**
- * The cost of changing a part of the string at the first key, which then has at least `leastBytes`.
+ * The cost of changing a part of the first key's string, padded to `leastBytes` if it is shorter.
  * The first change in a log entry copies the whole string. Later changes in the same entry cost 0.
  */
 export const toEdit = (words: Words, store: Store, leastBytes: number): number =>
@@ -63,8 +60,8 @@ export const ofKeys = ([first, last, step]: Keys): CommandCost => (words, store)
 }
 
 /**
- * The cost of a command that does not define its own. Undefined if it has no cost besides its
- * arguments and its reply.
+ * The cost function for a command that defines none. Undefined for a command flagged "fast", whose
+ * cost is always 0.
  */
 export const byDefault = (
   flags: ReadonlyArray<string>,

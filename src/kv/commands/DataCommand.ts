@@ -1,7 +1,7 @@
 /**
  * The definition of a command on keys: its description, as reported by `COMMAND`, and the function
- * that runs it. The function is the same for a request of a connection, a call in a transaction and
- * an entry of the log.
+ * that runs it. The same function serves a direct request, a request in a transaction and an entry
+ * of the Raft log.
  */
 import type { Words } from "../Command.js"
 import * as Key from "../Key.js"
@@ -16,7 +16,6 @@ import * as CommandCost from "./CommandCost.js"
 import type { Description, Group, Keys, ReplyTypes } from "./Description.js"
 import * as Syntax from "./Syntax.js"
 
-/** What a command works with besides its arguments. */
 export interface Context {
   readonly store: Store
   /**
@@ -53,15 +52,15 @@ export interface DataCommand extends Description {
   /** Parsed from `syntax`. The arity and the positions of the keys follow from it. */
   readonly arguments: ReadonlyArray<Syntax.Argument>
   /**
-   * A `Write` command goes through the log. So does a `Timed` command, which changes nothing, but
-   * depends on the time of the log's clock. A `Read` command reads the store of the node that
-   * received the request.
+   * A `Write` command goes through the log. So does a `Timed` command, such as TTL: it changes
+   * nothing, but needs the time that the leader writes to the log. A `Read` command reads the store
+   * of the node that received the request.
    */
   readonly kind: "Read" | "Write" | "Timed"
   readonly run: Run
   /**
-   * Converts the client's arguments into those that go into the log. Used to change the effect of
-   * new requests: a change of `run` would also change the effect of existing log entries.
+   * Converts the client's arguments into those that go into the log. Use this to change the effect
+   * of new requests only: changing `run` would also affect existing log entries.
    */
   readonly reword?: (words: Words) => Words
   /** The cost of the command (CommandCost.ts); undefined if it is always 0. */
@@ -181,8 +180,8 @@ export const readString = (context: Context, key: Key.Key): Text | string => {
 }
 
 /**
- * Like `readString`, for a command that does not use the string after it has returned. The next
- * write can then change a long string in place instead of copying it (store/EditedStrings.ts).
+ * Like `readString`, for a command that keeps no reference to the string. The next write can then
+ * change a long string in place instead of copying it (store/EditedStrings.ts).
  */
 export const borrowString = (context: Context, key: Key.Key): Text | string =>
   stringIn(lookUp(context, key))

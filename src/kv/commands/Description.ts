@@ -1,6 +1,6 @@
 /**
  * The description of a command of any kind. `COMMAND INFO`, `COMMAND DOCS`, the `HELP` of its
- * container and the table in docs/redis-commands.md are generated from it, and the number of
+ * parent command and the table in docs/redis-commands.md are generated from it, and the number of
  * arguments is checked against it before the command runs.
  */
 
@@ -36,7 +36,7 @@ export type ReplyTypes =
 
 export interface Description {
   /**
-   * The name, in lower case. A subcommand has the name of its container in front: "client|setname".
+   * The name, in lower case. A subcommand is prefixed with its parent command: "client|setname".
    */
   readonly name: string
   /** Number of arguments, including the name. Negative if it is a minimum, as in Redis. */

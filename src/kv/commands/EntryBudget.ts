@@ -1,7 +1,7 @@
 /**
  * Limits the total cost of the commands in one log entry, and refuses commands that exceed it. An
- * entry that blocks one replica for long blocks all of them, and again after every restart. Costs
- * are counted as in CommandCost.ts, so all replicas refuse the same commands.
+ * expensive entry would block every replica, and would do so again when it is replayed after a
+ * restart. Costs are counted as in CommandCost.ts, so all replicas refuse the same commands.
  *
  * Reads that cost too much are refused at every feature level, because the refusal changes only the
  * reply. Writes that cost too much are refused only from feature level `Levels.LIMITED_WRITES` on:
@@ -15,11 +15,11 @@ import type { Store } from "../store/Store.js"
 import type { DataCommand } from "./DataCommand.js"
 
 export const READS_TOO_MUCH = "ERR the reads of this transaction examine too many keys, fields " +
-  "or bytes, so this read was not executed: send it outside the transaction, or split the " +
+  "or bytes, so this read was not executed. Send it outside the transaction, or split the " +
   "transaction"
 
 export const WRITES_TOO_MUCH = "ERR write would copy too many bytes of long values and was not " +
-  "executed: split it into several requests"
+  "executed. Split it into several requests"
 
 /** How much of a limit has been spent. */
 class Spent {
@@ -59,9 +59,9 @@ export class EntryBudget {
   }
 
   /**
-   * Estimates whether the limit allows a write of a transaction together with the writes before it.
-   * Called for each write in turn, before the transaction is executed. The estimate can be wrong,
-   * because earlier requests of the transaction may change the store.
+   * Estimates whether this write and the transaction's earlier writes together stay within the
+   * limit. Called for each write in turn, before the transaction is executed. The estimate can be
+   * wrong, because earlier requests of the transaction may change the store.
    */
   expects(store: Store, { edits, work }: DataCommand, words: Words): boolean {
     if (work === undefined || this.#featureLevel < Levels.LIMITED_WRITES) return true

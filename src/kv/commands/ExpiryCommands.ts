@@ -1,7 +1,7 @@
 /**
  * The commands on the TTL of keys: https://redis.io/docs/latest/commands/expire. Arguments,
- * options, replies and errors are those of Redis 7.0. The current time is that of the log's clock,
- * which is the same on every node.
+ * options, replies and errors are those of Redis 7.0. The current time is the last one that the
+ * leader wrote to the log, so it is the same on every node.
  */
 import * as Integer from "../bytes/Integer.js"
 import * as Latin1 from "../bytes/Latin1.js"
@@ -72,9 +72,7 @@ const expire = (name: string, unitMillis: number, isRelative: boolean): Run => (
   reply.integer(1)
 }
 
-/**
- * Minimum duration in seconds. Redis refuses any shorter duration, whatever the current time is.
- */
+/** The most negative duration, in seconds, that Redis accepts for EXPIRE. */
 const LEAST_SECONDS = -(2n ** 63n / 1_000n)
 
 const FAR_BELOW = Latin1.encode(String(-(2n ** 63n)))

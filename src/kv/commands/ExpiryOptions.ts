@@ -1,6 +1,6 @@
 /**
  * Converts the times in requests into expiration times. A request gives a time in seconds or in
- * milliseconds, relative to the current time of the log's clock or to 1970.
+ * milliseconds, relative to 1970 or to the current time (`Store.timeMillis`).
  */
 import * as Integer from "../bytes/Integer.js"
 import type { Words } from "../Command.js"
@@ -17,8 +17,8 @@ export type Option =
   | { readonly _tag: "Persist" }
 
 /**
- * Parses the option at `words[at]`. Returns undefined if it is not about the TTL, and
- * `SYNTAX_ERROR` if it may not follow `before`, the previous option about the TTL. If an option is
+ * Parses the option at `words[at]`. Returns undefined if it is not a TTL option, and `SYNTAX_ERROR`
+ * if it lacks its value or conflicts with `before`, the previous TTL option. If an option is
  * repeated, the last one counts.
  */
 export const option = (

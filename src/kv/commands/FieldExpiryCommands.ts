@@ -1,7 +1,7 @@
 /**
  * The commands on the TTLs of the fields of a hash: https://redis.io/docs/latest/commands/hexpire.
- * Arguments, replies and errors are those of Redis 7.4. The current time is that of the log's
- * clock, which is the same on every node.
+ * Arguments, replies and errors are those of Redis 7.4. The current time is the last one that the
+ * leader wrote to the log, so it is the same on every node.
  */
 import * as Integer from "../bytes/Integer.js"
 import type { Words } from "../Command.js"

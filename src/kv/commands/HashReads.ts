@@ -229,7 +229,7 @@ export const drawn: CommandCost.CommandCost = (words, store) => {
   return CommandCost.VISIT_BYTES * Math.max(value.size, DRAWN_VISITS * Math.min(draws, DRAWS_LIMIT))
 }
 
-/** Drawing a random field costs as much as visiting this many fields. */
+/** Choosing a random field costs as much as visiting this many fields. */
 const DRAWN_VISITS = 4
 
 /**
@@ -247,7 +247,9 @@ function* anyOf(size: number, count: number, next: PseudoRandom.Draw): Generator
   for (let drawn = 0; drawn < count; drawn++) yield next(size)
 }
 
-/** Draws `count` of `size` indexes, each at most once: algorithm F2 of Bentley and Floyd, 1987. */
+/**
+ * Chooses `count` distinct random indexes below `size`: algorithm F2 of Bentley and Floyd, 1987.
+ */
 function* someOf(size: number, count: number, next: PseudoRandom.Draw): Generator<number> {
   const isDrawn = new Uint8Array(size)
   for (let last = size - count; last < size; last++) {
@@ -270,8 +272,8 @@ function* replyDrawn(
     const field = find(index)
     found.push(field)
     lengthBytes += selection.lengthOf(field)
-    // `find` sorts a part of the hash when it returns the first field of this part. Each field may
-    // be in another part, so count the cost of one sort for each field.
+    // A large hash is stored in parts, and `find` sorts each part on first use. Every field may be
+    // in a different part, so count the cost of one sort for each field.
     return SORTED_VISITS * CommandCost.VISIT_BYTES
   })
   const { repliedBytes } = store.limits

@@ -152,8 +152,8 @@ const SCAN = "cursor [MATCH pattern] [COUNT count] [TYPE type]"
 const EVERYWHERE = "request_policy:all_shards"
 
 /**
- * The cost of COPY: the estimated size of the new key, divided by `SHARED_BYTES`. `Size.ofObjects`
- * estimates the size at every feature level, so that the cost does not depend on the level.
+ * The cost of COPY: the estimated size of the new key, divided by `SHARED_BYTES`. The estimate is
+ * always `Size.ofObjects`, so that the cost is the same at every feature level.
  */
 const added: CommandCost.CommandCost = (words, store) => {
   const [from, to] = [words[1]!, words[2]!]
@@ -164,8 +164,8 @@ const added: CommandCost.CommandCost = (words, store) => {
 }
 
 /**
- * Number of shared bytes that count as one copied byte. COPY does not copy a long value: both keys
- * share it until either of them is written to.
+ * COPY does not copy a long value: both keys share it until either is written to. So this many
+ * bytes of the value cost only as much as one copied byte.
  */
 const SHARED_BYTES = 8
 

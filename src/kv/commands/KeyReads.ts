@@ -56,7 +56,7 @@ export const type: Run = (words, { reply, store }) => {
 
 const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 
-/** Returns the keys in the order of their hashes, which is the same on every node. */
+/** Returns the keys in the order of their hash codes, which is the same on every node. */
 export const keys: Run = (words, { reply, store }) => {
   const pattern = Patterns.fromWord(words[1]!)
   return onFrozen(store, (frozen) => findKeys(pattern, frozen, reply))
@@ -105,8 +105,8 @@ export const scan: Run = (words, { reply, store }) => {
 const CANDIDATES = 100
 
 /**
- * Returns the first key whose hash is not below a random number, so that all keys are about equally
- * likely.
+ * Returns the first key whose hash code is at least a random number, so that all keys are about
+ * equally likely.
  */
 export const randomKey: Run = (_, { draw, reply, store }) => {
   for (const place of [draw, 0]) {

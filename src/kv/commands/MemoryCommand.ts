@@ -1,6 +1,6 @@
 /**
- * MEMORY USAGE: https://redis.io/docs/latest/commands/memory-usage. The reported size is the one by
- * which eviction is decided (store/Size.ts). It is the same on every node.
+ * MEMORY USAGE: https://redis.io/docs/latest/commands/memory-usage. Reports the size estimate that
+ * eviction uses (store/Size.ts). It is the same on every node.
  */
 import * as Integer from "../bytes/Integer.js"
 import type { Words } from "../Command.js"

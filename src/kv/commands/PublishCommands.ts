@@ -2,8 +2,8 @@
  * PUBLISH and SPUBLISH: https://redis.io/docs/latest/commands/publish. They change nothing, but go
  * through the log, so that the subscribers of all nodes receive the same messages in the same
  * order, also relative to changes of keys. The number of receivers differs between nodes, so the
- * reply from the log is 0, and the connection replaces it by the number on its own node
- * (redis/server/RedisRequest.ts).
+ * reply from the log is 0, and the connection replaces the 0 with the number of receivers on its
+ * own node (redis/server/RedisRequest.ts).
  */
 import type { Reach } from "../store/Events.js"
 import { entriesOf } from "./DataCommand.js"

@@ -23,8 +23,8 @@ const COUNT = 10
 export const COUNT_LIMIT = 10_000
 
 /**
- * If a page costs more than this (CommandCost.ts), because of long values or a complex pattern, it
- * ends early.
+ * A page of results ends early once its cost (CommandCost.ts) exceeds this, as it may with long
+ * values or a complex pattern.
  */
 export const PAGE_BYTES = 1024 * 1024
 
@@ -75,9 +75,9 @@ export const INVALID_CURSOR = "ERR invalid cursor"
 
 /**
  * Parses a cursor. A cursor is a hash code (`placeOf` in store/HashOrderedMap.ts): the scan
- * continues at the first name with that code or a higher one. It need not come from an earlier
- * reply, and is capped at the highest code. As in Redis, only the text before the first zero byte
- * counts, and C's `strtoul` must be able to read it.
+ * continues at the first name with that code or a higher one. The cursor need not come from an
+ * earlier reply, and is capped at the highest code. As in Redis, only the text before the first
+ * zero byte counts, and C's `strtoul` must be able to read it.
  */
 export const cursorOf = (word: Uint8Array): number | undefined => {
   const end = word.indexOf(0)

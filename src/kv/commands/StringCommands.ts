@@ -193,10 +193,7 @@ const setRange: Run = (words, context) => {
 }
 
 const { read, write } = entriesOf("string")
-/**
- * Properties of the commands that have no cost besides their reply, which contains all that they
- * read.
- */
+/** Properties of commands that read only the bytes they return, and so have no further cost. */
 const READS = { flags: ["readonly"], work: CommandCost.little } as const
 const PAIRS = { flags: ["write", "denyoom"], work: CommandCost.little } as const
 const SEVERAL = "key value [key value ...]"

@@ -49,8 +49,8 @@ export const parse = (syntax: string, hasKeys: boolean): ReadonlyArray<Argument>
 }
 
 /**
- * `least` is the minimum number of words for these arguments. `isFixed` says that there cannot be
- * more.
+ * `least` is the minimum number of request arguments that `items` need. If `isFixed`, it is also
+ * the maximum.
  */
 export const countOf = (
   items: ReadonlyArray<Argument>
@@ -117,7 +117,10 @@ const several = (type: "block" | "oneof", inner: ReadonlyArray<Argument>): Argum
 
 const isToken = (word: string): boolean => /^[A-Z][A-Z-]*$/.test(word)
 
-/** Combines adjacent items. If the first is a token, it becomes the token of the others. */
+/**
+ * Combines adjacent items. If the first is a keyword, such as EX, it becomes the `token` of the
+ * result.
+ */
 const together = (items: ReadonlyArray<Item>): Argument => {
   const [first, ...rest] = items.map(({ argument }) => argument)
   if (first === undefined) throw new Error("the syntax of a command has empty brackets")
@@ -137,7 +140,7 @@ class Reader {
     this.#hasKeys = hasKeys
   }
 
-  /** Reads up to a bar, an ellipsis or the closing bracket `end`, and does not consume it. */
+  /** Reads up to a bar, an ellipsis or the closing bracket `end`, which stays unread. */
   sequence(end: string): ReadonlyArray<Item> {
     const items: Array<Item> = []
     while (this.#at < this.#words.length) {

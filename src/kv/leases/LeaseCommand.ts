@@ -1,13 +1,14 @@
 /**
- * The commands of the log for leases (Leases.ts), and their encoding. The log contains them only
- * from feature level `Levels.LEASES` on. In the log, a number stands for each kind of command
- * (`TAKE`, `RENEW` and so on). These numbers must never get another meaning.
+ * The log commands for leases, the locks with a TTL that applications take (Leases.ts), and their
+ * encoding. The log contains them only from feature level `Levels.LEASES` on. In the log, a number
+ * stands for each kind of command (`TAKE`, `RENEW` and so on). These numbers must never get another
+ * meaning.
  */
 import * as Fields from "../bytes/Fields.js"
 
 /**
  * What happens if the lease is not free. `Wait`: the request waits for its turn. `IfFree`: the
- * request is refused. `Beside`: the lease is granted all the same, beside its other holders.
+ * request is refused. `Beside`: the lease is granted anyway, and its other holders keep it too.
  */
 export type Mode = "Wait" | "IfFree" | "Beside"
 
@@ -16,7 +17,7 @@ export interface TakeLease {
   readonly _tag: "TakeLease"
   /** The process that asks: a random number that is different for each start of a node. */
   readonly process: number
-  /** The id of the node that this process runs. */
+  /** The id of the node that runs in this process. */
   readonly node: string
   /** The number of the request, which the process never uses again. */
   readonly number: number
@@ -44,7 +45,7 @@ export interface Overdue {
    * its leases after that entry, none of them ends.
    */
   readonly renewal: number
-  /** The longest TTL that has passed since the renewal. Requests with at most this TTL end. */
+  /** Requests of the process with this TTL or a shorter one have run out, and end. */
   readonly ttlMillis: number
 }
 

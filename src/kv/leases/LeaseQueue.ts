@@ -1,12 +1,9 @@
-/**
- * The requests for one lease: those that hold it, and those that wait for it in the order in which
- * they entered the log.
- */
+/** The requests for one lease (Leases.ts): its holders, and the waiting requests in log order. */
 
 /** A process that holds leases or waits for them. */
 export interface LeaseProcess {
   readonly id: number
-  /** The id of the node that this process runs. */
+  /** The id of the node that runs in this process. */
   readonly node: string
   /** Index of the log entry by which the process last renewed its leases. */
   renewal: number

@@ -1,9 +1,9 @@
 /**
- * Finds the leases that were not renewed in time. Only the leader does this, and proposes their end
- * (`Chore` in service/StateMachine.ts). For the leader, the TTL of a lease begins when the leader
- * applies the renewal. For the holder, it begins earlier, when the holder sends the renewal
- * (node/leases/LeaseKeeper.ts). For a new leader, all TTLs begin anew, so that holders can renew
- * their leases after an election.
+ * Finds the application leases (Leases.ts) that were not renewed in time. Only the leader does
+ * this, and proposes to end them (`Chore` in service/StateMachine.ts). For the leader, the TTL of a
+ * lease begins when the leader applies the renewal. For the holder, it begins earlier, when the
+ * holder sends the renewal (node/leases/LeaseKeeper.ts). For a new leader, all TTLs begin anew, so
+ * that holders can renew their leases after an election.
  *
  * The time is that of a monotonic clock: a wall clock that is set forward must not end a lease.
  */
@@ -32,7 +32,7 @@ export class LeaseTimeouts {
     this.#store = store
   }
 
-  /** Lets all TTLs begin anew, because this node has become the leader. */
+  /** Restarts the TTLs of all leases, because this node has become the leader. */
   elected(): void {
     this.#seen.clear()
     this.#leases = undefined

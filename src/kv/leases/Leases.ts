@@ -1,15 +1,14 @@
 /**
- * The leases of the cluster, the processes that hold them, and the processes that wait for them.
- * Leases are a part of the replicated state, but they are no keys: neither FLUSHALL nor eviction
- * affects them. They contain no clock: a lease ends only by an entry of the log. Either its process
- * releases it, or the leader proposes the end of leases that were not renewed in time
- * (LeaseTimeouts.ts).
+ * Leases are locks with a TTL that applications take. They are unrelated to Raft's leader lease.
+ * They are replicated, but they are not keys: neither FLUSHALL nor eviction affects them. A lease
+ * never expires on its own, but only through a log entry: its process releases it, or the leader
+ * ends it because it was not renewed in time (LeaseTimeouts.ts).
  *
  * A lease is granted in the order of the requests, except in the mode `Beside` (LeaseCommand.ts).
  * Each grant gets a higher fencing token than all earlier grants.
  *
- * A claim is the lease of a key, for the process that computes the value of the key. Each write or
- * deletion of the key ends its claim, even the deletion of a key that does not exist.
+ * A claim is a lease on a key, held by the process that computes the key's value. FLUSHALL and each
+ * write or deletion of the key end the claim, even if the key does not exist.
  */
 import type { Key } from "../Key.js"
 import type { Overdue, RenewLeases, TakeLease } from "./LeaseCommand.js"
@@ -17,7 +16,7 @@ import { LeaseQueue, LeaseRequest } from "./LeaseQueue.js"
 import type { LeaseProcess } from "./LeaseQueue.js"
 
 /**
- * Each request for a lease counts for this many bytes and the length of its name. The total is
+ * Each request for a lease counts as this many bytes plus the length of its name. The total is
  * limited (`leaseBytes` in kv/Limits.ts).
  */
 export const REQUEST_BYTES = 200
@@ -71,7 +70,7 @@ export class Leases {
     return this.#processes.size === 0
   }
 
-  /** Number of leases and claims that are held, and of requests that wait. */
+  /** Number of leases and claims (leases on keys) that are held, and of requests that wait. */
   get counts() {
     const counts = { leases: 0, claims: 0, waiting: 0 }
     for (const [name, { holders }] of this.#queues) {
@@ -140,12 +139,12 @@ export class Leases {
     return count
   }
 
-  /** Ends the claim of a key, and the requests that wait for it, because the key was written. */
+  /** Called when a key is written. Ends the lease on it (its claim) and any waiting requests. */
   written(key: Key): void {
     if (this.#claims > 0) this.#clear(claimOf(key))
   }
 
-  /** Ends all claims, because all keys were deleted. */
+  /** Ends all claims (leases on keys), because all keys were deleted. */
   flushed(): void {
     if (this.#claims === 0) return
     for (const name of this.#queues.keys()) if (name.startsWith(CLAIM)) this.#clear(name)
@@ -230,8 +229,8 @@ export class Leases {
   }
 
   /**
-   * Ends requests of one process. All of them are removed first, so that none of them is granted a
-   * lease that another of them releases.
+   * Ends requests of one process. All are removed before the freed leases are granted again, so
+   * that no lease goes to a request that is also ending.
    */
   #end(requests: ReadonlyArray<LeaseRequest>): void {
     for (const request of requests) this.#remove(request)

@@ -34,7 +34,7 @@ export class ExpiryQueue {
     return this.#size
   }
 
-  /** The expiration time at this position, in milliseconds since 1970 by the log's clock. */
+  /** The expiration time at this position, in milliseconds since 1970. */
   momentAt(place: number): number {
     return this.#moments[Math.floor(place / this.#pieceMoments)]![place % this.#pieceMoments]!
   }

@@ -12,8 +12,8 @@ export interface View {
    */
   readonly upTo: number
   /**
-   * The view no longer shows keys whose place (the hash of the name) is less than this. Raised by
-   * a reader that goes through the keys in order, such as a snapshot.
+   * The view no longer shows keys whose place (the hash of the name) is less than this. A reader
+   * that goes through the keys in order, such as a snapshot, raises it as it advances.
    */
   from: number
   /**
@@ -46,7 +46,7 @@ export class FrozenViews {
     heir.takeAll(view.kept)
   }
 
-  /** Whether any view may show a record with this revision, whose key has this place. */
+  /** Whether any view may show a record with this revision. `place` is the hash of its name. */
   shows(revision: number, place: number): boolean {
     for (let at = this.#open.length - 1; at >= 0; at--) {
       const { from, upTo } = this.#open[at]!

@@ -8,8 +8,8 @@
  * The first bits of a hash select one of many tables, which grow independently. Hashes are evenly
  * distributed, so the position of an entry in its table can be estimated. The search begins at this
  * position. It continues in steps of doubling length until it has passed the entry, and then
- * bisects the last step. So a lookup reads only a small part of a large table, and takes little
- * longer if an attacker has chosen a million names with the same hash.
+ * bisects the last step. So a lookup reads only a small part of a large table, and stays fast even
+ * if an attacker has chosen a million names with the same hash.
  *
  * Copies of the index share their tables. A shared table is copied before it is modified.
  */
@@ -36,7 +36,7 @@ const GROWTH = 1 / 2
  */
 const NEAR = 8
 
-/** A table is made smaller when it has room for more than this many times its entries. */
+/** A table shrinks when its capacity exceeds its number of entries by this factor. */
 const ROOM_LIMIT = 2
 
 const NO_ENTRIES: Table = new Uint32Array(FIRST)
@@ -99,8 +99,8 @@ export class Index<Name> {
   }
 
   /**
-   * If `place` is greater than all places in its table, returns the position after the last entry,
-   * where a new entry for `place` belongs. Otherwise returns -1.
+   * If the hash `place` is greater than all hashes in its table, returns the position after the
+   * last entry, where a new entry with this hash belongs. Otherwise returns -1.
    */
   behind(place: number): number {
     const table = this.#tables[this.#tableOf(place)]!
@@ -141,7 +141,7 @@ export class Index<Name> {
   }
 
   /**
-   * References to all records whose places are at least `place`, in order. The index must not be
+   * References to all records whose name hash is at least `place`, in order. The index must not be
    * modified during the iteration.
    */
   *refsFrom(place: number): Generator<Ref, undefined> {
@@ -156,7 +156,7 @@ export class Index<Name> {
     }
   }
 
-  /** The position of the first entry in the table whose place is at least `place`. */
+  /** The position of the first entry in the table whose hash is at least `place`. */
   #firstFrom(table: Table, place: number): number {
     const count = table[0]!
     let low = Math.floor(count * ((place << this.#tableBits) >>> 0) / PLACES)

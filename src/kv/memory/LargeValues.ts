@@ -6,8 +6,8 @@ import type { Value } from "../values/Value.js"
 
 interface Kept {
   readonly value: Value
-  // The sizes at the time when the value was added. They were added to totals, and are subtracted
-  // when the value is removed. They are stored because a hash may have been modified by then.
+  // The value's sizes when it was added. The same amounts must be subtracted from the totals when
+  // the value is removed, even if it is a hash that was modified in the meantime.
   readonly wordBytes: number
   readonly items: number
   readonly heapBytes: number

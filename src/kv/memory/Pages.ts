@@ -94,10 +94,7 @@ export class Pages {
    */
   #left = 0
   #leftUpTo = 0
-  /**
-   * The sum of the `bytes` passed to `tidy` since it last searched for a page whose records could
-   * be moved.
-   */
+  /** The sum of the `bytes` passed to `tidy` since its last search for a page to empty. */
   #writtenBytes = 0
   #heldBytes = 0
   #takenBytes = 0
@@ -211,7 +208,7 @@ export class Pages {
       this.#leftUpTo += steps
       if (page.words[place * STEP_WORDS + 1] === 0) continue
       move(number * PLACES + place)
-      // Stop if `move` has moved the last record of the page. The empty page was then removed.
+      // Stop if `move` has moved the last record, because that removes the page.
       if (this.#left === 0) return
       rest -= steps
     }
@@ -230,7 +227,7 @@ export class Pages {
       if (page.size === SINGLE) continue
       const free = new Set<number>()
       for (let place = page.free; place !== NO_PLACE; place = page.words[place * STEP_WORDS]!) {
-        if (free.has(place)) throw new Error("a slot is free twice")
+        if (free.has(place)) throw new Error("a slot is listed as free twice")
         free.add(place)
       }
       const steps = this.#sizes[page.size]!
@@ -242,7 +239,7 @@ export class Pages {
         }
         if (!isFree) taken++
       }
-      if (taken !== page.taken) throw new Error("slots are miscounted")
+      if (taken !== page.taken) throw new Error("a page's count of used slots is wrong")
     }
     return all
   }

@@ -46,8 +46,8 @@ export interface BufferedReply {
 }
 
 /**
- * Estimate of the memory that a frozen view of the store retains, because writes copy what they
- * change as long as the view is used.
+ * Estimated memory that a frozen view of the store retains: the old versions of data that is
+ * written while the view is open.
  */
 const VIEW_BYTES = 64 * 1024
 

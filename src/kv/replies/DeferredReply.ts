@@ -1,9 +1,9 @@
 /**
  * Replies of a transaction that are written after the transaction was applied. Only the client that
- * sent the transaction needs them, so writing them must not delay the log. When the log entry is
- * applied, only the value for the reply, or a frozen view of the store, is stored. Later, the
- * client's connection writes the reply in steps (Steps.ts). Each reply shows the state at the time
- * when its command was executed within the transaction.
+ * sent the transaction needs them, so writing them must not delay the log. Applying the log entry
+ * only saves the value to return, or a frozen view of the store. Later, the client's connection
+ * writes the reply in steps (Steps.ts). Each reply shows the state at the time when its command was
+ * executed within the transaction.
  */
 import type { Reply } from "./Reply.js"
 import type { Steps } from "./Steps.js"

@@ -1,12 +1,12 @@
 /**
  * The interface to which a command writes its reply, in the terms of RESP3. A connection encodes
- * the reply in the protocol version of its client. For commands of the log it is encoded as in
- * EncodedReply.ts.
+ * the reply in the protocol version of its client. The reply to a command in the Raft log is
+ * encoded as in EncodedReply.ts.
  */
 import type { Integer } from "../bytes/Integer.js"
 
 export const tooLong = (limitBytes: number): string =>
-  `ERR the reply would have more than ${limitBytes} bytes: ask for fewer keys or fields at once, ` +
+  `ERR the reply would have more than ${limitBytes} bytes. Ask for fewer keys or fields at once, ` +
   "for example with SCAN or HSCAN"
 
 export interface Reply {

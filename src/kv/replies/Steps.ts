@@ -75,7 +75,7 @@ function* eachPart(
   done()
 }
 
-/** Yields once for each `STEP_BYTES` of work that was done before without yielding. */
+/** Makes up for work of `bytes` that ran without a pause: yields once for each `STEP_BYTES`. */
 export function* spent(bytes: number): Steps {
   for (let left = bytes; left >= STEP_BYTES; left -= STEP_BYTES) yield
 }

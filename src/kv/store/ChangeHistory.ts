@@ -48,8 +48,8 @@ export interface Place {
 }
 
 /**
- * The place of a reader that must begin with a list of all keys, because the history does not
- * contain all changes that the reader has missed.
+ * The position of a reader that has missed changes which the history no longer contains. This
+ * reader must begin with a list of all keys.
  */
 export const LOST: Place = { block: -1, at: 0 }
 
@@ -76,7 +76,7 @@ export class ChangeHistory {
     return this.#lastIndex
   }
 
-  /** The place after the last change. */
+  /** The position after the last change. */
   get end(): Place {
     const last = this.#blocks.at(-1)
     return last === undefined
@@ -89,13 +89,13 @@ export class ChangeHistory {
     return place.block === block && place.at === at
   }
 
-  /** Whether the history no longer contains all changes after this place. */
+  /** Whether the history has dropped any change after this position. */
   isLost(place: Place): boolean {
     return place.block < this.#firstBlock
   }
 
   /**
-   * The place after all changes by log entries up to `index`; `LOST` if the history does not
+   * The position after all changes by log entries up to `index`; `LOST` if the history does not
    * contain all later changes.
    */
   after(index: number): Place {
@@ -110,8 +110,8 @@ export class ChangeHistory {
 
   /**
    * Calls `found` for each change from `place` on whose key begins with `prefix`. Stops when
-   * `found` returns false, or after `readAtOnce` changes, including those of other keys. Returns
-   * the place from which to continue.
+   * `found` returns false, or after examining `readAtOnce` changes, with or without the prefix.
+   * Returns the position from which to continue.
    */
   read(place: Place, prefix: Uint8Array, found: Found): Place {
     let { at, block } = place
@@ -170,7 +170,7 @@ export class ChangeHistory {
    */
   cleared(index: number): void {
     // Skip one more block number. If the history is empty, a reader may already be at the beginning
-    // of the next block, and this place must become invalid, too.
+    // of the next block, and that position must become invalid, too.
     this.#firstBlock += this.#blocks.length + 1
     this.#blocks.length = 0
     this.#knownAfter = index

@@ -1,7 +1,7 @@
 /**
  * Reads the changes of all keys that begin with a prefix, so that the caller can maintain a copy of
  * these keys. If the caller applies all changes that `read` returns, its copy equals the store at
- * each `Synced`. Hashes are left out.
+ * each `Synced`. Values of type hash are left out.
  *
  * The history of changes (ChangeHistory.ts) contains only the names of the changed keys. The reader
  * takes the values from the store. If a value was overwritten before the reader reaches its change,
@@ -48,8 +48,8 @@ const VALUES_LIMIT_BYTES = 1024 * 1024
 /**
  * Returns the place in `changes` from which to continue after the given position. `applied` is the
  * position up to which this node has applied the log. Returns `LOST` if the reader must begin again
- * with all keys. This is also the case if the two positions have different histories, because the
- * same index then stands for different log entries.
+ * with all keys. It must also do so if the two positions differ in `history`, because their indexes
+ * then refer to different Raft logs.
  */
 export const placeOf = (
   changes: ChangeHistory,
@@ -169,8 +169,8 @@ export class ChangeReader {
     let count = 0
     let last = from
     for (const { name, place } of this.#store.keys.inOrder(from)) {
-      // Do not stop between two keys with the same hash (`place`). The list could only continue at
-      // the first of them.
+      // Do not stop between two keys with the same hash (`place`). The list resumes from a hash, so
+      // it would repeat the first of them.
       const isFull = ++count > this.#history.settings.readAtOnce || !this.#hasRoom()
       if (isFull && place !== last) return void (this.#listFrom = place)
       last = place

@@ -11,7 +11,7 @@ import type { Words } from "../Command.js"
 import * as Key from "../Key.js"
 
 export class EditedStrings {
-  /** The copies of strings that the current log entry has made. They are the same on all nodes. */
+  /** The string copies made by the current log entry. This map is the same on all nodes. */
   readonly #ofEntry = new Map<Key.Key, Uint8Array>()
   /**
    * The copies of long strings that this log entry or earlier ones have made. They differ between

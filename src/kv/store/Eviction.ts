@@ -1,8 +1,8 @@
 /**
- * The leader decides which keys to evict when the store exceeds the leader's own memory limits. It
- * also sets the memory usage above which writes are refused. It replicates these decisions as a
- * command in the log. The other nodes cannot make the same decisions, because they may have other
- * limits, and have counted other accesses to the keys.
+ * The leader decides which keys to evict when the store exceeds the leader's own memory limits. The
+ * leader also sets the memory usage above which writes are refused, and replicates these decisions
+ * as a command in the log. The other nodes cannot make the same decisions, because they may have
+ * other limits, and have counted other accesses to the keys.
  *
  * Keys are chosen as in Redis: a few keys are sampled, the best one by the policy is evicted, and
  * the other good candidates are kept in a pool for the next choices.
@@ -49,9 +49,8 @@ const NEARLY_FULL = 3 / 4
 const HAS_ROOM = 5 / 8
 
 /**
- * The keys have a memory limit on the V8 heap (`heapLimitBytes`) and another one outside it
- * (`capacityBytes`). If they use more memory than one of these limits times this factor, writes are
- * refused even if keys can be evicted, because eviction does not keep up with the writes.
+ * If the keys exceed their limit on the V8 heap (`heapLimitBytes`) or outside it (`capacityBytes`)
+ * by this factor, eviction is not keeping up. Writes are then refused even if keys can be evicted.
  */
 const OVERFULL = 9 / 8
 
@@ -102,9 +101,8 @@ const fullAt = (
 }
 
 /**
- * The value of `usedBytes` above which writes are refused, because the policy evicts no keys, no
- * key is left to evict, or writes use memory faster than eviction frees it. 0 if there is no such
- * limit.
+ * The value of `usedBytes` above which writes are refused, or 0 for no limit. A limit is needed if
+ * the policy evicts no keys, if no key is left to evict, or if eviction does not keep up.
  */
 const limitOf = (store: Store): number => {
   const { layout: { capacityBytes }, memory, ownKeys: { heapBytes, heldBytes } } = store
@@ -122,8 +120,8 @@ const limitOf = (store: Store): number => {
 }
 
 /**
- * Whether this node would refuse writes as the leader. This depends on the node's own memory limit,
- * because the log may not contain it yet.
+ * Whether this node would refuse writes as the leader. Uses the node's own settings, because the
+ * limit in the Raft log may not reflect them yet.
  */
 export const isRefusing = (store: Store): boolean => {
   const limitBytes = limitOf(store)
@@ -153,7 +151,7 @@ export const propose = (store: Store): Uint8Array | undefined => {
  */
 export const choose = (store: Store, wanted: Excess): ReadonlyArray<Command.Watched> => {
   const chosen: Array<Command.Watched> = []
-  /** Skipped keys: they use no V8 heap memory, and only the heap is still above its limit. */
+  /** Keys skipped because only V8 heap memory still has to be freed, and they use none. */
   const passed: Array<Command.Watched> = []
   let [freedBytes, freedHeapBytes, namesBytes] = [0, 0, 0]
   const candidates = candidatesOf(store)

@@ -74,7 +74,7 @@ export interface Names<Name, A> extends Iterable<[Name, A]> {
   delete(name: Name): boolean
 }
 
-/** The names whose places begin with the same `depth` bits. */
+/** The names whose hashes begin with the same `depth` bits. */
 interface Part<All> {
   /** Identifies the only map that may modify the part: the map whose `#owner` is this object. */
   readonly owner: object
@@ -89,7 +89,7 @@ export interface Placed<Name, A> {
   readonly held: A
 }
 
-/** The names in `part` whose places are at least `place`, ordered by place, then by name. */
+/** The names in `part` whose hashes are at least `place`, ordered by hash, then by name. */
 export const inOrder = <Name extends string, A>(
   part: Iterable<readonly [Name, A]>,
   place = 0
@@ -105,13 +105,13 @@ export const inOrder = <Name extends string, A>(
 /** The result of one step of a scan. */
 export interface Page<Name, A> {
   readonly found: ReadonlyArray<Placed<Name, A>>
-  /** The place from which to continue; 0 at the end. */
+  /** The hash from which to continue; 0 at the end. */
   readonly next: number
 }
 
 /**
  * Returns the first `count` names of these parts. Returns more only if several names share the last
- * place, since a cursor cannot point between them.
+ * hash, since a cursor cannot point between them.
  */
 export const pageOf = <Name, A>(
   parts: Iterable<Iterable<Placed<Name, A>>>,
@@ -141,8 +141,8 @@ export class HashOrderedMap<
    */
   #owner: object = {}
   /**
-   * The table of parts. It has 2^`#depth` slots, indexed by the first bits of a place. A part with
-   * a smaller depth fills several slots.
+   * The table of parts. It has 2^`#depth` slots, indexed by the first bits of a name's hash. A part
+   * with a smaller depth fills several slots.
    */
   #slots: Array<Part<All>>
   #depth = 0
@@ -170,7 +170,7 @@ export class HashOrderedMap<
     return this.amongPlace(placeOf(name))
   }
 
-  /** The container of the part to which all names with this place belong. */
+  /** The container of the part to which all names with the hash `place` belong. */
   amongPlace(place: number): All {
     return this.#namesOf(this.#slots[this.#slotOf(place)]!)
   }
@@ -233,15 +233,15 @@ export class HashOrderedMap<
   }
 
   /**
-   * Yields all names and values. The map may be modified during the iteration: a name that exists
-   * all the time is yielded once.
+   * Yields all names and values. The map may be modified during the iteration: a name that stays in
+   * the map throughout is yielded exactly once.
    */
   *entries(): IterableIterator<[Name, A]> {
     for (const part of this.inOrder()) for (const { held, name } of part) yield [name, held]
   }
 
   /**
-   * Yields the names whose places are at least `place`, in order, one part at a time. The map may
+   * Yields the names whose hashes are at least `place`, in order, one part at a time. The map may
    * be modified during the iteration.
    */
   *inOrder(place = 0): IterableIterator<ReadonlyArray<Placed<Name, A>>> {
@@ -278,8 +278,8 @@ export class HashOrderedMap<
   }
 
   /**
-   * Returns the first `count` names whose places are at least `place`. Returns more only if several
-   * names share the last place.
+   * Returns the first `count` names whose hashes are at least `place`. Returns more only if several
+   * names share the last hash.
    */
   scan(place: number, count: number): Page<Name, A> {
     return pageOf(this.inOrder(place), count)
@@ -294,14 +294,13 @@ export class HashOrderedMap<
   }
 
   /**
-   * The slot of a place: its first `#depth` bits. Shifts in two steps, because `>>> 32` shifts by
-   * 0.
+   * The slot for the hash `place`: its first `#depth` bits. Shifts in two steps, because `>>> 32`
+   * shifts by 0.
    */
   #slotOf(place: number): number {
     return place >>> 1 >>> (PLACE_BITS - 1 - this.#depth)
   }
 
-  /** The number of slots that the part fills. */
   #widthOf({ depth }: Part<All>): number {
     return 2 ** (this.#depth - depth)
   }

@@ -63,8 +63,8 @@ export interface State {
   /** Index of the log entry that wrote the value. */
   readonly revision: number
   /**
-   * When the key expires, in milliseconds since 1970 by the log's clock (`Store.timeMillis`);
-   * undefined without a TTL.
+   * When the key expires, in milliseconds since 1970 (compared with `Store.timeMillis`); undefined
+   * without a TTL.
    */
   readonly expiresAtMillis: number | undefined
   /**

@@ -34,8 +34,8 @@ import * as Size from "./Size.js"
 const MOVED_PER_WRITTEN = 2
 
 /**
- * Old records are kept while a frozen view (`Keys.freeze`) shows them. Afterwards, each write frees
- * at most this many of them.
+ * Old records are kept while a frozen view (`Keys.freeze`) shows them. Once the view has ended,
+ * each write frees at most this many of them.
  */
 const FREED_AT_ONCE = 16
 
@@ -50,8 +50,8 @@ export class FrozenKeys extends KeysView {
   /** Ends the view, which must not be used afterwards. */
   readonly end: () => void
   /**
-   * Frees the old records of all keys whose place is less than `place` as soon as they are
-   * replaced. The view must not be used for these keys afterwards.
+   * Stops keeping old records for keys whose name hash is less than `place`. The view must not be
+   * used for these keys afterwards.
    */
   readonly leaveBefore: (place: number) => void
 
@@ -192,10 +192,9 @@ export class Keys extends KeysView {
 
   /**
    * Adds a key that holds a string. `view` contains the name, which begins at `from`, then the
-   * value, which ends before `to`. This is much faster than `set`, but it adds nothing and returns
-   * false if the value is long, or if the key's table in the index (memory/Index.ts) already
-   * contains the same hash or a greater one. Used to load snapshots, which contain the keys in the
-   * order of their hashes.
+   * value, which ends before `to`. Much faster than `set`, and used to load snapshots, which list
+   * the keys by ascending hash. Adds nothing and returns false if the value is long, or if the
+   * key's table (memory/Index.ts) already contains the same hash or a greater one.
    */
   appendString(view: DataView, from: number, to: number, nameBytes: number, state: State): boolean {
     const place = placeOfBytes(view, from, nameBytes)
@@ -209,7 +208,7 @@ export class Keys extends KeysView {
     const hasTtl = expiresAtMillis !== undefined
     if (hasTtl) this.#expiryQueue.add(expiresAtMillis, ref)
     this.#lastRevision = Math.max(this.#lastRevision, revision)
-    // Compute the sizes from the lengths at hand. `#count` would read them from the record again.
+    // Compute the sizes from the known lengths. `#count` would read them from the record again.
     for (let at = 0; at < this.sizes.length; at++) {
       this.sizes[at]! += Size.ofString(Size.accounts[at]!, to - from, hasTtl)
     }
@@ -239,7 +238,7 @@ export class Keys extends KeysView {
     let due = 0
     let withItems = 0
     for (const { held, name } of this.inOrder()) {
-      if (this.get(name)?.ref !== held.ref) throw new Error("a key is not found")
+      if (this.get(name)?.ref !== held.ref) throw new Error("a stored key is not found by name")
       if (held.outside !== undefined) outside++
       if (held.hasItemTtls) {
         withItems++
@@ -266,7 +265,7 @@ export class Keys extends KeysView {
     }
     if (this.memory.pages.check() !== this.size + kept) throw new Error("a record is lost")
     if (outside > this.memory.outside.size || outside + kept < this.memory.outside.size) {
-      throw new Error("a long value is lost")
+      throw new Error("the number of long values does not match the records of the keys")
     }
   }
 

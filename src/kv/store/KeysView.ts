@@ -35,10 +35,7 @@ export class KeysView {
     return entry < 0 ? undefined : new KeyRecord(this, this.index.refAt(place, entry))
   }
 
-  /**
-   * All keys whose place (the hash of the name) is at least `place`. Ordered by place, then by
-   * name.
-   */
+  /** All keys whose name hash is at least `place`, ordered by hash, then by name. */
   *all(place = 0): Generator<KeyRecord, undefined> {
     for (const ref of this.index.refsFrom(place)) yield new KeyRecord(this, ref)
   }
@@ -51,8 +48,8 @@ export class KeysView {
   }
 
   /**
-   * Returns the first `count` keys whose place (the hash of the name) is at least `place`. Returns
-   * more only if several keys share the last place.
+   * Returns the first `count` keys whose name hash is at least `place`. Returns more only if
+   * several keys share the last hash.
    */
   scan(place: number, count: number): Page<Key, KeyRecord> {
     return pageOf([this.inOrder(place)], count)

@@ -78,9 +78,9 @@ export class Store {
    * afterwards. On any other store, this function does nothing.
    */
   end: () => void = () => {}
-  /** Like `FrozenKeys.leaveBefore`. On a store that is not frozen, this function does nothing. */
+  /** Like `FrozenKeys.leaveBefore` (Keys.ts). Does nothing unless the store is frozen. */
   leaveBefore: (place: number) => void = () => {}
-  /** Whether a log entry is partly applied. The store must not be read until it is complete. */
+  /** Whether a log entry is partly applied. The store must not be read until the entry is done. */
   isChanging = false
   /** Random numbers for eviction. They need not be the same on other nodes. */
   readonly draw = PseudoRandom.from(0)
@@ -201,14 +201,14 @@ export class Store {
   }
 
   /**
-   * Must be called by a caller that keeps the key's string beyond the next write. This write then
-   * copies the string instead of modifying it in place (EditedStrings.ts).
+   * Call this to keep using the key's string after the next write. That write then copies the
+   * string instead of modifying it in place (EditedStrings.ts).
    */
   retain(key: Key): void {
     this.#edited.forget(key)
   }
 
-  /** Whether the key has expired, by the log's clock. It may not have been removed yet. */
+  /** Whether the key has expired by `timeMillis`. It may not have been removed yet. */
   isExpired(record: KeyRecord): boolean {
     return Expiry.isExpired(record, this.timeMillis)
   }
@@ -321,10 +321,10 @@ export class Store {
   }
 
   /**
-   * Called before each command that does not edit strings. `words` are its arguments; undefined if
-   * it names no key. The next `edit` of a string whose key is in `words`, or of any string if
-   * `words` is undefined, costs as much as a new copy of the string. Whether the command has really
-   * read the string does not matter, so that the cost of a log entry is easy to predict.
+   * Called before each command that does not edit strings. Makes the next `edit` of each key in
+   * `words`, the command's arguments, cost as much as a new copy of its string. For a command
+   * without keys, `words` is undefined, and this applies to all strings. Whether the command has
+   * really read the string does not matter, so that the cost of a log entry is easy to predict.
    */
   endEdits(words: Words | undefined): void {
     this.#edited.endEdits(words)
@@ -383,7 +383,6 @@ export class Store {
     for (const listener of this.listeners) listener.skipped?.()
   }
 
-  /** How the memory for keys is divided (memory/Layout.ts). */
   get layout(): Layout.Layout {
     return this.#layout
   }
@@ -441,10 +440,7 @@ export class Store {
     return value.generation === this.#generation ? value : value.copy(this.#generation)
   }
 
-  /**
-   * Notifies the listeners when a lease is granted, and when it ends or a request that waits for it
-   * is withdrawn (`isOver`).
-   */
+  /** Notifies the listeners when a request for a lease is granted, and when it ends (`isOver`). */
   #watch(leases: Leases): Leases {
     leases.onChange = (request, isOver) => {
       for (const { leased } of this.listeners) leased?.(request, isOver)

@@ -125,7 +125,7 @@ export class Loading {
   featureLevel = Levels.FIRST
   readonly #order: Order | undefined
   #isFirst = true
-  /** The usage that every loaded key gets: that of a new key (Usage.ts). */
+  /** The LRU or LFU data (Usage.ts) for every loaded key: that of a new key. */
   #usage = 0
   /** The array that contained the last loaded part of the snapshot, and a view of it. */
   #bytes: Uint8Array = new Uint8Array()

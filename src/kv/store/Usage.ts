@@ -26,8 +26,8 @@ const COUNTER_MASK = 2 ** COUNTER_BITS - 1
 const MINUTES_MASK = 2 ** 16 - 1
 
 /**
- * The counter of accesses of a new key. It is not 0, so that a new key is not the first to be
- * evicted. This value and `LOG_FACTOR` are those of Redis.
+ * The LFU counter of a new key. It starts above 0 to protect new keys from immediate eviction. This
+ * value and `LOG_FACTOR` are those of Redis.
  */
 const COUNTER_FIRST = 5
 

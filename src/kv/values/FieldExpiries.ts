@@ -15,12 +15,12 @@ const JOINED_LIMIT = PIECE_ENTRIES / 2
 interface Piece {
   /** Only the `FieldExpiries` whose `#owner` is the same object may write to the piece. */
   readonly owner: object
-  /** For each entry two numbers: the expiration time and the place of the field. */
+  /** For each entry two numbers: the expiration time and the hash of the field's name. */
   readonly numbers: Float64Array
   size: number
 }
 
-/** Compares an entry with a time and a place. The result is negative if the entry comes first. */
+/** Compares an entry with a time and a name's hash (`place`). Negative if the entry is first. */
 const compare = ({ numbers }: Piece, entry: number, millis: number, place: number): number =>
   numbers[2 * entry]! - millis || numbers[2 * entry + 1]! - place
 
@@ -88,13 +88,13 @@ export class FieldExpiries {
     this.#size++
   }
 
-  /** Removes one entry with this time and place, which must exist. */
+  /** Removes one entry with this time and name hash (`place`). The entry must exist. */
   remove(millis: number, place: number): void {
     const at = this.#pieceOf(millis, place)
     const piece = this.#ownAt(at)
     const entry = firstFrom(piece, millis, place)
     if (entry === piece.size || compare(piece, entry, millis, place) !== 0) {
-      throw new Error("the expiration time of a field is lost")
+      throw new Error("a hash field with a TTL is missing from the list of expiration times")
     }
     piece.numbers.copyWithin(2 * entry, 2 * (entry + 1), 2 * piece.size)
     piece.size--
@@ -124,8 +124,8 @@ export class FieldExpiries {
   }
 
   /**
-   * The index of the piece to which an entry with this time and place belongs: the last piece that
-   * begins with the same or an earlier entry. If there is none, the first piece.
+   * The index of the piece to which an entry with this time and name hash belongs: the last piece
+   * that begins with the same or an earlier entry. If there is none, the first piece.
    */
   #pieceOf(millis: number, place: number): number {
     let [low, high] = [0, this.#pieces.length]

@@ -7,7 +7,7 @@
 import * as FieldValue from "./FieldValue.js"
 import { PackedFields } from "./PackedFields.js"
 
-/** A run with a single field, which is too long to be packed with others. */
+/** A field that is too long to be packed with others, and so forms a run of its own. */
 class LongField {
   readonly size = 1
   readonly #name: string
@@ -76,7 +76,7 @@ const SEARCHED_LIMIT = 512
  */
 const RUN_PLACES = 2 ** 16
 
-/** Adds a field that is not in any run. Returns the run to which it was added. */
+/** Adds a new field to the last run (group of fields), or to a new run. Returns that run. */
 const append = (runs: Array<Run>, name: string, value: FieldValue.FieldValue): Run => {
   const last = runs.at(-1)
   if (last instanceof PackedFields && last.setAt(-1, name, value)) return last

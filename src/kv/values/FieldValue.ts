@@ -9,7 +9,7 @@ export const NEVER = Infinity
 
 export class ExpiringValue {
   readonly bytes: Uint8Array
-  /** In milliseconds since 1970, by the clock that all nodes read from the log. */
+  /** In milliseconds since 1970 (compared with `Store.timeMillis`). */
   readonly expiresAtMillis: number
 
   constructor(bytes: Uint8Array, expiresAtMillis: number) {
@@ -29,7 +29,7 @@ export const bytesOf = (value: FieldValue): Uint8Array =>
 export const expiryOf = (value: FieldValue): number =>
   value instanceof ExpiringValue ? value.expiresAtMillis : NEVER
 
-/** Copies the value if storing it would retain a much larger buffer (`own` in kv/Command.ts). */
+/** Copies the value if storing it would retain a much larger buffer (bytes/Slab.ts). */
 export const own = (value: FieldValue): FieldValue =>
   make(Slab.own(bytesOf(value)), expiryOf(value))
 

@@ -71,9 +71,8 @@ const firstOf = (
 
 export class Hash {
   /**
-   * The generation of the store (`Store.freeze`) when this hash was made. If the store has a later
-   * generation, a frozen view of the store may share this hash. Then the hash must be copied before
-   * it is modified.
+   * How often the store had been frozen (`Store.freeze`) when this hash was made. If it was frozen
+   * again since, a frozen view may share this hash, which must then be copied before a write.
    */
   generation: number
   #fields: Fields

@@ -7,7 +7,7 @@ import type { Part } from "../store/LongPart.js"
 import type { Account } from "../store/Size.js"
 import type { Hash } from "./Hash.js"
 
-/** A string or a hash. Writes may modify the bytes of a string until `Store.retain` is called. */
+/** A string or a hash. Writes may modify a string in place, unless `Store.retain` is called. */
 export type Value = Uint8Array | Hash
 
 /**

@@ -116,8 +116,8 @@ const apply = (state: State, command: Command.Command, place: Place): Uint8Array
 const LEASES_SINCE = 4
 
 const misunderstood = EncodedReply.error(
-  "ERR command not understood: it comes from a newer version, " +
-    "upgrade every node to that version"
+  "ERR command not understood: it comes from a newer version. " +
+    "Upgrade every node to that version"
 )
 
 /** The reply of `EXEC` when a watched key has changed. */

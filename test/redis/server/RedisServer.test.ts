@@ -140,7 +140,7 @@ describe("a client of the Redis server", () => {
         request("MGET", ...Array.from({ length: 65 }, () => "a"))
       )
       expect(replies).toMatch(
-        /^\+OK\r\n-ERR the reply would have more than 536870912 bytes: ask for/
+        /^\+OK\r\n-ERR the reply would have more than 536870912 bytes\. Ask for/
       )
     }))
 })
