@@ -30,7 +30,7 @@ const NAME_OVERHEAD_BYTES = 64
  */
 export const NAME_LIMIT_BYTES = 64 * 1024
 
-/** Approximate size of a note. A note ends with the name that reaches this size. */
+/** Approximate size of one message with counts. Its last name may exceed this size. */
 export const NOTE_BYTES = 16 * 1024
 
 const KINDS: ReadonlyArray<Kind> = ["channel", "pattern", "shard"]
@@ -151,7 +151,7 @@ export class ClusterSubscriptions {
 
   /**
    * Sets how many clients of this node subscribe to `name`. Peers are notified in the next turn of
-   * the event loop, so that many changes share one note.
+   * the event loop, so that many changes share one message.
    */
   set(kind: Kind, name: string, clients: number): void {
     if (!this.#own.set(kind, name, clients)) return
@@ -175,7 +175,6 @@ export class ClusterSubscriptions {
     return unsent
   }
 
-  /** Stores the counts that `peer` has reported. */
   received(peer: string, counts: Iterable<SubscriptionCount>): void {
     // Allow for twice as many names, because a peer may report new names before the removal of the
     // names that they replace.

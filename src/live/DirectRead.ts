@@ -1,11 +1,11 @@
 /**
- * Reads a file from the disk itself, past the page cache (O_DIRECT).
+ * Reads a file from the disk itself, bypassing the page cache (O_DIRECT).
  *
  * After a failed fsync, Linux marks the pages that it could not write as clean. Readers still see
  * them, and the next fsync succeeds, but the data is lost when the cache drops the pages (Rebello
  * et al., "Can Applications Recover from fsync Failures?", ATC 2020). Only a direct read shows what
- * the disk holds. Before a direct read the system writes back data that is not synced yet, so that
- * such data is found, too.
+ * the disk holds. It also returns data that was not synced yet, because the system first writes
+ * that data to the disk.
  */
 import { Effect } from "effect"
 import * as FileSystem from "node:fs/promises"

@@ -77,7 +77,7 @@ export const adopt = (accepted: Net.Socket): Net.Socket => {
   return socket.on("close", () => accepted.destroy())
 }
 
-/** The file descriptor of a socket that has none, as on Windows. */
+/** Means that a socket has no file descriptor, as on Windows. */
 const NO_DESCRIPTOR = -1
 
 export const descriptorOf = (socket: Net.Socket): number =>

@@ -9,8 +9,8 @@
  * its process must be dead. If two processes start at the same time, at least one sees the other:
  * both may fail, but they cannot both succeed.
  *
- * Some file systems do not support sockets: those of Windows and macOS that Docker Desktop and WSL
- * mount, and some over a network. There the operating system's lock on the folder is used instead
+ * Sockets do not work on some network file systems, nor in Windows and macOS folders mounted by
+ * Docker Desktop or WSL. There the operating system's lock on the folder is used instead
  * (Flock.ts).
  *
  * The lock works between processes of one machine, also in containers that share the folder. It
@@ -47,8 +47,8 @@ export const acquire = (folder: string): Effect.Effect<void, DiskError, Scope.Sc
     if (Either.isLeft(opened) && !areSocketsUnsupported(location, opened.left)) {
       return yield* opened.left
     }
-    // Take the system's lock as well if the socket is in the temporary folder: containers that
-    // share the data folder may each have a temporary folder of their own.
+    // Use flock(2) as well if the socket is in the temporary folder: containers that share the data
+    // folder may each have a temporary folder of their own.
     if (Either.isLeft(opened) || location.isOutsideFolder) {
       const outcome = yield* Flock.acquire(folder)
       if (outcome._tag === "Taken") return yield* locked(folder, "another process has locked it")

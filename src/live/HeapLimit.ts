@@ -41,9 +41,9 @@ const LOG_FRACTION = 1 / 8
 export const sizeBytes = (): number => getHeapStatistics().heap_size_limit - YOUNG_GENERATION_BYTES
 
 /**
- * The default limits of the Raft core, with fewer log entries if the heap is small. The log is
- * outside the heap, but V8 derives the heap limit from the memory of the machine or container, so a
- * small heap limit means little memory.
+ * The default limits of the Raft core, with fewer log entries if the heap is small. The log itself
+ * is outside the heap. But V8 derives the heap limit from the memory of the machine or container,
+ * so a small heap means that there is little memory for the log, too.
  */
 export const limits = (heapBytes: number): Limits => {
   const { snapshotEntries, trailingEntries } = defaultLimits
@@ -72,7 +72,7 @@ export const warningFor = (limitBytes: number, machineBytes: number): string | u
   const { capacityBytes } = Layout.standard
   if (limitBytes <= capacityBytes) return undefined
   return `maxmemory is ${limitBytes} bytes, but keys with short values can take at most ` +
-    `${capacityBytes}: from there on, the node evicts keys or refuses writes`
+    `${capacityBytes} bytes. Beyond that, the node evicts keys or refuses writes`
 }
 
 /**

@@ -31,16 +31,12 @@ const TURN_LIMIT_MILLIS = 4
 const FOREGROUND_SHARE = 1
 
 /**
- * `owedMillis` balances the time of background fibers against that of the other fibers. It is at
- * most this value, and at least its negative. So after a long delay, neither background fibers nor
- * the other fibers make up for all of the lost time at once.
+ * `owedMillis` balances the time of background fibers against that of the other fibers. It stays
+ * within plus or minus this value, so that neither side makes up for a long delay all at once.
  */
 const OWED_LIMIT_MILLIS = FOREGROUND_SHARE * TURN_LIMIT_MILLIS
 
-/**
- * After this time, in milliseconds as returned by `performance.now`, the queue is not drained again
- * before sockets and timers are served.
- */
+/** When fibers must next give way to sockets and timers, as a time of `performance.now`. */
 let turnEndsAt = 0
 
 const runner = new Scheduler.SchedulerRunner((depth, drain) => {

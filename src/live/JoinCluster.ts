@@ -1,8 +1,8 @@
 /**
  * How a node joins a running cluster: it sends requests to one of the members, over the port that
- * serves Redis clients. A new node first asks for the id of the cluster. Before it takes part, it
- * asks to be added. Both requests can be repeated after a crash, and are not needed once the node's
- * log has a configuration.
+ * serves Redis clients. A new node first asks for the id of the cluster. Then it asks to be added.
+ * Both requests can be repeated after a crash, and are not needed once the node's log has a
+ * configuration.
  */
 import { Effect, Schedule } from "effect"
 import * as JoinCommand from "../node/JoinCommand.js"
@@ -30,8 +30,8 @@ export const isStranger = ({ bootstrap, entries, snapshot }: Recovered): boolean
  *
  * Does not fail if that member is a learner at this node's address, because an operator may have
  * added the node with `raftcache members add` before its first start. But the learner may also be
- * this node with an earlier data folder. In that case, the nodes that have been connected to the
- * learner refuse the connections of this node (node/log/KnownPeers.ts).
+ * this node with an earlier data folder. In that case, the nodes that know the earlier folder
+ * refuse this node's connections (node/log/KnownPeers.ts).
  */
 export const introduce = (
   self: Member,
@@ -50,7 +50,7 @@ export const introduce = (
 
 const explainTakenId = ({ id }: Member, { address, role }: RedisClient.Fields): string =>
   role === "learner"
-    ? `${id} was added to the cluster at another address, ${String(address)}: start it with ` +
+    ? `${id} was added to the cluster at another address, ${String(address)}. Start it with ` +
       `--listen ${String(address)}, or remove it first: raftcache members remove ${id}`
     : `${id} is already a member of the cluster, and its data is not in this data folder. If the ` +
       `data of ${id} still exists, start the node with that folder. If it is lost, start a new ` +

@@ -33,8 +33,8 @@ export const describe = (
       `Check that they can reach it at the address of --listen. ${consequence}`
   }
   return missing.length === 0
-    ? `no leader for ${seconds} s, with connections to all members (${others.join(", ")}): see ` +
-      `their logs. ${consequence}`
+    ? `no leader for ${seconds} s, although connected to all members (${others.join(", ")}). ` +
+      `Check their log output. ${consequence}`
     : `no leader for ${seconds} s: no connection to ${missing.join(" and ")}. ${consequence}. ` +
       "Start the members that are down: a majority must run"
 }

@@ -1,7 +1,7 @@
 /**
- * Frees memory after many keys were deleted. A node that receives few further writes would keep it
- * for a long time: the log still has the entries that wrote these keys, and V8 frees buffers only
- * when it collects garbage, which it has no reason to do.
+ * Frees memory after many keys were deleted. A node that receives few further writes would keep the
+ * memory for a long time: the Raft log still has the entries that wrote these keys, and V8 frees
+ * buffers only in a garbage collection, which an idle process rarely needs.
  */
 import { Effect, Layer } from "effect"
 import { Buffer } from "node:buffer"
@@ -10,10 +10,10 @@ import { Node } from "../node/Node.js"
 
 export const POLL_MILLIS = 1_000
 
-/** Less memory than this is not worth a snapshot. */
+/** The keys must shrink by at least this much before a snapshot is taken. */
 export const FREED_MIN_BYTES = 64 << 20
 
-/** Twice the size of the new buffers after which V8 starts a full garbage collection. */
+/** V8 starts a full garbage collection once new buffers total half of this size. */
 const PRESSURE_BYTES = 128 << 20
 
 /**

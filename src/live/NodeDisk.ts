@@ -121,7 +121,7 @@ const makeAppends = (
     append(file, bytes, (error) => error ? done(SystemError.toDisk("append", file, error)) : done())
 })
 
-/** The file with the boot id, which Linux draws at random each time the machine starts. */
+/** The file with the boot id, which Linux generates at random each time the machine starts. */
 const BOOT_ID_FILE = "/proc/sys/kernel/random/boot_id"
 
 const readBootId = (): string | undefined => {
@@ -181,7 +181,7 @@ const makeFolder = (folder: string): Effect.Effect<void, DiskError> =>
       attempt<string | undefined>("open", folder, (done) =>
         FileSystem.mkdir(folder, { recursive }, done))
     // If a recursive `mkdir` fails with `NotFound`, try a plain one: on a read-only disk, only the
-    // error of the plain one names the cause.
+    // non-recursive call reports the real cause.
     const topmost = yield* Effect.catchIf(
       mkdir(true),
       ({ reason }) =>
@@ -292,7 +292,7 @@ const copyAll = (handle: number, bytes: Uint8Array, from: number): Error | null 
 /**
  * Returns an error if an open file has no name any more. What is written to a removed file is lost
  * when the file is closed, and the system does not report it. Some file systems do not count links,
- * so a link count of 0 is only a reason to look up the path.
+ * so a link count of 0 is confirmed by looking up the path.
  */
 const errorIfRemoved = (handle: number, path: string): Error | null => {
   try {

@@ -29,8 +29,8 @@ export interface Options {
   readonly id: string
   /**
    * The initial members of the cluster, this node included: `"n1=host:port,..."` or an array of
-   * members. The node finds members that were added later in its log. An address that is given here
-   * overrides the one in the log, because the node may have moved.
+   * members. The node learns of later members from its Raft log. An address that is given here
+   * overrides the one in the log, because that member may have moved.
    */
   readonly peers?: string | ReadonlyArray<Members.Member>
   /** Makes the node join a running cluster. Use it instead of `peers`. */
@@ -125,7 +125,7 @@ const clusterOptionsOf = (options: Options): Either.Either<ClusterOptions, strin
     const { id, join, peers } = options
     if (join !== undefined && peers !== undefined) {
       return yield* Either.left(
-        "both peers and join: give only peers to begin a cluster, or only join to join one"
+        "both peers and join are set. Set only peers for a new cluster, or only join to join one"
       )
     }
     if (join !== undefined) {
@@ -138,7 +138,7 @@ const clusterOptionsOf = (options: Options): Either.Either<ClusterOptions, strin
     }
     if (peers === undefined) {
       return yield* Either.left(
-        "neither peers nor join: give peers to begin a cluster, or join to join one"
+        "neither peers nor join is set. Set peers for a new cluster, or join to join one"
       )
     }
     const parsed = typeof peers === "string" ? Members.parse(peers) : Members.validate(peers)

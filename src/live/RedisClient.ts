@@ -55,18 +55,18 @@ const encode = (argv: ReadonlyArray<string>): Uint8Array =>
 const noAnswer = (
   address: Address,
   why: string,
-  advice = "check that a node serves Redis clients there"
+  advice = "Check that a node serves Redis clients there"
 ): RedisClientError =>
   new RedisClientError({
     reason: "NoAnswer",
-    message: `no answer from ${Members.formatAddress(address)} (${why}): ${advice}`
+    message: `no answer from ${Members.formatAddress(address)} (${why}). ${advice}`
   })
 
-const WRONG_PORT = "use the port of --redis, and not the one for other nodes"
+const WRONG_PORT = "Use the node's Redis port (--redis), not its peer port"
 
 /**
- * Returns the arguments of the command that authenticates a user. Arguments have one character for
- * each byte, so each byte of the UTF-8 text becomes one character.
+ * Returns the arguments of the command that authenticates a user. Each byte of their UTF-8 encoding
+ * becomes one character, as `encode` expects.
  */
 const authentication = ({ password, user }: Credentials): ReadonlyArray<string> =>
   ["AUTH", user, password].map((text) => Buffer.from(text).toString("latin1"))
@@ -113,7 +113,7 @@ export const ask = (
   ).pipe(
     Effect.timeoutFail({
       duration: REPLY_LIMIT_MILLIS,
-      onTimeout: () => noAnswer(address, `nothing in ${REPLY_LIMIT_MILLIS / 1000} s`)
+      onTimeout: () => noAnswer(address, `waited ${REPLY_LIMIT_MILLIS / 1000} s`)
     }),
     Effect.flatMap((value) =>
       value !== null && typeof value === "object" && "_tag" in value

@@ -26,6 +26,6 @@ const timerAlarm: Ticker.Alarm = (ring) =>
     }
   })
 
-/** Uses no timer if the application has replaced the clock, for example by `TestClock`. */
+/** Uses `setTimeout`, unless the application has replaced the clock, as with `TestClock`. */
 export const alarm: Ticker.Alarm = (ring) =>
   Effect.clockWith((clock) => (clock === systemClock ? timerAlarm : Ticker.clockAlarm)(ring))

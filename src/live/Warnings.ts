@@ -1,7 +1,7 @@
 /**
  * Limits the rate of warnings about peers, because a faulty peer can cause them endlessly. Each
- * warning is logged once, and then at most once per interval, with the number of those that were
- * suppressed. A small record is kept for each pair of reason and peer, and never removed. So there
+ * warning is logged once, and then at most once per interval, with the number of suppressed
+ * repeats. A small record is kept for each pair of reason and peer, and never removed. So there
  * must be a limited number of different reasons and peers.
  */
 import { Clock, Effect } from "effect"

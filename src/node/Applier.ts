@@ -33,13 +33,12 @@ export class Applier {
   readonly #own: SessionId
   readonly #writes: Writes
   #sessions = Session.make()
-  /** Index of the last applied entry. */
   #applied: Index = 0
   /** Feature level after the last applied entry. */
   #featureLevel: number
 
   /**
-   * Starts with no entry applied. `own` is the client session of this node, and `first` the
+   * Starts with no entry applied. `own` is the client session of this node, and `first` is the
    * cluster's initial configuration.
    */
   constructor(

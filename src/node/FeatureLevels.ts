@@ -1,9 +1,9 @@
 /**
  * Tracks which feature level each member supports (raft/FeatureLevel.ts). The leader raises the
- * level in force as soon as all members are connected and support a higher one. It waits for
- * disconnected members, because one of them might return with an older version, which the others
- * would then refuse. It also waits while a removed node with an older version is connected and
- * still receives the log (raft/membership/Followers.ts), so that it can learn of its removal.
+ * level in force as soon as all members are connected and support a higher one. It waits for a
+ * disconnected member, which might return with an older version and be refused. It also waits while
+ * a removed node with an older version is connected: that node must still receive the log to learn
+ * of its removal (raft/membership/Followers.ts).
  */
 import * as Configurations from "../raft/Configuration.js"
 import type { NodeId, PeerIntroduced } from "../raft/Event.js"
@@ -18,8 +18,8 @@ import * as Ticker from "./Ticker.js"
 export interface BlockingMember {
   readonly id: NodeId
   /**
-   * Whether the member is not connected to this node. If it is connected, it does not support the
-   * level: its version is too old, or it was started with a lower `--feature-level`.
+   * True: the member is not connected to this node. False: it does not support the level, because
+   * its version is too old, or it was started with a lower `--feature-level`.
    */
   readonly isDisconnected: boolean
 }
@@ -52,7 +52,7 @@ export class FeatureLevels {
   /**
    * Asks the core to raise the feature level if this node is the leader and all members support a
    * higher one. The core ignores the request while it cannot append the change, so the request is
-   * repeated in each turn of the node (Loop.ts).
+   * repeated after each batch of inputs (Loop.ts).
    */
   turn(state: State, core: Pick<CorePort, "step">): void {
     const inForce = Configurations.featureLevel(state.configuration)

@@ -7,7 +7,7 @@ import { Effect, FiberRef } from "effect"
 import type { Scheduler } from "effect"
 import type { Input } from "./Input.js"
 
-/** Priority of a turn for Effect's scheduler: the default, which fibers have, too. */
+/** Scheduler priority of the task that processes inputs: Effect's default, as for fibers. */
 const PRIORITY = 0
 
 /** Processes inputs. Returns the effect with which the node ends, or undefined to continue. */
@@ -28,14 +28,14 @@ export class Inbox {
     this.#schedule()
   }
 
-  /** Removes and returns the inputs that no turn has processed. */
+  /** Removes and returns the inputs that are not processed yet. */
   takeAll(): ReadonlyArray<Input> {
     const inputs = this.#inputs
     this.#inputs = []
     return inputs
   }
 
-  /** Runs turns until one of them ends the node or throws. */
+  /** Calls `turn` with each batch of inputs, until a call ends the node or throws. */
   run<E>(turn: Turn<E>): Effect.Effect<never, E> {
     return Effect.async((resume) => {
       const end = (ending: Effect.Effect<never, E>): void => {

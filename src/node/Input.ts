@@ -1,4 +1,4 @@
-/** The inputs that a node processes in its turns (Inbox.ts), and the events that it reports. */
+/** The inputs that a node's loop processes (Loop.ts), and the events that it reports. */
 import type { Observation } from "../raft/Action.js"
 import type { NodeId } from "../raft/Event.js"
 import type { Introduction } from "../service/Network.js"

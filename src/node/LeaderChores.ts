@@ -1,7 +1,7 @@
 /**
- * Proposes the leader's own commands. They give the state machine information that does not follow
- * from the log, such as the time of the leader's clock (thesis 6.3 expires sessions in this way).
- * Each kind of such commands is a `Chore` (service/StateMachine.ts).
+ * Proposes the leader's own commands. They give the state machine information that cannot be
+ * derived from the log, such as the time of the leader's clock (thesis 6.3 expires sessions in this
+ * way). Each kind of such commands is a `Chore` (service/StateMachine.ts).
  *
  * A chore that is due is proposed even if there are no client commands. Any other chore is proposed
  * only together with client commands, and at most once per `grainMillis`, so that constant traffic
@@ -53,8 +53,8 @@ export class LeaderChores {
   }
 
   /**
-   * If this node is the leader, updates the time that has passed since its election. Called in each
-   * turn of the node (Loop.ts).
+   * If this node is the leader, updates the time that has passed since its election. Called after
+   * each batch of inputs (Loop.ts).
    */
   turn({ now, role, term }: Pick<State, "now" | "role" | "term">): void {
     if (role !== "Leader") return
@@ -82,10 +82,7 @@ export class LeaderChores {
     return proposals
   }
 
-  /**
-   * Returns the time for this chore: since the election if the chore has a function `elected`,
-   * otherwise the wall clock time.
-   */
+  /** Returns the time since the election if the chore defines `elected`, else the wall clock. */
   #timeOf({ elected }: Chore, wallMillis: number): number {
     return elected === undefined ? wallMillis : this.#leadingMillis
   }

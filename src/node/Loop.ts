@@ -31,10 +31,7 @@ import type { Writes } from "./requests/Writes.js"
 import type { SnapshotWorker } from "./SnapshotWorker.js"
 import type { Elapsed } from "./Ticker.js"
 
-/**
- * Approximate maximum size of the commands that are sent in one turn. The rest is sent in the next
- * turn.
- */
+/** Approximate maximum size of the commands that are sent in one batch. The rest waits. */
 export const BATCH_BYTES = 8 << 20
 
 export interface Parts {
@@ -46,10 +43,7 @@ export interface Parts {
   readonly memberships: Memberships
   readonly peers: Peers
   readonly featureLevels: FeatureLevels
-  /**
-   * When the members sync their logs to disk, while this node is the leader
-   * (`NodeProgram.Options`).
-   */
+  /** The sync mode that this node sets for all members when it is the leader. */
   readonly sync: SyncMode | undefined
   readonly outbox: Outbox
   readonly chores: LeaderChores
@@ -84,7 +78,7 @@ export class Loop {
    */
   #sentTo: NodeId | undefined
   #sentInTerm = 0
-  /** No writes are sent before this time, in ticks. Set to the next tick after a refusal. */
+  /** No writes are sent before this time, in ticks. A refusal sets it to the next tick. */
   #writesHeldUntil = 0
   #readsHeldUntil = 0
   #oldestSent: number | undefined
@@ -117,7 +111,7 @@ export class Loop {
     return this.#parts.transfers.mayStop(this.#state)
   }
 
-  /** Ticks until the node needs a turn even if no input arrives. */
+  /** Ticks until `turn` must be called even if no input arrives. */
   get ticksUntilDue(): number {
     const ticks = Raft.ticksUntilDue(this.#state)
     return this.#state.role === "Leader"

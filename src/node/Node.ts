@@ -85,7 +85,7 @@ export interface SnapshotTaken {
   readonly index: Index
 }
 
-/** The snapshot could not be written. The node logs the reason and tries again later. */
+/** The snapshot could not be written. The node logs a warning and tries again later. */
 export interface SnapshotNotTaken {
   readonly _tag: "SnapshotNotTaken"
 }
@@ -146,8 +146,8 @@ export interface MemberStatus {
  */
 export interface Membership {
   /**
-   * Log index of this configuration. If a membership change names it as `expected`, the change is
-   * refused when the members have changed since.
+   * Log index of this configuration. Pass it as `expected` with a membership change: the change is
+   * then refused if the members have changed in the meantime.
    */
   readonly index: Index
   /**
@@ -272,8 +272,8 @@ export class Node extends Context.Tag("raftcache/Node")<Node, {
   /**
    * Identifies the history of the cluster. If two nodes have the same history id, their logs have
    * the same command at each index that both have applied. `raftcache recover` begins a new
-   * history, and so does a new cluster. Until the first command is applied, the history id is only
-   * the cluster id, which clusters with the same initial members share.
+   * history, and so does a new cluster. Until the first command is applied, the history id equals
+   * the cluster id, which is the same for all clusters with the same initial members.
    */
   readonly historyId: () => string
   /** The complete state of the Raft core, as an immutable value, for observers of the protocol. */

@@ -19,8 +19,8 @@ export class NodeLog {
   #committed: Configuration = Configurations.none
 
   /**
-   * Logs an event. The level depends on the event: a change of leadership is logged at level info,
-   * and the steps that lead to it at level debug.
+   * Logs an event. A change of leadership is logged at level info, and the steps that lead to it at
+   * level debug.
    */
   report(
     { config: { id }, role, term }: State,
@@ -49,7 +49,7 @@ export class NodeLog {
           : [debug(`is a follower without a leader: ${event.why}`)]
       }
       case "BecamePreCandidate":
-        return [debug("hears no leader, and asks whether the others would vote for it")]
+        return [debug("has not heard from a leader, and asks for pre-votes")]
       case "BecameCandidate":
         return [debug("asks for votes to become leader")]
       case "Truncated":
@@ -76,7 +76,7 @@ export class NodeLog {
         return [info(`could not hand leadership over to ${event.to}: ${failures[event.why]}`)]
       case "Rejoined":
         return [
-          info("has caught up after a possible loss of entries: its vote counts in full again")
+          info("has caught up after a possible loss of entries: its vote counts normally again")
         ]
       case "MayHaveLostEntries":
         return [[
@@ -87,7 +87,7 @@ export class NodeLog {
       case "UndecodableMessage":
         return [[
           LogLevel.Warning,
-          `cannot read what ${event.from} sends: run the same version of raftcache on every node`
+          `cannot decode messages from ${event.from}. Run the same raftcache version on every node`
         ]]
     }
   }
@@ -125,8 +125,8 @@ const failures: Readonly<Record<TransferFailure, string>> = {
 }
 
 /**
- * Warns if this node is not a member according to its own log. The members may have forgotten a
- * node that they removed, and then none of them tells it to stop.
+ * Warns if this node is not a member according to its own Raft log. A removed node may never be
+ * told to stop, because the members may have forgotten it.
  */
 export const warnIfRemoved = ({ config: { id }, configuration }: State): Effect.Effect<void> => {
   const members = Configurations.members(configuration)

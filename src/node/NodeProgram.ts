@@ -44,10 +44,7 @@ import * as SnapshotWorker from "./SnapshotWorker.js"
 import * as Ticker from "./Ticker.js"
 
 export interface Options {
-  /**
-   * Minimum election timeout in milliseconds. Each timeout is drawn between this value and its
-   * double.
-   */
+  /** Minimum election timeout in milliseconds. Each timeout is random, up to twice this value. */
   readonly electionTimeoutMillis: number
   /** Interval between heartbeats in milliseconds. At most a third of the election timeout. */
   readonly heartbeatMillis: number
@@ -59,7 +56,7 @@ export interface Options {
   readonly featureLevel?: number
   /**
    * When the members sync their logs to disk. The value of the current leader applies to all
-   * members. By default they keep the value that they have, which is `always` at first.
+   * members. If omitted, they keep their current value. A new cluster begins with `always`.
    */
   readonly sync?: SyncMode
   /**
@@ -167,8 +164,8 @@ const turn = (self: Shell): Inbox.Turn<Removed | StorageError> => (inputs) => {
     if (observation._tag === "Rejoined") self.fork(self.hasRejoined)
     if (observation._tag === "Removed") return removed(loop.state.config.id, observation.index)
     if (observation._tag === "ConfigurationChanged") {
-      // Stop if the level is too high for this node. Members refuse such a node when it connects,
-      // but a node that joins may have connected before they raised the level.
+      // Stop if the feature level is too high for this node. Members refuse such a node when it
+      // connects, but a node that joins may have connected before they raised the level.
       const refusal = higherLevel(loop.state, self.featureLevels.highest)
       if (refusal !== undefined) return refusal
     }
@@ -180,7 +177,7 @@ const turn = (self: Shell): Inbox.Turn<Removed | StorageError> => (inputs) => {
 const removed = (id: NodeId, index: Index): Removed =>
   new Removed({
     message: `${id} was removed from the cluster, by entry ${index} of its log, and has stopped. ` +
-      "Its data folder cannot be used again. To add the node again, start it with an empty one: " +
+      "Its data folder cannot be reused. To add the node again, start it with an empty folder: " +
       JoinCommand.joinAs(id)
   })
 
@@ -215,7 +212,7 @@ const higherLevel = (
   return inForce <= highest ? undefined : new StorageError({
     reason: "Version",
     message: `The log of ${id} is at feature level ${inForce}, and this node supports level ` +
-      `${highest} at most. A level is never lowered: start the node with a version that ` +
+      `${highest} at most. A level is never lowered. Start the node with a version that ` +
       `supports level ${inForce}, and without --feature-level.`
   })
 }
@@ -225,9 +222,9 @@ const higherLevel = (
  * (`VotePromise` in service/Storage.ts). The promise must be durable before the node receives
  * anything from a leader.
  *
- * Returns how long the node must not vote after this start: `millis`, or the time that an earlier
- * process promised if it is longer. A leader may still rely on that promise, so `millis` replaces
- * it only when the longer time has passed.
+ * Returns how long the node must not vote after this start: the longer of `millis` and the time
+ * that was promised before the restart. A leader may still rely on the old promise, so a shorter
+ * `millis` is saved only after the old promise has run out.
  */
 const promiseVote = (
   millis: number,
@@ -242,7 +239,7 @@ const promiseVote = (
     return boundMillis
   })
 
-/** Restores the state machine from the latest snapshot, before the first turn. */
+/** Restores the state machine from the latest snapshot, before any input is processed. */
 const restore = ({ recovered: { snapshot }, snapshots }: Storage["Type"], applier: Applier) =>
   Effect.suspend(() => {
     if (snapshot === undefined) return Effect.void

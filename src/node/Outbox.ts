@@ -1,6 +1,6 @@
 /**
- * Collects the messages that a node sends in one turn (Loop.ts), and sends each peer a single
- * payload when the turn ends.
+ * Collects the messages that a node produces for one batch of inputs (Loop.ts), and then sends each
+ * peer a single payload.
  */
 import type { NodeId } from "../raft/Event.js"
 import type { Network } from "../service/Network.js"

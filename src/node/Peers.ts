@@ -29,7 +29,7 @@ export class Peers {
 
   /**
    * Updates the network's list of peers, and reports a newly committed configuration. Called once
-   * in each turn of the node (Loop.ts), after all steps that can change the configuration.
+   * for each batch of inputs (Loop.ts), after all steps that can change the configuration.
    */
   turn(state: State): void {
     const { commit, configuration, parting } = state

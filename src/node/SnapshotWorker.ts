@@ -1,5 +1,5 @@
 /**
- * Takes, stores, sends and restores snapshots in fibers of its own, outside the turns of the node
+ * Takes, stores, sends and restores snapshots in fibers of its own, outside the node's loop
  * (Loop.ts). One fiber takes snapshots, another does the rest. The node does not stop if a snapshot
  * cannot be written, because the log still has the data: the failure is logged, and the Raft core
  * tries again later. The node does stop if it cannot restore its state from a snapshot.
@@ -140,8 +140,8 @@ const read = (
         message: { _tag: "SnapshotChunk", term, round, snapshot, offset, bytes }
       })
     ),
-    // A failed read is no error here: either a newer snapshot has replaced this one, or the core
-    // requests the chunk again.
+    // A failed read is harmless: the core requests the chunk again, unless a newer snapshot has
+    // replaced this one.
     Effect.catchAll(() => Effect.sync(() => offer({ _tag: "ChunkNotSent", to, snapshot })))
   )
 

@@ -24,11 +24,10 @@ export interface Ticker {
    * Returns the ticks since the last call, and whether more time may have passed than they say.
    * `ticksUntilDue` is the time until the node's next timeout.
    *
-   * If the process was paused (stopped, starved of CPU time, suspended) and wakes up more than
-   * `graceTicks` later than planned, only a part of the pause is counted, so that `graceTicks`
-   * remain until the timeout. If the timeout was that close before the pause, only one tick is
-   * counted. In the remaining time the node can receive messages, and so does not mistake its own
-   * pause for silence of the other members.
+   * A node must not mistake its own pause (stopped, starved of CPU time, suspended) for silence of
+   * the other members. So if it wakes up more than `graceTicks` late, only a part of the pause is
+   * counted: `graceTicks` remain until the timeout, and messages can arrive in that time. At least
+   * one tick is always counted for such a pause.
    */
   readonly elapsed: (ticksUntilDue: number, graceTicks: number) => Elapsed
   /** Wakes the node after `ticks` ticks, unless an earlier wake-up is already set. */

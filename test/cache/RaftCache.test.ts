@@ -114,11 +114,11 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the cache in memory
       )
       assert.strictEqual(
         yield* why({ remove: ["n1"] }),
-        "Invalid: no voting member would be left, so the cluster could not go on: keep one"
+        "Invalid: no voting member would be left. Keep at least one voter"
       )
       assert.strictEqual(
         yield* why({ add: [{ id: "n2", host: "a", port: 1 }], expected: 7 }),
-        "Invalid: the configuration is no longer the expected one: list the members, and try again"
+        "Invalid: the configuration is no longer the expected one. List the members, and try again"
       )
       const index = yield* cache.changeMembers({ add: [{ id: "n2", host: "a", port: 1 }] })
       assert.strictEqual((yield* cache.members).index, index)
@@ -151,7 +151,7 @@ describe("the options of a cache that joins a cluster", () => {
   it("are refused if they say neither, or no addresses", () => {
     assert.strictEqual(
       joins(undefined),
-      "neither peers nor join: give peers to begin a cluster, or join to join one"
+      "neither peers nor join is set. Set peers for a new cluster, or join to join one"
     )
     assert.strictEqual(joins({ at: "a", listen: "b:7101" }), `join: "a" is not host:port`)
     assert.strictEqual(joins({ at: "a:1", listen: "b" }), `listen: "b" is not host:port`)
@@ -174,7 +174,7 @@ describe("the options of the cache", () => {
     [{ peers: [] }, "peers does not contain this node, n1: it lists "],
     [
       { join: { at: "127.0.0.1:6379", listen: "127.0.0.1:7101" } },
-      "both peers and join: give only peers to begin a cluster, or only join to join one"
+      "both peers and join are set. Set only peers for a new cluster, or only join to join one"
     ],
     [{ bind: "0.0.0.0" }, `bind: "0.0.0.0" is not host:port`],
     [{ maxMemoryBytes: -1 }, "maxMemoryBytes: -1 is not a number of bytes"],

@@ -42,6 +42,6 @@ describe("a node without a leader", () => {
     const text = (members: ReadonlyArray<string>) =>
       LeaderWatch.describe({ id: "n4", members }, () => true, 5)
     assert.include(text([]), "Check that they can reach it at the address of --listen")
-    assert.include(text(["n1", "n4"]), "with connections to all members (n1): see their logs")
+    assert.include(text(["n1", "n4"]), "although connected to all members (n1). Check their log")
   })
 })

@@ -75,7 +75,7 @@ describe("a folder on disk", () => {
       const error = yield* Effect.flip(Effect.scoped(Layer.build(Layer.fresh(storage))))
       assert.strictEqual(error.reason, "Locked")
       assert.include(error.message, `The data folder ${folder} is in use`)
-      assert.include(error.message, "stop the other")
+      assert.include(error.message, "Stop that node")
     }))
 
   it.scoped("cannot be a file", () =>

@@ -81,7 +81,7 @@ describe("a data folder", () => {
     const cluster = await Cluster.start({ size: 1 })
     const [node] = cluster.nodes
     const first = node!.program
-    await assertRefused(node!.launch(), /in use by another running node/, /stop the other/)
+    await assertRefused(node!.launch(), /in use by another running node/, /Stop that node/)
     const client = await node!.connect()
     assert.strictEqual(await client.send("SET", "key", "value"), "OK")
     assert.deepStrictEqual(await first.signal("SIGTERM"), { code: 0, signal: null })

@@ -169,7 +169,7 @@ describe("a node that was added before its first start", () => {
 
     const refused = elsewhere.launch()
     assert.deepStrictEqual(await elsewhere.giveUp(), { code: 1, signal: null })
-    assert.include(refused.output, `start it with --listen ${node.listen}, or remove it first`)
+    assert.include(refused.output, `Start it with --listen ${node.listen}, or remove it first`)
 
     await node.start()
     await voters(cluster, member)

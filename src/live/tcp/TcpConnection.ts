@@ -51,7 +51,7 @@ export interface Handlers {
    * `establish` or `close`.
    */
   readonly payload: (payload: Uint8Array) => void
-  /** Called for each note of the peer (Note.ts). Without this handler, notes are ignored. */
+  /** Called for each note (a message outside Raft, wire/Note.ts). By default notes are ignored. */
   readonly note?: (note: Uint8Array) => void
   /** Called when the connection can take more data after it was full (`Connection.isFull`). */
   readonly drained: () => void
@@ -70,7 +70,7 @@ export interface TimeLimits {
 
 export interface Connection {
   readonly write: (payload: Uint8Array) => void
-  /** Sends a note. Does nothing if the peer's protocol has no notes. */
+  /** Sends a note (wire/Note.ts). Does nothing if the peer's protocol is too old for notes. */
   readonly writeNote: (note: Uint8Array) => void
   /**
    * Whether too much data waits to be sent. The caller should then queue further data itself until
@@ -89,8 +89,7 @@ export interface Connection {
   /** The agreed protocol; `undefined` until the handshake is complete. */
   readonly version: () => number | undefined
   /**
-   * Closes the connection at once or, with a `lastPayload`, after that payload was sent or the
-   * deadline of the handshake has passed.
+   * Closes the connection. A `lastPayload` is sent first, unless the handshake's deadline passes.
    */
   readonly close: (reason: Ending["reason"], message: string, lastPayload?: Uint8Array) => void
 }

@@ -6,8 +6,8 @@
  * When a connection is lost, the queue is dropped, for three reasons: an unknown part of the stream
  * is lost anyway, the Raft core is notified and starts over with a probe, and a peer that returns
  * should not have to process outdated messages. Payloads that are sent after the loss wait for the
- * next connection, but in a much smaller queue. It holds the first vote request of a new cluster,
- * but not minutes of heartbeats for a dead peer.
+ * next connection, but in a much smaller queue. That queue has room for the first vote request of a
+ * new cluster, but not for minutes of heartbeats for a dead peer.
  */
 import { Effect, Random } from "effect"
 import type { Receiver } from "../../service/Network.js"
@@ -230,8 +230,8 @@ const warningOf = ({ host, peer, port }: Options, ending: TcpConnection.Ending):
   const { established, message, reason } = ending
   const next = PERMANENT_REASONS.includes(reason) ? "" : "; trying again"
   return {
-    // Use another reason if the peer was not reachable yet. Warnings with the same reason suppress
-    // each other (Warnings.ts), and a later warning that the peer was lost must be logged.
+    // A failed attempt to connect gets a reason of its own. Otherwise its warning would suppress a
+    // later one about a lost connection (Warnings.ts).
     reason: reason === "Lost" && !established ? "Unreachable" : reason,
     peer,
     message: `${established ? "lost the" : "no"} connection to ${peer} at ${host}:${port}: ` +

@@ -39,7 +39,7 @@ export interface Options {
   readonly noteReceived: (from: string, note: Uint8Array) => void
   /**
    * Called when the connection that `peer` has opened is lost and this node had sent payloads on
-   * it. Those that were not answered may be lost.
+   * it. Unanswered payloads may be lost.
    */
   readonly lost: (peer: string) => void
   /** Called when `peer` has connected and protocol `version` is agreed on. */
@@ -47,8 +47,8 @@ export interface Options {
   /** Called when the connection of `peer` has closed and the peer has not opened a new one. */
   readonly disconnected: (peer: string) => void
   /**
-   * The notes for a peer. They are sent before the first payload on the connection that the peer
-   * has opened.
+   * The notes (messages outside Raft, wire/Note.ts) for a peer. They are sent before the first
+   * payload on the connection that the peer has opened.
    */
   readonly notes: (version: number) => ReadonlyArray<Uint8Array>
   readonly warn: Warnings
@@ -172,8 +172,8 @@ const handle = (
     return Effect.sync(() => connection.close("Stopped", "this node stops"))
   })
   return Effect.flatMap(untilClosed, ({ message, reason }) =>
-    // Do not warn of a lost connection: peers may disconnect at any time, and the link to the peer
-    // logs that it is lost.
+    // Do not warn of a lost connection: peers may disconnect at any time, and the outgoing
+    // connection (TcpLink.ts) already warns of that.
     reason === "Lost" || reason === "Replaced"
       ? Effect.void
       : warn({

@@ -56,9 +56,7 @@ export interface Options {
   readonly identity: Handshake.Identity
   readonly knownPeers: KnownPeers
   readonly listen: { readonly host: string; readonly port: number }
-  /**
-   * Addresses of peers that override those of `setPeers`, because an operator has moved the nodes.
-   */
+  /** New addresses of peers that an operator has moved. They override those of `setPeers`. */
   readonly moved?: Addresses
   readonly gate?: Gate
   readonly limits?: Partial<Limits>

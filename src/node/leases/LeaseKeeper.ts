@@ -1,6 +1,6 @@
 /**
- * Manages the leases of this process: requests them from the cluster, renews all of them with one
- * log entry, and ends those that could not be renewed in time.
+ * Manages the leases (locks with a TTL) of this process: requests them from the cluster, renews all
+ * of them with one log entry, and ends those that could not be renewed in time.
  *
  * A holder must stop using a lease before the leader gives it to another holder. The leader counts
  * the TTL from the time when it applied the last renewal (kv/leases/LeaseTimeouts.ts). The holder
@@ -37,9 +37,9 @@ export interface Wanted {
 
 /**
  * Why a lease was not granted. `NotFree`: others hold it or wait for it. `Ended`: the request ended
- * while it waited, because this process could not renew its leases or stops, or because the lease
- * was a claim and its key was written or deleted. A claim is the lease to compute the value of a
- * key (kv/leases/Leases.ts). `Failed`: the state machine refused the request with an error reply.
+ * while it waited, because this process could not renew its leases or is stopping. A request for a
+ * claim (the lease to compute a key's value, kv/leases/Leases.ts) also ends when the key is written
+ * or deleted. `Failed`: the state machine refused the request with an error reply.
  */
 export type Refusal =
   | { readonly _tag: "NotFree" }
@@ -92,8 +92,8 @@ export class LeaseKeeper {
    */
   readonly #withheld = new Set<Own>()
   /**
-   * Numbers of requests and leases that have ended on this node. Each renewal reports them to the
-   * cluster, until one succeeds.
+   * Numbers of requests and leases that have ended on this node. They are sent with each renewal
+   * until a renewal succeeds.
    */
   readonly #released = new Set<number>()
   #lastNumber = 0
@@ -130,7 +130,6 @@ export class LeaseKeeper {
     }
   }
 
-  /** Asks for a lease. */
   take({ mode, name, permits, ttlMillis }: Wanted): Lease {
     const { node, nowMillis, process, wakeAt } = this.#parts
     const number = ++this.#lastNumber
@@ -248,7 +247,7 @@ export class LeaseKeeper {
 
   /**
    * Passes a granted lease to its caller. If this process is late with its renewals, the caller
-   * first has to wait for a successful one.
+   * first has to wait until a renewal succeeds.
    */
   #hand(own: Own): void {
     const endsAtMillis = this.#endOf(own)

@@ -40,5 +40,5 @@ export class LocalTurns {
   }
 }
 
-/** Begins the turn. Does nothing if it has already begun. */
+/** Lets the caller proceed. A second call does nothing. */
 const begin = ({ begins }: Turn): void => Deferred.unsafeDone(begins, Effect.void)

@@ -1,8 +1,8 @@
 /**
  * Computes the value of a key that is not in the cache. Normally only one caller in the cluster
  * computes it, and the others wait for the result. The caller that computes holds the claim of the
- * key, which is a lease (kv/leases/Leases.ts). If this caller fails, is interrupted or dies, the
- * next one gets the claim.
+ * key, which is a lock with a TTL (kv/leases/Leases.ts). If this caller fails, is interrupted or
+ * dies, the next one gets the claim.
  *
  * Each write or deletion of the key ends the claim, and a value is stored only while its claim is
  * held. So a value that was read before an invalidation is never stored after it.
@@ -34,7 +34,7 @@ export interface Work<A, E, R> {
   readonly look: (isLater: boolean) => Effect.Effect<Option.Option<Found<A>>, E>
   /** Computes the value. Stores it only if `claim` is the token of a claim that is still held. */
   readonly compute: (claim: number | undefined) => Effect.Effect<A, E, R>
-  /** How long to wait for the result of another caller, before this one computes, too. */
+  /** How long a caller waits for another caller's result before it computes the value itself. */
   readonly maxWaitMillis: number
 }
 
@@ -84,7 +84,7 @@ export class SharedComputations {
     )
   }
 
-  /** Takes the claim of the key and computes the value, unless another process stores one first. */
+  /** Locks the key and computes its value, unless another process stores a value first. */
   #claim<A, E, R>(
     work: Work<A, E, R>,
     mode: Mode,

@@ -34,8 +34,8 @@ const Contents = Schema.parseJson(Schema.Struct({
   start: Schema.NonNegativeInt,
   /**
    * How long the node has promised to grant no vote after it has heard from a leader
-   * (`VotePromise`). Absent in a new folder, and in a file that the first released version of
-   * raftcache has written. That version makes no promise.
+   * (`VotePromise`). Absent in a new folder, and if the file was written by raftcache's first
+   * release, which makes no such promise.
    */
   votePromiseMillis: Schema.optionalWith(Schema.NonNegativeInt, { exact: true }),
   /** `Disk.bootId` when the folder was last opened. Absent if it was unknown. */
@@ -73,7 +73,7 @@ export const open = (options: Options): Effect.Effect<DataFolder, Failure, Disk>
       return yield* StorageFailure.foreign(
         disk.location,
         `it contains "${others[0]}", but no file "${FILE}". Give the node an empty ` +
-          "folder or its own."
+          "folder, or its own data folder."
       )
     }
     return files.includes(FILE) ? yield* load(options) : yield* create(options)
@@ -85,7 +85,7 @@ export const bootstrap = ({ members }: DataFolder): Configuration =>
 
 /**
  * Whether the machine may have lost its power since the folder was last opened. If the system has
- * no boot id, this is assumed at every start except the first.
+ * no boot id, a power cut is assumed at every start except the first.
  */
 export const hasLostPower = ({ bootId, start }: DataFolder, current: string | undefined): boolean =>
   start > 0 && (current === undefined || current !== bootId)
@@ -110,7 +110,7 @@ const create = (options: Options) =>
 export const begin = ({ clusterId, members, nodeId }: Options, incarnation: string) =>
   save({ format: FORMAT_VERSION, clusterId, nodeId, members, incarnation, start: 0 })
 
-/** Draws a random id of 16 hex digits, such as the incarnation of a new folder. */
+/** Generates a random id of 16 hex digits, such as the incarnation of a new folder. */
 export const drawIncarnation = Effect.map(
   Effect.replicateEffect(Random.nextIntBetween(0, 0x1_0000), 4),
   (words) => words.map((word) => word.toString(16).padStart(4, "0")).join("")

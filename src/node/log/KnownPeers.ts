@@ -58,7 +58,7 @@ export const make = (
     let contents = yield* load(disk)
     const mutex = yield* Effect.makeSemaphore(1)
 
-    /** Replaces the contents. The new ones take effect only when they are durable. */
+    /** Rewrites the file. `contents` changes only when the write is durable. */
     const save = (next: Contents): Effect.Effect<void, StorageError> =>
       Effect.gen(function*() {
         yield* TextFile.write(disk, FILE, Contents, next)
@@ -138,6 +138,6 @@ const admitted: Admission = { _tag: "Admitted" }
 const wrongIncarnation = (peer: string, self: string): Admission => ({
   _tag: "Refused",
   message: `${peer} has another data folder than when ${self} first met it: the folder was lost, ` +
-    `or a second node runs as ${peer}. Run only one, with the old folder. If that folder is ` +
+    `or a second node runs as ${peer}. Run only the node with the old folder. If it is ` +
     `lost, start a new node in place of ${peer}: ${JoinCommand.replace(peer)}`
 })

@@ -29,10 +29,7 @@ export interface Segment {
    */
   soundBytes: number
   records: number
-  /**
-   * Lowest and highest index of the entries in this segment, including those that were truncated
-   * later.
-   */
+  /** Lowest and highest index of the entries in this segment, including entries truncated later. */
   firstIndex: Index | undefined
   lastIndex: Index | undefined
 }
@@ -85,8 +82,8 @@ export const make = (visit: Visit): Effect.Effect<Survey, DiskError | StorageErr
     if (!(yield* list).includes(DataFolder.FILE)) {
       return yield* StorageFailure.foreign(
         location,
-        `it has no file "${DataFolder.FILE}", so it contains no node's data. Give the folder ` +
-          "that the node uses as --data."
+        `it has no file "${DataFolder.FILE}", so it contains no node's data. Set --data to ` +
+          "the node's data folder."
       )
     }
     const folder = yield* DataFolder.read

@@ -1,8 +1,8 @@
 /**
- * Appends to the write-ahead log. Each call of `persist` writes one frame with one fdatasync, or
- * without one if the members have agreed to sync once a second (`Persist.syncsLater`). After a
- * crash the log contains either all writes of a call or none of them. If it lacks the writes of one
- * call, it also lacks those of all later calls.
+ * Appends to the write-ahead log. Each call of `persist` writes one frame and calls fdatasync once.
+ * The sync is deferred if the members have agreed to sync once a second (`Persist.syncsLater`).
+ * After a crash the log contains either all writes of a call or none of them. If it lacks the
+ * writes of one call, it also lacks those of all later calls.
  *
  * A failed write or sync is never retried. The system may mark a page as clean although it could
  * not write it, and a second sync would then report success without writing it.
@@ -45,7 +45,7 @@ export class LogWriter {
    * completely.
    */
   #syncedBytes: number
-  /** The latest fiber that syncs what was written without a sync. It may have ended. */
+  /** The fiber of the latest deferred sync. It may have ended. */
   #syncing: Fiber.Fiber<void, unknown> = Fiber.void
   #isSyncing = false
   /** The latest fiber that removes files that are no longer needed. It may have ended. */
@@ -208,7 +208,7 @@ export class LogWriter {
 
   /** Updates `#tail` after `writes` have been written in a frame of `frameBytes`. */
   #written(writes: ReadonlyArray<Write>, next: Advanced, frameBytes: number): void {
-    // Name the fields: this runs for every batch, and object spreads are slow.
+    // List the fields one by one: this runs for every batch, and object spreads are slow.
     const { beforeIndex, file, salt, sequence, sizeBytes } = this.#lastSegment()
     const grown = { sequence, file, salt, sizeBytes: sizeBytes + frameBytes, beforeIndex }
     const { formatVersion, segments } = this.#tail

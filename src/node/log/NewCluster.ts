@@ -100,7 +100,7 @@ const clear = (disk: Disk["Type"]): Effect.Effect<void, Failure> =>
     if (files.includes(DataFolder.FILE) || (files.length > 0 && !files.includes(UNFINISHED_FILE))) {
       return yield* StorageFailure.foreign(
         disk.location,
-        "there is something in it already. Name an empty folder, or one that is not there yet."
+        "there is something in it already. Choose an empty folder or a new path."
       )
     }
     for (const file of files) if (file !== UNFINISHED_FILE) yield* disk.remove(file)
@@ -139,9 +139,7 @@ const singleMember = ({ address, id }: NewMember, old: Configuration): Configura
     Configurations.featureLevel(old)
   )
 
-/**
- * Writes the log of the new cluster. It continues the term of the old cluster, but not the vote.
- */
+/** Writes the log of the new cluster. It keeps the old term, but not the vote. */
 const writeLog = (
   { entries, hardState: { term } }: Survivor,
   snapshot: Snapshot,

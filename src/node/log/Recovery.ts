@@ -2,8 +2,8 @@
  * Reads the write-ahead log when a node starts, and verifies every segment, checksum and record.
  * The recovered log is durable. Torn writes at its end were not synced, and are cut off. If the
  * members sync their logs before they acknowledge entries, no acknowledged entry is lost. If they
- * sync only once a second, such entries may be lost (raft/election/Rejoining.ts). Any other damage
- * stops the node, because votes and entries that it has acknowledged may be missing.
+ * sync only once a second, acknowledged entries may be lost (raft/election/Rejoining.ts). Any other
+ * damage stops the node, because votes and entries that it has acknowledged may be missing.
  *
  * Compaction may have removed the first segments. The remaining log must then refer to a snapshot
  * that covers the entries of the removed segments.
@@ -31,7 +31,7 @@ export interface Recovered {
   readonly beginning: LogRecord.Beginning
   /** Contiguous, starting after `beginning.base`. */
   readonly entries: ReadonlyArray<Entry>
-  /** Contents of all segments. The bytes of `entries` are views of them. */
+  /** Contents of all segments. The bytes of `entries` point into these buffers. */
   readonly memory: ReadonlyArray<Uint8Array>
   /** Oldest first. New records are appended to the last one. */
   readonly segments: ReadonlyArray<Segment.LogSegment>
@@ -153,9 +153,7 @@ export interface Torn {
   readonly file: string
   readonly sizeBytes: number
   readonly wholeBytes: number
-  /**
-   * Whether the page cache has other bytes than the disk, which means that their sync has failed.
-   */
+  /** Whether the page cache differs from the disk, which means that a sync has failed. */
   readonly isInCache: boolean
 }
 
@@ -182,7 +180,7 @@ interface Log {
   entries: Array<Entry>
   /**
    * Whether it is still unknown where the log begins, because earlier segments were removed. The
-   * head record of the first remaining segment tells it, and also the term and the vote.
+   * head record of the first remaining segment supplies the beginning, the term and the vote.
    */
   isOpen: boolean
 }
@@ -213,7 +211,7 @@ const replay = (log: Log, segment: Uint8Array, salt: number, visitor: Visitor): 
     const record = LogRecord.decode(frame.body)
     if (record?._tag === "OtherFormat") return { ...record, offset }
     if (record === undefined) {
-      return { _tag: "Damaged", why: "there is no valid record at this place", offset }
+      return { _tag: "Damaged", why: "there is no valid record at this offset", offset }
     }
     const why = add(log, record, offset)
     if (why !== undefined) return { _tag: "Damaged", why, offset }

@@ -267,7 +267,7 @@ const makeReceiver = (
 
 /**
  * Reads and verifies a snapshot, and passes its parts to `addSlice`. The next frames are read while
- * the current ones are verified. Each read uses a new buffer, so the receiver may keep the parts.
+ * the current ones are verified. Each read uses a new buffer, so `addSlice` may keep the parts.
  */
 const load = (
   disk: Disk["Type"],

@@ -20,13 +20,13 @@ const failures: Readonly<Record<DiskError["reason"], Explain>> = {
   Locked: ({ folder }) => ({
     reason: "Locked",
     message: `The data folder ${folder} is in use by another running node. ` +
-      "A folder serves one node: stop the other, or give this one a folder of its own."
+      "Stop that node, or give this node a folder of its own."
   }),
   Unlockable: ({ folder, why }) => ({
     reason: "Failed",
     message: `The data folder ${folder} cannot be locked: ${why}. Without a lock, a second node ` +
       "could use it. Install the command \"flock\" (util-linux), or move the folder to a local " +
-      "file system: in Docker Desktop to a volume, in WSL to the file system of Linux."
+      "file system (a volume in Docker Desktop, the Linux file system in WSL)."
   }),
   NotFolder: ({ folder }) => ({
     reason: "Failed",
@@ -75,8 +75,8 @@ export const fromDisk = (folder: string) => (cause: DiskError): StorageError => 
 }
 
 /**
- * The error for a snapshot that could not be written. The log is not affected. The error is also
- * used if a chunk for a follower could not be read, but is then not logged (SnapshotWorker.ts).
+ * The error for a snapshot that could not be written. The log is not affected. A failed read of a
+ * chunk for a follower also yields this error, which SnapshotWorker.ts then ignores.
  */
 export const ofSnapshot = (location: string) => (cause: DiskError): StorageError =>
   new StorageError({
@@ -99,7 +99,7 @@ export const ofReceived = (location: string) => (cause: DiskError): StorageError
     message: (cause.reason === "NoSpace"
       ? `no space is left in the data folder ${location}. Make room on the disk. `
       : `the data folder ${location} failed (${cause.operation} of ${cause.file}: ` +
-        `${describe(cause.cause)}): look at the system's log. `) +
+        `${describe(cause.cause)}). Look at the system's log. `) +
       "This node stays behind the others until it has stored the leader's snapshot. It tries " +
       "again by itself",
     cause

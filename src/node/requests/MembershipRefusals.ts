@@ -10,14 +10,14 @@ export const describe = (why: MembershipRefusal, members: ReadonlyArray<string>)
   texts[why](members.join(", "))
 
 const texts: Readonly<Record<MembershipRefusal, (members: string) => string>> = {
-  NotReady: () => "the leader has just been elected: try again",
+  NotReady: () => "the leader has just been elected. Try again",
   UnderWay: () =>
-    "another change of the members is not complete yet: wait for it, or cancel it by removing " +
+    "another change of the members is not complete yet. Wait for it, or cancel it by removing " +
     "the members that it adds",
   NotExpected: () =>
-    "the configuration is no longer the expected one: list the members, and try again",
+    "the configuration is no longer the expected one. List the members, and try again",
   AlreadyMember: (members) =>
     `a node to add is already a member, or is given twice: members are ${members}`,
   NotMember: (members) => `a node to remove is not a member: members are ${members}`,
-  NoVoterLeft: () => "no voting member would be left, so the cluster could not go on: keep one"
+  NoVoterLeft: () => "no voting member would be left. Keep at least one voter"
 }

@@ -2,8 +2,8 @@
  * Tracks requests to change the members, from the call to the reply. Requests that were made on
  * this node are sent to the leader. They are sent again when the leader changes or does not answer.
  *
- * A change is never made twice. Each request contains the index of the configuration that it
- * changes, and only one change of a configuration can be committed. If an earlier attempt has
+ * A change is never made twice. Each request contains the log index of the configuration that it
+ * changes, and at most one change per configuration can be committed. If an earlier attempt has
  * already succeeded, the leader finds the members as requested and reports success.
  */
 import type { Outcome } from "../../raft/Action.js"
@@ -127,13 +127,12 @@ export class Memberships {
   requested(from: NodeId, request: MembershipRequest, state: State, core: CorePort): void {
     const { add, expected, id, isRepeated, remove } = request
     for (const known of this.#remote.values()) {
-      // Ignore a duplicate or resent message, which belongs to the same request.
+      // Ignore a duplicate of a request that is already in progress.
       if (known.from === from && known.id === id) return
     }
     const ref = core.newRef()
-    // If the members already are as requested, report success. This does not apply to a first
-    // attempt that only removes nodes, because it is an error to remove a node that is not a
-    // member.
+    // If the members already are as requested, report success. The exception is a first attempt
+    // that only removes nodes: removing a non-member is an error.
     const mayBeDone = state.role === "Leader" && (isRepeated || add.length > 0)
     const isDone = mayBeDone && isSatisfied(state.configuration, request)
     this.#remote.set(ref, { from, id, add, remove, isSatisfied: isDone })
@@ -142,8 +141,9 @@ export class Memberships {
   }
 
   /**
-   * Answers the requests with `isSatisfied`: with success when the current configuration is
-   * committed, or with `Unknown` if this node has lost its leadership or the members have changed.
+   * Answers the requests that need no change (`isSatisfied`). They succeed when the current
+   * configuration is committed. The outcome is `Unknown` if this node has lost its leadership or
+   * the members have changed.
    */
   #answerSatisfied(state: State, core: CorePort): void {
     const { commit, configuration, role } = state

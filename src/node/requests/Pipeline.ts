@@ -10,8 +10,8 @@
  *   these reads first. The write entered the log after they had arrived, so everything that was
  *   acknowledged before they arrived has been applied.
  *
- * A read needs the confirmation even if it follows a write that this node has just applied. Another
- * leader may have committed that write long ago, followed by writes of other clients that the read
+ * A read needs the confirmation even if it follows a write that this node has just applied. A
+ * leader may have committed that write long ago, and then writes of other clients, which the read
  * must show, too.
  */
 import type { Before } from "../Node.js"

@@ -1,5 +1,5 @@
 /**
- * Tracks the reads of this node's own clients. Reads of the same mode that arrive in one turn share
+ * Tracks the reads of this node's own clients. Reads of the same mode that arrive together share
  * one request to the Raft core, and so one heartbeat round of the leader. Stale reads need no
  * request to the core. A read has no side effects, so a refused one is simply retried until its
  * deadline.
@@ -14,8 +14,8 @@ export const PENDING_READS = 65_536
 /**
  * Maximum number of unanswered requests to the Raft core. Further reads wait. Without this limit,
  * requests would accumulate while this node's disk hangs. The leader confirms them, but the core
- * answers them only when this node has applied the entries that the reads must show. Until then
- * they stay in memory, even if their reads have expired.
+ * answers them only when this node has applied the entries that the reads must show. Until then the
+ * requests stay in memory, even if their reads have timed out.
  */
 export const ASKED_REFS = 1_024
 

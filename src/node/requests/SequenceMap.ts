@@ -1,7 +1,6 @@
 /**
- * A map whose keys only increase, and from which mostly the oldest item is taken, such as pending
- * writes by sequence number and requests by id. It is a ring buffer that clears each slot when its
- * item is taken.
+ * A map for increasing keys, such as the sequence numbers of pending writes. It is fastest when the
+ * oldest item is taken first. It is a ring buffer that clears each slot when its item is taken.
  *
  * A `Map` would retain garbage. V8 links each hash table that a map has outgrown to the next one.
  * Once one of these tables is in the old generation, all later ones survive until the next full
@@ -78,8 +77,8 @@ export class SequenceMap<A extends object> {
     let low = this.#head
     let high = this.#tail - 1
     if (low > high) return undefined
-    // Begin the binary search at a guess. It is right for the oldest item, and for all others if no
-    // number before them was skipped.
+    // Begin the binary search at a guess. The guess is exact if the numbers up to `number` have no
+    // gaps.
     let position = Math.max(low, Math.min(high, low + number - this.#numberAt(low)))
     while (low <= high) {
       const found = this.#numberAt(position)

@@ -1,8 +1,8 @@
 /**
- * Tracks requests to transfer leadership, from the call to the reply. If this node is the leader,
- * it passes the requests that were made on it to its Raft core. Otherwise it sends them to the
- * leader. If no leader is known, a request waits for one until its deadline. If a leader was asked
- * and did not answer, the outcome is unknown, because the transfer may have succeeded.
+ * Tracks requests to transfer leadership, from the call to the reply. A leader passes its clients'
+ * requests to its own Raft core. Other nodes send them to the leader. If no leader is known, a
+ * request waits for one until its deadline. If a leader was asked and did not answer, the outcome
+ * is unknown, because the transfer may have succeeded.
  *
  * A leader that is about to stop also transfers its leadership without a request. It tries again
  * until another node is the leader or a time limit has passed.
@@ -101,7 +101,7 @@ export class Transfers {
     core.step({ _tag: "TransferLeadership", ref: this.#drainRef, to: undefined })
   }
 
-  /** Passes a peer's request to this node's core, unless it has received the message before. */
+  /** Passes a peer's request to this node's core, unless the request is already in progress. */
   requested(from: NodeId, { id, to }: TransferRequest, core: CorePort): void {
     for (const known of this.#remote.values()) {
       if (known.from === from && known.id === id) return

@@ -1,13 +1,13 @@
 /**
  * Tracks the writes of this node's own clients, from the call to the reply. A write waits without a
  * sequence number until there is a leader to send it to. It then gets the next sequence number of
- * the node's session, and is resent, even across leader changes, until this node has applied it.
- * Sessions apply numbers in order and once (kv/Session.ts), so resending is always safe and writes
- * are never reordered.
+ * the node's session, and is resent, even across leader changes, until this node has applied it. A
+ * session's writes are applied in sequence order, each only once (kv/Session.ts), so resending is
+ * always safe and writes are never reordered.
  *
- * If the deadline of a write passes before the write is sent, it is refused. If the write was sent,
- * its outcome is reported as unknown. Its sequence number is then resent without the command,
- * because the session applies later writes only after this number.
+ * When its deadline passes, an unsent write is refused, and the outcome of a sent write is reported
+ * as unknown. Its sequence number is then resent without the command, because the session applies
+ * later writes only after this number.
  */
 import * as Proposal from "../../wire/Proposal.js"
 import type { Before, WriteOutcome } from "../Node.js"
@@ -57,10 +57,7 @@ export class Writes {
   readonly #sent = new SequenceMap<Sent>()
   #first = 1
   #nextSequence = 1
-  /**
-   * The sequence number to send next. All writes before it have been sent. Writes that already have
-   * this number or a higher one must be sent again.
-   */
+  /** The sequence number to send next. It is moved back to send writes again. */
   #cursor = 1
   #bytes = 0
 
@@ -216,7 +213,7 @@ export class Writes {
   }
 
   #encode(sequence: number, command: Uint8Array | undefined): Uint8Array {
-    // Name the fields: an object spread would take longer than the rest of this function.
+    // List the fields one by one: an object spread would take longer than all the rest here.
     const { client, epoch } = this.#session
     return Proposal.encode({ client, epoch, sequence, command })
   }

@@ -167,6 +167,6 @@ describe("a request of the program's own client", () => {
   it.live("explains what to do if no process listens on the port", () =>
     Effect.gen(function*() {
       const error = yield* Effect.flip(RedisClient.ask({ host: HOST, port: 1 }, ["PING"]))
-      expect(error.message).toMatch(/^no answer from 127\.0\.0\.1:1 \(.*\): check that a node/)
+      expect(error.message).toMatch(/^no answer from 127\.0\.0\.1:1 \(.*\)\. Check that a node/)
     }))
 })
