@@ -1,14 +1,15 @@
 /**
- * The keys of `raftcache dev`. A digit selects the node that the next key kills (`k`), restarts
- * (`r`) or disconnects from its peers (`p`). Without a digit, `k` and `p` apply to the leader, and
- * `r` applies to the same node as the last `k`, `p` or `r`. The key `h` reconnects all nodes.
+ * The keyboard controls of `raftcache dev`. A digit selects the node that the next key kills (`k`),
+ * restarts (`r`) or disconnects from its peers (`p`). Without a digit, `k` and `p` apply to the
+ * leader, and `r` applies to the same node as the last `k`, `p` or `r`. The key `h` reconnects all
+ * nodes.
  */
 import { Effect, Mailbox } from "effect"
 import * as ReadLine from "node:readline"
 import type { DevCluster } from "./DevCluster.js"
 
 export const help = "  keys   k kill  r restart  p partition  h heal  s status  q quit  " +
-  "(1-9 before k, r or p chooses a node; k and p take the leader otherwise)"
+  "(1-9 before k, r or p chooses a node; without it, k and p act on the leader)"
 
 const print = (line: string) => Effect.sync(() => void process.stdout.write(`  ${line}\n`))
 
@@ -68,7 +69,7 @@ const leaderOf = (cluster: DevCluster) =>
     (all) => all.find((status) => status?.role === "Leader")?.id
   )
 
-/** Carries out `k`, `r` or `p`. */
+/** Kills (`k`), restarts (`r`) or disconnects (`p`) a node. */
 const control = (cluster: DevCluster, key: string, id: string | undefined) => {
   const member = cluster.members.find((each) => each.id === id)
   if (member === undefined) return print("which node? press its number first")

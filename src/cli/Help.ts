@@ -67,7 +67,7 @@ Some fields of the output:
   applied_index     last entry applied here: reads on this node show it
   members_index     entry that changed the members last
   members_joint     1 while a change of the members is in progress
-  feature_level     the level that all members support (--feature-level)
+  feature_level     feature set that all members support (--feature-level)
   pending_requests  requests of clients that wait for their replies
 
 In redis-cli, the same command is RAFT STATUS.
@@ -131,8 +131,8 @@ const dev = `Run a whole cluster in one process, to try it out
 
   raftcache dev [options]
 
-It prints the ports for Redis clients. On a terminal, keys kill nodes or cut
-them off.
+It prints the ports for Redis clients. On a terminal, you can press keys to
+kill or disconnect nodes.
 
   --nodes N             1 to 9 (default: 3)
   --port N              port for Redis clients of the first node. Each further
@@ -153,7 +153,7 @@ const wal = `Read or check the log in the data folder of a node
   raftcache wal verify --data FOLDER [--json]
       Check everything that the node reads when it starts. Exit code 1: damaged.
 
-Nothing is changed, and the node may be running.
+Both commands only read, so the node may be running.
 
   --data FOLDER         the data folder of the node
   --from N              only entries from N on
@@ -176,7 +176,7 @@ started with their data, start them instead.
   --data FOLDER         data of a surviving node, which must be stopped. The
                         folder is only read. If several nodes survive, take the
                         folder of the node that has the most entries
-  --to FOLDER           data of the new cluster: an empty folder, or none yet
+  --to FOLDER           data of the new cluster: an empty or a new folder
   --listen HOST:PEER-PORT
                         where new nodes reach this one (default: as before)
   --force               do it. Without this, only report what would be lost
@@ -196,13 +196,13 @@ The same seed always gives the same run. Exit code 1: a run has failed.
   --seeds A..B          the seeds from A to B (default: 1..1000)
   --minutes M           run the seeds from A or 1 on for M minutes
   --seed N              one seed: print its scenario with all faults, and run it
-  --nodes N             1 to 9 (default: drawn for each seed)
+  --nodes N             1 to 9 (default: random for each seed)
   --workers W           threads; 1 runs in the main thread (default: one a core)
   --twice               run each seed twice, and compare the traces
   --shrink              reduce the first failure, write it to a replay file, and
                         describe it
   --replay FILE         run a file that --shrink wrote
-  --trace FILE          draw the first failure, or the only run, as an HTML page
+  --trace FILE          show the first failure, or the only run, as an HTML page
   --json                a line of JSON for each failure, and one for the summary
 
 Example:
@@ -223,7 +223,6 @@ Example:
   raftcache demo --seed 2 --nodes 5
 `
 
-/** The usage of each command. */
 export const texts: Readonly<Record<string, string>> = {
   node,
   dev,

@@ -141,7 +141,7 @@ const clusterOptionsOf = (
   const usage = (message: string) => Either.left(new Flags.UsageError({ message }))
   if (Option.isNone(join)) {
     if (Option.isNone(peers)) {
-      return usage("--peers is missing: give it to begin a cluster, or --join to join one")
+      return usage("--peers is missing: a node needs it to begin a cluster, or --join to join one")
     }
     const hasJoinFlags = Option.isSome(listen) || Option.isSome(replaces)
     return hasJoinFlags
@@ -149,10 +149,10 @@ const clusterOptionsOf = (
       : Either.right({ peers: peers.value })
   }
   if (Option.isSome(peers)) {
-    return usage("--peers begins a cluster and --join joins one: give one of them, not both")
+    return usage("--peers begins a cluster and --join joins one. Give one of them, not both")
   }
   if (Option.isNone(listen)) {
-    return usage("--listen is missing: the address at which the other nodes reach this one")
+    return usage("--listen is missing: --join needs the address at which peers reach this node")
   }
   const replacement = Option.isSome(replaces) ? { replaces: replaces.value } : {}
   const login = credentials === undefined ? {} : { credentials }

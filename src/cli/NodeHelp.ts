@@ -69,7 +69,7 @@ Memory (the same on all nodes)
                         writes; allkeys-lru, volatile-ttl and others evict keys
                         (default: noeviction)
 
-Timing, upgrades, logs
+Timing, upgrades, logging
   --election-timeout MS a follower starts an election when it hears nothing from
                         the leader for this long, or up to twice as long
                         (default: 300)

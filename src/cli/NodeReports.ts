@@ -26,8 +26,8 @@ export const starting = (
   })
 
 /**
- * Delay before a refused read is repeated. It can be short, because a node without a leader refuses
- * a read only after some seconds.
+ * Delay before a refused read is repeated. A short delay causes no busy loop: a node without a
+ * leader waits some seconds before it refuses a read.
  */
 const RETRY_MILLIS = 100
 
@@ -35,7 +35,7 @@ const RETRY_MILLIS = 100
  * Logs a first line when Redis clients can connect to `url`, and a second line when the node can
  * serve all requests: a linearizable read has succeeded, so a majority follows a leader, and this
  * node is up to date. Scripts that start the nodes of a new cluster one by one wait for the first
- * line, so it must not depend on other nodes.
+ * line, so that line must not depend on other nodes.
  */
 export const serving = (node: Node["Type"], url: string): Effect.Effect<void> =>
   Effect.gen(function*() {

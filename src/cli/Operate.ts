@@ -114,7 +114,7 @@ const members = ([action = "list", ...operands]: ReadonlyArray<string>): Request
         ? "members add needs the new member, as ID=HOST:PEER-PORT"
         : describeChange(
           ["ADD", ...operands],
-          `added ${idsOf(operands)}, with a vote after catching up`,
+          `added ${idsOf(operands)}; a new member votes once it has caught up`,
           howToStart(operands)
         )
     case "remove":
@@ -172,7 +172,7 @@ const forOperators = ({ message, reason }: RedisClient.RedisClientError) =>
   new RedisClient.RedisClientError({
     reason,
     message: /^(NOAUTH|WRONGPASS) /.test(message)
-      ? `${message.replace(/\.$/, "")}: give the user's password with --password-file or ` +
+      ? `${message.replace(/\.$/, "")}. Give the user's password with --password-file or ` +
         "RAFTCACHE_PASSWORD, and its name with --user"
       : message.replace(/^ERR /, "")
   })

@@ -1,5 +1,5 @@
 /**
- * `raftcache recover`: makes a new cluster of one node from the data of one surviving node, after a
+ * `raftcache recover`: makes a new cluster of one node from the data of a surviving node, after a
  * majority of the old cluster is permanently lost. Without `--force` it changes nothing, and only
  * reports which members still answer and what may be lost.
  */
@@ -142,7 +142,7 @@ const requireLostMajority = (
   if (Quorum.voteResult(configuration, votes) === "Won") {
     return new RecoverError({
       message: alive.length === 0
-        ? `no recovery is needed, because ${nodeId} is the only voter: start it`
+        ? `no recovery is needed, because ${nodeId} is the only voter. Start it`
         : `no recovery is needed, because ${nodeId} and ${alive.join(" and ")} are a majority: ` +
           `start ${nodeId}, and no data is lost${lostPowerHint(configuration, others)}`
     })
@@ -150,7 +150,7 @@ const requireLostMajority = (
   if (force) return Effect.void
   return new RecoverError({
     message: "nothing was changed, because --force is missing. If a member that does not answer " +
-      "can be started with its data, start it instead. If all that do not answer are " +
+      "can be started with its data, start it instead. If all unreachable members are " +
       "permanently lost, run this again with --force, on the survivor that has the most entries"
   })
 }

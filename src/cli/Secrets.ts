@@ -45,7 +45,7 @@ const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 const garbled = (what: string): string =>
   `${what} is neither UTF-8 nor UTF-16, so passwords with letters beyond ASCII would ` +
-  "not match: save it as UTF-8"
+  "not match. Save it as UTF-8"
 
 /** Returns the first line of a file, without its line break. */
 const readPassword = (
@@ -77,7 +77,7 @@ export const parseUsers = (text: string): Map<string, PasswordHash.PasswordHash>
     const [name = "", written = "", ...rest] = line.trim().split(/\s+/)
     const hash = PasswordHash.parse(written)
     if (!NAME.test(name) || hash === undefined || rest.length > 0) {
-      return `line ${at + 1} is not a name and a hash as "raftcache hash-password" makes it`
+      return `line ${at + 1} is not a name followed by a hash from "raftcache hash-password"`
     }
     if (hashes.has(name)) return `line ${at + 1}: the user ${name} is listed twice`
     hashes.set(name, hash)
@@ -105,7 +105,7 @@ const passwordOf = (
 const defaultPasswordOf = ({ requirepass, requirepassFile }: Options) =>
   passwordOf("--requirepass-file", requirepassFile, requirepass)
 
-/** The users who can log in to this node. Without any, clients need no password. */
+/** The users who can log in to this node. If there are none, clients need no password. */
 export const users = (options: Options): Effect.Effect<Users.Users, Flags.UsageError> =>
   Effect.gen(function*() {
     const hashes = Option.isSome(options.users) ? yield* readUsers(options.users.value) : new Map()

@@ -75,7 +75,7 @@ const unreadable = (folder: string) => (error: DiskError | StorageError): WalErr
   const { cause, file, operation } = error
   const why = cause instanceof Error ? cause.message : String(cause)
   return new WalError({
-    message: `The data folder ${folder} cannot be read (${operation} of ${file}: ${why}). Name ` +
-      "the folder that the node has as --data, and run this as a user who may read it."
+    message: `The data folder ${folder} cannot be read (${operation} of ${file}: ${why}). Check ` +
+      "that --data is the node's data folder, and that your user may read it."
   })
 }

@@ -169,14 +169,14 @@ const head = (
   ...(isRunning ? [RUNNING] : [])
 ]
 
-/** Describes the members, which are known only if the log is sound. */
+/** Describes the members, which are known only if the log is undamaged. */
 const ofMembers = (outcome: LogSurvey.Survey["outcome"]): string => {
   if (Either.isLeft(outcome)) return ""
   const members = Configurations.describe(outcome.right.configuration)
   return members === "" ? ", which knows of no members yet" : ` of ${members}`
 }
 
-const RUNNING = "a node is running on this folder: this is what could be read while it writes"
+const RUNNING = "a node is running on this folder: the log may change while it is being read"
 
 const describeSegment = (segment: LogSurvey.Segment): string => {
   const { file, firstIndex, lastIndex, records, sizeBytes } = segment

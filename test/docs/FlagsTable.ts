@@ -99,7 +99,7 @@ const variableOf = (flag: string): string =>
 
 const row = (...cells: ReadonlyArray<string>): string => `| ${cells.join(" | ")} |`
 
-/** "no limit" and "drawn for each seed" are no values. */
+/** "no limit" and "random for each seed" are no values. */
 const isValue = (command: Command, { name, normally }: Flag): boolean =>
   /^\S+$/.test(normally) && Either.isRight(read(command, `--${name}=${normally}`))
 

@@ -52,7 +52,7 @@ describe("raftcache transfer", () => {
     const nobody = await raftcache(leader, "transfer", "n9")
     assert.deepStrictEqual(nobody, {
       code: 1,
-      text: "raftcache: n9 is not a voting member: choose one of n1, n2, n3\n"
+      text: "raftcache: n9 is not a voting member. Choose one of n1, n2, n3\n"
     })
     assert.strictEqual((await raftcache(leader, "transfer", "n1", "n2")).code, 2)
   })

@@ -89,8 +89,8 @@ const MILLI_MICROS = 1_000
 
 /**
  * A scenario without requests and faults. In the second half of a run, the simulator normally
- * isolates all nodes except a random majority (sim/cluster/HealthyMajority.ts). The schedule is
- * `Fifo`, because the simulator then makes no random choices and isolates no node.
+ * isolates all nodes except a random majority (sim/cluster/HealthyMajority.ts). The `Fifo` schedule
+ * prevents that: with it, the simulator makes no random choices.
  */
 const calmScenario = (seed: number, nodes: number): Scenario => {
   const dice = Dice.make(seed, "demo")

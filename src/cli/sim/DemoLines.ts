@@ -12,13 +12,13 @@ export interface Line {
   readonly number: number
   readonly text: string
   /**
-   * The nodes to which the text applies. They are printed after it. Consecutive lines with the same
+   * The nodes to which the text applies, printed after the text. Consecutive lines with the same
    * text are merged into one that lists all their nodes.
    */
   readonly nodes: ReadonlyArray<string>
   /**
-   * The operation, if the line describes its request or its reply. The lines of both are merged if
-   * no other line is between them.
+   * The id of the client operation whose request or reply the line describes. A request and its
+   * reply are merged if their lines are adjacent.
    */
   readonly operation: number | undefined
 }

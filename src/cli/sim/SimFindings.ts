@@ -1,6 +1,6 @@
 /**
  * Reports on one run, usually the first that failed: reduces it to a smaller run with the same
- * failure, describes the smaller run in text, and draws its events as an HTML page.
+ * failure, describes the smaller run in text, and renders its events as an HTML page.
  */
 import { Effect } from "effect"
 import type { Report, Violation } from "../../sim/report/Report.js"
@@ -77,7 +77,7 @@ const draw = (session: Session, run: Run, file: string): Effect.Effect<void, Sim
   })
 
 /**
- * Shrinks the run if `--shrink` is given, and draws its events if `--trace` is given. `run` is
+ * Shrinks the run if `--shrink` is given, and renders it as HTML if `--trace` is given. `run` is
  * undefined if there were many runs and none of them failed.
  */
 export const report = (

@@ -12,8 +12,8 @@ import type { Engine } from "./SimEngine.js"
 import * as SimSeed from "./SimSeed.js"
 
 /**
- * Limits of a thread that runs simulations. Runs create much short-lived garbage. With the default
- * size of the young generation, collecting it takes a fifth of the time.
+ * Limits of a thread that runs simulations. Simulations create much short-lived garbage. With V8's
+ * default size of the young generation, garbage collection takes a fifth of the time.
  */
 export const resourceLimits = { maxYoungGenerationSizeMb: 192 }
 

@@ -1,6 +1,6 @@
 /**
- * Describes a scenario in a compact text: everything that was drawn for a seed, and every fault
- * with its time.
+ * Describes a scenario in a compact text: the random settings of a seed, and every fault with its
+ * time.
  */
 import * as FaultText from "../../sim/faults/FaultText.js"
 import { nodeId } from "../../sim/faults/Scenario.js"

@@ -8,7 +8,7 @@ import type { Engine } from "./SimEngine.js"
 
 /** The settings for all seeds of one `raftcache sim` command. */
 export interface Settings {
-  /** The number of nodes. If `undefined`, it is drawn for each seed. */
+  /** The number of nodes. If `undefined`, each seed chooses it at random. */
   readonly nodes: number | undefined
   /** Runs each seed twice; the seed fails if the two runs differ. */
   readonly twice: boolean

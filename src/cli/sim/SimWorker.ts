@@ -1,7 +1,7 @@
 /**
  * A worker thread of `raftcache sim`, which runs one task after another and replies to each.
- * SimPool.ts starts it by a relative URL, so the build places this file beside the bundle that
- * contains SimPool.ts.
+ * SimPool.ts starts the thread by a relative URL, so the build puts this file beside the bundle
+ * that contains SimPool.ts.
  */
 import { parentPort, workerData } from "node:worker_threads"
 import * as SimLive from "./SimLive.js"

@@ -8,8 +8,8 @@ import { keySpecificationsOf } from "./CommandInfo.js"
 import type { RedisCommand } from "./RedisCommand.js"
 
 /**
- * `next` is the index of the key specification for the next key argument. It stops at `last`, so
- * that the remaining key arguments share the last specification.
+ * `next` is the index of the key specification for the next key argument. The index stops at
+ * `last`, so that the remaining key arguments share the last specification.
  */
 interface Keys {
   next: number

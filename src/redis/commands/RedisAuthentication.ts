@@ -1,7 +1,7 @@
 /**
  * `AUTH` and `HELLO`, which authenticate a connection. Verifying the password takes some time, and
- * earlier commands may still be unanswered. So the connection is changed only when the reply is
- * written. In a transaction, too, the changes apply only to the replies that follow.
+ * earlier commands may still be unanswered. So the connection's user, name and protocol change only
+ * when the reply is written. Even in a transaction, they affect only later replies.
  */
 import * as Integer from "../../kv/bytes/Integer.js"
 import * as Latin1 from "../../kv/bytes/Latin1.js"
@@ -151,8 +151,8 @@ const writeServerInfo = (out: Writer, client: Client, { status }: Server): void 
 const REDACTED = Latin1.encode("(redacted)")
 
 /**
- * Hides all arguments in the slow log, because a client may have sent the password in the wrong
- * place.
+ * Hides all arguments in the slow log, because a client may have sent the password as the wrong
+ * argument.
  */
 const concealAll = ([name, ...others]: Words): Words => [name!, ...others.map(() => REDACTED)]
 

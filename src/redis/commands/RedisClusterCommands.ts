@@ -1,9 +1,9 @@
 /**
  * `CLUSTER`: presents the members to clients of Redis Cluster as a cluster of one shard, whose
  * master has all slots and is the leader. Any node accepts any command. Only a client that has sent
- * READONLY is redirected: its writes to another node than the master are answered with `MOVED`
- * (RedisRedirection.ts). While the leader is unknown, the node that is asked presents itself as the
- * master: commands that it receives wait there for the next leader.
+ * READONLY is redirected: a replica answers its writes with `MOVED` (RedisRedirection.ts). While
+ * the leader is unknown, the node that is asked presents itself as the master: commands that it
+ * receives wait there for the next leader.
  */
 import * as Integer from "../../kv/bytes/Integer.js"
 import type { Key } from "../../kv/Key.js"

@@ -2,7 +2,7 @@
  * The definition of a Redis command: its description, as `COMMAND` returns it, and a function that
  * executes it. The kind of a command decides what its connection waits for before it replies. A
  * `Local` command does not wait. A `Read` waits until this node may answer reads. A `Write` goes
- * through the log. A `Task` is any other operation that takes time, such as a transfer of
+ * through the Raft log. A `Task` is any other operation that takes time, such as a transfer of
  * leadership.
  */
 import type { Words } from "../../kv/Command.js"
@@ -78,7 +78,7 @@ interface CommandDefinition extends Description {
   /** Hides passwords among the arguments, for the slow log. Absent if the command takes none. */
   readonly conceal?: (words: Words) => Words
   /**
-   * Whether the command changes how later requests are handled. If so, these are parsed only after
+   * Whether the command changes how later requests are handled. If so, they are not parsed until
    * the command is answered.
    */
   readonly isBarrier?: true
@@ -113,7 +113,7 @@ export interface Local extends CommandDefinition {
 export interface Read extends CommandDefinition {
   readonly kind: "Read"
   readonly run: Run
-  /** Whether the read can enter the log as part of a transaction. */
+  /** Whether the read can enter the Raft log as part of a transaction. */
   readonly isLoggable?: true
   /**
    * Executes the read now and returns its reply, which is written later. Called when a later write
@@ -146,10 +146,10 @@ export interface Prefixed {
 
 export interface Write extends CommandDefinition {
   readonly kind: "Write"
-  /** Returns the command for the log, or the error to reply. */
+  /** Encodes the command for the Raft log, or returns the error to reply. */
   readonly encode: (words: Words) => Uint8Array | string
   /**
-   * Returns the arguments for the log, if they differ from the client's
+   * Returns the arguments for the Raft log, if they differ from the client's
    * (kv/commands/DataCommand.ts).
    */
   readonly reword?: (words: Words) => Words
@@ -163,8 +163,8 @@ export interface Write extends CommandDefinition {
 }
 
 /**
- * An operation that is neither in the log nor a read, such as a transfer of leadership. While it
- * runs, no read, write or other task of the same connection is in flight.
+ * An operation that is neither a write nor a read, such as a transfer of leadership. While it runs,
+ * no read, write or other task of the same connection is in flight.
  */
 export interface Task extends CommandDefinition {
   readonly kind: "Task"
@@ -176,8 +176,8 @@ export interface Task extends CommandDefinition {
     done: (write: WriteReply) => void
   ) => void
   /**
-   * Whether a transaction may contain the task. EXEC runs it before the other commands, and writes
-   * its result in the order of the commands.
+   * Whether a transaction may contain the task. EXEC runs the task before the other commands, but
+   * its reply keeps its position among their replies.
    */
   readonly mayQueue?: true
 }
@@ -193,7 +193,7 @@ export type Runnable = Local | Read | Write | Task | Prefix
 
 export type RedisCommand = Runnable | Container
 
-/** What the commands of a file have in common, unless an entry overrides it. */
+/** What the commands of a file have in common, unless a command overrides it. */
 type Common = Pick<Description, "categories" | "flags" | "group" | "tips">
 
 /**
@@ -232,7 +232,7 @@ export const isPlain = (word: Uint8Array): boolean =>
 const QUOTED_CHARACTERS = 128
 
 /**
- * The error for a number of arguments that the arity of the subcommand permits, but not its syntax.
+ * The error for a wrong number of arguments that the arity check of a subcommand does not catch.
  */
 export const subcommandSyntaxError = ([container, subcommand]: Words): string => {
   const shown = quotable(subcommand!, QUOTED_CHARACTERS)
@@ -247,7 +247,7 @@ type HelpDescription = Pick<Description, "categories" | "group" | "name" | "sinc
 const usageOf = ({ name, syntax }: Description): string =>
   `${name.slice(name.indexOf("|") + 1).toUpperCase()} ${syntax}`.trimEnd()
 
-/** Adds the subcommand `HELP`, which describes the others. */
+/** Adds the subcommand `HELP`, which describes the other subcommands. */
 export const withHelp = (
   { name, ...described }: HelpDescription,
   others: ReadonlyArray<RedisCommand>

@@ -12,10 +12,10 @@ import type { Reply } from "../../kv/replies/Reply.js"
 import { container } from "./RedisCommand.js"
 import type { Client, RedisCommand, Runnable, Server, Words } from "./RedisCommand.js"
 
-const KEY_TOO_LONG = `ERR the key is longer than ${Key.LIMIT_BYTES} bytes: use a shorter one`
+const KEY_TOO_LONG = `ERR the key is longer than ${Key.LIMIT_BYTES} bytes. Use a shorter one`
 
-const COMMAND_TOO_LONG = `ERR the command is longer than ${Command.LIMIT_BYTES} bytes: ` +
-  "write fewer keys at once"
+const COMMAND_TOO_LONG = `ERR the command is longer than ${Command.LIMIT_BYTES} bytes. ` +
+  "Write fewer keys at once"
 
 /** Indexes of the keys among the arguments. */
 export const keyIndexes = (
@@ -45,9 +45,9 @@ const encode = ({ keys, reword }: Encoded) => (words: Words): Uint8Array | strin
 }
 
 /**
- * Creates the context of a read that is not in the log, so that no log index and no feature level
- * apply. The fields are listed and not copied with `...`, because every read needs a context and
- * copying is slower.
+ * Creates the context of a read. The read bypasses the Raft log, so no log index and no feature
+ * level apply. The fields are listed and not copied with `...`, because every read needs a context
+ * and copying is slower.
  */
 const contextOf = (reply: Reply, { countsAccess }: Client, { draw, store }: Server): Context => ({
   store,

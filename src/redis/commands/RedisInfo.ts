@@ -158,7 +158,7 @@ const SECTIONS: Readonly<Record<string, (server: Server, client: Client) => Fiel
     acl_access_denied_auth: totals.deniedPasswords
   }),
   Replication: replicationFields,
-  // The leases and the shared computations of the embedded API (cache/Lease.ts, cache/GetOrSet.ts).
+  // Application leases (cache/Lease.ts), and keys that `getOrSet` computes (cache/GetOrSet.ts).
   Leases: ({ store: { leases: { counts } } }) => ({
     leases_held: counts.leases,
     keys_being_computed: counts.claims,

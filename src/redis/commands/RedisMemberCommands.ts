@@ -51,12 +51,12 @@ const writeMember = (
 const refusals: Readonly<Record<Refused["reason"], string>> = {
   NoLeader: "CLUSTERDOWN No Raft leader: the members cannot be changed now; try again",
   Overloaded: "TRYAGAIN Too many changes are pending: this one was not started; try again later",
-  Behind: "TRYAGAIN This node is behind the others: ask another member",
-  Stopping: "CLUSTERDOWN This node is stopping: ask another member"
+  Behind: "TRYAGAIN This node is behind the other members. Ask another one",
+  Stopping: "CLUSTERDOWN This node is stopping. Ask another member"
 }
 
-const UNKNOWN = "UNKNOWN the leader did not report the outcome of the change in time: " +
-  "see RAFT MEMBERS"
+const UNKNOWN = "UNKNOWN the leader did not report the outcome of the change in time. " +
+  "See RAFT MEMBERS"
 
 const writeOutcome = (outcome: MembershipOutcome, node: Status, out: Writer): void => {
   switch (outcome._tag) {
@@ -77,8 +77,8 @@ const writeOutcome = (outcome: MembershipOutcome, node: Status, out: Writer): vo
 type Read = (words: Words) => Change | string
 
 /**
- * Returns the arguments before the keyword (`REMOVE` or `EXPECT`) and those after it. The latter
- * are undefined if the keyword is missing.
+ * Returns the arguments before the keyword (`REMOVE` or `EXPECT`) and those after it. The second
+ * list is undefined if the keyword is missing.
  */
 const splitAt = (words: Words, keyword: string): readonly [Words, Words | undefined] => {
   const at = words.findIndex((word) => matches(word, keyword))
@@ -188,6 +188,6 @@ export const subcommands: ReadonlyArray<RedisCommand> = [
     4,
     "0.1.0",
     begin(readReplace),
-    "Adds a member that replaces another one as soon as it has caught up."
+    "Adds a new member, and removes the old one once the new one has caught up."
   )
 ]

@@ -49,27 +49,27 @@ const status: Run = (_words, out, _client, server) => {
 const refusals: Readonly<Record<Refused["reason"], string>> = {
   NoLeader: "CLUSTERDOWN No Raft leader: leadership cannot be transferred now; try again",
   Overloaded: "TRYAGAIN Too many transfers are pending: this one was not started; try again later",
-  Behind: "TRYAGAIN This node is behind the others: ask another member",
-  Stopping: "CLUSTERDOWN This node is stopping: ask another member"
+  Behind: "TRYAGAIN This node is behind the other members. Ask another one",
+  Stopping: "CLUSTERDOWN This node is stopping. Ask another member"
 }
 
 const failures: Readonly<Record<TransferFailure, (to: string, members: string) => string>> = {
   UnderWay: () =>
-    "TRYAGAIN Another leadership transfer is in progress: try again when it has ended",
+    "TRYAGAIN Another leadership transfer is in progress. Try again when it has ended",
   AlreadyLeads: (to) => `ERR ${to} is already the leader`,
-  NoVoter: (to, members) => `ERR ${to} is not a voting member: choose one of ${members}`,
-  NobodyElse: () => "ERR no other member answers the leader: start the members that are down",
+  NoVoter: (to, members) => `ERR ${to} is not a voting member. Choose one of ${members}`,
+  NobodyElse: () => "ERR no other member answers the leader. Start the members that are down",
   Unreachable: (to) =>
     `ERR the connection to ${to} was lost during the transfer: the leader has not changed; ` +
     "check that member and try again",
   TimedOut: (to) =>
     `ERR ${to} did not catch up and become leader within the election timeout: the transfer was ` +
     "aborted; see RAFT STATUS and try again",
-  OtherLeader: () => "ERR another member was elected meanwhile: see RAFT STATUS"
+  OtherLeader: () => "ERR another member was elected meanwhile. See RAFT STATUS"
 }
 
-const UNKNOWN = "UNKNOWN the leader did not report the outcome of the transfer in time: " +
-  "see RAFT STATUS"
+const UNKNOWN = "UNKNOWN the leader did not report the outcome of the transfer in time. " +
+  "See RAFT STATUS"
 
 const writeOutcome = (
   outcome: TransferOutcome,
@@ -148,7 +148,7 @@ const subcommands: ReadonlyArray<RedisCommand> = [
     -2,
     OWN.since,
     transfer,
-    "Transfers leadership to the given member, or to one that the leader chooses; returns its id."
+    "Transfers leadership to the given member, or to one the leader picks; returns the new leader."
   ),
   ...RedisMemberCommands.subcommands,
   task(

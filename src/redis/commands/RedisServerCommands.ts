@@ -84,7 +84,7 @@ export const commands: ReadonlyArray<RedisCommand> = [
   }),
   local("time", "", 1, "2.6.0", time, "Returns the time of this node.", {
     ...UNSURE,
-    differs: "Keys expire by the time in the log, which the leader sets."
+    differs: "Keys expire by the leader's time, as recorded in the Raft log."
   }),
   local(
     "lastsave",
@@ -99,7 +99,7 @@ export const commands: ReadonlyArray<RedisCommand> = [
     }
   ),
   {
-    // Define DEBUG as a write that cannot be encoded, so that a transaction refuses to queue it.
+    // DEBUG is a write whose `encode` always fails, so that a transaction refuses to queue it.
     kind: "Write",
     name: "debug",
     syntax: "subcommand [argument ...]",

@@ -4,9 +4,9 @@
  * (Subscriptions.ts), and the number of subscribers at the other nodes.
  *
  * A subscription waits, like a read, until this node has applied all messages that were published
- * before it. So the client does not receive old messages, for example while the node catches up
- * after a restart. If the node cannot find out how far it is behind, because there is no leader,
- * the subscription begins nevertheless.
+ * earlier. So the client does not receive old messages, for example while the node catches up after
+ * a restart. If the node cannot find out how far it is behind, because there is no leader, the
+ * subscription begins nevertheless.
  */
 import * as Latin1 from "../../kv/bytes/Latin1.js"
 import * as Pattern from "../../kv/bytes/Pattern.js"

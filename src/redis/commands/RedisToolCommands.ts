@@ -17,9 +17,9 @@ const EVERY_NODE = ["request_policy:all_nodes"] as const
 const EVERY_SHARD = ["request_policy:all_shards"] as const
 
 /**
- * WAIT: replies how many other members are certain to have the earlier writes of the connection. A
- * task (RedisCommand.ts) such as WAIT starts only when these writes are acknowledged, so a majority
- * of the members has them.
+ * WAIT: replies how many other members are certain to have the earlier writes of the connection.
+ * WAIT is a `Task` (RedisCommand.ts), so it starts only after these writes are acknowledged. By
+ * then, a majority has them.
  */
 const wait: Task["begin"] = (words, _client, server, done) => {
   const replicas = Integer.parse(words[1]!)

@@ -98,7 +98,7 @@ const everyFamily: ReadonlyArray<Family> = [
     "memory|malloc-stats memory|purge"
   ),
   family("nodes do not load modules", "module"),
-  family("stop the node with SIGTERM", "shutdown"),
+  family("a node is stopped with SIGTERM", "shutdown"),
   family("use SLOWLOG or INFO", "monitor"),
   family("use INFO server for the version", "lolwut")
 ]

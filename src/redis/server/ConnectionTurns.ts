@@ -1,8 +1,9 @@
 /**
- * Schedules when each client connection processes its requests. A connection gets a turn as soon as
- * it has something to do. All connections together have limited time in each iteration of the event
- * loop. So a client that sends a hundred thousand requests at once, or thousands of clients, do not
- * delay other clients or the messages between nodes.
+ * Schedules when each client connection processes its requests. In one turn, a connection starts
+ * requests and writes replies. It gets a turn as soon as it has work. All connections together have
+ * limited time in each iteration of the event loop. So a client that sends a hundred thousand
+ * requests at once, or thousands of clients, do not delay other clients or the messages between
+ * nodes.
  */
 import { performance } from "node:perf_hooks"
 import type { Store } from "../../kv/store/Store.js"

@@ -19,15 +19,15 @@ export interface PendingReply {
    */
   deferred: ReadonlyArray<DeferredReply> | undefined
   /**
-   * Number of push messages that were queued when the outcome became known. They are written before
-   * the reply.
+   * Number of push messages queued before the outcome became known. They are written before the
+   * reply.
    */
   pushes: number
 }
 
 /**
- * The result of a task (RedisCommand.ts), or of a read that was executed early, so that it does not
- * show a later write of the same client (UnansweredRequests.ts).
+ * The result of a task (RedisCommand.ts), or of a read that was executed early. A read runs early
+ * so that it does not show a later write of the same client (UnansweredRequests.ts).
  */
 export interface Computed {
   readonly _tag: "Computed"

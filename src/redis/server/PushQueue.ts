@@ -7,14 +7,13 @@ import type { WriteReply } from "../commands/RedisCommand.js"
 
 export class PushQueue {
   /**
-   * The queued messages. Written ones stay here until all are written; `#removed` counts those that
-   * were removed.
+   * The queued messages. The array is emptied only when all are written. `#removed` counts the
+   * messages that have left it.
    */
   #messages: Array<WriteReply> = []
   #removed = 0
   #written = 0
 
-  /** Number of messages written. */
   get written(): number {
     return this.#written
   }

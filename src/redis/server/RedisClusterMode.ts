@@ -23,8 +23,8 @@ const refused = local(
 )
 
 /**
- * Returns `refused` in place of a cluster command, and `command` itself otherwise. `command` is a
- * string if the request is invalid: the error to reply.
+ * Returns `refused` in place of a cluster command, and `command` itself otherwise. For an invalid
+ * request, `command` is the error to reply.
  */
 export const withoutCluster = (command: Runnable | string, words: Words): Runnable | string => {
   if (typeof command !== "string") return command.group === "cluster" ? refused : command

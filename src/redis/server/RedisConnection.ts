@@ -44,7 +44,7 @@ import { UnansweredRequests } from "./UnansweredRequests.js"
 
 export class RedisConnection {
   readonly client: Client
-  /** Whether the connection waits for its next turn. Set and read by `ConnectionTurns`. */
+  /** Whether the connection is queued for a call of `turn`. Used by `ConnectionTurns`. */
   scheduled = false
 
   private readonly socket: Socket
@@ -55,10 +55,10 @@ export class RedisConnection {
   /** A parsed request that must wait until earlier ones are answered. */
   private held: Request | undefined
   private readonly output: RedisOutput
-  /** The pending reply that consecutive reads of this turn share, if they have `sharedMode`. */
+  /** The pending reply that reads in mode `sharedMode` share, within one `turn` call. */
   private sharedRead: PendingReply | undefined
   private sharedMode: ReadMode = "linearizable"
-  /** The time, read when a turn begins and after each operation that may be slow. */
+  /** Cached `performance.now()`, updated in each `turn` call and after possibly slow commands. */
   private nowMillis = 0
   /**
    * The unanswered request that changes how later requests are handled, such as HELLO. No request
@@ -69,7 +69,7 @@ export class RedisConnection {
   private delayed = false
   /**
    * Whether requests stay in the input buffer for now, because earlier ones must be answered first
-   * or the time of this turn is over.
+   * or the time limit (ConnectionTurns.ts) is reached.
    */
   private stalled = false
   /**
@@ -139,7 +139,7 @@ export class RedisConnection {
 
   /**
    * Starts requests and writes replies until there is nothing more to do, or until the time is up.
-   * Returns whether the time was up first.
+   * Returns true if the time ran out and work remains.
    */
   private process(nowMillis: number): boolean {
     const { client, output, shared: { out, turns } } = this

@@ -1,8 +1,8 @@
 /**
  * Refuses commands that some members do not support yet, as during a rolling upgrade. Such a
  * command must not enter the log, because members of different versions would apply it differently.
- * It is refused until the cluster has reached the feature level of the command
- * (raft/FeatureLevel.ts).
+ * It is refused until the cluster's feature level (raft/FeatureLevel.ts), a version number that all
+ * members support, is high enough.
  */
 import * as FeatureLevels from "../../node/FeatureLevels.js"
 import type { Runnable, Server } from "../commands/RedisCommand.js"

@@ -88,9 +88,9 @@ export class RedisOutput {
   }
 
   /**
-   * Called at the end of each turn of the connection (ConnectionTurns.ts). Writes all push
-   * messages, whether or not replies are pending, and sends the output. Returns false if the client
-   * reads push messages so slowly that its connection must be closed.
+   * Called at the end of `RedisConnection.turn`. Writes all push messages, whether or not replies
+   * are pending, and sends the output. Returns false if the client reads push messages so slowly
+   * that its connection must be closed.
    */
   flush(): boolean {
     this.writePushes(Infinity)

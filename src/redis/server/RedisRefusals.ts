@@ -19,7 +19,7 @@ export const NO_AUTHENTICATION = "NOAUTH Authentication required."
 export const REFUSALS: Readonly<Record<Refused["reason"], string>> = {
   NoLeader:
     "CLUSTERDOWN No Raft leader: an election is under way, or no majority of the members can be " +
-    "reached. Nothing was read or written: try again. If it lasts, start the members that are down",
+    "reached. Nothing was read or written. Try again. If this persists, start the stopped members",
   Overloaded: "TRYAGAIN Too many requests are waiting: this one was not executed; " +
     "try again, with fewer at once",
   Behind: "TRYAGAIN This node is behind the others and has not caught up in time: nothing was " +

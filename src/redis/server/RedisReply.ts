@@ -95,7 +95,7 @@ const writeAll = (
     case "Computed":
       return outcome.write(out)
     case undefined:
-      throw new Error("a reply is written before it is known")
+      throw new Error("tried to write a reply before the outcome of its request was known")
   }
 }
 

@@ -58,7 +58,7 @@ export interface Request {
    */
   keepsCaching: boolean
   /**
-   * Whether this request changes how later requests are handled. If so, these are parsed only after
+   * Whether this request changes how later requests are handled. If so, they are not parsed until
    * this request is answered.
    */
   readonly isBarrier: boolean
@@ -100,8 +100,8 @@ export const failed = (message: string, isNoAuth = true): Request =>
   of({ kind: "Local", isNoAuth, run: (_, out) => out.error(message) })
 
 /**
- * Writes the reply to a command such as PUBLISH: the number of receivers. The answer from the log
- * does not contain this number, because the answer is the same on every node.
+ * Writes the reply to a command such as PUBLISH: the number of receivers. The result of the log
+ * entry cannot contain this number, because that result must be the same on every node.
  */
 export const writeCount = (answer: Uint8Array, count: number | undefined, out: Writer): void =>
   answer[0] === EncodedReply.INTEGER ? out.integer(count ?? 0) : out.answer(answer)
@@ -109,7 +109,6 @@ export const writeCount = (answer: Uint8Array, count: number | undefined, out: W
 const writeReceivers: WriteLoggedReply = ({ answer }, { receivers }, out) =>
   writeCount(answer, receivers?.[0], out)
 
-/** Creates the request for a command. */
 export const make = (command: Runnable, words: Words): Request => {
   const { kind } = command
   const isNoAuth = command.flags.includes("no_auth")

@@ -262,8 +262,8 @@ const adviseOnce = (log: (message: string) => void): Server["advise"] => {
 /**
  * Returns a function to call for each new connection. While any client is connected, the server
  * checks ten times a second for a new leader, and samples the counters from which INFO computes
- * rates. It uses no `Schedule` of Effect, which would cost an idle node more than both tasks
- * together.
+ * rates. Effect's `Schedule` is not used: on an idle node, it would cost more CPU time than these
+ * two jobs.
  */
 const observerOf = (server: Server, fork: (effect: Effect.Effect<void>) => void): () => void => {
   const checkMaster = SwitchMaster.make(server)
@@ -331,7 +331,7 @@ const isSafe = ({ host, protectedMode = true }: Options, users: Users.Users): bo
 const unprotected = ({ host, port }: Options): RedisServerError =>
   new RedisServerError({
     reason: "Unprotected",
-    message: `other machines could connect to ${host} port ${port} without a password: set one ` +
+    message: `other machines could connect to ${host} port ${port} without a password. Set one ` +
       "(--requirepass-file, --users), listen on 127.0.0.1 only, or turn off protected mode if " +
       "the network is trusted (--protected-mode no)",
     cause: undefined
@@ -365,14 +365,14 @@ const toError = ({ host, port }: Options, cause: Error): RedisServerError =>
   codeOf(cause) === "EADDRINUSE"
     ? new RedisServerError({
       reason: "AddressInUse",
-      message: `port ${port} of ${host} is taken by another process: stop it, or choose another ` +
+      message: `port ${port} of ${host} is taken by another process. Stop it, or choose another ` +
         "port for Redis clients (0 takes any free one)",
       cause
     })
     : new RedisServerError({
       reason: "Listen",
       message:
-        `cannot listen for Redis clients on ${host} port ${port} (${cause.message}): choose ` +
+        `cannot listen for Redis clients on ${host} port ${port} (${cause.message}). Choose ` +
         "an address of this machine and a port that this user may open",
       cause
     })

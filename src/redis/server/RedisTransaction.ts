@@ -2,7 +2,7 @@
  * MULTI, EXEC and WATCH for one connection (https://redis.io/docs/latest/commands/multi/). The
  * queued commands become one log entry, so that no other command runs between them, even if the
  * leader changes. The entry contains the revisions of the watched keys, that is, the log indexes of
- * their last writes. If one of them has changed when the entry is applied, the transaction has no
+ * their last writes. If a revision has changed when the entry is applied, the transaction has no
  * effect. An absent key has no revision, so Watches.ts records whether it has been created.
  */
 import * as Command from "../../kv/Command.js"
@@ -39,8 +39,8 @@ const NOT_ALLOWED = "ERR Command not allowed inside a transaction"
 const NESTED = "ERR MULTI calls can not be nested"
 const WATCH_INSIDE = "ERR WATCH inside MULTI is not allowed"
 const ABORTED = "EXECABORT Transaction discarded because of previous errors."
-const TOO_LONG = `ERR the transaction is longer than ${Command.LIMIT_BYTES} bytes: ` +
-  "split it into several"
+const TOO_LONG = `ERR the transaction is longer than ${Command.LIMIT_BYTES} bytes. ` +
+  "Split it into several"
 
 /**
  * A queued command. `Logged`: enters the log as part of the transaction. `Local`: runs when the
@@ -70,9 +70,8 @@ interface StartedTask {
 interface Refusals {
   count: number
   /**
-   * Whether the client has pipelined the transaction, and EXEC was sent to the log before the
-   * queued commands were answered. If so, all of them are answered with QUEUED, and memory is
-   * checked once, for the whole transaction, when it is applied.
+   * Whether EXEC goes to the Raft log without waiting for earlier replies. Queued commands that are
+   * still unanswered then get QUEUED, and memory is checked when the transaction is applied.
    */
   isDecided: boolean
 }
@@ -108,7 +107,6 @@ export class RedisTransaction {
   /** Where `#watched` is registered; undefined until the first WATCH. */
   #watches: Watches | undefined
 
-  /** Ends all watches. */
   unwatchAll(): void {
     for (const watched of this.#watched.values()) this.#watches?.unwatch(watched)
     this.#watched.clear()

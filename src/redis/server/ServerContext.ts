@@ -39,8 +39,8 @@ export interface Shared {
   /** Read mode of a new connection. */
   readonly reads: ReadMode
   /**
-   * The buffer for replies. Used only by the connection that has its turn (ConnectionTurns.ts), and
-   * empty between turns.
+   * The buffer for replies. One connection at a time uses it, in `RedisConnection.turn`, and leaves
+   * it empty.
    */
   readonly out: Writer
   readonly turns: ConnectionTurns

@@ -7,7 +7,7 @@
 import { scheduler } from "../../live/ImmediateScheduler.js"
 import * as Background from "../../node/Background.js"
 
-/** Length of a slice. The work between two checks of the clock should take much less. */
+/** Length of a slice. The work between two calls of `isOver` should take much less time. */
 const SLICE_MILLIS = 2
 
 export class TimeSlices {

@@ -14,8 +14,8 @@ export class TransactionReads {
   readonly overwritten = new Set<Key>()
 
   /**
-   * Records which keys the next command of the transaction has read, or which keys in `read` it may
-   * have changed. Called when the reply to that command is written.
+   * Records the keys that one command of the transaction has read, or the keys in `read` that it
+   * may have changed. Called when the reply to that command is written.
    */
   call(words: Words, caching: ClientCaching): void {
     const command = CommandTable.find(words)

@@ -58,7 +58,7 @@ export class UnansweredRequests extends Pipeline<Waiting> {
    * requests may start.
    */
   #isExclusive = false
-  /** Number of unanswered reads that can only be executed when their replies are written. */
+  /** Number of unanswered reads that cannot be executed early, before a later write. */
   #inTurn = 0
   #keptBytes = 0
 

@@ -19,8 +19,8 @@ interface Group {
 export class Broadcasts {
   readonly #groups = new Map<Key, Group>()
   /**
-   * Number of prefixes of each length. A changed key is looked up by its own prefixes of these
-   * lengths instead of being compared with every tracked prefix.
+   * Number of prefixes of each length. A changed key is cut to each of these lengths and looked up,
+   * instead of being compared with every tracked prefix.
    */
   readonly #lengths = new Map<number, number>()
 

@@ -52,7 +52,6 @@ export interface Batch {
   isClosed: boolean
 }
 
-/** A batch of one notification. */
 export const single = (notice: Notice): Batch => ({ notices: [notice], isClosed: true })
 
 /** The channel in which RESP2 clients receive notifications. */
@@ -64,7 +63,7 @@ export class ClientCaching {
   mode: Mode | undefined
   /** Whether the client has sent CLIENT CACHING for its next command. */
   isCachingSet = false
-  /** Whether a notification was lost because the client of REDIRECT has disconnected. */
+  /** Whether a notification was lost because the REDIRECT target has disconnected. */
   isBroken = false
   #waiting: Array<Batch> = []
   /** Whether the connection is already scheduled to write the waiting batches. */
@@ -76,7 +75,7 @@ export class ClientCaching {
     this.client = client
   }
 
-  /** Whether the client is notified of the keys that it has read, and is still connected. */
+  /** Whether the client is still connected, and tracks the keys that it reads (no BCAST). */
   get isReader(): boolean {
     return this.mode !== undefined && this.mode.prefixes === undefined && !this.client.isClosed()
   }

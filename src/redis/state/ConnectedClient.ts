@@ -35,7 +35,6 @@ export interface Client {
   readonly address: () => string
   readonly localAddress: () => string
   readonly connectedAtMillis: number
-  /** Whether the client's connection is closed. */
   readonly isClosed: () => boolean
   /** When data last arrived from the client, in milliseconds since 1970. */
   lastReceivedAtMillis: number
@@ -75,8 +74,8 @@ export interface Client {
 }
 
 /**
- * The state of a new connection. The fields are listed, because with a spread V8 gives each client
- * an object shape of its own, which makes every request slower.
+ * The state of a new connection. The fields are listed one by one: with `...`, V8 would give each
+ * client its own object shape, which makes every request slower.
  */
 export const make = (
   socket: Socket,

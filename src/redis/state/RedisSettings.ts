@@ -18,7 +18,7 @@ const yesOrNo = (isEnabled: boolean): string => isEnabled ? "yes" : "no"
 /** Returned in place of a password: the node only knows its hash. */
 const HIDDEN = "(hidden)"
 
-const PASSWORDS_ARE_GIVEN = "passwords can only be set when a node starts: restart it with " +
+const PASSWORDS_ARE_GIVEN = "passwords can only be set when a node starts. Restart it with " +
   "--requirepass-file or --users"
 
 /**

@@ -1,9 +1,9 @@
 /**
  * The slowest requests of this node, as `SLOWLOG` returns them. The duration of a request runs from
  * when it was parsed to when its reply was written. It includes replication through the log,
- * because the client waited for that, too. RedisConnection.ts reads the clock when a turn of the
- * connection begins (ConnectionTurns.ts) and after each operation that may be slow, so that a fast
- * request costs only a subtraction.
+ * because the client waited for that, too. RedisConnection.ts reads the time only once per batch of
+ * requests and after each operation that may be slow, so that a fast request costs only a
+ * subtraction.
  */
 import * as Latin1 from "../../kv/bytes/Latin1.js"
 import * as Command from "../../kv/Command.js"

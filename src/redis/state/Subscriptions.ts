@@ -28,7 +28,6 @@ export const nothing = (): Subscribed => ({
   shard: new Set()
 })
 
-/** Whether the client has any subscription. */
 export const isSubscribed = ({ subscribed: { channel, pattern, shard } }: Client): boolean =>
   channel.size > 0 || pattern.size > 0 || shard.size > 0
 
@@ -95,7 +94,6 @@ export class Subscriptions {
     this.#others.set(kind, name, clients.size)
   }
 
-  /** Removes all subscriptions of the client. */
   removeAll(client: Client): void {
     for (const kind of ["channel", "pattern", "shard"] as const) {
       for (const name of client.subscribed[kind]) this.remove(client, kind, name)

@@ -9,8 +9,8 @@
  * One rule makes caching safe: if a reply does not show a change yet, the client must receive the
  * reply before the notification of the change. Otherwise it would cache the old value forever. So
  * the keys of a read are recorded when its reply is written, and the client is notified of later
- * changes in a later turn of its connection (ConnectionTurns.ts). A read that goes through the log
- * shows the state at its own log index, but its reply is written later. If a key changes in
+ * changes when its connection is next scheduled (ConnectionTurns.ts). A read that goes through the
+ * log shows the state at its own log index, but its reply is written later. If a key changes in
  * between, the client is notified directly after the reply.
  */
 import type { Key } from "../../kv/Key.js"
@@ -37,8 +37,8 @@ const unknown = (): Change => ({ index: Infinity, writer: undefined })
 export const READ_AT_ONCE_LIMIT = 10_000
 
 /**
- * Whether the client has read more than `READ_AT_ONCE_LIMIT` keys at once. If so, it is notified as
- * if all keys had changed.
+ * Whether the client has read more than `READ_AT_ONCE_LIMIT` keys at once. If so, this function
+ * notifies the client as if all keys had changed.
  */
 const hasReadTooMuch = (caching: ClientCaching, count: number): boolean => {
   if (count <= READ_AT_ONCE_LIMIT) return false
@@ -67,8 +67,8 @@ export class Tracking implements Observer {
   }
 
   /**
-   * The maximum number of tracked keys. Lowering it removes the keys beyond it, without waiting for
-   * the next read.
+   * The maximum number of tracked keys. Lowering the maximum removes the excess keys without
+   * waiting for the next read.
    */
   readonly setting: Setting = Settings.integer(
     "tracking-table-max-keys",
@@ -114,7 +114,6 @@ export class Tracking implements Observer {
     caching.isBroken = false
   }
 
-  /** Disables tracking for the client. */
   stop({ caching }: Client): void {
     if (caching === undefined) return
     for (const prefix of caching.mode?.prefixes ?? []) this.#broadcasts.leave(caching, prefix)

@@ -41,7 +41,7 @@ export const make = (hashes: Hashes): Effect.Effect<Users> =>
 
 /**
  * The users with these hashes. For an unknown name, the password is compared with `dummyHash`, the
- * hash of a random password, so that this takes as long as for a known name.
+ * hash of a random password, so that the check takes as long as for a known name.
  */
 const withPasswords = (hashes: Hashes, dummyHash: PasswordHash.PasswordHash): Users => {
   const key = Crypto.randomBytes(HMAC_KEY_BYTES)

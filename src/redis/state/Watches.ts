@@ -1,7 +1,7 @@
 /**
- * Records whether a watched key that did not exist has been created. This is necessary because an
- * absent key has no revision: if the key is created and deleted again, its revision does not show
- * that. For all other watched keys, the revision shows whether they have changed.
+ * Records whether an absent key is created while a client watches it. An absent key has no revision
+ * (log index of its last write), so a creation followed by a deletion would go unnoticed. For all
+ * other watched keys, the revision shows whether they have changed.
  *
  * After EXEC has arrived, changes need not be recorded, because the client can read nothing more
  * before the transaction is applied. If another client creates the key and deletes it again in this
@@ -49,8 +49,8 @@ export class Watches implements Observer {
 
   readonly touched = (key: Key): void => {
     const all = this.#absent.get(key)
-    // Ignore deletions. An absent key can be deleted, too: if it had expired before the watch
-    // began, the store may remove it only now.
+    // Ignore deletions. A key that expired before the watch began counts as absent, but the store
+    // may delete it later.
     if (all === undefined || this.#store.get(key) === undefined) return
     for (const watched of all) watched.wasCreated = true
     this.#drop(key)

@@ -46,7 +46,7 @@ describe("a client of a server with passwords", () => {
       expect(replies).toBe(
         "+OK\r\n*2\r\n$11\r\nrequirepass\r\n$8\r\n(hidden)\r\n" +
           "-ERR CONFIG SET failed (possibly related to argument 'requirepass') - passwords can " +
-          "only be set when a node starts: restart it with --requirepass-file or --users\r\n"
+          "only be set when a node starts. Restart it with --requirepass-file or --users\r\n"
       )
     }))
 

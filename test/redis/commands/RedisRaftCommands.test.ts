@@ -97,7 +97,7 @@ describe("RAFT", () => {
         return said("n9")
       }
       expect(yield* failed("NoVoter"))
-        .toBe("ERR n9 is not a voting member: choose one of n1, n2, n3")
+        .toBe("ERR n9 is not a voting member. Choose one of n1, n2, n3")
       expect(yield* failed("AlreadyLeads")).toBe("ERR n9 is already the leader")
       expect(yield* failed("UnderWay")).toMatch(/^TRYAGAIN /)
       for (const why of ["NobodyElse", "Unreachable", "TimedOut", "OtherLeader"] as const) {

@@ -127,7 +127,7 @@ describe("a client of the Redis server", () => {
       expect(replies).toBe(
         "-ERR string exceeds maximum allowed size (proto-max-bulk-len)\r\n+OK\r\n" +
           `:${Command.VALUE_LIMIT_BYTES}\r\n` +
-          `-ERR the key is longer than ${Key.LIMIT_BYTES} bytes: use a shorter one\r\n`
+          `-ERR the key is longer than ${Key.LIMIT_BYTES} bytes. Use a shorter one\r\n`
       )
     }))
 
@@ -430,7 +430,7 @@ describe("the Redis server", () => {
       const error = yield* Effect.flip(serve({ port: where.port }))
       expect(error.reason).toBe("AddressInUse")
       expect(error.message).toBe(
-        `port ${where.port} of 127.0.0.1 is taken by another process: stop it, or choose another ` +
+        `port ${where.port} of 127.0.0.1 is taken by another process. Stop it, or choose another ` +
           "port for Redis clients (0 takes any free one)"
       )
     }))
@@ -439,7 +439,7 @@ describe("the Redis server", () => {
     Effect.gen(function*() {
       const error = yield* Effect.flip(serve({ host: "192.0.2.1", protectedMode: false }))
       expect(error.reason).toBe("Listen")
-      expect(error.message).toContain("choose an address of this machine")
+      expect(error.message).toContain("Choose an address of this machine")
     }))
 
   it.live("answers the requests that it has received before it closes", () =>
