@@ -1,6 +1,6 @@
 /**
  * Keeps a list of the entries of a collection in memory, so that a store finds its work without
- * reading every key of the cache. Each use reads only the changes since the previous one.
+ * reading every key of the cache. Each listing reads only the changes since the previous one.
  */
 import { Effect, Stream } from "effect"
 import type { Change } from "../cache/Keys.js"
@@ -53,7 +53,7 @@ export const make = <V, A>(
         return true
       case "Set": {
         const summary = summarize(change.value)
-        // Delete the entry first: otherwise the map would keep its old place in the order.
+        // Delete the entry first: otherwise it would keep its old position in the map.
         listed.delete(change.key)
         if (summary !== undefined) listed.set(change.key, { summary, revision: change.revision })
         return true

@@ -20,7 +20,7 @@ import * as Listing from "./Listing.js"
  * ```
  */
 export interface MessageStoreOptions {
-  /** What the keys in the cache begin with. All runners of a cluster use the same prefix. */
+  /** The prefix of the keys in the cache. All runners of a cluster use the same prefix. */
   readonly prefix: string
   /**
    * How long a request is kept after its last reply. During this time, a new request with the same

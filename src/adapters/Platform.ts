@@ -18,7 +18,7 @@ import * as RaftCache from "../cache/RaftCache.js"
  * ```
  */
 export interface StoreOptions {
-  /** What the keys in the cache begin with. Clearing the store deletes all such keys. */
+  /** The prefix of the keys in the cache. Clearing the store deletes all such keys. */
   readonly prefix: string
 }
 

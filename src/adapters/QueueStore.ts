@@ -19,7 +19,7 @@ import * as Listing from "./Listing.js"
  * ```
  */
 export interface QueueStoreOptions {
-  /** What the keys in the cache begin with. */
+  /** The prefix of the keys in the cache. */
   readonly prefix: string
   /**
    * How long the id of a finished element is remembered, if the application has chosen the id.
@@ -35,8 +35,8 @@ const Item = Schema.Struct({
 })
 
 /**
- * Interval at which a caller that waits for an element searches again. If a process dies while it
- * works on an element, its lease ends, but no write wakes the waiting callers.
+ * Interval at which waiting callers poll for an element. If a process dies while it works on an
+ * element, its lease ends, but no write wakes the waiting callers.
  */
 const POLL_MILLIS = 5_000
 
@@ -71,8 +71,7 @@ interface Claimed {
 const claim = (keys: Keys, id: string) =>
   Effect.gen(function*() {
     const name = keys.lease(id)
-    // First read the holders from this node's own copy, which costs little: a request for a lease
-    // is a write.
+    // First check for holders with a cheap local read, because requesting a lease is a write.
     const holders = yield* RaftCache.withRequestOptions({ reads: "stale" })(Lease.holders(name))
     if (holders.length > 0) return Option.none()
     const lease = yield* Lease.acquireIfFree(name)
@@ -114,7 +113,7 @@ const settle = (
     end,
     ({ message }) =>
       Effect.logWarning(
-        `Could not store that the work on ${keys.lease(claimed.id)} has ended: ${message}`
+        `Could not record the outcome of the queue element ${keys.lease(claimed.id)}: ${message}`
       )
   )
 }

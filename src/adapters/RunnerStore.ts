@@ -18,11 +18,11 @@ import * as Listing from "./Listing.js"
  * ```
  */
 export interface RunnerStoreOptions {
-  /** What the keys in the cache begin with. All runners of a cluster use the same prefix. */
+  /** The prefix of the keys in the cache. All runners of a cluster use the same prefix. */
   readonly prefix: string
   /**
    * How long the shards of a runner stay locked after it has died. If you set this, use the value
-   * of `shardLockExpiration` in Effect Cluster's `ShardingConfig`. Default 35 seconds, as there.
+   * of `shardLockExpiration` in Effect Cluster's `ShardingConfig`. Both default to 35 seconds.
    */
   readonly shardLockExpiration?: Duration.DurationInput | undefined
 }
@@ -65,7 +65,7 @@ const makeLocks = (options: { readonly nameOf: (shard: string) => string } & Lea
           return true
         })
       )
-    /** Locks the shards that are free. If a request fails, none of them stays locked. */
+    /** Locks the shards that are free. If one request fails, the new locks are released. */
     const acquireFree = (shards: ReadonlyArray<string>) => {
       const wanted = shards.filter((shard) => !held.has(shard))
       return Effect.forEach(wanted, acquire, { concurrency: "unbounded", discard: true }).pipe(

@@ -73,7 +73,7 @@ export const set = (
   Either.gen(function*() {
     const [checked, bytes, millis] = [yield* key(name), yield* value(given), yield* ttlMillis(ttl)]
     if (keepTtl === true && ttl !== undefined) {
-      return yield* invalid("ttl and keepTtl: a write sets the TTL or keeps it, not both")
+      return yield* invalid("the options ttl and keepTtl cannot be used together")
     }
     if (millis === 0) return Command.words("del", checked)
     const request = Command.words("set", checked, bytes)

@@ -6,7 +6,7 @@ import type { Refused } from "../node/Node.js"
 
 /**
  * The request was not carried out: there is no leader, too many requests are waiting, the node is
- * behind the others or stopping, or the cache has reached its memory limit. Try again later.
+ * lagging or stopping, or the cache has reached its memory limit. Try again later.
  *
  * ```ts
  * const name = cache.get("user:1").pipe(
@@ -96,12 +96,12 @@ export class Undecodable extends Data.TaggedError("Undecodable")<{
 }> {}
 
 const why: Record<Unavailable["reason"], string> = {
-  NoLeader: "no leader was found in time: check that a majority of the nodes runs and is reachable",
-  Overloaded: "too many requests are waiting: try again later",
-  Behind: "this node is behind the others and has not caught up in time: ask another node",
-  Stopping: "this node is stopping: ask another node",
+  NoLeader: "no leader was found in time. Check that a majority of the nodes runs and is reachable",
+  Overloaded: "too many requests are waiting. Try again later",
+  Behind: "this node is behind the leader and has not caught up in time. Ask another node",
+  Stopping: "this node is stopping. Ask another node",
   OutOfMemory:
-    "the memory limit is reached, and no key can be evicted: delete keys, or raise the limit"
+    "the memory limit is reached, and no key can be evicted. Delete keys, or raise the limit"
 }
 
 export const unavailable = ({ reason }: Pick<Unavailable, "reason">): Unavailable =>

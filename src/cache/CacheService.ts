@@ -211,8 +211,8 @@ export interface Service {
    * is sent again, but the change is made at most once. Added nodes are learners until they have
    * caught up, and then become voters automatically.
    *
-   * Returns the `Membership.index` from which on the change is in effect. Fails with `Invalid` if
-   * the change was refused; the members are then unchanged, and `message` says why.
+   * Returns the `Membership.index` at which the change takes effect. Fails with `Invalid` if the
+   * change was refused; the members are then unchanged, and `message` says why.
    */
   readonly changeMembers: (change: MembersChange) => Effect.Effect<Membership["index"], WriteError>
   /**
@@ -220,10 +220,7 @@ export interface Service {
    * which has then stopped.
    */
   readonly stopped: Effect.Effect<never, StorageError | Removed>
-  /**
-   * The node, for the functions of this package. These functions do not work with a service without
-   * this field.
-   */
+  /** The node. Functions of this package, such as `getMany`, need this field. */
   readonly [node]?: unknown
 }
 

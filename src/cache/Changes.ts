@@ -26,7 +26,7 @@ import * as Requests from "./Requests.js"
 export type Position = string
 
 /**
- * A change of a key, or a mark in the stream of changes.
+ * A change of a key (`Set`, `Removed`), or a message about the stream itself (`Reset`, `Synced`).
  *
  * ```ts
  * const isLost = (change: Keys.Change): boolean =>
@@ -35,8 +35,8 @@ export type Position = string
  */
 export type Change<A = Uint8Array> =
   /**
-   * Forget all keys. Every key that exists follows as a `Set`, in no order, before the next
-   * `Synced`.
+   * The reader must forget all keys. Every key that exists follows as a `Set`, in no order, before
+   * the next `Synced`.
    */
   | { readonly _tag: "Reset" }
   | {
@@ -47,8 +47,8 @@ export type Change<A = Uint8Array> =
   }
   | { readonly _tag: "Removed"; readonly key: string; readonly reason: Removal }
   /**
-   * Everything up to `revision` was delivered: a copy that applies all changes now equals the
-   * cache. Pass `position` as `after` to continue from here.
+   * All changes up to `revision` were delivered, so a copy that has applied them equals the cache.
+   * Pass `position` as `after` to continue from here.
    */
   | { readonly _tag: "Synced"; readonly revision: Revision; readonly position: Position }
 

@@ -88,8 +88,8 @@ export interface Collection<A> {
   /** Deletes a key. Returns whether it existed. */
   readonly delete: (key: string) => Effect.Effect<boolean, WriteError, RaftCache>
   /**
-   * Returns the value and sets its TTL to `ttl`, by default to the TTL of the collection. If the
-   * collection has none either, the TTL stays as it is.
+   * Returns the value and sets its TTL to `ttl`, by default to the TTL of the collection. If
+   * neither is set, the key keeps its TTL.
    */
   readonly getAndTouch: (
     key: string,

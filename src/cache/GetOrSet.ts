@@ -54,8 +54,8 @@ export interface Codec<A> {
 }
 
 /**
- * Stores a computed value, but only if this process still holds the claim of the key: the lease to
- * compute its value (kv/leases/Leases.ts). Fails only if an argument is invalid. Other errors are
+ * Stores a computed value, but only if this process still holds the lease to compute it (the
+ * "claim", see kv/leases/Leases.ts). Fails only if an argument is invalid. Other errors are
  * ignored, because `getOrSet` returns the value even if it could not be stored.
  */
 const fill = (
@@ -126,7 +126,7 @@ const plain: Codec<string> = { encode: Either.right, decode: Option.some }
  * Returns the value of a key. If there is none, runs `make`, stores the result and returns it.
  * Normally one caller in the cluster runs `make`, and all others wait for its result. If the `make`
  * of that caller fails, dies or is interrupted, the next caller runs its own `make`. So a caller
- * never gets an error of the `make` of another caller.
+ * never gets another caller's error.
  *
  * If the key is written or deleted in the meantime, the result is returned but not stored. So
  * whenever you change the data from which the value is computed, delete the key afterwards.

@@ -20,7 +20,7 @@ const decoder = new TextDecoder()
 /** The value of a key as text. */
 export const textOf = ({ value }: Pick<Entry, "value">): string => decoder.decode(value)
 
-/** Converts what `Store.read` found at the key `name`. Fails if the key holds no string. */
+/** Converts a result of `Store.read` to an `Entry`. Fails if the value is not a string. */
 export const entryOf = (
   name: string,
   stored: Stored | undefined

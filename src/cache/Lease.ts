@@ -128,7 +128,7 @@ const errorOf = (refusal: Refusal): Unavailable | undefined => {
     case "Failed":
       return new Unavailable({
         reason: "Overloaded",
-        message: `${refusal.message.replace(/^ERR /, "")}: release some leases, or try again later`
+        message: `${refusal.message.replace(/^ERR /, "")}. Release some leases, or try again later`
       })
   }
 }
@@ -172,11 +172,11 @@ const lossOf = (lease: string, token: number, node: Requests.Requests["node"]): 
     lease,
     token,
     message: `${node.status().id} does not hold the lease ${lease} any more, because it was ` +
-      "released or could not be renewed in time: take it again"
+      "released or could not be renewed in time. Acquire it again"
   })
 
 /**
- * What a transaction needs to know of the lease that it depends on.
+ * Describes the lease that a transaction depends on.
  *
  * @internal
  */
@@ -192,7 +192,8 @@ export const guardOf = ({ name, token }: Grant, { node }: Requests.Requests) => 
  *
  * A process that does not run for a while, because of SIGSTOP, a suspended machine or a long
  * synchronous loop, learns late that it has lost the lease. `RaftCache.transaction` with the option
- * `lease` is safe then, and so is a system that refuses a token lower than the highest it has seen.
+ * `lease` is safe even then. So is an external system that refuses a fencing token lower than the
+ * highest it has seen.
  *
  * ```ts
  * const lease = yield* Lease.acquire("report")
@@ -226,8 +227,8 @@ export const acquireIfFree = (
   Effect.flatMap(Requests.ofService, (requests) => request(requests, name, options, "IfFree"))
 
 /**
- * Waits for a lease, and works while it is held. If the lease is lost, the work is interrupted, and
- * the effect fails with `LeaseLost`.
+ * Waits for a lease, and runs `work` while holding it. If the lease is lost, the work is
+ * interrupted, and the effect fails with `LeaseLost`.
  *
  * ```ts
  * const nightly = Lease.hold("report", ({ token }) => write(report, token))

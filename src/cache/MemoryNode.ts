@@ -40,7 +40,7 @@ export const clock: Effect.Effect<Clock.Clock> = Effect.map(
   (dated) => clockOf(() => dated.unsafeCurrentTimeMillis())
 )
 
-/** Runs a node with the clock `clock`. */
+/** Runs a node with the `clock` defined above. */
 export const run = (settings: NodeProgram.Options) =>
   Effect.flatMap(clock, (own) => Effect.withClock(NodeProgram.make(settings), own))
 

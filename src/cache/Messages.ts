@@ -30,8 +30,8 @@ export interface Channel<A, R = never> {
    * messages are about.
    *
    * The stream fails with `MessagesLost` if it is read so slowly that 10,000 messages or 16 million
-   * characters wait, or if the node was away for so long that it receives a snapshot instead of the
-   * messages. It fails with `Unavailable` when the node stops.
+   * characters are queued, or if the node falls so far behind that it receives a snapshot instead
+   * of the messages. It fails with `Unavailable` when the node stops.
    */
   readonly subscribe: Effect.Effect<
     Stream.Stream<A, Unavailable | MessagesLost, R>,
@@ -64,7 +64,7 @@ const subscribe = (name: string): Channel<string>["subscribe"] =>
       published: ({ channel, payload, reach }) => {
         if (reach !== "channel" || !isSame(channel, wanted)) return
         if (waiting >= WAITING_LIMIT || length > WAITING_LENGTH) {
-          return fail(`the subscriber of ${name} is too slow: subscribe again`)
+          return fail(`messages of the channel ${name} were read too slowly. Subscribe again`)
         }
         const text = decoder.decode(payload)
         waiting++
@@ -72,7 +72,7 @@ const subscribe = (name: string): Channel<string>["subscribe"] =>
         mailbox.unsafeOffer(text)
       },
       notified: () => {},
-      skipped: () => fail(`this node has missed messages of the channel ${name}: subscribe again`)
+      skipped: () => fail(`this node has missed messages of the channel ${name}. Subscribe again`)
     }
     yield* Effect.acquireRelease(
       Effect.sync(() => store.listeners.add(listener)),
@@ -124,7 +124,7 @@ export function channel<A, I, R>(
   if (schema === undefined) return plain
   const skip = (error: ParseResult.ParseError) =>
     Effect.as(
-      Effect.logWarning(`A message in ${name} was skipped: ${error.message}`),
+      Effect.logWarning(`Skipped an invalid message in the channel ${name}: ${error.message}`),
       Option.none()
     )
   const json = Schema.parseJson(schema)

@@ -27,8 +27,8 @@ export interface World {
 }
 
 /**
- * The storage in the data folder. A new folder belongs to the cluster of `peers`. If the node joins
- * an existing cluster, the folder belongs to that cluster, which is asked for its id.
+ * The storage in the data folder. A new folder gets its cluster id from `peers` or, with `join`,
+ * from the cluster that the node joins.
  */
 const storageOf = (
   data: string,

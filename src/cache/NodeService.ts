@@ -35,7 +35,7 @@ const changeMembers =
             return resume(
               new UnknownOutcome({
                 message:
-                  "no answer in time, so the members may or may not have been changed: list them"
+                  "the membership change timed out, and may or may not take effect. Check `members`"
               })
             )
         }

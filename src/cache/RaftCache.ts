@@ -193,8 +193,8 @@ export const layerConfig = (
   Layer.unwrapEffect(Effect.map(Config.unwrap(options), (unwrapped) => layer(unwrapped)))
 
 /**
- * Runs an application until it is interrupted. Closes the application before the node, so that it
- * can use the cache to the end. Fails if the node stops, because its disk has failed or the cluster
+ * Runs an application until it is interrupted. Closes the application before the node, so that its
+ * finalizers can use the cache. Fails if the node stops, because its disk has failed or the cluster
  * has removed it.
  *
  * ```ts
@@ -223,8 +223,8 @@ export const launch = <A, E, R>(
  * ```
  */
 export const layerMemory: Layer.Layer<Services> = Layer.suspend(() =>
-  // Leave out `LeaderWatch`, which checks several times a second whether there is a leader. When a
-  // test moves its clock by an hour, all checks of this hour would run.
+  // Leave out `LeaderWatch`, which checks several times a second whether there is a leader. A test
+  // that advances its clock by an hour would run an hour's worth of checks.
   Layer.orDie(assemble(
     NodeOptions.defaults,
     MemoryNode.ports,

@@ -87,10 +87,7 @@ export interface Requests {
   readonly store: Store
   /** The layer's `requestTimeout`. */
   readonly timeoutMillis: number
-  /**
-   * A transaction holds this semaphore while it is repeated, so that only one is repeated at a
-   * time.
-   */
+  /** Lets only one transaction at a time retry after a conflict. */
   readonly repeating: Effect.Semaphore
   /** The leases of this process. */
   readonly leases: LeaseKeeper.LeaseKeeper
@@ -122,8 +119,8 @@ const within = <A, E, E2>(
     : Effect.timeoutFail(request, { duration: timeout, onTimeout })
 
 /**
- * Replicates a command, with the time limit of the calling effect. `applied` converts its outcome
- * as soon as this node has applied it.
+ * Replicates a command, with the time limit of the calling effect. `applied` converts the outcome
+ * as soon as this node has applied the command.
  */
 export const replicate = <A>(
   node: Node["Type"],
@@ -217,7 +214,6 @@ const whenSupported = (
     }
   })
 
-/** The requests of a node whose clock is `clock`. */
 export const make = (
   node: Node["Type"],
   store: Store,
@@ -246,8 +242,8 @@ export const ofService: Effect.Effect<Requests, never, CacheService.RaftCache> =
     const requests = service[CacheService.node] as Requests | undefined
     return requests === undefined
       ? Effect.dieMessage(
-        "this function needs a node, and the RaftCache service, which was made for a test, has " +
-          "none: provide RaftCache.layerMemory instead"
+        "this function needs a running node, but the RaftCache service is a mock. " +
+          "Provide RaftCache.layerMemory instead"
       )
       : Effect.succeed(requests)
   }

@@ -196,8 +196,8 @@ const attempt = <A, E>(
     return answer._tag === "List" ? Option.some(value) : Option.none()
   })
 
-const CONFLICTS = "other requests have changed the keys of the transaction each time that it was " +
-  "tried: divide the data among more keys, or try again later"
+const CONFLICTS = "the transaction timed out, because other requests changed its keys during " +
+  "every attempt. Divide the data among more keys, or try again later"
 
 /**
  * Carries out all writes of `body`, or none, as if no other request came between its reads and its
@@ -239,7 +239,7 @@ export function transaction<A, E>(
     const endsAtMillis = (yield* Clock.currentTimeMillis) + requests.timeoutMillis
     const first = yield* attempt(requests, body, guard)
     if (Option.isSome(first)) return first.value
-    // Repeat one at a time, because transactions that are repeated together conflict again.
+    // Retry one transaction at a time, because concurrent retries would conflict again.
     return yield* requests.repeating.withPermits(1)(Effect.gen(function*() {
       while ((yield* Clock.currentTimeMillis) < endsAtMillis) {
         // Read without waiting: this node has applied the log entry of the previous attempt. So it

@@ -141,7 +141,7 @@ export const ttl = (
     return yield* read((store) => {
       const record = store.find(checked)
       if (record === undefined) return Option.none()
-      // Use the later of both times, because the log's clock stands still while nothing is written.
+      // Use this node's time if it is later: the store's time advances only with log entries.
       const nowMillis = Math.max(store.timeMillis, clock.unsafeCurrentTimeMillis())
       const { expiresAtMillis = Infinity } = record
       return Option.some(Duration.millis(Math.max(0, expiresAtMillis - nowMillis)))

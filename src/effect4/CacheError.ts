@@ -6,7 +6,6 @@ import { Data, Effect } from "effect-4"
 import { RaftCacheError } from "../promise/index.js"
 import type { Code } from "../promise/index.js"
 
-/** The field that all errors have. */
 interface Fields {
   readonly message: string
 }
@@ -17,7 +16,7 @@ interface Reasoned extends Fields {
 
 /**
  * The request was not carried out: there is no leader, too many requests are waiting, the node is
- * behind the others or stopping, or the cache has reached its memory limit. Try again later.
+ * lagging or stopping, or the cache has reached its memory limit. Try again later.
  *
  * ```ts
  * const name = cache.get("user:1").pipe(
@@ -167,7 +166,7 @@ export type Errors = { readonly [Key in Code]: InstanceType<typeof classes[Key]>
 
 /**
  * Converts an error of `raftcache/promise` to an instance of the class for its code. `C` are the
- * codes that the error can have. They are the same as the tags of the errors for Effect 3.
+ * codes that the error can have. The codes equal the `_tag`s of the Effect 3 errors.
  */
 export const of = <C extends Code>(error: RaftCacheError) => {
   const { cause, code, key, lease, message, reason, token } = error

@@ -1,5 +1,5 @@
 /**
- * The service `RaftCache` for Effect 4. It has the same members as the service for Effect 3
+ * The service `RaftCache` for Effect 4. It has the same fields as the service for Effect 3
  * (cache/CacheService.ts).
  */
 import { Context } from "effect-4"
@@ -100,10 +100,7 @@ export interface Service {
   readonly changeMembers: (change: MembersChange) => Effect.Effect<number, WriteError>
   /** Never succeeds. Fails when the disk fails or the cluster has removed this node. */
   readonly stopped: Effect.Effect<never, StorageError | Removed>
-  /**
-   * The node, for the functions of this package. These functions do not work with a service without
-   * this field.
-   */
+  /** The node. Functions of this package, such as `getMany`, need this field. */
   readonly [node]?: unknown
 }
 

@@ -101,8 +101,8 @@ export const cache: Effect.Effect<PromiseCache, never, RaftCache> = Effect.flatM
     return found === undefined
       ? Effect.die(
         new Error(
-          "this function needs a node, and the RaftCache service, which was made for a test, has " +
-            "none: provide RaftCache.layerMemory instead"
+          "this function needs a running node, but the RaftCache service is a mock. " +
+            "Provide RaftCache.layerMemory instead"
         )
       )
       : Effect.succeed(found)

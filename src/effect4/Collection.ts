@@ -25,7 +25,7 @@ import type { Transaction } from "./Transaction.js"
  * ```
  */
 export interface CollectionOptions<A> {
-  /** What the keys in the cache begin with, such as `"session:"`. */
+  /** The prefix of the keys in the cache, such as `"session:"`. */
   readonly prefix: string
   /** TTL of values that are written without one. Default infinite. */
   readonly ttl?: Duration.Input | undefined
@@ -76,8 +76,8 @@ export interface Collection<A> {
   /** Deletes a key. Returns whether it existed. */
   readonly delete: (key: string) => Effect.Effect<boolean, WriteError, RaftCache>
   /**
-   * Returns the value and sets its TTL to `ttl`, by default to the TTL of the collection. If the
-   * collection has none either, the TTL stays as it is.
+   * Returns the value and sets its TTL to `ttl`, by default to the TTL of the collection. If
+   * neither is set, the key keeps its TTL.
    */
   readonly getAndTouch: (
     key: string,

@@ -1,6 +1,4 @@
-/**
- * Transactions for Effect 4, whose function returns a `Result`.
- */
+/** Transactions for Effect 4. The function of a transaction returns a `Result`. */
 import { Duration, Effect, Option, Result } from "effect-4"
 import type {
   Entry,
@@ -60,7 +58,7 @@ export const promised = (tx: Transaction): Behind => {
   const found = behind.get(tx)
   if (found === undefined) {
     throw new TypeError(
-      "this is no transaction: pass the object that the transaction's function receives"
+      "the argument is not a transaction. Pass the object that `transaction` provides"
     )
   }
   return found

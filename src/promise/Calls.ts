@@ -72,8 +72,7 @@ export const run = async <A, R>(
   const exit = await Runtime.runPromiseExit(runtime)(effect, signal === undefined ? {} : { signal })
   if (Exit.isSuccess(exit)) return exit.value
   if (Cause.isInterruptedOnly(exit.cause)) signal?.throwIfAborted()
-  // Create the error after the `await`, so that its stack trace names the function that awaits the
-  // call.
+  // Create the error after the `await`, so that its stack trace includes the awaiting caller.
   throw errorOf(exit.cause)
 }
 

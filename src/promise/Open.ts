@@ -87,7 +87,7 @@ const consoleLog: NonNullable<Options["log"]> = (level, message) => {
   if (level === "warn" || level === "error") console[level](`raftcache: ${message}`)
 }
 
-/** Passes the log of the node to a function. */
+/** Passes the node's log messages to `log`. */
 const logTo = (log: NonNullable<Options["log"]>): Layer.Layer<never> => {
   const logger = Logger.make<unknown, void>(({ logLevel, message }) => {
     const text = Array.isArray(message) ? message.join(" ") : String(message)

@@ -18,7 +18,7 @@ export interface JoinOptions {
   readonly at: string
   /** `host:port` at which the other members reach this node. */
   readonly listen: string
-  /** Id of a lost member that this node replaces. It is removed when this node becomes a voter. */
+  /** Id of a lost member, which is removed when this node becomes a voter in its place. */
   readonly replaces?: string | undefined
   /** User and password for the member at `at`, if the cluster has users. */
   readonly credentials?: { readonly user: string; readonly password: string } | undefined
@@ -42,7 +42,7 @@ export interface RedisOptions {
 }
 
 /**
- * The level of a message in the log.
+ * The severity of a log message.
  *
  * ```ts
  * const isProblem = (level: LogLevel): boolean => level === "warn" || level === "error"
@@ -96,7 +96,7 @@ export interface Options {
    */
   readonly redis?: RedisOptions | undefined
   /**
-   * Receives the log of the node. Default: warnings and errors are printed on the console.
+   * Receives the node's log messages. Default: warnings and errors are printed on the console.
    *
    * ```ts
    * const cache = await open({ ...options, log: (level, text) => logger[level](text) })

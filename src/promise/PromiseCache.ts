@@ -31,7 +31,7 @@ export interface Transaction {
   get(key: string): string | undefined
   /** Returns a key's value, and its revision before the transaction. */
   getEntry(key: string): Entry | undefined
-  /** Returns the remaining milliseconds: `Infinity` if the key does not expire. */
+  /** Returns the remaining TTL in milliseconds: `Infinity` if the key does not expire. */
   ttl(key: string): number | undefined
   set(key: string, value: Value, options?: WriteOption): void
   delete(key: string): void
@@ -57,8 +57,8 @@ export interface CollectionOptions<A> {
   /** The schemas of earlier versions, by version. They convert earlier values to `A`. */
   readonly older?: { readonly [version: number]: Schema<A> } | undefined
   /**
-   * The version in which values are written. Default `version`. Set an earlier version while
-   * processes still run that do not know the newest.
+   * The version in which values are written. Default `version`. Set an earlier version as long as
+   * some processes do not know the newest.
    */
   readonly write?: number | undefined
 }
@@ -73,8 +73,8 @@ export interface CollectionOptions<A> {
  */
 export type Change<A = Uint8Array> =
   /**
-   * Forget all keys that were received before. Every key that exists follows as `Set`, in no order,
-   * and then `Synced`.
+   * The reader must forget all keys. Every key that exists follows as `Set`, in no order, and then
+   * `Synced`.
    */
   | { readonly _tag: "Reset" }
   | { readonly _tag: "Set"; readonly key: string; readonly value: A; readonly revision: number }

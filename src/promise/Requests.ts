@@ -41,7 +41,7 @@ export type ReadMode = "linearizable" | "lease" | "stale"
  */
 export interface Entry {
   readonly value: Uint8Array
-  /** The position in the log of the last write to the key or to its TTL. */
+  /** The Raft log index of the last write to the key or to its TTL. */
   readonly revision: number
 }
 

@@ -32,7 +32,7 @@ const validate = <A>(schema: Standard<A>, data: unknown): { value: A } | string 
   if (result instanceof Promise) {
     // Prevent an unhandled rejection: the result of this promise is not used.
     result.catch(() => {})
-    return "the schema validates asynchronously: use one that validates synchronously"
+    return "the schema validates asynchronously, but only synchronous schemas are supported"
   }
   return result.issues === undefined ? { value: result.value as A } : describe(result)
 }
@@ -55,9 +55,9 @@ const dataOf = <A>(schema: Standard<A>, value: A): { value: unknown } | string =
 }
 
 /**
- * Converts a schema to one of Effect. Before a value is written, its JSON data are validated in the
- * same way as when they are read. So a value that JSON cannot represent is refused when it is
- * written, and not later when it is read.
+ * Converts a Standard Schema to an Effect schema. Before a value is written, its JSON data are
+ * validated in the same way as when they are read. So a value that JSON cannot represent is refused
+ * when it is written, and not later when it is read.
  */
 export const toEffect = <A>(schema: Standard<A>): SchemaOf<A> => {
   const convert = <B>(found: { value: B } | string, ast: SchemaAST.AST, given: unknown) =>

@@ -19,7 +19,7 @@ export const ofPromised = (tx: Promised): Transactions.Transaction => {
   const found = behind.get(tx)
   if (found === undefined) {
     throw new TypeError(
-      "this is no transaction: pass the object that the transaction's function receives"
+      "the argument is not a transaction. Pass the object that `transaction` provides"
     )
   }
   return found
@@ -43,7 +43,7 @@ const isPromise = (result: unknown): result is Promise<unknown> =>
   typeof result === "object" && result !== null && "then" in result
 
 const ASYNCHRONOUS = "the function of a transaction returned a promise, but it must be " +
-  "synchronous: wait for other systems before or after the transaction"
+  "synchronous. Wait for other systems before or after the transaction"
 
 export const make = ({ run }: Calls): RaftCache["transaction"] => (body, options) =>
   run(

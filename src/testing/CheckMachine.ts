@@ -10,8 +10,8 @@ export interface CheckOptions<State, Command> {
   /** What must hold for the state of every replica, after every event. */
   readonly invariants: { readonly [name: string]: (state: State) => boolean }
   /**
-   * Draws a command. `draw(n)` returns a random whole number from 0 to `n - 1`. Default: any value
-   * of the schema. Draw from few keys and amounts, so that many commands change the same data.
+   * Generates a command. `draw(n)` returns a random whole number from 0 to `n - 1`. Default: any
+   * value of the schema. Use few keys and amounts, so that many commands change the same data.
    */
   readonly command?: ((draw: Draw) => Command) | undefined
   /**

@@ -228,8 +228,8 @@ const attempt = async <A, E>(
   Effect.runPromiseExit(Effect.provide(Effect.scoped(test), provided(() => cluster)))
 
 /**
- * Runs a test on a simulated cluster, and returns its result. With `seeds` it is run for each of
- * them:
+ * Runs a test on a simulated cluster, and returns its result. With `seeds`, the test runs once per
+ * seed:
  *
  * ```ts
  * it("loses no order", () =>
@@ -241,7 +241,7 @@ const attempt = async <A, E>(
  * ```
  *
  * If the test fails, the message of the error also has the seed, the command that repeats it, and
- * what happened in the cluster. To describe that, the test is run a second time.
+ * what happened in the cluster. To record these events, the test is run a second time.
  */
 export const run = async <A, E>(
   options: RunOptions,

@@ -33,8 +33,8 @@ export const failing = (
     const service = Context.getOption(context as Context.Context<unknown>, RaftCache)
     if (service._tag === "None") {
       return Effect.dieMessage(
-        "ClusterTest.failing has found no cache: apply it to the effect before you provide the " +
-          "cache, not afterwards"
+        "ClusterTest.failing has found no cache. In the pipe, put ClusterTest.failing before " +
+          "the Effect.provide of the cache"
       )
     }
     return Effect.flatMap(

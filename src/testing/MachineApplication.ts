@@ -14,7 +14,7 @@ import * as Traps from "./Traps.js"
 
 export interface Options<State, Command> {
   readonly invariants: { readonly [name: string]: (state: State) => boolean }
-  /** Draws a command. Default: any value of the schema. */
+  /** Generates a random command. Default: any value of the schema. */
   readonly command?: ((draw: Draw) => Command) | undefined
 }
 
@@ -73,8 +73,8 @@ export const makeChecked = <State, Command, Answer>(
   const textOfState = (state: State): string =>
     Array.from(definition.snapshot(state), (part) => encodePart(part)).join("\n")
   /**
-   * A second replica, which applies the same commands to compare the results. With each snapshot it
-   * is replaced by one that is restored from the snapshot.
+   * A second replica, which applies the same commands to compare the results. After each snapshot,
+   * it is rebuilt from that snapshot.
    */
   let copy = new Replica(definition)
   let text = textOfState(replica.state)
@@ -148,8 +148,8 @@ const rules: Invariant = {
 }
 
 /**
- * Returns the function that draws the commands of clients: the application's own, or else one that
- * draws any value of the schema.
+ * Returns the generator of random client commands: `command` if given, or else one that generates
+ * any value of the schema.
  */
 const commandsOf = <State, Command, Answer>(
   definition: Definition<string, State, Command, Answer, unknown>,
@@ -157,8 +157,8 @@ const commandsOf = <State, Command, Answer>(
 ): (draw: Draw) => Command => {
   if (command !== undefined) return command
   const make = () => Arbitrary.make(definition.command as Schema.Schema<Command, unknown>)
-  // Create the generator of values only when a command is drawn: `Arbitrary.make` fails for some
-  // schemas, and without simulated clients it is not needed.
+  // Create the generator only for the first command: `Arbitrary.make` fails for some schemas, and
+  // without simulated clients it is not needed.
   let arbitrary: ReturnType<typeof make> | undefined
   return (draw) => FastCheck.sample(arbitrary ??= make(), { numRuns: 1, seed: draw(2 ** 31) })[0]!
 }

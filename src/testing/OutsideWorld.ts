@@ -31,8 +31,8 @@ export interface Surroundings {
    */
   readonly refused: ((error: Error) => void) | undefined
   /**
-   * Called with a description of a real operation that a fiber has begun. If the fiber waits for
-   * the result, it waits for ever.
+   * Called with a description of a real operation that a fiber has begun. A fiber that waits for
+   * the result hangs.
    */
   readonly begun?: (what: string) => void
 }
@@ -136,7 +136,7 @@ const AWAITED: ReadonlyArray<readonly [RegExp, string]> = [
 /**
  * Types of resources (node:async_hooks) that both asynchronous and synchronous functions create,
  * such as `scrypt` and `scryptSync`, or `gzip` and `gzipSync`. Programs may create them, because
- * they may call the synchronous functions. But a program that waits for one waits for ever.
+ * they may call the synchronous functions. But a program that awaits an asynchronous one hangs.
  */
 const MAYBE_AWAITED = /REQUEST$|^ZLIB|^MESSAGEPORT/
 
@@ -236,9 +236,9 @@ const replaceChance = (replace: Replace): void => {
       limit === undefined ? word() % least : least + word() % (limit - least)
   )
 
-  // Effect draws the hash of an object with `Math.random` when it first needs the hash, and then
-  // keeps it. Without this replacement, only the first run that uses the object would draw that
-  // number, and later runs with the same seed would get other random numbers.
+  // Effect takes the hash of an object from `Math.random` and caches it. Without this replacement,
+  // only the first run that hashes the object would consume a random number, so later runs with the
+  // same seed would get a shifted sequence.
   const hashes = GlobalValue.globalValue(
     Symbol.for("effect/Hash/randomHashCache"),
     () => new WeakMap<object, number>()

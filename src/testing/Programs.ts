@@ -1,7 +1,7 @@
 /**
  * Runs the programs of an application in the processes of a simulated cluster, next to the nodes. A
  * crash of the process ends them without running their finalizers. If the process is asked to stop,
- * they are interrupted before the node stops, so that they can use the cache to the end.
+ * they are interrupted before the node stops, so that their finalizers can use the cache.
  */
 import { Context, Effect, Exit, Random, Runtime, RuntimeFlags, Scope } from "effect"
 import type { Duration } from "effect"
@@ -63,7 +63,7 @@ export class Programs {
     const build = provide(node, host.replica!.machine).pipe(
       Scope.extend(scope),
       Effect.map((services) => {
-        // Only one of the services in `Provided` exists. If a program requires the other one,
+        // A process provides the cache or a custom state machine. If a program requires the other,
         // Effect reports that it is missing.
         this.#services = services as Context.Context<Provided>
         this.#options.running()

@@ -33,16 +33,16 @@ export interface Options extends TestScenario.Options {
 }
 
 /**
- * How long a test may wait, in simulated time, while no `Effect.sleep` is running and no key has a
- * TTL. Then it fails: only a request could still end the wait, and every request ends much sooner.
+ * A test fails as stuck after this much simulated time without a running `Effect.sleep` or a key
+ * with a TTL. Only a request could still end its wait, and requests time out much sooner.
  */
 const IDLE_MICROS = 60_000_000
 
 const EXACT_CLOCK = { skewMillis: 0, driftPartsPerMillion: 0 }
 
 /**
- * Number of simulated events between two turns of the real event loop. Without these turns, the
- * time limit of the test runner would have no effect.
+ * Number of simulated events after which to yield to the real event loop, so that the test runner's
+ * timeout can fire.
  */
 const TURN_EVENTS = 10_000
 
@@ -149,8 +149,8 @@ export class TestCluster {
   }
 
   /**
-   * Ends the simulation. The processes of the nodes end without running any more code, and what
-   * still waits for them is interrupted.
+   * Ends the simulation. The processes of the nodes end without running any more code, and all
+   * pending waits of the test are interrupted.
    */
   close(): void {
     if (this.#isClosed) return

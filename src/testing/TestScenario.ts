@@ -17,7 +17,7 @@ export interface Options {
 
 export const REQUEST_TIMEOUT_MILLIS = defaults.requestTimeoutMillis
 
-/** How far the wall clock of a machine with a time service may be from the real time. */
+/** How far the wall clock of a machine that uses NTP may be from the real time. */
 const SKEW_MILLIS = 250
 
 /** How much faster or slower than real time a clock may run, in parts per million. */

@@ -15,15 +15,15 @@ export const run = <A>(work: () => A): Trapped<A> => {
   const { Date: RealDate } = globalThis
   let problem: string | undefined
   const refuse = (what: string, instead: string): never => {
-    problem ??= `apply uses ${what}, which is different on each node: ${instead}`
+    problem ??= `apply uses ${what}, which is different on each node. ${instead}`
     throw new Error(problem)
   }
-  const time = () => refuse("the clock of its node", "use `now` from the third argument of `apply`")
+  const time = () => refuse("the clock of its node", "Use `now` from the third argument of `apply`")
   Math.random = () =>
     refuse(
       "Math.random",
-      "put random numbers into the command. Effect also calls Math.random to hash an object, " +
-        "such as a key of a HashMap: implement Hash for it"
+      "Put random numbers into the command. Effect also calls Math.random to hash objects, " +
+        "such as HashMap keys, unless they implement Hash"
     )
   globalThis.Date = new Proxy(RealDate, {
     apply: time,

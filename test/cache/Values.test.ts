@@ -97,7 +97,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the TTL of a key", 
       )
       assert.strictEqual(
         yield* messageOf(cache.set("c", "1", { ttl: 5, keepTtl: true })),
-        "Invalid: ttl and keepTtl: a write sets the TTL or keeps it, not both"
+        "Invalid: the options ttl and keepTtl cannot be used together"
       )
       assert.deepStrictEqual(yield* cache.get("c"), none)
     }))
