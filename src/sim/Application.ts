@@ -99,8 +99,8 @@ export interface Machine extends Model {
   /** The keys and leases of the cache, for programs that embed a node (cluster/LeaseUsers.ts). */
   readonly store?: Store
   /**
-   * Called when the node starts. `memory` holds the commands up to `index` that were found in its
-   * log, and is never modified, so parts of it may be kept (service/StateMachine.ts).
+   * Called when the node starts. The commands up to `index` from its log are views of `memory`,
+   * which is never modified, so they may be kept without copying (service/StateMachine.ts).
    */
   readonly adopt?: (memory: ReadonlyArray<Uint8Array>, index: number) => void
   /**
@@ -118,8 +118,7 @@ export interface TellingChore extends Omit<Chore, "propose"> {
 }
 
 /**
- * Returns the chores of the machine. Converts those that use the deprecated names of
- * `TellingChore`.
+ * Returns `Machine.chores`, with the deprecated `tell` renamed to `propose`.
  *
  * ```ts
  * const chores = Application.choresOf(counter.machine())
@@ -144,12 +143,11 @@ export const choresOf = ({ chores = [] }: Machine): ReadonlyArray<Chore> =>
  */
 export interface Request {
   readonly kind: "write" | "read"
-  /** A command or a query. */
   readonly bytes: Uint8Array
 }
 
 /**
- * Draws a whole number from 0 to `arity - 1`.
+ * Returns a random whole number from 0 to `arity - 1`.
  *
  * ```ts
  * const keyOf = (draw: Application.Draw) => `key:${draw(10)}`

@@ -53,7 +53,7 @@ export interface Summary {
 }
 
 /**
- * Thrown if a run violates an invariant. The message describes a smaller run that violates it, too.
+ * Thrown if a run violates an invariant. The message describes a smaller run with that violation.
  *
  * ```ts
  * try {
@@ -66,10 +66,7 @@ export interface Summary {
 export class CheckFailure extends Error {
   override readonly name = "CheckFailure"
   readonly seed: number
-  /**
-   * The name of the check that failed: one of the simulator (sim/oracles), or an invariant of the
-   * application.
-   */
+  /** The name of the failed simulator check (sim/oracles) or application invariant. */
   readonly oracle: string
 
   constructor(message: string, seed: number, oracle: string) {
@@ -92,8 +89,8 @@ export const check = (options: Options): Summary => {
   const [from, to] = typeof seeds === "number" ? [1, seeds] as const : seeds
   if (!Number.isInteger(from) || !Number.isInteger(to) || from > to) {
     throw new RangeError(
-      `there are no seeds from ${from} to ${to}: give the number of seeds, or the first and the ` +
-        "last seed as integers"
+      `there are no seeds from ${from} to ${to}. The option "seeds" must be a positive ` +
+        "integer, or a pair of integers [first, last]."
     )
   }
   const marks: Record<string, number> = {}

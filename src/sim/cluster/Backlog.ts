@@ -22,7 +22,7 @@ export class Backlog {
     this.#last = last
     let behind = 0
     for (const state of states) {
-      // Count received snapshot bytes as progress, but together as less than one entry.
+      // Received snapshot bytes count as progress, but their total is worth less than one entry.
       const received = state?.snapshots.incoming?.received ?? 0
       behind += last - (state?.applied ?? 0) - received / (received + 1)
     }

@@ -26,7 +26,6 @@ interface PipelinedRequest {
   readonly isRead: boolean
   readonly request: Request
   readonly answer: (outcome: Outcome) => void
-  /** The response of the node. */
   response: ReadOutcome | WriteOutcome | undefined
   /** The result of a read that was executed before all earlier requests had been answered. */
   result: ReadResult | undefined
@@ -143,8 +142,8 @@ export class ClientPipeline {
   }
 
   /**
-   * Checks that the answer reflects every log entry whose effect the client has seen. A write must
-   * come after these entries.
+   * Checks that the answer reflects every log entry whose effect the client has seen. The entry of
+   * a write must come after these entries.
    */
   #checkOrder(index: number, isRead: boolean): void {
     if (index < this.#seenIndex || (!isRead && index === this.#seenIndex)) {

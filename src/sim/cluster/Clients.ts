@@ -1,8 +1,8 @@
 /**
  * The clients of the simulated cluster. Most send one request at a time, to one node. A refused
  * request had no effect, so the client tries the next node. If the node dies, the client does not
- * know the outcome of its write. A client never repeats a write, because the nodes do that
- * themselves. Their sessions prevent a write from being applied twice.
+ * know the outcome of its write. A client never repeats a write, because the nodes retry writes
+ * themselves, in sessions that prevent a write from being applied twice.
  */
 import type { ReadOutcome, WriteOutcome } from "../../node/Node.js"
 import type { Application } from "../Application.js"
@@ -19,7 +19,7 @@ import type { Ending, Host } from "./Host.js"
 /** How long a client waits before it asks another node. */
 const BACKOFF_MICROS = 50_000
 
-/** Number of nodes that a client tries for one request before it accepts the refusal. */
+/** Number of times that a client sends one request before it accepts the refusal. */
 const ATTEMPTS_LIMIT = 20
 
 interface ClientCall extends Call {

@@ -32,7 +32,7 @@ export class Handover {
 
   /**
    * Requests a transfer of leadership from `from`, the current leader, to `to`. With `isStop`, asks
-   * the leader to stop instead. The other nodes must then be a majority.
+   * the leader to stop instead, which requires a healthy majority without it.
    */
   constructor(parts: Parts, from: number, to: number, isStop: boolean) {
     this.#parts = parts

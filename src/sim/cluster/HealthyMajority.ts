@@ -20,7 +20,7 @@ export interface PossibleVoters {
  * Chooses a random majority of the nodes whose disks are not damaged. In half of the runs it is as
  * small as possible. In half of the runs it excludes the current leader, if possible. In half of
  * the runs it prefers nodes that have a fault now, because these have to recover. Returns undefined
- * if the nodes with undamaged disks are no majority.
+ * if the nodes with undamaged disks are not a majority.
  */
 export const choose = (
   { chooser, scenario }: World,
@@ -50,10 +50,10 @@ export const choose = (
 }
 
 /**
- * Returns the links to cut between the healthy majority and the other nodes. For each other node,
- * these are all its links to the majority, all its links from the majority, or both. Cutting only
- * some links in each direction would not be enough: a node that could still send to some nodes of
- * the majority and receive from them might remain their leader forever.
+ * Returns the links to cut between the healthy majority and the other nodes. Each other node loses
+ * all its links to the majority, all its links from the majority, or both. Cutting only some links
+ * in each direction would not be enough: a node that could still send to some nodes of the majority
+ * and receive from them might remain their leader forever.
  */
 export const permanentCuts = (
   { chooser, scenario }: World,

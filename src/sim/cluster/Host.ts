@@ -46,7 +46,7 @@ interface NodeProcess {
 
 /**
  * `Failed`: the process ended because it could not use its disk, and may be restarted. `Lost`: the
- * data on the disk must not be used again. `Removed`: the process ended because the node is no
+ * data on the disk must not be used again. `Removed`: the process ended because the node is not a
  * member; it may be restarted.
  */
 export type Status = "Down" | "Starting" | "Running" | "Stopping" | "Failed" | "Lost" | "Removed"
@@ -136,8 +136,8 @@ export class Host {
   readonly #onStep: OnStep = (step) => {
     const crash = this.#crashWhileInstalling
     if (crash === undefined) return
-    // Usually ignore the beginning of the snapshot transfer, so that the crash happens when the
-    // snapshot is installed.
+    // Two times out of three, do not crash while the snapshot is received, but later, while it is
+    // installed.
     if (step === "receiving" && this.#world.chooser.pick("process", 3) < 2) return
     this.#crashWhileInstalling = undefined
     this.disk.crashWhileWriting = crash
@@ -170,13 +170,12 @@ export class Host {
     return this.#nodeProcess
   }
 
-  /** The replica of the current process. */
   get replica(): Replica | undefined {
     return this.#nodeProcess?.replica
   }
 
   /**
-   * Starts a process, unless one is running or the data on the disk must not be used again. If the
+   * Starts a process, unless one is running or the data on the disk is unusable (`Lost`). If the
    * current process is stopping, the new one starts after it.
    */
   start(): void {
@@ -359,9 +358,8 @@ export class Host {
     if (reason === "Full") marks.hit("full disk stopped the node")
     if (reason === "Failed") marks.hit("fsync failed and stopped the node")
     if (reason === "Corrupt") marks.hit("damaged log refused")
-    // Expect a node that was downgraded to refuse the data of the newer version. It does so until
-    // it is upgraded again. A node may also be too old for the feature level that the cluster had
-    // reached before the node joined.
+    // A node may refuse its data because of its version in two cases: it was downgraded, or it is
+    // too old for the feature level that the cluster had reached before it joined.
     const neededLevel = Math.max(this.#highestLevel, this.#oracles.members.levelAtJoining(this.id))
     const isOlder = reason === "Version" && nodeProcess.start.featureLevel < neededLevel
     if (isOlder) marks.hit("older version refused the log")

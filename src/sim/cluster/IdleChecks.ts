@@ -30,8 +30,8 @@ export const check = ({ hosts, oracles, world }: Parts, members: ReadonlyArray<n
 
 /**
  * Whether the leader must propose a command of its own within `withinMillis`, such as the current
- * time (`Chore` in service/StateMachine.ts). Always true if there is a lease: its end is timed by a
- * clock that starts when the leader is elected (`elected` in `Chore`) and cannot be read here.
+ * time (`Chore` in service/StateMachine.ts). Always true if an application holds a lease: its
+ * expiry is timed from the leader's election (`Chore.elected`), and that timer cannot be read here.
  */
 export const isDue = ({ clock, replica }: Host, withinMillis: number): boolean => {
   const { chores = [], store } = replica?.machine ?? {}

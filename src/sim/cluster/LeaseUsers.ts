@@ -63,10 +63,7 @@ export class LeaseUsers {
     return found && `a program on ${nodeId(found.node)} still uses the lease "${found.name}"`
   }
 
-  /**
-   * No longer expects the programs on these nodes to finish their tasks. Returns whether there were
-   * any that had not.
-   */
+  /** Stops waiting for the programs on these nodes. Returns whether any had an unfinished task. */
   excuse(nodes: ReadonlyArray<number>): boolean {
     const excused = [...this.#busy].filter(({ node }) => nodes.includes(node))
     for (const user of excused) this.#busy.delete(user)

@@ -35,15 +35,14 @@ const CHECK_MICROS = 20_000
 export const LEADER_TIMEOUTS = 20
 
 /**
- * How long the healthy majority may take to become idle, in election timeouts.
- * `IDLE_REQUEST_TIMEOUTS` is added.
+ * How long the healthy majority may take to become idle, in election timeouts, plus
+ * `IDLE_REQUEST_TIMEOUTS` request timeouts.
  */
 export const IDLE_TIMEOUTS = 60
 
 /**
- * How long the healthy majority may take to become idle, in request timeouts, in addition to
- * `IDLE_TIMEOUTS`. One more is added for each of its nodes that is not a member of the cluster,
- * because such a node refuses a request only after a timeout.
+ * Extra time to become idle, in request timeouts. Each healthy node that is not a member of the
+ * cluster adds one more timeout, because such a node refuses a request only after a timeout.
  */
 const IDLE_REQUEST_TIMEOUTS = 2
 
@@ -57,8 +56,8 @@ const GROWTH_REQUEST_TIMEOUTS = 10
 export const QUIET_TIMEOUTS = 6
 
 /**
- * The idle time of `QUIET_TIMEOUTS` begins only if no command of the leader itself, such as the
- * current time, is due within this many election timeouts. This is longer than `QUIET_TIMEOUTS`,
+ * The final idle period does not begin while the leader is due to propose a command of its own,
+ * such as the current time, within this many election timeouts. The value exceeds `QUIET_TIMEOUTS`
  * because node clocks may run fast.
  */
 const CHORE_TIMEOUTS = 2 * QUIET_TIMEOUTS
@@ -172,8 +171,7 @@ export class Liveness {
     const { hosts, world } = this.#parts
     // Restart nodes whose process ended because of a disk fault, as an operator would.
     for (const node of this.#healthy) if (hosts[node]!.status === "Failed") hosts[node]!.start()
-    // Restart members whose process ended because they had been removed. They have been added again
-    // since.
+    // Restart nodes that exited on their removal from the cluster and were then added again.
     for (const node of this.#members()) if (hosts[node]!.status === "Removed") hosts[node]!.start()
     this.#advance()
     world.timeline.after(CHECK_MICROS, NO_NODE, "liveness check", () => this.#check())
@@ -202,7 +200,8 @@ export class Liveness {
         const idleMicros = IDLE_TIMEOUTS * timeoutMicros +
           1_000 * this.#scenario.requestTimeoutMillis * (IDLE_REQUEST_TIMEOUTS + nonMembers.length)
         if (age <= idleMicros) return
-        // A removed node may never learn of its removal, and waiting for a lease has no deadline.
+        // A program on a removed node may wait for a lease forever, because the node may never
+        // learn of its removal. That is not a failure.
         const isExcused = members.length > 0 && this.#parts.leaseUsers.excuse(nonMembers)
         if (!isExcused) this.#fail(why)
         return
@@ -225,8 +224,8 @@ export class Liveness {
   }
 
   /**
-   * Enters the next stage, because the healthy majority is idle. In most runs the leader first
-   * crashes, hands over its leadership or stops, once.
+   * Enters the next stage, because the healthy majority is idle. In most runs, the first time that
+   * it is idle, the leader crashes, transfers leadership or stops.
    */
   #whenIdle(): void {
     if (this.#stage === "last requests") return this.#enter("quiet")
@@ -247,9 +246,8 @@ export class Liveness {
     const leader = this.#leader()!
     const rest = this.#healthy.filter((node) => node !== leader)
     const { isMajority } = PossibleVoters.of(this.#parts)
-    // If logs are synced only once a second, a power cut may destroy the end of the log, and such a
-    // node cannot help to elect a leader. So if the vote of the leader is needed, only its process
-    // is killed.
+    // If logs are synced only once a second, a node may lose entries in a power cut, and then
+    // cannot help to elect a leader. So if the others need this node's vote, kill only its process.
     const cutPower = this.#scenario.sync === undefined || isMajority(rest)
     hosts[leader]!.crash(cutPower, "goes down, while the cluster is idle")
     if (isMajority(rest)) {
@@ -320,8 +318,8 @@ export class Liveness {
   }
 
   /**
-   * Says why the healthy majority is not idle, or why it will not remain idle for `soonTimeouts`
-   * election timeouts. Returns undefined if it is idle and will remain idle for that time.
+   * Returns undefined if the healthy majority is idle and will remain so for `soonTimeouts`
+   * election timeouts. Otherwise returns the reason.
    */
   #whyNotIdle(soonTimeouts: number): string | undefined {
     const { oracles, hosts } = this.#parts
@@ -343,9 +341,9 @@ export class Liveness {
         return `${id} has applied ${state.applied} of ${last} entries`
       }
       if ((service?.status().pending ?? 0) > 0) return `${id} has not answered all requests`
-      // A node that may lack entries has only a conditional vote (raft/election/Rejoining.ts).
-      // Without the present leader, the others might not be able to elect a new one.
-      if (state.rejoining !== undefined) return `${id} may lack entries since its power cut`
+      // This node's vote counts only in a unanimous election (raft/election/Rejoining.ts). So if
+      // the leader failed, the other nodes might not be able to elect a new one.
+      if (state.rejoining !== undefined) return `${id} has not recovered from its power cut`
     }
     // Check by the leader's clock whether the leader must soon propose a command of its own. Other
     // clocks may be hours ahead.
@@ -384,9 +382,9 @@ export class Liveness {
     if (messages > limit) {
       this.#fail(`${messages} messages in ${ageMicros / 1_000} ms, although the cluster was idle`)
     } else if (this.#whyNotIdle(0) !== undefined) {
-      this.#fail(`no longer idle: ${this.#whyNotIdle(0)}`)
+      this.#fail(`the cluster did not remain idle: ${this.#whyNotIdle(0)}`)
     } else if (this.#healthyTerm() > this.#termAtQuiet) {
-      this.#fail(`an election in a healthy majority, term ${this.#healthyTerm()}`)
+      this.#fail(`there was an election in a healthy majority, for term ${this.#healthyTerm()}`)
     } else if (this.#terms.isTooMany(this.#highestTerm())) {
       this.#fail(
         `the nodes needed ${this.#terms.count(this.#highestTerm())} terms to elect a leader`

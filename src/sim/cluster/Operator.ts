@@ -2,8 +2,8 @@
  * A simulated operator. It asks any node to transfer leadership or to change the members, and
  * checks that each request is answered once, in time and truthfully.
  *
- * It never requests a configuration in which half or more of the voters have disks that the
- * scenario damages. That could cost the cluster its majority.
+ * In every configuration that it requests, a majority of the voters have disks that the scenario
+ * never damages.
  */
 import type { MembershipOutcome, TransferOutcome } from "../../node/Node.js"
 import type { Configuration } from "../../raft/Configuration.js"
@@ -181,7 +181,7 @@ export class Operator {
     if (isSo) return
     this.#world.violate(
       "change-true",
-      `${host.id} reports a change of the members at entry ${outcome.index} that was not made`
+      `${host.id} reports that entry ${outcome.index} changed the members as asked, but it did not`
     )
   }
 
@@ -189,7 +189,7 @@ export class Operator {
     if (outcome._tag !== "Transferred" || this.#oracles.hasLed(outcome.to)) return
     this.#world.violate(
       "transfer-true",
-      `${host.id} reports that ${outcome.to} leads, but it never has`
+      `${host.id} reports that ${outcome.to} is the leader, but ${outcome.to} has never led`
     )
   }
 }

@@ -34,9 +34,9 @@ export const of = ({ hosts, operator, oracles }: Parts): HealthyMajority.Possibl
 }
 
 /**
- * Whether a change of members is in progress that the healthy nodes `ids` can complete. They are a
- * majority of the voters, so they can always leave a joint configuration. While the change waits
- * for learners to catch up, it can complete only if all learners are healthy.
+ * Whether there is an unfinished change of members that the healthy nodes `ids` can complete. They
+ * are a majority of the voters, so they can always leave a joint configuration. While the change
+ * waits for learners to catch up, it can complete only if all learners are healthy.
  */
 export const isChanging = (
   configuration: Configuration,

@@ -9,8 +9,8 @@ import type { Host } from "./Host.js"
 const TERMS_LIMIT = 6
 
 /**
- * Additional terms for each node that is not running when the count begins. It is restarted, which
- * may cause further elections.
+ * Additional terms for each node that is not running when the count begins. Its restart may cause
+ * further elections.
  */
 const RESTART_TERMS = 3
 

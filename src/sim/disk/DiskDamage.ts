@@ -1,6 +1,7 @@
 /**
- * Damages synced data on a simulated disk, but only in ways that the log can tell from a torn write
- * (wire/LogFrame.ts). A node cannot detect other damage by its own copy alone.
+ * Damages synced data on a simulated disk, but only in ways that the write-ahead log can
+ * distinguish from a torn write (wire/LogFrame.ts). A node cannot detect other damage from its own
+ * disk alone.
  */
 import * as LogFrame from "../../wire/LogFrame.js"
 import * as MemoryDisk from "./MemoryDisk.js"

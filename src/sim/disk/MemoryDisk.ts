@@ -20,7 +20,6 @@ export interface MemoryDisk {
   syncedNames: Map<string, File>
   /** The changes that turn `syncedNames` into `names`. */
   pendingNames: Array<NameChange>
-  /** Number of power cuts so far. */
   powerCuts: number
   /**
    * Called before every operation. If it returns a reason, the operation fails with it and has no
@@ -53,8 +52,8 @@ export interface Survival {
    */
   readonly steps?: (file: string, count: number) => number
   /**
-   * Whether this sector of the file was written before the crash. If not, the unsynced bytes that
-   * `steps` keeps in it read as zeros. Default true.
+   * Whether this sector of the file was written before the crash. If not, the unsynced bytes of the
+   * sector read as zeros, even those that `steps` keeps. Default true.
    */
   readonly sector?: (file: string, sector: number) => boolean
   /**
@@ -260,7 +259,6 @@ export const remove = (self: MemoryDisk, name: string): void =>
 export const beginSync = (self: MemoryDisk, name: string): () => void =>
   Files.beginSync(get(self, name))
 
-/** Simulates a failed sync (`MemoryFile.failSync`). */
 export const failSync = (self: MemoryDisk, name: string): void => Files.failSync(get(self, name))
 
 export const exists = (self: MemoryDisk, name: string): boolean => self.names.has(name)

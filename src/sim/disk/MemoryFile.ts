@@ -21,7 +21,7 @@ export interface File {
 
 /**
  * The content of a file: the first `length` bytes of `buffer`. They are never overwritten. An
- * append may use the space behind them.
+ * append may use the rest of the buffer.
  */
 export interface Content {
   readonly buffer: Uint8Array
@@ -75,8 +75,8 @@ export const replace = (file: File, bytes: Uint8Array): void => {
 
 export const change = (file: File, next: Change): void => {
   file.content = apply(file.content, next)
-  // A truncation ends the failed ranges at the new end of the file, because data that is written
-  // there later can become durable.
+  // Clip the failed ranges to the new size of the file, because data that is later written beyond
+  // that size can become durable.
   if (next._tag === "Truncate") {
     file.failedRanges = file.failedRanges
       .filter(([from]) => from < next.size)
@@ -143,12 +143,12 @@ export const failSync = (file: File): void => {
 
 /**
  * Size of a page of a snapshot. Reading a page takes the latency of one read. Simulated snapshots
- * have some hundred bytes where real ones have gigabytes, so pages are small: loading a snapshot
+ * have a few hundred bytes where real ones have gigabytes, so pages are small: loading a snapshot
  * then takes long compared with other operations.
  */
 const PAGE_BYTES = 128
 const PAGES_LIMIT = 32
 
-/** Number of pages in which these bytes are read. Each takes the latency of one read. */
+/** Number of pages in which these bytes are read. */
 export const pagesOf = ({ length }: Uint8Array): number =>
   Math.min(PAGES_LIMIT, 1 + Math.floor(length / PAGE_BYTES))

@@ -286,7 +286,7 @@ export class SimDisk {
     return Math.max(1, this.#micros(disk.sync) + stall, stalled)
   }
 
-  /** Latency of a read. Replay files before version 4 have none: reads take no time there. */
+  /** Latency of a read. It is 0 for replay files before version 4, which do not specify it. */
   #readMicros(): number {
     const { read } = this.#world.scenario.disk
     if (read === undefined) return 0

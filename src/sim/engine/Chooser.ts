@@ -86,9 +86,7 @@ export const replay = (log: DecisionLog): Strategy => {
   }
 }
 
-/**
- * Makes all choices of a run by a strategy. `log` records them, so that the run can be repeated.
- */
+/** Makes all choices of a run with a strategy, and records them in `log` for replays. */
 export class Chooser {
   readonly log: DecisionLog = Decisions.make()
   readonly #strategy: Strategy
@@ -97,10 +95,7 @@ export class Chooser {
     this.#strategy = strategy
   }
 
-  /**
-   * Returns a whole number from 0 to `arity - 1`. If there is only one candidate, nothing is
-   * logged.
-   */
+  /** Returns a whole number from 0 to `arity - 1`. If `arity` is 1, no choice is recorded. */
   pick(stream: Stream, arity: number, keys?: ReadonlyArray<number>): number {
     if (arity <= 1) return 0
     const index = this.#strategy.choose(stream, arity, keys)

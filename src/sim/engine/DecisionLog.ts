@@ -35,7 +35,7 @@ export type Stream = (typeof streams)[number]
  */
 export interface DecisionLog {
   bytes: Uint8Array
-  /** Number of `bytes` that are in use. */
+  /** Length of the used part of `bytes`. */
   sizeBytes: number
   /** Number of choices. */
   count: number
@@ -124,7 +124,7 @@ export const decisions = (self: DecisionLog): ReadonlyArray<Decision> => {
 }
 
 /**
- * A log with these choices.
+ * Encodes these choices.
  *
  * ```ts
  * const log = DecisionLog.fromDecisions([{ stream: "disk", index: 3 }])

@@ -41,7 +41,7 @@ export const compare = (first: Runner, second: Runner): Comparison => {
     ...difference(oneTrace, otherTrace),
     `  first run as a whole:  ${signature(one)}`,
     `  second run as a whole: ${signature(other)}`,
-    "Something in the simulated code depends on the world outside, or on an earlier run."
+    "Something in the simulated code depends on real time, real randomness or an earlier run."
   ]
   return { report: one, divergence: divergence.join("\n") }
 }
@@ -57,7 +57,7 @@ const signature = ({ decisions, events, simulatedMicros, traceHash, violation }:
  * both had the same hash, and ends at the next checkpoint.
  */
 const windowOf = (one: Report, other: Report): Range => {
-  // If the hashes are equal, they do not cover the difference between the runs: search all events.
+  // The runs differ in something that is not hashed, so checkpoints do not help: use all events.
   if (one.traceHash === other.traceHash) return { from: 0, to: Infinity }
   const { checkpoints } = one
   const { checkpoints: others } = other

@@ -1,7 +1,6 @@
 /**
- * Counts how often each noteworthy event happened in a run, such as a change of leader. A soak test
- * fails if one of the `required` events never happened, because it has not tested what it claims to
- * test.
+ * Counts marks: noteworthy events in a run, such as a change of leader. A soak test fails if a
+ * `required` event never happened, because that case was then not tested.
  */
 export const required = [
   "leader changed",

@@ -1,6 +1,6 @@
 /**
  * Records a run. Always computes a rolling hash of everything that happens, by which two runs can
- * be compared. Keeps the events themselves only on demand.
+ * be compared. Keeps the events themselves only for a requested range.
  */
 import type { Checkpoint } from "../report/Report.js"
 import type { TraceEvent } from "./Trace.js"

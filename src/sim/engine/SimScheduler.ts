@@ -42,7 +42,7 @@ export class ReadyTasks {
   }
 
   /**
-   * Runs `event`, and then all tasks that become ready. Returns false if there are more than
+   * Runs `event`, and then all tasks that become ready. Returns false if their number exceeds
    * `TASKS_LIMIT`.
    */
   run(event: () => void): boolean {

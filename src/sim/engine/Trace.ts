@@ -72,7 +72,6 @@ export type TraceEvent =
   }
   /** The node ran because of `why`, such as a timer or a completed disk operation. */
   | Base & { readonly _tag: "Ran"; readonly node: string; readonly why: string }
-  /** The node's state has changed. */
   | Base & { readonly _tag: "State"; readonly node: string; readonly state: NodeState }
   /** The process has started, crashed, stopped, refused to start, paused or resumed. */
   | Base & {

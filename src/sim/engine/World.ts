@@ -75,8 +75,8 @@ export class World {
   }
 
   /**
-   * Counts a sent message. Reports a livelock if many more messages than heartbeats were sent
-   * without any progress.
+   * Counts a sent message. Reports a livelock if, since the last progress, far more messages were
+   * sent than heartbeats can explain.
    */
   sent(): void {
     if (++this.#idleMessages < IDLE_MESSAGES) return

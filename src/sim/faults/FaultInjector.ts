@@ -81,7 +81,7 @@ export class FaultInjector {
     return found
   }
 
-  /** The nodes that have a fault of their own now, as opposed to a fault of their links. */
+  /** The nodes that an active fault targets. Faults that name only links do not count. */
   faultyNodes(): ReadonlyArray<number> {
     const nodes = [...this.#active].flatMap(({ node }) => node === undefined ? [] : [node])
     return [...new Set(nodes)].sort((one, other) => one - other)
@@ -292,8 +292,8 @@ export class FaultInjector {
   }
 
   /**
-   * Cuts the power of the node. Kills only its process if the cluster could lose committed entries
-   * otherwise.
+   * Cuts the power of the node. If that could lose committed entries, kills only its process
+   * instead.
    */
   #cutPower(host: Host): void {
     if (this.#mayLoseUnsynced(host)) host.crash(true, "loses power")

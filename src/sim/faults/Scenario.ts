@@ -48,9 +48,8 @@ export interface NetworkConditions {
   /** Whether nodes are notified of lost connections, as TCP does. */
   readonly tellsUnreachable: boolean
   /**
-   * Time after which a silent connection is closed, because the link is cut or the other machine is
-   * down. Undefined in replay files before version 4: then nodes are only notified of dead
-   * processes.
+   * Time until a connection is closed after its link was cut or the other machine went down.
+   * Undefined in replay files before version 4: then nodes are only notified of dead processes.
    */
   readonly silence?: Delay
 }
@@ -110,8 +109,8 @@ export type Target = number | "leader" | TargetRole
 
 /**
  * The state of a node that a fault waits for. The fault affects only the first node that is found
- * in this state. If there is none until the fault ends, the fault has no effect. `candidate`: the
- * node has started an election. `newcomer`: it was made a voter, but has not received that
+ * in this state. If no node reaches it before the fault ends, the fault has no effect. `candidate`:
+ * the node has started an election. `newcomer`: it was made a voter, but has not received that
  * configuration yet. `leaver`: it is the leader, and the change of members that it has begun
  * removes it from the voters. `outsider`: it is the leader, but not a voter in the last
  * configuration in its log. It leads until that configuration is committed.
@@ -204,8 +203,8 @@ export type FaultKind =
   | { readonly _tag: "Transfer"; readonly node: Target; readonly to: number | "chosen" }
   /**
    * An operator asks this node to add `add` nodes and to remove `remove` nodes. The first nodes in
-   * `order` that are not members are added, and the first that are members are removed, by the
-   * configuration of this node. With `isLeaderFirst` the leader is the first to be removed. This
+   * `order` that are not members are added, and the first that are members are removed, according
+   * to this node's configuration. With `isLeaderFirst` the leader is the first to be removed. This
    * happens once; nothing changes at the end of the fault.
    */
   | {
@@ -288,7 +287,7 @@ export interface Operation {
    */
   readonly isBehind?: true
   /**
-   * `lease`: the leader may answer the read by its lease. `stale`: the read need not be
+   * `lease`: the leader may answer the read under its leader lease. `stale`: the read need not be
    * linearizable.
    */
   readonly reads?: "lease" | "stale"
@@ -389,8 +388,8 @@ export interface Scenario {
   /** By node: its memory limit and eviction policy. Nodes without settings have no limit. */
   readonly memory: ReadonlyArray<Settings>
   /**
-   * By node: the settings of its first process, of its second and so on. The last ones also apply
-   * to all later processes. Without settings, a process has the first feature level and
+   * By node: the settings of its first process, of its second and so on. The last settings also
+   * apply to all later processes. Without settings, a process has the first feature level and
    * `electionTimeoutMillis`.
    */
   readonly starts?: ReadonlyArray<ReadonlyArray<Start>>

@@ -59,7 +59,10 @@ const LEASE_TESTS_PER_MILLE = 150
  */
 const HOLDER_TESTS_PER_MILLE = 60
 
-/** Of the runs that test neither: the share that only tests elections (SwarmElections.ts). */
+/**
+ * Of the runs that test neither kind of lease: the share that only tests elections
+ * (SwarmElections.ts).
+ */
 const ELECTION_TESTS_PER_MILLE = 60
 
 /** Of the runs left after that: the share that is short and full of faults (SwarmShortRuns.ts). */
@@ -149,10 +152,7 @@ const drawBase = (seed: number, overrides: Overrides, application: Application):
   }
 }
 
-/**
- * Draws the environment of the cluster. The order of the draws must not change: each seed must keep
- * its scenario.
- */
+/** Do not reorder these random choices: each seed must keep its scenario. */
 const drawEnvironment = (seed: number, dice: Dice.Dice, nodes: number, isWide: boolean) => ({
   schedule: drawSchedule(dice),
   granularityMicros: dice.weighted([[1, 6], [1_000, 3], [10_000, 1]]),
@@ -275,7 +275,7 @@ const drawClocks = (dice: Dice.Dice, nodes: number): ReadonlyArray<ClockConditio
 
 /**
  * Returns the configured bound on clock drift, which no clock exceeds. In half of the runs it is as
- * tight as possible, so that a lease that is slightly too long is found.
+ * tight as possible, to detect a lease that lasts slightly too long.
  */
 const drawDriftBound = (seed: number, clocks: ReadonlyArray<ClockConditions>): number => {
   const rates = clocks.map(({ driftPartsPerMillion }) => 1_000_000 + driftPartsPerMillion)
@@ -292,8 +292,8 @@ interface WorkloadOptions {
 }
 
 /**
- * Draws the faults and the requests. In half of the runs all reads are linearizable; in the others
- * many use leases.
+ * Draws the faults and the requests. In half of the runs, many reads are served under the leader
+ * lease, and some may be stale.
  */
 const drawWorkload = (
   seed: number,

@@ -17,9 +17,9 @@ import { between, range } from "./SwarmFamily.js"
 export const NODES_LEAST = 3
 
 /**
- * Minimum number of nodes for `lateVotes`. From this size on, the late votes are a majority. They
- * come from all nodes except the leader and the candidate. The candidate's vote for itself does not
- * count, because the candidate has discarded it after the heartbeat.
+ * Minimum number of nodes for `lateVotes`. From this size on, the late votes alone are a majority.
+ * They come from all nodes except the leader and the candidate, which discards its own vote when it
+ * receives the leader's heartbeat.
  */
 const LATE_VOTES_NODES_LEAST = 5
 

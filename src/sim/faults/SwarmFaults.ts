@@ -48,7 +48,7 @@ const isolate: Family = single((context) => ({
   direction: context.dice.oneOf(["both", "both", "in", "out"])
 }))
 
-/** Isolates a node again and again, with a pause after each time. */
+/** Isolates and reconnects a node several times. */
 const flapping: Family = ({ atMicros, dice, forMicros, nodes }) => {
   const node = dice.below(nodes)
   const times = dice.between(3, 8)
@@ -121,8 +121,8 @@ const leaderCrashes: Family = ({ atMicros, dice, forMicros, timeoutMicros }) => 
 
 /**
  * Isolates the leader, which keeps accepting requests while the others elect a new one. Sometimes
- * messages are held up during that time, and sometimes another fault follows when the leader is
- * back.
+ * messages are held up during that time, and sometimes another fault follows when the isolation
+ * ends.
  */
 const isolatedLeader: Family = ({ atMicros, dice, timeoutMicros, nodes }) => {
   const forMicros = timeoutMicros * 2 + dice.below(4 * timeoutMicros)

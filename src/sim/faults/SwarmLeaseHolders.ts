@@ -2,8 +2,8 @@
  * Runs that test whether a program is told in time that it has lost its lease
  * (cluster/LeaseUsers.ts). Programs on two followers request the same lease and hold it for long,
  * while one of these nodes is cut off, paused or killed, or its renewals are answered late. In half
- * of these runs the clocks differ as much as the cluster tolerates: that of the leader is fast, and
- * those of the holders are slow. Some faults set the wall clock of the leader forward.
+ * of these runs the clocks differ as much as the cluster tolerates: the leader's clock is fast, and
+ * the lease holders' clocks are slow. Some faults set the wall clock of the leader forward.
  */
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, FaultKind, LeaseUser, Scenario } from "./Scenario.js"

@@ -1,8 +1,8 @@
 /**
  * Runs that test leader leases. The leader is isolated, paused, asked to transfer its leadership,
  * or loses the followers that had promised not to vote for others. Around the time when the others
- * elect a new leader, clients read from all nodes by lease while they also write. A lease that is
- * slightly too long causes errors only at that time, and other runs hardly ever reach such a state.
+ * elect a new leader, clients send writes and lease reads to all nodes. A lease that is slightly
+ * too long causes errors only at that time, and other runs hardly ever reach such a state.
  */
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import { requestOf } from "../Application.js"
@@ -11,9 +11,9 @@ import type { Dice } from "../engine/Dice.js"
 import type { Fault, Link, Operation, Scenario } from "./Scenario.js"
 
 /**
- * Number of times at which clients send requests in one probe, that is, around one disturbance of
- * the leader. Each time one node receives a write and two receive reads. One of the reads goes to
- * the leader of the lowest term, because its lease may be too long.
+ * How often clients send requests around one fault of the leader (a `Probe`). Each time they send
+ * one write and two reads. One read goes to the leader of the lowest term, because its lease may be
+ * too long.
  */
 const INSTANTS = 40
 
@@ -232,8 +232,8 @@ const between = (from: number, nodes: number, isOut: boolean): ReadonlyArray<Lin
     .filter(([one, other]) => one !== other)
 
 /**
- * Drops the messages of a node, which may be the leader, and delivers the responses to its earlier
- * messages much later.
+ * Drops the messages sent by a node, which may be the leader, and delivers the responses to its
+ * earlier messages much later.
  */
 const lateResponses: Kind = (dice, nodes, atMicros, timeoutMicros) => {
   const leader = dice.below(nodes)

@@ -15,8 +15,7 @@ const NODES_LIMIT = 9
 
 /**
  * Adds spare nodes, which are not initial members, and changes of members. Removes the faults that
- * replace a disk by an empty one: a node that joins later could not detect that another one has
- * lost its data.
+ * wipe a disk, because a node that joins later could not detect that a peer has lost its data.
  */
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   const { clocks, electionTimeoutMillis, faults, nodes, safetyMicros } = scenario

@@ -1,9 +1,10 @@
 /**
- * Draws replays of messages. The process of a node is killed and restarted two or three times. Then
- * all messages that the node has sent in the meantime arrive a second time, often with the
- * responses to them (the old duplicates of TCP, RFC 1185). This tests whether other nodes can tell
- * the messages of successive processes apart, by the numbers of requests, sessions, terms and
- * heartbeat rounds. The processes are short-lived, so that they use the same numbers.
+ * Draws replays: faults that deliver old messages again. The process of a node is killed and
+ * restarted two or three times. Then all messages that the node has sent in the meantime arrive a
+ * second time, often with the responses to them (the old duplicates of TCP, RFC 1185). This tests
+ * whether other nodes can tell the messages of successive processes apart, by the numbers of
+ * requests, sessions, terms and heartbeat rounds. The processes are short-lived, so that their
+ * numbers overlap.
  *
  * The replays come from a random generator of their own, so that they do not change the faults that
  * SwarmFaults.ts draws for a seed.

@@ -49,10 +49,7 @@ export const tune = (dice: Dice, scenario: Scenario, application: Application): 
   }
 }
 
-/**
- * Draws limits, many of them so low that the nodes reach them all the time. With normal limits this
- * is rare.
- */
+/** Draws limits that are often far below the defaults, so that nodes reach them all the time. */
 const drawLimits = (dice: Dice): Partial<Scenario["limits"]> => ({
   appendBytes: dice.weighted([[1, 2], [dice.between(50, 400), 3], [1 << 20, 2]]),
   inflightAppends: dice.weighted([[1, 1], [dice.between(2, 5), 1], [64, 2]]),
@@ -70,8 +67,8 @@ const drawLimits = (dice: Dice): Partial<Scenario["limits"]> => ({
 })
 
 /**
- * Draws the delays of messages. They are so long that messages that are held back arrive in a later
- * term as often as in their own.
+ * Draws the delays of messages. Reordered messages are delayed so long that about half of them
+ * arrive in a later term.
  */
 const drawNetwork = (
   dice: Dice,
@@ -148,7 +145,7 @@ const drawBusy = (dice: Dice, nodes: number, untilMicros: number): ReadonlyArray
   }))
 }
 
-/** The factor by which requests to random nodes are less frequent in some sequences. */
+/** During some fault sequences, requests to random nodes are this many times less frequent. */
 const QUIET_TIMES = 4
 
 /**

@@ -10,14 +10,12 @@ import { range } from "./SwarmFamily.js"
 
 const RUNS_PER_MILLE = 250
 
-/**
- * Of the runs with one sync a second: share in which faults let nodes lose acknowledged entries.
- */
+/** Share of the `everysec` runs with extra faults that make nodes lose acknowledged entries. */
 const LOSSES_PER_MILLE = 700
 
 /**
  * Faults that destroy synced data. In runs with such faults every write is synced, because the
- * cluster cannot tolerate that other nodes lose unsynced data as well.
+ * cluster would not survive if other nodes also lost unsynced data.
  */
 const DAMAGES: ReadonlyArray<string> = ["Rot", "Misdirect", "Wipe"]
 

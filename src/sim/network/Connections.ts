@@ -1,7 +1,7 @@
 /**
- * The connections of a simulated network, one for each direction between two nodes. Messages in
- * transit on a connection arrive in order. If the connection is lost, they are lost with it, and
- * the node that opened it is notified some time later.
+ * The connections of a simulated network, one for each direction between two nodes. Messages on a
+ * connection arrive in order if `isOrdered` is set. If the connection breaks, the messages in
+ * transit are lost, and the sender is notified some time later.
  */
 import type { Timeline } from "../engine/Timeline.js"
 import type { Message } from "./SimHandshake.js"
@@ -25,7 +25,7 @@ export interface Handlers {
 export class Connections {
   readonly #timeline: Timeline
   readonly #handlers: Handlers
-  /** The messages in transit, by link. */
+  /** By link. */
   readonly #streams: Array<Stream>
   /** By link: 1 while a call that `notifyLater` has scheduled is pending. */
   readonly #isNotifying: Uint8Array

@@ -1,8 +1,8 @@
 /**
  * The network in the liveness phase (cluster/Liveness.ts). It does not drop, duplicate or reorder
  * messages, except that in a third of the runs it drops some while the last requests are served. No
- * requests follow that could reveal this, so the nodes must detect on their own that messages were
- * lost, and send their content again.
+ * later request can reveal the loss, so the nodes must detect it on their own, and send the content
+ * again.
  */
 import type { World } from "../engine/World.js"
 import type { Scenario } from "../faults/Scenario.js"
@@ -29,9 +29,7 @@ export class LivenessNetwork {
     this.#network = network
   }
 
-  /**
-   * Whether no node reacts to dropped messages any more, and no delayed message can still arrive.
-   */
+  /** Whether the effects of dropped and delayed messages are over. */
   get isSettled(): boolean {
     return !this.#isLossy && this.#world.nowMicros >= this.#settledFromMicros
   }

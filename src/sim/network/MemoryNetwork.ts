@@ -63,12 +63,12 @@ export interface Hub {
   readonly partition: (side: ReadonlyArray<string>, other: ReadonlyArray<string>) => void
   /** Cuts the links between `node` and all other nodes, in both directions. */
   readonly isolate: (node: string) => void
-  /** Restores all links. The faults stay as they are. */
+  /** Restores all links. The settings of `setFaults` stay as they are. */
   readonly heal: () => void
   /**
    * Connects a node until the scope closes: `receiver` gets the payloads that are sent to `node`.
-   * The node and the connected ones receive each other's `Introduction` (service/Network.ts) at
-   * once, even if links are cut. Called by `layer`.
+   * The node and those already connected receive each other's `Introduction` (service/Network.ts)
+   * at once, even if links are cut. Called by `layer`.
    */
   readonly attach: (
     node: string,
@@ -164,7 +164,7 @@ export const make = (options: Options): Effect.Effect<Hub, never, Scope.Scope> =
 const makeIntroductions = (receivers: Map<string, Receiver>) => {
   const versions = new Map<string, ReachablePeers.Versioned>()
   return {
-    /** Adds a node. The node and the present ones receive each other's `Introduction`. */
+    /** Adds a node. It and the existing nodes receive each other's `Introduction`. */
     enter: (node: string, receiver: Receiver, self: ReachablePeers.Versioned): void => {
       versions.set(node, self)
       for (const [other, it] of receivers) {

@@ -1,8 +1,8 @@
 /**
- * The handshake between two processes of simulated nodes. Before one receives messages from the
- * other, each compares the other's incarnation, which is the id of its data folder, with the one in
- * its own storage (`knownPeers` in service/Storage.ts), as in the handshake of a real connection.
- * So a node that returns with a wiped disk is refused by the same code as in production.
+ * The handshake between two processes of simulated nodes. As on a real connection, each process
+ * first compares the peer's incarnation (the id of the peer's data folder) with the one that it has
+ * on record (`knownPeers` in service/Storage.ts). So a node that returns with a wiped disk is
+ * refused by the same code as in production.
  */
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { Introduction, Receiver } from "../../service/Network.js"
@@ -136,8 +136,8 @@ export class SimHandshake {
 }
 
 /**
- * What a process learns about another one. Versions of the first feature level do not send their
- * election timeout.
+ * What a process learns about another one. The election timeout is left out if either supports only
+ * the first feature level.
  */
 const introductionOf = ({ introduction }: Endpoint, by: Endpoint): Introduction => {
   const featureLevel = Math.min(introduction.featureLevel, by.introduction.featureLevel)

@@ -1,8 +1,8 @@
 /**
  * The network between simulated nodes, with all faults that the `Network` service may have
  * (service/Network.ts). It delays, drops, duplicates and reorders single messages. It cuts links,
- * holds up their messages or delivers them again. It notifies senders of a lost connection, or does
- * not. Payloads always arrive complete and unaltered.
+ * holds up their messages or delivers them again. It may or may not notify senders of a lost
+ * connection. Payloads always arrive complete and unaltered.
  *
  * As in the real network, two processes begin with a handshake (SimHandshake.ts). If a node returns
  * with another incarnation, which is the id of its data folder, it has lost its data, and its
@@ -38,7 +38,7 @@ export class SimNetwork {
   readonly #sockets: Sockets
   /** By link: the number of faults that cut it. */
   readonly #cuts: Uint8Array
-  /** By link: the number of faults that clog it. */
+  /** By link: the number of `Clog` faults, which hold up its messages. */
   readonly #clogs: Uint8Array
   readonly #held: ReadonlyArray<Array<Message>>
   readonly #replayed: ReplayedMessages<Message>
@@ -163,7 +163,7 @@ export class SimNetwork {
   }
 
   /**
-   * Ends one `Clog` fault on each link. When no other one is left, the messages that were held up
+   * Ends one `Clog` fault on each link. When the last one ends, the messages that were held up
    * arrive in one burst.
    */
   unclog(links: ReadonlyArray<Link>): void {
@@ -215,8 +215,8 @@ export class SimNetwork {
   }
 
   /**
-   * Whether the message was sent under earlier conditions, and is too late to arrive under the
-   * present ones.
+   * Whether the message was sent before the last `setConditions`, and `OVERDUE_MICROS` have passed
+   * since that call.
    */
   #isOverdue({ sentMicros }: Pick<Message, "sentMicros">): boolean {
     return sentMicros < this.#changedMicros &&
@@ -236,8 +236,8 @@ export class SimNetwork {
   }
 
   /**
-   * Removes a process that has ended. Its peers may be notified, but only after a timeout if its
-   * machine is down, too.
+   * Removes a process that has ended. Its peers may be notified. If its machine is down, too, that
+   * takes a timeout.
    */
   detach(node: number, isMachineDown = false): void {
     this.#sockets.end(node)

@@ -6,8 +6,8 @@ import type { World } from "../engine/World.js"
 import type { Endpoint } from "./SimHandshake.js"
 
 /**
- * Maximum number of messages that wait for a paused process or on a clogged link. Beyond it the
- * oldest are dropped.
+ * Maximum number of messages that wait for a paused process, or on a link with a `Clog` fault.
+ * Beyond it the oldest are dropped.
  */
 export const HELD_LIMIT = 4_096
 
@@ -50,7 +50,7 @@ export class Sockets {
     socket.inbound = []
   }
 
-  /** Holds back messages to a paused process, as the socket buffers of a stopped one do. */
+  /** Holds back messages to a paused process, as socket buffers do after SIGSTOP. */
   pause(node: number): void {
     this.#sockets[node]!.isPaused = true
   }
