@@ -1,7 +1,7 @@
 /**
- * Draws random arguments for the requests of simulated clients (DescribedRequests.ts). Most values
- * depend only on the name of the argument in the syntax of the command, such as `seconds`. Commands
- * that need other values have their own list.
+ * Generates random arguments for the requests of simulated clients (DescribedRequests.ts). Most
+ * values depend only on the name of the argument in the syntax of the command, such as `seconds`.
+ * Commands that need other values have their own list.
  *
  * The cache model (CacheModel.ts) has a simpler parser for numbers than the cache. So that both
  * agree, the value that an INCRBY finds must be either a simple number or clearly not a number.
@@ -53,9 +53,9 @@ const KEYS_OF_COMMANDS: Readonly<Record<string, DrawKey>> = {
 }
 
 /**
- * Returns a function that draws the keys of one request. Usually all of them hold values of the
- * same type, so that RENAME does not change the type of the value at a key. Occasionally they hold
- * values of any type, to provoke errors.
+ * Returns a function that picks random keys for one request. Usually all these keys hold values of
+ * the same type, so that RENAME does not change the type of the value at a key. Occasionally they
+ * hold values of any type, to provoke errors.
  */
 export const keysFor = ({ group, name }: DataCommand, draw: Draw): DrawKey =>
   draw(8) === 7 ? anyKey : KEYS_OF_COMMANDS[name] ?? KEYS_OF_GROUPS[group] ?? kinds(draw)
@@ -100,7 +100,7 @@ const TEXTS: Readonly<Record<string, DrawWord>> = {
 const NUMBERS: Readonly<Record<string, DrawWord>> = {
   cursor: (draw) => String(draw(2) === 0 ? 0 : draw(2 ** 32)),
   count: (draw) => String(1 + draw(8)),
-  // The position of a bit after the first byte.
+  // A bit offset past the first byte, so that a new string does not begin with a digit.
   offset: (draw) => String(8 + draw(24)),
   decrement: (_, id) => String(id),
   increment: (draw, id) => String(draw(2) === 0 ? id : 0 - id),
@@ -118,14 +118,14 @@ const OF_COMMANDS: Readonly<Record<string, DrawWord>> = {
   "lcs len": () => "2",
   "hincrby field": numberField,
   "hincrbyfloat field": numberField,
-  // No hash has so many fields, so the reply has all of them. The model cannot predict a random
-  // selection.
+  // More fields than any hash has, so that the reply contains all fields. The model could not
+  // predict a random subset.
   "hrandfield count": () => "100"
 }
 
 const quarters: DrawWord = (draw, id) => String((draw(2) === 0 ? id : -id) + 0.25)
 
-/** Draws an argument that is not a key. */
+/** Returns a generator of random values for an argument that is not a key. */
 export const wordFor = (command: DataCommand, { name, type }: Argument): DrawWord => {
   const { [name]: values } = command.values ?? {}
   const own = values === undefined

@@ -52,9 +52,9 @@ const machine = (memory: MemoryPolicy.Settings = MemoryPolicy.defaults): Machine
  */
 export const machineOf = (store: Store.Store): Machine => {
   let told: Array<string> = []
-  // The events of leases. `events` sorts them, because a write that ends several claims (leases of
-  // keys, kv/leases/Leases.ts) may end them in any order. The tokens still show the order in which
-  // leases were granted.
+  // The leases that the last command granted or ended. `events` sorts them, because a write may end
+  // the leases on several keys (kv/leases/Leases.ts) in any order. The fencing tokens still show
+  // the order in which leases were granted.
   let leased: Array<string> = []
   store.listeners.add({
     published: ({ channel, payload }) => void told.push(`${textOf(channel)}: ${textOf(payload)}`),
@@ -184,7 +184,7 @@ const describeValue = (answer: EncodedReply.Decoded): string => {
   }
 }
 
-/** Error texts that are counted in the coverage marks (engine/Marks.ts), and the mark of each. */
+/** Error texts, each with the coverage counter (engine/Marks.ts) that counts it. */
 const MARKS: ReadonlyArray<readonly [text: string, mark: Mark]> = [
   [OUT_OF_MEMORY, "write refused for memory"],
   [READS_TOO_MUCH, "read refused in a transaction"],
@@ -206,7 +206,7 @@ const markOf: Application["markOf"] = (bytes, answer) => {
 }
 
 /**
- * Whether the command comes from a node itself or from a program in its process
+ * Whether the command comes from a node itself or from a simulated program that embeds the node
  * (cluster/LeaseUsers.ts), and not from a simulated client.
  */
 const isOwn = (bytes: Uint8Array): boolean => {

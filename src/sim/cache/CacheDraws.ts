@@ -33,7 +33,6 @@ export const weighted = <A>(...choices: ReadonlyArray<readonly [weight: number, 
   return (draw: Draw): A => flat[draw(flat.length)]!
 }
 
-/** All choices are equally likely. */
 export const oneOf = <A>(...choices: ReadonlyArray<A>) => (draw: Draw): A =>
   choices[draw(choices.length)]!
 
@@ -59,13 +58,9 @@ export const anyKey = (draw: Draw): string => {
   return kind === 5 ? hashKey(draw) : textKey(draw)
 }
 
-/**
- * Prefix of the keys that only programs in the processes of the nodes write
- * (cluster/LeaseUsers.ts).
- */
+/** Prefix of the keys written only by programs that embed a node (cluster/LeaseUsers.ts). */
 export const COMPUTED = "computed"
 
-/** One to three keys. */
 export const someKeys = (draw: Draw): ReadonlyArray<string> =>
   Array.from({ length: 1 + draw(3) }, () => anyKey(draw))
 
@@ -73,12 +68,12 @@ const FIELDS = 3
 
 export const someField = (draw: Draw): string => `f${1 + draw(FIELDS)}`
 
-/** Draws a TTL in milliseconds: from less than an election takes to more than a run lasts. */
+/** A random TTL in milliseconds: from shorter than an election to longer than a run. */
 export const drawTtl = weighted([4, 50], [4, 300], [3, 2_000], [1, 10_000_000])
 
 /**
- * The size of a value in bytes: the minimum, and the exclusive limit of a random number that is
- * added to it. If the minimum is 0, the value is just the `name` that is passed to `valueOf`.
+ * Picks `[least, spread]`: a value has `least + draw(spread)` bytes. If `least` is 0, the value is
+ * just the `name` that is passed to `valueOf`.
  */
 const drawSize = weighted([52, [0, 1]], [8, [100, 900]], [4, [2_000, 3_001]])
 

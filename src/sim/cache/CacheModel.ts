@@ -112,7 +112,7 @@ const apply = (state: State, command: Command.Command, place: Place): Uint8Array
   }
 }
 
-/** The first feature level of the cluster (raft/FeatureLevel.ts) that has leases. */
+/** The first feature level of the cluster (raft/FeatureLevel.ts) that has application leases. */
 const LEASES_SINCE = 4
 
 const misunderstood = EncodedReply.error(

@@ -43,7 +43,7 @@ const set: Make = (id, draw) => {
 const compare: Make = (id, draw) =>
   write("set", textKey(draw), valueOf(`v${id}`, draw), "ifeq", `v${1 + draw(id)}`)
 
-/** Sets several keys. The same key may occur twice, so the values differ. */
+/** Sets several keys. Each value is different, because the same key may occur twice. */
 const setMany: Make = (id, draw) =>
   write(
     "mset",
@@ -64,7 +64,6 @@ const increment: Make = (id, draw) => {
 const setField: Make = (id, draw) =>
   write("hset", draw(8) === 7 ? anyKey(draw) : hashKey(draw), someField(draw), `v${id}`)
 
-/** Sets the TTL of a field. */
 const expireField: Make = (id, draw) =>
   write("hpexpire", hashKey(draw), String(drawTtl(draw) + id), "fields", "1", someField(draw))
 
@@ -85,8 +84,8 @@ const persist: Make = (_, draw) => write("persist", anyKey(draw))
 const timeLeft: Make = (_, draw) => write("pttl", anyKey(draw))
 
 /**
- * Clients guess the revision with which they compare: a number below this limit. Early in a run,
- * some guesses are right. Later only 0 can be right, which stands for an absent key.
+ * For CAS and WATCH, clients guess a key's revision: a random number below this limit. Early in a
+ * run, some guesses are right. Later only 0 can be right, which stands for an absent key.
  */
 const GUESSES = 50
 
@@ -96,10 +95,7 @@ const compareAndSet: Make = (id, draw) => {
   return write("cas", key, String(isNew ? 0 : draw(GUESSES)), valueOf(`v${id}`, draw))
 }
 
-/**
- * Increments a field, reads its TTL, which the previous request of this kind has set, and sets a
- * new one.
- */
+/** Increments a field, reads the TTL that the previous such request set, and sets a new TTL. */
 const countInField = (id: number): ReadonlyArray<Command.Words> => [
   Command.words("hincrby", "h1", "n1", String(id)),
   Command.words("hpttl", "h1", "fields", "1", "n1"),
@@ -140,8 +136,8 @@ const editShared = (id: number, key: string, other: string): ReadonlyArray<Comma
 ]
 
 /**
- * Copies a hash to another key and then changes it, which must not change the copy. The hash is so
- * long that it is stored outside of its key's record (kv/memory/Layout.ts).
+ * Copies a hash and then changes the original, which must not change the copy. The hash is so long
+ * that it is stored outside of its key's record (kv/memory/Layout.ts).
  */
 const editCopied = (id: number): ReadonlyArray<Command.Words> => [
   Command.words("hset", "h1", "f1", `a long value ${id}`),

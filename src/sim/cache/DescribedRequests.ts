@@ -1,7 +1,7 @@
 /**
  * Random requests for every data command. They are generated from the command table
  * (kv/commands/CommandTable.ts): the syntax of a command says which arguments it has, and
- * ArgumentDraws.ts draws a value for each. So a new command is tested as soon as it is in the
+ * ArgumentDraws.ts picks a value for each. So a new command is tested as soon as it is in the
  * table.
  *
  * In some requests, a number is replaced by an invalid one. Such a request must change nothing
@@ -23,8 +23,8 @@ import type { Make, Word } from "./CacheDraws.js"
 const UNPREDICTABLE: ReadonlyArray<string> = ["object|idletime", "object|freq"]
 
 /**
- * Commands of which clients use only some arguments, so that the model stays simple, and the syntax
- * of those arguments.
+ * A reduced syntax for some commands. Clients use only these arguments, so that the model stays
+ * simple.
  */
 const NARROWED: Readonly<Record<string, string>> = {
   copy: "source destination [REPLACE]",
@@ -40,7 +40,7 @@ interface Drawn {
 }
 
 /**
- * Draws the words of a request for these arguments. Each optional argument is used in half of the
+ * Generates random values for these arguments. Each optional argument is used in half of the
  * requests.
  */
 const drawAll = (
@@ -72,7 +72,6 @@ const counted = (drawn: ReadonlyArray<Drawn>): ReadonlyArray<Drawn> =>
     each.name === "numfields" ? { ...each, word: String(drawn.length - at - 1) } : each
   )
 
-/** A key that never exists. */
 const ABSENT_KEY = "absent"
 
 const NUMBERS: ReadonlyArray<string | undefined> = ["integer", "double", "unix-time"]
@@ -112,7 +111,7 @@ const isDangerous = ({ categories }: DataCommand): boolean =>
   categories?.includes("dangerous") === true
 
 /**
- * Draws a request for one of the commands. All commands are equally likely, except for dangerous
+ * Generates a request for a random command. All commands are equally likely, except for dangerous
  * ones such as FLUSHALL, which are rare.
  */
 const requests = (commands: ReadonlyArray<DataCommand>): Make => {

@@ -45,8 +45,8 @@ const copiedBytes = (state: State, request: Words): number =>
   commandOf(request)?.kind === "Write" ? costOf(state, request, costs) : 0
 
 /**
- * Whether the costs of an entry's commands are within the limits. The most expensive command has
- * its own limit; the others share another one.
+ * Whether the costs of an entry's commands are within the limits. `one` limits the most expensive
+ * command, and `others` the sum of the rest.
  */
 const areWithin = (costs: ReadonlyArray<number>, { one, others }: Sum): boolean => {
   const most = Math.max(0, ...costs)
@@ -85,10 +85,10 @@ const editedKey = (request: Words): string | undefined => {
 }
 
 /**
- * Updates `edited`, the keys of the strings that this log entry has copied to edit them. Further
- * edits of these strings need no copy. But any other command may have read the strings whose keys
- * it names, or all strings if it names no keys. So these keys are removed from `edited`, and the
- * next edit of such a string counts as a new copy (`Store.endEdits`).
+ * Updates `edited`: the keys whose strings this log entry has already copied, so that further edits
+ * need no copy. A command that is not an edit may have read such a string, and then the next edit
+ * must copy it again (`Store.endEdits`). So that command removes its keys from `edited`, or all
+ * keys if it names none.
  */
 const noteEdited = (state: State, words: Words, edited: Set<string | undefined>): void => {
   const key = editedKey(words)

@@ -1,6 +1,6 @@
 /**
- * Part of the cache model (CacheModel.ts): the expected behaviour of the commands on the TTLs of
- * fields, and of the fields that expire.
+ * Part of the cache model (CacheModel.ts): how hash fields expire, and the expected behaviour of
+ * HEXPIRE and related commands.
  */
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import { changing, duesOf, keep, showing } from "./HashModel.js"

@@ -42,7 +42,8 @@ export const duesOf = ({ state, words }: Call): ReadonlyMap<string, number> =>
   find(state, words[0]!)?.fieldDues ?? new Map()
 
 /**
- * Stores the fields. Keeps the TTL of the key, and those of the fields unless `dues` has others.
+ * Stores the fields. The key keeps its TTL. `dues` has the expiration times of the fields, by
+ * default the current ones.
  */
 export const keep = (call: Call, fields: Fields, event: string, dues = duesOf(call)): void => {
   const { revision, state, words: [key] } = call

@@ -1,9 +1,9 @@
 /**
  * Part of the cache model (CacheModel.ts): requests with an invalid number. The model does not know
  * the texts of their errors, so it takes the reply from the cache's own code, which executes the
- * request on an empty store. That gives the right reply, because these requests are only drawn for
- * keys that do not exist. They must change nothing. The tests in test/redis/conversations compare
- * the error texts with those of Redis.
+ * request on an empty store. That gives the right reply, because these requests name only keys that
+ * do not exist. The requests must change nothing. The tests in test/redis/conversations compare the
+ * error texts with those of Redis.
  */
 import * as Command from "../../kv/Command.js"
 import * as CacheMachine from "../../kv/Machine.js"

@@ -198,8 +198,8 @@ export const commands: Commands = {
 }
 
 /**
- * Number of shared bytes that cost as much as one copied byte. COPY lets both keys share the bytes
- * of the value instead of copying them.
+ * COPY is charged only 1/`SHARED_BYTES` of the value's size, because both keys share the bytes of
+ * the value.
  */
 const SHARED_BYTES = 8
 

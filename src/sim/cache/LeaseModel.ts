@@ -1,6 +1,7 @@
 /**
- * Part of the cache model (CacheModel.ts): the expected behaviour of leases (kv/leases/Leases.ts).
- * All requests for leases are in one list, in the order in which they entered the log.
+ * Part of the cache model (CacheModel.ts): the expected behaviour of application leases
+ * (kv/leases/Leases.ts). All requests for leases are in one list, in the order in which they
+ * entered the log.
  */
 import type { LeaseCommand, TakeLease } from "../../kv/leases/LeaseCommand.js"
 import { REQUEST_BYTES } from "../../kv/leases/Leases.js"

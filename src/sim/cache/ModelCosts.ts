@@ -2,8 +2,7 @@
  * Part of the cache model (CacheModel.ts): what commands cost, in bytes that they read or copy.
  * Their arguments and replies do not count. By default, a command costs as much as reading the
  * values of its keys, or as visiting all keys if it names none. A command with the flag "fast"
- * costs nothing. The commands with other costs are in the `costs` of the file that models them,
- * such as KeyModel.ts.
+ * costs nothing. Exceptions are listed in `costs` in KeyModel.ts and the other model files.
  */
 import { descriptions, find, parse } from "./ModelState.js"
 import type { State, Value } from "./ModelState.js"

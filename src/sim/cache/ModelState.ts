@@ -29,7 +29,7 @@ export interface State {
   nowMillis: number
   limitBytes: number
   /**
-   * How many bytes each kind of object counts for. Depends on the feature level of the last
+   * The estimated memory usage of each kind of object. Depends on the feature level of the last
    * command.
    */
   account: Size.Account
@@ -145,7 +145,7 @@ export const sumOf = (one: bigint, other: bigint): bigint | undefined =>
 /** Maximum number of digits after the point in a sum. Clients add only multiples of 0.25. */
 const FRACTION_DIGITS = 17
 
-/** Sums of decimal numbers are computed in units of the last digit, so they are exact. */
+/** Decimal numbers are multiplied by this and added as integers, so that sums are exact. */
 const UNITS = 10n ** BigInt(FRACTION_DIGITS)
 
 const unitsOf = (digits: string): bigint | undefined => {

@@ -1,7 +1,7 @@
 /**
  * Checks what a node assumes about its log: up to which entry the log is durable, and up to which
- * entry it matches the log of the leader. Such an assumption is checked directly, because a wrong
- * one has visible effects only if other faults happen as well.
+ * entry it matches the log of the leader. These assumptions are checked directly, because a wrong
+ * assumption has visible effects only if other faults happen as well.
  */
 import * as Log from "../../raft/Log.js"
 import type { State } from "../../raft/State.js"
@@ -26,7 +26,7 @@ export const check = (
     world.violate("sound-belief", `${nodeId(node)} in term ${term} ${what}`)
   const isHeld = stable <= log.last && durable.termAt(stable) === Log.termAt(log, stable)
   if (stable >= log.base.index && !isHeld) {
-    believes(`believes that its log is durable up to ${stable}, but its disk differs`)
+    believes(`believes that its log is durable up to ${stable}, but the log on disk differs`)
   }
   const isProven = role === "Follower" && verifiedTo > commit && leaderLog !== undefined
   if (isProven && verifiedTo > leaderLog.base.index) {
@@ -42,7 +42,7 @@ export const check = (
     )
     : undefined
   if (missing !== undefined) {
-    believes(`believes that it has caught up, but has lost entry ${missing.index} of its leader`)
+    believes(`believes that it has caught up, but lacks entry ${missing.index} of the leader's log`)
   }
   const isSameCampaign = role === "Candidate" && before?.role === role && before.term === term
   if (isSameCampaign && before.log.last !== log.last) {

@@ -1,11 +1,10 @@
 /**
  * Checks the stream of changes with which an application can maintain a copy of the store
- * (kv/store/ChangeReader.ts). Simulated readers, called followers here, maintain such copies. Each
- * of them reads at its own pace. When the process of its node ends, and from time to time without a
- * reason, a follower continues on another node. At each `Synced` change, the copy must equal the
- * store of the node.
+ * (kv/store/ChangeReader.ts). Simulated readers (`Follower`, unrelated to Raft followers) maintain
+ * such copies, each at its own pace. A reader moves to another node periodically, and when the
+ * process of its node ends. At each `Synced` change, the copy must equal the store of the node.
  *
- * Followers only read the stores. They send no requests and make no random choices, so a run is the
+ * These readers change no store. They send no requests and make no random choices, so a run is the
  * same with and without them.
  */
 import type { Key } from "../../kv/Key.js"
@@ -21,15 +20,15 @@ import type { World } from "../engine/World.js"
 import { sameBytes } from "./DurableState.js"
 import type { Applied } from "./History.js"
 
-/** By follower: the number of events of the run between two reads. */
+/** For each simulated reader of changes: the number of simulator events between two reads. */
 const PACES = [1, 61, 1_009]
 
-/** A follower moves to another node after this number of `Synced` changes. */
+/** A reader moves to another node after this number of `Synced` changes. */
 const SYNCED_PER_NODE = 20
 
 /**
- * Maximum number of reads that a follower may need to get to the last change. This is far more than
- * it takes to list all keys of a run.
+ * Maximum number of reads that a reader may need to reach the last change. This is far more than it
+ * takes to list all keys of a run.
  */
 const READS_LIMIT = 10_000
 
@@ -71,7 +70,6 @@ export class ChangesOracle {
     }))
   }
 
-  /** Called after each event. */
   observe(): void {
     const { events } = this.#world.recorder
     for (const follower of this.#followers) {
@@ -80,8 +78,8 @@ export class ChangesOracle {
   }
 
   /**
-   * Checks at the end of a run that every follower can read up to the last change, however far
-   * behind it is.
+   * Checks at the end of a run that every reader can read up to the last change, however far behind
+   * it is.
    */
   checkEnd(): void {
     for (const follower of this.#followers) {
@@ -98,9 +96,9 @@ export class ChangesOracle {
   }
 
   /**
-   * Checks a follower that continues after `raftcache recover`, which starts a new cluster from the
-   * data of one surviving node. Here, the new cluster lacks one command, because only lost nodes
-   * had it. All other commands have the same indexes as in the old cluster.
+   * Checks a reader of changes that continues after `raftcache recover`, which starts a new cluster
+   * from the data of one surviving node. Here, the new cluster lacks one command, because only lost
+   * nodes had it. All other commands have the same indexes as in the old cluster.
    */
   checkRecovery(application: Application, commands: ReadonlyArray<Applied>): void {
     const follower = this.#followers.find(({ copy, isSynced }) => isSynced && copy.size > 0)
@@ -132,7 +130,7 @@ export class ChangesOracle {
   }
 
   /**
-   * Moves the follower to the next node that has applied everything that is committed, as a
+   * Moves a reader of changes to the next node that has applied everything that is committed, as a
    * linearizable read requires. Returns false if there is no such node.
    */
   #move(follower: Follower): boolean {
@@ -170,8 +168,8 @@ export class ChangesOracle {
       switch (change._tag) {
         case "Reset":
           if (follower.position !== undefined) this.#world.marks.hit("changes began anew")
-          // Forget the position: the copy is incomplete until the next `Synced`, so the follower
-          // must not resume from it on another node.
+          // Forget the position: the copy is incomplete until the next `Synced`, so the reader must
+          // not resume from that position on another node.
           follower.position = undefined
           copy.clear()
           break
@@ -186,7 +184,7 @@ export class ChangesOracle {
           follower.synced++
           const wrong = difference(copy, store)
           if (wrong === undefined) break
-          const message = `a copy that follows the changes of ${where} up to ${change.revision}`
+          const message = `the copy built from changes of ${where} up to index ${change.revision}`
           return this.#world.violate("changes-complete", `${message} ${wrong}`)
         }
       }

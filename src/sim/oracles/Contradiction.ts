@@ -10,9 +10,9 @@ import * as Search from "./LinearizabilitySearch.js"
 import type { Operation, Specification } from "./LinearizabilitySearch.js"
 
 /**
- * To find a small contradiction, operations are omitted from the history, and a search checks each
- * time whether the others still contradict each other. This is the maximum number of states that
- * one such search may remember. If it reaches the limit, the omitted operations are put back.
+ * Maximum number of states that a search may remember when it checks whether the history is still
+ * not linearizable with some operations omitted. If the search reaches the limit, the omitted
+ * operations are put back.
  */
 const CONFIGURATIONS_LIMIT = 50_000
 

@@ -48,7 +48,7 @@ export class DurableState {
    * until the node has caught up with a leader.
    */
   mayLackEntries = false
-  /** Whether the node's disk has a mark that says that acknowledged entries may be missing. */
+  /** Whether a marker on the node's disk says that acknowledged entries may be missing. */
   #isMarked = false
   /**
    * Whether the node has ever restarted with entries possibly missing. Leaders may then have
@@ -126,7 +126,7 @@ export class DurableState {
     if (this.#isMarked && !found.mayLackEntries) {
       return {
         wrong:
-          "the disk had a mark that entries may be missing, but the node did not find it there",
+          "the disk was marked as possibly lacking entries, but the node did not find the marker",
         hadMore: false
       }
     }
@@ -145,8 +145,8 @@ export class DurableState {
   }
 
   /**
-   * Called when the node is about to remove the mark on its disk that says that entries may be
-   * missing. If the node crashes now, it may restart with or without the mark.
+   * Called when the node is about to remove the "entries may be missing" marker from its disk. If
+   * the node crashes now, it may restart with or without the marker.
    */
   rejoins(): void {
     this.#isMarked = false

@@ -1,7 +1,7 @@
 /**
  * The history of a simulated run: the calls as the clients saw them, and the commands that the
- * nodes applied. HistoryChecker.ts compares the two. Times such as `calledAt` are numbers of
- * events, not clock times, so that no two calls have the same time by accident.
+ * nodes applied. HistoryChecker.ts compares the two. Times such as `calledAt` are sequence numbers
+ * of simulator events, not clock times, so that no two calls have the same time by accident.
  */
 import type { Request } from "../Application.js"
 

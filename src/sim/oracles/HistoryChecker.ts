@@ -88,10 +88,7 @@ const find = (groups: Groups, command: Uint8Array, key = hash(command)): Group |
   return group
 }
 
-/**
- * Hashes a command. Reads four bytes at a time, which is about four times as fast for long
- * commands.
- */
+/** Reads four bytes at a time, which hashes long commands about four times as fast. */
 const hash = (bytes: Uint8Array): number => {
   let word = bytes.length
   let at = 0
@@ -104,7 +101,6 @@ const hash = (bytes: Uint8Array): number => {
   return word
 }
 
-/** Adds the operation to the group of its command. */
 const groupOf = (groups: Groups, call: Call): Group => {
   const { bytes } = call.request
   const key = hash(bytes)
@@ -286,8 +282,8 @@ const difference = (actual: Uint8Array, right: Uint8Array): string => {
 }
 
 /**
- * The log index of a call that is done. Throws if the call lacks its index, answer or return, which
- * is a bug in the recorder.
+ * The log index of a call that is done. Throws if the call lacks its index, answer or return time,
+ * which is a bug in the recorder.
  */
 const indexOf = (call: Call): number => {
   if (call.index !== undefined && call.answer !== undefined && call.returnedAt !== undefined) {

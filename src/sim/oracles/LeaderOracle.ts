@@ -58,8 +58,8 @@ export const checkProgress = (
         `${nodeId(node)} is about to send ${peer} entries that ${peer} already has`
       )
     }
-    // Skip followers whose logs may differ without an error: a later leader has replaced their
-    // entries, their disk was replaced, or a power cut has removed the end of their log.
+    // Skip followers whose logs may legitimately differ: a later leader has replaced their entries,
+    // their disk was replaced, or a power cut has removed the end of their log.
     const hasLost = durable.wasWiped || durable.hasLostEntries
     if (durable.hardState.term > term || hasLost) continue
     if (match >= log.base.index && durable.termAt(match) !== Log.termAt(log, match)) {

@@ -1,7 +1,7 @@
 /**
- * Checks the guarantees of leases, and of values that one process computes for all (node/leases).
- * The holder of a lease must be told to stop before the next holder begins. After an invalidation
- * of a value, nobody may get a value that was computed before it.
+ * Checks the guarantees of application leases, and of cached values that one process computes for
+ * all others (node/leases). The holder of a lease must be told to stop before the next holder
+ * begins. No program may get a value that was computed before the key was invalidated.
  */
 import type { World } from "../engine/World.js"
 import { nodeId } from "../faults/Scenario.js"
@@ -29,7 +29,7 @@ export class LeaseOracle {
   readonly #versions = new Map<string, number>()
   /**
    * By key: the highest version of the data for which an invalidation of the key's value was
-   * acknowledged. Whoever asks for the value later must not get an older version of it.
+   * acknowledged. Later requests for the value must not get an older version.
    */
   readonly #invalidated = new Map<string, number>()
 

@@ -66,7 +66,7 @@ export interface Specification<Request, Answer> {
    * If `answer` is undefined, every answer is accepted.
    */
   readonly step: (state: State, request: Request, answer: Answer | undefined) => State | undefined
-  /** Whether the request changes nothing in every state in which `answer` is right. */
+  /** Whether the request leaves the state unchanged whenever it returns `answer`. */
   readonly changesNothing: (request: Request, answer: Answer | undefined) => boolean
 }
 
@@ -82,8 +82,8 @@ export interface Specification<Request, Answer> {
  */
 export interface Problem<Request, Answer> {
   /**
-   * Operations whose answers the order must explain. This does not apply to those that never
-   * returned: they may take effect or not.
+   * Operations whose answers the order must explain. An operation in this list that never returned
+   * may take effect or not.
    */
   readonly certain: ReadonlyArray<Operation<Request, Answer>>
   /**
@@ -107,9 +107,7 @@ export interface Configuration {
    * in ascending order.
    */
   readonly waiting: ReadonlyArray<number>
-  /**
-   * The positions of the operations that have taken effect, among those that need not, ascending.
-   */
+  /** The ascending positions of the optional operations (`Tree.#possible`) that took effect. */
   readonly used: ReadonlyArray<number>
   readonly state: State
   /**
@@ -134,8 +132,8 @@ export interface Frame extends Configuration {
   /** The exclusive end of the numbers that `candidate` can have. */
   readonly end: number
   /**
-   * The positions of the operations that are left to try, among those that need not take effect.
-   * Undefined until all operations that must take effect have been tried.
+   * The positions of the optional operations (`Tree.#possible`) that are left to try. Undefined
+   * until all operations that must take effect have been tried.
    */
   possible: Array<number> | undefined
 }
@@ -146,8 +144,8 @@ export class Tree<Request, Answer> {
   /** The operations that must take effect, in the order of their calls. All of them returned. */
   readonly #certain: ReadonlyArray<Operation<Request, Answer>>
   /**
-   * The operations that need not take effect: first those that never returned, then the others.
-   * Each group is in the order of its calls.
+   * The optional operations, which need not take effect: first those that never returned, then
+   * those that did. Each group is in the order of its calls.
    */
   readonly #possible: ReadonlyArray<Operation<Request, Answer>>
   /** The number of operations in `#possible` that never returned. */
@@ -212,8 +210,8 @@ export class Tree<Request, Answer> {
   }
 
   /**
-   * Finds the operations that may take effect next. An operation cannot be next if another one
-   * returned before its call and has not taken effect yet.
+   * Finds the operations that may take effect next. An operation must wait for all those that
+   * returned before it was called.
    */
   frame(configuration: Configuration): Frame {
     const { last, state, waiting } = configuration
@@ -251,7 +249,7 @@ export class Tree<Request, Answer> {
     return undefined
   }
 
-  /** The operations that need not take effect, but could be the next to do so. */
+  /** The positions in `#possible` of the operations that could take effect next. */
   #possibleAfter(configuration: Configuration): Array<number> {
     const { latestCall, used } = configuration
     const deadline = this.#deadline(configuration)
@@ -326,8 +324,8 @@ export class Tree<Request, Answer> {
 }
 
 /**
- * Makes a frame. Copies the properties one by one, because a search creates millions of frames, and
- * an object spread takes several times as long.
+ * Copies the properties one by one, because a search creates millions of frames, and an object
+ * spread takes several times as long.
  */
 const frameOf = (
   { last, latestCall, state, used, waiting, without }: Configuration,

@@ -2,8 +2,8 @@
  * Checks membership changes (thesis 4). It finds the configurations in the logs, and does not rely
  * on how the nodes interpret them. A committed entry must be on the disks of a majority of the
  * voters or, in a joint configuration, of a majority of both sets. A leader must have been elected
- * by such a majority. Every node must use the last configuration in its log. A process that ends
- * because its node was removed must not belong to a member.
+ * by such a majority. Every node must use the last configuration in its log. A node may stop
+ * because it was removed only if it really is not a member.
  */
 import type { Configuration } from "../../raft/Configuration.js"
 import * as Configurations from "../../raft/Configuration.js"
@@ -22,7 +22,6 @@ import type { DurableState } from "./DurableState.js"
 const isMajorityOf = (set: ReadonlyArray<string>, ids: ReadonlyArray<string>): boolean =>
   set.length === 0 || 2 * set.filter((id) => ids.includes(id)).length > set.length
 
-/** Whether these nodes are a majority under the configuration. */
 export const isMajority = (
   { outgoing, voters }: Pick<Configuration, "voters" | "outgoing">,
   ids: ReadonlyArray<string>
@@ -106,8 +105,8 @@ export class MemberOracle {
    *
    * The holders must be a majority under the configuration in force at the entry, or under the next
    * configuration in the log: the leader may have appended the next configuration before the last
-   * of the holders received the entry. If the entry is itself a configuration, the next one does
-   * not count, because a leader appends the next one only after the entry is committed.
+   * of the holders received the entry. If the entry is itself a configuration, the next
+   * configuration does not count, because a leader appends it only after the entry is committed.
    */
   isHeld(log: Log, entry: Entry, holders: ReadonlyArray<string>): boolean {
     const { index } = entry

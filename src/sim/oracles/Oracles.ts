@@ -130,8 +130,8 @@ export class Oracles {
   }
 
   /**
-   * Called just before a process crashes. Counts the crash in the coverage marks (engine/Marks.ts)
-   * if the process was busy with a snapshot.
+   * Called just before a process crashes. Increments a coverage counter (engine/Marks.ts) if the
+   * process was busy with a snapshot.
    */
   crashing(node: number): void {
     const { isInstalling } = this.#durable[node]!
@@ -283,8 +283,8 @@ export class Oracles {
     if (entry.kind === "Command" && !this.#sessions.commit(entry)) {
       this.#world.violate(
         "proposed-in-turn",
-        `the leader of term ${term} appended a command at index ${index} that is not the next of ` +
-          "its session, and so has no effect"
+        `the leader of term ${term} appended a command at index ${index} that is out of sequence ` +
+          "in its client session, and so has no effect"
       )
     }
     if (this.#sessions.commands.length > commands) this.#world.known.index = index
@@ -296,8 +296,8 @@ export class Oracles {
     if (!isHeld) {
       this.#world.violate(
         "durable-majority",
-        `${nodeId(node)} has committed entry ${index} of term ${term}, which is durable on ` +
-          `${holders.join(", ") || "no node"}, which is not a majority`
+        `${nodeId(node)} has committed entry ${index} of term ${term}, but no majority has it: ` +
+          `it is durable on ${holders.join(", ") || "no node"}`
       )
     } else if (!mayLead) {
       this.#world.violate(

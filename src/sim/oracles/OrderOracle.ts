@@ -26,8 +26,8 @@ export const check = (world: World, node: number, before: Known, state: State): 
   if (state.commit > state.log.last || state.applied > state.commit) {
     world.violate(
       "never-back",
-      `${nodeId(node)} has applied the entries up to ${state.applied}, and its commit index is ` +
-        `${state.commit}, but its log ends at ${state.log.last}`
+      `${nodeId(node)} violates applied <= commit <= last log index: applied ${state.applied}, ` +
+        `commit ${state.commit}, last ${state.log.last}`
     )
   }
 }

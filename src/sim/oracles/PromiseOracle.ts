@@ -12,7 +12,6 @@ import type { DurableState } from "./DurableState.js"
 
 export class PromiseOracle {
   readonly #world: World
-  /** What is durable on each node. */
   readonly #durable: ReadonlyArray<DurableState>
   /** By term: the log of the term's leader, as last seen. */
   readonly #logs: ReadonlyMap<Term, Log.Log>
@@ -20,7 +19,7 @@ export class PromiseOracle {
   readonly #votes = new Map<string, string>()
   /** By term and follower: the last entry that the leader has sent, in an append or a snapshot. */
   readonly #sent = new Map<string, Index>()
-  /** By follower and last index of a snapshot: the end of the furthest chunk that it was sent. */
+  /** By follower and last index of a snapshot: the highest byte offset sent to the follower. */
   readonly #sentBytes = new Map<string, number>()
 
   constructor(

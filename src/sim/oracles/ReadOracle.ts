@@ -24,8 +24,8 @@ export class ReadOracle {
   }
 
   /**
-   * Returns what is committed when a read is sent to a node. Each attempt needs its own result,
-   * because a node may still answer an attempt after the client has made the next one.
+   * Returns what is committed when a read is sent to a node. Call it again for each retry, because
+   * a node may still answer an earlier attempt after the client has retried.
    */
   invoked(): Known {
     return { ...this.#world.known }
@@ -47,8 +47,8 @@ export class ReadOracle {
     } else if (reads === "lease" && state.term < known.term && LeaderLease.isHeld(state)) {
       this.#world.violate(
         "recent-read",
-        `${state.config.id} answers a read by its lease of term ${state.term}, although another ` +
-          `node already led term ${known.term} when the read was invoked`
+        `${state.config.id} answers a read under its leader lease of term ${state.term}, ` +
+          `although another node already led term ${known.term} when the read was invoked`
       )
     }
   }

@@ -1,7 +1,7 @@
 /**
- * Checks that a leader soon tries again what did not succeed: a write that the Raft core has
- * refused, or a chunk of a snapshot that was lost. The liveness phase rarely notices a missing
- * retry, because a longer timeout, a new snapshot or a new leader usually ends the wait.
+ * Checks that a leader soon retries a write that its Raft core has refused, and resends a lost
+ * chunk of a snapshot. The liveness check at the end of a run rarely notices a missing retry,
+ * because a longer timeout, a new snapshot or a new leader usually ends the wait.
  *
  * An instance watches the steps of the Raft core in one process. Times are that process's ticks.
  */
@@ -13,9 +13,9 @@ import type { World } from "../engine/World.js"
 
 export class RetryOracle {
   readonly #world: Pick<World, "violate">
-  /** When the Raft core refused a write of this node, if the node has proposed none since. */
+  /** The tick at which the Raft core refused this node's latest write. Undefined if it did not. */
   #refusedAt: number | undefined
-  /** By follower: when the transfer of its snapshot last changed. */
+  /** By follower: the last tick at which the snapshot transfer to it progressed. */
   readonly #transferChangedAt = new Map<NodeId, number>()
 
   constructor(world: Pick<World, "violate">) {
@@ -46,15 +46,16 @@ export class RetryOracle {
   }
 
   /**
-   * A tick is the first step of a turn, so the state before it is the one in which the previous
-   * turn ended. A leader proposes nothing while it writes to its disk or transfers its leadership.
+   * A node processes its inputs in batches (node/Loop.ts), and a tick comes first in its batch. So
+   * the state before a tick is the final state of the previous batch. A leader proposes nothing
+   * while it writes to its disk or transfers its leadership.
    */
   #checkWrites({ config: { id }, now, transfer, writes }: State): void {
     if (this.#refusedAt === undefined || now === this.#refusedAt) return
     if (writes.length > 0 || transfer !== undefined) return
     this.#world.violate(
       "retried-in-time",
-      `${id} has not proposed a write again that it refused ${now - this.#refusedAt} ticks ago`
+      `${id} has not retried a write that its Raft core refused ${now - this.#refusedAt} ticks ago`
     )
   }
 

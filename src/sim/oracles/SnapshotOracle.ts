@@ -67,8 +67,8 @@ export class SnapshotOracle {
   }
 
   /**
-   * Checks a snapshot before the node removes the entries that it covers from the log (`Compact`),
-   * or replaces the whole log by it (`InstallSnapshot`).
+   * Checks a snapshot before the node uses it to compact its log (`Compact`) or to replace its
+   * whole log (`InstallSnapshot`).
    */
   begins(node: number, write: Compact | InstallSnapshot): void {
     const { snapshot } = write
@@ -118,7 +118,7 @@ export class SnapshotOracle {
     if (EffectiveConfiguration.asOf(state, applied).voters.length === 0) return
     this.#world.violate(
       "log-is-bounded",
-      `${nodeId(node)} has applied ${entries} entries since its latest snapshot and takes none`
+      `${nodeId(node)} has applied ${entries} entries since its last snapshot, but starts none`
     )
   }
 

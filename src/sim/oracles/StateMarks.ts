@@ -1,6 +1,6 @@
 /**
  * Compares successive states of a node to find noteworthy moments of the Raft protocol, such as a
- * change of leader, and counts them in the coverage marks (engine/Marks.ts). Also describes the
+ * change of leader, and counts them in coverage counters (engine/Marks.ts). Also describes the
  * states for the trace of a run.
  */
 import * as Configurations from "../../raft/Configuration.js"

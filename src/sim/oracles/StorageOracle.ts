@@ -21,7 +21,6 @@ const keyOf = (term: Term, index: number): number => term * 0x1_0000_0000 + inde
 
 export class StorageOracle {
   readonly #world: World
-  /** What is durable on each node. */
   readonly #durable: ReadonlyArray<DurableState>
   /**
    * Every entry that any node ever wrote, by term and index, with the term of the previous entry.
@@ -96,8 +95,8 @@ export class StorageOracle {
   }
 
   /**
-   * Checks that the node lacks the last entry of a snapshot that replaces its log. Otherwise the
-   * entries after it, which the node may have acknowledged, would be lost.
+   * A snapshot may replace a log only if the log lacks the snapshot's last entry. Otherwise the
+   * entries after that one, which the node may have acknowledged, would be lost.
    */
   #checkNeeded(node: number, { index, term }: EntryId): void {
     if (this.#durable[node]!.termAt(index) !== term) return

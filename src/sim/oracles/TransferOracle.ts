@@ -14,7 +14,6 @@ const LIMIT_TIMEOUTS = 2
 
 export class TransferOracle {
   readonly #world: World
-  /** What is durable on each node. */
   readonly #durable: ReadonlyArray<DurableState>
   /** By node: when its current transfer began, in ticks of the node's clock. */
   readonly #since = new Map<number, number>()
@@ -64,8 +63,9 @@ export class TransferOracle {
     // Skip the check if the sender no longer transfers its leadership: it may have given up the
     // transfer or stepped down in the same step.
     if (state?.role !== "Leader" || state.transfer === undefined) return
-    // Skip what the leader cannot know: the disk of the target was replaced, a power cut has
-    // removed the end of the target's log, or a later leader has replaced the target's entries.
+    // Skip the check after changes that the leader cannot know of: the disk of the target was
+    // replaced, a power cut has removed the end of the target's log, or a later leader has replaced
+    // the target's entries.
     const { hardState, hasLostEntries, wasWiped } = this.#durable[to]!
     if (wasWiped || hasLostEntries || hardState.term > state.term) return
     const { log, transfer } = state

@@ -4,8 +4,8 @@
  */
 
 /**
- * Returns a part of `items`, in their order, for which `holds` is true. `holds` must be true for
- * the whole list. First tries to remove the whole list, then halves, quarters and so on, down to
+ * Returns a subsequence of `items` for which `holds` is true. `holds` must be true for the whole
+ * list. First tries to remove the whole list, then halves, quarters and so on, down to
  * 1/2^`halvings` of the list or to single items. If `holds` stays true whenever items are added to
  * a list, and there are enough halvings, then no single item of the result can be left out.
  *

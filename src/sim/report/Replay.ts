@@ -122,7 +122,7 @@ export const decode = (text: string): Either.Either<Replay, string> =>
     if (version < 1 || version > VERSION) {
       return yield* Either.left(
         `This replay file has version ${version} of the format, and this program reads versions ` +
-          `1 to ${VERSION}: use the version of raftcache that wrote it.`
+          `1 to ${VERSION}. Use the version of raftcache that wrote the file.`
       )
     }
     const body = yield* Either.mapLeft(Schema.decodeUnknownEither(Body)(json), damaged)

@@ -12,7 +12,7 @@ import type * as Sim from "../faults/Scenario.js"
 
 /** Maximum number of nodes. A run with more would take too long to be useful. */
 export const NODES_LIMIT = 99
-/** Maximum of times and durations: about 11 days. */
+/** Upper limit for times and durations: about 11 days. */
 const MICROS_LIMIT = 1_000_000_000_000
 const MILLIS_LIMIT = MICROS_LIMIT / 1_000
 /** Minimum election timeout: two ticks. A shorter one leaves no time for a heartbeat. */

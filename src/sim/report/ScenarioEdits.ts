@@ -97,8 +97,9 @@ export const simplifications = (scenario: Scenario): ReadonlyArray<Edit> => {
 }
 
 /**
- * Scenarios without what comes after the violation. The first omits all of it. Each of the others
- * omits only the later requests, the later faults, or the remaining time before the liveness phase.
+ * Up to four scenarios that are cut off at the violation. The first omits the later requests, the
+ * later faults and the time that remains until the liveness check. Each other scenario omits only
+ * one of these three.
  */
 export const truncations = (
   scenario: Scenario,
@@ -145,8 +146,8 @@ export const shortenings: ReadonlyArray<Edit> = (() => {
 })()
 
 /**
- * Keeps only `nodes` in the scenario, and renumbers them. Removes the faults that cannot occur
- * without the removed nodes. Requests to removed nodes go to one of the remaining nodes.
+ * Keeps only `nodes` in the scenario, and renumbers them. Drops the faults that need a removed
+ * node. Requests to removed nodes go to one of the remaining nodes.
  */
 export const onlyNodes = (scenario: Scenario, nodes: ReadonlyArray<number>): Scenario => {
   const newNumbers = new Map(nodes.map((node, number) => [node, number]))
@@ -175,10 +176,7 @@ export const onlyNodes = (scenario: Scenario, nodes: ReadonlyArray<number>): Sce
   }
 }
 
-/**
- * The fault with the new numbers of its nodes. Undefined if the fault cannot occur without the
- * removed nodes.
- */
+/** The fault with the new numbers of its nodes. Undefined if the fault needs a removed node. */
 const renumbered = (
   trouble: FaultKind,
   newNumbers: ReadonlyMap<Target, number>

@@ -102,8 +102,8 @@ const FIRST_HALVINGS = 3
 const MORE_HALVINGS = 2
 
 /**
- * An edited scenario is first run with the default result of every random choice. After this number
- * of such runs in a row without the failure, edited scenarios are only run with recorded choices.
+ * An edited scenario is first run with the default for every random choice, then with the recorded
+ * choices. The first step is dropped once it has missed the failure this many times in a row.
  */
 const DEFAULT_FAILURES_LIMIT = 8
 
@@ -267,9 +267,8 @@ const simplify = (search: Search, halvings: number): void => {
 
 /**
  * Removes large parts of the scenario. This is done first, while all random choices of the original
- * run are still there. A run that was changed so much takes a different course, and with many
- * choices the failure may occur again by chance. Once only a few choices are left, this is
- * unlikely.
+ * run are still there. Such a large edit changes the course of the run, so the failure can only
+ * recur by chance. That is unlikely once most random choices are reset to their defaults.
  */
 const removeLargeParts = (search: Search): void => {
   const { nodes } = search.best.scenario

@@ -172,7 +172,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "answered-once": "every request is answered, and only once",
   "applied-in-order": "every replica applies what is committed, in the order of the log",
   "change-true": "a membership change that is reported as done is committed",
-  "bounded": "a node without open requests keeps no data of finished ones",
+  "bounded": "an idle node keeps no data of finished requests",
   "changes-complete": "a copy of the store that applies all reported changes equals the store",
   "compacted-is-covered":
     "a node removes only committed log entries that its own durable snapshot covers",
@@ -180,7 +180,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "durable": "a node that restarts recovers everything that was durable on its disk",
   "durable-majority": "what is committed is on the disks of a majority",
   "elected-by-majority":
-    "a leader has the votes of a majority; while voters change, of both the old and the new ones",
+    "a leader is elected by a majority (in a joint configuration, of both sets of voters)",
   "exactly-once": "a command takes effect at most once",
   "learners-first": "a learner becomes a voter only after it has stored the entry that added it",
   "growing-tokens": "the fencing token of a lease is higher than all before it",
@@ -192,10 +192,10 @@ export const invariants: Readonly<Record<string, string>> = {
   "livelock":
     "events are processed in finite time, and messages are not exchanged for ever without progress",
   "log-is-bounded":
-    "a node begins a snapshot before its log has twice the entries that trigger one",
+    "a node begins a snapshot before its log reaches twice the snapshot threshold",
   "log-matching": "two logs that share an entry share everything before it",
   "log-order": "commands are applied at growing indexes",
-  "never-back": "a node's term, vote, commits and applied entries never go back",
+  "never-back": "a node's term, vote, commit index and applied index never go back",
   "no-defect": "no unexpected error stops a node",
   "one-change-at-a-time":
     "members change only after the previous change and an entry of the leader's term are committed",
@@ -206,11 +206,11 @@ export const invariants: Readonly<Record<string, string>> = {
   "sound-belief":
     "a node is never wrong about which of its entries are durable, or match the leader's log",
   "new-read-ids": "a process does not reuse the read ids of earlier processes of its node",
-  "own-term-commit": "a leader commits by counting only entries of its own term",
+  "own-term-commit": "a leader counts replicas only to commit entries of its own term",
   "pipeline-order": "requests of one connection take effect in the order in which they were sent",
   "progress": "a leader's match index covers only entries that the follower holds",
   "promise-before-durable": "a node sends votes and acknowledgements only when they are durable",
-  "proposed-in-turn": "a leader appends only commands that are the next of their session",
+  "proposed-in-turn": "a leader appends the commands of each client session in sequence",
   "right-answers": "the state machine answers as its model does",
   "right-events": "the state machine reports the same events as its model",
   "told-before-next": "the holder of a lease is told to stop before the next holder begins",
@@ -219,7 +219,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "transfer-to-voter": "leadership is transferred only to a voter",
   "transfer-true": "a node is reported as the new leader only if it has been leader",
   "transfer-up-to-date": "leadership is transferred only to a node with the leader's whole log",
-  "retried-in-time": "a leader soon repeats a refused write or a lost chunk of a snapshot",
+  "retried-in-time": "a leader soon retries a refused write and resends a lost snapshot chunk",
   "removed-is-no-member": "only a node that is not a member is told that it was removed",
   "snapshot-members": "a snapshot contains the members as of its last entry",
   "snapshot-is-needed":

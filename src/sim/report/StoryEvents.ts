@@ -1,6 +1,6 @@
 /**
- * Selects the events of a run that its story mentions (Story.ts), and describes them in words.
- * Messages and timers are left out, because the story describes their effects. Only the last
+ * Selects the events of a run that its text summary mentions (Story.ts), and describes them in
+ * words. Messages and timers are left out, because the story describes their effects. Only the last
  * message before the end is included.
  */
 import type { Role } from "../../raft/State.js"
@@ -19,8 +19,8 @@ export const roleText = (role: Role): string =>
   role === "PreCandidate" ? "pre-candidate" : role.toLowerCase()
 
 /**
- * Matches the lines that nodes log about elections. A story omits them, because it already shows
- * how the roles of the nodes change.
+ * Matches the lines that nodes log about elections. The summary of a run omits them, because it
+ * already shows how the roles of the nodes change.
  */
 const KNOWN_LOG = /^(is now the leader$|accepts .* as leader$)/
 

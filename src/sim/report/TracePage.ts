@@ -15,7 +15,7 @@ const help: ReadonlyArray<readonly [keys: ReadonlyArray<string>, what: string]> 
   [["←", "→"], "previous or next event (with a filter: previous or next match)"],
   [["↑", "↓"], "previous or next event of the same node or client"],
   [["PageUp", "PageDown"], "100 events back or forward"],
-  [["Home", "End"], "the first event, the last"],
+  [["Home", "End"], "first or last event"],
   [["v"], "the violation"],
   [["f", "F"], "next or previous fault"],
   [["l", "L"], "next or previous election of a leader"],
@@ -55,7 +55,7 @@ ${buttons}
 </nav>
 </header>
 <div id="stage">
-<canvas id="timeline" role="img" aria-label="Timeline of the run; its events follow"></canvas>
+<canvas id="timeline" role="img" aria-label="Timeline of the run; event list below"></canvas>
 <div id="tip" hidden></div>
 </div>
 <aside>

@@ -131,7 +131,7 @@ const drawColumns = (pen: Pen, view: View, messages: ReadonlyArray<Message>): vo
   }
 }
 
-/** Draws all messages in view. Returns in which way. */
+/** Draws all messages in view. Returns the form in which they were drawn. */
 export const draw = (pen: Pen, view: View): "arrows" | "columns" => {
   const messages = Spans.between(view.run.messages, view.fromMicros, view.toMicros)
   if (messages.length > ARROWS_MAX) {

@@ -125,7 +125,7 @@ export const listen = (view: View, actions: Actions): void => {
   const keys = new Map([
     ["?", () => help.showModal()],
     ["/", () => Elements.find("filter", HTMLInputElement).focus()],
-    // The other keys select an event or show other times. Without events, they do nothing.
+    // The remaining keys select events, scroll or zoom, so they need a run with events.
     ...view.run.events.length === 0 ? [] : bindings(view, actions)
   ])
   listenToFilter(view, actions.redraw)

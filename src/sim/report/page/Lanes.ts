@@ -1,6 +1,6 @@
 /**
- * Draws what lasts for some time as bars: phases and faults, the status and the log of each node,
- * and the requests of the clients.
+ * Draws a bar for everything that has a duration: phases and faults, the status and the log of each
+ * node, and the requests of the clients.
  */
 import * as Colours from "./Colours.js"
 import * as Descriptions from "./Descriptions.js"

@@ -1,7 +1,4 @@
-/**
- * Draws the last entries of all nodes' logs below each other, as the logs were after the event at
- * the cursor.
- */
+/** Draws the end of each node's Raft log, one row per node, as of the selected event. */
 import type { NodeState } from "../../engine/Trace.js"
 import * as Colours from "./Colours.js"
 import * as Elements from "./Elements.js"

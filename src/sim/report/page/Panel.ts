@@ -68,7 +68,7 @@ export const showLegend = ({ colours }: View): void => {
     ...messages,
     legendItem("lost ✗", "line dashed", colours.fault),
     legendItem("requests: ✓ done  ✗ refused  ? outcome unknown  … client gave up"),
-    legendItem("log: solid is committed, pale is not; each term has its colour")
+    legendItem("log entries: solid if committed, pale if not; one colour per term")
   )
 }
 

@@ -32,7 +32,7 @@ export const make = (canvas: HTMLCanvasElement, width: number, height: number): 
   return pen
 }
 
-/** Writes a text. `y` is the position of its baseline. */
+/** `y` is the position of the text's baseline. */
 export const write = (
   pen: Pen,
   text: string,

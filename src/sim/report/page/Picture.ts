@@ -91,8 +91,8 @@ const drawAxis = (pen: Pen, view: View): void => {
 }
 
 /**
- * Draws a dot for each log message, each moment at which the simulator let a node do some work, and
- * each event that matches the filter.
+ * Draws a dot for each line of log output, each moment at which the simulator let a node do some
+ * work, and each event that matches the filter.
  */
 const drawDots = (pen: Pen, view: View): void => {
   const { colours, layout, matches = [], run: { events }, run } = view

@@ -15,7 +15,6 @@ export interface Valued<A> extends Span {
 }
 
 export interface NodeStatus {
-  /** The status of the process. */
   readonly status: Event<"Process">["status"]
   /** Undefined until the node has reported a state. */
   readonly state: { readonly role: Role; readonly term: number } | undefined
@@ -28,7 +27,6 @@ export interface LogLength {
   readonly lastTerm: number
 }
 
-/** What a message is for. */
 export type Purpose = "election" | "replication" | "heartbeat" | "read" | "snapshot" | "other"
 
 /** The first word of a message's description (sim/network/Payload.ts) says what it is for. */
