@@ -266,7 +266,11 @@ describe("every file of src", () => {
 
 /** The files that are loaded with this one. Imports of types load nothing. */
 const loadedBy = ({ lines, path }: Source): ReadonlyArray<string> =>
-  [...lines.join("\n").matchAll(/^(?:import|export) (?!type\b)(?:[\w\s*,{}]+ from )?"(\..+)\.js"/gm)]
+  [
+    ...lines.join("\n").matchAll(
+      /^(?:import|export) (?!type\b)(?:[\w\s*,{}]+ from )?"(\..+)\.js"/gm
+    )
+  ]
     .map(([, specifier]) => posix.join(posix.dirname(path), `${specifier!}.ts`))
 
 /** Cycles of imports, each as the list of its files. */
