@@ -53,6 +53,8 @@ export class Index<Name> {
   /** For each table: 1 if no copy of the index shares it, so that it can be modified in place. */
   readonly #isOwn: Uint8Array
   #size = 0
+  /** Number of tables, from the first one on, that `dropBefore` has dropped. */
+  #dropped = 0
 
   constructor(tables: number, compare: Compare<Name>) {
     this.#compare = compare
@@ -72,6 +74,15 @@ export class Index<Name> {
     copy.#size = this.#size
     this.#isOwn.fill(0)
     return copy
+  }
+
+  /**
+   * Drops the tables that hold only hashes below `place`. A copy that is read once, in order, calls
+   * this so that it does not keep the old version of each table until the end.
+   */
+  dropBefore(place: number): void {
+    const end = this.#tableOf(place)
+    while (this.#dropped < end) this.#tables[this.#dropped++] = NO_ENTRIES
   }
 
   /**

@@ -169,9 +169,13 @@ export class Keys extends KeysView {
   freeze(): FrozenKeys {
     const view = this.#views.open(this.#lastRevision)
     const views = this.#views
-    return new FrozenKeys(this.memory, this.index.copy(), this.sizes.slice(), {
+    const index = this.index.copy()
+    return new FrozenKeys(this.memory, index, this.sizes.slice(), {
       end: () => views.end(view),
-      leaveBefore: (place) => void (view.from = place)
+      leaveBefore: (place) => {
+        view.from = place
+        index.dropBefore(place)
+      }
     })
   }
 

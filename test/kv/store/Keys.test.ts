@@ -115,6 +115,18 @@ describe("the keys of a store", () => {
     assert.deepStrictEqual([keys.size, keys.heapBytes, keys.heldBytes], [0, 0, 0])
   })
 
+  it("are dropped from the index of a frozen view once its reader has passed them", () => {
+    const keys = new Keys(Layout.small)
+    const state = { revision: 1, expiresAtMillis: undefined, usage: 0 }
+    for (let at = 0; at < 100; at++) keys.set(`k${at}` as Key, bytesOf("v"), state)
+    const namesOf = (view: KeysView, from = 0) => Array.from(view.all(from), ({ name }) => name)
+    const half = 2 ** 31
+    const frozen = keys.freeze()
+    frozen.leaveBefore(half + 1)
+    assert.deepStrictEqual(namesOf(frozen), namesOf(keys, half))
+    assert.lengthOf(namesOf(keys), 100)
+  })
+
   it("are moved together if much memory between them is free", () => {
     const keys = new Keys(Layout.small)
     const state = { revision: 1, expiresAtMillis: undefined, usage: 0 }
