@@ -50,19 +50,25 @@ const withPasswords = (hashes: Hashes, dummyHash: PasswordHash.PasswordHash): Us
 
   const next = (): void => waiting[0]?.()
 
+  const isKnown = (name: string, digest: Uint8Array): boolean => {
+    const right = known.get(name)
+    return right !== undefined && Crypto.timingSafeEqual(right, digest)
+  }
+
   const verify: Users["verify"] = (name, password, done) => {
     const digest = Crypto.createHmac("sha256", key).update(password).digest()
-    const right = known.get(name)
-    if (right !== undefined && Crypto.timingSafeEqual(right, digest)) {
-      return queueMicrotask(() => done(true))
+    if (isKnown(name, digest)) return queueMicrotask(() => done(true))
+    const finish = (isCorrect: boolean): void => {
+      if (isCorrect) known.set(name, digest)
+      done(isCorrect)
+      waiting.shift()
+      next()
     }
+    // Check again, because another client may have sent the same password while this one waited.
     const begin = () =>
-      PasswordHash.verify(password, hashes.get(name) ?? dummyHash, (isCorrect) => {
-        if (isCorrect) known.set(name, digest)
-        done(isCorrect)
-        waiting.shift()
-        next()
-      })
+      isKnown(name, digest)
+        ? queueMicrotask(() => finish(true))
+        : PasswordHash.verify(password, hashes.get(name) ?? dummyHash, finish)
     if (waiting.push(begin) === 1) next()
   }
   return { initial: undefined, names: [...hashes.keys()].sort(), verify }

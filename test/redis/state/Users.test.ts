@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { vi } from "vitest"
 import * as PasswordHash from "../../../src/redis/state/PasswordHash.js"
 import * as Users from "../../../src/redis/state/Users.js"
 
@@ -61,5 +62,16 @@ describe("users", () => {
       })
       expect(yield* all).toEqual(expected)
       expect(yield* all).toEqual(expected)
+    }))
+
+  it.effect("need one hash computation for many clients that send the same password at once", () =>
+    Effect.gen(function*() {
+      const users = yield* Users.make(new Map([["ann", yield* PasswordHash.make(bytes("a"))]]))
+      const computed = vi.spyOn(PasswordHash, "verify")
+      const clients = Array.from({ length: 20 }, () => verify(users, "ann", "a"))
+      const answers = yield* Effect.all(clients, { concurrency: "unbounded" })
+      expect(answers).not.toContain(false)
+      expect(computed).toHaveBeenCalledOnce()
+      computed.mockRestore()
     }))
 })
