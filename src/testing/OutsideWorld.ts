@@ -227,7 +227,7 @@ const replaceChance = (replace: Replace): void => {
   // The function of the same name in `node:crypto` calls this one.
   simulate(globalThis.crypto, "getRandomValues", fill)
   for (const target of [globalThis.crypto, crypto]) simulate(target, "randomUUID", uuid)
-  simulate(crypto, "randomFillSync", fill)
+  simulate(crypto, "randomFillSync", fillPart)
   simulate(crypto, "randomBytes", (word, size: number) => fill(word, Buffer.alloc(size)))
   simulate(
     crypto,
@@ -256,6 +256,20 @@ const fill = <A extends NodeJS.ArrayBufferView>(word: () => number, view: A): A 
   const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength)
   for (let at = 0; at < bytes.length; at++) bytes[at] = word()
   return view
+}
+
+/** Like `crypto.randomFillSync`, where `offset` and `size` count the elements of the buffer. */
+const fillPart = <A extends ArrayBuffer | NodeJS.ArrayBufferView>(
+  word: () => number,
+  buffer: A,
+  offset = 0,
+  size = Infinity
+): A => {
+  const view: NodeJS.ArrayBufferView = ArrayBuffer.isView(buffer) ? buffer : new DataView(buffer)
+  const elementBytes = "BYTES_PER_ELEMENT" in view ? view.BYTES_PER_ELEMENT : 1
+  const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength)
+  fill(word, bytes.subarray(offset * elementBytes, (offset + size) * elementBytes))
+  return buffer
 }
 
 const uuid = (word: () => number): string => {

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Layer, Option, Ref, Schedule, Stream } from "effect"
+import { randomFillSync } from "node:crypto"
 import { stat } from "node:fs"
 import { vi } from "vitest"
 import * as Messages from "../../src/cache/Messages.js"
@@ -77,6 +78,17 @@ describe("a program on a simulated cluster", () => {
     const drawn = await ClusterTest.run(options, test)
     assert.deepStrictEqual(await ClusterTest.run(options, test), drawn)
     assert.notDeepEqual(await ClusterTest.run({ ...options, seed: 4 }, test), drawn)
+  })
+
+  it("gets random bytes only in the part of a buffer that it names", async () => {
+    const draw = Effect.sync(() => {
+      const words = new Uint16Array(12)
+      randomFillSync(words, 2, 4)
+      randomFillSync(words.buffer as never, 20)
+      return [...words]
+    })
+    const drawn = await ClusterTest.run({ nodes: 1, seed: 3 }, ClusterTest.on("n1", draw))
+    assert.strictEqual(drawn.map((each) => each === 0 ? "-" : "x").join(""), "--xxxx----xx")
   })
 
   it("receives messages and sees keys expire", () =>
