@@ -121,7 +121,7 @@ export const truncations = (
 
 /** Edits that make times shorter or rounder. Each can be applied repeatedly. */
 export const shortenings: ReadonlyArray<Edit> = (() => {
-  const half = (micros: number): number => micros >> 1
+  const half = (micros: number): number => Math.floor(micros / 2)
   const whole = (micros: number): number => micros - micros % 1_000
   const begin = <A extends { readonly atMicros: number }>(
     all: ReadonlyArray<A>,

@@ -31,9 +31,9 @@ export type Purpose = "election" | "replication" | "heartbeat" | "read" | "snaps
 
 /** The first word of a message's description (sim/network/Payload.ts) says what it is for. */
 const wordsByPurpose: Readonly<Record<Purpose, ReadonlyArray<string>>> = {
-  election: ["pre-vote", "pre-voted", "vote", "voted", "stand"],
+  election: ["pre-vote", "pre-voted", "vote", "voted", "timeout"],
   replication: ["append", "accepted", "rejected"],
-  heartbeat: ["heartbeat", "heard"],
+  heartbeat: ["heartbeat"],
   read: ["read-index", "granted"],
   snapshot: ["chunk", "stored"],
   other: []
@@ -131,7 +131,7 @@ export const phases = (events: ReadonlyArray<TraceEvent>, endMicros: number) =>
     () => false
   )
 
-const purposeOf = (text: string): Purpose => {
+export const purposeOf = (text: string): Purpose => {
   const word = /^[\w-]+/.exec(text)?.[0] ?? ""
   return purposes.find((purpose) => wordsByPurpose[purpose].includes(word)) ?? "other"
 }

@@ -1,9 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { NodeState, TraceEvent } from "../../../../src/sim/engine/Trace.js"
+import * as Payload from "../../../../src/sim/network/Payload.js"
 import * as Descriptions from "../../../../src/sim/report/page/Descriptions.js"
 import * as Run from "../../../../src/sim/report/page/Run.js"
+import * as RunSpans from "../../../../src/sim/report/page/RunSpans.js"
 import * as Spans from "../../../../src/sim/report/page/Spans.js"
 import * as Simulation from "../../../../src/sim/Simulation.js"
+import * as PeerMessage from "../../../../src/wire/PeerMessage.js"
 import * as Scenarios from "../../Scenarios.js"
 import * as SyntheticTrace from "../SyntheticTrace.js"
 
@@ -66,6 +69,11 @@ describe("a run on the trace page", () => {
       purpose === "other" && !event.text.startsWith("forward")
     )
     assert.deepStrictEqual(others, [])
+  })
+
+  it("counts a leader's request to start an election as a part of that election", () => {
+    const text = Payload.describe(PeerMessage.encode([{ _tag: "TimeoutNow", term: 2 }]))
+    assert.strictEqual(RunSpans.purposeOf(text), "election")
   })
 
   it("has faults and requests from their start to their end", () => {
