@@ -41,6 +41,6 @@ describe("the expiration times of fields", () => {
   it("cannot be removed if they were never added", () => {
     const expiries = new FieldExpiries()
     expiries.add(5, 1)
-    assert.throws(() => expiries.remove(5, 2), "is lost")
+    assert.throws(() => expiries.remove(5, 2), "is missing")
   })
 })
