@@ -41,10 +41,10 @@ export class Writer implements Reply {
   /** Number of error replies written. */
   errors = 0
   private buffer = new Uint8Array(INITIAL_BYTES)
-  /** The bounds of the bytes in `buffer` that were written after the last of `parts`. */
+  /** Start and end of the section of `buffer` that is still being written. */
   private start = 0
   private end = 0
-  /** Long values, and the sections of the buffer before and between them. */
+  /** The output before that section, in order: earlier sections of `buffer`, and long values. */
   private parts: Array<Uint8Array> = []
   private partsBytes = 0
 

@@ -1,7 +1,7 @@
 /**
  * `AUTH` and `HELLO`, which authenticate a connection. Verifying the password takes some time, and
  * earlier commands may still be unanswered. So the connection's user, name and protocol change only
- * when the reply is written. Even in a transaction, they affect only later replies.
+ * when the reply is written. Inside MULTI, they change at the command's position in EXEC's reply.
  */
 import * as Integer from "../../kv/bytes/Integer.js"
 import * as Latin1 from "../../kv/bytes/Latin1.js"

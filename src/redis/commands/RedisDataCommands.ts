@@ -91,7 +91,7 @@ const toRunnable = (command: DataCommand): Runnable => {
   }
 }
 
-/** The subcommands of a container that are commands on keys. */
+/** Returns the data commands that are subcommands of `container`, such as OBJECT ENCODING. */
 export const subcommandsOf = (container: string): ReadonlyArray<RedisCommand> =>
   CommandTable.all.filter(({ name }) => name.startsWith(`${container}|`)).map(toRunnable)
 

@@ -12,10 +12,11 @@ import type { Client, Local, Run, Server, Words } from "./RedisCommand.js"
 const SECOND_REDIRECT = "ERR A client can only redirect to a single other client"
 const NO_SUCH_REDIRECT = "ERR The client ID you want redirect to does not exist"
 const PREFIX_ALONE = "ERR PREFIX option requires BCAST mode to be enabled"
-const REENABLE = "before disabling tracking for this client, and then re-enabling it with a " +
-  "different mode."
-const OTHER_BROADCAST = `ERR You can't switch BCAST mode on/off ${REENABLE}`
-const OTHER_READS = `ERR You can't switch OPTIN/OPTOUT mode ${REENABLE}`
+const cannotSwitch = (mode: string): string =>
+  `ERR You can't switch ${mode} before disabling tracking for this client, and then re-enabling ` +
+  "it with a different mode."
+const OTHER_BROADCAST = cannotSwitch("BCAST mode on/off")
+const OTHER_READS = cannotSwitch("OPTIN/OPTOUT mode")
 const BROADCAST_READS = "ERR OPTIN and OPTOUT are not compatible with BCAST"
 const CONTRADICTORY = "ERR You can't specify both OPTIN mode and OPTOUT mode"
 const NOT_TRACKING = "ERR CLIENT CACHING can be called only when the client is in tracking " +
