@@ -78,7 +78,7 @@ export class Loop {
    */
   #sentTo: NodeId | undefined
   #sentInTerm = 0
-  /** No writes are sent before this time, in ticks. A refusal sets it to the next tick. */
+  /** No writes are sent before this tick. After a refused write, it is the next tick. */
   #writesHeldUntil = 0
   #readsHeldUntil = 0
   #oldestSent: number | undefined
@@ -386,8 +386,8 @@ export class Loop {
     const arrived: Array<ProposeItem> = []
     for (const { from, proposal } of forwarded.takeAll()) admit(arrived, from, proposal)
     for (const from of incomplete) outbox.add(from, { _tag: "ForwardRefused", reason: "Gap" })
-    // `arrived` contains only new commands. A command that was sent again, and is already in the
-    // log, must not cause another clock entry (LeaderChores.ts).
+    // New commands may make the leader add an entry with its current time (LeaderChores.ts).
+    // Duplicates of commands in the log must not cause such an entry, so `arrived` omits them.
     const proposals = chores.next(arrived.length > 0 || writes.hasUnsent)
     for (const { command, done } of proposals.toReversed()) {
       writes.addFirst(command, done, now + requestTimeoutTicks)

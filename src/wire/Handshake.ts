@@ -22,9 +22,8 @@ export interface Versions {
 export const VERSIONS: Versions = { min: VERSION_MIN, max: VERSION_MAX }
 
 /**
- * For each feature level, beginning with the first: the oldest protocol version of the nodes that
- * support it. Every new level comes with a new protocol version, so that the handshake rejects
- * nodes that do not support the level, with a message that says so.
+ * The protocol version that introduced each feature level (raft/FeatureLevel.ts): level 2 came with
+ * version 3. The handshake can thus refuse a node that is too old for the cluster's feature level.
  */
 const PROTOCOLS_OF_LEVELS: ReadonlyArray<number> = [VERSION_MIN, 3, 4, 5, 6]
 
@@ -166,9 +165,9 @@ const examine = (hello: Hello | undefined, listener: Listener): Accepted | Refus
     return refuse(
       "WrongCluster",
       `${name} and ${self.nodeId} were set up for different clusters, ${clusterId} and ` +
-        `${self.clusterId}. If one of them is new, its first --peers differed from that of ` +
-        "the other nodes. If so, stop it, delete its data folder, and start it with exactly the " +
-        "same --peers. Otherwise correct the address that one of them has for the other"
+        `${self.clusterId}. If one node is new, it was first started with the wrong --peers. ` +
+        "Stop it, delete its data folder, and start it with exactly the same --peers as the " +
+        "other nodes. If neither node is new, correct the address that one has for the other"
     )
   }
   if (to !== self.nodeId) return wrongNode(name, to, self.nodeId)

@@ -47,7 +47,7 @@ export const SECTOR_BYTES = 512
 const MARKER = 0x314c_4352
 const FLAGS_SHIFT = 24
 
-/** Flag: the frame is synced within a second, so the next one may be written before that. */
+/** Flag: this frame's sync may wait up to a second. The next frame may be written meanwhile. */
 const SYNCED_LATER = 1
 /** Flag: when the frame was written, some frame before it had not been synced. */
 const AFTER_UNSYNCED = 2
@@ -69,8 +69,8 @@ const ZERO_SECTORS_AT = 8
 const BODY_CHECKSUM_AT = 12
 const HEADER_CHECKSUM_AT = 16
 
-const WRONG_CHECKSUM = "the checksum of the data there is wrong, and a later write follows, so " +
-  "an interrupted write is not the cause"
+const WRONG_CHECKSUM = "a record has a wrong checksum. An interrupted write is not the cause, " +
+  "because a later write follows"
 
 /**
  * The salt of a segment's frames, which binds their header checksums to the data folder and the
@@ -144,7 +144,7 @@ export const read = (segment: Uint8Array, segmentSalt: number, offset: number): 
   const storedZeroSectors = view.getUint32(offset + ZERO_SECTORS_AT, true)
   return zeroSectors(segment, start, end, 0) > storedZeroSectors
     ? { _tag: "Torn" }
-    : damaged("the checksum of the data there is wrong, although all of it was written")
+    : damaged("a record has a wrong checksum, although the whole record was written")
 }
 
 /**
@@ -192,18 +192,18 @@ const readWithoutHeader = (segment: Uint8Array, segmentSalt: number, offset: num
   const proof = proofAfter(viewOf(segment), segmentSalt, offset + 1)
   if (proof !== undefined) {
     return damaged(
-      `the header of the data there is wrong, and a later write follows at byte ${proof}, so ` +
-        "an interrupted write is not the cause"
+      "a record has an invalid header. An interrupted write is not the cause, because a later " +
+        `write follows at byte ${proof}`
     )
   }
   return zeroSectors(segment, offset, offset + HEADER_BYTES, 0) > 0
     ? { _tag: "Torn" }
-    : damaged("the header of the data there is wrong, although all of it was written")
+    : damaged("a record has an invalid header, although the whole header was written")
 }
 
 /**
- * The position of the first frame, from `from` on, that proves that everything before it was
- * durable; `undefined` if there is none.
+ * Returns the position of the first frame without `AFTER_UNSYNCED`, at or after `from`. Such a
+ * frame proves that all earlier frames were durable.
  */
 const proofAfter = (segment: DataView, segmentSalt: number, from: number): number | undefined => {
   for (let at = from; at + HEADER_BYTES <= segment.byteLength; at++) {

@@ -19,8 +19,8 @@ export interface SubscriptionCount {
 }
 
 /**
- * The kinds by their number in the encoding. The numbers never change, because nodes of two
- * versions may exchange notes.
+ * A kind is encoded as its index in this list. The indexes never change, because nodes of different
+ * versions exchange these counts.
  */
 const KINDS: ReadonlyArray<Kind> = ["channel", "pattern", "shard"]
 

@@ -193,7 +193,7 @@ const setRange: Run = (words, context) => {
 }
 
 const { read, write } = entriesOf("string")
-/** Properties of commands that read only the bytes they return, and so have no further cost. */
+/** Properties of commands such as GETRANGE. They cost only as much as their reply. */
 const READS = { flags: ["readonly"], work: CommandCost.little } as const
 const PAIRS = { flags: ["write", "denyoom"], work: CommandCost.little } as const
 const SEVERAL = "key value [key value ...]"

@@ -4,7 +4,7 @@
  * shorter string does not change, because its view ends before the room.
  */
 
-/** Maximum length of the spare room, which is also never longer than the original string. */
+/** A new buffer gets as much spare room as the old string is long, up to this limit. */
 const ROOM_LIMIT_BYTES = 1024 * 1024
 
 /** For each string that may grow in place: the buffer that begins with the string. */

@@ -1,4 +1,4 @@
-/** The types of values that a key may hold, found by code or by value. */
+/** The types of values that a key may hold: strings and hashes. */
 import { Hash } from "./Hash.js"
 import { hashes } from "./Hashes.js"
 import { strings } from "./Strings.js"

@@ -34,9 +34,8 @@ export interface Incoming {
  */
 export interface Snapshotting {
   /**
-   * The snapshot that a restart begins with. Its last entry is at or after the log's `base`. If the
-   * snapshot came from a leader, its last entry is after `applied` until the state machine has been
-   * restored from it.
+   * The snapshot that a restart begins with. It covers at least the compacted prefix of the log. A
+   * snapshot from a leader is ahead of `State.applied` until the state machine has loaded it.
    */
   readonly latest: Snapshot
   /** Total size in bytes of the entries applied after `latest`, as in `Entry.sizeBytes`. */

@@ -1,8 +1,8 @@
 /**
- * Decides whether a cluster makes progress towards being idle. It does if the number of entries
- * left to apply decreases, even if that takes long. It does not if the log grows as fast as it is
- * applied. Soon after the last fault, a growing log counts as progress, too, because nodes then
- * resend writes that are not in the log yet.
+ * Decides whether a cluster makes progress towards being idle. Progress means that the number of
+ * entries left to apply decreases, however slowly. There is one exception. Soon after the last
+ * fault, nodes resend writes that are not in the log yet. During that time, a growing log also
+ * counts as progress.
  */
 import type { Index } from "../../raft/EntryId.js"
 import type { State } from "../../raft/State.js"
@@ -13,8 +13,8 @@ export class Backlog {
   #leastBehind = Infinity
 
   /**
-   * Whether fewer entries are left to apply than at any earlier call. With `mayGrow`, a log that
-   * has grown resets the comparison.
+   * Whether fewer entries are left to apply than at any earlier call. If `mayGrow` is true and the
+   * longest log has grown, forgets the earlier calls and returns true.
    */
   shrinks(states: ReadonlyArray<State | undefined>, mayGrow: boolean): boolean {
     const last = Math.max(...states.map((state) => state?.log.last ?? 0))

@@ -1,8 +1,7 @@
 /**
- * Draws the changes of members in a run: operators add, remove and replace nodes, one or several at
- * once, both in calm times and during faults of the leader or of a new member. These choices come
- * from a random generator of their own, so that they do not change the other random choices for a
- * seed.
+ * Generates random membership changes for a run. Operators add, remove and replace one or several
+ * nodes, sometimes during a fault of the leader or of a new member. This file has its own random
+ * generator, so that it does not affect the other random choices for a seed.
  */
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, FaultKind, Scenario, Target } from "./Scenario.js"
@@ -127,8 +126,8 @@ const unfinished = (
 }
 
 /**
- * Draws how many members to add and how many to remove, but not which ones: which nodes are members
- * is only known when the change is requested.
+ * Chooses at random how many members to add and to remove. The nodes are selected only when the
+ * change is requested, because the members at that time are not known in advance.
  */
 const change = (dice: Dice, nodes: number): ChangeMembers => {
   const [add, remove] = dice.weighted<readonly [number, number]>([
@@ -152,9 +151,8 @@ const change = (dice: Dice, nodes: number): ChangeMembers => {
 }
 
 /**
- * An operator asks an isolated leader for a change of members. The others elect a new leader, and
- * an operator asks it for another change. Then the first leader returns with its uncommitted
- * change.
+ * An isolated leader is asked for a change of members. The other nodes elect a new leader. The new
+ * leader is asked for another change. Then the old leader returns with its uncommitted change.
  */
 const changeByIsolatedLeader = (
   dice: Dice,

@@ -7,9 +7,9 @@
  * Each key is searched separately (Herlihy and Wing's locality, Horn and Kroening's
  * P-compositionality). A search state must say which operations on the key have taken effect.
  * Lowe's algorithm stores one bit for each operation, and removes the operations from a linked
- * list. Here, a state stores the latest call that has taken effect, and the earlier calls that are
- * still pending. Each client has at most one pending call, so a state is small, however long the
- * history is. 200,000 operations on one key fit into memory, and backtracking costs nothing.
+ * list. Here, operations are numbered in the order of their calls, and a state says, for example,
+ * "all up to 90, except 87 and 89". Each client has at most one pending call, so the exceptions are
+ * few. 200,000 operations on one key fit into memory, and backtracking costs nothing.
  *
  * An operation that never returned may take effect at any time after its call, or never. At each
  * step, the search tries such operations last. Suppose that such an operation A and the next
@@ -126,9 +126,9 @@ export const search = <Request, Answer>(
       path.pop()
       continue
     }
-    // `without` is defined if the last step was an optional operation (one that need not take
-    // effect). To save memory, bypass `seen` for the first of consecutive optional operations. If
-    // another path leads to the same state, the search only repeats some work.
+    // An optional operation need not take effect. A state has `without` if such an operation led to
+    // it. To save memory, skip `seen` if `next` has `without` and `frame` does not. At worst, the
+    // search repeats some work.
     if (next.without === undefined || frame.without !== undefined) {
       const name = tree.name(next)
       if (seen.has(name)) continue
