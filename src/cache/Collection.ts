@@ -175,7 +175,6 @@ const makeCodec = <A>(newest: SchemaOf<A>, options: CollectionOptions<A>): Codec
   }
 }
 
-/** Applies a decoder to a value that may be absent. */
 const ifPresent = <A, E>(
   text: Option.Option<string>,
   decode: (text: string) => Either.Either<A, E>

@@ -29,9 +29,9 @@ export const FIELD_TTLS = 4
 export const LEASES = 4
 
 /**
- * In a transaction, only the first of several edits of a string (SETBIT, SETRANGE, BITFIELD) costs
- * as much as a copy of the string. From this level on, any other command that names the key makes
- * the next edit count as a first edit, even if the command has not read the string
- * (`Store.endEdits`).
+ * In a transaction, the first edit of a string (SETBIT, SETRANGE, BITFIELD) is charged for a copy
+ * of the string. Further edits are not. From this level on, the copy is charged again after any
+ * other command on the key, even one that does not read the string (`Store.endEdits`). In SETBIT,
+ * TTL, SETBIT, both edits are charged.
  */
 export const EDITS_END_BY_NAME = 5

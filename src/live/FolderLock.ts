@@ -103,7 +103,6 @@ export const isHeld = (folder: string): Effect.Effect<boolean, DiskError> =>
 interface SocketLocation {
   readonly folder: string
   readonly prefix: string
-  /** Whether the sockets are outside the folder. */
   readonly isOutsideFolder: boolean
 }
 

@@ -31,8 +31,8 @@ const TURN_LIMIT_MILLIS = 4
 const FOREGROUND_SHARE = 1
 
 /**
- * `owedMillis` balances the time of background fibers against that of the other fibers. It stays
- * within plus or minus this value, so that neither side makes up for a long delay all at once.
+ * Limit on how far background fibers, or the other fibers, can fall behind their share of the time.
+ * So neither side makes up for a long delay all at once.
  */
 const OWED_LIMIT_MILLIS = FOREGROUND_SHARE * TURN_LIMIT_MILLIS
 
@@ -51,9 +51,8 @@ const runner = new Scheduler.SchedulerRunner((depth, drain) => {
 
 const background: Array<Scheduler.Task> = []
 /**
- * On a busy node, milliseconds that other fibers may run before background fibers continue. It is
- * negative if other fibers have run for longer than that. Background fibers then run until it is
- * positive.
+ * The time that is owed to foreground fibers. It rises while background fibers run, and falls while
+ * foreground fibers run. On a busy node, background fibers run only if it is 0 or less.
  */
 let owedMillis = 0
 let isArmed = false

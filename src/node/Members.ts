@@ -26,7 +26,6 @@ export const MEMBERS_LIMIT = 9
 
 const ID = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$/
 
-/** The highest port number. */
 export const PORT_LIMIT = 65_535
 
 /**
@@ -93,7 +92,6 @@ export const format = (members: ReadonlyArray<Member>): string =>
 export const addressesOf = (members: ReadonlyArray<Member>): Readonly<Record<NodeId, string>> =>
   Object.fromEntries(members.map((member) => [member.id, formatAddress(member)]))
 
-/** Converts a member to the type that the Raft core uses. */
 export const toNew = (member: Member): NewMember => ({
   id: member.id,
   address: formatAddress(member)

@@ -85,6 +85,6 @@ const hexDigit = (byte = 0): number => {
 const isSpace = (byte: number | undefined): boolean =>
   byte === 0x20 || (byte !== undefined && byte >= 0x09 && byte <= 0x0d)
 
-/** Whether the byte ends an unquoted word. As in Redis, `isSpace` accepts more bytes than this. */
+/** Whether the byte ends an unquoted word. As in Redis, vertical tab and form feed do not. */
 const endsWord = (byte: number): boolean =>
   byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09

@@ -41,8 +41,8 @@ export const lengthAt = (words: Words, store: Store): number =>
   lengthOf(store, Key.fromBytes(words[1]!))
 
 /**
- * The cost of changing a part of the first key's string, padded to `leastBytes` if it is shorter.
- * The first change in a log entry copies the whole string. Later changes in the same entry cost 0.
+ * The cost of editing the string at the first key. The first edit in a log entry copies the string,
+ * and pads the copy to at least `leastBytes`. Later edits that fit into this copy cost 0.
  */
 export const toEdit = (words: Words, store: Store, leastBytes: number): number =>
   store.isEdited(Key.fromBytes(words[1]!), leastBytes)

@@ -6,7 +6,7 @@
  *
  * The reply of a command shows the state at the time of the call, even if other commands write
  * between its steps. So the command reads from a frozen view (`Store.freeze`, `Hash.copy`,
- * `Hash.parts`), or calls `Store.retain`, so that writes copy the string instead of modifying it.
+ * `Hash.parts`). To read a string, it calls `Store.retain`: later writes then modify a copy.
  */
 import * as CommandCost from "../commands/CommandCost.js"
 

@@ -1,5 +1,5 @@
 /**
- * The fields of a large hash, ordered by the hashes of their names, which are called places
+ * The fields of a large Redis hash, ordered by place. A field's place is the hash code of its name
  * (store/HashOrderedMap.ts). Each list in the table holds a few neighbouring fields. The expiration
  * times of the fields are also kept separately (FieldExpiries.ts), so that expired fields are found
  * and counted without visiting the other fields.
@@ -120,7 +120,7 @@ export class FieldTable {
   }
 
   /**
-   * Returns about `count` fields, ordered by the hashes of their names (places), from `place` on.
+   * Returns about `count` fields in the order of their names' hash codes, from the code `place` on.
    */
   scan(place: number, count: number): Page<string, FieldValue.FieldValue> {
     return this.#fields.scan(place, count)

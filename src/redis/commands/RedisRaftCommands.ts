@@ -116,8 +116,8 @@ const modeOf = (word: Uint8Array): ReadMode | undefined =>
   readModes.find((mode) => matches(word, mode))
 
 /**
- * RAFT READS: sets the read mode of the connection. It applies only to later reads, because no
- * other read is in flight while a task runs.
+ * RAFT READS: sets the read mode for later reads of the connection. Earlier reads are not affected:
+ * they have finished before this command runs.
  */
 const reads: Task["begin"] = (words, client, _, done) => {
   const mode = words[2] === undefined ? client.reads : modeOf(words[2])

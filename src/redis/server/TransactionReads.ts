@@ -14,8 +14,8 @@ export class TransactionReads {
   readonly overwritten = new Set<Key>()
 
   /**
-   * Records the keys that one command of the transaction has read, or the keys in `read` that it
-   * may have changed. Called when the reply to that command is written.
+   * Records one command of the transaction, when its reply is written. A read adds its keys to
+   * `read`. A write moves the keys that it may change from `read` to `overwritten`.
    */
   call(words: Words, caching: ClientCaching): void {
     const command = CommandTable.find(words)

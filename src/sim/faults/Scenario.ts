@@ -98,8 +98,8 @@ export interface ClockConditions {
 }
 
 /**
- * The number of a node, the leader at the time when the fault begins, or a node that the fault
- * waits for.
+ * The node that a fault affects, given by its number or by its role. `leader` is the node that
+ * leads when the fault begins.
  *
  * ```ts
  * const target: Scenario.Target = "leader"
@@ -108,12 +108,14 @@ export interface ClockConditions {
 export type Target = number | "leader" | TargetRole
 
 /**
- * The state of a node that a fault waits for. The fault affects only the first node that is found
- * in this state. If no node reaches it before the fault ends, the fault has no effect. `candidate`:
- * the node has started an election. `newcomer`: it was made a voter, but has not received that
- * configuration yet. `leaver`: it is the leader, and the change of members that it has begun
- * removes it from the voters. `outsider`: it is the leader, but not a voter in the last
- * configuration in its log. It leads until that configuration is committed.
+ * A fault can wait until some node is in one of these states, and then affects only that node. If
+ * no node reaches the state before the fault ends, the fault has no effect.
+ *
+ * - `candidate`: a node that has started an election.
+ * - `newcomer`: a voter in the leader's configuration, but not yet in its own.
+ * - `leaver`: a leader that has begun to remove itself from the voters.
+ * - `outsider`: a leader that is not a voter in its latest configuration. It leads until that
+ *   configuration is committed.
  *
  * ```ts
  * const role: Scenario.TargetRole = "candidate"
@@ -202,10 +204,10 @@ export type FaultKind =
    */
   | { readonly _tag: "Transfer"; readonly node: Target; readonly to: number | "chosen" }
   /**
-   * An operator asks this node to add `add` nodes and to remove `remove` nodes. The first nodes in
-   * `order` that are not members are added, and the first that are members are removed, according
-   * to this node's configuration. With `isLeaderFirst` the leader is the first to be removed. This
-   * happens once; nothing changes at the end of the fault.
+   * An operator asks this node to add `add` nodes and to remove `remove` members. Both are picked
+   * from the front of `order`. This node's configuration decides which nodes count as members. With
+   * `isLeaderFirst` the leader is removed first. This happens once; nothing changes at the end of
+   * the fault.
    */
   | {
     readonly _tag: "ChangeMembers"
@@ -294,8 +296,9 @@ export interface Operation {
 }
 
 /**
- * The order of the events that are due at about the same time: as they were scheduled, random, or
- * by random priorities that change `depth - 1` times in `steps` events (Chooser.ts).
+ * The order of events that are due at about the same time. `Fifo`: as they were scheduled.
+ * `Random`: shuffled. `Pct`: by random priorities, with `depth - 1` changes of priority within
+ * `steps` events (Chooser.ts).
  *
  * ```ts
  * const report = Simulation.run({ ...Swarm.draw(7), schedule: { _tag: "Fifo" } })

@@ -36,9 +36,9 @@ export const uniform = (scenario: Scenario): Scenario => {
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   const isUpgrade = dice.chance(UPGRADES_PER_MILLE)
   const hasTimeouts = dice.chance(TIMEOUTS_PER_MILLE)
-  // In half of the runs, all nodes have the same sequence of settings. So they may all begin with a
-  // long election timeout. The lease of a leader then relies on this timeout while followers
-  // restart with a shorter one.
+  // In half of the runs, all nodes have the same sequence of settings. This makes a risky case
+  // likely: all nodes begin with a long election timeout, and a follower restarts with a short one
+  // while the leader's lease still relies on the long timeout.
   const isAlike = dice.chance(500)
   const draw = (): ReadonlyArray<Start> => {
     const levels = isUpgrade

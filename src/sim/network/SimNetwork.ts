@@ -135,8 +135,8 @@ export class SimNetwork {
   }
 
   /**
-   * Returns a function that notifies the node `from` that it cannot reach `to`. The function does
-   * nothing if the process of `from` has ended since it was created.
+   * Returns a function that notifies the current process of node `from` that it cannot reach `to`.
+   * Once this process has ended, the function does nothing.
    */
   #unreachable(from: number, to: number): () => void {
     const endpoint = this.#sockets.endpointOf(from)
@@ -236,8 +236,8 @@ export class SimNetwork {
   }
 
   /**
-   * Removes a process that has ended. Its peers may be notified. If its machine is down, too, that
-   * takes a timeout.
+   * Removes a process that has ended. Its peers may be notified. If the whole machine is down, the
+   * peers are notified only after a timeout.
    */
   detach(node: number, isMachineDown = false): void {
     this.#sockets.end(node)
