@@ -19,7 +19,6 @@ import * as StateMachine from "../service/StateMachine.js"
  */
 export class Cache extends Context.Tag("raftcache/Cache")<Cache, Store.Store>() {}
 
-/** Creates an empty store for one node. */
 export const makeStore = (
   memory: MemoryPolicy.Settings = MemoryPolicy.defaults
 ): Store.Store => {

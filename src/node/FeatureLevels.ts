@@ -1,8 +1,8 @@
 /**
  * Tracks which feature level each member supports (raft/FeatureLevel.ts). The leader raises the
- * level in force as soon as all members are connected and support a higher one. It waits for a
- * disconnected member, which might return with an older version and be refused. It also waits while
- * a removed node with an older version is connected: that node must still receive the log to learn
+ * cluster's level once all members are connected and support a higher level. A disconnected member
+ * delays this, because it might return with an older version and be refused. A removed node with an
+ * older version also delays this while it is connected: it must still receive the Raft log to learn
  * of its removal (raft/membership/Followers.ts).
  */
 import * as Configurations from "../raft/Configuration.js"
@@ -98,10 +98,11 @@ const remedy = (blocking: ReadonlyArray<BlockingMember>): string => {
     blocking.filter((each) => each.isDisconnected === isDisconnected).map(({ id }) => id).join(", ")
   const [older, disconnected] = [idsOf(false), idsOf(true)]
   if (older !== "") {
-    return `${older} cannot execute the command; upgrade it, or start it without --feature-level`
+    return `${older} cannot execute the command. ` +
+      `Upgrade ${older}, or start it without --feature-level`
   }
   if (disconnected !== "") {
     return `${disconnected} is not connected; start it, or remove it from the cluster`
   }
-  return "all members support this level, and will soon use it; try again in a moment"
+  return "all members support the needed level, and will soon use it; try again in a moment"
 }

@@ -1,7 +1,7 @@
 /**
  * Combines the CRC-32 checksums of adjacent byte ranges without reading the bytes again. A CRC-32
- * is the remainder of a polynomial over GF(2), in which every further byte multiplies the preceding
- * ones by x^8. Same as `crc32_combine` in zlib, which Node does not expose.
+ * reads the bytes as a polynomial over GF(2), and is the remainder of a division. Appending a byte
+ * multiplies that polynomial by x^8. Same as zlib's `crc32_combine`, which Node does not expose.
  */
 
 /**

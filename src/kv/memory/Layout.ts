@@ -6,8 +6,8 @@
 export interface Layout {
   /**
    * When the total size of all pages exceeds this limit, keys are evicted or writes are refused
-   * (store/Eviction.ts). The pages can still grow until the leader's decision is applied, so the
-   * limit is lower than the size that a `Ref` can address (Pages.ts).
+   * (store/Eviction.ts). Both take effect through the Raft log, and more pages may be added
+   * meanwhile. So the limit is lower than the size that a `Ref` can address (Pages.ts).
    */
   readonly capacityBytes: number
   /**

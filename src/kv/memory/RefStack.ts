@@ -11,7 +11,6 @@ import type { Ref } from "./Pages.js"
  */
 const FIRST_BLOCK = 16
 
-/** Maximum number of refs in one block. */
 const BLOCK_LIMIT = 16 * 1024
 
 export class RefStack {

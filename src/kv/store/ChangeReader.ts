@@ -46,10 +46,9 @@ export interface Position {
 const VALUES_LIMIT_BYTES = 1024 * 1024
 
 /**
- * Returns the place in `changes` from which to continue after the given position. `applied` is the
- * position up to which this node has applied the log. Returns `LOST` if the reader must begin again
- * with all keys. It must also do so if the two positions differ in `history`, because their indexes
- * then refer to different Raft logs.
+ * Returns where to resume in `changes` after the given position. `applied` is the last position
+ * that this node has applied. `LOST` means that the reader must list all keys again. Positions with
+ * different `history` ids belong to different Raft logs, so they also give `LOST`.
  */
 export const placeOf = (
   changes: ChangeHistory,
@@ -63,10 +62,7 @@ export class ChangeReader {
   readonly #prefix: Key
   readonly #prefixBytes: Uint8Array
   #place: Place
-  /**
-   * While all keys are listed, in the order of their hashes: the hash at which the list continues.
-   * Otherwise undefined.
-   */
+  /** The hash at which the listing of all keys continues. Undefined if no listing is under way. */
   #listFrom: number | undefined
   /**
    * The place in the history at which the last `Synced` was returned; undefined if other changes
@@ -129,14 +125,14 @@ export class ChangeReader {
   }
 
   /**
-   * Whether to return a `Synced` now. Even if no key with the prefix changes, a `Synced` is
-   * returned for each new block of the history. Otherwise the history could drop the block of the
-   * last `Synced`, and a client could not continue from there.
+   * Whether to return a `Synced`. A client resumes from its last `Synced`, and the history drops
+   * its oldest blocks of changes. So each new block gets a `Synced`, even if no key with the prefix
+   * has changed.
    */
   #isSynced(): boolean {
     if (this.#listFrom !== undefined || !this.#history.isAtEnd(this.#place)) return false
-    // Commands no longer see a key that has expired, but it may not have been removed yet. Return
-    // its removal before the `Synced`.
+    // An expired key is invisible to commands, but may still be in the store. Delay the `Synced`
+    // until the key's `Removed` has been returned.
     const first = this.#store.ownKeys.firstToExpire
     if (first !== undefined && this.#store.isExpired(first)) return false
     return this.#synced?.block !== this.#place.block

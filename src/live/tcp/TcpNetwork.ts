@@ -1,10 +1,9 @@
 /**
  * The network of a real cluster: TCP, with one connection for each direction between two nodes.
  * Each node dials every peer to send (TcpLink.ts), and receives on the connections that it accepts
- * (TcpListener.ts). So the node that needs a connection is the one that detects its loss and opens
- * it again. A peer that cannot be dialled is answered on the connection that it has opened itself.
- * Data passes through plain callbacks. Effect manages lifetimes, the delays between attempts and
- * the warnings.
+ * (TcpListener.ts). So the sender detects a lost connection and opens it again. If a node cannot
+ * dial a peer, it sends on the connection that the peer has opened. Data passes through plain
+ * callbacks. Effect manages lifetimes, the delays between attempts and the warnings.
  */
 import { Context, Effect, Either, FiberMap, FiberSet, Layer } from "effect"
 import type { Scope } from "effect"
@@ -116,7 +115,7 @@ interface NetworkState {
   /** Where each peer serves clients, as it reported last. */
   readonly endpoints: Map<string, Endpoints.Endpoint>
   readonly subscriptions: ClusterSubscriptions
-  /** The encoded note with the address where this node serves clients. */
+  /** This node's address for Redis clients, encoded as a message for peers (wire/Note.ts). */
   redisAddress: Uint8Array | undefined
   running: Running | undefined
 }
@@ -205,7 +204,10 @@ const run = (
     yield* Effect.addFinalizer(() => Effect.sync(() => void (state.running = undefined)))
   })
 
-/** Returns the notes about this node for a peer that speaks protocol `version`. */
+/**
+ * Returns the messages that tell a peer this node's election timeout and Redis address. `version`
+ * is the peer's protocol version.
+ */
 const notesOf = (state: NetworkState, { electionTimeoutMillis }: Introduction) => {
   const votePromise = electionTimeoutMillis === undefined
     ? undefined
@@ -217,10 +219,9 @@ const notesOf = (state: NetworkState, { electionTimeoutMillis }: Introduction) =
 }
 
 /**
- * Keeps what each peer has reported about its process (`Introduction`): its feature level in the
- * handshake, and its election timeout in a note (wire/Note.ts). A peer sends its notes first on
- * each connection that it has dialled, and before its first payload on a connection that this node
- * has dialled.
+ * Keeps each peer's feature level and election timeout (`Introduction`). The level comes from the
+ * handshake. The timeout comes in a separate message (wire/Note.ts). If the peer has dialled, it
+ * sends this message at once. If this node has dialled, the peer sends it before its first payload.
  */
 const makeIntroductions = (state: NetworkState, { introduced }: Receiver) => {
   const known = new Map<string, Introduction>()

@@ -44,9 +44,9 @@ export const stepDown = (step: Step, term: Term, why: string): void => {
 }
 
 /**
- * Forgets the leader. Reads that depended on it are answered with `NotLeader`, so that the client
- * can retry: those that wait for an index from the leader, and those that wait for entries after
- * the commit index, which the next leader's log may never contain.
+ * Forgets the leader. Two kinds of reads get `NotLeader`, so that the client can retry: reads that
+ * wait for the leader's read index, and reads that wait for uncommitted entries. The next leader
+ * may not have these entries.
  */
 export const forgetLeader = (step: Step): void => {
   const { next } = step
@@ -78,11 +78,11 @@ export const heardFromLeader = (step: Step, from: NodeId): void => {
 
 /**
  * Called when the connection to `peer` is lost. If `peer` is the leader, its process has probably
- * died. This node then starts an election after a fixed delay, unless its random timeout ends
- * first. The delay is the minimum election timeout, on which voters and leader leases rely, plus
- * one heartbeat interval, because other nodes may have heard from the leader later. In the order of
- * their ids, each voter waits one more heartbeat interval, so that their elections do not collide.
- * If the node hears from the leader again, the normal timer applies.
+ * died, so this node starts its election early. It still waits for the minimum election timeout, on
+ * which voters and leader leases rely. It adds one heartbeat interval, because other nodes may have
+ * heard from the leader later. It adds another for each surviving voter with a lower id, so that
+ * elections do not collide. The election never starts later than with the normal timer. That timer
+ * applies again if the node hears from the leader.
  */
 export const leaderUnreachable = (step: Step, peer: NodeId): void => {
   const { next } = step

@@ -1,13 +1,12 @@
 /**
- * Draws replays: faults that deliver old messages again. The process of a node is killed and
+ * Generates replays: faults that deliver old messages again. The process of a node is killed and
  * restarted two or three times. Then all messages that the node has sent in the meantime arrive a
- * second time, often with the responses to them (the old duplicates of TCP, RFC 1185). This tests
- * whether other nodes can tell the messages of successive processes apart, by the numbers of
- * requests, sessions, terms and heartbeat rounds. The processes are short-lived, so that their
- * numbers overlap.
+ * second time, often with the responses to them (the old duplicates of TCP, RFC 1185). Nodes must
+ * tell old messages from new ones by their request ids, session ids, terms and heartbeat numbers.
+ * Each process runs only briefly, so that successive processes reach similar numbers.
  *
- * The replays come from a random generator of their own, so that they do not change the faults that
- * SwarmFaults.ts draws for a seed.
+ * Replays have their own random generator, so that they do not change the faults that
+ * SwarmFaults.ts generates for a seed.
  */
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, Link, Operation } from "./Scenario.js"

@@ -48,7 +48,6 @@ export interface Progress {
 export interface Options {
   /** The application of the report's run. Default: the cache. */
   readonly application?: Application
-  /** Maximum number of runs. */
   readonly runsLimit?: number
   /** Maximum number of events in all runs together. When it is reached, no further run starts. */
   readonly eventsLimit?: number
@@ -94,23 +93,19 @@ export const RUNS_LIMIT = 800
 export const EVENTS_LIMIT = 4_000_000
 
 /**
- * Each pass removes parts of a list, first large and then smaller ones (Ddmin.ts). In the first
- * pass, the smallest parts are 1/2^`FIRST_HALVINGS` of the list. Each later pass halves them
- * `MORE_HALVINGS` more times.
+ * Each pass tries to remove a whole list, such as the faults, then halves, quarters and so on
+ * (Ddmin.ts). The first pass halves 3 times, down to eighths. The second pass halves 3 + 2 times.
  */
 const FIRST_HALVINGS = 3
 const MORE_HALVINGS = 2
 
 /**
- * An edited scenario is first run with the default for every random choice, then with the recorded
- * choices. The first step is dropped once it has missed the failure this many times in a row.
+ * `Search.edit` first runs a scenario with default random choices. It stops trying the defaults
+ * after this many such runs in a row have not reproduced the failure.
  */
 const DEFAULT_FAILURES_LIMIT = 8
 
-/**
- * When large parts of the scenario are removed, the recorded random choices are tried in this many
- * rotated orders, including the original one.
- */
+/** `editWithRotations` replays the recorded random choices from this many starting points. */
 const ROTATIONS = 6
 
 /**
@@ -257,8 +252,8 @@ const removeAfterViolation = (search: Search): void => {
 const simplify = (search: Search, halvings: number): void => {
   const { scenario } = search.best
   const simplifications = ScenarioEdits.simplifications(scenario)
-  // `ddmin` removes as many edits from the list as possible. The edits that it removes are applied
-  // to the scenario, and those that it keeps are not.
+  // `ddmin` shortens a list, but the goal is to apply many edits. So its list, `kept`, holds the
+  // edits that are not applied.
   ddmin(simplifications, halvings, (kept) => {
     const chosen = simplifications.filter((edit) => !kept.includes(edit))
     return search.edit(chosen.reduce((simplified, edit) => edit(simplified), scenario))

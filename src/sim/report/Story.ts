@@ -197,7 +197,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "never-back": "a node's term, vote, commit index and applied index never go back",
   "no-defect": "no unexpected error stops a node",
   "one-change-at-a-time":
-    "members change only after the previous change and an entry of the leader's term are committed",
+    "a leader changes members only once it has committed in its term and no change is uncommitted",
   "one-commit-per-index": "no two nodes commit different entries at one index",
   "one-leader-per-term": "a term has at most one leader",
   "one-vote-per-term": "a node votes for at most one candidate in a term",
@@ -218,7 +218,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "transfer-to-voter": "leadership is transferred only to a voter",
   "transfer-true": "a node is reported as the new leader only if it has been leader",
   "transfer-up-to-date": "leadership is transferred only to a node with the leader's whole log",
-  "retried-in-time": "a leader soon retries a refused write and resends a lost snapshot chunk",
+  "retried-in-time": "a leader soon retries refused proposals and resends lost snapshot chunks",
   "removed-is-no-member": "only a node that is not a member is told that it was removed",
   "snapshot-members": "a snapshot contains the members as of its last entry",
   "snapshot-is-needed":
