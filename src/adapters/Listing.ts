@@ -1,6 +1,6 @@
 /**
- * Keeps a list of the entries of a collection in memory, so that a store finds its work without
- * reading every key of the cache. Each listing reads only the changes since the previous one.
+ * Lists the entries of a collection in memory, so that an adapter such as QueueStore.ts need not
+ * scan all keys of the cache. Each use of `entries` reads only the changes since the last use.
  */
 import { Effect, Stream } from "effect"
 import type { Change } from "../cache/Keys.js"

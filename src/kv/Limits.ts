@@ -17,9 +17,9 @@ export interface Limits {
   /** Maximum total size of the names and values in the reply to one read command. */
   readonly repliedBytes: number
   /**
-   * A read in a transaction that costs more than this, in bytes as commands/CommandCost.ts counts
-   * them, is deferred: it is not executed while the log entry is applied. Only the node that
-   * received the request executes the read, while sending the reply (replies/DeferredReply.ts).
+   * Maximum cost of a read that is executed while its transaction is applied, in bytes
+   * (commands/CommandCost.ts). A more expensive read is deferred: only the node that received the
+   * request executes the read, while sending the reply (replies/DeferredReply.ts).
    */
   readonly lookedAtOnceBytes: number
   /**
@@ -35,10 +35,11 @@ export interface Limits {
   /** Number of requests after which a transaction yields to other work. */
   readonly callsAtOnce: number
   /**
-   * After a write that copies or adds more bytes than this, the log entry yields to other work.
+   * If a write copies or adds more bytes than this, the node pauses applying the log entry, so that
+   * other work can run.
    *
-   * SETBIT, SETRANGE and BITFIELD copy a string before they modify it. If the copy is longer than
-   * this, later log entries modify the copy in place, until a command reads it
+   * A second use: SETBIT, SETRANGE and BITFIELD copy a string before they modify it. A copy longer
+   * than this is reused: later log entries modify it in place, until a command reads the string
    * (store/EditedStrings.ts).
    */
   readonly copiedAtOnceBytes: number

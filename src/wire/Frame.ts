@@ -65,20 +65,17 @@ const NOTE_START = 0x6e6f7465
  */
 const COPIED_MIN_BYTES = 1024
 
-/** How a stream violated the format. */
 export type Violation = "FrameTooLong" | "BadChecksum"
 
 /**
- * Finds the payloads in a stream that arrives in chunks. A payload within one chunk is a view of
- * it, or a copy (`COPIED_MIN_BYTES`). A payload that spans chunks is gathered in a buffer of at
- * most twice the size of what has arrived.
+ * Finds the payloads in a stream that arrives in chunks. A payload within one chunk is delivered as
+ * a view of the chunk, or as a copy (`COPIED_MIN_BYTES`). A payload that spans chunks is gathered
+ * in a buffer. The buffer is at most twice as large as the bytes gathered so far.
  */
 export class Splitter {
-  /**
-   * Maximum size of a payload that is accepted. `deliver` may change it for the frames that follow.
-   */
+  /** Maximum size of an accepted payload. A callback of `feed` may change it for later frames. */
   limitBytes: number
-  /** Whether notes are accepted. `deliver` may change it for the frames that follow. */
+  /** Whether notes (Note.ts) are accepted. A callback of `feed` may change it for later frames. */
   takesNotes = false
   /** A buffer whose first `gatheredBytes` bytes are the beginning of an incomplete frame. */
   private gathered: Uint8Array = new Uint8Array(0)
@@ -89,8 +86,9 @@ export class Splitter {
   }
 
   /**
-   * Calls `deliver` with every payload and `note` with every note that `piece` completes, in order.
-   * Both may keep what they receive. Must not be called again after a violation.
+   * Processes the next `piece` of the stream. For each completed frame, in order, calls `deliver`
+   * (for a payload) or `note` (for a note). The callbacks may keep the bytes. Do not call `feed`
+   * again after it has returned a violation.
    */
   feed(
     piece: Uint8Array,

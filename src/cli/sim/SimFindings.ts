@@ -21,7 +21,6 @@ const write = (
     catch: (cause) => new SimError({ message: `cannot write ${file}: ${messageOf(cause)}` })
   })
 
-/** Why a run cannot be shrunk; `undefined` if it can. */
 const reasonNotToShrink = (violation: Violation | undefined): string | undefined => {
   switch (violation?.oracle) {
     case undefined:

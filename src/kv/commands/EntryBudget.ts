@@ -21,7 +21,6 @@ export const READS_TOO_MUCH = "ERR the reads of this transaction examine too man
 export const WRITES_TOO_MUCH = "ERR write would copy too many bytes of long values and was not " +
   "executed. Split it into several requests"
 
-/** How much of a limit has been spent. */
 class Spent {
   #bytes = 0
   #mostBytes = 0

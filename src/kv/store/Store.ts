@@ -78,7 +78,10 @@ export class Store {
    * afterwards. On any other store, this function does nothing.
    */
   end: () => void = () => {}
-  /** Like `FrozenKeys.leaveBefore` (Keys.ts). Does nothing unless the store is frozen. */
+  /**
+   * Lets a frozen store release the keys whose name hash is less than `place`. These keys must not
+   * be read from the frozen store afterwards. Does nothing on any other store.
+   */
   leaveBefore: (place: number) => void = () => {}
   /** Whether a log entry is partly applied. The store must not be read until the entry is done. */
   isChanging = false
@@ -321,10 +324,10 @@ export class Store {
   }
 
   /**
-   * Called before each command that does not edit strings. Makes the next `edit` of each key in
-   * `words`, the command's arguments, cost as much as a new copy of its string. For a command
-   * without keys, `words` is undefined, and this applies to all strings. Whether the command has
-   * really read the string does not matter, so that the cost of a log entry is easy to predict.
+   * Called before each command that does not edit strings. Such a command may read the keys among
+   * its arguments, `words`. So the next `edit` of such a key is charged for a new copy of the
+   * string, even if the string was not read. This keeps the cost of a log entry predictable. For a
+   * command without keys, `words` is undefined, and the rule applies to all strings.
    */
   endEdits(words: Words | undefined): void {
     this.#edited.endEdits(words)

@@ -64,9 +64,8 @@ class LongField {
 type Run = PackedFields | LongField
 
 /**
- * Maximum number of fields that are searched one by one. In a longer list, fields are found through
- * a map. A list becomes longer only if the names of many fields have the same hash
- * (store/HashOrderedMap.ts).
+ * A list with at most this many fields is searched field by field. A longer list uses a map. Lists
+ * exceed this limit only if many field names have the same hash code (store/HashOrderedMap.ts).
  */
 const SEARCHED_LIMIT = 512
 
@@ -102,7 +101,6 @@ export class FieldList {
     return this.#size
   }
 
-  /** Number of fields with a TTL. */
   get ttlCount(): number {
     return this.#runs.reduce((sum, { ttlCount }) => sum + ttlCount, 0)
   }

@@ -85,7 +85,6 @@ export class PackedFields {
     return this.#size
   }
 
-  /** Number of fields with a TTL. */
   get ttlCount(): number {
     return this.#ttlCount
   }

@@ -26,7 +26,6 @@ export const SILENCE_LIMIT_PINGS = 5
  */
 export const JOIN_LIMIT_BYTES = 16_000
 
-/** Why a connection ended. */
 export interface Ending {
   readonly reason:
     | Frame.Violation
@@ -77,7 +76,6 @@ export interface Connection {
    * `drained` is called.
    */
   readonly isFull: () => boolean
-  /** Bytes that wait to be sent. */
   readonly waitingBytes: () => number
   /** False as soon as the connection ends, even if a last payload is still to be sent. */
   readonly isOpen: () => boolean
@@ -89,7 +87,8 @@ export interface Connection {
   /** The agreed protocol; `undefined` until the handshake is complete. */
   readonly version: () => number | undefined
   /**
-   * Closes the connection. A `lastPayload` is sent first, unless the handshake's deadline passes.
+   * Sends `lastPayload`, if given, and closes the connection. During the handshake, the wait for
+   * this write ends at the handshake's deadline.
    */
   readonly close: (reason: Ending["reason"], message: string, lastPayload?: Uint8Array) => void
 }
@@ -167,7 +166,10 @@ export const open = (
   }
 }
 
-/** The `slice` of a `Buffer` returns a view, and code that receives payloads expects a copy. */
+/**
+ * Converts a `Buffer` to a plain `Uint8Array`. Receivers of payloads expect `slice` to copy, but
+ * `Buffer.slice` returns a view.
+ */
 const plain = (bytes: Uint8Array): Uint8Array =>
   Buffer.isBuffer(bytes) ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length) : bytes
 

@@ -10,9 +10,9 @@
  *   these reads first. The write entered the log after they had arrived, so everything that was
  *   acknowledged before they arrived has been applied.
  *
- * A read needs the confirmation even if it follows a write that this node has just applied. A
- * leader may have committed that write long ago, and then writes of other clients, which the read
- * must show, too.
+ * A read needs the confirmation even if it follows a write that this node has just applied. This
+ * node may lag: the leader may have committed later writes of other clients, and the read must show
+ * those writes, too.
  */
 import type { Before } from "../Node.js"
 
@@ -36,7 +36,6 @@ export class Pipeline<A extends { readonly isRead: boolean }> {
    */
   #readUpTo = 0
 
-  /** Number of unanswered requests. */
   get length(): number {
     return this.#all.length - this.#answered
   }

@@ -1,14 +1,14 @@
 /**
  * How a node recovers after a power cut if logs are synced only once a second
  * (`Configuration.SyncMode`). The node may have lost entries that it had acknowledged. Some of them
- * may be committed, because the leader counted its acknowledgement. If the node voted for a
- * candidate that lacks these entries, too, they could be lost on all nodes.
+ * may be committed, because the leader counted the node's acknowledgement. If the node helped to
+ * elect a candidate that also lacks these entries, the entries could be lost on all nodes.
  *
- * So the node's vote is conditional at first: it counts only if all voters grant theirs. After its
- * restart, the node asks the current leader where the leader's log ends. The vote counts fully
- * again when the node holds that log. The log includes all entries that the node had acknowledged
- * to this leader before the power cut, and all entries that were committed before this leader was
- * elected. "Viewstamped Replication Revisited", section 4.3, lets a node recover in the same way.
+ * So the node's vote is conditional at first: it counts only if all voters vote for the candidate.
+ * After its restart, the node asks the leader for the leader's last index. The vote counts fully
+ * again when the node has the leader's log up to that index. The node then has every entry that it
+ * had acknowledged to this leader, and every entry committed before this leader was elected.
+ * "Viewstamped Replication Revisited", section 4.3, lets a node recover in the same way.
  *
  * If a majority of the voters lose power at once, a candidate needs the votes of all voters. So the
  * node with the most up-to-date log wins, and every committed entry that is still on any disk is
@@ -39,9 +39,9 @@ export const conditionOf = (
   granted && rejoining !== undefined ? { isConditional: true } : {}
 
 /**
- * Asks the leader which index the log of this node must reach before the node grants full votes
- * again, unless that leader has already answered. Called for each heartbeat, so that a lost request
- * is sent again.
+ * Asks the leader for its last index, unless this leader has already answered. This node grants
+ * full votes again when its log reaches that index. Called for each heartbeat, so that a lost
+ * request is sent again.
  */
 export const heartbeat = (step: Step, leader: NodeId): void => {
   const { rejoining, term } = step.next

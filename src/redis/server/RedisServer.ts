@@ -237,7 +237,7 @@ const make = (
 
 const notAccepted = (error: Error): string =>
   `a Redis client could not be accepted: ${error.message}` + (codeOf(error) === "EMFILE"
-    ? ". Raise the limit of open files (ulimit -n), or lower --max-clients"
+    ? ". To accept clients, raise the limit of open files (ulimit -n) or lower --max-clients"
     : "")
 
 /** The options that are passed to the commands unchanged, or their defaults. */

@@ -39,7 +39,6 @@ const RETRY_MICROS = 1_000
 
 const BEHIND: ReadOutcome = { _tag: "Refused", reason: "Behind" }
 
-/** The node that the client is connected to. */
 interface Server {
   readonly id: string
   readonly node: Node["Type"]

@@ -46,7 +46,6 @@ export const compare = (first: Runner, second: Runner): Comparison => {
   return { report: one, divergence: divergence.join("\n") }
 }
 
-/** Returns everything by which two runs are compared, as text. */
 const signature = ({ decisions, events, simulatedMicros, traceHash, violation }: Report): string =>
   `trace hash ${traceHash}, ${events} events in ${simulatedMicros} us, ` +
   `${decisions.count} choices, ` +
@@ -83,8 +82,8 @@ const difference = (
     ]
   }
   return [
-    `  When repeated, both runs recorded the same ${length} trace events. The difference is in`,
-    "  data that the trace does not contain, or does not occur every time."
+    `  When repeated, both runs recorded the same ${length} trace events.`,
+    "  Either the trace omits the data that differs, or the difference does not occur every time."
   ]
 }
 

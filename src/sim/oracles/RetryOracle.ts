@@ -46,9 +46,9 @@ export class RetryOracle {
   }
 
   /**
-   * A node processes its inputs in batches (node/Loop.ts), and a tick comes first in its batch. So
-   * the state before a tick is the final state of the previous batch. A leader proposes nothing
-   * while it writes to its disk or transfers its leadership.
+   * Checks, before a tick, that a refused write was retried. A tick begins a batch of inputs
+   * (node/Loop.ts), so the previous batch, which had to retry, is complete. Exception: a leader
+   * proposes nothing while it writes to its disk or transfers its leadership.
    */
   #checkWrites({ config: { id }, now, transfer, writes }: State): void {
     if (this.#refusedAt === undefined || now === this.#refusedAt) return
