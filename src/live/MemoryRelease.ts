@@ -26,8 +26,9 @@ const provokeCollection: Effect.Effect<void> = Effect.ignore(
 )
 
 /**
- * Takes a snapshot, which compacts the log, and then runs `collect`, whenever the keys have shrunk
- * to half of their peak size. So each snapshot is smaller than what was deleted before it.
+ * Whenever the keys have shrunk to half of their peak size, takes a snapshot to compact the Raft
+ * log, and then runs `collect`. This threshold limits the cost: the snapshot writes no more data
+ * than was deleted.
  */
 export const make = (collect: Effect.Effect<void>): Effect.Effect<never, never, Node | Cache> =>
   Effect.gen(function*() {

@@ -87,9 +87,9 @@ export const orVersionError = <A, E, R>(
   })
 
 /**
- * Announces to the cluster which version of the state machine this process knows, unless
- * `Replica.versionOf` already returns this version for the node. A new version comes into force
- * when all members know it.
+ * Announces to the cluster which version of the state machine this process knows. Does nothing if
+ * this node's last announcement named the same version. A new version comes into force when all
+ * members know it.
  */
 const announce = <State, Command, Answer>(
   name: string,

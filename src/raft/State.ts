@@ -250,7 +250,7 @@ export interface CatchingUp {
  */
 export interface Parting {
   readonly index: Index
-  /** When the leader stops sending to it, in ticks. */
+  /** When the leader stops sending its log to the removed node, in ticks. */
   readonly until: number
 }
 
@@ -264,8 +264,8 @@ export interface Parting {
  */
 export interface Rejoining {
   /**
-   * The node has recovered when its log matches the leader's up to `goal.index`, in term
-   * `goal.term`. Undefined until a leader has reported that index.
+   * A leader's term and last index; undefined until a leader has reported them. The node has
+   * recovered once it holds that leader's log up to `goal.index`, during the same term.
    */
   readonly goal: EntryId | undefined
 }
@@ -310,7 +310,7 @@ export interface State {
   /** The highest index up to which the log is known to match that of the leader of this term. */
   readonly verifiedTo: Index
 
-  /** `seq` of the last write to the log on disk that was requested (`Action.Write`). */
+  /** `seq` of the most recently requested disk write (`Action.Write`). */
   readonly seq: number
   readonly persistedSeq: number
   /** `seq` of the last write that contained the term and the vote (`HardState`). */

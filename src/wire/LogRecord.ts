@@ -14,9 +14,9 @@ import * as ConfigurationRecord from "./ConfigurationRecord.js"
 import * as SnapshotRecord from "./SnapshotRecord.js"
 
 /**
- * Format versions of a segment's records. The first release of the program writes version 3.
- * Version 4 may also contain a feature level above the first, and version 5 a sync mode and frames
- * that were synced later. A release rejects segments with a version that it does not support.
+ * Format versions of a segment's records. The first release writes version 3. Version 4 adds
+ * configurations with a raised feature level. Version 5 adds the sync mode, and frames that are not
+ * synced at once. A release rejects segments with a version that it does not support.
  */
 export const FORMAT_VERSION_MIN = 3
 export const FORMAT_VERSION_MAX = 5

@@ -15,11 +15,11 @@ export interface TransferRequest {
   readonly to: string | undefined
 }
 
-/** The leader's answer to the request that the receiver has sent with this `id`. */
+/** The leader's answer to the `TransferRequest` with the same `id`. */
 export interface TransferResponse {
   readonly _tag: "TransferResponse"
   readonly id: number
-  /** `NotLeader`: the request had no effect, and the receiver may ask the current leader. */
+  /** `NotLeader`: the request had no effect, and may be sent again to the current leader. */
   readonly outcome: Transferred | TransferFailed | { readonly _tag: "NotLeader" }
 }
 

@@ -125,8 +125,9 @@ describe("a node that lost its data folder", () => {
     const again = wiped.launch()
     const [, command] = await again.said(
       new RegExp(
-        `level=ERROR .*${stays.id} refused the connection: ${wiped.id} has another data folder than when ` +
-          `${stays.id} first met it: .* start a new node in place of ${wiped.id}: raftcache ([^"]*)"`
+        `level=ERROR .*${stays.id} refused the connection: ${wiped.id} has a different ` +
+          `data folder than at its first contact with ${stays.id}: ` +
+          `.* start a new node in place of ${wiped.id}: raftcache ([^"]*)"`
       )
     )
     await stays.program.said(

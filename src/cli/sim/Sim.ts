@@ -183,7 +183,6 @@ const required = ({ environment, options, settings, tally }: Session): ReadonlyA
   return isBroad && tally.seeds >= SEEDS_FOR_ALL_MARKS ? environment.engine.requiredMarks : []
 }
 
-/** Describes what failed; `undefined` if nothing did. */
 const failureMessage = (session: Session): string | undefined => {
   const { firstFailure, failed, seeds } = session.tally
   if (firstFailure !== undefined) {
@@ -198,8 +197,8 @@ const failureMessage = (session: Session): string | undefined => {
   return [
     `${seeds} seeds never hit these coverage marks:`,
     ...missing.map((mark) => `  ${mark}`),
-    "The events that these marks count never happened, so they were not tested. Change " +
-    "src/sim/faults/Swarm.ts so that the faults that cause these events are drawn more often, or " +
-    "fix what prevents the events."
+    "The events that these marks count never happened, so they were not tested. To test them, " +
+    "make the necessary faults more likely in src/sim/faults/Swarm.ts, or fix what prevents " +
+    "the events."
   ].join("\n")
 }

@@ -1,7 +1,7 @@
 /**
- * Events that occur while commands are applied: published messages, and changes of keys, which have
- * the same names as in Redis's keyspace notifications
- * (https://redis.io/docs/latest/develop/use/keyspace-notifications). They depend only on the log,
+ * Events that occur while commands are applied: published messages, and changes of keys. Key events
+ * are named as in Redis's keyspace notifications
+ * (https://redis.io/docs/latest/develop/use/keyspace-notifications). Events depend only on the log,
  * so every replica reports the same events in the same order. The only exception is the event for a
  * read that finds no key: the node that serves the read reports it, but other nodes may not.
  */
@@ -43,10 +43,8 @@ export interface Listener {
   readonly skipped?: () => void
 }
 
-/** Why a key was removed. */
 export type Removal = "Deleted" | "Expired" | "Evicted"
 
-/** What has happened to a key: it has a new value, or was removed. */
 export type Change = "Set" | Removal
 
 /**

@@ -71,8 +71,8 @@ const firstOf = (
 
 export class Hash {
   /**
-   * How often the store had been frozen (`Store.freeze`) when this hash was made. If it was frozen
-   * again since, a frozen view may share this hash, which must then be copied before a write.
+   * The number of `Store.freeze` calls before this hash was made. After another call, a frozen view
+   * of the store may share this hash. A write must then copy the hash first.
    */
   generation: number
   #fields: Fields
@@ -98,7 +98,6 @@ export class Hash {
     return this.#fields instanceof PackedFields ? this.#fields.bytes : undefined
   }
 
-  /** Number of fields with a TTL. */
   get ttlCount(): number {
     return this.#fields.ttlCount
   }
@@ -238,7 +237,8 @@ export class Hash {
   }
 
   /**
-   * Returns about `count` fields, ordered by the hashes of their names (places), from `place` on.
+   * Returns about `count` fields, ordered by the hash codes of their names. Starts at the hash code
+   * `place`.
    */
   scan(place: number, count: number): Page<string, Uint8Array> {
     const { found, next }: Page<string, FieldValue.FieldValue> = this.#fields instanceof FieldTable

@@ -10,8 +10,8 @@ import * as TcpConnection from "./TcpConnection.js"
 import * as TcpLink from "./TcpLink.js"
 
 /**
- * Connects to `peer` at `address`. Returns undefined if the member answers, otherwise the reason.
- * `self` is the identity that is sent in the hello.
+ * Connects to `peer` at `address`. Returns undefined if `peer` answers, and otherwise an error
+ * message. `self` is the identity that is sent in the handshake.
  */
 export const probe = (
   self: Handshake.Identity,

@@ -216,9 +216,9 @@ const leaveJoint = (step: Step): void => {
 }
 
 /**
- * Whether all learners have caught up. Within one election timeout, each of them must have answered
- * a heartbeat round that began in that period, and must hold all entries that the log had when the
- * period began (thesis 4.2.1: the last round of catching up takes less than an election timeout).
+ * Whether all learners have caught up. The check runs in periods of one election timeout (thesis
+ * 4.2.1). Within one period, each learner must answer a heartbeat round of that period. It must
+ * also hold all entries that the leader had when the period began.
  */
 const haveCaughtUp = (next: Draft): boolean => {
   const { catchingUp, config, configuration, log, now, progress, round } = next

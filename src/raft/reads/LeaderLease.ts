@@ -36,9 +36,9 @@ export const none: Lease = { until: 0, afterRound: 0 }
 const NEVER = Number.MAX_SAFE_INTEGER
 
 /**
- * Length of a lease in ticks of the leader's clock. It ends before `electionTimeoutTicks` have
- * passed on the fastest clock allowed. One tick at either end is subtracted for rounding, because
- * both clocks count whole ticks.
+ * Length of a lease in ticks of the leader's clock. The lease ends before any follower has counted
+ * `electionTimeoutTicks`, even with the fastest clock allowed. Leader and follower count only whole
+ * ticks, so one tick is subtracted for each of them.
  */
 export const lengthTicks = (electionTimeoutTicks: number, { clockDriftPercent }: Limits): number =>
   Math.floor((electionTimeoutTicks - 1) * 100 / (100 + clockDriftPercent)) - 1

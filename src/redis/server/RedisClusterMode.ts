@@ -23,8 +23,8 @@ const refused = local(
 )
 
 /**
- * Returns `refused` in place of a cluster command, and `command` itself otherwise. For an invalid
- * request, `command` is the error to reply.
+ * Replaces a cluster command with `refused`, and returns anything else unchanged. If `command` is a
+ * string, it is the error reply to an invalid request.
  */
 export const withoutCluster = (command: Runnable | string, words: Words): Runnable | string => {
   if (typeof command !== "string") return command.group === "cluster" ? refused : command

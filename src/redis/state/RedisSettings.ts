@@ -34,7 +34,6 @@ const password = ({ users }: Server): Setting => {
   }
 }
 
-/** All settings. To add one, add an entry. */
 export const make = (server: Server): ReadonlyArray<Setting> => [
   // There is neither an RDB file nor an AOF: the Raft log provides durability.
   fixed("save", () => ""),

@@ -1,14 +1,13 @@
 /**
- * Selects the events of a run that its text summary mentions (Story.ts), and describes them in
- * words. Messages and timers are left out, because the story describes their effects. Only the last
- * message before the end is included.
+ * Selects the events for the text summary of a run (Story.ts), and describes them in words. Timers
+ * and all messages except the last delivered one are left out, because the summary shows their
+ * effects.
  */
 import type { Role } from "../../raft/State.js"
 import type { NodeState, TraceEvent } from "../engine/Trace.js"
 
 export interface StoryEvent {
   readonly atMicros: number
-  /** The nodes that the event concerns. */
   readonly nodes: ReadonlyArray<string>
   readonly text: string
   /** How important the event is. 0 is the least important. */

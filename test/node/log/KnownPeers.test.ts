@@ -47,7 +47,10 @@ describe("a node", () => {
     meets(disk, "n2", "i2")
     const meeting = Either.getOrThrow(using(disk, ({ admit }) => admit("n2", "wiped")))
     assert(meeting._tag === "Refused")
-    assert.include(meeting.message, "n2 has another data folder than when n1 first met it")
+    assert.include(
+      meeting.message,
+      "n2 has a different data folder than at its first contact with n1"
+    )
     assert.include(
       meeting.message,
       "raftcache --id NEW --join HOST:REDIS-PORT --listen HOST:PEER-PORT --replaces n2 --data EMPTY"
