@@ -44,7 +44,7 @@ export const serving = (node: Node["Type"], url: string): Effect.Effect<void> =>
       node.read((outcome) => resume(Effect.succeed(outcome)))
     )
     while ((yield* read)._tag !== "Readable") yield* Effect.sleep(RETRY_MILLIS)
-    yield* Effect.logInfo(`serves requests: the leader is ${node.status().leader}`)
+    yield* Effect.logInfo(`this node serves requests: the leader is ${node.status().leader}`)
   })
 
 /**

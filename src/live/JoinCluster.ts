@@ -15,7 +15,7 @@ import { RedisClientError } from "./RedisClient.js"
 export interface Join {
   /** Address where any member serves Redis clients. */
   readonly at: RedisClient.Address
-  /** Id of the member that this node replaces. It is removed when this node becomes a voter. */
+  /** Id of the member to replace. That member is removed when this node becomes a voter. */
   readonly replaces: string | undefined
 }
 
@@ -91,7 +91,7 @@ export const enter = (
     ),
     Effect.zipRight(
       Effect.logInfo(
-        "joined the cluster: copying its data; the node gets a vote when it has caught up"
+        "joined the cluster. This node copies the data, and gets a vote when it has caught up"
       )
     )
   )

@@ -38,7 +38,6 @@ export const compute = <A>(
   make: (signal: AbortSignal) => A | Promise<A>
 ): Effect.Effect<A> => Effect.promise(async (signal) => make(signal))
 
-/** Runs effects that require the service `RaftCache`. */
 export interface Calls {
   readonly run: <A>(
     effect: Effect.Effect<A, Failure, RaftCache>,
@@ -76,7 +75,7 @@ export const run = async <A, R>(
   throw errorOf(exit.cause)
 }
 
-/** The reason with which `return` aborts a pending `next`, which then ends without an error. */
+/** The abort reason when a loop over a stream is left. A pending `next()` then returns `DONE`. */
 const LEFT = Symbol("the loop was left")
 
 const DONE = { done: true, value: undefined } as const

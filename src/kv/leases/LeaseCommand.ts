@@ -1,7 +1,7 @@
 /**
- * The log commands for leases, the locks with a TTL that applications take (Leases.ts), and their
- * encoding. The log contains them only from feature level `Levels.LEASES` on. In the log, a number
- * stands for each kind of command (`TAKE`, `RENEW` and so on). These numbers must never get another
+ * The commands for leases, and their encoding. A lease is an application's lock with a TTL
+ * (Leases.ts). The Raft log contains these commands only from feature level `Levels.LEASES` on.
+ * Each kind of command is stored as a number, such as `TAKE`. These numbers must never get another
  * meaning.
  */
 import * as Fields from "../bytes/Fields.js"
@@ -12,7 +12,6 @@ import * as Fields from "../bytes/Fields.js"
  */
 export type Mode = "Wait" | "IfFree" | "Beside"
 
-/** Asks for a lease. */
 export interface TakeLease {
   readonly _tag: "TakeLease"
   /** The process that asks: a random number that is different for each start of a node. */
@@ -45,7 +44,7 @@ export interface Overdue {
    * its leases after that entry, none of them ends.
    */
   readonly renewal: number
-  /** Requests of the process with this TTL or a shorter one have run out, and end. */
+  /** A lease or waiting request of the process ends if its TTL is at most this long. */
   readonly ttlMillis: number
 }
 

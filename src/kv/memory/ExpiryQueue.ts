@@ -14,7 +14,7 @@ import type { Ref } from "./Pages.js"
 export interface Records {
   /** Whether the name of the first record sorts before that of the other. */
   readonly isBefore: (one: Ref, other: Ref) => boolean
-  /** Called with the new position of a record in the heap, which the record has to store. */
+  /** Called when a record gets a new position in the heap. Must store `place` in the record. */
   readonly placed: (ref: Ref, place: number) => void
 }
 

@@ -163,14 +163,12 @@ export class HashOrderedMap<
     return this.#size
   }
 
-  /**
-   * The container of the part to which the name belongs, even if the map does not contain the name.
-   */
+  /** Returns the container (`Names`) that holds `name`, or would hold it if it were added. */
   among(name: Name): All {
     return this.amongPlace(placeOf(name))
   }
 
-  /** The container of the part to which all names with the hash `place` belong. */
+  /** Like `among`, but takes the hash of a name. */
   amongPlace(place: number): All {
     return this.#namesOf(this.#slots[this.#slotOf(place)]!)
   }

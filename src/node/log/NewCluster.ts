@@ -100,7 +100,7 @@ const clear = (disk: Disk["Type"]): Effect.Effect<void, Failure> =>
     if (files.includes(DataFolder.FILE) || (files.length > 0 && !files.includes(UNFINISHED_FILE))) {
       return yield* StorageFailure.foreign(
         disk.location,
-        "there is something in it already. Choose an empty folder or a new path."
+        "the folder is not empty. Choose an empty folder or a new path."
       )
     }
     for (const file of files) if (file !== UNFINISHED_FILE) yield* disk.remove(file)

@@ -77,7 +77,6 @@ export class Memberships {
     this.#retryTicks = retryTicks
   }
 
-  /** Number of pending requests that were made on this node. */
   get pending(): number {
     return this.#own.size
   }
@@ -123,7 +122,7 @@ export class Memberships {
     return leader === config.id || now < sentTo.at + this.#retryTicks
   }
 
-  /** Handles a request from a peer, or from this node itself, as leader. */
+  /** The leader's handler of a request. `from` is a peer or this node. */
   requested(from: NodeId, request: MembershipRequest, state: State, core: CorePort): void {
     const { add, expected, id, isRepeated, remove } = request
     for (const known of this.#remote.values()) {

@@ -13,8 +13,7 @@ import * as Replication from "./Replication.js"
 
 /**
  * If commands arrive at most this many ticks apart, more are expected to follow. The messages that
- * replicate these next commands also carry the commit index, so it is not sent in a message of its
- * own.
+ * replicate the next commands also carry the commit index. So the index needs no extra message.
  */
 const FLOWING_TICKS = 1
 

@@ -106,7 +106,6 @@ export const ok: Run = (_words, out) => out.simple("OK")
 export interface Local extends CommandDefinition {
   readonly kind: "Local"
   readonly run: Run
-  /** Whether the connection closes after this command. */
   readonly closesConnection?: true
 }
 
@@ -177,7 +176,7 @@ export interface Task extends CommandDefinition {
   ) => void
   /**
    * Whether a transaction may contain the task. EXEC runs the task before the other commands, but
-   * its reply keeps its position among their replies.
+   * returns all replies in the order in which the commands were queued.
    */
   readonly mayQueue?: true
 }

@@ -55,7 +55,7 @@ export class RedisConnection {
   /** A parsed request that must wait until earlier ones are answered. */
   private held: Request | undefined
   private readonly output: RedisOutput
-  /** The pending reply that reads in mode `sharedMode` share, within one `turn` call. */
+  /** Within one `turn` call, reads share this pending reply if their mode is `sharedMode`. */
   private sharedRead: PendingReply | undefined
   private sharedMode: ReadMode = "linearizable"
   /** Cached `performance.now()`, updated in each `turn` call and after possibly slow commands. */

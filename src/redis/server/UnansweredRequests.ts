@@ -54,8 +54,8 @@ export class UnansweredRequests extends Pipeline<Waiting> {
   #inFlight = 0
   #heldBytes = 0
   /**
-   * Whether a `Task` or a request with `prepare` is in flight. Until it is answered, only `Local`
-   * requests may start.
+   * Whether a `Task` is in flight, or a write that first runs tasks (`Request.prepare`, for EXEC).
+   * Until that request is answered, only `Local` requests may start.
    */
   #isExclusive = false
   /** Number of unanswered reads that cannot be executed early, before a later write. */
@@ -95,7 +95,7 @@ export class UnansweredRequests extends Pipeline<Waiting> {
     this.#heldBytes += waiting.heldBytes
     if (kind === "Local") return
     this.#inFlight++
-    // No later write may start while a request is being prepared: it would enter the log first.
+    // While `prepare` runs, a later write must wait, or it would enter the Raft log first.
     this.#isExclusive = kind === "Task" || prepare !== undefined
     if (isInTurn(waiting)) this.#inTurn++
   }

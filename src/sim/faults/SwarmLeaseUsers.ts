@@ -1,7 +1,7 @@
 /**
- * Draws the programs that use leases in the processes of the nodes (cluster/LeaseUsers.ts), unless
- * the scenario already has such programs. These choices come from a random generator of their own,
- * so that they do not change the other random choices for a seed.
+ * May add `leaseUsers` to a scenario without any. These programs run on the nodes and take
+ * leases, which are locks with a TTL (cluster/LeaseUsers.ts). A separate random generator chooses
+ * the programs, so that the other random choices for a seed do not change.
  */
 import type { Dice } from "../engine/Dice.js"
 import type { LeaseUser, Scenario } from "./Scenario.js"
@@ -9,7 +9,7 @@ import type { LeaseUser, Scenario } from "./Scenario.js"
 /** Share of runs with programs that use leases. */
 const PRESENT_PER_MILLE = 350
 
-/** The lease `two` has two permits, all others have one. */
+/** Lease names. Each name says how many holders the lease may have at once. */
 const NAMES = ["one", "two"] as const
 
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {

@@ -76,7 +76,7 @@ export class SnapshotOracle {
     if (!this.#durable[node]!.has(SnapshotFiles.fileOf(snapshot))) {
       this.#wrong(
         node,
-        `removes entries for a snapshot up to ${snapshot.id.index} that is not durable`
+        `removes entries, although its snapshot up to ${snapshot.id.index} is not durable`
       )
     }
     if (base.index > snapshot.id.index) {
@@ -118,13 +118,13 @@ export class SnapshotOracle {
     if (EffectiveConfiguration.asOf(state, applied).voters.length === 0) return
     this.#world.violate(
       "log-is-bounded",
-      `${nodeId(node)} has applied ${entries} entries since its last snapshot, but starts none`
+      `${nodeId(node)} applied ${entries} entries after its last snapshot, but starts no new one`
     )
   }
 
   /**
-   * Checks a snapshot that the node begins to take. `digest` describes the state at `index`, which
-   * must be the same on all nodes.
+   * Checks a snapshot that the node begins to take. `digest` describes the state at `index`. All
+   * nodes must have the same state there.
    */
   taken(node: number, index: number, digest: string): void {
     const known = this.#digests.get(index)
