@@ -65,7 +65,6 @@ export interface Applied {
   readonly index: number
 }
 
-/** The requests of one node. */
 export interface Requests {
   /**
    * Replicates a command. Calls `before` just before this node applies it. An error reply of the
@@ -89,7 +88,7 @@ export interface Requests {
   readonly timeoutMillis: number
   /** Lets only one transaction at a time retry after a conflict. */
   readonly repeating: Effect.Semaphore
-  /** The leases of this process. */
+  /** The leases (locks with a TTL) that the application takes in this process. */
   readonly leases: LeaseKeeper.LeaseKeeper
   readonly computations: SharedComputations
   /**
@@ -260,8 +259,8 @@ export const transaction = (
 ): Uint8Array => Command.encode({ _tag: "Transaction", watched, calls })
 
 /**
- * Encodes a request that is carried out only while a lease is held. `command` is the encoded
- * request, and `name` is the name of the lease in the log (kv/leases/Leases.ts).
+ * Makes the encoded request `command` run only while the application holds a lease (a lock with a
+ * TTL). `name` is the lease's name in the Raft log (kv/leases/Leases.ts).
  */
 export const whileHeld = (name: string, token: number, command: Uint8Array): Uint8Array =>
   Command.encode({ _tag: "Guarded", name, token, command })

@@ -45,7 +45,6 @@ const lines = (fields: Fields): string => {
 
 interface Request {
   readonly command: ReadonlyArray<string>
-  /** Formats the reply as text and as JSON. */
   readonly format: (reply: Value) => { readonly text: string; readonly json: unknown }
 }
 
@@ -127,11 +126,11 @@ const members = ([action = "list", ...operands]: ReadonlyArray<string>): Request
           "ID=HOST:PEER-PORT"
         : describeChange(
           ["REPLACE", ...operands],
-          `${idsOf([second])} replaces ${first} as soon as it has caught up`,
+          `once ${idsOf([second])} has caught up, it replaces ${first}`,
           howToStart([second])
         )
     default:
-      return `members does not know "${action}", only list, add, remove and replace`
+      return `members has no action "${action}". Use list, add, remove or replace`
   }
 }
 
@@ -173,7 +172,7 @@ const forOperators = ({ message, reason }: RedisClient.RedisClientError) =>
     reason,
     message: /^(NOAUTH|WRONGPASS) /.test(message)
       ? `${message.replace(/\.$/, "")}. Give the user's password with --password-file or ` +
-        "RAFTCACHE_PASSWORD, and its name with --user"
+        "RAFTCACHE_PASSWORD, and the user name with --user"
       : message.replace(/^ERR /, "")
   })
 

@@ -128,8 +128,8 @@ export type Admission =
 /**
  * The incarnation (`Identity.incarnation`) of each peer to which this node has been connected. A
  * peer that lost its data folder comes back with another incarnation. It has forgotten its votes
- * and the entries that it acknowledged, so its messages are refused. If an operation fails, the log
- * is not affected, and the peer counts as unknown.
+ * and the entries that it acknowledged, so its messages are refused. If a method of `KnownPeers`
+ * fails, the Raft log is not affected, and the peer counts as unknown.
  */
 export interface KnownPeers {
   /**

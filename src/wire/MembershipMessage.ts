@@ -26,7 +26,7 @@ export interface MembershipRequest {
   readonly isRepeated: boolean
 }
 
-/** The leader's answer to the request that the receiver has sent with this `id`. */
+/** The leader's answer to the `MembershipRequest` with the same `id`. */
 export interface MembershipResponse {
   readonly _tag: "MembershipResponse"
   readonly id: number
@@ -34,8 +34,8 @@ export interface MembershipResponse {
 }
 
 /**
- * `NotLeader`: the request had no effect, and the receiver may ask the current leader. `Unknown`:
- * the leader began the change, but lost its leadership before the outcome was known.
+ * `NotLeader`: the request had no effect, and may be sent to the current leader. `Unknown`: the
+ * leader began the change, but lost its leadership before the outcome was known.
  */
 export type MembershipDecision =
   | MembershipChanged

@@ -16,7 +16,7 @@ export interface Proposal {
   /** How often the node has been started (`Recovered.start`). Each start begins a new session. */
   readonly epoch: number
   readonly sequence: number
-  /** `undefined` for a skip. A view of the encoded bytes. */
+  /** A view of the encoded bytes. `undefined` if the proposal only uses up its sequence number. */
   readonly command: Uint8Array | undefined
 }
 
@@ -26,7 +26,6 @@ const COMMAND = 1
 const CLIENT_BYTES = 16
 const EPOCH_AT = 1 + CLIENT_BYTES
 const SEQUENCE_AT = EPOCH_AT + FixedIntegers.INTEGER_BYTES
-/** Short proposals share buffers of this size. */
 const PIECE_BYTES = 16 * 1024
 
 /** Number of bytes that a proposal adds to its command. */

@@ -38,7 +38,7 @@ describe("the command line", () => {
     ["no member to add", ["members", "add"], /add needs the new member, as ID=HOST:PEER-PORT/],
     ["no member to remove", ["members", "remove"], /remove needs the ID of a member/],
     ["half of a replacement", ["members", "replace", "n1"], /replace needs two arguments/],
-    ["an unknown request", ["members", "join", "n1"], /does not know "join", only list, add/],
+    ["an unknown request", ["members", "join", "n1"], /has no action "join"\. Use list, add/],
     ["too many nodes", ["dev", "--nodes", "10"], /--nodes: Expected a number from 1 to 9/]
   ])("refuses %s with exit code 2 and a reason", ([, words, why]) =>
     Effect.gen(function*() {

@@ -77,8 +77,8 @@ export class Index<Name> {
   }
 
   /**
-   * Drops the tables that hold only hashes below `place`. A copy that is read once, in order, calls
-   * this so that it does not keep the old version of each table until the end.
+   * Drops the tables that hold only hashes below `place`. Used while a copy of the index is read in
+   * order, so that the copy does not retain tables that were already read.
    */
   dropBefore(place: number): void {
     const end = this.#tableOf(place)
@@ -200,8 +200,8 @@ export class Index<Name> {
   }
 
   /**
-   * Gives a table room for more than `count` entries. An empty table gets room for as many entries
-   * as the previous table has, because all tables have about the same number of entries.
+   * Gives table `number` room for more than `count` entries. If the table is empty, its size is
+   * based on table `number - 1`, because all tables have about the same number of entries.
    */
   #resize(number: number, count: number): Table {
     const expected = count === 0 ? this.#tables[number - 1]?.[0] ?? 0 : count

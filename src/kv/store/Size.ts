@@ -16,7 +16,6 @@ export interface Account {
   readonly hashBytes: number
   /** Memory for each field of a hash, besides the bytes of its name and its value. */
   readonly fieldBytes: number
-  /** Memory for the TTL of a hash field. */
   readonly fieldTtlBytes: number
 }
 

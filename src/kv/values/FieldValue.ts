@@ -33,7 +33,6 @@ export const expiryOf = (value: FieldValue): number =>
 export const own = (value: FieldValue): FieldValue =>
   make(Slab.own(bytesOf(value)), expiryOf(value))
 
-/** A field and the time at which it expires. */
 export interface FieldExpiry {
   readonly name: string
   readonly millis: number

@@ -90,12 +90,11 @@ export const compacted = (next: Draft): void => {
 }
 
 /**
- * Whether this node may start an election. Every voter may. A node that is not a voter in its own
- * configuration may do so only after a node with a less up-to-date log has asked for its vote. The
- * node that asked uses another configuration, in which this node is a voter: one from before this
- * node was removed (thesis 4.2.2, figure 4.6), or a newer one that this node does not have yet. The
- * cluster may then be unable to elect a leader without this node. As a non-voter, it does not count
- * its own vote.
+ * Whether this node may start an election. Every voter may. A non-voter may only after a candidate
+ * with a less up-to-date log has asked for its vote. The request shows that this node is a voter in
+ * the candidate's configuration. That configuration is either from before this node's removal
+ * (thesis 4.2.2, figure 4.6), or newer than this node's. The cluster may then be unable to elect a
+ * leader without this node. A non-voter does not count its own vote.
  */
 export const mayStartElection = ({ config: { id }, configuration, isCalledUpon }: State): boolean =>
   isCalledUpon || Configurations.isVoter(configuration, id)

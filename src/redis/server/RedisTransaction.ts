@@ -43,9 +43,9 @@ const TOO_LONG = `ERR the transaction is longer than ${Command.LIMIT_BYTES} byte
   "Split it into several"
 
 /**
- * A queued command. `Logged`: enters the log as part of the transaction. `Local`: runs when the
- * reply to EXEC is written. `StartedTask`: a task (RedisCommand.ts) that runs before the
- * transaction enters the log. The reply to EXEC contains its result.
+ * A queued command. `Logged`: enters the Raft log as part of the transaction. `Local`: runs when
+ * the reply to EXEC is written. `StartedTask`: a task (RedisCommand.ts) that runs before the
+ * transaction enters the log. The task's result is part of the reply to EXEC.
  */
 type Queued =
   | { readonly _tag: "Logged"; readonly words: Words; readonly countsReceivers: boolean }
@@ -70,8 +70,9 @@ interface StartedTask {
 interface Refusals {
   count: number
   /**
-   * Whether EXEC goes to the Raft log without waiting for earlier replies. Queued commands that are
-   * still unanswered then get QUEUED, and memory is checked when the transaction is applied.
+   * Whether EXEC was sent to the Raft log without waiting for the replies to the queued commands.
+   * If so, these commands can no longer be refused: each remaining reply is QUEUED. Memory is
+   * checked when the transaction is applied.
    */
   isDecided: boolean
 }

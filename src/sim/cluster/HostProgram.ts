@@ -22,7 +22,6 @@ import type { OnStep } from "../oracles/SnapshotOracle.js"
 import type { Replica } from "./ReplicaWatch.js"
 import * as ReplicaWatch from "./ReplicaWatch.js"
 
-/** The id of every simulated cluster. */
 const CLUSTER_ID = "73696d756c617465"
 
 export interface Options {

@@ -151,7 +151,7 @@ export class Operator {
       hasReturned: () => void (hasReturned = true),
       answer: (outcome: A): void => {
         if (!hasReturned || hasAnswered) {
-          const when = hasAnswered ? "twice" : "at once, while it was being sent"
+          const when = hasAnswered ? "twice" : "before the call that sent the request returned"
           this.#world.violate("answered-once", `${host.id} has answered ${what} ${when}`)
         }
         hasAnswered = true

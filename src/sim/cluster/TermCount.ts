@@ -1,7 +1,7 @@
 /**
- * Counts the terms that the healthy majority (Liveness.ts) needs to elect a leader. Terms in which
- * messages are dropped do not count: if the healthy majority is as small as possible, all its nodes
- * have to vote, so each lost vote may cost a term.
+ * Counts the terms needed to elect a leader once a majority of the nodes has no more faults
+ * (Liveness.ts). Terms in which messages are dropped do not count. A minimal majority needs the
+ * votes of all its nodes, so each lost vote may cost a term.
  */
 import type { Host } from "./Host.js"
 

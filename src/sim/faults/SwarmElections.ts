@@ -17,9 +17,9 @@ import { between, range } from "./SwarmFamily.js"
 export const NODES_LEAST = 3
 
 /**
- * Minimum number of nodes for `lateVotes`. From this size on, the late votes alone are a majority.
- * They come from all nodes except the leader and the candidate, which discards its own vote when it
- * receives the leader's heartbeat.
+ * Minimum number of nodes for `lateVotes`. The late votes must be a majority on their own, because
+ * the leader's heartbeat makes the candidate discard its own vote. All nodes except the leader and
+ * the candidate send a late vote: 3 of 5.
  */
 const LATE_VOTES_NODES_LEAST = 5
 

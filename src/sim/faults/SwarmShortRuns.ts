@@ -170,8 +170,8 @@ const drawOperations = (
     // outdated state while it catches up.
     const readsMostly = returns !== undefined && dice.chance(700)
     const readsMicros = readsMostly ? returns.atMicros : endMicros
-    // Sometimes send few requests to the other nodes, so that an isolated leader appends more
-    // entries than all of them.
+    // Sometimes send few requests to random nodes. An isolated leader that gets the `burst` of
+    // requests then appends more entries than the rest of the cluster.
     const meanGapMicros = dice.chance(400) ? QUIET_TIMES * gapMicros : gapMicros
     for (let at = atMicros; at < readsMicros; at += 1 + dice.exponential(meanGapMicros)) {
       drafts.push([at, dice.below(nodes), dice.chance(writesPerMille) ? "write" : "read"])

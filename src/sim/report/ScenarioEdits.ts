@@ -106,9 +106,8 @@ export const truncations = (
   { atMicros }: Violation
 ): ReadonlyArray<Scenario> => {
   const { faults, granularityMicros, operations, safetyMicros, windowMicros } = scenario
-  // Keep the events shortly after the violation. Those up to `windowMicros` later may have been
-  // candidates when the last event was chosen (engine/Timeline.ts), so removing them could change
-  // the choice.
+  // Keep the events up to `windowMicros` after the violation. The simulator chooses its next event
+  // among all events in such a window (engine/Timeline.ts). Removing one could change the choice.
   const lastMicros = Math.min(safetyMicros, atMicros + windowMicros + granularityMicros)
   const isInTime = (each: { readonly atMicros: number }): boolean => each.atMicros <= lastMicros
   const operationsCut = { operations: operations.filter(isInTime) }
@@ -201,9 +200,8 @@ const renumbered = (
 }
 
 /**
- * Whether the cluster must survive the faults of the scenario, because fewer than half of the
- * members have disks that lose synced data. If not, a failure need not be a bug. Removing nodes
- * from a scenario can change this.
+ * Whether fewer than half of the members have disks that lose synced data. Only then must the
+ * cluster survive the faults. Removing nodes from a scenario can change the result.
  */
 export const isSurvivable = ({ faults, nodes, spares }: Scenario): boolean => {
   const members = nodes - spares
