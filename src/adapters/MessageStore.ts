@@ -91,7 +91,6 @@ const withLastReply = ({ replies }: Request) => (envelope: Message) => ({
   lastSentReply: envelope._tag === "Request" ? Option.fromNullable(replies.at(-1)) : Option.none()
 })
 
-/** The requests in the cache, and the functions that read and change them. */
 const makeRequests = ({ keepFinished = "1 day", prefix }: MessageStoreOptions) => {
   const requests = RaftCache.collection(Schema.Any as Schema.Schema<Request>, {
     prefix: `${prefix}request:`

@@ -19,7 +19,7 @@ export interface Join {
   readonly at: string
   /** `host:port` where the other members reach this node. */
   readonly listen: string
-  /** Id of a lost member that this node replaces. It is removed when this node becomes a voter. */
+  /** Id of a lost member to replace. That member is removed when this node becomes a voter. */
   readonly replaces?: string
   /** The user and password with which the node asks to join, if the cluster requires them. */
   readonly credentials?: Credentials
@@ -59,8 +59,8 @@ export interface Options {
   readonly featureLevel?: number
   /**
    * When a write is synced to disk: before it is acknowledged (`always`) or within a second
-   * (`everysec`). The value of the current leader applies to all members. If this option is omitted
-   * on the leader, they keep their current value. A new cluster begins with `always`.
+   * (`everysec`). The leader's setting applies to the whole cluster. If the leader has no setting,
+   * the cluster keeps its current mode. A new cluster begins with `always`.
    */
   readonly sync?: SyncMode
   /** Time limit for a request. Default 5 seconds. */
@@ -105,7 +105,6 @@ export const defaults: Behavior = {
   memory: MemoryPolicy.defaults
 }
 
-/** The options after validation, with all defaults. */
 export interface Valid extends Behavior {
   /** This node's id, and the address where its peers reach it. */
   readonly self: Members.Member
@@ -168,9 +167,9 @@ export const validate = (options: Options): Either.Either<Valid, string> => {
   const requestTimeoutMillis = millis(options.requestTimeout, defaults.requestTimeoutMillis)
   if (!(heartbeatMillis >= 10 && electionTimeoutMillis >= 3 * heartbeatMillis)) {
     return Either.left(
-      `a heartbeat of ${heartbeatMillis} ms and an election timeout of ` +
-        `${electionTimeoutMillis} ms: the heartbeat must be at least 10 ms, the election ` +
-        "timeout at least three heartbeats"
+      `the heartbeat is ${heartbeatMillis} ms and the election timeout is ` +
+        `${electionTimeoutMillis} ms. The heartbeat must be at least 10 ms, and the election ` +
+        "timeout must be at least three heartbeats"
     )
   }
   const { maxMemoryBytes: limitBytes = 0, maxMemoryPolicy: policy = MemoryPolicy.defaults.policy } =

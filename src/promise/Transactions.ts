@@ -14,7 +14,6 @@ import type { RaftCache, Transaction as Promised } from "./PromiseCache.js"
  */
 const behind = new WeakMap<Promised, Transactions.Transaction>()
 
-/** Returns the Effect transaction behind `tx`. */
 export const ofPromised = (tx: Promised): Transactions.Transaction => {
   const found = behind.get(tx)
   if (found === undefined) {

@@ -220,7 +220,6 @@ const seedsOf = ({ seed, seeds }: RunOptions): readonly [from: number, to: numbe
   throw new RangeError(`the first seed (${from}) must not be greater than the last (${to})`)
 }
 
-/** Runs the test once. */
 const attempt = async <A, E>(
   cluster: TestCluster,
   test: Effect.Effect<A, E, ClusterTest | Scope.Scope>
@@ -322,6 +321,7 @@ const started = <A, E, R>(
     }
     let ended = (exit?: Exit.Exit<A, E>): void => end(exit ?? new ProcessEnded({ node }))
     const interrupt = programs.start(program, caller, (exit) => ended(exit))
+    // If the caller is interrupted, interrupt the program and wait for it to end.
     return cluster.wait(`the end of a program on ${node}`, (end) => {
       ended = () => end(Effect.void)
       interrupt()

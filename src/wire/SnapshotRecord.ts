@@ -99,9 +99,9 @@ export const decodeHead = (body: Uint8Array): Head | number | undefined =>
   })
 
 /**
- * Reads the block in `bytes` from `from` up to but not including `to`, and calls `addSlice` with
- * the position of each part in it. Returns whether the block is valid; if not, `addSlice` may have
- * been called already.
+ * Reads a block: the range of `bytes` that starts at `from` and ends before `to`. A block holds
+ * parts of the state machine's data. Calls `addSlice` with the range of each part. Returns whether
+ * the block is valid. `addSlice` may be called even for an invalid block.
  */
 export const readBlock = (
   bytes: Uint8Array,

@@ -180,8 +180,8 @@ describe("the options of the cache", () => {
     [{ maxMemoryBytes: -1 }, "maxMemoryBytes: -1 is not a number of bytes"],
     [
       { heartbeat: "150 millis" as const },
-      "a heartbeat of 150 ms and an election timeout of 300 ms: the heartbeat must be at least " +
-      "10 ms, the election timeout at least three heartbeats"
+      "the heartbeat is 150 ms and the election timeout is 300 ms. The heartbeat must be at " +
+      "least 10 ms, and the election timeout must be at least three heartbeats"
     ]
   ])("are refused if they contain %j", (change, message) => {
     const refused = RaftCache.validate({ ...valid, ...change })

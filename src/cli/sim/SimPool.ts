@@ -38,7 +38,6 @@ export type Answer =
   | { readonly _tag: "Progress"; readonly progress: Progress }
   | { readonly _tag: "Done"; readonly result: SimSeed.Summary | Shrunk }
 
-/** Lets the event loop handle timers and signals. */
 const yieldToEventLoop: Effect.Effect<void> = Effect.async((resume) => {
   const immediate = setImmediate(() => resume(Effect.void))
   return Effect.sync(() => clearImmediate(immediate))

@@ -67,7 +67,6 @@ export const next = (
   return counted(grows ? counter + 1 : counter, nowMillis)
 }
 
-/** Seconds since the last access to a key. */
 export const idleSeconds = (usage: number, nowMillis: number): number =>
   (secondsOf(nowMillis) - usage) & SECONDS_MASK
 

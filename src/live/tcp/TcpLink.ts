@@ -56,7 +56,7 @@ export interface Options {
   /** Called when the handshake is complete and protocol `version` is agreed on. */
   readonly connected: (peer: string, version: number) => void
   readonly noteReceived: (peer: string, note: Uint8Array) => void
-  /** The subscription counts, which are reported to the peer after the notes. */
+  /** Counts of Pub/Sub subscriptions. This node sends its counts to the peer after `notes`. */
   readonly subscriptions: ClusterSubscriptions
   readonly warn: Warnings
   /** Runs effects that are started from callbacks. */
@@ -65,7 +65,7 @@ export interface Options {
 
 export interface Link {
   readonly send: (payload: Uint8Array) => void
-  /** Sends the current notes, if the peer is connected. */
+  /** Sends this node's notes (wire/Note.ts), such as its Redis address, if connected. */
   readonly sendNotes: () => void
   readonly isConnected: () => boolean
   /**
@@ -134,8 +134,8 @@ export const make = (options: Options): Link => {
       const ending = yield* connectOnce
       yield* warn(warningOf(options, ending))
       failures = ending.established ? 0 : failures + 1
-      // If the connection was established, discard earlier calls of `wake`. Otherwise two nodes
-      // that cannot keep a connection would end each other's delays.
+      // After an established connection, wait even if the peer has dialled this node meanwhile
+      // (`wake`). Otherwise two nodes whose connections keep breaking would redial without delay.
       if (ending.established) yield* peerSeen.close
       const maxMillis = Math.min(BACK_OFF_MIN_MILLIS * 2 ** failures, BACK_OFF_MAX_MILLIS)
       const waitMillis = yield* Random.nextRange(maxMillis / 2, maxMillis)
@@ -209,7 +209,7 @@ const dial = (options: Options, handlers: Handlers): Effect.Effect<TcpConnection
       }
     })
     connection.write(Handshake.hello(self, peer, offeredVersions))
-    return Effect.sync(() => connection.close("Stopped", "this node no longer needs it"))
+    return Effect.sync(() => connection.close("Stopped", "the connection is no longer needed"))
   })
 
 /**

@@ -18,9 +18,8 @@ import * as Steps from "../Step.js"
 export const PARTING_ELECTION_TIMEOUTS = 10
 
 /**
- * Makes every member a follower of a new leader, which knows nothing about their logs yet. Includes
- * the nodes that were removed by a configuration in the log, because they may not know of their
- * removal yet.
+ * Sets up the followers of a new leader. They are all other members, and the members of earlier
+ * configurations in the log. A node that was removed may not know of its removal yet.
  */
 export const begin = (next: Draft): void => {
   next.progress = {}
@@ -64,9 +63,9 @@ const without = <A>(record: Readonly<Record<NodeId, A>>, id: NodeId): Record<Nod
   Object.fromEntries(Object.entries(record).filter(([each]) => each !== id))
 
 /**
- * Returns whether `peer` is a removed node that needs no more heartbeats: either it holds the
- * committed configuration that removed it, and is now told that it may shut down, or the time limit
- * for sending it the log has passed.
+ * Returns whether `peer` is a removed node that needs no more heartbeats. There are two cases:
+ * - The time limit for sending the log to `peer` has passed.
+ * - The removal is committed, and `peer` has stored it. `peer` is told that it may shut down.
  */
 export const dismiss = (step: Step, peer: NodeId): boolean => {
   const { next } = step

@@ -30,7 +30,10 @@ export interface Stream {
   readonly snapshot: Snapshot
   /** Number of bytes that the follower has reported as stored. */
   readonly acknowledged: number
-  /** Offset of the next chunk; while probing, of the only chunk in flight. */
+  /**
+   * Offset of the next chunk to send. If one chunk is sent at a time (`isProbing`): the offset of
+   * that chunk.
+   */
   readonly next: number
   /**
    * Whether chunks are sent one at a time, to learn how much the follower has: at the start and

@@ -166,8 +166,8 @@ const SECTIONS: Readonly<Record<string, (server: Server, client: Client) => Fiel
   }),
   CPU: cpuFields,
   Raft: raftFields,
-  // 1 tells clients that they can use cluster commands (RedisClusterMode.ts). Clients that check
-  // `redis_mode` instead treat the node as a single server.
+  // `cluster_enabled:1` tells clients that cluster commands work (RedisClusterMode.ts). Some
+  // clients check the field `redis_mode` instead, which is always "standalone".
   Cluster: ({ isCluster }) => ({ cluster_enabled: isCluster ? 1 : 0 }),
   Keyspace: ({ store }): Fields => {
     const { ttlCount, size } = store.ownKeys

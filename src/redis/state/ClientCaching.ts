@@ -102,8 +102,8 @@ export class ClientCaching {
   }
 
   /**
-   * Sends the notifications that waited for the reply to the client's command at `index` of the
-   * log. The reply has just been written.
+   * Called after the reply to the client's command at log index `index` was written. Sends the
+   * notifications that had to wait for this reply.
    */
   replied(index: number, out: Writer): void {
     this.#repliedIndex = index

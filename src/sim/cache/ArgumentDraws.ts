@@ -1,12 +1,11 @@
 /**
  * Generates random arguments for the requests of simulated clients (DescribedRequests.ts). Most
  * values depend only on the name of the argument in the syntax of the command, such as `seconds`.
- * Commands that need other values have their own list.
+ * Exceptions are in `OF_COMMANDS`.
  *
- * The cache model (CacheModel.ts) has a simpler parser for numbers than the cache. So that both
- * agree, the value that an INCRBY finds must be either a simple number or clearly not a number.
- * Therefore counters hold only integers and multiples of 0.25, and the offsets of bit commands are
- * chosen so that a string that such a command creates does not begin with a digit.
+ * The cache model (CacheModel.ts) parses numbers more simply than the cache. The two agree only on
+ * values that are simple numbers or clearly not numbers. So counters hold only multiples of 0.25,
+ * and bit commands never create a string that begins with a digit.
  */
 import type { DataCommand } from "../../kv/commands/DataCommand.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
@@ -62,7 +61,6 @@ export const keysFor = ({ group, name }: DataCommand, draw: Draw): DrawKey =>
 
 const SECOND_MILLIS = 1_000
 
-/** The approximate duration of a run. */
 const RUN_MILLIS = 20_000
 
 /** Unix time in milliseconds: long ago, during the run, or long after it. */
@@ -71,7 +69,6 @@ const moment = (draw: Draw): number =>
 
 const inSeconds = (millis: number): string => String(Math.ceil(millis / SECOND_MILLIS))
 
-/** A field that holds a number. */
 const numberField = (draw: Draw): string => `n${1 + draw(2)}`
 
 /** A position that may lie before the start or past the end of a string. */

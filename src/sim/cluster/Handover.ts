@@ -1,7 +1,7 @@
 /**
- * A planned change of leader in the liveness phase (Liveness.ts): an operator requests it, or the
- * leader is asked to stop. In a healthy majority the next leader must be elected in the next term,
- * without waiting for an election timeout.
+ * A planned change of leader in the last phase of a run (Liveness.ts). An operator requests the
+ * change, or the leader is asked to stop. A majority of the nodes is healthy: it has no more
+ * faults. So the new leader must be elected in the next term, without an election timeout.
  */
 import type { Term } from "../../raft/EntryId.js"
 import type { World } from "../engine/World.js"
@@ -32,7 +32,7 @@ export class Handover {
 
   /**
    * Requests a transfer of leadership from `from`, the current leader, to `to`. With `isStop`, asks
-   * the leader to stop instead, which requires a healthy majority without it.
+   * the leader to stop instead. The other healthy nodes must then be a majority.
    */
   constructor(parts: Parts, from: number, to: number, isStop: boolean) {
     this.#parts = parts
@@ -58,8 +58,8 @@ export class Handover {
     }
     if (this.#isPending) return false
     if (isNext && leader === this.#to) return true
-    // Request the transfer again if it has failed. That can happen even in a healthy majority, for
-    // example if a follower received a heartbeat so late that it started an election.
+    // Request a failed transfer again. A transfer can fail even without faults, for example if a
+    // heartbeat arrives late and a follower starts an election.
     if (leader === undefined) return false
     this.#to = leader === this.#to ? this.#from : this.#to
     this.#from = leader

@@ -1,7 +1,7 @@
 /**
- * Finds the nodes that have a vote in a configuration that may take effect: one that is in a log,
- * in a message or requested by an operator. The nodes that remain without faults in the liveness
- * phase (Liveness.ts) must be a majority in each of these configurations.
+ * Finds the voters of every configuration that may take effect. Such a configuration is in a Raft
+ * log or in a message, or an operator has requested it. In the last phase of a run (Liveness.ts),
+ * the nodes without faults must be a majority in each of these configurations.
  */
 import type { Configuration } from "../../raft/Configuration.js"
 import * as Configurations from "../../raft/Configuration.js"
@@ -34,9 +34,9 @@ export const of = ({ hosts, operator, oracles }: Parts): HealthyMajority.Possibl
 }
 
 /**
- * Whether there is an unfinished change of members that the healthy nodes `ids` can complete. They
- * are a majority of the voters, so they can always leave a joint configuration. While the change
- * waits for learners to catch up, it can complete only if all learners are healthy.
+ * Whether a membership change is in progress and can complete. `ids` are the nodes without faults.
+ * They are a majority, so a joint configuration can always end. A change that waits for learners
+ * can complete only if all learners are in `ids`.
  */
 export const isChanging = (
   configuration: Configuration,

@@ -54,8 +54,8 @@ const OPERATIONS_LIMIT = 250
 const LEASE_TESTS_PER_MILLE = 150
 
 /**
- * Of the other runs: the share that only tests programs that hold leases of the cache, which work
- * like locks (SwarmLeaseHolders.ts).
+ * Share of runs that only test application leases, which work like locks (SwarmLeaseHolders.ts).
+ * Runs that test the leader lease are not counted.
  */
 const HOLDER_TESTS_PER_MILLE = 60
 
@@ -65,7 +65,10 @@ const HOLDER_TESTS_PER_MILLE = 60
  */
 const ELECTION_TESTS_PER_MILLE = 60
 
-/** Of the runs left after that: the share that is short and full of faults (SwarmShortRuns.ts). */
+/**
+ * Share of runs that are short and full of faults (SwarmShortRuns.ts). Runs that only test leases
+ * or elections are not counted.
+ */
 const SHORT_RUNS_PER_MILLE = 700
 
 /**
@@ -254,7 +257,7 @@ const drawSilence = (dice: Dice.Dice): Delay => ({
 })
 
 /**
- * Draws the latency of reads. A snapshot is read in several parts, so loading one may take longer
+ * Chooses the latency of disk reads. Loading a snapshot takes several reads, so it may last longer
  * than an election.
  */
 const drawReadDelay = (dice: Dice.Dice): Delay => ({
@@ -274,8 +277,8 @@ const drawClocks = (dice: Dice.Dice, nodes: number): ReadonlyArray<ClockConditio
 }
 
 /**
- * Returns the configured bound on clock drift, which no clock exceeds. In half of the runs it is as
- * tight as possible, to detect a lease that lasts slightly too long.
+ * Chooses `clockDriftPercent`, a bound on drift that no clock exceeds. In half of the runs the
+ * bound is as tight as possible, to detect a leader lease that lasts slightly too long.
  */
 const drawDriftBound = (seed: number, clocks: ReadonlyArray<ClockConditions>): number => {
   const rates = clocks.map(({ driftPartsPerMillion }) => 1_000_000 + driftPartsPerMillion)
@@ -292,8 +295,8 @@ interface WorkloadOptions {
 }
 
 /**
- * Draws the faults and the requests. In half of the runs, many reads are served under the leader
- * lease, and some may be stale.
+ * Chooses the faults and the requests. In half of the runs, many reads use the mode `lease` (leader
+ * lease), and some may use the mode `stale`.
  */
 const drawWorkload = (
   seed: number,

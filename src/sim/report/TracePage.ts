@@ -10,7 +10,6 @@ import * as TracePageData from "./TracePageData.js"
 const escapeHtml = (text: string): string =>
   text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;")
 
-/** The keyboard shortcuts. */
 const help: ReadonlyArray<readonly [keys: ReadonlyArray<string>, what: string]> = [
   [["←", "→"], "previous or next event (with a filter: previous or next match)"],
   [["↑", "↓"], "previous or next event of the same node or client"],

@@ -80,7 +80,6 @@ const answer = ({ client, node, operation, outcome, text }: Event<"Answered">): 
   }
 }
 
-/** Describes the event at `index` of the run. */
 export const event = (run: Run.Run, index: number): string =>
   describe(run, run.events[index]!, index)
 
