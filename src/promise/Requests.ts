@@ -147,6 +147,6 @@ export interface Schema<A> {
     readonly validate: (value: unknown) => unknown
     readonly types?: { readonly input: unknown; readonly output: A } | undefined
   }
-  /** Converts a value to JSON data. Default: `JSON.stringify` does it. */
+  /** Converts a value to JSON data. Default: `JSON.parse(JSON.stringify(value))`. */
   readonly "~raftcache/encode"?: ((value: A) => unknown) | undefined
 }

@@ -25,8 +25,8 @@ export interface Limits {
   /** A snapshot is taken when this many entries have been applied since the last one. */
   readonly snapshotEntries: number
   /**
-   * A snapshot is taken when the entries applied since the last one have this many bytes. If the
-   * last snapshot is larger than this, its size is the threshold: otherwise the node would write
+   * A snapshot is taken when this many bytes of entries have been applied since the last snapshot.
+   * The threshold is never less than the size of the last snapshot. Otherwise the node would write
    * more for snapshots than for the log.
    */
   readonly snapshotBytes: number

@@ -1,8 +1,8 @@
 /**
- * Encoding of a payload: everything that a node sends to one peer in one iteration of its main loop
- * (node/Loop.ts). It can hold Raft messages, proposals and operator requests that are forwarded to
- * the leader, and the answers to them. The messages follow each other until the bytes end. Each
- * begins with a tag byte; terms, indexes and rounds take 8 bytes.
+ * Encoding of a payload: all messages that a node sends to one peer in one iteration of its main
+ * loop (node/Loop.ts). Besides Raft messages, there are forwarded proposals, forwarded operator
+ * requests, and the answers to both. The messages follow each other until the payload ends. Each
+ * begins with a tag byte. Terms, indexes and heartbeat round numbers take 8 bytes.
  */
 import { Slab } from "../kv/bytes/Slab.js"
 import * as EntryId from "../raft/EntryId.js"

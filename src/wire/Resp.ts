@@ -101,7 +101,6 @@ export class Parser {
   /** The error reply to the current request, if it is being skipped. */
   private refusal: string | undefined
 
-  /** `isUnauthenticated` returns whether the client has not authenticated yet. */
   constructor(isUnauthenticated: () => boolean = () => false) {
     this.isUnauthenticated = isUnauthenticated
   }

@@ -141,10 +141,7 @@ const replicated = (report: Report, end: number): ReadonlyArray<string> => {
   return [`=> all nodes have the same log; by ${since}, all had applied its ${most} entries`]
 }
 
-/**
- * The time at which any node last applied an entry before position `end` of the trace, in
- * microseconds.
- */
+/** Time of the latest applied entry on any node, in microseconds. Reads the trace up to `end`. */
 const appliedSince = ({ trace }: Report, end: number): number => {
   const applied = new Map<string, number>()
   let sinceMicros = 0

@@ -43,7 +43,6 @@ interface Block {
 export interface Place {
   /** Number of the block. Numbers are never reused. */
   readonly block: number
-  /** Offset in the block. */
   readonly at: number
 }
 
@@ -189,7 +188,6 @@ export class ChangeHistory {
     if (this.#waiting.size > 0) this.wakeAll()
   }
 
-  /** Returns a block with room for `lengthBytes`. */
   #blockFor(lengthBytes: number): Block {
     const last = this.#blocks.at(-1)
     if (last !== undefined && last.takenBytes + lengthBytes <= last.bytes.length) return last

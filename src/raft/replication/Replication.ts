@@ -103,10 +103,10 @@ export const awaitCommit = ({ next }: Step, peer: NodeId, index: Index): void =>
 }
 
 /**
- * Sends `peer` the entries that it lacks, up to the in-flight limits. These messages also carry the
- * commit index. The index gets a message of its own only if a client waits for it or if no further
- * writes are expected soon: during a continuous flow of writes, an extra message for each would
- * cost as much as the write itself.
+ * Sends `peer` the entries that it lacks, up to the in-flight limits. Each append carries the
+ * commit index. An empty append with a new commit index is sent only if that index is urgent: a
+ * client waits for it, or no more writes are expected soon. Under load, an empty append for every
+ * write would cost as much as the write itself.
  */
 export const replicateTo = (step: Step, peer: NodeId): void => {
   const { next } = step
@@ -192,9 +192,9 @@ const isStale = ({ match, mode, next }: Progress, rejected: Index): boolean =>
   (mode === "Probe" ? rejected !== next - 1 : rejected >= next)
 
 /**
- * Finds out from the reply to a heartbeat which of the earlier appends have arrived. If entries
- * were lost, the leader probes again. If only replies were lost, it sends an empty append to get a
- * new reply: otherwise it might stay at its in-flight limit forever (etcd-io/etcd#14633).
+ * Uses the reply to a heartbeat to find out which appends have arrived. If entries were lost, the
+ * leader probes again. If only replies were lost, the leader sends an empty append to get a new
+ * reply. Otherwise it might stay at its in-flight limit forever (etcd-io/etcd#14633).
  */
 export const heartbeatAnswered = (step: Step, from: NodeId, answer: HeartbeatResponse): void => {
   const { next } = step

@@ -53,7 +53,6 @@ const setReadOnly = (isReadOnly: boolean): Run => (words, out, client, server) =
 
 const { local } = entriesOf({ group: "connection", flags: ["loading", "stale", "fast"] })
 
-/** Properties of the commands that clients may send before they authenticate. */
 const NO_AUTH = {
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"]
 } as const

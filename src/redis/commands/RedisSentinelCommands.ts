@@ -10,7 +10,7 @@ import type { ClusterNode, ReachableNode } from "../state/MemberRoles.js"
 import { container, entriesOf } from "./RedisCommand.js"
 import type { Client, RedisCommand, Run, Server } from "./RedisCommand.js"
 
-const NO_LEADER = "CLUSTERDOWN No Raft leader: there is no master now; try again"
+const NO_LEADER = "CLUSTERDOWN No Raft leader: there is no master to report. Try again"
 
 const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 

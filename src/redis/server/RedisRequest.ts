@@ -29,8 +29,8 @@ export interface Request {
   readonly command: Runnable | undefined
   readonly words: Words
   /**
-   * Writes the reply once the outcome is known. Not called for a `Write` that has entered the log:
-   * the reply is then the answer that applying it has produced.
+   * Writes the reply once the outcome is known. Not called for a `Write` that has entered the Raft
+   * log: its reply is the result of applying the log entry.
    */
   readonly run: Run | undefined
   /** Whether clients may send the request before they authenticate. */
@@ -95,7 +95,6 @@ export const of = (given: Pick<Request, "kind"> & Partial<Request>): Request => 
   isBarrier: given.isBarrier ?? false
 })
 
-/** A request that is answered with this error. */
 export const failed = (message: string, isNoAuth = true): Request =>
   of({ kind: "Local", isNoAuth, run: (_, out) => out.error(message) })
 
@@ -164,7 +163,7 @@ export const heldBytes = ({ encoded, words }: Request): number => {
 /** Size of a RESP line that gives a length, such as `$5`: the type byte, the number and CRLF. */
 const frameBytes = (count: number): number => 3 + String(count).length
 
-/** Memory of requests that are not answered or not parsed, counted as in Redis's CLIENT LIST. */
+/** Memory used by unanswered requests and unparsed input, counted as in Redis's CLIENT LIST. */
 export const usageOf = (
   waiting: ReadonlyArray<{ readonly request: Request }>,
   { bufferedBytes, freeBytes }: Pick<Resp.Parser, "bufferedBytes" | "freeBytes">

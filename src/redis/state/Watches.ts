@@ -1,17 +1,16 @@
 /**
- * Records whether an absent key is created while a client watches it. An absent key has no revision
- * (log index of its last write), so a creation followed by a deletion would go unnoticed. For all
- * other watched keys, the revision shows whether they have changed.
+ * Records whether an absent key is created while a client watches it. For an existing key, the
+ * revision (log index of its last write) reveals any change. An absent key has no revision, so a
+ * creation followed by a deletion would go unnoticed.
  *
- * After EXEC has arrived, changes need not be recorded, because the client can read nothing more
- * before the transaction is applied. If another client creates the key and deletes it again in this
- * time, the transaction finds the key absent, as it was when the watch began.
+ * Recording may stop when EXEC arrives, because the watching client can read nothing more until its
+ * transaction is applied. If the key is created and deleted again during this wait, the transaction
+ * finds the key absent, as it was when the watch began.
  */
 import type { Key } from "../../kv/Key.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
 
-/** A key that a client watches. */
 export interface Watched {
   readonly key: Key
   /** Revision of the key when the watch began; 0 if the key was absent. */

@@ -9,7 +9,6 @@ import type { Machine } from "../Application.js"
 import type { Marks } from "../engine/Marks.js"
 import type { Oracles } from "../oracles/Oracles.js"
 
-/** The state machine of a process, and how much of the log it has applied. */
 export interface Replica {
   readonly machine: Machine
   /** The index of the last command applied. */

@@ -26,6 +26,7 @@ export const required = [
   "removed leader stepped down",
   "removed node ended",
   "snapshot of a joint configuration",
+  // Healthy majority: the nodes without faults in the second half of a run (cluster/Liveness.ts).
   "healthy majority converged after a change of members",
   "even cluster",
   "single node",
@@ -71,6 +72,7 @@ export const required = [
   "key evicted",
   "write refused for memory",
   "part of a transaction's reply deferred",
+  // The read ran early, so that it does not see a later write of the same connection.
   "pipelined read executed before its turn",
   "read refused in a transaction",
   "entry applied in steps",
@@ -78,6 +80,7 @@ export const required = [
   "lease held",
   "lease lost",
   "value computed for all",
+  // The nodes without faults reached equal states while the other nodes stayed faulty.
   "healthy majority converged without the other nodes",
   "snapshot taken",
   "log compacted",

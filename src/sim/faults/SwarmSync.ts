@@ -34,10 +34,10 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
 }
 
 /**
- * Cuts off as many nodes as possible, so that entries are committed by the smallest possible
- * majority. Then one node of that majority loses its power, and may lose these entries. It returns
- * at about the time when the leader dies and the other nodes are connected again: together they
- * could elect a leader without the entries.
+ * Cuts off the largest possible minority, so that a bare majority commits entries. One node of the
+ * majority then loses its power, and may lose these entries. At about the same time, this node
+ * restarts, the leader dies, and the minority is reconnected. The restarted node and the minority
+ * could then elect a leader that lacks the entries.
  */
 const drawLosses = (
   dice: Dice,
@@ -60,7 +60,7 @@ const drawLosses = (
     const cutMicros = some(0.3, 2)
     const end = at + cutMicros
     for (const node of cutOff) add(at, cutMicros, { _tag: "Isolate", node, direction: "both" })
-    // Sometimes the node returns before the leader dies, and still receives messages from it.
+    // Sometimes `loser` restarts early enough to receive messages from the old leader.
     add(end - some(0, 0.5), some(0, 0.3), { _tag: "Crash", node: loser!, while: "any" })
     add(end, some(3, 6), { _tag: "Kill", node: "leader", while: "any" })
   }

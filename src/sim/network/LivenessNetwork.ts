@@ -1,8 +1,8 @@
 /**
- * The network in the liveness phase (cluster/Liveness.ts). It does not drop, duplicate or reorder
- * messages, except that in a third of the runs it drops some while the last requests are served. No
- * later request can reveal the loss, so the nodes must detect it on their own, and send the content
- * again.
+ * The network in the second half of a run (cluster/Liveness.ts). Working links deliver every
+ * message once and in order. The exception: in a third of the runs, some messages are dropped while
+ * the last client requests are served. No later request can reveal this loss, so the nodes must
+ * detect it on their own and send the lost data again.
  */
 import type { World } from "../engine/World.js"
 import type { Scenario } from "../faults/Scenario.js"

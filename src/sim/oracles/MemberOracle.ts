@@ -217,15 +217,12 @@ export class MemberOracle {
     )
   }
 
-  /**
-   * Called when a process has ended because its node was removed from the cluster. Checks that the
-   * node is not a member.
-   */
+  /** Checks that a node that stopped as removed is absent from some committed configuration. */
   removed(node: number): void {
     const id = nodeId(node)
     this.#world.marks.hit("removed node ended")
-    // One committed configuration without the node is enough: the node may have been added again
-    // since, without having received the entry that adds it.
+    // The latest configuration may contain the node: the cluster may have added it again without
+    // its knowledge. So any committed configuration that lacks the node is enough.
     const isOut = this.#committed.some((each) => !Configurations.isMember(each, id))
     if (isOut && this.last.index > 0) return
     this.#world.violate(

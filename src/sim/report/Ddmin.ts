@@ -4,10 +4,10 @@
  */
 
 /**
- * Returns a subsequence of `items` for which `holds` is true. `holds` must be true for the whole
- * list. First tries to remove the whole list, then halves, quarters and so on, down to
- * 1/2^`halvings` of the list or to single items. If `holds` stays true whenever items are added to
- * a list, and there are enough halvings, then no single item of the result can be left out.
+ * Returns a subsequence of `items` for which `holds` is true. `holds(items)` must be true. Tries to
+ * remove the whole list, then halves, quarters and so on. The size is halved at most `halvings`
+ * times. No item of the result can be left out if the size has reached 1 and `holds` is monotonic
+ * (adding items never makes it false).
  *
  * Removes items from the end first, because late items matter least for the rest of a run.
  */
