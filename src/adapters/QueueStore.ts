@@ -40,7 +40,6 @@ const Item = Schema.Struct({
  */
 const POLL_MILLIS = 5_000
 
-/** The keys of one queue. */
 interface Keys {
   readonly items: RaftCache.Collection<typeof Item.Type>
   /** The key that remembers a finished element. */

@@ -1,6 +1,6 @@
 /**
- * The requests for single keys that the service `RaftCache` offers, as commands of the log and
- * reads of the node's own store.
+ * Implements the single-key requests of the service `RaftCache`. Writes go through the Raft log.
+ * Reads use the node's own store.
  */
 import { Effect, Option } from "effect"
 import * as Slab from "../kv/bytes/Slab.js"
@@ -17,7 +17,6 @@ import * as Requests from "./Requests.js"
 
 const decoder = new TextDecoder()
 
-/** The value of a key as text. */
 export const textOf = ({ value }: Pick<Entry, "value">): string => decoder.decode(value)
 
 /** Converts a result of `Store.read` to an `Entry`. Fails if the value is not a string. */
@@ -72,10 +71,10 @@ const compareAndSet =
 const NO_TTL = -1
 
 /**
- * Adds `by` to a counter, and sets its TTL if it has none. A new counter gets its value and its TTL
- * in one log entry. If the counter already exists without a TTL, a second write sets the TTL with
- * PEXPIRE. The first write does not contain PEXPIRE, because a transaction would execute it even if
- * INCRBY failed. If the second write fails, the next call repeats it.
+ * Adds `by` to a counter, and sets its TTL if it has none. One transaction creates a missing
+ * counter with its TTL, and runs INCRBY. An existing counter without a TTL needs a second write,
+ * PEXPIRE. Inside the transaction, PEXPIRE would run even if INCRBY failed. If the second write
+ * fails, the next call repeats it.
  */
 const countWithin = (
   { write }: Requests.Requests,

@@ -33,7 +33,6 @@ export class Endpoints extends Context.Tag("raftcache/Endpoints")<Endpoints, {
   readonly subscriptions: ClusterSubscriptions
 }>() {}
 
-/** The service for a node without peers. */
 export const layerAlone: Layer.Layer<Endpoints> = Layer.sync(Endpoints, () => ({
   announce: () => {},
   of: () => undefined,
@@ -42,8 +41,8 @@ export const layerAlone: Layer.Layer<Endpoints> = Layer.sync(Endpoints, () => ({
 }))
 
 /**
- * A host name or an IP address, at most as long as host names may be. Clients receive it within one
- * line, so other characters are not allowed.
+ * A host name or an IP address. Spaces and line breaks must not occur, because clients receive the
+ * host within a line of text. 253 is the maximum length of a host name.
  */
 const HOST = /^[A-Za-z0-9._:-]{1,253}$/
 

@@ -43,9 +43,9 @@ export const persisted = (step: Step, seq: number): void => {
 }
 
 /**
- * When the disk counts as stalled, in ticks: one election timeout after the oldest pending write
- * was requested. From then on, this node starts no elections, because a node with such a slow disk
- * should not become the leader.
+ * The tick from which the disk counts as stalled: one election timeout after the oldest pending
+ * write was requested. A node with a stalled disk starts no elections, because it should not become
+ * the leader.
  */
 export const stalledAt = ({ config, writes }: State): number =>
   (writes[0]?.since ?? Infinity) + config.electionTimeoutTicks
@@ -58,7 +58,7 @@ export const stalledAt = ({ config, writes }: State): number =>
  */
 const LEADER_PATIENCE_TIMEOUTS = 3
 
-/** When the leader steps down, in ticks, unless its disk completes the oldest pending write. */
+/** The tick at which the leader steps down if its oldest pending write is still not durable. */
 export const leaderStalledAt = ({ config, writes }: State): number =>
   (writes[0]?.since ?? Infinity) + LEADER_PATIENCE_TIMEOUTS * config.electionTimeoutTicks
 

@@ -11,8 +11,8 @@ export interface Introduction {
   /** The highest feature level that both nodes support (raft/FeatureLevel.ts). */
   readonly featureLevel: number
   /**
-   * How long the peer grants no vote after it has heard from a leader. Undefined if the peer runs a
-   * version that does not report this time.
+   * After the peer has heard from a leader, it refuses to vote for this long. Undefined if the
+   * peer's version does not report this time.
    */
   readonly electionTimeoutMillis: number | undefined
 }
@@ -56,12 +56,12 @@ export class Network extends Context.Tag("raftcache/Network")<Network, {
     self: Introduction
   ) => Effect.Effect<void, NetworkError, Scope.Scope>
   /**
-   * Replaces the set of peers, which is empty at first. An entry for this node is ignored. Payloads
-   * that are queued for a peer that was removed, or whose address has changed, are dropped.
+   * Replaces the set of peers, which is empty at first. An entry for this node is ignored. If a
+   * peer is removed or its address changes, its queued payloads are dropped.
    *
    * Payloads are received from any node of the cluster, not only from peers: a node that was
    * offline for long does not know the newest members, and learns about them from their messages.
-   * But nodes that do not support `featureLevel`, the level in force, are refused.
+   * But a node is refused if it does not support `featureLevel`, the cluster's feature level.
    */
   readonly setPeers: (addresses: Addresses, featureLevel: number) => void
   /**

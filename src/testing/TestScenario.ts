@@ -23,7 +23,6 @@ const SKEW_MILLIS = 250
 /** How much faster or slower than real time a clock may run, in parts per million. */
 const DRIFT_PARTS_PER_MILLION = 200
 
-/** A good network, without lost messages. */
 export const GOOD_NETWORK: NetworkConditions = {
   delay: { leastMicros: 200, meanMicros: 300 },
   dropPerMille: 0,

@@ -44,6 +44,6 @@ export interface Engine {
     report: Report,
     options: { readonly title: string; readonly command: string }
   ) => string
-  /** Coverage marks (sim/engine/Marks.ts) that a command with many seeds must hit. */
+  /** Events (sim/engine/Marks.ts) that must occur if `raftcache sim` runs many seeds. */
   readonly requiredMarks: ReadonlyArray<string>
 }

@@ -33,7 +33,7 @@ export const all: ReadonlyArray<DataCommand> = [
   ...PublishCommands.commands
 ]
 
-/** `all`, and the commands that Redis does not have, for programs that embed the cache. */
+/** The commands in `all`, plus raftcache's own commands for programs that embed the cache. */
 export const withOwn: ReadonlyArray<DataCommand> = [...all, ...StringSetCommands.ownCommands]
 
 /** A hash of a command's name that ignores case. Other words may have the same hash. */

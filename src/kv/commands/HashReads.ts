@@ -128,9 +128,8 @@ const replyAll = (hash: Hash, selection: Selection, context: Context): Steps.Ste
 }
 
 /**
- * Replies to a read of a hash whose names and values together are too long for one reply. If only
- * the names or only the values are asked for, they may be short enough. Otherwise the reply is an
- * error.
+ * Replies with the selected names or values if they fit into one reply, otherwise with an error.
+ * Called only for a hash that is too long to be returned as a whole.
  */
 function* replyIfShort(frozen: Hash, selection: Selection, { reply, store }: Context): Steps.Steps {
   const { repliedBytes } = store.limits

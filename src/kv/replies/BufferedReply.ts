@@ -1,8 +1,8 @@
 /**
- * Reads whose replies are sent later: reads in a transaction, and reads that must be executed
- * before a later write on the same connection is applied. A short read is executed at once, and its
- * reply is stored. A long read only freezes the store, and is executed on the frozen view when its
- * reply is sent.
+ * Reads whose replies are sent later: reads in a transaction, and reads that must not see a later
+ * write of the same connection. A short read is executed at once, and its reply is stored. A long
+ * read keeps a frozen (read-only) view of the store. It is executed on this view when its reply is
+ * sent.
  */
 import { Slab } from "../bytes/Slab.js"
 import type { Words } from "../Command.js"

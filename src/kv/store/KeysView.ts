@@ -7,7 +7,7 @@ import { KeyRecord } from "./KeyRecord.js"
 import type { Memory } from "./KeyRecord.js"
 import * as Size from "./Size.js"
 
-/** The estimated memory usage of all keys together, by each of the estimates in `Size.accounts`. */
+/** The estimated memory usage of all keys: one total for each formula in `Size.accounts`. */
 export type Sizes = Array<number>
 
 export class KeysView {

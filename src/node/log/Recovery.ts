@@ -259,7 +259,7 @@ const begin = (log: Log, { base, isAnew, snapshot }: LogRecord.Begins): string |
     log.beforeIndex = base.index
     log.entries = []
   } else if (snapshot.id.index > lastIndexOf(log)) {
-    return "the record there refers to a snapshot that covers entries after the end of the log"
+    return "the record at this offset refers to a snapshot that ends after the end of the log"
   }
   log.beginning = { base, snapshot }
   return undefined
@@ -268,7 +268,7 @@ const begin = (log: Log, { base, isAnew, snapshot }: LogRecord.Begins): string |
 const addEntries = (log: Log, { append, hardState, truncateFrom }: LogRecord.Entries) => {
   if (truncateFrom !== undefined) {
     if (truncateFrom <= log.beginning.base.index) {
-      return "the record there removes entries that a snapshot has already replaced"
+      return "the record at this offset removes entries that a snapshot has already replaced"
     }
     log.entries.length = Math.min(
       log.entries.length,
@@ -278,7 +278,7 @@ const addEntries = (log: Log, { append, hardState, truncateFrom }: LogRecord.Ent
   }
   for (const entry of append) {
     if (entry.index !== lastIndexOf(log) + 1) {
-      return "the entries there do not follow the previous ones"
+      return "the entries at this offset do not follow the previous ones"
     }
     log.entries.push(entry)
   }

@@ -20,10 +20,7 @@ import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
 import * as Election from "./Election.js"
 
-/**
- * Handles a request to transfer leadership that was made on this node. Without a target, the leader
- * chooses one.
- */
+/** Handles a local request to transfer leadership. Without a target, the leader chooses one. */
 export const request = (step: Step, ref: Ref, target: NodeId | undefined): void => {
   const { next } = step
   if (next.role !== "Leader") {
@@ -40,8 +37,8 @@ export const request = (step: Step, ref: Ref, target: NodeId | undefined): void 
 }
 
 /**
- * Starts a transfer. `ref` is undefined if the leader starts it by itself, because it is not a
- * voter.
+ * Starts a transfer. A leader that is not a voter starts one without a request, and so without
+ * `ref`.
  */
 export const begin = (step: Step, ref: Ref | undefined, to: NodeId): void => {
   const { next } = step
@@ -53,10 +50,10 @@ export const begin = (step: Step, ref: Ref | undefined, to: NodeId): void => {
 }
 
 /**
- * The voter whose log is known to match this leader's log furthest. If several are equal, it is the
- * first one in the configuration. Skips voters in `except`, voters that missed the last heartbeat
- * round that a majority answered (they may be unreachable), and voters that need a snapshot (they
- * would not catch up in time).
+ * The voter with the highest match index. In a tie, the first voter in the configuration wins.
+ * Skips the voters in `except`. Skips voters that need a snapshot: they would not catch up in time.
+ * Also skips voters that may be unreachable: a majority has answered a later heartbeat than they
+ * have.
  */
 export const mostUpToDate = (next: Draft, except: ReadonlyArray<NodeId>): NodeId | undefined => {
   const heard = HeartbeatRounds.confirmed(next)
@@ -108,8 +105,8 @@ export const unreachable = (step: Step, peer: NodeId): void => {
 }
 
 /**
- * When the transfer is given up, in ticks. A leader that has stepped down waits two more election
- * timeouts to learn who the next leader is.
+ * The tick at which the transfer is given up. A leader that has stepped down waits two more
+ * election timeouts to learn who the next leader is.
  */
 export const expireAt = ({ config, role, transfer }: State): number => {
   if (transfer === undefined) return Infinity

@@ -99,7 +99,8 @@ export const commands: ReadonlyArray<RedisCommand> = [
     }
   ),
   {
-    // DEBUG is a write whose `encode` always fails, so that a transaction refuses to queue it.
+    // A transaction must refuse to queue DEBUG. So DEBUG is defined as a write, and encoding it for
+    // the Raft log always fails.
     kind: "Write",
     name: "debug",
     syntax: "subcommand [argument ...]",

@@ -23,7 +23,7 @@ export const commands: ReadonlyArray<RedisCommand> = [
     -2,
     "2.2.0",
     ok,
-    "Makes EXEC fail if one of the given keys changes before it runs.",
+    "Makes EXEC fail if one of the given keys changes before EXEC runs.",
     { keys: [1, -1, 1], access: "RO" }
   ),
   local("unwatch", "", 1, "2.2.0", ok, "Removes all keys from the watch list.")

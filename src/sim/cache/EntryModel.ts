@@ -85,10 +85,10 @@ const editedKey = (request: Words): string | undefined => {
 }
 
 /**
- * Updates `edited`: the keys whose strings this log entry has already copied, so that further edits
- * need no copy. A command that is not an edit may have read such a string, and then the next edit
- * must copy it again (`Store.endEdits`). So that command removes its keys from `edited`, or all
- * keys if it names none.
+ * Updates `edited`, the keys whose strings this log entry has already copied. Further edits change
+ * such a copy in place. Any other command may read the copy, which must then stay unchanged
+ * (`Store.endEdits`). So such a command removes its keys from `edited`. A command without keys
+ * empties `edited`.
  */
 const noteEdited = (state: State, words: Words, edited: Set<string | undefined>): void => {
   const key = editedKey(words)

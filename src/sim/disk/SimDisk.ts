@@ -40,8 +40,9 @@ export class SimDisk {
   #isDamaged = false
   #crashWhileWriting: (() => void) | undefined
   #crashWhenSynced: (() => void) | undefined
-  /** Number of durable bytes of each file: now, and before the last sync that changed it. */
+  /** Number of durable bytes of each file. */
   readonly #synced = new Map<string, number>()
+  /** Number of durable bytes that each file had before the last sync that changed it. */
   readonly #before = new Map<string, number>()
 
   constructor(world: World, owner: number) {
@@ -165,7 +166,6 @@ export class SimDisk {
     this.#syncing = 0
   }
 
-  /** Replaces the disk by an empty one. */
   wipe(): void {
     this.#power += 1
     this.#syncing = 0

@@ -15,7 +15,6 @@ import * as FaultText from "./FaultText.js"
 import type { CrashPoint, Fault, FaultKind, Link, Target, TargetRole } from "./Scenario.js"
 import { nodeId } from "./Scenario.js"
 
-/** Reverts a fault. */
 type Undo = () => void
 
 const nothing: Undo = () => {}
@@ -104,8 +103,8 @@ export class FaultInjector {
   }
 
   /**
-   * Starts the liveness phase: the nodes of the healthy majority have no more faults, and the
-   * others keep those that they have.
+   * Starts the liveness phase (cluster/Liveness.ts): ends the faults of the nodes in `healthy`,
+   * which are a majority. All other nodes keep their faults.
    */
   endFaultsOf(healthy: ReadonlyArray<number>): void {
     this.#healed = new Set(healthy)
@@ -271,9 +270,8 @@ export class FaultInjector {
       case "Misdirect":
         return this.#damage(host, () => disk.misdirect())
       case "Wipe":
-        // Leave the disk alone unless all other nodes have recorded the incarnation of this node
-        // (SimHandshake.ts). Otherwise they could not detect that it has lost its data, and Raft
-        // does not tolerate that.
+        // Wipe only if all other nodes know the id of this node's data folder (SimHandshake.ts).
+        // They detect the data loss by a changed id. Raft does not tolerate an undetected loss.
         if (!this.#network.isKnownToAll(number)) return nothing
         return this.#damage(host, () => {
           disk.wipe()

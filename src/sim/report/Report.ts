@@ -14,7 +14,7 @@ import type { Scenario } from "../faults/Scenario.js"
 export interface Violation {
   /**
    * The name of the invariant, such as `one-leader-per-term`. It does not change between versions.
-   * Shrinking looks for a violation of the same invariant.
+   * The search for a smaller failing run (Shrink.ts) looks for a violation of the same invariant.
    */
   readonly oracle: string
   /** What is wrong, with the values involved. */
