@@ -26,10 +26,8 @@ export interface Listing {
   readonly limitLines: number
 }
 
-/** How the text output names the kinds of records. */
 const RECORDS = { Head: "start of the file", Writes: "changes" } as const
 
-/** How the text output names the kinds of entries. */
 const ENTRIES: Readonly<Record<Entry["kind"], string>> = {
   Noop: "empty entry of a new leader",
   Command: "command",
@@ -70,9 +68,8 @@ interface EntryLine {
 }
 
 /**
- * Collects the records and entries to show, at most `limitLines`. With a range, these are the
- * entries in the range, the records that contain them, and the records that truncate or compact
- * them.
+ * Collects the records and entries to show, at most `limitLines`. With a range, collects only the
+ * entries in the range, and the records that contain, truncate or compact those entries.
  */
 export const makeListing = (range: Range | undefined, limitLines: number): Listing => {
   const records: Array<RecordLines> = []
@@ -173,7 +170,7 @@ const head = (
 const ofMembers = (outcome: LogSurvey.Survey["outcome"]): string => {
   if (Either.isLeft(outcome)) return ""
   const members = Configurations.describe(outcome.right.configuration)
-  return members === "" ? ", which knows of no members yet" : ` of ${members}`
+  return members === "" ? " (no members are known yet)" : ` of ${members}`
 }
 
 const RUNNING = "a node is running on this folder: the log may change while it is being read"
@@ -204,7 +201,6 @@ const describeBegins = ({ baseIndex, file, isAnew, upTo }: BeginsLine): string =
     ? `replaces the log by snapshot ${file} from another node, up to entry ${upTo}`
     : `has snapshot ${file} up to entry ${upTo}${withoutEntries(baseIndex)}`
 
-/** Says which entries were removed from the log, if any. */
 const withoutEntries = (baseIndex: Index): string =>
   baseIndex === 0 ? "" : `; entries up to ${baseIndex} are not in the log`
 
@@ -229,10 +225,10 @@ const verdict = ({ isRunning, survey }: Report): ReadonlyArray<string> => {
       `${many(snapshot.sizeBytes, "byte")}, sound${withoutEntries(baseIndex)}`
     ]),
     ...(torn === undefined ? [] : [
-      `${torn.file}, byte ${torn.wholeBytes}: ${torn.sizeBytes - torn.wholeBytes} bytes of a ` +
+      `${torn.file}, byte ${torn.wholeBytes}: ${torn.sizeBytes - torn.wholeBytes} bytes ` +
       (isRunning
-        ? "write that is not complete yet"
-        : "torn write, which was never acknowledged: the node cuts them off when it starts")
+        ? "of a write that the node has not completed yet"
+        : "of a torn write, which was never acknowledged. The node removes it when it starts")
     ])
   ]
 }

@@ -17,7 +17,7 @@ export const step = (state: State, event: Event): readonly [State, ReadonlyArray
   const breach = breachOf(state, event)
   if (breach !== undefined) {
     throw new Error(
-      `Bug in the program that runs the Raft core of ${state.config.id}: it reports ${breach}.`
+      `Bug in the program that runs the Raft core of ${state.config.id}: ${breach}.`
     )
   }
   return Raft.step(state, event)
@@ -32,14 +32,14 @@ const breachOf = (state: State, event: Event): string | undefined => {
     case "Tick": {
       const least = event.heldUp === true ? 0 : 1
       if (Number.isSafeInteger(event.count) && event.count >= least) return undefined
-      return `that ${event.count} ticks have passed`
+      return `it reports that ${event.count} ticks have passed`
     }
     case "Persisted":
       if (Number.isSafeInteger(event.seq) && event.seq <= state.seq) return undefined
-      return `that write ${event.seq} is durable, but the last write is ${state.seq}`
+      return `it reports that write ${event.seq} is durable, but the last write is ${state.seq}`
     case "Applied":
       if (Number.isSafeInteger(event.index) && event.index <= state.applying) return undefined
-      return `that entry ${event.index} is applied, but got entries up to entry ${state.applying}`
+      return `it applied entry ${event.index}, but was given only up to entry ${state.applying}`
     case "SnapshotTaken":
       return unrequested(state, event.snapshot.id)
     case "SnapshotNotTaken":
@@ -47,7 +47,7 @@ const breachOf = (state: State, event: Event): string | undefined => {
     case "ChunkStored": {
       const { offset, snapshot: { sizeBytes }, upTo } = event
       if (offset >= 0 && offset < upTo && upTo <= sizeBytes) return undefined
-      return `that it stored bytes ${offset} to ${upTo} of a snapshot of ${sizeBytes} bytes`
+      return `it stored bytes ${offset} to ${upTo} of a snapshot of ${sizeBytes} bytes`
     }
     default:
       return undefined
@@ -57,5 +57,5 @@ const breachOf = (state: State, event: Event): string | undefined => {
 const unrequested = ({ snapshots: { taking } }: State, id: Id): string | undefined => {
   if (taking !== undefined && EntryId.equals(taking.id, id)) return undefined
   const requested = taking === undefined ? "none" : `one up to entry ${taking.id.index}`
-  return `the result of a snapshot up to entry ${id.index}, but ${requested} was requested`
+  return `it reports on a snapshot up to entry ${id.index}, but the core requested ${requested}`
 }

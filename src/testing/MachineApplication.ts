@@ -157,8 +157,8 @@ const commandsOf = <State, Command, Answer>(
 ): (draw: Draw) => Command => {
   if (command !== undefined) return command
   const make = () => Arbitrary.make(definition.command as Schema.Schema<Command, unknown>)
-  // Create the generator only for the first command: `Arbitrary.make` fails for some schemas, and
-  // without simulated clients it is not needed.
+  // Create the generator lazily: `Arbitrary.make` fails for some schemas, and only simulated
+  // clients need the generator.
   let arbitrary: ReturnType<typeof make> | undefined
   return (draw) => FastCheck.sample(arbitrary ??= make(), { numRuns: 1, seed: draw(2 ** 31) })[0]!
 }

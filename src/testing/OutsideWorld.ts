@@ -135,8 +135,9 @@ const AWAITED: ReadonlyArray<readonly [RegExp, string]> = [
 
 /**
  * Types of resources (node:async_hooks) that both asynchronous and synchronous functions create,
- * such as `scrypt` and `scryptSync`, or `gzip` and `gzipSync`. Programs may create them, because
- * they may call the synchronous functions. But a program that awaits an asynchronous one hangs.
+ * such as `scrypt` and `scryptSync`, or `gzip` and `gzipSync`. These resources are allowed, so that
+ * programs can call the synchronous functions. A program that awaits an asynchronous function
+ * hangs.
  */
 const MAYBE_AWAITED = /REQUEST$|^ZLIB|^MESSAGEPORT/
 
@@ -224,7 +225,7 @@ const replaceChance = (replace: Replace): void => {
         return isReal ? original.apply(this, given) : simulated(chance.word, ...given as Given)
       })
   simulate(Math, "random", (word) => word() / WORDS)
-  // The function of the same name in `node:crypto` calls this one.
+  // This also covers `getRandomValues` of `node:crypto`, which calls the global function.
   simulate(globalThis.crypto, "getRandomValues", fill)
   for (const target of [globalThis.crypto, crypto]) simulate(target, "randomUUID", uuid)
   simulate(crypto, "randomFillSync", fillPart)

@@ -1,7 +1,7 @@
 /**
- * Runs the programs of an application in the processes of a simulated cluster, next to the nodes. A
- * crash of the process ends them without running their finalizers. If the process is asked to stop,
- * they are interrupted before the node stops, so that their finalizers can use the cache.
+ * Runs the programs of an application in the processes of a simulated cluster, next to the nodes.
+ * If a process crashes, its programs end without running finalizers. If a process is asked to stop,
+ * it interrupts its programs before it stops the node, so that finalizers can use the cache.
  */
 import { Context, Effect, Exit, Random, Runtime, RuntimeFlags, Scope } from "effect"
 import type { Duration } from "effect"

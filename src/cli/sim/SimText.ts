@@ -54,7 +54,6 @@ export const failureJson = (summary: Summary, command: string): object => {
 export const plural = (value: number, noun: string): string =>
   `${count(value)} ${noun}${value === 1 ? "" : "s"}`
 
-/** Aligns names and values in two columns. */
 const table = (rows: ReadonlyArray<readonly [string, string]>): ReadonlyArray<string> => {
   const [left, right] = [0, 1].map((side) => Math.max(0, ...rows.map((row) => row[side]!.length)))
   return rows.map(([name, value]) => `    ${name.padEnd(left!)}  ${value.padStart(right!)}`)

@@ -52,7 +52,7 @@ export class ByteBuilder {
     this.#chunk.set(value, at)
   }
 
-  /** Returns a new array with all pieces, taken from `slab` if there is one. */
+  /** Copies all pieces into a new array. Allocates the array from `slab`, if given. */
   join(slab?: Slab): Uint8Array {
     this.#endPiece()
     const joined = slab?.take(this.#lengthBytes) ?? new Uint8Array(this.#lengthBytes)

@@ -372,7 +372,6 @@ export class KeyRecord {
   }
 }
 
-/** Length of a record whose name and value have these lengths. */
 export const lengthOf = (
   nameBytes: number,
   valueBytes: number,

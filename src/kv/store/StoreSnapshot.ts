@@ -2,12 +2,12 @@
  * Encodes and loads snapshots of the store. A snapshot contains the state of the store at one
  * moment, although commands continue to change the store while the snapshot is encoded.
  *
- * A snapshot consists of parts. The first part contains the time of the log's clock and the memory
- * limit. From feature level `Levels.RECORD_SIZES` on, it also contains the feature level. From
- * level `Levels.LEASES` on, it also contains the last fencing token. The next parts are the leases
- * (leases/LeaseSnapshot.ts). Each other part is one key: its kind (SnapshotKind.ts), its revision,
- * its expiration time, the length of its name, the name, then the value: a string, or the fields of
- * a hash. A large hash is divided into several parts.
+ * A snapshot consists of parts. The first part contains the latest time that a leader wrote to the
+ * Raft log, and the memory limit. From feature level `Levels.RECORD_SIZES` on, it also contains the
+ * feature level. From level `Levels.LEASES` on, it also contains the last fencing token. The next
+ * parts are the leases (leases/LeaseSnapshot.ts). Each other part is one key: its kind
+ * (SnapshotKind.ts), its revision, its expiration time, the length of its name, the name, then the
+ * value: a string, or the fields of a hash. A large hash is divided into several parts.
  */
 import * as FixedIntegers from "../bytes/FixedIntegers.js"
 import * as Latin1 from "../bytes/Latin1.js"
@@ -142,8 +142,8 @@ export class Loading {
   }
 
   /**
-   * Returns a view of `bytes`. All parts in one array share a view, because creating one takes
-   * longer than loading a key.
+   * Returns a `DataView` of `bytes`. Reuses the last view if `bytes` is the same array, because
+   * creating a view takes longer than loading a key.
    */
   #viewOf(bytes: Uint8Array): DataView {
     if (bytes !== this.#bytes) {

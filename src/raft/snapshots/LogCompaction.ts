@@ -43,7 +43,8 @@ export const applied = (step: Step, before: Index): void => {
   const from = Math.max(before, next.log.base.index) + 1
   const bytes = Log.rangeBytes(next.log, from, next.applied)
   const { bytesSince, incoming } = next.snapshots
-  // Stop receiving a snapshot from the leader once its last entry has been applied from the log.
+  // Stop receiving a snapshot if this node has already applied all entries that the snapshot
+  // covers.
   const isOvertaken = (incoming?.snapshot.id.index ?? Infinity) <= next.applied
   change(next, {
     bytesSince: bytesSince + bytes,
@@ -114,8 +115,8 @@ export const consider = (step: Step): void => {
 }
 
 /**
- * Refuses the requests for a snapshot, because a snapshot must contain the members, and this node
- * does not know them yet. A joining node knows them when it has applied the entry that adds it.
+ * Refuses the requests for a snapshot. A snapshot must list the members, but a joining node does
+ * not know the members until it has applied the entry that makes it a member.
  */
 const refuse = (step: Step): void => {
   const { next } = step

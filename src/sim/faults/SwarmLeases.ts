@@ -1,8 +1,8 @@
 /**
- * Runs that test leader leases. The leader is isolated, paused, asked to transfer its leadership,
- * or loses the followers that had promised not to vote for others. Around the time when the others
- * elect a new leader, clients send writes and lease reads to all nodes. A lease that is slightly
- * too long causes errors only at that time, and other runs hardly ever reach such a state.
+ * Generates scenarios that test leader leases. The leader is isolated, paused, or asked to transfer
+ * its leadership. Or it loses the followers that promised not to vote for another node. Around the
+ * election of the next leader, clients send writes and lease reads to all nodes. A lease that is
+ * slightly too long causes errors only at that time, and other runs hardly ever reach such a state.
  */
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import { requestOf } from "../Application.js"
@@ -11,9 +11,9 @@ import type { Dice } from "../engine/Dice.js"
 import type { Fault, Link, Operation, Scenario } from "./Scenario.js"
 
 /**
- * How often clients send requests around one fault of the leader (a `Probe`). Each time they send
- * one write and two reads. One read goes to the leader of the lowest term, because its lease may be
- * too long.
+ * Number of instants at which clients send requests around each fault of the leader. At each
+ * instant they send one write and two reads. One read goes to the leader with the lowest term,
+ * whose lease may be too long.
  */
 const INSTANTS = 40
 
@@ -256,9 +256,9 @@ const lateResponses: Kind = (dice, nodes, atMicros, timeoutMicros) => {
 }
 
 /**
- * Cuts all links of a node, which may be the leader, except those to one voter, so that the others
- * start an election. Then the voter is restarted, and its links to the first node are cut, too. The
- * voter must not vote for another node while the lease of the first node still relies on the voter.
+ * Picks two random nodes, A and B. Cuts A off from all nodes except B. If A is the leader, the
+ * remaining nodes start an election. Then restarts B and cuts it off from A, too. B must not vote
+ * for another node while A's lease relies on B.
  */
 const restartedVoter: Kind = (dice, nodes, atMicros, timeoutMicros) => {
   const [leader = 0, voter = 0] = dice.shuffle(Array.from({ length: nodes }, (_, at) => at))

@@ -93,7 +93,7 @@ export const make = (options: Options): Effect.Effect<Hub, never, Scope.Scope> =
     const { areCompatible, enter } = makeIntroductions(receivers)
     const cuts = new Set<string>()
     const isolated = new Set<string>()
-    /** By link: when the latest payload arrives, apart from those that are held back. */
+    /** By link: when the last payload arrives. Ignores duplicates and reordered payloads. */
     const lastMillis = new Map<string, number>()
     let faults: Faults = { ...noFaults, ...options.faults }
 

@@ -10,9 +10,9 @@ import * as Search from "./LinearizabilitySearch.js"
 import type { Operation, Specification } from "./LinearizabilitySearch.js"
 
 /**
- * Maximum number of states that a search may remember when it checks whether the history is still
- * not linearizable with some operations omitted. If the search reaches the limit, the omitted
- * operations are put back.
+ * After some operations are omitted, a search checks that the contradiction remains. This is the
+ * maximum number of states that the search may remember. At the limit, the omitted operations are
+ * put back.
  */
 const CONFIGURATIONS_LIMIT = 50_000
 
