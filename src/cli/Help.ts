@@ -211,7 +211,7 @@ Example:
   raftcache sim --seed 7 --trace seed-7.html
 `
 
-const demo = `Watch a simulated cluster lose its leader and elect another one, explained
+const demo = `Show and explain how a simulated cluster replaces a failed leader
 
   raftcache demo [options]
 
@@ -238,9 +238,9 @@ export const texts: Readonly<Record<string, string>> = {
 }
 
 /**
- * Returns the help for a command line that contains `--help`, `-h` or `help`: the text about its
- * command, the text about `raftcache --id ...` if it begins with an option of a node, or else the
- * overview.
+ * Returns the help text for a command line with `--help`, `-h` or `help`. A command such as `wal`
+ * has its own text. An option such as `--id` selects the text on running a node. Anything else
+ * selects the overview.
  */
 export const of = ([first = "", second = ""]: ReadonlyArray<string>): string => {
   const topic = first === "help" ? second : first

@@ -76,9 +76,9 @@ export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
 }
 
 /**
- * Runs the command as the main program of the process, which exits when the command ends. SIGINT
- * and SIGTERM interrupt only the parts of a command that are marked as interruptible. So an error
- * after a signal is still reported and determines the exit code.
+ * Runs the command, and then exits the process. SIGINT and SIGTERM interrupt only code that is
+ * marked as interruptible. Error reporting is not interruptible, so an error after a signal is
+ * still printed and sets the exit code.
  */
 export const run = (argv: ReadonlyArray<string>): void =>
   NodeRuntime.runMain(Effect.uninterruptible(Effect.tapErrorCause(command(argv), report(argv))), {

@@ -329,8 +329,8 @@ export const layerMemory: Layer.Layer<RaftCache> = Layer.effect(
 )
 
 /**
- * Runs an application until this effect is interrupted, and then closes the application before the
- * node. Fails if the node stops, because its disk has failed or the cluster has removed it.
+ * Runs an application until this effect is interrupted. The application is closed first, then the
+ * node. Fails if the node stops after a disk failure or its removal from the cluster.
  *
  * ```ts
  * const running = Effect.runFork(RaftCache.launch(HttpLive).pipe(Effect.provide(CacheLive)))

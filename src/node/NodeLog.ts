@@ -15,7 +15,7 @@ const debug = (text: string): Line => [LogLevel.Debug, text]
 export class NodeLog {
   /** Whether this node was the leader at the last event. */
   #isLeader = false
-  /** The last committed configuration that was logged. */
+  /** The last committed configuration passed to `report`. */
   #committed: Configuration = Configurations.none
 
   /**
@@ -141,8 +141,8 @@ export const warnIfRemoved = ({ config: { id }, configuration }: State): Effect.
 }
 
 /**
- * Warns if this node may have lost entries in a power cut or by a failed sync, because its vote is
- * then limited until it has caught up.
+ * Warns if this node may have lost entries in a power cut or a failed sync. Until the node has
+ * caught up, its vote counts only in a unanimous election.
  */
 export const warnIfIncomplete = ({ log, rejoining }: State): Effect.Effect<void> =>
   rejoining === undefined ? Effect.void : Effect.logWarning(

@@ -46,7 +46,7 @@ export interface Details {
    * `Behind`, `Stopping` or `OutOfMemory`. Some errors with other codes have reasons, too.
    */
   readonly reason?: string | undefined
-  /** The key in a collection whose value is `Undecodable`. */
+  /** For the code `Undecodable`, the key whose value cannot be decoded. */
   readonly key?: string | undefined
   /** The name of the lease that was lost. */
   readonly lease?: string | undefined

@@ -18,7 +18,7 @@ import * as Simulation from "./Simulation.js"
  * ```
  */
 export interface Options {
-  /** The number of seeds, which begin at 1, or the first and the last seed. */
+  /** The seeds to run: `100` means 1 to 100, and `[5, 9]` means 5 to 9. */
   readonly seeds: number | readonly [from: number, to: number]
   /** Number of initial members, 1 to 7. By default it is drawn from the seed. */
   readonly nodes?: number

@@ -1,9 +1,9 @@
 /**
- * Encoding of a configuration, which is the same in messages, in the log and in snapshots. It does
- * not contain the configuration's index: in a log entry, that is the index of the entry, and
- * elsewhere the caller writes it separately. Settings come before the other fields: a marker and
- * the feature level, then a marker that stands for the sync mode `everysec`. A configuration
- * without settings is encoded as in the first released version, which had no settings.
+ * Encodes a configuration, in the same way in messages, the log and snapshots. The configuration's
+ * index is left out: a log entry has its own index, and elsewhere the caller writes the index. Two
+ * optional settings come first. The feature level is a marker and a number. The sync mode
+ * `everysec` is only a marker. Without settings, the encoding is that of the first released
+ * version.
  */
 import type { Configuration } from "../raft/Configuration.js"
 import type { Index } from "../raft/EntryId.js"
@@ -12,8 +12,8 @@ import * as Bytes from "./Bytes.js"
 import type { Reader, Writer } from "./Bytes.js"
 
 /**
- * Markers that announce a setting. If the setting is absent, the number of voters is at this
- * position instead, and is never this large.
+ * Each setting begins with one of these markers. The number of voters follows the settings. That
+ * number is never as large as a marker, so the decoder cannot confuse the two.
  */
 const HAS_FEATURE_LEVEL = 0xffff_ffff
 const SYNCS_EVERY_SECOND = 0xffff_fffe

@@ -20,7 +20,7 @@ export interface Position {
   readonly elapsedMillis: number
   /** The part that is done, from 0 to 1. */
   readonly fraction: number
-  /** The part that is done as text, such as `37/100`. */
+  /** The progress as text, such as `37/100`. */
   readonly text: string
 }
 

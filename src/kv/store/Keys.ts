@@ -28,7 +28,7 @@ import type { Sizes } from "./KeysView.js"
 import * as Size from "./Size.js"
 
 /**
- * While too much of the memory for records is unused, each write also compacts it: for each byte
+ * A write compacts the memory for records if too much of that memory is unused. For each byte
  * written, about this many bytes of other records are moved.
  */
 const MOVED_PER_WRITTEN = 2
@@ -97,7 +97,6 @@ export class Keys extends KeysView {
     })
   }
 
-  /** Number of keys with a TTL. */
   get ttlCount(): number {
     return this.#expiryQueue.size
   }
@@ -195,10 +194,10 @@ export class Keys extends KeysView {
   }
 
   /**
-   * Adds a key that holds a string. `view` contains the name, which begins at `from`, then the
-   * value, which ends before `to`. Much faster than `set`, and used to load snapshots, which list
-   * the keys by ascending hash. Adds nothing and returns false if the value is long, or if the
-   * key's table (memory/Index.ts) already contains the same hash or a greater one.
+   * Adds a string key, much faster than `set`. The bytes `[from, to)` of `view` are the name and
+   * then the value. Used to load snapshots, which list the keys by ascending hash. Adds nothing and
+   * returns false if the value is long, or if the key's hash is not greater than all hashes in its
+   * index table (memory/Index.ts).
    */
   appendString(view: DataView, from: number, to: number, nameBytes: number, state: State): boolean {
     const place = placeOfBytes(view, from, nameBytes)

@@ -21,7 +21,10 @@ import * as Ticker from "../Ticker.js"
 /** How many times a lease is renewed during its TTL. */
 const RENEWALS = 3
 
-/** The holder also shortens the TTL by this much, because timers fire late in a busy process. */
+/**
+ * A holder stops using a lease this much earlier than the TTL and the clock drift require, because
+ * timers fire late in a busy process.
+ */
 const MARGIN_MILLIS = 50
 
 /**

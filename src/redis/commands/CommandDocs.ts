@@ -8,8 +8,8 @@ import { keySpecificationsOf } from "./CommandInfo.js"
 import type { RedisCommand } from "./RedisCommand.js"
 
 /**
- * `next` is the index of the key specification for the next key argument. The index stops at
- * `last`, so that the remaining key arguments share the last specification.
+ * A cursor over a command's key specifications. Each key argument gets the index `next`, which then
+ * grows by 1, up to `last`. Any further key arguments share the index `last`.
  */
 interface Keys {
   next: number

@@ -90,7 +90,6 @@ const QUOTED_CHARACTERS = 128
 
 const hasWildcard = (text: string): boolean => /[*?[]/.test(text)
 
-/** The name under which a setting is returned, and its value. */
 type NameAndValue = readonly [name: string, value: string]
 
 /**
@@ -123,9 +122,9 @@ const refused = (name: string, why: string): string =>
   `ERR CONFIG SET failed (possibly related to argument '${name}') - ${why}`
 
 /**
- * Changes several settings, given as alternating names and values: either all of them or none.
- * Returns the error to reply, if any. If a setting cannot be changed, its current value is still
- * accepted, because tools set the values that they rely on, even if these are already set.
+ * Changes all given settings or none. `pairs` alternates names and values. Returns the error to
+ * reply, if any. An immutable setting may be set to its current value, because tools set the values
+ * that they need without checking first.
  */
 export const change = (
   settings: ReadonlyArray<Setting>,

@@ -42,7 +42,6 @@ const fault = (atMicros: number, forMicros: number, trouble: FaultKind): Fault =
   trouble
 })
 
-/** All links of the node, in both directions. */
 const linksOf = (node: number, nodes: number): ReadonlyArray<Link> => {
   const others = range(nodes).filter((other) => other !== node)
   return [...between([node], others), ...between(others, [node])]

@@ -25,7 +25,7 @@ export interface Handlers {
 export class Connections {
   readonly #timeline: Timeline
   readonly #handlers: Handlers
-  /** By link. */
+  /** One stream per link. A link is one direction between two nodes. */
   readonly #streams: Array<Stream>
   /** By link: 1 while a call that `notifyLater` has scheduled is pending. */
   readonly #isNotifying: Uint8Array
