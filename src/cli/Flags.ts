@@ -62,7 +62,7 @@ export const parse = (
     }
   })
 
-/** Like `parse`, for commands that take only flags. Fails for other arguments, too. */
+/** Like `parse`, but rejects positional arguments. */
 export const provider = (
   argv: ReadonlyArray<string>,
   options: Spec

@@ -290,9 +290,9 @@ const copyAll = (handle: number, bytes: Uint8Array, from: number): Error | null 
 }
 
 /**
- * Returns an error if an open file has no name any more. What is written to a removed file is lost
- * when the file is closed, and the system does not report it. Some file systems do not count links,
- * so a link count of 0 is confirmed by looking up the path.
+ * Returns an error if the open file was deleted. Writes to a deleted file succeed, but are lost
+ * when it is closed. Some file systems always report a link count of 0, so a file counts as deleted
+ * only if its path is gone, too.
  */
 const errorIfRemoved = (handle: number, path: string): Error | null => {
   try {

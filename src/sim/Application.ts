@@ -59,7 +59,7 @@ export const eventsOf = (model: Model): string | undefined =>
   model.events === undefined ? model.told?.() : model.events()
 
 /**
- * The state machine of one replica. Each process of a node has a new one.
+ * The state machine of one replica. A node gets a new state machine at every start.
  *
  * ```ts
  * const replica = (): Application.Machine => {
@@ -79,9 +79,8 @@ export const eventsOf = (model: Model): string | undefined =>
  */
 export interface Machine extends Model {
   /**
-   * Like `Model.apply`. If `takeSteps` is given, a long command may pass its remaining steps to it
-   * instead of returning an answer. The return value is then ignored (`apply` in
-   * service/StateMachine.ts).
+   * Like `Model.apply`. For a slow command, `apply` may call `takeSteps` with the remaining work.
+   * That work then produces the answer, and the return value of `apply` is ignored.
    */
   readonly apply: (
     command: Uint8Array,
@@ -99,8 +98,8 @@ export interface Machine extends Model {
   /** The keys and leases of the cache, for programs that embed a node (cluster/LeaseUsers.ts). */
   readonly store?: Store
   /**
-   * Called when the node starts. The commands up to `index` from its log are views of `memory`,
-   * which is never modified, so they may be kept without copying (service/StateMachine.ts).
+   * Called when the node starts. `memory` holds the bytes of the recovered commands up to `index`,
+   * and never changes. So the machine need not copy these commands (service/StateMachine.ts).
    */
   readonly adopt?: (memory: ReadonlyArray<Uint8Array>, index: number) => void
   /**

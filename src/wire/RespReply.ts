@@ -164,7 +164,6 @@ export class Writer implements Reply {
     this.header(ASTERISK, this.protocol === 2 ? 2 * count : count)
   }
 
-  /** Begins the next pair of `pairs`. */
   pair(): void {
     if (this.protocol === 3) this.array(2)
   }

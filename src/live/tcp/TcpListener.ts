@@ -83,9 +83,8 @@ export const serve = (options: Options): Effect.Effect<Answer, NetworkError, Sco
       const own = inbound.established.get(peer)
       if (own === undefined) return false
       if (own.connection.waitingBytes() > options.queueLimitBytes) return true
-      // Send the notes before the first payload, because leader leases rely on one of them
-      // (`VotePromise` in wire/Note.ts). The peer reads notes only after the answer to its hello,
-      // which was sent when the peer was admitted.
+      // Leader leases need the note `VotePromise` (wire/Note.ts) to precede the first payload.
+      // Notes can be sent here: the handshake is complete, so the peer reads them.
       if (!own.hasSentPayloads) own.notes.forEach(own.connection.writeNote)
       own.hasSentPayloads = true
       own.connection.write(payload)
@@ -138,8 +137,8 @@ const handle = (
       fork(PeerAdmission.make(knownPeers, hello, connection, {
         admitted: () => admit(hello),
         refused: (reason, message) => {
-          // Name the peer in the warning. The number of such names is limited, as Warnings.ts
-          // requires, because only the id of a known peer can have a wrong incarnation.
+          // Warnings.ts keeps a record for each peer id forever, so a warning must not name an
+          // arbitrary id. This id is safe: only known peers are refused with `WrongIncarnation`.
           if (reason === "WrongIncarnation") peer = hello.peer
           refuse(reason, message)
         }

@@ -15,7 +15,10 @@ import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
 import * as LeaderLease from "./LeaderLease.js"
 
-/** Begins a round: sends a heartbeat to every follower, except to dismissed ones (Followers.ts). */
+/**
+ * Begins a round: sends a heartbeat to every follower. A node that was removed from the cluster
+ * gets heartbeats only for a limited time (`Followers.dismiss`).
+ */
 export const begin = (step: Step): void => {
   const { next } = step
   next.round += 1

@@ -143,9 +143,9 @@ export const received = (step: Step, { snapshot }: SnapshotReceived): void => {
 }
 
 /**
- * Replaces the log with the snapshot. The removed entries after the commit index may differ from
- * those that the snapshot covers, so they must not count as durable: `stable` and each pending
- * write's `last` are capped at that index.
+ * Replaces the log with the snapshot. The old log's uncommitted entries may conflict with the
+ * snapshot, so they must not count as durable. Two indexes are therefore capped at the old commit
+ * index: `stable` (the highest durable index), and the last index of each pending disk write.
  */
 const install = (step: Step, snapshot: Snapshot): void => {
   const { next } = step
