@@ -45,7 +45,6 @@ export interface Transaction {
   readonly publish: (channel: string, message: Value) => void
 }
 
-/** A key as the transaction sees it. */
 interface KeyState {
   readonly value: Stored["value"]
   readonly revision: number
@@ -204,10 +203,10 @@ const CONFLICTS = "the transaction timed out, because other requests changed its
  * writes. If `body` returns a `Left`, nothing is written, and the transaction fails with the error
  * in it.
  *
- * `body` runs again if another request has changed a key that it had read. So `body` must have no
- * side effects, except through its argument. It must be short, because the node does nothing else
- * meanwhile. If the transaction does not succeed within the layer's `requestTimeout`, it fails with
- * `Unavailable`. All writes together may have 9 MiB.
+ * If `body` reads a key and another request then changes that key, `body` runs again. So `body`
+ * must have no side effects, except through `tx`. `body` must be fast, because it blocks the node.
+ * If the transaction does not succeed within the layer's `requestTimeout`, it fails with
+ * `Unavailable`. The writes may total at most 9 MiB.
  *
  * ```ts
  * const take = (account: string, amount: number) =>

@@ -124,8 +124,8 @@ const optional = <A, E, R>(
 ): Effect.Effect<Option.Option<A>, E, R> => Effect.map(effect, toOption<A>)
 
 /**
- * Runs a function, and converts errors of `raftcache/promise` that it throws to failures. `C` are
- * the codes of these errors.
+ * Runs `body`. If `body` throws a `RaftCacheError`, returns the error as a failure. `C` is the
+ * union of the possible error codes.
  */
 const attempt = <C extends Promised.Code>() =>
 <A>(
@@ -143,8 +143,8 @@ type Reading = "Unavailable" | "Invalid" | "Undecodable"
 type Changing = Reading | "UnknownOutcome"
 
 /**
- * Returns a function that makes the collection of `raftcache/promise` for a cache. For the same
- * cache, the function always returns the same collection.
+ * Returns a function from a cache to this collection in the Promise API (`raftcache/promise`). The
+ * function creates the collection only once per cache.
  */
 const collectionOf = <A>(schema: SchemaOf<A>, options: CollectionOptions<A>) => {
   const { older = {}, ttl } = options

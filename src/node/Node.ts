@@ -47,10 +47,13 @@ export interface Done {
 }
 
 /**
- * A callback of `Node.write`, called at most once. If `isNow` is true, this node applies the
- * command right after the callback. The state machine then shows every write that was acknowledged
- * anywhere before `write` was called, but not the command itself. If `isNow` is false, the callback
- * is too late: the node has loaded a snapshot that already contains the effect of the command.
+ * A callback of `Node.write`, called at most once.
+ *
+ * `isNow` is true if this node is about to apply the command. During the callback, the state
+ * machine shows every write that was acknowledged anywhere before `write` was called. It does not
+ * show the command itself.
+ *
+ * `isNow` is false if this node has loaded a snapshot that already contains the command's effect.
  */
 export type Before = (isNow: boolean) => void
 

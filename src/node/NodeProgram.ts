@@ -55,8 +55,8 @@ export interface Options {
   /** Highest feature level that this node supports. Default `FeatureLevel.NEWEST`. */
   readonly featureLevel?: number
   /**
-   * When the members sync their logs to disk. The value of the current leader applies to all
-   * members. If omitted, they keep their current value. A new cluster begins with `always`.
+   * When the members sync their logs to disk. While this node leads, it sets this mode for all
+   * members. If the option is omitted, the cluster keeps its mode. A new cluster has `always`.
    */
   readonly sync?: SyncMode
   /**
@@ -164,8 +164,8 @@ const turn = (self: Shell): Inbox.Turn<Removed | StorageError> => (inputs) => {
     if (observation._tag === "Rejoined") self.fork(self.hasRejoined)
     if (observation._tag === "Removed") return removed(loop.state.config.id, observation.index)
     if (observation._tag === "ConfigurationChanged") {
-      // Stop if the feature level is too high for this node. Members refuse such a node when it
-      // connects, but a node that joins may have connected before they raised the level.
+      // Stop if this node does not support the cluster's feature level. The check on connecting is
+      // not enough: a joining node may have connected before the level was raised.
       const refusal = higherLevel(loop.state, self.featureLevels.highest)
       if (refusal !== undefined) return refusal
     }
@@ -218,13 +218,12 @@ const higherLevel = (
 }
 
 /**
- * Saves the vote promise: after the node has heard from a leader, it grants no vote for `millis`
- * (`VotePromise` in service/Storage.ts). The promise must be durable before the node receives
- * anything from a leader.
+ * Saves the node's promise to grant no vote for `millis` after each message from a leader
+ * (`VotePromise` in service/Storage.ts). The promise must be durable before the first such message.
  *
- * Returns how long the node must not vote after this start: the longer of `millis` and the time
- * that was promised before the restart. A leader may still rely on the old promise, so a shorter
- * `millis` is saved only after the old promise has run out.
+ * A leader may still rely on the promise that the node made before it restarted. So a shorter
+ * promise is saved only after the old one has run out. Returns the longer of the two durations: the
+ * node must not vote for that long after this start.
  */
 const promiseVote = (
   millis: number,

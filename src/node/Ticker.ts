@@ -21,13 +21,13 @@ export interface Elapsed {
 
 export interface Ticker {
   /**
-   * Returns the ticks since the last call, and whether more time may have passed than they say.
-   * `ticksUntilDue` is the time until the node's next timeout.
+   * Returns the time since the last call. `ticksUntilDue` is the time until the node's next
+   * timeout.
    *
    * A node must not mistake its own pause (stopped, starved of CPU time, suspended) for silence of
-   * the other members. So if it wakes up more than `graceTicks` late, only a part of the pause is
-   * counted: `graceTicks` remain until the timeout, and messages can arrive in that time. At least
-   * one tick is always counted for such a pause.
+   * the other members. So if the node wakes up more than `graceTicks` late, the count stops
+   * `graceTicks` before the timeout. This leaves time for messages to arrive. The count is at least
+   * 1 after such a pause.
    */
   readonly elapsed: (ticksUntilDue: number, graceTicks: number) => Elapsed
   /** Wakes the node after `ticks` ticks, unless an earlier wake-up is already set. */

@@ -61,7 +61,6 @@ const join = (lines: ReadonlyArray<Line>, line: Line): ReadonlyArray<Line> => {
   return instead({ atMicros: line.atMicros, nodes: [...last.nodes, ...line.nodes] })
 }
 
-/** A text, and the nodes to which it applies. */
 type Text = readonly [text: string, ...nodes: ReadonlyArray<string>]
 
 class Narrator {

@@ -164,8 +164,8 @@ const added: CommandCost.CommandCost = (words, store) => {
 }
 
 /**
- * COPY does not copy a long value: both keys share it until either is written to. So this many
- * bytes of the value cost only as much as one copied byte.
+ * COPY is charged one byte of work for every `SHARED_BYTES` bytes. It is cheap because both keys
+ * share a long value until one of them is written to.
  */
 const SHARED_BYTES = 8
 

@@ -12,16 +12,15 @@ import { SequenceMap } from "./SequenceMap.js"
 export const PENDING_READS = 65_536
 
 /**
- * Maximum number of unanswered requests to the Raft core. Further reads wait. Without this limit,
- * requests would accumulate while this node's disk hangs. The leader confirms them, but the core
- * answers them only when this node has applied the entries that the reads must show. Until then the
- * requests stay in memory, even if their reads have timed out.
+ * Maximum number of unanswered requests to the Raft core. At the limit, new reads wait.
+ *
+ * The core answers a request only after this node has applied the entries that the reads must show.
+ * While the disk hangs, requests would thus pile up in memory, even after their reads time out.
  */
 export const ASKED_REFS = 1_024
 
 export type Answer = (outcome: ReadOutcome) => void
 
-/** Modes that need a request to the Raft core. */
 type AskedMode = Exclude<ReadMode, "stale">
 
 interface PendingRead {

@@ -10,7 +10,9 @@
 const INITIAL_SLOTS = 16
 
 export class SequenceMap<A extends object> {
-  /** Keys by slot. The length is a power of two, so that a slot is the low bits of a position. */
+  /**
+   * The key in each slot of the ring. The length is a power of two, so `#slotOf` can use a mask.
+   */
   #numbers: Array<number> = new Array<number>(INITIAL_SLOTS).fill(0)
   #items: Array<A | undefined> = new Array<A | undefined>(INITIAL_SLOTS).fill(undefined)
   /**

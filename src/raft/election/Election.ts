@@ -185,8 +185,8 @@ export const preVoteAnswered = (step: Step, from: NodeId, answer: PreVoteRespons
 
 /**
  * Grants or refuses a vote. This node is already in the term of the request. It refuses if it has
- * recently heard from a leader of any term, unless the request has `transfer`. `enterTerm` in
- * Raft.ts makes the same check, but only for a request that would raise this node's term.
+ * recently heard from a leader of any term. That rule does not apply to a leadership transfer. For
+ * a request of a higher term, `enterTerm` in Raft.ts applies the rule before it raises the term.
  */
 export const voteRequested = (step: Step, from: NodeId, request: VoteRequest): void => {
   const { next } = step

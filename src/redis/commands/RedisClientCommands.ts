@@ -111,7 +111,6 @@ const describe = (client: Client): string => {
   return `${Object.entries(fields).map(([name, value]) => `${name}=${value}`).join(" ")}\n`
 }
 
-/** Selects the clients to which a command applies. */
 type Filter = (client: Client) => boolean
 
 const TYPES: ReadonlyArray<string> = ["normal", "master", "replica", "slave", "pubsub"]

@@ -15,8 +15,8 @@ export interface Dice {
     values: readonly [readonly [A, number], ...ReadonlyArray<readonly [A, number]>]
   ) => A
   /**
-   * Draws a number that is 1.5 times `mean` on average: mostly less than `mean`, rarely much more,
-   * at most 11 times as much.
+   * Draws a number from `mean / 3` to about `11 * mean`. Most results are below `mean`. Despite the
+   * name of the parameter, their average is `1.5 * mean`.
    */
   readonly exponential: (mean: number) => number
   readonly shuffle: <A>(values: ReadonlyArray<A>) => ReadonlyArray<A>

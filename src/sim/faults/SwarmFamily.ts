@@ -12,7 +12,7 @@ export interface Context {
   readonly forMicros: number
   /** The election timeout. */
   readonly timeoutMicros: number
-  /** Nodes whose disks may still be damaged. A family removes the node that it damages. */
+  /** Nodes whose disks a fault is allowed to damage. Such a fault takes its node off this list. */
   readonly expendable: Array<number>
 }
 

@@ -184,6 +184,7 @@ export class ChangesOracle {
           follower.synced++
           const wrong = difference(copy, store)
           if (wrong === undefined) break
+          // Example: "the copy built from changes of n1 up to index 7 has 2 keys instead of 3".
           const message = `the copy built from changes of ${where} up to index ${change.revision}`
           return this.#world.violate("changes-complete", `${message} ${wrong}`)
         }

@@ -28,8 +28,8 @@ export class LeaseOracle {
    */
   readonly #versions = new Map<string, number>()
   /**
-   * By key: the highest version of the data for which an invalidation of the key's value was
-   * acknowledged. Later requests for the value must not get an older version.
+   * By key: the version of the source data at the key's newest acknowledged invalidation. Later
+   * requests must not get a value that was computed from an older version.
    */
   readonly #invalidated = new Map<string, number>()
 
