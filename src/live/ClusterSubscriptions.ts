@@ -82,8 +82,8 @@ export class UnsentCounts {
   readonly #counts: Counts
   readonly #connection: Connection
   /**
-   * Iterates over all names in `#counts`, each of which must be sent once. A name that is added
-   * during the iteration may be sent twice, because `#changed` also contains it.
+   * The names that the first, full report has not sent yet: an iterator over `#counts`. A name that
+   * is added during this report may be sent twice, because it is also sent as a change.
    */
   readonly #rest: Iterator<readonly [Kind, string], undefined>
   readonly #changed: Readonly<Record<Kind, Set<string>>> = {
@@ -115,7 +115,6 @@ export class UnsentCounts {
     }
   }
 
-  /** The next note; undefined if nothing is left to send. */
   #next(): Uint8Array | undefined {
     const counts: Array<SubscriptionCount> = []
     for (let bytes = 0; bytes < NOTE_BYTES;) {
@@ -142,10 +141,7 @@ export class UnsentCounts {
 export class ClusterSubscriptions {
   readonly #own = new Counts(NAMES_LIMIT_BYTES)
   readonly #others = new Map<string, Counts>()
-  /**
-   * The unsent counts of each open connection, and of some connections that have closed since the
-   * last change.
-   */
+  /** One item for each peer connection. `set` and `connected` drop those of closed connections. */
   #unsent: ReadonlyArray<UnsentCounts> = []
   #isScheduled = false
 

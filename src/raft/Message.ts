@@ -248,8 +248,8 @@ export interface RejoinResponse {
 
 /**
  * A part of InstallSnapshot (thesis 5.1). Like every message from a leader, it restarts the
- * receiver's election timer. Answered with `SnapshotProgress` when it is stored, or with
- * `AppendAccepted` if the receiver already holds everything that the snapshot covers.
+ * receiver's election timer. The receiver stores the chunk and answers with `SnapshotProgress`.
+ * A receiver that already holds everything that the snapshot covers answers with `AppendAccepted`.
  *
  * ```ts
  * const { snapshots: { latest: snapshot } } = state

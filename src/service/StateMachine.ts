@@ -12,9 +12,8 @@ import type { Part } from "../kv/store/LongPart.js"
  */
 export interface Restoring {
   /**
-   * Adds the parts of one snapshot, in order. Each part is a view of a buffer that it shares with
-   * other parts. The buffer is never modified, so a part may be kept, but it retains the whole
-   * buffer.
+   * Adds the next part of the snapshot. Several parts share one buffer, which is never modified.
+   * The state machine may keep a part, but the whole buffer then stays in memory.
    */
   readonly add: (part: Uint8Array) => void
   /**
@@ -45,14 +44,14 @@ export interface Chore {
    */
   readonly dueMillis: (nowMillis: number) => number
   /**
-   * Minimum interval in milliseconds between two proposals while nothing is due. If it is infinite,
-   * the command is proposed only when it is due.
+   * Before `dueMillis`, the leader proposes the command only together with client commands, and at
+   * most once in this many milliseconds. With `Infinity`, the leader always waits for `dueMillis`.
    */
   readonly grainMillis: number
   /**
-   * Only for a chore that measures how long something takes. Called when this node becomes the
-   * leader, before the other functions. For such a chore, all times are counted from that moment by
-   * a monotonic clock, and not from 1970.
+   * Define this function only if the chore measures durations. It is called first when this node
+   * becomes the leader. `nowMillis` and `dueMillis` then count from that moment on a monotonic
+   * clock, and not from 1970.
    */
   readonly elected?: () => void
 }
@@ -93,17 +92,16 @@ export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMac
    */
   readonly snapshot: (index: number, featureLevel: number) => Iterable<Part>
   /**
-   * Called when the node starts. The commands up to `index` that it found in its log are views of
-   * `memory`, which is never modified. So the state machine may keep parts of these commands
-   * without copying them. A part that is kept retains a whole array of `memory`, which holds many
-   * commands.
+   * Called when the node starts. `memory` holds the commands up to `index` that the node has read
+   * from its Raft log. Its arrays are never modified, so the state machine may keep a slice of a
+   * command without copying it. The slice keeps its whole array, with many commands, in memory.
    */
   readonly adopt?: (memory: ReadonlyArray<Uint8Array>, index: number) => void
   /** Begins to replace the state by that of a snapshot whose last entry is `index`. */
   readonly restore: (index: number) => Restoring
   /**
-   * The chores, in the order in which the leader proposes their commands. A state machine has no
-   * other source of time.
+   * The kinds of commands that the leader proposes by itself, in this order. Only these commands
+   * can tell the state machine the time.
    */
   readonly chores?: ReadonlyArray<Chore>
 }>() {}

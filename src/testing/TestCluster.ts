@@ -33,8 +33,8 @@ export interface Options extends TestScenario.Options {
 }
 
 /**
- * A test fails as stuck after this much simulated time without a running `Effect.sleep` or a key
- * with a TTL. Only a request could still end its wait, and requests time out much sooner.
+ * A test fails as stuck if, for this much simulated time, no `Effect.sleep` runs and no key has a
+ * TTL. The test could then only be waiting for a request, but requests time out much sooner.
  */
 const IDLE_MICROS = 60_000_000
 
@@ -46,7 +46,6 @@ const EXACT_CLOCK = { skewMillis: 0, driftPartsPerMillion: 0 }
  */
 const TURN_EVENTS = 10_000
 
-/** Something that the test waits for. */
 interface Wait {
   readonly what: string
   readonly end: (result: Effect.Effect<never>) => void
@@ -134,7 +133,6 @@ export class TestCluster {
     })
   }
 
-  /** Why the run has failed, if it has. */
   get failure(): Error | undefined {
     return this.#failure
   }

@@ -87,7 +87,6 @@ export class LeaseQueue {
     request.before = request.after = undefined
   }
 
-  /** Gives the lease to a waiting request. */
   grant(request: LeaseRequest, token: number): void {
     this.remove(request)
     request.token = token

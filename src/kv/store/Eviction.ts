@@ -20,8 +20,8 @@ import * as Usage from "./Usage.js"
 export const EVICTIONS_LIMIT = 1_000
 
 /**
- * Maximum total length of the key names in one command that evicts keys. The last name may exceed
- * it. This is far below the size limit of a command (`Command.LIMIT_BYTES`).
+ * A command takes no more keys to evict once their names total this many bytes. So it stays far
+ * below the size limit of a command (`Command.LIMIT_BYTES`).
  */
 export const NAMES_LIMIT_BYTES = 256 * 1024
 
@@ -41,9 +41,9 @@ const POOL_LIMIT = 16
 const FRUITLESS_LIMIT = 16
 
 /**
- * If keys cannot be evicted, the leader limits the memory usage as soon as `NEARLY_FULL` of the V8
- * heap, or of the memory for keys, is in use. It removes this limit when less than `HAS_ROOM` is in
- * use.
+ * Fractions of a memory area (the V8 heap or the memory outside it). If eviction cannot make room,
+ * the leader sets a memory limit when the keys fill `NEARLY_FULL` of an area. It removes the limit
+ * when they fill less than `HAS_ROOM`.
  */
 const NEARLY_FULL = 3 / 4
 const HAS_ROOM = 5 / 8
@@ -83,9 +83,9 @@ const canEvict = ({ memory: { policy }, ownKeys: { ttlCount, size } }: Store): b
 }
 
 /**
- * Estimates the total memory usage (`Store.usedBytes`) at which a memory area is full, if all new
- * data goes there. The area is the V8 heap or the memory outside it. It has `roomBytes`, of which
- * the keys use `takenBytes`. Returns `Infinity` if the area is not full enough to need a limit
+ * Estimates the value of `Store.usedBytes` at which one memory area (the V8 heap or the memory
+ * outside it) will be full. Assumes that all new data goes to this area. Keys may use `roomBytes`
+ * of the area, and use `takenBytes`. Returns `Infinity` if the area is too empty to need a limit
  * (`NEARLY_FULL`, `HAS_ROOM`).
  */
 const fullAt = (
@@ -151,7 +151,7 @@ export const propose = (store: Store): Uint8Array | undefined => {
  */
 export const choose = (store: Store, wanted: Excess): ReadonlyArray<Command.Watched> => {
   const chosen: Array<Command.Watched> = []
-  /** Keys skipped because only V8 heap memory still has to be freed, and they use none. */
+  /** Keys that use no V8 heap. They are skipped when only heap memory is left to free. */
   const passed: Array<Command.Watched> = []
   let [freedBytes, freedHeapBytes, namesBytes] = [0, 0, 0]
   const candidates = candidatesOf(store)

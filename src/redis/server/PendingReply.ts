@@ -9,7 +9,7 @@ import type { ReadOutcome, WriteOutcome } from "../../node/Node.js"
 import type { Writer } from "../../wire/RespReply.js"
 
 export interface PendingReply {
-  /** The outcome; undefined while the reply is pending. */
+  /** Undefined while the reply is pending. */
   outcome: Outcome | undefined
   /** For a completed write: number of clients that received each message that it published. */
   receivers: ReadonlyArray<number> | undefined

@@ -34,10 +34,7 @@ const CHECK_MICROS = 20_000
 /** How long it may take until there is a leader, in election timeouts. */
 export const LEADER_TIMEOUTS = 20
 
-/**
- * How long the healthy majority may take to become idle, in election timeouts, plus
- * `IDLE_REQUEST_TIMEOUTS` request timeouts.
- */
+/** How long the healthy majority may take to become idle, in election timeouts. */
 export const IDLE_TIMEOUTS = 60
 
 /**
@@ -56,9 +53,9 @@ const GROWTH_REQUEST_TIMEOUTS = 10
 export const QUIET_TIMEOUTS = 6
 
 /**
- * The final idle period does not begin while the leader is due to propose a command of its own,
- * such as the current time, within this many election timeouts. The value exceeds `QUIET_TIMEOUTS`
- * because node clocks may run fast.
+ * The final idle period is postponed if the leader must soon propose a command of its own, such as
+ * the current time. "Soon" means within this many election timeouts. The value exceeds
+ * `QUIET_TIMEOUTS` because node clocks may run fast.
  */
 const CHORE_TIMEOUTS = 2 * QUIET_TIMEOUTS
 
@@ -224,8 +221,8 @@ export class Liveness {
   }
 
   /**
-   * Enters the next stage, because the healthy majority is idle. In most runs, the first time that
-   * it is idle, the leader crashes, transfers leadership or stops.
+   * Called when the healthy majority is idle. Enters the next stage. Most runs first change the
+   * leader once: it crashes, transfers leadership or stops.
    */
   #whenIdle(): void {
     if (this.#stage === "last requests") return this.#enter("quiet")
@@ -246,8 +243,9 @@ export class Liveness {
     const leader = this.#leader()!
     const rest = this.#healthy.filter((node) => node !== leader)
     const { isMajority } = PossibleVoters.of(this.#parts)
-    // If logs are synced only once a second, a node may lose entries in a power cut, and then
-    // cannot help to elect a leader. So if the others need this node's vote, kill only its process.
+    // If Raft logs are synced only once a second, a node may lose entries in a power cut. It then
+    // cannot help to elect a leader. So if the next election needs the old leader's vote, kill the
+    // old leader's process but leave its power on.
     const cutPower = this.#scenario.sync === undefined || isMajority(rest)
     hosts[leader]!.crash(cutPower, "goes down, while the cluster is idle")
     if (isMajority(rest)) {

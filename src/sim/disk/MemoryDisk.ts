@@ -65,9 +65,7 @@ export interface Survival {
 
 /** The effect of a power cut on unsynced data. */
 export interface Loss {
-  /** Bytes that were written and are lost. */
   readonly lostBytes: number
-  /** Unsynced bytes that survived. */
   readonly survivedBytes: number
 }
 
@@ -158,8 +156,8 @@ export const contents = (self: MemoryDisk, name: string): Uint8Array =>
   Files.bytesOf(get(self, name).content)
 
 /**
- * Returns the file as it would be on the disk itself after all pending writes. It differs from
- * `contents` in the ranges whose sync has failed: here they are zeros.
+ * Returns the file as it would be on the disk itself after all pending writes. This equals
+ * `contents`, except that bytes whose sync has failed are zeros.
  */
 export const mediumContents = (self: MemoryDisk, name: string): Uint8Array =>
   Files.mediumBytesOf(get(self, name))
