@@ -1,4 +1,3 @@
-/** What `raftcache help node` prints. */
 export const text = `Run one node of a cluster
 
   raftcache --id ID --peers LIST [options]

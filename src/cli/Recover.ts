@@ -111,7 +111,7 @@ const describe = (
         : `${id} at ${address} does not answer: ${failure}`
     ),
     `The new cluster keeps all entries of this node, up to entry ${last.index}, committed or not.`,
-    "Writes that only other nodes have are lost, even if they were acknowledged.",
+    "Writes that this node lacks will be lost, even if they were acknowledged.",
     ""
   ].join("\n")
 
@@ -126,8 +126,8 @@ const lostPowerHint = (
   Configurations.syncMode(configuration) === "always" ||
     others.every(({ failure }) => failure === undefined)
     ? ""
-    : ". If they elect no leader because machines lost power and a member is permanently " +
-      "lost, stop all members and run this command again"
+    : ". After a power cut, an election may need all members. If no leader is elected and " +
+      "a member is permanently lost, stop all members and run this command again"
 
 /**
  * Fails unless a majority of the voters is lost and the operator has confirmed it with `--force`.
@@ -143,8 +143,8 @@ const requireLostMajority = (
     return new RecoverError({
       message: alive.length === 0
         ? `no recovery is needed, because ${nodeId} is the only voter. Start it`
-        : `no recovery is needed, because ${nodeId} and ${alive.join(" and ")} are a majority: ` +
-          `start ${nodeId}, and no data is lost${lostPowerHint(configuration, others)}`
+        : `no recovery is needed, because ${nodeId} and ${alive.join(" and ")} are a majority. ` +
+          `Start ${nodeId}, and no data will be lost${lostPowerHint(configuration, others)}`
     })
   }
   if (force) return Effect.void
@@ -157,8 +157,8 @@ const requireLostMajority = (
 
 const nextSteps = (location: string, { clusterId }: DataFolder.DataFolder, self: NewMember) =>
   [
-    `${location}: a new cluster, ${clusterId}, with ${self.id} as its only member. Members of ` +
-    "the old cluster cannot connect to it.",
+    `Created the cluster ${clusterId} in ${location}, with ${self.id} as its only member. ` +
+    "Members of the old cluster cannot connect to it.",
     `Start it: raftcache --id ${self.id} --peers ${self.id}=${self.address} --data ` +
     location,
     `Then add new nodes: ${JoinCommand.joinAs("NEW")}`,

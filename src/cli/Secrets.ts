@@ -123,9 +123,9 @@ export const users = (options: Options): Effect.Effect<Users.Users, Flags.UsageE
   })
 
 /**
- * The credentials for requests to another node: `--user` with its password. If that password is not
- * given, the user "default" with the password of `--requirepass-file`, which is the same on all
- * nodes.
+ * The credentials for requests to another node: `--user` with `--password-file`. Without that
+ * password, logs in as "default" with `--requirepass-file`. All nodes have the same password for
+ * "default".
  */
 export const credentials = (
   options: Options

@@ -54,8 +54,8 @@ const optionsOf = <A>(
 })
 
 /**
- * Runs `body`, which calls `getOrSet` of `raftcache/promise`, and passes it `make` as the function
- * that computes the value.
+ * Converts the effect `make` to an async function, and calls `body` with that function. `body` must
+ * pass the function on to `getOrSet` of `raftcache/promise`.
  */
 export const through = <A, E, R>(
   make: Effect.Effect<A, E, R>,

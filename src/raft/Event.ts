@@ -25,8 +25,8 @@ export type NodeId = string
 export type Ref = number
 
 /**
- * `count` ticks have passed since the last `Tick`. Integer, at least 1, or at least 0 with
- * `heldUp`.
+ * `count` ticks have passed since the last `Tick`. `count` is a positive integer. It may also be 0
+ * if `heldUp` is true.
  *
  * `heldUp` means that this process or the whole machine was paused, so that more time may have
  * passed than `count` says. Election timeouts count only the reported ticks, so the node does not

@@ -46,7 +46,7 @@ export class Log {
     return new Log([], base.index, base, base.index)
   }
 
-  /** The entry at `index`, or undefined outside base.index + 1..last. */
+  /** The entry at `index`; undefined if it is compacted or beyond `last`. */
   at(index: Index): Entry | undefined {
     return this.#pageOf(index)?.at(this.#slotOf(index), index)
   }

@@ -19,7 +19,7 @@ import { fieldAt, ofHash } from "./HashReads.js"
 /** The latest expiration time of a field in Redis, in milliseconds since 1970. */
 const MOMENT_LIMIT = 2 ** 46 - 1
 
-/** Replies for each field. */
+/** Result codes. A reply has one code for each field. */
 const NO_FIELD = -2
 const NO_TTL = -1
 const REFUSED = 0

@@ -3,8 +3,8 @@
  * string copies it, because a reader may still use the old bytes. Further edits modify this copy,
  * until a command reads it.
  *
- * A long copy can also be modified by later log entries. Whether a node still has this copy depends
- * on the reads that the node has served, but the cost of a log entry must be the same on all nodes
+ * Later log entries reuse the copy if the string is long. A read ends this reuse, and nodes serve
+ * different reads. But the cost of a log entry must be the same on all nodes
  * (commands/CommandCost.ts). So the cost is counted as if each log entry copied the string again.
  */
 import type { Words } from "../Command.js"
@@ -46,9 +46,9 @@ export class EditedStrings {
   }
 
   /**
-   * Returns the bytes to modify when a log entry edits a string for the first time: the copy that
-   * an earlier log entry made, if no command has read it, otherwise a new copy of `held`, the key's
-   * value. The result has at least `leastBytes`: a shorter string is padded with zeros.
+   * Returns the bytes for a log entry's first edit of a string. Reuses the copy of an earlier log
+   * entry if that copy is unread and has at least `leastBytes`. Otherwise copies `held`, the key's
+   * value, and pads it with zeros to `leastBytes`.
    */
   toEdit(key: Key.Key, held: unknown, leastBytes: number): Uint8Array {
     const earlier = longEnough(this.#long.get(key), leastBytes)

@@ -1,12 +1,10 @@
 /**
- * The expiration times of the fields of a large hash, earliest first. Each time is stored with the
- * place of its field, by which the field is found. The place is the hash of the field's name
- * (store/HashOrderedMap.ts). The list is divided into pieces. Copies of the list share their
- * pieces, and copy a piece before they write to it.
+ * A list of the expiration times of the fields of a large hash, earliest first. Each entry also has
+ * a `place`: the hash code of the field's name, which locates the field (store/HashOrderedMap.ts).
+ * The list is divided into pieces. Copies of the list share the pieces, and copy a piece on write.
  */
 import { NEVER } from "./FieldValue.js"
 
-/** Maximum number of entries in a piece. */
 const PIECE_ENTRIES = 256
 
 /** Two neighbouring pieces are joined when they have at most this many entries together. */

@@ -19,8 +19,8 @@ import type { BeginPart } from "./Value.js"
 const GROUP_BYTES = 64 * 1024
 
 /**
- * Maximum length of a snapshot part that is encoded at once. At feature level 1, a hash of any size
- * is a single part. If this part is longer, it is encoded in pieces.
+ * At feature level 1, a hash of any size is a single snapshot part. If its fields exceed this
+ * length, the part is encoded in pieces instead of at once.
  */
 const MADE_AT_ONCE_BYTES = 1024 * 1024
 

@@ -29,9 +29,9 @@ export const check = ({ hosts, oracles, world }: Parts, members: ReadonlyArray<n
 }
 
 /**
- * Whether the leader must propose a command of its own within `withinMillis`, such as the current
- * time (`Chore` in service/StateMachine.ts). Always true if an application holds a lease: its
- * expiry is timed from the leader's election (`Chore.elected`), and that timer cannot be read here.
+ * Whether the leader must propose a command of its own within `withinMillis`, such as a `Time`
+ * command (`Chore` in service/StateMachine.ts). Always true while an application holds a lease,
+ * because this check cannot read the monotonic timer by which leases expire (`Chore.elected`).
  */
 export const isDue = ({ clock, replica }: Host, withinMillis: number): boolean => {
   const { chores = [], store } = replica?.machine ?? {}

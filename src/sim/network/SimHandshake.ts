@@ -22,22 +22,21 @@ export interface Endpoint extends Versioned {
    */
   readonly meet: (node: string, incarnation: string, decided: (verdict: Verdict) => void) => void
   /**
-   * By process of another node: the messages that wait for the handshake, or undefined when it is
-   * complete.
+   * For each peer process, the messages that wait for the handshake. The value is undefined once
+   * the handshake is complete.
    */
   readonly handshakes: Map<Endpoint, Array<Message> | undefined>
 }
 
 /**
- * Whether a node admits a peer, after it has compared the peer's incarnation, the id of its data
- * folder, with the one on record. `Failed`: the storage could not record the incarnation.
+ * The result of comparing a peer's incarnation (the id of the peer's data folder) with the one on
+ * record. `Failed`: the storage could not record the incarnation.
  */
 export type Verdict = Admission["_tag"] | "Failed"
 
 export interface Message {
   readonly id: number
   readonly from: number
-  /** The process that has sent the message. */
   readonly sender: Endpoint
   readonly to: number
   readonly payload: Uint8Array
@@ -47,7 +46,6 @@ export interface Message {
 /** A node and one of its processes. */
 export type Party = readonly [node: number, endpoint: Endpoint]
 
-/** The operations of the network that the handshake needs. */
 export interface Transport {
   readonly endpointOf: (node: number) => Endpoint | undefined
   /** Calls `call` when the node's process is running and has received all earlier messages. */
@@ -136,8 +134,8 @@ export class SimHandshake {
 }
 
 /**
- * What a process learns about another one. The election timeout is left out if either supports only
- * the first feature level.
+ * What the process `by` learns about its peer. The election timeout is left out unless both
+ * processes support more than the first feature level.
  */
 const introductionOf = ({ introduction }: Endpoint, by: Endpoint): Introduction => {
   const featureLevel = Math.min(introduction.featureLevel, by.introduction.featureLevel)

@@ -37,7 +37,7 @@ export interface Operation<Request, Answer> {
    * or never.
    */
   readonly returnedAt: number | undefined
-  /** The answer. Defined only if the operation returned. */
+  /** Defined only if the operation returned. */
   readonly answer: Answer | undefined
 }
 
@@ -98,8 +98,8 @@ export interface Problem<Request, Answer> {
  */
 export interface Configuration {
   /**
-   * The highest position of an operation that has taken effect. Counts only the operations that
-   * must take effect, in the order of their calls. -1 if there is none.
+   * `Tree.#certain` lists the operations that must take effect, in call order. `last` is the
+   * highest position in that list whose operation has taken effect; -1 if there is none.
    */
   readonly last: number
   /**
@@ -309,9 +309,8 @@ export class Tree<Request, Answer> {
   }
 
   /**
-   * The state of the key after the operation. Undefined if the answer is wrong. Also undefined if
-   * the previous step was an operation that need not take effect, and the state would now be the
-   * same without it.
+   * The state of the key after the operation; undefined if the answer is wrong. Also undefined if
+   * the previous step was optional and needless: skipping that step gives the same state.
    */
   #step(
     { state, without }: Configuration,
