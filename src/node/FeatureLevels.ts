@@ -99,10 +99,11 @@ const remedy = (blocking: ReadonlyArray<BlockingMember>): string => {
   const [older, disconnected] = [idsOf(false), idsOf(true)]
   if (older !== "") {
     return `${older} cannot execute the command. ` +
-      `Upgrade ${older}, or start it without --feature-level`
+      "Upgrade each such node, or start it without --feature-level"
   }
   if (disconnected !== "") {
-    return `${disconnected} is not connected; start it, or remove it from the cluster`
+    return `there is no connection to ${disconnected}. ` +
+      "Start each such node, or remove it from the cluster"
   }
-  return "all members support the needed level, and will soon use it; try again in a moment"
+  return "all members support the needed level, and will soon use it. Try again in a moment"
 }

@@ -127,7 +127,7 @@ describe("a node that lost its data folder", () => {
       new RegExp(
         `level=ERROR .*${stays.id} refused the connection: ${wiped.id} has a different ` +
           `data folder than at its first contact with ${stays.id}: ` +
-          `.* start a new node in place of ${wiped.id}: raftcache ([^"]*)"`
+          `.* replace the node: raftcache ([^"]*)"`
       )
     )
     await stays.program.said(

@@ -52,7 +52,7 @@ describe(`a rolling upgrade from ${RELEASED}`, () => {
     await restart(first, built.main)
     await restart(first, undefined)
     await restart(second, undefined)
-    assert.match(await tryNewCommand(second), /: n3 cannot execute the command\. Upgrade n3/)
+    assert.match(await tryNewCommand(second), /: n3 cannot execute the command\. Upgrade each/)
     await restart(third, undefined)
     while (await tryNewCommand(third) !== "carried out") await load.more(1)
 

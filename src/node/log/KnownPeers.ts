@@ -138,6 +138,6 @@ const admitted: Admission = { _tag: "Admitted" }
 const wrongIncarnation = (peer: string, self: string): Admission => ({
   _tag: "Refused",
   message: `${peer} has a different data folder than at its first contact with ${self}: the old ` +
-    `folder was lost, or a second node runs as ${peer}. Run only the node with the old folder. ` +
-    `If that folder is lost, start a new node in place of ${peer}: ${JoinCommand.replace(peer)}`
+    `folder was lost, or a second node has the same id. Run only the node with the old folder. ` +
+    `If that folder is lost, replace the node: ${JoinCommand.replace(peer)}`
 })

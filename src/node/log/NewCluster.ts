@@ -100,7 +100,7 @@ const clear = (disk: Disk["Type"]): Effect.Effect<void, Failure> =>
     if (files.includes(DataFolder.FILE) || (files.length > 0 && !files.includes(UNFINISHED_FILE))) {
       return yield* StorageFailure.foreign(
         disk.location,
-        "the folder is not empty. Choose an empty folder or a new path."
+        "it is not empty. Choose an empty folder or a new path."
       )
     }
     for (const file of files) if (file !== UNFINISHED_FILE) yield* disk.remove(file)

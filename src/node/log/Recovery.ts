@@ -144,7 +144,8 @@ const gap = ({ beforeIndex, beginning }: Log, segments: ReadonlyArray<Segment.Lo
   const { base, snapshot } = beginning
   const isCut = (segments[0]?.sequence ?? 1) > 1 && snapshot.id.index === 0
   return isCut || beforeIndex > base.index || base.index > snapshot.id.index
-    ? `entries between ${base.index} and ${beforeIndex} are missing, and no snapshot has them`
+    ? `its oldest entries are missing. The remaining files begin after entry ${beforeIndex}, ` +
+      `and the snapshot ends at entry ${snapshot.id.index}`
     : undefined
 }
 

@@ -132,7 +132,7 @@ export const corrupt = (location: string, where: string, why: string): StorageEr
 export const foreign = (location: string, why: string): StorageError =>
   new StorageError({
     reason: "Foreign",
-    message: `The data folder ${location} is not this node's: ${why}`
+    message: `The data folder ${location} cannot be used: ${why}`
   })
 
 export const otherFormat = (location: string, file: string, formatVersion: number): StorageError =>

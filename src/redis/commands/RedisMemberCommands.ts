@@ -49,8 +49,8 @@ const writeMember = (
 }
 
 const refusals: Readonly<Record<Refused["reason"], string>> = {
-  NoLeader: "CLUSTERDOWN No Raft leader: the members cannot be changed now; try again",
-  Overloaded: "TRYAGAIN Too many changes are pending: this one was not started; try again later",
+  NoLeader: "CLUSTERDOWN No Raft leader: the members cannot be changed now. Try again",
+  Overloaded: "TRYAGAIN Too many changes are pending: this one was not started. Try again later",
   Behind: "TRYAGAIN This node is behind the other members. Ask another one",
   Stopping: "CLUSTERDOWN This node is stopping. Ask another member"
 }

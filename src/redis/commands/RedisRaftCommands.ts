@@ -47,8 +47,8 @@ const status: Run = (_words, out, _client, server) => {
 }
 
 const refusals: Readonly<Record<Refused["reason"], string>> = {
-  NoLeader: "CLUSTERDOWN No Raft leader: leadership cannot be transferred now; try again",
-  Overloaded: "TRYAGAIN Too many transfers are pending: this one was not started; try again later",
+  NoLeader: "CLUSTERDOWN No Raft leader: leadership cannot be transferred now. Try again",
+  Overloaded: "TRYAGAIN Too many transfers are pending: this one was not started. Try again later",
   Behind: "TRYAGAIN This node is behind the other members. Ask another one",
   Stopping: "CLUSTERDOWN This node is stopping. Ask another member"
 }

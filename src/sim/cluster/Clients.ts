@@ -269,7 +269,7 @@ export class Clients {
         return
       }
       if (!hasReturned || hasAnswered) {
-        const when = hasAnswered ? "twice" : "at once, while it was being sent"
+        const when = hasAnswered ? "twice" : "before the call that sent it had returned"
         this.#world.violate("answered-once", `${this.#describe(call)} was answered ${when}`)
       }
       hasAnswered = true

@@ -40,7 +40,7 @@ describe("a command that needs a higher feature level", () => {
       const refusal = yield* older(BITOP)
       assert.match(refusal, /^-ERR BITOP needs feature level 2 .* at level 1: n3 cannot execute/)
       const away = yield* at(1, [{ id: "n2", isDisconnected: true }])
-      assert.match(yield* away(BITOP), /n2 is not connected; start it/)
+      assert.match(yield* away(BITOP), /no connection to n2\. Start each/)
     }))
 
   it.scopedLive("is rejected in a transaction, which is then aborted", () =>

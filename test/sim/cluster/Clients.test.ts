@@ -352,7 +352,10 @@ describe("the oracle answered-once", () => {
 
   it("reports a node that answers before the call returns", () => {
     const stage = new Stage(true).schedule(write(1))
-    assert.match(stage.world.violation!.message, /was answered at once, while it was being sent/)
+    assert.match(
+      stage.world.violation!.message,
+      /was answered before the call that sent it had returned/
+    )
   })
 
   it("reports a node that shuts down without answering a request", () => {
