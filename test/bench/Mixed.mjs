@@ -123,8 +123,8 @@ const cellsOf = ([reading, writing, ...mixes]) => {
   return cells
 }
 
-/** The skeleton knows only `GET` and `SET`. Its reads ask no other node. */
-const measureSkeleton = async ({ port }, options) => {
+/** Measures a server for comparison, with `GET` and `SET`: the skeleton knows no other command. */
+const measureOther = async ({ port }, options) => {
   const redis = new Redis(port, { disableClientInfo: true, enableReadyCheck: false })
   await measure(redis, set, options.millis)
   const measured = await measureMix(redis, reads.GET, options)
@@ -133,7 +133,7 @@ const measureSkeleton = async ({ port }, options) => {
 }
 
 /** `print` receives each line as soon as it is measured. Returns all figures. */
-export const bench = async ({ follower, leader, skeleton }, { print, ...options }) => {
+export const bench = async ({ follower, leader, ...others }, { print, ...options }) => {
   print(
     `one connection (ioredis), ${AT_ONCE} concurrent requests; in brackets: throughput relative to`
   )
@@ -155,8 +155,11 @@ export const bench = async ({ follower, leader, skeleton }, { print, ...options 
       print(row(`${name} and SET, ${at}`, cellsOf(measured)))
     }
   }
-  results.skeleton = await measureSkeleton(skeleton, options)
-  print(row("GET and SET, skeleton", cellsOf(results.skeleton)))
+  for (const [name, server] of Object.entries(others)) {
+    if (server === undefined) continue
+    results[name] = await measureOther(server, options)
+    print(row(`GET and SET, ${name}`, cellsOf(results[name])))
+  }
   for (const { count, rounds } of options.pairs) {
     const measured = await measurePairs(atLeader, count, rounds)
     results[`${count} pairs`] = measured

@@ -146,8 +146,10 @@ const benchMixed = async (cluster) => {
   print()
   progress("reads and writes on one connection")
   const skeleton = await Skeleton.startCluster(folder, { share })
-  results.mixed = await Mixed.bench({ ...await membersOf(cluster), skeleton }, { ...mixed, print })
-  await skeleton.stop()
+  const redis = await Redis.start(newFolder(), "always")
+  const servers = { ...await membersOf(cluster), skeleton, Redis: redis }
+  results.mixed = await Mixed.bench(servers, { ...mixed, print })
+  for (const server of [redis, skeleton]) await server?.stop()
 }
 
 /** Starts the servers in new folders, and compares the `SET`s of the first with the other's. */
