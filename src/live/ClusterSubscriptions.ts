@@ -16,8 +16,8 @@ import type { Kind, SubscriptionCount } from "../wire/SubscriptionCounts.js"
 import type * as TcpConnection from "./tcp/TcpConnection.js"
 
 /**
- * Maximum memory for the names of the channels and patterns to which clients of one node subscribe,
- * overhead included. Names beyond this limit are counted only on that node.
+ * Maximum memory, with overhead, for the channel and pattern names that one node reports to its
+ * peers. Peers do not count subscriptions to further names.
  */
 export const NAMES_LIMIT_BYTES = 4 * 1024 * 1024
 
@@ -30,7 +30,7 @@ const NAME_OVERHEAD_BYTES = 64
  */
 export const NAME_LIMIT_BYTES = 64 * 1024
 
-/** Approximate size of one message with counts. Its last name may exceed this size. */
+/** Target size of one message with counts. A message may exceed it by one name. */
 export const NOTE_BYTES = 16 * 1024
 
 const KINDS: ReadonlyArray<Kind> = ["channel", "pattern", "shard"]
@@ -53,7 +53,7 @@ class Counts {
     return this.#clients[kind]
   }
 
-  /** Sets a count. Returns false if the limits do not allow the name to be counted. */
+  /** Returns false if the limits do not allow the name to be counted. */
   set(kind: Kind, name: string, clients: number): boolean {
     const all = this.#clients[kind]
     const bytes = name.length + NAME_OVERHEAD_BYTES
@@ -82,8 +82,8 @@ export class UnsentCounts {
   readonly #counts: Counts
   readonly #connection: Connection
   /**
-   * The names that the first, full report has not sent yet: an iterator over `#counts`. A name that
-   * is added during this report may be sent twice, because it is also sent as a change.
+   * Iterates over the names that the initial report of all counts has not sent yet. A name that is
+   * added meanwhile may be sent twice: in that report, and as a change.
    */
   readonly #rest: Iterator<readonly [Kind, string], undefined>
   readonly #changed: Readonly<Record<Kind, Set<string>>> = {
@@ -141,7 +141,7 @@ export class UnsentCounts {
 export class ClusterSubscriptions {
   readonly #own = new Counts(NAMES_LIMIT_BYTES)
   readonly #others = new Map<string, Counts>()
-  /** One item for each peer connection. `set` and `connected` drop those of closed connections. */
+  /** One item per peer connection. `set` and `connected` drop the items of closed connections. */
   #unsent: ReadonlyArray<UnsentCounts> = []
   #isScheduled = false
 
@@ -172,8 +172,8 @@ export class ClusterSubscriptions {
   }
 
   received(peer: string, counts: Iterable<SubscriptionCount>): void {
-    // Allow for twice as many names, because a peer may report new names before the removal of the
-    // names that they replace.
+    // Allow a peer twice the memory limit: it may report new subscriptions before it reports that
+    // old ones have ended.
     const known = this.#others.get(peer) ?? new Counts(2 * NAMES_LIMIT_BYTES)
     this.#others.set(peer, known)
     for (const { clients, kind, name } of counts) known.set(kind, name, clients)
@@ -197,8 +197,8 @@ export class ClusterSubscriptions {
   }
 
   /**
-   * Number of times that clients of other nodes receive a message on this channel: once for the
-   * channel, and once for each matching pattern.
+   * Number of deliveries of one message on `channel` to clients of other nodes. Each subscription
+   * to the channel or to a matching pattern counts once.
    */
   receivers(reach: Reach, channel: string): number {
     let clients = this.count(reach, channel)

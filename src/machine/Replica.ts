@@ -9,8 +9,8 @@ import * as LogCommand from "./LogCommand.js"
 import type { Announcement } from "./LogCommand.js"
 
 /**
- * How far the cluster's clock may lag behind that of the leader, in milliseconds. A smaller value
- * adds more entries to the log.
+ * Maximum lag of the state machine's time behind the leader's clock when a command is proposed, in
+ * milliseconds. The time advances through log entries, so a smaller value adds more entries.
  */
 const TIME_GRAIN_MILLIS = 10
 
@@ -29,8 +29,8 @@ export class Unsupported extends Error {
 }
 
 /**
- * The first part of each snapshot: the name of the state machine, the cluster's time and the
- * versions. The application's state follows.
+ * The first record of each snapshot: the state machine's name, the cluster's time, the version in
+ * use, and each member's version. The application's state follows.
  */
 const Head = Schema.parseJson(Schema.Struct({
   machine: Schema.String,
@@ -120,7 +120,7 @@ export class Replica<State, Command, Answer> {
         const command = Schema.decodeEither(this.#command)(entry.json)
         if (Either.isLeft(command)) {
           const why = ParseResult.TreeFormatter.formatErrorSync(command.left)
-          throw this.#unsupported(`it cannot decode the command at index ${index}: ${why}`)
+          throw this.#unsupported(`the command at index ${index} cannot be decoded: ${why}`)
         }
         const outcome = this.#carryOut(command.right, index)
         this.#last = { index, outcome }
@@ -218,7 +218,7 @@ export class Replica<State, Command, Answer> {
     const part = Schema.decodeEither(this.#part)(text)
     if (Either.isRight(part)) return part.right
     const why = ParseResult.TreeFormatter.formatErrorSync(part.left)
-    throw this.#unsupported(`it cannot decode a part of the snapshot: ${why}`)
+    throw this.#unsupported(`the state in the snapshot cannot be decoded: ${why}`)
   }
 
   /** The commands that the leader proposes on its own: only entries with the current time. */

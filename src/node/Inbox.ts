@@ -1,7 +1,7 @@
 /**
- * The queue of a node's inputs. The node processes them in turns (Loop.ts): one turn takes all
- * inputs that have arrived. Effect's scheduler runs turns as tasks, in alternation with the fibers.
- * A fiber for the turns would be slower, because waking a fiber takes longer than running a task.
+ * The queue of a node's inputs. The node processes them in batches, called turns (Loop.ts). A turn
+ * takes all inputs that have arrived. Each turn is a task of Effect's scheduler, which also runs
+ * the fibers. A task is used because it is faster than waking a fiber.
  */
 import { Effect, FiberRef } from "effect"
 import type { Scheduler } from "effect"
@@ -28,7 +28,6 @@ export class Inbox {
     this.#schedule()
   }
 
-  /** Removes and returns the inputs that are not processed yet. */
   takeAll(): ReadonlyArray<Input> {
     const inputs = this.#inputs
     this.#inputs = []

@@ -133,7 +133,7 @@ export interface GetOrSetOptions<A> extends ReadOptions {
 }
 
 /**
- * The requests for the values of a collection. Keys are given without its prefix.
+ * Reads and writes the values of a collection. Pass keys without the collection's prefix.
  *
  * ```ts
  * const rename = (users: Collection<{ name: string }>, id: string) =>
@@ -426,7 +426,7 @@ export interface RaftCache extends AsyncDisposable {
   ): Promise<boolean>
   /** Deletes several keys at one moment. Returns how many of them existed. */
   deleteMany(keys: Iterable<string>, options?: CallOptions): Promise<number>
-  /** Sets the TTL of a key; `Infinity` removes it. Returns false if the key does not exist. */
+  /** Sets the TTL of a key; `Infinity` means no expiry. Returns false if the key does not exist. */
   expire(key: string, ttl: Duration, options?: CallOptions): Promise<boolean>
   /**
    * Returns the remaining time to live in milliseconds: `Infinity` if the key does not expire,

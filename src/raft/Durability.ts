@@ -14,8 +14,8 @@ import type { Deferred, PendingWrite, State } from "./State.js"
 import type { Draft, DurableMessage, Step } from "./Step.js"
 
 /**
- * Removes all entries from index `from` on. Lowers `stable`, `verifiedTo` and the `last` of each
- * pending write (State.ts) to `from - 1` if they are higher.
+ * Removes all entries from index `from` on. Also caps these indexes (State.ts) at `from - 1`:
+ * `stable`, `verifiedTo`, and the field `last` of each pending write.
  */
 export const truncate = (step: Step, from: Index): void => {
   const { next } = step
@@ -28,8 +28,8 @@ export const truncate = (step: Step, from: Index): void => {
 }
 
 /**
- * Records that all writes up to the one numbered `seq` are durable, and sends the messages that
- * waited for them. Ignores a report that arrives after one for a later write.
+ * Records that all writes up to number `seq` are durable, and sends the messages that waited for
+ * them. Does nothing if a later write is already recorded as durable.
  */
 export const persisted = (step: Step, seq: number): void => {
   const { next } = step

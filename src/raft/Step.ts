@@ -122,7 +122,6 @@ export const setProgress = (next: Draft, peer: NodeId, progress: Progress): void
   next.progress = all
 }
 
-/** All voters except this node. */
 export const otherVoters = ({ config, configuration }: Draft): ReadonlyArray<NodeId> =>
   Configurations.voters(configuration).filter((voter) => voter !== config.id)
 

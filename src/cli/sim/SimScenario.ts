@@ -35,7 +35,7 @@ const schedule = (self: Schedule): string => {
     case "Random":
       return "in random order"
     case "Pct":
-      return `by random priorities that change ${self.depth - 1} times in ${
+      return `scheduled by random priorities, changed ${self.depth - 1} times in ${
         count(self.steps)
       } steps`
   }
@@ -63,6 +63,7 @@ const disk = (self: DiskConditions): string =>
     `a power cut keeps ${SURVIVAL[self.survival]}`
   ])
 
+/** Each text completes the sentence "a power cut keeps ...". */
 const SURVIVAL: Readonly<Record<DiskConditions["survival"], string>> = {
   none: "no unsynced data",
   prefix: "a prefix of the unsynced data",

@@ -5,7 +5,6 @@ import { isFormerName } from "../../sim/engine/Marks.js"
 import type { Summary } from "./SimSeed.js"
 import * as SimTally from "./SimTally.js"
 
-/** Formats a number with thousands separators. */
 export const count = (value: number): string => value.toLocaleString("en-US")
 
 const SECOND_MICROS = 1_000_000

@@ -3,7 +3,6 @@
 /** A process that holds leases or waits for them. */
 export interface LeaseProcess {
   readonly id: number
-  /** The id of the node that runs in this process. */
   readonly node: string
   /** Index of the log entry by which the process last renewed its leases. */
   renewal: number
@@ -40,7 +39,7 @@ export class LeaseRequest {
   }
 }
 
-/** The waiting requests are a linked list, because any of them may end at any time. */
+/** Keeps waiting requests in a linked list, so that any of them can be removed quickly. */
 export class LeaseQueue {
   /** The requests that hold the lease, by their tokens, in the order in which they got it. */
   readonly holders = new Map<number, LeaseRequest>()

@@ -1,8 +1,8 @@
 /**
- * Reads whose replies are sent later: reads in a transaction, and reads that must not see a later
- * write of the same connection. A short read is executed at once, and its reply is stored. A long
- * read keeps a frozen (read-only) view of the store. It is executed on this view when its reply is
- * sent.
+ * Reads whose replies are sent later. These are reads in a transaction, and reads that must not see
+ * a later write of the same connection. A short read is executed at once, and its reply is stored.
+ * A long read keeps a frozen (read-only) view of the store, and runs on that view when its reply is
+ * due.
  */
 import { Slab } from "../bytes/Slab.js"
 import type { Words } from "../Command.js"
@@ -26,7 +26,7 @@ export const read = (
   words: Words,
   bytes: number,
   context: Context,
-  /** The object to which `context` replies. */
+  /** The encoder that receives the command's reply. */
   writer: ReplyEncoder
 ): Steps.Steps | void => {
   const { store } = context

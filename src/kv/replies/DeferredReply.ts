@@ -1,9 +1,9 @@
 /**
  * Replies of a transaction that are written after the transaction was applied. Only the client that
- * sent the transaction needs them, so writing them must not delay the log. Applying the log entry
- * only saves the value to return, or a frozen view of the store. Later, the client's connection
- * writes the reply in steps (Steps.ts). Each reply shows the state at the time when its command was
- * executed within the transaction.
+ * sent the transaction needs them, so writing them must not delay later log entries. Applying the
+ * transaction only saves the value to return, or a frozen view of the store. Later, the client's
+ * connection writes the reply in steps (Steps.ts). Each reply shows the store as its command saw
+ * it.
  */
 import type { Reply } from "./Reply.js"
 import type { Steps } from "./Steps.js"
@@ -18,7 +18,7 @@ export interface DeferredRead {
   readonly end: () => void
 }
 
-/** A bulk string, as bytes or as text, or a read that writes the reply. */
+/** Either a bulk string (as bytes or text) or a `DeferredRead`. */
 export type DeferredReply = Uint8Array | string | DeferredRead
 
 export const isRead = (deferred: DeferredReply): deferred is DeferredRead =>

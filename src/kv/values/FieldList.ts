@@ -70,8 +70,8 @@ type Run = PackedFields | LongField
 const SEARCHED_LIMIT = 512
 
 /**
- * The position of a field in a list is `RUN_PLACES` × the index of its run + its position in the
- * run.
+ * Upper bound on the number of fields in one run (group of fields). A field's position in the list
+ * is the run's index × `RUN_PLACES` + the field's index in the run.
  */
 const RUN_PLACES = 2 ** 16
 
@@ -150,7 +150,10 @@ export class FieldList {
     return place < 0 ? 0 : this.#runAt(place).lengthAt(place % RUN_PLACES)
   }
 
-  /** Sets a field. Copies the value, unless the value is long and takes up most of its buffer. */
+  /**
+   * Sets a field. Stores a copy of the value. Exception: a long value that fills most of its
+   * `ArrayBuffer` is not copied.
+   */
   set(name: string, value: FieldValue.FieldValue): void {
     const place = this.#find(name)
     if (place < 0) {
@@ -208,7 +211,7 @@ export class FieldList {
     return this.#runs[Math.floor(place / RUN_PLACES)]!
   }
 
-  /** Sets a field whose run has no room for the new value: moves the fields to new runs. */
+  /** Sets a field whose new value does not fit into `run`. Replaces `run` with new runs. */
   #divide(run: Run, name: string, value: FieldValue.FieldValue): void {
     const runs: Array<Run> = []
     for (const [each, held] of run) {

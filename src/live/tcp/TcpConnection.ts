@@ -21,8 +21,8 @@ export const PING_MILLIS = 1000
 export const SILENCE_LIMIT_PINGS = 5
 
 /**
- * Maximum size of a payload that is copied behind its header, so that the frame takes a single
- * write. Such a frame still fits into a shared buffer (wire/Frame.ts).
+ * Maximum size of a payload that is copied into one buffer with its frame header, to save a socket
+ * write. A frame of this size fits into the shared buffers of wire/Frame.ts.
  */
 export const JOIN_LIMIT_BYTES = 16_000
 
@@ -37,9 +37,8 @@ export interface Ending {
     | "Replaced"
     | "Stopped"
     | "Lost"
-  /** What happened, why, and what to do where something can be done. */
+  /** Says what happened and why. May add advice for the operator. */
   readonly message: string
-  /** Whether the handshake was complete. */
   readonly established: boolean
 }
 
@@ -87,8 +86,8 @@ export interface Connection {
   /** The agreed protocol; `undefined` until the handshake is complete. */
   readonly version: () => number | undefined
   /**
-   * Sends `lastPayload`, if given, and closes the connection. During the handshake, the wait for
-   * this write ends at the handshake's deadline.
+   * Sends `lastPayload`, if given, and closes the connection. If the handshake is incomplete, the
+   * connection closes by the handshake's deadline, even if `lastPayload` is still unsent.
    */
   readonly close: (reason: Ending["reason"], message: string, lastPayload?: Uint8Array) => void
 }
@@ -200,7 +199,7 @@ const explanation = {
 } as const satisfies Record<Frame.Violation, string>
 
 /**
- * The message of an error, or its code if the message is empty, as when no address of a host could
- * be reached.
+ * The error's message, or else its code. Node.js leaves the message empty if all addresses of a
+ * host are unreachable.
  */
 const reasonOf = (error: NodeJS.ErrnoException): string => error.message || (error.code ?? "failed")

@@ -2,9 +2,9 @@
  * A map for increasing keys, such as the sequence numbers of pending writes. It is fastest when the
  * oldest item is taken first. It is a ring buffer that clears each slot when its item is taken.
  *
- * A `Map` would retain garbage. V8 links each hash table that a map has outgrown to the next one.
- * Once one of these tables is in the old generation, all later ones survive until the next full
- * garbage collection, together with the items that were in them.
+ * A built-in `Map` would retain garbage. V8 replaces a map's hash table when it is full, and links
+ * the old table to the new one. Once a table is in the old generation, all later tables and their
+ * items survive until the next full garbage collection.
  */
 
 const INITIAL_SLOTS = 16
@@ -74,7 +74,7 @@ export class SequenceMap<A extends object> {
     return position & (this.#items.length - 1)
   }
 
-  /** Returns the position of `number`, or undefined if no position from `#head` on has it. */
+  /** Searches the keys from `#head` on for `number`. Returns its position, or undefined. */
   #find(number: number): number | undefined {
     let low = this.#head
     let high = this.#tail - 1

@@ -19,7 +19,7 @@ export const reached = (
   valueOf: (voter: NodeId) => number
 ): number => Math.min(reachedBy(voters, valueOf), reachedBy(outgoing, valueOf))
 
-/** Counts instead of sorting, because counting is faster for a few voters. */
+/** Like `reached`, for one set of voters. For a few values, counting is faster than sorting. */
 const reachedBy = (voters: ReadonlyArray<NodeId>, valueOf: (voter: NodeId) => number): number => {
   if (voters.length === 0) return Infinity
   const values = voters.map(valueOf)

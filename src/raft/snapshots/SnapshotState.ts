@@ -15,7 +15,7 @@ import type { Snapshot } from "./Snapshot.js"
  */
 export interface Incoming {
   readonly snapshot: Snapshot
-  /** Term and heartbeat round of the last chunk. */
+  /** The term and the leader's heartbeat number (`round`) in the last received chunk. */
   readonly term: Term
   readonly round: number
   /**
@@ -50,8 +50,8 @@ export interface Snapshotting {
   readonly retryAt: number
   readonly incoming: Incoming | undefined
   /**
-   * Number of consecutive failures to store a leader's snapshot, and when to accept one again, in
-   * ticks.
+   * Number of consecutive failures to store a leader's snapshot. The node refuses snapshots until
+   * the tick `refusesUntil`.
    */
   readonly refusals: number
   readonly refusesUntil: number

@@ -96,9 +96,9 @@ export class ChangesOracle {
   }
 
   /**
-   * Checks a reader of changes that continues after `raftcache recover`, which starts a new cluster
-   * from the data of one surviving node. Here, the new cluster lacks one command, because only lost
-   * nodes had it. All other commands have the same indexes as in the old cluster.
+   * Checks that a reader of changes can continue after `raftcache recover`. That command starts a
+   * new cluster from one surviving node. The check simulates a survivor that lacks one write. All
+   * other writes keep their log indexes.
    */
   checkRecovery(application: Application, commands: ReadonlyArray<Applied>): void {
     const follower = this.#followers.find(({ copy, isSynced }) => isSynced && copy.size > 0)
@@ -130,8 +130,8 @@ export class ChangesOracle {
   }
 
   /**
-   * Moves a reader of changes to the next node that has applied everything that is committed, as a
-   * linearizable read requires. Returns false if there is no such node.
+   * Moves a reader of changes to the next up-to-date node. As for a linearizable read, the node
+   * must have applied all committed entries. Returns false if there is no such node.
    */
   #move(follower: Follower): boolean {
     for (let step = 1; step <= this.#hosts.length; step++) {

@@ -8,7 +8,7 @@ describe("the description of a scenario", () => {
       SimScenario.describe(scenarioOf(42)),
       `\
 seed 42: 3 nodes
-  fibers     by random priorities that change 2 times in 10,000 steps
+  fibers     scheduled by random priorities, changed 2 times in 10,000 steps
   time       in steps of 1 us, events within 0 us may swap; faults end at 10 s
   timeouts   election 300 ms, heartbeat 50 ms, request 1000 ms
   limits     appendBytes 1,024, inflightAppends 4, inflightBytes 4,096, uncommittedBytes 8,192, \
