@@ -37,8 +37,8 @@ export const PAIRS = 11
 export const DEFERRED = 12
 
 /**
- * Stands in place of the length of an item that is a list or a deferred reply. No other item has
- * length 0.
+ * Written instead of an item's length if the item is a list or a deferred reply. A real length is
+ * never 0.
  */
 export const LIST_INSIDE = 0
 
@@ -165,9 +165,8 @@ const readItems = (encoded: Uint8Array): ReadonlyArray<Uint8Array> => {
 }
 
 /**
- * Moves the cursor over the items of a list. Before the call, the cursor must be at the position
- * where the number of items is encoded. When the cursor is at the end of an item, `passed` is
- * called with the position where the item starts.
+ * Moves the cursor over a list, starting at the list's item count. Calls `passed` for each item:
+ * the item's bytes reach from `from` to the cursor.
  */
 const forEachItem = (cursor: VarInt.Cursor, passed: (from: number) => void): void => {
   const count = VarInt.read(cursor) ?? 0

@@ -1,7 +1,8 @@
 /**
- * `AUTH` and `HELLO`, which authenticate a connection. Verifying the password takes some time, and
- * earlier commands may still be unanswered. So the connection's user, name and protocol change only
- * when the reply is written. Inside MULTI, they change at the command's position in EXEC's reply.
+ * `AUTH` and `HELLO`, which authenticate a connection. The connection's user, name and protocol
+ * change only when the reply is written, because the password check takes time and earlier commands
+ * may still be unanswered. Inside MULTI, the change happens when the command's part of the EXEC
+ * reply is written.
  */
 import * as Integer from "../../kv/bytes/Integer.js"
 import * as Latin1 from "../../kv/bytes/Latin1.js"
@@ -116,7 +117,7 @@ const hello: Task["begin"] = (words, client, server, done) => {
   }
 }
 
-/** Applies the options of HELLO. Returns the error to reply, if any. */
+/** Returns the error to reply, if any. */
 const applyOptions = (
   { refusal, steps }: HelloOptions,
   client: Client,

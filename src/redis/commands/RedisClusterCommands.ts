@@ -1,9 +1,8 @@
 /**
- * `CLUSTER`: presents the members to clients of Redis Cluster as a cluster of one shard, whose
- * master has all slots and is the leader. Any node accepts any command. Only a client that has sent
- * READONLY is redirected: a replica answers its writes with `MOVED` (RedisRedirection.ts). While
- * the leader is unknown, the node that is asked presents itself as the master: commands that it
- * receives wait there for the next leader.
+ * `CLUSTER`: presents the members as a Redis Cluster of one shard. The leader is the master and has
+ * all slots. Any node accepts any command, with one exception: after a client has sent READONLY, a
+ * replica answers that client's writes with `MOVED` (RedisRedirection.ts). A node that knows no
+ * leader presents itself as the master, and the commands that it receives wait for the next leader.
  */
 import * as Integer from "../../kv/bytes/Integer.js"
 import type { Key } from "../../kv/Key.js"

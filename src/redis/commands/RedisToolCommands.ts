@@ -53,7 +53,6 @@ const none: Run = (_words, out) => out.array(0)
 
 const zero: Run = (_words, out) => out.integer(0)
 
-/** Replies 0 for each argument after the subcommand. */
 const zeros: Run = (words, out) => {
   out.array(words.length - 2)
   for (let at = 2; at < words.length; at++) out.integer(0)

@@ -55,14 +55,17 @@ export class RedisConnection {
   /** A parsed request that must wait until earlier ones are answered. */
   private held: Request | undefined
   private readonly output: RedisOutput
-  /** Within one `turn` call, reads share this pending reply if their mode is `sharedMode`. */
+  /**
+   * The last read request to the node in this `turn` call. Further reads wait for the same request
+   * if they have its read mode, `sharedMode`.
+   */
   private sharedRead: PendingReply | undefined
   private sharedMode: ReadMode = "linearizable"
   /** Cached `performance.now()`, updated in each `turn` call and after possibly slow commands. */
   private nowMillis = 0
   /**
-   * The unanswered request that changes how later requests are handled, such as HELLO. No request
-   * is parsed until it is answered.
+   * An unanswered request, such as HELLO, that changes how later requests are handled. Parsing
+   * pauses until this request is answered.
    */
   private barrier: Request | undefined
   /** Whether the next reply waits for a time slice (TimeSlices.ts), because it may take long. */
@@ -224,8 +227,8 @@ export class RedisConnection {
   }
 
   /**
-   * The pending reply of a request that does not wait. Push messages queued before the request
-   * precede its reply.
+   * Returns a `PendingReply` that is ready at once. The push messages that are already queued are
+   * written before the reply.
    */
   private immediate(): PendingReply {
     const { pushes } = this.output
@@ -353,7 +356,8 @@ export class RedisConnection {
 
   private reply(request: Request, pending: PendingReply): void {
     const { client, output, shared: { out, server } } = this
-    // A read is executed now, unless it was executed early, just before a later write was applied.
+    // A read is normally executed here. A `Computed` read was executed earlier, so that it does not
+    // see a later write of this connection.
     const isRead = request.kind === "Read" && pending.outcome?._tag !== "Computed"
     const isNow = isRead || request.isBarrier === true
     output.writePushes(isNow ? Infinity : pending.pushes)

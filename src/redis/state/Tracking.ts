@@ -52,11 +52,11 @@ export class Tracking implements Observer {
   readonly #broadcasts = new Broadcasts()
   /** Connected clients that have ever sent CLIENT TRACKING ON. */
   readonly #clients = new Set<ClientCaching>()
-  /** The change by the command that is being applied. */
+  /** The log index and the sender of the command that is being applied. */
   #change = unknown()
   /** Whether the command that is being applied has changed anything. */
   #isChanging = false
-  /** The change by the last command that has changed anything. */
+  /** The log index and the sender of the last command that changed a key. */
   #lastChange = unknown()
   /** Whether `#evict` is scheduled to run again. */
   #isEvicting = false
@@ -80,7 +80,6 @@ export class Tracking implements Observer {
     }
   )
 
-  /** Number of clients with tracking enabled. */
   get clients(): number {
     return [...this.#clients].filter(({ mode }) => mode !== undefined).length
   }
@@ -122,7 +121,6 @@ export class Tracking implements Observer {
     caching.isBroken = false
   }
 
-  /** Forgets a client that has disconnected. */
   disconnected(client: Client): void {
     this.stop(client)
     if (client.caching === undefined) return
@@ -147,7 +145,8 @@ export class Tracking implements Observer {
   }
 
   /**
-   * Records the reads of the client's transaction at `index`, whose reply has just been written.
+   * Records the keys that the client's transaction has read. `index` is the transaction's log
+   * index. Called right after the transaction's reply is written.
    */
   readIn({ caching }: Client, { overwritten, read }: TransactionReads, index: number): void {
     if (caching === undefined || hasReadTooMuch(caching, read.size + overwritten.size)) return

@@ -13,7 +13,7 @@ import type { Limits } from "../../raft/State.js"
 import type { Request } from "../Application.js"
 
 /**
- * A random duration with a long tail: `leastMicros`, and `meanMicros` more on average.
+ * A duration: `leastMicros` plus a random extra time with a long tail and the mean `meanMicros`.
  *
  * ```ts
  * const delay: Scenario.Delay = { leastMicros: 200, meanMicros: 1_000 } // 1.2 ms on average
@@ -73,12 +73,12 @@ export interface DiskConditions {
   readonly read?: Delay
   readonly write: Delay
   readonly sync: Delay
-  /** Share of syncs that take `stall` longer. */
+  /** Share of syncs that get the extra delay `stall`. */
   readonly stallPerMille: number
   readonly stall: Delay
   /**
-   * Which of the unsynced data survives a power cut. `none`: nothing. `prefix`: the oldest, up to a
-   * random byte. `sectors`: the same, but some sectors of it are lost.
+   * How much unsynced data survives a power cut. `none`: nothing. `prefix`: the oldest writes, up
+   * to a random byte. `sectors`: such a prefix, with random sectors missing.
    */
   readonly survival: "none" | "prefix" | "sectors"
 }
@@ -112,7 +112,7 @@ export type Target = number | "leader" | TargetRole
  * no node reaches the state before the fault ends, the fault has no effect.
  *
  * - `candidate`: a node that has started an election.
- * - `newcomer`: a voter in the leader's configuration, but not yet in its own.
+ * - `newcomer`: a node that the leader has made a voter, and that does not know this yet.
  * - `leaver`: a leader that has begun to remove itself from the voters.
  * - `outsider`: a leader that is not a voter in its latest configuration. It leads until that
  *   configuration is committed.
@@ -170,8 +170,8 @@ export type FaultKind =
    */
   | { readonly _tag: "Clog"; readonly links: ReadonlyArray<Link> }
   /**
-   * All messages that arrive on these links arrive again at the end of the fault, in one burst: old
-   * duplicates.
+   * Messages on these links are delivered twice: as usual, and again at the end of the fault, in
+   * one burst.
    */
   | { readonly _tag: "Echo"; readonly links: ReadonlyArray<Link> }
   /** The machine loses power, and restarts at the end of the fault. */
@@ -204,10 +204,9 @@ export type FaultKind =
    */
   | { readonly _tag: "Transfer"; readonly node: Target; readonly to: number | "chosen" }
   /**
-   * An operator asks this node to add `add` nodes and to remove `remove` members. Both are picked
-   * from the front of `order`. This node's configuration decides which nodes count as members. With
-   * `isLeaderFirst` the leader is removed first. This happens once; nothing changes at the end of
-   * the fault.
+   * An operator asks this node once to change the members. From the list `order`, the first `add`
+   * non-members are added and the first `remove` members are removed. This node's configuration
+   * decides who is a member. `isLeaderFirst` puts the leader first among those to remove.
    */
   | {
     readonly _tag: "ChangeMembers"
@@ -220,13 +219,13 @@ export type FaultKind =
   /** The wall clock is changed by `millis`. */
   | { readonly _tag: "Jump"; readonly node: Target; readonly millis: number }
   /**
-   * Permanent: the machine loses power, and one bit of its synced data is wrong afterwards. With
-   * `isLast` the bit is in the last write to the log, otherwise elsewhere.
+   * The machine loses power, and one bit of its synced data flips permanently. With `isLast` the
+   * bit is in the last write to the Raft log, otherwise elsewhere.
    */
   | { readonly _tag: "Rot"; readonly node: number; readonly isLast?: true }
-  /** Permanent: the machine loses power, and one of its sectors has overwritten another. */
+  /** The machine loses power, and one disk sector is permanently overwritten with another. */
   | { readonly _tag: "Misdirect"; readonly node: number }
-  /** Permanent: the machine loses power, and its disk is empty when the node restarts. */
+  /** The machine loses power, and restarts with an empty disk. */
   | { readonly _tag: "Wipe"; readonly node: number }
 
 /**
@@ -365,7 +364,6 @@ export interface Start {
  * ```
  */
 export interface Scenario {
-  /** The seed of all random numbers of the run. */
   readonly seed: number
   readonly nodes: number
   /**
@@ -386,14 +384,14 @@ export interface Scenario {
   readonly snapshotBlockBytes: number
   readonly network: NetworkConditions
   readonly disk: DiskConditions
-  /** The errors of the clocks, by node. */
+  /** By node. */
   readonly clocks: ReadonlyArray<ClockConditions>
   /** By node: its memory limit and eviction policy. Nodes without settings have no limit. */
   readonly memory: ReadonlyArray<Settings>
   /**
-   * By node: the settings of its first process, of its second and so on. The last settings also
-   * apply to all later processes. Without settings, a process has the first feature level and
-   * `electionTimeoutMillis`.
+   * `starts[node][n]` has the settings for the node's start number `n`, from 0. Starts beyond the
+   * list use its last element. A node without a list uses the first feature level and the
+   * scenario's `electionTimeoutMillis`.
    */
   readonly starts?: ReadonlyArray<ReadonlyArray<Start>>
   /**

@@ -47,7 +47,7 @@ const linksOf = (node: number, nodes: number): ReadonlyArray<Link> => {
   return [...between([node], others), ...between(others, [node])]
 }
 
-/** Draws faults that disturb a node while it catches up after an outage. */
+/** Picks random faults for a node that is catching up after an outage. */
 const faultsWhileCatchingUp = (
   dice: Dice,
   node: number,

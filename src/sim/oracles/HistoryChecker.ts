@@ -129,10 +129,10 @@ interface Claim {
  * was requested. Requests that were refused do not count. Every write that was answered must have
  * been applied at the index in its answer.
  *
- * Adds the operations that took effect to `linearized`, including writes that were never answered.
- * If several writes have the same command, the log does not show which of them was applied. So an
- * unanswered write is only added if it is the first one with its command. This is enough to find a
- * command that was applied before it was requested: the other writes were called even later.
+ * Adds the operations that took effect to `linearized`, including unanswered writes. If several
+ * writes have the same command, the log does not show which write was applied. So an unanswered
+ * write is added only if it is the earliest of them. That is enough to detect a command that was
+ * applied before any client requested it.
  */
 const exactlyOnce = (
   { applied, calls }: History,
@@ -189,7 +189,7 @@ const tooOften = (group: Group, index: number, application: Application): string
   if (group.allowed === 1) {
     return `${subject} was applied twice: at index ${group.index} and at index ${index}`
   }
-  return `${subject} and ${group.allowed - 1} others with the same command were applied ` +
+  return `the command of ${subject} may be applied ${group.allowed} times, but was applied ` +
     `${group.applied} times, the last time at index ${index}`
 }
 
@@ -265,8 +265,8 @@ const rightAnswers = (
     if (wrong !== undefined) return wrong
     const { answer } = call
     if (answer === undefined) continue
-    // For a write, `right` is the model's answer to that same write, because the write was the last
-    // command that was applied to the model (`exactlyOnce` has checked that).
+    // `right` is the model's answer to the last command that it applied. If `call` is a write, that
+    // command is the write itself (`exactlyOnce` has checked this).
     const expected = call.request.kind === "read" ? model.read(call.request.bytes) : right
     if (!isEqual(answer, expected)) {
       return violation(name(call, application), index, answer, expected)

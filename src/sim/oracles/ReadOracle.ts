@@ -24,8 +24,8 @@ export class ReadOracle {
   }
 
   /**
-   * Returns what is committed when a read is sent to a node. Call it again for each retry, because
-   * a node may still answer an earlier attempt after the client has retried.
+   * Call this each time a read is sent to a node, also for a retry. Each attempt needs its own
+   * `Known`, because a node may answer an earlier attempt after the retry.
    */
   invoked(): Known {
     return { ...this.#world.known }

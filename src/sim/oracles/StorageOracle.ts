@@ -109,8 +109,8 @@ export class StorageOracle {
 
   /**
    * Checks log matching: two entries with the same term and index are equal, and so are all entries
-   * before them. `terms` has, by index, the terms of the entries that were written earlier in the
-   * same batch, and so are not durable yet.
+   * before them. `terms` maps index to term for the earlier entries of this batch of writes. Those
+   * entries are not durable yet.
    */
   #written(node: number, write: Write, terms: Map<number, Term>): void {
     if (write._tag !== "Persist") {

@@ -81,7 +81,7 @@ const Body = Schema.Struct({
 })
 
 /**
- * Returns the content of a replay file, which repeats the run of a report.
+ * Encodes the run of a report as the text of a replay file.
  *
  * ```ts
  * const report = Simulation.simulate({ seed: 7 })
@@ -152,8 +152,8 @@ const problem = (error: ParseResult.ParseError): string => {
 }
 
 /**
- * Formats a value as JSON, with a line for each field of the file and of the scenario, and for each
- * element of a list.
+ * Formats a value as JSON. Each list element gets its own line. So does each field of the two outer
+ * objects (the file and the scenario).
  */
 const print = (value: unknown, indent: string): string => {
   const deeper = `${indent}  `

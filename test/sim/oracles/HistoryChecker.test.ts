@@ -224,7 +224,7 @@ describe("exactly once", () => {
   it("is violated by a command that was applied more often than it was sent", () => {
     assertBreaks(
       "exactly-once",
-      "operation 2 (client 1, flushall) and 1 others with the same command were applied " +
+      "the command of operation 2 (client 1, flushall) may be applied 2 times, but was applied " +
         "3 times, the last time at index 9",
       [
         call(1, flush, [1, 2], { outcome: "refused" }),
