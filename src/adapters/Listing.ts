@@ -1,6 +1,6 @@
 /**
- * Lists the entries of a collection in memory, so that an adapter such as QueueStore.ts need not
- * scan all keys of the cache. Each use of `entries` reads only the changes since the last use.
+ * Keeps an in-memory list of a collection's entries, so that an adapter such as QueueStore.ts need
+ * not scan all keys of the cache. To update the list, it reads only the new changes.
  */
 import { Effect, Stream } from "effect"
 import type { Change } from "../cache/Keys.js"
@@ -23,7 +23,7 @@ export interface Listing<A> {
    * of `entries` changes the returned map.
    */
   readonly entries: Request<ReadonlyMap<string, Listed<A>>>
-  /** Waits until an entry is written after `entries` has returned. */
+  /** Waits for the first write of an entry since the last use of `entries`. */
   readonly nextWrite: Request<void>
 }
 

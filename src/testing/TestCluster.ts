@@ -33,8 +33,8 @@ export interface Options extends TestScenario.Options {
 }
 
 /**
- * A test fails as stuck if, for this much simulated time, no `Effect.sleep` runs and no key has a
- * TTL. The test could then only be waiting for a request, but requests time out much sooner.
+ * Idle time after which a test fails as stuck. Idle means that no `Effect.sleep` runs and no key
+ * has a TTL. A pending request cannot explain so long a wait: requests time out much sooner.
  */
 const IDLE_MICROS = 60_000_000
 
@@ -184,8 +184,8 @@ export class TestCluster {
   }
 
   /**
-   * Waits for something simulated. `begin` is called as an event of the simulation, and returns
-   * what to do if the wait is interrupted. The wait is over when `end` is called.
+   * Waits for something simulated. Calls `begin` as an event of the simulation. `begin` gets the
+   * callback `end`, which ends the wait, and returns the effect to run if the wait is interrupted.
    */
   wait<A, E = never>(
     what: string,

@@ -1,6 +1,6 @@
 /**
- * Encoding of the request to transfer leadership, which a node forwards to the leader for an
- * operator, and of the answer. The leader answers when the transfer has succeeded or failed.
+ * Encoding of `TransferRequest` and its response. A node sends the request to the leader when an
+ * operator asks for a leadership transfer. The leader responds when the transfer has ended.
  */
 import type { TransferFailed, TransferFailure, Transferred } from "../raft/Action.js"
 import * as Bytes from "./Bytes.js"

@@ -118,7 +118,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the cache in memory
       )
       assert.strictEqual(
         yield* why({ add: [{ id: "n2", host: "a", port: 1 }], expected: 7 }),
-        "Invalid: the request is not based on the current members. List the members, and try again"
+        "Invalid: the request expects an outdated list of members. List the members, and try again"
       )
       const index = yield* cache.changeMembers({ add: [{ id: "n2", host: "a", port: 1 }] })
       assert.strictEqual((yield* cache.members).index, index)

@@ -5,9 +5,9 @@
  */
 export interface Layout {
   /**
-   * When the total size of all pages exceeds this limit, keys are evicted or writes are refused
-   * (store/Eviction.ts). Both take effect through the Raft log, and more pages may be added
-   * meanwhile. So the limit is lower than the size that a `Ref` can address (Pages.ts).
+   * Limit on the total size of all pages. Above it, keys are evicted or writes are refused
+   * (store/Eviction.ts). That goes through the Raft log, and more pages may be added meanwhile. To
+   * leave room for these pages, the limit is below what a `Ref` can address (Pages.ts).
    */
   readonly capacityBytes: number
   /**
@@ -29,10 +29,7 @@ export interface Layout {
    * moved together, so that pages can be freed.
    */
   readonly spare: number
-  /**
-   * Whether to check, when the memory of a deleted record is reused, that nothing was written to it
-   * since the deletion.
-   */
+  /** Whether to detect writes to freed memory. The check runs when that memory is reused. */
   readonly isChecked: boolean
 }
 

@@ -76,7 +76,7 @@ export interface Names<Name, A> extends Iterable<[Name, A]> {
 
 /** The names whose hashes begin with the same `depth` bits. */
 interface Part<All> {
-  /** Identifies the only map that may modify the part: the map whose `#owner` is this object. */
+  /** A map may modify this part only if the map's `#owner` is the same object as `owner`. */
   readonly owner: object
   readonly depth: number
   readonly names: All
@@ -135,10 +135,7 @@ export class HashOrderedMap<
   All extends Names<Name, A> = Map<Name, A>
 > {
   readonly #make: (names?: All) => All
-  /**
-   * Identifies the parts that only this map uses (`Part.owner`). Other parts are copied before a
-   * write.
-   */
+  /** A token. Parts with this token as `owner` are not shared, so a write need not copy them. */
   #owner: object = {}
   /**
    * The table of parts. It has 2^`#depth` slots, indexed by the first bits of a name's hash. A part
@@ -147,7 +144,7 @@ export class HashOrderedMap<
   #slots: Array<Part<All>>
   #depth = 0
   #size = 0
-  /** Filters the names of each part. Set only in views made by `selected`, and in their copies. */
+  /** Filters the names of each part. Undefined unless this map comes from `selected`. */
   #select: ((names: All) => All) | undefined
 
   /**
@@ -253,8 +250,8 @@ export class HashOrderedMap<
   }
 
   /**
-   * Returns a function that finds a name by its index in the order of `inOrder`. Call this only on
-   * a copy that is never modified, because each part is sorted only once, when it is first needed.
+   * Returns a function that gives the nth name, in the order of `inOrder`. The function sorts each
+   * part once and caches the result. So call `indexed` only on a copy that is never modified.
    */
   indexed(): (index: number) => Placed<Name, A> {
     const parts = this.#slots.filter((part, slot) => part !== this.#slots[slot - 1])

@@ -27,10 +27,7 @@ const noKnownPeers: KnownPeers = {
   membersCommitted: () => Effect.void
 }
 
-/**
- * Saves no vote promise. None is needed, because the node never restarts and there is no other
- * leader.
- */
+/** Saves nothing. A vote promise matters only after a restart, and this node never restarts. */
 const noVotePromise: VotePromise = { millis: () => 0, save: () => Effect.void }
 
 export const layer = (nodeId: string): Layer.Layer<Storage> =>

@@ -15,7 +15,7 @@ const texts: Readonly<Record<MembershipRefusal, (members: string) => string>> = 
     "another change of the members is not complete yet. Wait for it, or cancel it by removing " +
     "the members that it adds",
   NotExpected: () =>
-    "the request is not based on the current members. List the members, and try again",
+    "the request expects an outdated list of members. List the members, and try again",
   AlreadyMember: (members) =>
     `a node to add is already a member, or is given twice: members are ${members}`,
   NotMember: (members) => `a node to remove is not a member: members are ${members}`,

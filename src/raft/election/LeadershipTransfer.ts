@@ -37,8 +37,8 @@ export const request = (step: Step, ref: Ref, target: NodeId | undefined): void 
 }
 
 /**
- * Starts a transfer. A leader that is not a voter starts one without a request, and so without
- * `ref`.
+ * Starts a transfer. `ref` identifies the request, and is undefined if the leader starts the
+ * transfer on its own, because it is not a voter.
  */
 export const begin = (step: Step, ref: Ref | undefined, to: NodeId): void => {
   const { next } = step
@@ -51,9 +51,11 @@ export const begin = (step: Step, ref: Ref | undefined, to: NodeId): void => {
 
 /**
  * The voter with the highest match index. In a tie, the first voter in the configuration wins.
- * Skips the voters in `except`. Skips voters that need a snapshot: they would not catch up in time.
- * Also skips voters that may be unreachable: a majority has answered a later heartbeat than they
- * have.
+ * Skips:
+ *
+ * - voters in `except`;
+ * - voters that need a snapshot, because they would not catch up in time;
+ * - voters that may be unreachable: a majority has answered a later heartbeat than they have.
  */
 export const mostUpToDate = (next: Draft, except: ReadonlyArray<NodeId>): NodeId | undefined => {
   const heard = HeartbeatRounds.confirmed(next)

@@ -60,10 +60,7 @@ export const forgetLeader = (step: Step): void => {
   next.confirmedReads = committed
 }
 
-/**
- * Follows `from`, the leader of the current term, from which a message has arrived, and restarts
- * the election timer.
- */
+/** Handles a message from this term's leader: follows `from` and restarts the election timer. */
 export const heardFromLeader = (step: Step, from: NodeId): void => {
   const { next } = step
   if (next.role !== "Follower") stepDown(step, next.term, `${from} leads`)
@@ -78,11 +75,13 @@ export const heardFromLeader = (step: Step, from: NodeId): void => {
 
 /**
  * Called when the connection to `peer` is lost. If `peer` is the leader, its process has probably
- * died, so this node starts its election early. It still waits for the minimum election timeout, on
- * which voters and leader leases rely. It adds one heartbeat interval, because other nodes may have
- * heard from the leader later. It adds another for each surviving voter with a lower id, so that
- * elections do not collide. The election never starts later than with the normal timer. That timer
- * applies again if the node hears from the leader.
+ * died, so this node starts its election early. The wait since the leader's last message is:
+ *
+ * - the minimum election timeout, on which voters and leader leases rely,
+ * - plus one heartbeat interval, because other nodes may have heard from the leader later,
+ * - plus one interval for each surviving voter with a lower id, so that elections do not collide.
+ *
+ * The wait never exceeds the normal timeout. A message from the leader restores the normal timeout.
  */
 export const leaderUnreachable = (step: Step, peer: NodeId): void => {
   const { next } = step

@@ -38,23 +38,22 @@ export interface Request {
   /** For a `Write`: the encoded command for the log. */
   readonly encoded: Uint8Array | undefined
   /**
-   * For a `Write` that can be encoded only when all earlier requests are answered, such as EXEC
-   * after WATCH. Returns undefined if nothing has to enter the log.
+   * Encodes a `Write` late, once all earlier requests are answered. EXEC after WATCH needs this.
+   * Returns undefined if nothing has to enter the Raft log.
    */
   readonly encode: (() => Uint8Array | undefined) | undefined
   /**
-   * For a `Write` that must do something before it enters the log. EXEC, for example, first runs
-   * its queued commands of kind `Task` (RedisCommand.ts). Calls `done` once, synchronously or
-   * later.
+   * Runs before a `Write` enters the Raft log. EXEC uses it to run its queued commands of kind
+   * `Task` (RedisCommand.ts). Must call `done` once, synchronously or later.
    */
   readonly prepare: Prepare | undefined
-  /** For a `Write` whose reply needs more than the answer from the log, such as PUBLISH. */
+  /** Writes the reply to a `Write` such as PUBLISH, for which the entry's result is not enough. */
   readonly writeReply: WriteLoggedReply | undefined
   /** For a `Read`: its read mode, if it differs from that of the connection. */
   readonly reads: ReadMode | undefined
   /**
-   * Whether an earlier CLIENT CACHING still applies to the next request. True for CLIENT commands,
-   * and for MULTI and the commands queued after it.
+   * Whether a preceding CLIENT CACHING stays in effect after this request. True for CLIENT
+   * commands, for MULTI, and for the commands queued after MULTI.
    */
   keepsCaching: boolean
   /**
@@ -131,7 +130,7 @@ export const make = (command: Runnable, words: Words): Request => {
   }
 }
 
-/** Returns how to reply to a write; undefined if the reply is only the answer from the log. */
+/** Returns `Request.writeReply`. Undefined if the log entry's result is the whole reply. */
 const writeReplyOf = (
   { countsReceivers, replied }: Write,
   words: Words
@@ -181,6 +180,6 @@ export const usageOf = (
   return { argumentBytes, freeBytes, queryBytes }
 }
 
-/** Whether writing the reply runs a command without the flag `fast`, which may take long. */
+/** Whether the reply may take long: it has to run a command that lacks the flag `fast`. */
 export const isSlow = ({ command, run }: Request): boolean =>
   run !== undefined && command?.flags.includes("fast") === false

@@ -68,7 +68,7 @@ export class ClientCaching {
   #waiting: Array<Batch> = []
   /** Whether the connection is already scheduled to write the waiting batches. */
   #isPushed = false
-  /** Log index of the client's last command whose reply was written. */
+  /** Log index of the last command that this client was sent a reply to. */
   #repliedIndex = 0
 
   constructor(client: Client) {

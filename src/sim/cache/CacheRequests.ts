@@ -84,8 +84,8 @@ const persist: Make = (_, draw) => write("persist", anyKey(draw))
 const timeLeft: Make = (_, draw) => write("pttl", anyKey(draw))
 
 /**
- * For CAS and WATCH, clients guess a key's revision: a random number below this limit. Early in a
- * run, some guesses are right. Later only 0 can be right, which stands for an absent key.
+ * Upper limit of the random revisions that clients guess for CAS and WATCH. Early in a run, some
+ * guesses are right. Later, only the guess 0 (an absent key) can be right.
  */
 const GUESSES = 50
 
@@ -95,7 +95,7 @@ const compareAndSet: Make = (id, draw) => {
   return write("cas", key, String(isNew ? 0 : draw(GUESSES)), valueOf(`v${id}`, draw))
 }
 
-/** Increments a field, reads the TTL that the previous such request set, and sets a new TTL. */
+/** Increments a hash field, reads the field's TTL, and sets a new TTL. */
 const countInField = (id: number): ReadonlyArray<Command.Words> => [
   Command.words("hincrby", "h1", "n1", String(id)),
   Command.words("hpttl", "h1", "fields", "1", "n1"),

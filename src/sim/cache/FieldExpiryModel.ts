@@ -96,8 +96,8 @@ export const removeExpired = (state: State, revision: number): void => {
     )
     told.push(`hexpired ${key}`)
     entries.set(key, { ...entry, value, fieldDues, revision })
-    // Do not use `remove`: it would also end the claim of the key (the lease of the process that
-    // computes its value), as if a client had deleted the key.
+    // Do not use `remove`: it would also end the key's claim, as a client's DEL does. A claim is
+    // the lease of the process that computes the key's value.
     if (value.size === 0 && entries.delete(key)) told.push(`del ${key}`)
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Chooses the healthy majority: the nodes that have no more faults in the liveness phase
- * (Liveness.ts). Isolates all other nodes from it.
+ * Chooses the healthy majority: the nodes that are free of faults in the last phase of a run, which
+ * checks liveness (Liveness.ts). Cuts these nodes off from all other nodes.
  */
 import type { World } from "../engine/World.js"
 import type { Link, Scenario } from "../faults/Scenario.js"
@@ -17,10 +17,12 @@ export interface PossibleVoters {
 }
 
 /**
- * Chooses a random majority of the nodes whose disks are not damaged. In half of the runs it is as
- * small as possible. In half of the runs it excludes the current leader, if possible. In half of
- * the runs it prefers nodes that have a fault now, because these have to recover. Returns undefined
- * if the nodes with undamaged disks are not a majority.
+ * Chooses a random majority that contains only nodes with undamaged disks. Returns undefined if
+ * there is none. Each of these rules applies in half of the runs:
+ *
+ * - Choose as few nodes as possible.
+ * - Leave out the current leader, if possible.
+ * - Prefer the `faulty` nodes, so that they have to recover.
  */
 export const choose = (
   { chooser, scenario }: World,
@@ -50,10 +52,9 @@ export const choose = (
 }
 
 /**
- * Returns the links to cut between the healthy majority and the other nodes. Each other node loses
- * all its links to the majority, all its links from the majority, or both. Cutting only some links
- * in each direction would not be enough: a node that could still send to some nodes of the majority
- * and receive from them might remain their leader forever.
+ * Returns the links to cut between the healthy majority and the other nodes. Afterwards, a node
+ * outside the majority cannot send to it, cannot receive from it, or can do neither. If such a node
+ * kept some links in both directions, it might remain the leader forever.
  */
 export const permanentCuts = (
   { chooser, scenario }: World,

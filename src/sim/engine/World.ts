@@ -16,10 +16,7 @@ import { Timeline } from "./Timeline.js"
 /** Minimum number of messages without progress before a livelock is reported. */
 const IDLE_MESSAGES = 3_000
 
-/**
- * A livelock is reported if the number of messages without progress exceeds the expected number of
- * heartbeats and their responses by this factor.
- */
+/** Livelock threshold: messages without progress, as a multiple of the normal heartbeat traffic. */
 const IDLE_FACTOR = 6
 
 export class World {
@@ -29,10 +26,7 @@ export class World {
   readonly tasks: ReadyTasks
   readonly recorder: Recorder
   readonly marks = new Marks()
-  /**
-   * The last committed command and the highest term with a leader. The checks in sim/oracles update
-   * them.
-   */
+  /** Index of the last committed command, and highest term with a leader. Set by Oracles.ts. */
   readonly known: Known = { index: 0, term: 0 }
   #violation: Violation | undefined
   #progressMicros = 0

@@ -34,8 +34,7 @@ export const make: Effect.Effect<DeliveryQueue, never, Scope.Scope> = Effect.gen
 
   const deliverDue = (nowMillis: number): void => {
     const notDue = waiting.findIndex((delivery) => isAfter(delivery, nowMillis))
-    // Remove all due deliveries before the first call: deliveries that are added by a call wait for
-    // the next `deliverDue`.
+    // Remove all due deliveries first. If `deliver` adds one, it waits for the next `deliverDue`.
     const due = waiting.splice(0, notDue === -1 ? waiting.length : notDue)
     for (const { deliver } of due) deliver()
   }

@@ -4,9 +4,7 @@
  */
 
 export class ReplayedMessages<A> {
-  /**
-   * By link: the number of `Echo` faults in progress, and the messages that arrived during them.
-   */
+  /** By link: the number of `Echo` faults in progress. */
   readonly #recording: Uint8Array
   readonly #recorded: ReadonlyArray<Array<A>>
   readonly #limit: number

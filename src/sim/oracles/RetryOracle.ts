@@ -46,9 +46,9 @@ export class RetryOracle {
   }
 
   /**
-   * Checks, before a tick, that a refused write was retried. A tick begins a batch of inputs
-   * (node/Loop.ts), so the previous batch, which had to retry, is complete. Exception: a leader
-   * proposes nothing while it writes to its disk or transfers its leadership.
+   * Checks that a refused write was retried by the end of a batch of inputs (node/Loop.ts). Runs
+   * before each tick, because a tick begins the next batch. No retry is required while the leader
+   * writes to its disk or transfers its leadership.
    */
   #checkWrites({ config: { id }, now, transfer, writes }: State): void {
     if (this.#refusedAt === undefined || now === this.#refusedAt) return
@@ -67,7 +67,7 @@ export class RetryOracle {
       const earlier = before.progress[peer]?.stream
       const isHeartbeatResponse = event._tag === "Receive" && event.from === peer &&
         event.message._tag === "HeartbeatResponse" && event.message.term === term
-      // A heartbeat response alone is no progress, whatever the leader records.
+      // A heartbeat response does not advance a running transfer, even if it changes `stream`.
       const hasChanged = isHeartbeatResponse ? earlier === undefined : earlier !== stream
       if (hasChanged || actions.some((each) => each._tag === "SendChunk" && each.to === peer)) {
         this.#transferChangedAt.set(peer, now)

@@ -97,17 +97,17 @@ export const simplifications = (scenario: Scenario): ReadonlyArray<Edit> => {
 }
 
 /**
- * Up to four scenarios that are cut off at the violation. The first omits the later requests, the
- * later faults and the time that remains until the liveness check. Each other scenario omits only
- * one of these three.
+ * Returns up to four scenarios that are cut off at the violation. Three things can be cut: later
+ * requests, later faults, and the time until the liveness check. The first scenario cuts all three.
+ * The other scenarios cut one each.
  */
 export const truncations = (
   scenario: Scenario,
   { atMicros }: Violation
 ): ReadonlyArray<Scenario> => {
   const { faults, granularityMicros, operations, safetyMicros, windowMicros } = scenario
-  // Keep the events up to `windowMicros` after the violation. The simulator chooses its next event
-  // among all events in such a window (engine/Timeline.ts). Removing one could change the choice.
+  // Keep the events up to `windowMicros` after the violation. They are candidates when the
+  // simulator chooses its next event (engine/Timeline.ts), so they can affect the violation.
   const lastMicros = Math.min(safetyMicros, atMicros + windowMicros + granularityMicros)
   const isInTime = (each: { readonly atMicros: number }): boolean => each.atMicros <= lastMicros
   const operationsCut = { operations: operations.filter(isInTime) }
@@ -200,8 +200,8 @@ const renumbered = (
 }
 
 /**
- * Whether fewer than half of the members have disks that lose synced data. Only then must the
- * cluster survive the faults. Removing nodes from a scenario can change the result.
+ * Whether the cluster must survive the faults. It must if fewer than half of the members have disks
+ * that lose synced data. Removing nodes can make a scenario unsurvivable.
  */
 export const isSurvivable = ({ faults, nodes, spares }: Scenario): boolean => {
   const members = nodes - spares

@@ -15,7 +15,7 @@ import type { StoryEvent } from "./StoryEvents.js"
 import * as StoryEvents from "./StoryEvents.js"
 
 /**
- * Maximum number of lines of a story, which is the text that `describe` returns.
+ * Maximum number of lines that `describe` returns.
  *
  * ```ts
  * const lines = Story.describe(Simulation.simulate({ seed: 7 })).split("\n")
@@ -25,7 +25,7 @@ import * as StoryEvents from "./StoryEvents.js"
 export const LINES_LIMIT = 60
 
 /**
- * Maximum length of a line of a story, which is the text that `describe` returns, in characters.
+ * Maximum number of characters in each line that `describe` returns.
  *
  * ```ts
  * const rule = "-".repeat(Story.COLUMNS_LIMIT)
@@ -33,18 +33,15 @@ export const LINES_LIMIT = 60
  */
 export const COLUMNS_LIMIT = 100
 
-/**
- * Maximum length of a violation's message, in characters. The message of an unexpected error
- * includes a stack trace.
- */
+/** Maximum length of a violation's message, in characters. Cuts off long stack traces. */
 const MESSAGE_LIMIT = 500
 /** Maximum length of the description of one event, in characters. */
 const EVENT_LIMIT = 180
 /** Maximum number of nodes whose state is described. */
 const NODES_LIMIT = 12
 /**
- * Percentage of the lines for events that is reserved for the last events. The other lines show the
- * most important of the earlier events.
+ * Percentage of a story's event lines that show the last events of the run. The remaining lines
+ * show the most important earlier events.
  */
 const LAST_PERCENT = 50
 
@@ -167,13 +164,13 @@ const wrap = (text: string, first: string, indent: string): ReadonlyArray<string
  * ```
  */
 export const invariants: Readonly<Record<string, string>> = {
-  "abdication": "a leader that cannot write or reach a majority soon steps down",
+  "abdication": "a leader soon steps down if it cannot reach a majority or write to its disk",
   "answered-in-time": "a running node answers every request in time",
   "answered-once": "every request is answered, and only once",
   "applied-in-order": "every replica applies what is committed, in the order of the log",
   "change-true": "a membership change that is reported as done is committed",
   "bounded": "an idle node keeps no data of finished requests",
-  "changes-complete": "a copy of the store that applies all reported changes equals the store",
+  "changes-complete": "applying all reported changes to a copy of the store reproduces the store",
   "compacted-is-covered":
     "a node removes only committed log entries that its own durable snapshot covers",
   "convergence": "replicas that have applied the same log hold the same state",
@@ -184,7 +181,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "exactly-once": "a command takes effect at most once",
   "learners-first": "a learner becomes a voter only after it has stored the entry that added it",
   "growing-tokens": "the fencing token of a lease is higher than all before it",
-  "invalidation-wins": "no program gets a value that was computed before the value was invalidated",
+  "invalidation-wins": "after a key is invalidated, no program gets a value computed earlier",
   "last-configuration": "a node uses the last configuration in its log",
   "leader-completeness": "a leader holds everything that was committed before its term",
   "linearizable": "every answer is the one that a single, unreplicated machine could have given",
@@ -197,18 +194,18 @@ export const invariants: Readonly<Record<string, string>> = {
   "never-back": "a node's term, vote, commit index and applied index never go back",
   "no-defect": "no unexpected error stops a node",
   "one-change-at-a-time":
-    "a leader changes members only once it has committed in its term and no change is uncommitted",
+    "before it changes members, a leader commits any earlier change and an entry of its own term",
   "one-commit-per-index": "no two nodes commit different entries at one index",
   "one-leader-per-term": "a term has at most one leader",
   "one-vote-per-term": "a node votes for at most one candidate in a term",
   "recent-read": "a read sees everything that was committed before it was invoked",
   "sound-belief":
-    "a node is never wrong about which of its entries are durable, or match the leader's log",
+    "if a node considers an entry durable, or equal to the leader's entry, then it is",
   "new-read-ids": "a process does not reuse the read ids of earlier processes of its node",
   "own-term-commit": "a leader counts replicas only to commit entries of its own term",
   "pipeline-order": "requests of one connection take effect in the order in which they were sent",
   "progress": "a leader's match index covers only entries that the follower holds",
-  "promise-before-durable": "a node sends votes and acknowledgements only when they are durable",
+  "promise-before-durable": "a node sends a vote or acknowledges an entry only after syncing it",
   "proposed-in-turn": "a leader appends the commands of each client session in sequence",
   "right-answers": "the state machine answers as its model does",
   "right-events": "the state machine reports the same events as its model",
