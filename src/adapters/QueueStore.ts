@@ -35,8 +35,8 @@ const Item = Schema.Struct({
 })
 
 /**
- * Interval at which waiting callers poll for an element. If a process dies while it works on an
- * element, its lease ends, but no write wakes the waiting callers.
+ * Interval at which waiting callers poll for an element. Usually a write wakes them. But when a
+ * process dies, its element becomes free without a write to any key.
  */
 const POLL_MILLIS = 5_000
 

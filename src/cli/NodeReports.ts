@@ -32,10 +32,10 @@ export const starting = (
 const RETRY_MILLIS = 100
 
 /**
- * Logs a first line when Redis clients can connect to `url`, and a second line when the node can
- * serve all requests: a linearizable read has succeeded, so a majority follows a leader, and this
- * node is up to date. Scripts that start the nodes of a new cluster one by one wait for the first
- * line, so that line must not depend on other nodes.
+ * Logs two lines. The first says that Redis clients can connect to `url`. This line must not depend
+ * on other nodes, because scripts wait for it before they start the next node. The second says that
+ * the node can serve all requests. It is logged after a successful linearizable read, which proves
+ * that a majority follows a leader and that this node is up to date.
  */
 export const serving = (node: Node["Type"], url: string): Effect.Effect<void> =>
   Effect.gen(function*() {
@@ -48,8 +48,8 @@ export const serving = (node: Node["Type"], url: string): Effect.Effect<void> =>
   })
 
 /**
- * Runs a node until it fails or a signal stops it. Logs the signal before the node shuts down, and
- * afterwards that the node has stopped.
+ * Runs a node until it fails or a signal stops it. On a signal, logs one line before the shutdown
+ * and one after it.
  */
 export const untilStopped = <A, E, R>(run: Effect.Effect<A, E, R>) =>
   Effect.suspend(() => {

@@ -11,7 +11,6 @@ import { Endpoints } from "./Endpoints.js"
 const FIRST_TIMEOUTS = 10
 export const FIRST_MILLIS = 5_000
 
-/** Interval between two warnings. */
 export const INTERVAL_MILLIS = 60_000
 
 const POLL_MILLIS = 1_000

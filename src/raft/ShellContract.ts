@@ -1,9 +1,8 @@
 /**
- * Checks the events that the shell, the code around the core (Action.ts), passes to the core. For
- * example, the shell must not report more entries as applied, or more writes as durable, than the
- * core has requested. `Raft.step` ignores such a report, which would hide the bug in the shell. So
- * tests and the simulator call the `step` of this file, which throws. Production calls `Raft.step`,
- * so the checks cost it nothing.
+ * Checks the events that the Raft core receives from its shell, the code that runs the core
+ * (Action.ts). For example, the shell must not report a write as durable that the core never
+ * requested. `Raft.step` ignores such a report, and so hides the shell's bug. Tests and the
+ * simulator therefore call this file's `step`, which throws. Production skips the checks.
  */
 import type { Action } from "./Action.js"
 import * as EntryId from "./EntryId.js"
@@ -17,7 +16,7 @@ export const step = (state: State, event: Event): readonly [State, ReadonlyArray
   const breach = breachOf(state, event)
   if (breach !== undefined) {
     throw new Error(
-      `Bug in the program that runs the Raft core of ${state.config.id}: ${breach}.`
+      `Bug in the shell, the code that runs the Raft core of ${state.config.id}: ${breach}.`
     )
   }
   return Raft.step(state, event)
@@ -32,14 +31,14 @@ const breachOf = (state: State, event: Event): string | undefined => {
     case "Tick": {
       const least = event.heldUp === true ? 0 : 1
       if (Number.isSafeInteger(event.count) && event.count >= least) return undefined
-      return `it reports that ${event.count} ticks have passed`
+      return `the shell reports that ${event.count} ticks have passed`
     }
     case "Persisted":
       if (Number.isSafeInteger(event.seq) && event.seq <= state.seq) return undefined
-      return `it reports that write ${event.seq} is durable, but the last write is ${state.seq}`
+      return `the shell says write ${event.seq} is durable, but the last write is ${state.seq}`
     case "Applied":
       if (Number.isSafeInteger(event.index) && event.index <= state.applying) return undefined
-      return `it applied entry ${event.index}, but was given only up to entry ${state.applying}`
+      return `the shell applied entry ${event.index}, but got only up to entry ${state.applying}`
     case "SnapshotTaken":
       return unrequested(state, event.snapshot.id)
     case "SnapshotNotTaken":
@@ -47,7 +46,7 @@ const breachOf = (state: State, event: Event): string | undefined => {
     case "ChunkStored": {
       const { offset, snapshot: { sizeBytes }, upTo } = event
       if (offset >= 0 && offset < upTo && upTo <= sizeBytes) return undefined
-      return `it stored bytes ${offset} to ${upTo} of a snapshot of ${sizeBytes} bytes`
+      return `the shell stored bytes ${offset} to ${upTo} of a snapshot of ${sizeBytes} bytes`
     }
     default:
       return undefined
@@ -57,5 +56,5 @@ const breachOf = (state: State, event: Event): string | undefined => {
 const unrequested = ({ snapshots: { taking } }: State, id: Id): string | undefined => {
   if (taking !== undefined && EntryId.equals(taking.id, id)) return undefined
   const requested = taking === undefined ? "none" : `one up to entry ${taking.id.index}`
-  return `it reports on a snapshot up to entry ${id.index}, but the core requested ${requested}`
+  return `the shell reports a snapshot up to entry ${id.index}, but the core requested ${requested}`
 }

@@ -63,8 +63,8 @@ export class Programs {
     const build = provide(node, host.replica!.machine).pipe(
       Scope.extend(scope),
       Effect.map((services) => {
-        // A process provides the cache or a custom state machine. If a program requires the other,
-        // Effect reports that it is missing.
+        // `services` has either the cache or a custom state machine, but the cast claims both. If a
+        // program requires the missing service, Effect reports that at run time.
         this.#services = services as Context.Context<Provided>
         this.#options.running()
       })

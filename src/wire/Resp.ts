@@ -144,8 +144,8 @@ export class Parser {
   }
 
   /**
-   * Reads up to the first argument of a request, or a whole inline command. Returns `undefined` if
-   * reading can continue at once.
+   * Reads a request's argument count (such as `*3`), or a whole inline command. Returns `undefined`
+   * if reading can continue at once.
    */
   private readStart(): Progress | undefined {
     if (this.at === this.end) {

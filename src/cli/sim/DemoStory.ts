@@ -141,7 +141,7 @@ const replicated = (report: Report, end: number): ReadonlyArray<string> => {
   return [`=> all nodes have the same log; by ${since}, all had applied its ${most} entries`]
 }
 
-/** Time of the latest applied entry on any node, in microseconds. Reads the trace up to `end`. */
+/** When a node last applied an entry, in microseconds. Reads the trace up to position `end`. */
 const appliedSince = ({ trace }: Report, end: number): number => {
   const applied = new Map<string, number>()
   let sinceMicros = 0
@@ -183,8 +183,8 @@ const partitioned = (
     `=> ${alone}, cut off, answered ${here === 0 ? "no write and no read" : `${here} requests`}` +
     (waiting.length === 0 ? "" : `; still waiting: ${waiting.join(", ")}`),
     leader === undefined
-      ? "=> the others elected nobody"
-      : `=> the others had a leader ${after(leader)}, and ` +
+      ? "=> the other nodes elected no leader"
+      : `=> the other nodes had a leader ${after(leader)}, and ` +
         (write === undefined ? "acknowledged no write" : `acknowledged a write ${after(write)}`)
   ]
 }

@@ -48,7 +48,6 @@ export class EntryBudget {
   /** Keys of the strings whose first edit was already counted, by the method `expects`. */
   readonly #edited = new Set<Key.Key>()
 
-  /** Starts the budget of the next log entry. */
   begin(featureLevel: number): void {
     this.#featureLevel = featureLevel
     this.#lookedBytes = 0

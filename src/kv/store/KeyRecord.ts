@@ -50,7 +50,6 @@ const ITEM_TTLS_WORDS = 4
 
 const WORD_BYTES = 4
 
-/** Whether this machine stores the low byte of a word first. */
 const IS_LITTLE_ENDIAN = new Uint8Array(new Uint32Array([1]).buffer)[0] === 1
 
 /** Size of the buffers into which short values are copied when they are read. */
@@ -95,14 +94,14 @@ export interface Memory {
 }
 
 /**
- * Reads and writes the record of a key. An object of this class is valid until the next write to
- * the store or, in a frozen view (`Keys.freeze`), until the view ends.
+ * Reads and writes the record of a key. A `KeyRecord` is valid until the next write to the store.
+ * One from a frozen view of the keys (`Keys.freeze`) is valid until the view ends.
  */
 export class KeyRecord {
   readonly ref: Ref
   /**
-   * The current keys or the frozen view to which the record belongs. This reference prevents the
-   * garbage collection of the view, which would end the view and free the record.
+   * The record's owner: the store's keys, or a frozen view of them. If a view is garbage-collected,
+   * its records are freed. This reference prevents that.
    */
   readonly #owner: { readonly memory: Memory }
   readonly #words: Uint32Array

@@ -61,7 +61,7 @@ export class Store {
    * no limit. The leader sets the limit through the log (Eviction.ts).
    */
   limitBytes = 0
-  /** The leases (leases/Leases.ts). A frozen store (`freeze`) has none. */
+  /** The leases of applications (leases/Leases.ts). Empty in a frozen store (`freeze`). */
   leases: Leases
   /**
    * Notified of published messages, of the events of Redis keyspace notifications, and of leases.
@@ -315,19 +315,18 @@ export class Store {
   }
 
   /**
-   * Whether the current log entry has already copied the key's string for an `edit`, so that the
-   * next `edit` modifies this copy in place. False if the copy is shorter than `leastBytes`, or if
-   * a command of another kind has used the string since.
+   * Whether the current log entry has made a copy of the key's string that the next `edit` can
+   * modify in place. The copy must have at least `leastBytes`, and only edits may have used it.
    */
   isEdited(key: Key, leastBytes: number): boolean {
     return this.#edited.ofEntry(key, leastBytes) !== undefined
   }
 
   /**
-   * Called before each command that does not edit strings. Such a command may read the keys among
-   * its arguments, `words`. So the next `edit` of such a key is charged for a new copy of the
-   * string, even if the string was not read. This keeps the cost of a log entry predictable. For a
-   * command without keys, `words` is undefined, and the rule applies to all strings.
+   * Called before each command that does not edit strings. `words` are the command's arguments. The
+   * command may read any key in `words`, so the next `edit` of that key counts as copying the
+   * string again. This keeps the cost of a log entry predictable. If the command has no keys,
+   * `words` is undefined, and all strings are affected.
    */
   endEdits(words: Words | undefined): void {
     this.#edited.endEdits(words)
@@ -443,7 +442,7 @@ export class Store {
     return value.generation === this.#generation ? value : value.copy(this.#generation)
   }
 
-  /** Notifies the listeners when a request for a lease is granted, and when it ends (`isOver`). */
+  /** Makes `leases` notify the listeners whenever a lease request is granted or ends. */
   #watch(leases: Leases): Leases {
     leases.onChange = (request, isOver) => {
       for (const { leased } of this.listeners) leased?.(request, isOver)
@@ -452,8 +451,8 @@ export class Store {
   }
 
   /**
-   * Removes the key, but does not end its claim, the lease for computing its value
-   * (leases/Leases.ts). Returns whether the key existed and had not expired.
+   * Removes the key. Returns whether it existed and had not expired. Does not end a lease for
+   * computing the key's value (a claim, leases/Leases.ts).
    */
   #remove(key: Key, reason: Removal = "Deleted"): boolean {
     const record = this.keys.get(key)

@@ -12,8 +12,8 @@ import * as Steps from "../Step.js"
 import * as Replication from "./Replication.js"
 
 /**
- * If commands arrive at most this many ticks apart, more are expected to follow. The messages that
- * replicate the next commands also carry the commit index. So the index needs no extra message.
+ * Longest gap between commands at which the leader still expects more commands. While it expects
+ * more, a new commit index can wait for the next append, and needs no extra message.
  */
 const FLOWING_TICKS = 1
 
@@ -49,8 +49,8 @@ export const propose = (step: Step, items: ReadonlyArray<ProposeItem>): void => 
   next.proposals = [...next.proposals, { first, refs }]
   if (next.now - next.proposedAt > FLOWING_TICKS) next.urgent = next.log.last
   next.proposedAt = next.now
-  // Start with the last command: `awaitCommit` stores only the highest index for each follower, so
-  // it need not store anything for that follower's earlier commands.
+  // `from` is the follower that forwarded the command. `awaitCommit` keeps the highest index of
+  // each follower. Iterate backwards, so that it updates each follower only once.
   for (let at = refs.length - 1; at >= 0; at--) {
     const { from } = items[at]!
     if (from !== undefined) Replication.awaitCommit(step, from, first + at)

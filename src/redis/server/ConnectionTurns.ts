@@ -1,9 +1,8 @@
 /**
- * Schedules when each client connection processes its requests. In one turn, a connection starts
- * requests and writes replies. It gets a turn as soon as it has work. All connections together have
- * limited time in each iteration of the event loop. So a client that sends a hundred thousand
- * requests at once, or thousands of clients, do not delay other clients or the messages between
- * nodes.
+ * Schedules the work of client connections. A connection with work gets a turn, in which it starts
+ * requests and writes replies. All turns in one event loop iteration share a time limit. So heavy
+ * load, such as a huge pipeline or thousands of clients, does not delay other clients or the
+ * messages between nodes.
  */
 import { performance } from "node:perf_hooks"
 import type { Store } from "../../kv/store/Store.js"
@@ -17,11 +16,10 @@ type Connection = Pick<RedisConnection, "scheduled" | "turn">
 export class ConnectionTurns {
   readonly #store: Pick<Store, "isChanging">
   #ready: Array<Connection> = []
-  /** Whether `#run` is scheduled. */
   #isScheduled = false
   /**
-   * When the time limit of this event loop iteration is reached, by `performance.now`; 0 until
-   * `isOver` is first called in the iteration.
+   * Deadline for this event loop iteration, as a `performance.now` time. It is 0 until the
+   * iteration's first call of `isOver`.
    */
   #endsAtMillis = 0
 
@@ -30,9 +28,8 @@ export class ConnectionTurns {
   }
 
   /**
-   * Whether connections must wait with the rest of their work: the time limit of this event loop
-   * iteration is reached, or a log entry is only partly applied, so that replies could show an
-   * inconsistent store.
+   * Whether connections must pause their work. True when this event loop iteration has reached its
+   * time limit. Also true while a partly applied log entry leaves the store inconsistent.
    */
   isOver(nowMillis: number): boolean {
     if (this.#endsAtMillis === 0) {

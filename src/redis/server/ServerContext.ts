@@ -44,7 +44,7 @@ export interface Shared {
    */
   readonly out: Writer
   readonly turns: ConnectionTurns
-  /** The time slices for requests that may take long. */
+  /** Limits how long slow requests, such as KEYS, run in each event loop iteration. */
   readonly slices: TimeSlices
   readonly closed: (connection: RedisConnection) => void
 }

@@ -83,7 +83,7 @@ const drawSize = weighted([52, [0, 1]], [8, [100, 900]], [4, [2_000, 3_001]])
  */
 const drawFilling = weighted([1, [0x2e, 0x2e]], [1, [0, 0]], [1, [0, 0x2e]])
 
-/** A value that begins with `name`, which must be unique in the run. */
+/** A value that begins with `name`. Each call in a run must pass a different `name`. */
 export const valueOf = (name: string, draw: Draw): Uint8Array => {
   const [least, spread] = drawSize(draw) as [number, number]
   if (least === 0) return Latin1.encode(name)

@@ -29,9 +29,9 @@ export const check = ({ hosts, oracles, world }: Parts, members: ReadonlyArray<n
 }
 
 /**
- * Whether the leader must propose a command of its own within `withinMillis`, such as a `Time`
- * command (`Chore` in service/StateMachine.ts). Always true while an application holds a lease,
- * because this check cannot read the monotonic timer by which leases expire (`Chore.elected`).
+ * Whether the leader must propose a command of its own within `withinMillis`, such as `Time`
+ * (`Chore` in service/StateMachine.ts). Always true while an application holds a lease: leases
+ * expire by a monotonic timer (`Chore.elected`), and this check cannot read that timer.
  */
 export const isDue = ({ clock, replica }: Host, withinMillis: number): boolean => {
   const { chores = [], store } = replica?.machine ?? {}

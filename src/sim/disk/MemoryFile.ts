@@ -9,8 +9,8 @@ export interface File {
   /** The changes that turn `synced` into `content`. */
   pending: Array<Change>
   /**
-   * Number of changes that have been removed from `pending`. A sync needs this number to find the
-   * changes that it covers, because another sync may have removed some of them.
+   * Number of changes removed from the front of `pending` so far. Syncs can overlap, so a sync uses
+   * this number to find out which of its changes are still pending.
    */
   done: number
   /**
@@ -142,9 +142,9 @@ export const failSync = (file: File): void => {
 }
 
 /**
- * Size of a page of a snapshot. Reading a page takes the latency of one read. Simulated snapshots
- * have a few hundred bytes where real ones have gigabytes, so pages are small: loading a snapshot
- * then takes long compared with other operations.
+ * Size of the pages in which a snapshot is read. Each page costs one disk read. Real snapshots have
+ * gigabytes and load slowly. Simulated snapshots have a few hundred bytes, so they need small pages
+ * to load slowly, too.
  */
 const PAGE_BYTES = 128
 const PAGES_LIMIT = 32

@@ -1,8 +1,8 @@
 /**
- * Draws the memory limits of the nodes in a run. In some runs they are so low that keys are evicted
- * or writes are refused. In half of these runs the nodes have different settings, so that another
- * limit and policy apply whenever the leader changes. These choices come from a random generator of
- * their own, so that they do not change the other random choices for a seed.
+ * Chooses random memory limits for the nodes. Low limits cause evictions or refused writes. In half
+ * of the runs with limits, each node has its own limit and eviction policy, so a change of leader
+ * changes both. A separate random generator is used, so that a seed's other random choices are not
+ * affected.
  */
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
 import type { Dice } from "../engine/Dice.js"

@@ -1,9 +1,9 @@
 /**
- * Draws the settings of each process of a node in a run: the version of the program and the
- * election timeout. In many runs the cluster is in the middle of a rolling upgrade, and some nodes
- * are downgraded once. In many runs an operator changes the election timeout node by node, so that
- * leases rely on different timeouts (raft/reads/LeaderLease.ts). These choices come from a random
- * generator of their own, so that they do not change the other random choices for a seed.
+ * Chooses a random program version and election timeout for each start of a node. Many runs
+ * simulate a rolling upgrade, in which some nodes are downgraded once. In many runs the election
+ * timeout changes node by node, so that leader leases rely on different timeouts
+ * (raft/reads/LeaderLease.ts). A separate random generator is used, so that a seed's other random
+ * choices are not affected.
  */
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { Dice } from "../engine/Dice.js"
@@ -15,10 +15,7 @@ const UPGRADES_PER_MILLE = 300
 /** Share of runs in which election timeouts differ. */
 const TIMEOUTS_PER_MILLE = 300
 
-/**
- * Number of successive processes of a node for which settings are drawn. Later processes have the
- * settings of the last one.
- */
+/** Number of starts of a node with their own settings. Later starts reuse the last settings. */
 const STARTS = 3
 
 const { FIRST, NEWEST } = FeatureLevel

@@ -1,7 +1,7 @@
 /**
- * Tracks which nodes a simulated node can send to: its peers, and every other node that has sent it
- * a payload, because a node can answer on the connection of the sender. In the real network this
- * follows from the connections.
+ * Tracks which nodes a simulated node can send to: its peers, and any node from which it has
+ * received a payload. This imitates the real network, where a node can answer on a connection that
+ * the sender has opened.
  */
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { Addresses, Introduction, Receiver } from "../../service/Network.js"

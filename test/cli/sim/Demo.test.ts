@@ -18,7 +18,7 @@ const whole = [
   /n\d is elected: it leads term (\d+)\n/,
   /client 6 is told by n\d: the outcome is not known/,
   /cut off, answered no write and no read; still waiting: incrby visits 2\n/,
-  /the others had a leader after \d+ ms, and acknowledged a write after \d+ ms\n/,
+  /the other nodes had a leader after \d+ ms, and acknowledged a write after \d+ ms\n/,
   /n\d is connected again\n/,
   /n\d drops entr.* of its log, never committed\n/,
   /n\d answers client 9: 3 /,
@@ -65,7 +65,7 @@ describe("raftcache demo", () => {
       at <= cut || at >= healed || event._tag === "Invoked"
     ).slice(0, cut + 8)
     const text = DemoStory.describe({ ...report, trace: lonely }, digests, "")
-    assert.include(text, "=> the others elected nobody")
+    assert.include(text, "=> the other nodes elected no leader")
     assert.notInclude(text, "is elected: it leads term 2")
     const applied = report.trace.findIndex((each) =>
       each._tag === "State" && each.state.applied > 1
