@@ -27,7 +27,7 @@ import { DiskError } from "../service/Disk.js"
 import * as Flock from "./Flock.js"
 import * as SystemError from "./SystemError.js"
 
-/** Maximum length of the path to a Unix socket that all systems accept. */
+/** All systems accept a Unix socket path of up to this length. */
 const PATH_BYTES_MAX = 100
 
 /** Error codes with which file systems refuse sockets. They differ between file systems. */
@@ -131,9 +131,9 @@ const otherSockets = async (
 }
 
 /**
- * Listens on the socket `name`, which is not visible to other processes before it accepts
- * connections. Fails if other processes cannot see the socket or connect to it. This happens in
- * WSL, which turns a socket into an ordinary file.
+ * Listens on a hidden socket, then renames it to `name`, so that other processes can find it. Fails
+ * if the socket cannot be found or connected to. That happens in WSL, which turns a socket into an
+ * ordinary file.
  */
 const openSocket = (folder: string, location: SocketLocation, name: string) =>
   Effect.gen(function*() {

@@ -54,7 +54,6 @@ export interface Parts {
   /** The function that steps the Raft core (`NodeProgram.Options`). */
   readonly step: typeof Raft.step
   readonly snapshots: Pick<SnapshotWorker, "offer" | "take">
-  /** Puts an input into the node's own inbox. */
   readonly offer: (input: Input) => void
   /** The first request id to use. Later ids count up from it. */
   readonly firstRef: Ref
@@ -78,7 +77,7 @@ export class Loop {
    */
   #sentTo: NodeId | undefined
   #sentInTerm = 0
-  /** No writes are sent before this tick. After a refused write, it is the next tick. */
+  /** No writes are sent before this tick. A refusal sets the field to `now + 1`. */
   #writesHeldUntil = 0
   #readsHeldUntil = 0
   #oldestSent: number | undefined

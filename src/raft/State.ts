@@ -65,9 +65,9 @@ export interface Config {
   readonly electionTimeoutTicks: number
   /**
    * For this many ticks after boot, the node grants no vote and starts no election, except in a
-   * leadership transfer. A leader lease may depend on this delay (reads/LeaderLease.ts). The value
-   * is the longest election timeout that an earlier process of this node may have reported to a
-   * leader. At least `electionTimeoutTicks`, which is the default.
+   * leadership transfer. A leader lease may depend on this delay (reads/LeaderLease.ts). Before a
+   * restart, this node may have reported election timeouts to leaders. Pass the longest of those
+   * timeouts. At least `electionTimeoutTicks`, which is the default.
    */
   readonly promisedTicks?: number
   /** At least 1, less than `electionTimeoutTicks`. */
@@ -201,7 +201,7 @@ export interface Transfer {
    */
   readonly ref: Ref | undefined
   readonly to: NodeId
-  /** Term of the leader that transfers leadership. */
+  /** The term in which the transfer began. */
   readonly term: Term
   /** When the leader abandons the transfer, in ticks. */
   readonly deadlineAt: number
@@ -224,10 +224,9 @@ export interface PendingChange {
 }
 
 /**
- * A period in which the leader checks whether the learners have caught up (thesis 4.2.1). `last`
- * and `round` are the index of the leader's last entry and its heartbeat round when the period
- * began. Before the period ends, each learner must hold the entry at `last` and answer a later
- * round.
+ * A period in which the leader checks whether the learners have caught up (thesis 4.2.1). A learner
+ * has caught up if, within the period, it holds the entry at `last` and answers a heartbeat round
+ * after `round`. Both fields are the leader's values at the start of the period.
  *
  * ```ts
  * const period: State.CatchingUp | undefined = state.catchingUp
@@ -265,7 +264,7 @@ export interface Parting {
 export interface Rejoining {
   /**
    * A leader's term and last index; undefined until a leader has reported them. The node has
-   * recovered once it holds that leader's log up to `goal.index`, during the same term.
+   * recovered once it holds that leader's log up to `goal.index` and is still in `goal.term`.
    */
   readonly goal: EntryId | undefined
 }
@@ -365,7 +364,7 @@ export interface State {
    */
   readonly urgent: Index
   readonly heartbeatDueAt: number
-  /** Number of the last heartbeat round. It keeps growing when the term changes. */
+  /** Number of the last heartbeat round. A new term does not reset the number. */
   readonly round: number
   /** Heartbeat rounds that a majority has not answered yet, oldest first. */
   readonly rounds: ReadonlyArray<SentRound>
@@ -376,8 +375,8 @@ export interface State {
   readonly parting: Readonly<Record<NodeId, Parting>>
 
   /**
-   * The leadership transfer that this node has started as the leader. Kept after it has stepped
-   * down, until the next leader is known or the transfer has timed out.
+   * The leadership transfer that this node has started as the leader. The field stays set after the
+   * node steps down, until the next leader is known or the transfer times out.
    */
   readonly transfer: Transfer | undefined
 
@@ -426,9 +425,9 @@ export const nothing: Recovered = { hardState: { term: 0, vote: undefined }, ent
 
 /**
  * The initial state of a node. All recovered entries are durable, but those after the snapshot may
- * not be committed. The node learns the commit index from a leader (thesis 3.8: commit index and
- * applied state are volatile). The recovered term is at least the term of the last entry, because
- * no entry is written to disk before its term.
+ * be uncommitted. The node learns the commit index from a leader (thesis 3.8: commit index and
+ * applied state are volatile). The recovered term is at least the term of the last entry, because a
+ * node stores a new term no later than the entries of that term.
  *
  * ```ts
  * const first = Raft.boot(config, State.nothing)

@@ -1,14 +1,14 @@
 /**
- * The frame around a record of the write-ahead log, and the rule that distinguishes a torn write,
- * which a crash interrupted, from damage by the disk.
+ * The frame around a record of the write-ahead log, and the rule that distinguishes disk damage
+ * from a torn write (a write that a crash interrupted).
  *
- * One write is one frame, and the next write begins only after the previous one is durable.
- * Anything that follows a bad frame, even if it is only the header of the next one, proves that the
- * bad frame was durable once and has been damaged since. Only the last frame of the last segment
- * can be a torn write. In a torn write, the disk sectors that were written are correct, and the
- * others are missing: the file is too short, or they read as zeros. To recognize this, the header
- * stores how many sectors of the original body contain only zeros. The header also has its own
- * checksum, so that the body length in it can be trusted.
+ * One write is one frame. If every write is synced, a write begins only after the previous one is
+ * durable. Then even a header after a bad frame proves that the bad frame was durable once and has
+ * been damaged since. So only the last frame of the last segment can be torn. In a torn write, the
+ * written disk sectors are correct. Unwritten sectors read as zeros, or lie beyond the end of the
+ * file. To detect unwritten sectors, the header stores how many sectors of the original body
+ * contain only zeros. The header also has its own checksum, so that the body length in it can be
+ * trusted.
  *
  *   header or body too short, or more zero sectors than stored:  torn, never acknowledged
  *   complete, all sectors written, but the checksum is wrong:    damaged
@@ -224,9 +224,8 @@ const headerChecksum = (frame: Uint8Array, segmentSalt: number, offset: number):
   crc32(frame.subarray(0, HEADER_CHECKSUM_AT), (segmentSalt + offset) >>> 0)
 
 /**
- * Counts the sectors of the file that contain only zeros, in the range of `bytes` from `from` up to
- * but not including `to`. `bytes` start at `offset` of the file. If only a part of a sector is in
- * the range, only that part must be zero.
+ * Counts the all-zero disk sectors in `bytes[from, to)`. `offset` is the position of `bytes[0]` in
+ * the file. Of a sector that is partly in the range, only that part is checked.
  */
 const zeroSectors = (bytes: Uint8Array, from: number, to: number, offset: number): number => {
   let count = 0

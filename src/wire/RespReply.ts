@@ -1,8 +1,7 @@
 /**
- * Writes replies in the Redis protocol, in the version that the client has chosen, one after the
- * other into a buffer that is reused. Texts are written as one byte per character; in status and
- * error replies they must not contain line breaks. Long values are not copied, because they are
- * never modified.
+ * Writes replies into a reusable buffer, in RESP2 or RESP3 as the client has chosen. Each character
+ * of a text becomes one byte. Status and error replies must not contain line breaks. Long values
+ * are not copied, because they are never modified.
  */
 import type { Integer } from "../kv/bytes/Integer.js"
 import * as Latin1 from "../kv/bytes/Latin1.js"
@@ -38,13 +37,15 @@ const GREATER = 0x3e
 export class Writer implements Reply {
   /** The protocol version of the replies that follow. */
   protocol: Protocol = 2
-  /** Number of error replies written. */
   errors = 0
   private buffer = new Uint8Array(INITIAL_BYTES)
   /** Start and end of the section of `buffer` that is still being written. */
   private start = 0
   private end = 0
-  /** The output before that section, in order: earlier sections of `buffer`, and long values. */
+  /**
+   * The output that precedes `buffer[start]`, in order: earlier sections of `buffer`, and long
+   * values.
+   */
   private parts: Array<Uint8Array> = []
   private partsBytes = 0
 

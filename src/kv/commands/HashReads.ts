@@ -128,8 +128,8 @@ const replyAll = (hash: Hash, selection: Selection, context: Context): Steps.Ste
 }
 
 /**
- * Replies with the selected names or values if they fit into one reply, otherwise with an error.
- * Called only for a hash that is too long to be returned as a whole.
+ * For a hash that exceeds the size limit of a reply. Its names alone, or its values alone, may
+ * still fit. Replies with the selection if it fits, otherwise with an error.
  */
 function* replyIfShort(frozen: Hash, selection: Selection, { reply, store }: Context): Steps.Steps {
   const { repliedBytes } = store.limits

@@ -1,6 +1,6 @@
 /**
- * The leases in a snapshot of the store (store/StoreSnapshot.ts): one part for each process, then
- * one for each request.
+ * Encodes applications' leases for a snapshot (store/StoreSnapshot.ts): one part for each process
+ * that uses leases, then one part for each request for a lease.
  */
 import * as Fields from "../bytes/Fields.js"
 import { LEASE, PROCESS } from "../store/SnapshotKind.js"
@@ -16,8 +16,7 @@ export const encode = (row: Row): Uint8Array => {
 }
 
 /**
- * Loads the part of a snapshot that is in `bytes` from `from` up to but not including `to`. Returns
- * false if the part does not belong to the leases.
+ * Loads the snapshot part in `bytes[from, to)`. Returns false if the part is not about leases.
  */
 export const load = (leases: Leases, bytes: Uint8Array, from: number, to: number): boolean => {
   const kind = bytes[from]

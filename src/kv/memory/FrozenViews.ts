@@ -12,8 +12,8 @@ export interface View {
    */
   readonly upTo: number
   /**
-   * The view no longer shows keys whose place (the hash of the name) is less than this. A reader
-   * that goes through the keys in order, such as a snapshot, raises it as it advances.
+   * The view no longer shows keys whose place (the hash of the name) is less than `from`. A reader
+   * that visits the keys in this order, such as a snapshot writer, keeps raising `from`.
    */
   from: number
   /**

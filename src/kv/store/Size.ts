@@ -8,7 +8,6 @@ import * as Levels from "../Levels.js"
 export interface Account {
   /** Memory for each key, besides the bytes of its name and its value. */
   readonly keyBytes: number
-  /** Memory for the TTL of a key. */
   readonly ttlBytes: number
   /** Memory for each string value, besides its bytes. */
   readonly stringBytes: number

@@ -30,8 +30,8 @@ export const probe = (
     const connection = TcpConnection.open(socket, timeLimits, {
       payload: (payload) => {
         const answer = Handshake.examineAnswer(payload, peer, { self })
-        // Count a refusal as an answer: a node that refuses this one is running, and may be a
-        // member that accepts other nodes.
+        // Count a refusal as an answer: the peer is running, and may be a member that accepts other
+        // nodes.
         const isRunning = answer._tag === "Accepted" || answer.reason === "RefusedByPeer"
         resume(Effect.succeed(isRunning ? undefined : answer.message))
         connection.close("Stopped", "the probe is complete")

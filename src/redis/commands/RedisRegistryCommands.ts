@@ -29,7 +29,7 @@ const find = (name: string, all: All): RedisCommand | undefined => {
 const everyName = (all: All): ReadonlyArray<RedisCommand> =>
   all().flatMap((command) => [command, ...(command.subcommands ?? [])])
 
-/** The command or subcommand of a complete request. */
+/** The command or subcommand that `words` call, as in `GET key`. */
 const commandOf = (words: Words, all: All): Description | undefined => {
   const command = find(textOf(words[0]!), all)
   if (command?.subcommands === undefined || words.length === 1) return command
@@ -41,7 +41,7 @@ interface KeyAccess {
   readonly access: ReadonlyArray<string>
 }
 
-/** The keys of a complete request and how each is accessed, or the error to reply. */
+/** The keys in a request such as `GET key` and how each is accessed, or an error reply. */
 const keysOf = (words: Words, all: All): ReadonlyArray<KeyAccess> | string => {
   const command = commandOf(words, all)
   if (command === undefined) return "ERR Invalid command specified"

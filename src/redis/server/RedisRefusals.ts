@@ -20,8 +20,8 @@ export const REFUSALS: Readonly<Record<Refused["reason"], string>> = {
   NoLeader:
     "CLUSTERDOWN No Raft leader: an election is under way, or no majority of the members can be " +
     "reached. Nothing was read or written. Try again. If this persists, start the stopped members",
-  Overloaded: "TRYAGAIN Too many requests are waiting: this one was not executed; " +
-    "try again, with fewer at once",
+  Overloaded: "TRYAGAIN Too many requests are waiting. The command was not executed. " +
+    "Try again with fewer concurrent requests",
   Behind: "TRYAGAIN This node is behind the others and has not caught up in time: nothing was " +
     "read; ask another member",
   Stopping: "CLUSTERDOWN This node is stopping: the command was not executed; ask another member"

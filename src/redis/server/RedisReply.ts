@@ -1,7 +1,7 @@
 /**
- * Writes the reply to a request once its outcome is known: the answer that a write has produced
- * when it was applied, the output of a command that runs now, an error, or nothing if the client
- * has disabled replies (CLIENT REPLY).
+ * Writes the reply to a request once its outcome is known. The reply is the result of an applied
+ * write, the output of a command that is executed here, or an error. A client that has disabled
+ * replies (CLIENT REPLY) gets nothing.
  */
 import type { Steps } from "../../kv/replies/Steps.js"
 import type { Writer } from "../../wire/RespReply.js"

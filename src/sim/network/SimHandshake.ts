@@ -89,7 +89,7 @@ export class SimHandshake {
     if (waiting.push(message) > WAITING_LIMIT) this.#transport.lose(waiting.shift()!)
   }
 
-  /** Starts a handshake before there is a message to deliver, unless it has begun already. */
+  /** Starts a handshake without waiting for a message. Does nothing if one was started already. */
   dial(one: Party, other: Party): void {
     if (!other[1].handshakes.has(one[1])) this.#start(one, other, [])
   }
