@@ -119,9 +119,9 @@ export type Frame =
   | { readonly _tag: "Damaged"; readonly why: string }
 
 /**
- * Reads the frame at `offset` of a segment; the body is a view. A torn write is possible only in
- * the last segment, because a segment is begun only after everything before it is durable. So the
- * caller must treat `Torn` as damage in all other segments.
+ * Reads the frame at `offset` of a segment, without copying the body. A torn write is possible only
+ * in the last segment, because a new segment starts only after all earlier segments are durable. So
+ * the caller must treat `Torn` as damage in all other segments.
  */
 export const read = (segment: Uint8Array, segmentSalt: number, offset: number): Frame => {
   if (segment.length - offset < HEADER_BYTES) return { _tag: "Torn" }
