@@ -43,7 +43,7 @@ export interface CollectionOptions<A> {
   readonly ttl?: Duration.DurationInput | undefined
   /** Version of the schema, a whole number. Default 1. */
   readonly version?: number | undefined
-  /** The schemas of earlier versions, by version. They convert earlier values to and from `A`. */
+  /** The schema of each earlier version. Each schema must decode to the current type `A`. */
   readonly older?: { readonly [version: number]: SchemaOf<A> } | undefined
   /**
    * The version in which values are written. As long as some processes do not know the newest
@@ -85,7 +85,7 @@ export interface Collection<A> {
   readonly setMany: (
     entries: Iterable<readonly [key: string, value: A, options?: WriteOptions]>
   ) => Effect.Effect<Revision, WriteError, RaftCache>
-  /** Deletes a key. Returns whether it existed. */
+  /** Returns whether the key existed. */
   readonly delete: (key: string) => Effect.Effect<boolean, WriteError, RaftCache>
   /**
    * Returns the value and sets its TTL to `ttl`, by default to the TTL of the collection. If
@@ -114,8 +114,8 @@ export interface Collection<A> {
     options?: Partial<GetOrSet.GetOrSetOptions<A>>
   ) => Effect.Effect<A, E | WriteError, Exclude<R, Scope.Scope> | RaftCache>
   /**
-   * Returns the keys that begin with `prefix`, by default all, with their values, in no order. It
-   * looks at every key of the cache, as `Keys.withPrefix` does.
+   * Returns the collection's keys and values, unordered. With `prefix`, returns only keys that
+   * begin with it. Scans the whole cache, as `Keys.withPrefix` does.
    */
   readonly entries: (
     prefix?: string
@@ -134,7 +134,7 @@ export interface Collection<A> {
 
 const FIRST = 1
 
-/** A stored value of any version but the first: the version, and the JSON text. */
+/** Matches a stored value of version 2 or higher: `<version>;<JSON>`. */
 const VERSIONED = /^(\d+);([^]*)$/
 
 interface Codec<A> {

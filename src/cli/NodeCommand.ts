@@ -141,11 +141,11 @@ const clusterOptionsOf = (
   const usage = (message: string) => Either.left(new Flags.UsageError({ message }))
   if (Option.isNone(join)) {
     if (Option.isNone(peers)) {
-      return usage("--peers is missing: a node needs it to begin a cluster, or --join to join one")
+      return usage("--peers is missing: a node needs either --peers (new cluster) or --join")
     }
     const hasJoinFlags = Option.isSome(listen) || Option.isSome(replaces)
     return hasJoinFlags
-      ? usage("--listen and --replaces are for --join: --peers already contains the node's address")
+      ? usage("--listen and --replaces are for --join only. With --peers, omit them")
       : Either.right({ peers: peers.value })
   }
   if (Option.isSome(peers)) {

@@ -1,6 +1,6 @@
 /**
- * Decodes text files as users save them: UTF-8, with or without a byte-order mark, or UTF-16, which
- * ">" in PowerShell and "Unicode" in Notepad produce.
+ * Decodes a text file in UTF-8 or UTF-16, with or without a byte-order mark. UTF-16 is common on
+ * Windows: PowerShell writes it with `>`, and Notepad calls it "Unicode".
  */
 
 export const decode = (bytes: Uint8Array): string =>

@@ -118,9 +118,9 @@ function* refusalOf(entry: Entry, calls: Command.Calls): Steps.StepsTo<string | 
 }
 
 /**
- * Returns the command that a request names. A command that needs a higher feature level than the
- * cluster's counts as unknown. Nodes with an older version do not know it, and all replicas must
- * behave alike.
+ * Looks up the command of a request. Returns undefined if the command is unknown or needs a higher
+ * feature level than the cluster has. Older nodes may not know such a command, so no replica may
+ * execute it.
  */
 const find = ({ featureLevel }: Entry, words: Command.Words): DataCommand | undefined => {
   const command = CommandTable.find(words)
@@ -133,10 +133,7 @@ const findWellFormed = (entry: Entry, words: Command.Words): DataCommand | undef
   return command !== undefined && fits(command.arity, words) ? command : undefined
 }
 
-/**
- * Whether the command is refused while the store is above its memory limit, because it may need
- * more memory.
- */
+/** Whether the command may need more memory. A full store refuses such commands. */
 const needsMemory = (command: DataCommand | undefined): boolean =>
   command?.flags.includes("denyoom") === true
 
@@ -161,10 +158,10 @@ const run = (entry: Entry, words: Command.Words, at?: number): Steps.Steps | voi
     return bytes > store.limits.copiedAtOnceBytes ? Steps.andRest(steps) : steps
   }
   const draw = placeOf(at === undefined ? String(index) : `${index} ${at}`)
-  // Execute the read on every replica, even where no client waits for the reply. A read can affect
-  // later writes: after a long read (`Store.freeze`), the next SETBIT or similar edit copies its
-  // string again. The edit is refused if this log entry has then copied too much
-  // (commands/EntryBudget.ts), and all replicas must refuse the same writes.
+  // Execute the read on every replica, even where no client waits for the reply. All replicas must
+  // refuse the same writes, and a read can cause a refusal: reading a long string freezes it
+  // (`Store.freeze`), so the next edit, such as SETBIT, must copy the string. That edit is refused
+  // if it exceeds the log entry's limit on copied bytes (commands/EntryBudget.ts).
   return read(command, words, bytes, { ...context, draw }, writer)
 }
 

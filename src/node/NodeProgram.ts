@@ -55,8 +55,8 @@ export interface Options {
   /** Highest feature level that this node supports. Default `FeatureLevel.NEWEST`. */
   readonly featureLevel?: number
   /**
-   * When the members sync their logs to disk. While this node leads, it sets this mode for all
-   * members. If the option is omitted, the cluster keeps its mode. A new cluster has `always`.
+   * The mode for syncing the Raft log to disk. While this node leads, it sets this mode for all
+   * members. If omitted, the cluster keeps its mode. A new cluster starts with `always`.
    */
   readonly sync?: SyncMode
   /**
@@ -83,7 +83,7 @@ export const STOP_GRACE_MILLIS = 2_000
  */
 const REFS_PER_START = 2 ** 32
 
-/** Number of different seeds for the random election timeouts of the Raft core. */
+/** Number of different seeds for the random election timeouts. */
 const SEEDS = 2 ** 31
 
 const bootState = (
@@ -212,8 +212,8 @@ const higherLevel = (
   return inForce <= highest ? undefined : new StorageError({
     reason: "Version",
     message: `The log of ${id} is at feature level ${inForce}, and this node supports level ` +
-      `${highest} at most. A level is never lowered. Start the node with a version that ` +
-      `supports level ${inForce}, and without --feature-level.`
+      `${highest} at most. The level cannot be lowered. Run a raftcache version that ` +
+      `supports level ${inForce}, and omit --feature-level.`
   })
 }
 

@@ -15,8 +15,8 @@ import type { NodeId } from "./Event.js"
 import * as FeatureLevel from "./FeatureLevel.js"
 
 /**
- * The members of the cluster and the settings that they share, from one log entry on until the next
- * configuration.
+ * The members of the cluster and the settings that they share. A configuration applies from its log
+ * entry until the next configuration entry.
  *
  * ```ts
  * const { voters }: Configuration.Configuration = state.configuration
@@ -289,8 +289,8 @@ export const sizeBytes = (self: Configuration): number => {
 /** Size of the length prefix of a string. */
 const LENGTH_BYTES = 4
 
-/** Encoded size of the feature level and its marker (wire/ConfigurationRecord.ts). */
+/** Encoded size of the feature level setting (wire/ConfigurationRecord.ts). */
 const FEATURE_LEVEL_BYTES = 8
 
-/** Size of the marker for `everysec`. */
+/** Encoded size of the `everysec` setting. */
 const SYNC_BYTES = 4

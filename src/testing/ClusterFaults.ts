@@ -22,7 +22,7 @@ export class ClusterFaults {
   #seeded: SeededFaults | undefined
   /** Functions that each end one partition. */
   #partitions: Array<() => void> = []
-  /** By node: functions that end the faults that keep its process down. */
+  /** For each node that is down: the functions to call so that it starts again. */
   readonly #downs = new Map<number, Array<() => void>>()
 
   constructor(world: World, network: SimNetwork, hosts: ReadonlyArray<Host>, oracles: Oracles) {

@@ -102,7 +102,7 @@ class Narrator {
       }
       case "Invoked":
         this.#requests.set(event.operation, event)
-        // Leave out the request of a read: the line of a successful reply also shows the request.
+        // Print no line when a read starts. If the read succeeds, its reply line shows the request.
         return this.#reads.has(event.operation) ? [] : [[requestText(event)]]
       case "Answered":
         return [this.#answer(event)]

@@ -17,9 +17,9 @@ import * as SimTally from "./SimTally.js"
 import * as SimText from "./SimText.js"
 
 /**
- * If the command runs at least this many seeds, it fails unless they hit all required coverage
- * marks (sim/engine/Marks.ts). Fewer seeds may miss the rarest marks by chance: some occur only
- * about once in 1,000 runs.
+ * With this many seeds or more, `raftcache sim` fails unless it hits every required coverage mark
+ * (sim/engine/Marks.ts). Fewer seeds may miss a mark by chance: some marks are hit only about once
+ * in 1,000 runs.
  */
 const SEEDS_FOR_ALL_MARKS = 10_000
 
@@ -124,7 +124,6 @@ const printFailure = (session: Session, summary: SimSeed.Summary): Effect.Effect
 const seedOf = (job: Job<"Seed" | "Replay">, replay: Replay | undefined): number =>
   job._tag === "Seed" ? job.seed : replay!.scenario.seed
 
-/** Prints the scenario, then runs it once. */
 const runOne = (session: Session, seed: number, replay: Replay | undefined) =>
   Effect.gen(function*() {
     const { environment: { engine }, options, settings, tally } = session

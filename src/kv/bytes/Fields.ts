@@ -9,7 +9,6 @@ import * as VarInt from "./VarInt.js"
 /** A safe integer that is not negative, a string with one character for each byte, or bytes. */
 export type Field = number | string | Uint8Array
 
-/** Encodes a record. Its first byte is `kind`. */
 export const encode = (kind: number, fields: ReadonlyArray<Field>): Uint8Array => {
   let size = 1
   for (const field of fields) {

@@ -23,8 +23,8 @@ export const readWord = (bytes: Uint8Array, at: number): number =>
   (bytes[at]! | bytes[at + 1]! << 8 | bytes[at + 2]! << 16 | bytes[at + 3]! << 24) >>> 0
 
 export const writeInteger = (value: number, target: Uint8Array, at: number): void => {
-  // `writeWord` writes only the lower 32 bits of `value`. Computing them with `%` would take longer
-  // than the rest of this function.
+  // No `value % HIGH_WORD` is needed, because `writeWord` ignores the higher bits. The `%` would
+  // take longer than the rest of this function.
   writeWord(value, target, at)
   writeWord(Math.floor(value / HIGH_WORD), target, at + WORD_BYTES)
 }

@@ -202,7 +202,7 @@ export const put = (context: Context, key: Key.Key, word: Uint8Array, due?: numb
   if (due <= store.timeMillis) store.notify("expired", "expired", key)
 }
 
-/** Deletes the key. Returns whether it existed. */
+/** Returns whether the key existed. */
 export const erase = ({ store }: Context, key: Key.Key): boolean => {
   const isThere = store.drop(key)
   if (isThere) store.notify("generic", "del", key)

@@ -27,7 +27,7 @@ export const begin = (step: Step, peer: NodeId, progress: Progress): Progress =>
   return send(step, peer, Progresses.stream(progress, latest, next.now))
 }
 
-/** Sends chunks until `inflightChunkBytes` is reached; while probing, only one. */
+/** Sends chunks until `inflightChunkBytes` are in flight. A probe sends only one chunk. */
 export const send = (step: Step, peer: NodeId, progress: Progress): Progress => {
   if (progress.stream === undefined) return progress
   let stream: Stream = progress.stream
@@ -112,8 +112,8 @@ export const heartbeatAnswered = (step: Step, from: NodeId, progress: Progress):
 }
 
 /**
- * Whether the follower `to` may still need this part of the snapshot. The part is read some time
- * after the core has requested it, and need not be sent if it is no longer needed by then.
+ * Whether the follower `to` may still need this chunk. Time passes between the core's request for a
+ * chunk and the read from disk, so the chunk may have become unnecessary.
  */
 export const isNeeded = (
   { progress }: Pick<Draft, "progress">,
@@ -138,7 +138,7 @@ export const unreachable = (step: Step, peer: NodeId, progress: Progress): void 
   Steps.setProgress(next, peer, { ...progress, stream: probing })
 }
 
-/** Restarts the transfers of older snapshots with the latest one, which has just become durable. */
+/** Called when a new snapshot is durable. Restarts all transfers with that snapshot. */
 export const supersede = (step: Step): void => {
   const { next } = step
   for (const peer of Steps.followers(next)) {

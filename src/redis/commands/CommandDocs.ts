@@ -8,8 +8,8 @@ import { keySpecificationsOf } from "./CommandInfo.js"
 import type { RedisCommand } from "./RedisCommand.js"
 
 /**
- * A cursor over a command's key specifications. Each key argument gets the index `next`, which then
- * grows by 1, up to `last`. Any further key arguments share the index `last`.
+ * Counter for the `key_spec_index` of a command's key arguments. The arguments get 0, 1, 2 and so
+ * on. Once the counter reaches `last`, all further key arguments get `last`.
  */
 interface Keys {
   next: number

@@ -11,9 +11,8 @@ import type { Dice } from "../engine/Dice.js"
 import type { Fault, Link, Operation, Scenario } from "./Scenario.js"
 
 /**
- * Number of instants at which clients send requests around each fault of the leader. At each
- * instant they send one write and two reads. One read goes to the leader with the lowest term,
- * whose lease may be too long.
+ * Number of instants around each fault at which clients send one write and two reads. If several
+ * nodes believe that they lead, one read goes to the one with the lowest term, to test its lease.
  */
 const INSTANTS = 40
 
@@ -84,7 +83,7 @@ const drawProbes = (dice: Dice, nodes: number, timeoutMicros: number): ReadonlyA
  */
 const CHANGES_PER_MILLE = 250
 
-/** The factor by which the old election timeout is longer than the new one. */
+/** If a run changes the election timeout, the old timeout is this many times the new one. */
 const LONGER_TIMES = 3
 
 /**
@@ -103,8 +102,8 @@ const startsWithChange = (
 }
 
 /**
- * Makes node 0 the leader and isolates it, several times. The first time, the others are also
- * restarted with the shorter timeout.
+ * Makes node 0 the leader and isolates it, three times. During the first isolation, all other nodes
+ * restart with the shorter election timeout.
  */
 const drawTimeoutChange = (
   dice: Dice,
@@ -177,7 +176,8 @@ const paused: Kind = (dice, _, atMicros, timeoutMicros) => {
 }
 
 /**
- * Isolates the leader shortly after a transfer has begun, when `TimeoutNow` may already be sent.
+ * Starts a leadership transfer, and isolates the leader shortly afterwards. By then the leader may
+ * have sent `TimeoutNow`.
  */
 const transferred: Kind = (dice, nodes, atMicros, timeoutMicros) => ({
   fromMicros: atMicros,
@@ -232,8 +232,8 @@ const between = (from: number, nodes: number, isOut: boolean): ReadonlyArray<Lin
     .filter(([one, other]) => one !== other)
 
 /**
- * Drops the messages sent by a node, which may be the leader, and delivers the responses to its
- * earlier messages much later.
+ * Picks a random node, which may be the leader. Delays the messages to that node for a long time.
+ * Shortly after the delay begins, also drops the messages from that node.
  */
 const lateResponses: Kind = (dice, nodes, atMicros, timeoutMicros) => {
   const leader = dice.below(nodes)

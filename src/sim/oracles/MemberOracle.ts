@@ -217,7 +217,7 @@ export class MemberOracle {
     )
   }
 
-  /** Checks that a node that stopped as removed is absent from some committed configuration. */
+  /** Called when a node stops because it was removed. Some committed configuration must lack it. */
   removed(node: number): void {
     const id = nodeId(node)
     this.#world.marks.hit("removed node ended")
