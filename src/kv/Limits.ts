@@ -9,7 +9,7 @@ import { STEP_BYTES } from "./replies/Steps.js"
 export interface Sum {
   /** Maximum cost of the most expensive write. */
   readonly one: number
-  /** Maximum cost of all other writes together. */
+  /** Maximum total cost of all writes except the most expensive write. */
   readonly others: number
 }
 
@@ -49,8 +49,9 @@ export interface Limits {
    */
   readonly copied: Sum
   /**
-   * Maximum total size of all requests for leases (leases/Leases.ts). It bounds the work of a log
-   * entry that ends all of them. A request's size is the length of its name plus `REQUEST_BYTES`.
+   * Maximum total size of the leases that applications hold or wait for (leases/Leases.ts). Each
+   * counts as the length of its name plus `REQUEST_BYTES`. This bounds the work of a log entry that
+   * ends all leases.
    */
   readonly leaseBytes: number
 }

@@ -22,14 +22,14 @@ const BUFFER_BYTES = 64 * 1024
 const memory = new ArrayBuffer(BUFFER_BYTES)
 const buffer = new Uint8Array(memory)
 
-/** Received bytes are copied out of `buffer`. Small copies share buffers of this size. */
+/** Size of a slab: a block of memory that holds many small copies of received bytes. */
 const PIECE_BYTES = 16 * 1024
 
 const copies = new Slab(PIECE_BYTES)
 
 /**
- * Returns the options that make a socket read into the shared buffer. `socketOf` returns the
- * socket. It is a function, because the options are needed before the socket exists.
+ * Returns the options that make a socket read into the shared buffer. The options are needed before
+ * the socket exists, so the function `socketOf` supplies the socket later.
  */
 const readOptions = (socketOf: () => Net.Socket): Net.OnReadOpts => ({
   buffer,
@@ -56,10 +56,10 @@ interface SocketInternals {
 }
 
 /**
- * Returns the socket to use for a connection that a server with `pauseOnConnect` has accepted.
- * Node.js documents the option for a read buffer (`onread`) only for outgoing connections. So a new
- * socket with this option takes over the handle of the accepted socket. If the accepted socket has
- * no handle, as in another runtime, it is returned, and emits a `Buffer` as usual.
+ * Returns a socket that reads into the shared buffer. `accepted` must come from a server with
+ * `pauseOnConnect`. Node.js documents the option for a read buffer (`onread`) only for outgoing
+ * connections. So a new socket with this option takes over the handle of `accepted`. In another
+ * runtime, `accepted` may have no handle. Then the result is `accepted` itself, an ordinary socket.
  */
 export const adopt = (accepted: Net.Socket): Net.Socket => {
   const internals: SocketInternals = accepted as unknown as SocketInternals
@@ -72,8 +72,8 @@ export const adopt = (accepted: Net.Socket): Net.Socket => {
     onread: readOptions(() => socket)
   }
   const socket: Net.Socket = new Net.Socket(options as Net.SocketConstructorOpts)
-  // Close the accepted socket together with the new one: until then the server counts it as a
-  // connection.
+  // The server counts `accepted` as a connection until it is destroyed. So destroy `accepted` when
+  // the new socket closes.
   return socket.on("close", () => accepted.destroy())
 }
 

@@ -124,7 +124,7 @@ const clusterOptionsOf = (options: Options): Either.Either<ClusterOptions, strin
     const { id, join, peers } = options
     if (join !== undefined && peers !== undefined) {
       return yield* Either.left(
-        "both peers and join are set. Set only peers for a new cluster, or only join to join one"
+        "both peers and join are set. Set either peers (new cluster) or join (existing cluster)"
       )
     }
     if (join !== undefined) {
@@ -137,7 +137,7 @@ const clusterOptionsOf = (options: Options): Either.Either<ClusterOptions, strin
     }
     if (peers === undefined) {
       return yield* Either.left(
-        "neither peers nor join is set. Set peers for a new cluster, or join to join one"
+        "neither peers nor join is set. Set peers (new cluster) or join (existing cluster)"
       )
     }
     const parsed = typeof peers === "string" ? Members.parse(peers) : Members.validate(peers)

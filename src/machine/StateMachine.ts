@@ -99,8 +99,8 @@ export const make = <const Name extends string, State, Command, Answer, Part>(
     read: (look, reads) => Effect.flatMap(tagOf(self), ({ read }) => read(look, reads)),
     status: Effect.suspend(() => Effect.flatMap(tagOf(self), ({ status }) => status)),
     stopped: Effect.suspend(() => Effect.flatMap(tagOf(self), ({ stopped }) => stopped)),
-    // The type of the parts need not be known here, because `restore` receives only parts that
-    // `snapshot` has made.
+    // The cast hides `Part`, the type of a snapshot's items. This is safe, because `restore`
+    // receives only items that `snapshot` has made.
     definition: definition as unknown as Definition<Name, State, Command, Answer, unknown>
   }
   return self

@@ -151,7 +151,7 @@ describe("the options of a cache that joins a cluster", () => {
   it("are refused if they say neither, or no addresses", () => {
     assert.strictEqual(
       joins(undefined),
-      "neither peers nor join is set. Set peers for a new cluster, or join to join one"
+      "neither peers nor join is set. Set peers (new cluster) or join (existing cluster)"
     )
     assert.strictEqual(joins({ at: "a", listen: "b:7101" }), `join: "a" is not host:port`)
     assert.strictEqual(joins({ at: "a:1", listen: "b" }), `listen: "b" is not host:port`)
@@ -174,7 +174,7 @@ describe("the options of the cache", () => {
     [{ peers: [] }, "peers does not contain this node, n1: it lists "],
     [
       { join: { at: "127.0.0.1:6379", listen: "127.0.0.1:7101" } },
-      "both peers and join are set. Set only peers for a new cluster, or only join to join one"
+      "both peers and join are set. Set either peers (new cluster) or join (existing cluster)"
     ],
     [{ bind: "0.0.0.0" }, `bind: "0.0.0.0" is not host:port`],
     [{ maxMemoryBytes: -1 }, "maxMemoryBytes: -1 is not a number of bytes"],

@@ -1,8 +1,8 @@
 /**
- * Parses the arguments of a command, in the notation of the Redis documentation, into the form that
- * `COMMAND DOCS` returns: `key [key ...]` for one or more, `[NX | XX]` for optional arguments, `<ON
- * | OFF>` for a choice, capitals for literal tokens. The type of an argument follows from its name
- * or from a suffix (`increment:double`); by default it is a string.
+ * Parses the syntax of a command into the form that `COMMAND DOCS` returns. The notation is that of
+ * the Redis documentation: `key [key ...]` for one or more, `[NX | XX]` for optional arguments,
+ * `<ON | OFF>` for a choice, capitals for literal tokens. The type of an argument follows from its
+ * name or from a suffix (`increment:double`). The default type is string.
  */
 import type { Keys } from "./Description.js"
 

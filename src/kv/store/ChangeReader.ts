@@ -4,11 +4,12 @@
  * each `Synced`. Values of type hash are left out.
  *
  * The history of changes (ChangeHistory.ts) contains only the names of the changed keys. The reader
- * takes the values from the store. If a value was overwritten before the reader reaches its change,
- * the reader skips this change, because the history contains a later one for the same key. If the
- * history no longer contains all changes since the last `read`, the reader returns a `Reset`, and
- * then lists all keys. Meanwhile it also returns the new changes in the history, because they may
- * concern keys that it has already listed.
+ * takes the values from the store. It skips a change whose value was overwritten, because a later
+ * change of the same key follows.
+ *
+ * The history drops old changes. A reader that has missed changes returns a `Reset`, and then lists
+ * all keys. During the listing it also returns new changes, because keys that it has already listed
+ * may change.
  */
 import * as Slab from "../bytes/Slab.js"
 import type { Key } from "../Key.js"
@@ -46,9 +47,9 @@ export interface Position {
 const VALUES_LIMIT_BYTES = 1024 * 1024
 
 /**
- * Returns where to resume in `changes` after the given position. `applied` is the last position
- * that this node has applied. `LOST` means that the reader must list all keys again. Positions with
- * different `history` ids belong to different Raft logs, so they also give `LOST`.
+ * Returns where to resume in `changes` after the given log position. Returns `LOST` if the reader
+ * must list all keys again, for example because the position has another `history` id, and so is
+ * from another Raft log. `applied` is the last position that this node has applied.
  */
 export const placeOf = (
   changes: ChangeHistory,
@@ -62,7 +63,7 @@ export class ChangeReader {
   readonly #prefix: Key
   readonly #prefixBytes: Uint8Array
   #place: Place
-  /** The hash at which the listing of all keys continues. Undefined if no listing is under way. */
+  /** Keys are listed by hash code. This is the next code; undefined if no listing is under way. */
   #listFrom: number | undefined
   /**
    * The place in the history at which the last `Synced` was returned; undefined if other changes
@@ -125,9 +126,9 @@ export class ChangeReader {
   }
 
   /**
-   * Whether to return a `Synced`. A client resumes from its last `Synced`, and the history drops
-   * its oldest blocks of changes. So each new block gets a `Synced`, even if no key with the prefix
-   * has changed.
+   * Whether to return a `Synced`. The history stores changes in blocks, and drops the oldest block.
+   * A client can resume from its last `Synced` only while that block exists. So each new block gets
+   * a `Synced`, even if no key with the prefix has changed.
    */
   #isSynced(): boolean {
     if (this.#listFrom !== undefined || !this.#history.isAtEnd(this.#place)) return false

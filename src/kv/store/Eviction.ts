@@ -20,8 +20,8 @@ import * as Usage from "./Usage.js"
 export const EVICTIONS_LIMIT = 1_000
 
 /**
- * A command takes no more keys to evict once their names total this many bytes. So it stays far
- * below the size limit of a command (`Command.LIMIT_BYTES`).
+ * Limit for the total length of the key names in one eviction command. The last name may exceed it.
+ * The limit is far below the maximum size of a command (`Command.LIMIT_BYTES`).
  */
 export const NAMES_LIMIT_BYTES = 256 * 1024
 
@@ -55,8 +55,8 @@ const HAS_ROOM = 5 / 8
 const OVERFULL = 9 / 8
 
 /**
- * `fullAt` rounds its result to a multiple of this fraction of the memory that keys may use, so
- * that the leader rarely has to propose a new limit.
+ * Step size of the memory limit, as a fraction of the memory available to keys. The limit is
+ * rounded down to whole steps, so that the leader rarely has to propose a new limit.
  */
 const GRAIN = 1 / 64
 
@@ -84,9 +84,9 @@ const canEvict = ({ memory: { policy }, ownKeys: { ttlCount, size } }: Store): b
 
 /**
  * Estimates the value of `Store.usedBytes` at which one memory area (the V8 heap or the memory
- * outside it) will be full. Assumes that all new data goes to this area. Keys may use `roomBytes`
- * of the area, and use `takenBytes`. Returns `Infinity` if the area is too empty to need a limit
- * (`NEARLY_FULL`, `HAS_ROOM`).
+ * outside it) will be full. Assumes that all new data goes to this area. `roomBytes` is the area's
+ * capacity for keys, and `takenBytes` is how much of that is in use. Returns `Infinity` if the area
+ * is too empty to need a limit (`NEARLY_FULL`, `HAS_ROOM`).
  */
 const fullAt = (
   { limitBytes, memory, usedBytes }: Store,

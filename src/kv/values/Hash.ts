@@ -2,10 +2,10 @@
  * The value of a key that holds a hash: a value for each field name. Names have one character for
  * each byte. A hash is modified in place, but only by `Store.change`.
  *
- * Up to `ORDERED_LIMIT` fields are returned in the order in which they were added, as in Redis. A
- * hash that ever had more fields returns them ordered by the hashes of their names, which are
- * called places (store/HashOrderedMap.ts). A few short fields are packed into one byte array
- * (PackedFields.ts).
+ * Up to `ORDERED_LIMIT` fields are returned in the order in which they were added, as in Redis.
+ * Once a hash has exceeded this limit, its fields are always ordered by the hash codes of their
+ * names. Such a code is called `place` (store/HashOrderedMap.ts). If the fields are few and short,
+ * they are packed into one byte array (PackedFields.ts).
  *
  * A field may have a TTL of its own. The store removes expired fields a limited number at a time
  * (store/Expiry.ts). `after` hides the expired fields that are not removed yet.

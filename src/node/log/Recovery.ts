@@ -1,9 +1,10 @@
 /**
  * Reads the write-ahead log when a node starts, and verifies every segment, checksum and record.
- * The recovered log is durable. Torn writes at its end were not synced, and are cut off. If the
- * members sync their logs before they acknowledge entries, no acknowledged entry is lost. If they
- * sync only once a second, acknowledged entries may be lost (raft/election/Rejoining.ts). Any other
- * damage stops the node, because votes and entries that it has acknowledged may be missing.
+ * The recovered log is durable. Torn writes at its end were not synced, and are cut off. Any other
+ * damage stops the node, because votes and entries that the node has acknowledged may be missing.
+ *
+ * In the sync mode `always`, torn writes contain no acknowledged entries. In the mode `everysec`,
+ * acknowledged entries may be lost (raft/election/Rejoining.ts).
  *
  * Compaction may have removed the first segments. The remaining log must then refer to a snapshot
  * that covers the entries of the removed segments.
@@ -144,7 +145,7 @@ const gap = ({ beforeIndex, beginning }: Log, segments: ReadonlyArray<Segment.Lo
   const { base, snapshot } = beginning
   const isCut = (segments[0]?.sequence ?? 1) > 1 && snapshot.id.index === 0
   return isCut || beforeIndex > base.index || base.index > snapshot.id.index
-    ? `its oldest entries are missing. The remaining files begin after entry ${beforeIndex}, ` +
+    ? `the oldest entries are missing. The remaining log begins after entry ${beforeIndex}, ` +
       `and the snapshot ends at entry ${snapshot.id.index}`
     : undefined
 }

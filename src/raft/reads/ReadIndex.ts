@@ -46,8 +46,8 @@ const enqueue = (step: Step, origin: ReadOrigin): void => {
 }
 
 /**
- * Serves the reads that a heartbeat round has confirmed. If other reads remain, begins a new round
- * for them, unless a round that will confirm some of them is in flight.
+ * Serves the reads that a heartbeat round has confirmed. Begins a new round if reads remain and all
+ * of them arrived after the latest round began.
  */
 export const confirm = (step: Step): void => {
   const { next } = step

@@ -49,9 +49,9 @@ export { KEEP_ALIVE_MILLIS } from "./ServerContext.js"
 export const CONNECTIONS_LIMIT = 10_000
 
 /**
- * How long a closing server keeps its connections open and refuses new requests with an error, so
- * that clients can close the connections themselves. A request that arrives while its connection is
- * being closed is lost, and its client cannot know whether it was executed.
+ * How long a closing server keeps its connections open and refuses new requests with an error. This
+ * lets clients close the connections first. If the server closes first, a request in transit is
+ * lost, and its client cannot know whether the request was executed.
  *
  * ```ts
  * const closesWithinMillis = RedisServer.CLOSE_GRACE_MILLIS + RedisServer.LINGER_MILLIS

@@ -83,8 +83,8 @@ const findBit = showing((before, _, { words: [, bit, start = "0", end, unit] }) 
   if (before === undefined) return EncodedReply.integer(bit === "0" ? 0 : -1)
   const scale = unit === "bit" ? 1 : BYTE_BITS
   const places = Array.from({ length: BYTE_BITS * before.length / scale }, (_, at) => at * scale)
-  // BITCOUNT uses `partOf`, but BITPOS cannot: if both positions lie before the start of the
-  // string, BITPOS searches the first byte or bit, even if the positions are in the wrong order.
+  // Unlike BITCOUNT, BITPOS cannot use `partOf`, which is empty for a range such as -8 to -9. If
+  // both positions lie before the start of the string, BITPOS searches the first byte or bit.
   const [first, last] = [start, end ?? "-1"].map(Number).map((position) =>
     Math.max(0, position < 0 ? places.length + position : position)
   ) as [number, number]

@@ -6,7 +6,6 @@
 import type { Request } from "../Application.js"
 
 export interface Call {
-  /** The id of the operation. */
   readonly id: number
   readonly client: number
   readonly request: Request
@@ -14,9 +13,11 @@ export interface Call {
   /** Whether this is a stale read, which may return an earlier state of its node. */
   readonly isStale?: boolean
   /**
-   * `open`: not answered yet. `done`: answered. `refused`: the cluster reported that the request
-   * had no effect. `unknown`: nobody knows whether the request had an effect, because the cluster
-   * reported so, the node died, or the client gave up. No answer will follow.
+   * - `open`: not answered yet.
+   * - `done`: answered.
+   * - `refused`: the cluster reported that the request had no effect.
+   * - `unknown`: the request may have had an effect, and no answer will follow. The cluster
+   *   reported an unknown outcome, the node died, or the client gave up.
    */
   outcome: "open" | "done" | "refused" | "unknown"
   /**

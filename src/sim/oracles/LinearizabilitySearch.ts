@@ -54,10 +54,10 @@ export type Verdict<Request, Answer> =
 export const CONFIGURATIONS_LIMIT = 2_000_000
 
 /**
- * Checks whether the operations are linearizable. Returns a violation if a key has one. Otherwise
- * returns the first key whose search reached `limit`, if there is one. The operations may be in any
- * order. Two operations count as concurrent if one returned at the same instant at which the other
- * was called.
+ * Checks whether the operations are linearizable, key by key. A `Violation` on any key takes
+ * precedence over `Undecided`, which names the first key whose search reached `limit`. The
+ * operations may be in any order. Two operations count as concurrent if one returned at the same
+ * instant at which the other was called.
  *
  * ```ts
  * const verdict = LinearizabilitySearch.check<"increment", number>(operations, {
@@ -126,9 +126,9 @@ export const search = <Request, Answer>(
       path.pop()
       continue
     }
-    // An optional operation need not take effect. A state has `without` if such an operation led to
-    // it. To save memory, skip `seen` if `next` has `without` and `frame` does not. At worst, the
-    // search repeats some work.
+    // `without` is set if the last step was an optional operation: one that need not take effect.
+    // To save memory, `seen` omits the state after the first of consecutive optional operations. At
+    // worst, the search repeats some work.
     if (next.without === undefined || frame.without !== undefined) {
       const name = tree.name(next)
       if (seen.has(name)) continue
