@@ -110,8 +110,8 @@ export const deletePrefix = (prefix: string): Effect.Effect<number, WriteError, 
       if (watched.length > 0) {
         const words = Command.words("del", ...watched.map(({ key }) => key))
         const { answer } = yield* write(Requests.transaction([words], watched))
-        // Repeat this page if one of its keys was written after it was found. The repeated page
-        // leaves that key out.
+        // If a key was written after the page was read, nothing was deleted. So read the page
+        // again. The filter above then leaves that key out.
         if (answer._tag !== "List") continue
         deleted += watched.length
       }

@@ -93,7 +93,7 @@ export type Options = NodeOptions.Options
 export type World = NodePorts.World
 
 /**
- * The services of a node that servers such as the Redis server need.
+ * The services that a node provides, for example to the Redis server.
  *
  * ```ts
  * const serve = (cache: Layer.Layer<RaftCache.Services, RaftCache.StartError>) =>
@@ -153,7 +153,7 @@ export type StartError = Invalid | StorageError | NetworkError | RedisClientErro
 
 /**
  * A node of the cluster, connected to its peers over TCP, with its data in the folder
- * `options.data`. Only tests and demonstrations need `world`.
+ * `options.data`. `world` contains hooks for tests and demonstrations.
  *
  * ```ts
  * const CacheLive = RaftCache.layer({

@@ -38,7 +38,7 @@ export interface CollectionOptions<A> {
 }
 
 /**
- * The requests for the values of a collection. Keys are given without its prefix.
+ * The methods of a collection. They take keys without the collection's prefix.
  *
  * ```ts
  * const rename = (users: RaftCache.Collection<{ readonly name: string }>, id: string) =>

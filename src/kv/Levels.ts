@@ -25,13 +25,13 @@ export const RECORD_SIZES = 3
 /** From this level on, fields of hashes can have TTLs of their own. */
 export const FIELD_TTLS = 4
 
-/** From this level on, the log and snapshots can contain leases (leases/Leases.ts). */
+/** From this level on, applications can take leases: locks with a TTL (leases/Leases.ts). */
 export const LEASES = 4
 
 /**
- * In a transaction, the first edit of a string (SETBIT, SETRANGE, BITFIELD) is charged for a copy
- * of the string. Further edits are not. From this level on, the copy is charged again after any
- * other command on the key, even one that does not read the string (`Store.endEdits`). In SETBIT,
- * TTL, SETBIT, both edits are charged.
+ * From this level on, a series of edits of a string (SETBIT, SETRANGE, BITFIELD) ends at any other
+ * command on the key, even one that does not read the string (`Store.endEdits`). The first edit of
+ * each series adds a copy of the string to the transaction's cost (commands/EntryBudget.ts). For
+ * example, the sequence SETBIT, TTL, SETBIT costs two copies.
  */
 export const EDITS_END_BY_NAME = 5

@@ -31,8 +31,8 @@ const TURN_LIMIT_MILLIS = 4
 const FOREGROUND_SHARE = 1
 
 /**
- * Limit on how far background fibers, or the other fibers, can fall behind their share of the time.
- * So neither side makes up for a long delay all at once.
+ * Maximum time that can be owed to background fibers, or to the other fibers. Without a limit, one
+ * side would make up for a long delay all at once.
  */
 const OWED_LIMIT_MILLIS = FOREGROUND_SHARE * TURN_LIMIT_MILLIS
 

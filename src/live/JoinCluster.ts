@@ -66,8 +66,8 @@ const isTemporary = ({ message, reason }: RedisClientError): boolean =>
   reason === "Refused" && /^(TRYAGAIN|CLUSTERDOWN|UNKNOWN) /.test(message)
 
 /**
- * Asks the cluster to add this node. Returns when it was added as a learner. It becomes a voter
- * when it has caught up.
+ * Asks the cluster to add this node. Returns when the node is a learner. The node becomes a voter
+ * later, when it has caught up.
  */
 export const enter = (
   self: Member,
@@ -91,7 +91,7 @@ export const enter = (
     ),
     Effect.zipRight(
       Effect.logInfo(
-        "joined the cluster. This node copies the data, and gets a vote when it has caught up"
+        "joined the cluster. This node copies the data, and becomes a voter when it has caught up"
       )
     )
   )

@@ -1,7 +1,7 @@
 /**
  * The commands that read keys, but not their values: EXISTS, TOUCH, TYPE, KEYS, SCAN and RANDOMKEY.
- * If there are many keys, they are processed in steps (replies/Steps.ts), except by SCAN, whose
- * pages are short.
+ * A command that examines many keys runs in steps (replies/Steps.ts). SCAN needs no steps, because
+ * its pages are short.
  */
 import * as Latin1 from "../bytes/Latin1.js"
 import * as Patterns from "../bytes/Pattern.js"

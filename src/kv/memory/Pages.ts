@@ -189,9 +189,9 @@ export class Pages {
 
   /**
    * Compacts memory while too much of it is free (`Layout.spare`). Chooses the slot size with the
-   * most free memory, and the page of that size with the fewest records. Then each call passes
-   * records of about `bytes` bytes in total from that page to `move`, which moves them to other
-   * pages. `move` may also leave a record where it is, if the record will be freed later.
+   * most free memory, and the page of that size with the fewest records. Each call passes some
+   * records of that page to `move`, about `bytes` bytes in total. `move` moves a record to another
+   * page. It may skip a record that will be freed later.
    */
   tidy(bytes: number, move: (ref: Ref) => void): void {
     if (this.#left === 0) {
@@ -300,8 +300,8 @@ export class Pages {
   }
 
   /**
-   * Chooses the next page whose records are moved to other pages. Returns false if too little
-   * memory is free for that.
+   * Chooses the next page to empty. Returns false if there is too little free memory to be worth
+   * compacting.
    */
   #leaveOne(): boolean {
     if (this.#heldBytes * (1 - this.#layout.spare) <= this.#takenBytes) return false

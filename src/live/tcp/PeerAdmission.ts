@@ -17,7 +17,7 @@ export interface Handlers {
 }
 
 /**
- * Decides about `peer`. Calls at most one of the handlers, and neither if the connection ends
+ * Admits or refuses `peer`, and calls the matching handler. Calls no handler if the connection ends
  * before the decision.
  */
 export const make = (

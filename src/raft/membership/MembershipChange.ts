@@ -31,7 +31,7 @@ import * as Steps from "../Step.js"
 import * as EffectiveConfiguration from "./EffectiveConfiguration.js"
 import * as Followers from "./Followers.js"
 
-/** Handles a request to change the members that was made on this node. */
+/** Handles a membership request that was made on this node. */
 export const request = (step: Step, event: ChangeMembership): void => {
   const { next } = step
   const { add, ref, remove } = event
@@ -246,9 +246,9 @@ const retire = (step: Step): void => {
 }
 
 /**
- * When this node stops being the leader, reports its removal if the current configuration is
- * committed and does not contain it. Other removed nodes learn of their removal from a leader
- * (`Followers.dismissed`).
+ * Reports that this node was removed, if it has just stopped leading and is not a member of the
+ * current configuration. That configuration must be committed. Other removed nodes learn of their
+ * removal from a leader (`Followers.dismissed`).
  */
 export const observeRemoved = (step: Step): void => {
   const { next: { commit, config, configuration, role }, previous } = step

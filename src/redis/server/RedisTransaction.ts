@@ -77,7 +77,7 @@ interface Refusals {
   isDecided: boolean
 }
 
-/** Estimated memory for a request, and for each argument, in addition to its bytes. */
+/** Estimated memory overhead. Counted once per request, and once per argument. */
 const OVERHEAD_BYTES = 16
 
 const sizeOf = (words: Words): number =>
@@ -117,7 +117,10 @@ export class RedisTransaction {
     return { queuedBytes: this.#queueBytes, queuedCommands: this.#queue?.length }
   }
 
-  /** Returns the request to execute if the command controls a transaction or is queued in one. */
+  /**
+   * Handles transaction commands, and queues other commands after MULTI. Returns undefined for a
+   * command that the caller must handle.
+   */
   intercept(command: Runnable | string, words: Words, server: Server): Request | undefined {
     const request = this.#intercept(command, words, server)
     if (request !== undefined && this.#queue !== undefined) request.keepsCaching = true

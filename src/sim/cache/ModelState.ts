@@ -133,7 +133,6 @@ export const remove = ({ entries, leases, told }: State, key: string): boolean =
   return true
 }
 
-/** Whether the value fits into a signed 64-bit integer. */
 const fits = (value: bigint): boolean => BigInt.asIntN(64, value) === value
 
 export const integerOf = (digits: string): bigint | undefined =>

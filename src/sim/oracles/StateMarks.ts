@@ -52,8 +52,7 @@ export const markRead = (marks: Marks, reads: Operation["reads"], state: State):
 }
 
 /**
- * Adds a node's state to the trace hash, which shows whether two runs are the same. Only these
- * fields are covered.
+ * Adds the main fields of a node's state to the hash that shows whether two runs are the same.
  */
 export const mix = (recorder: Recorder, { applied, commit, log, role, term }: State): void => {
   recorder.mix(term)

@@ -1,7 +1,7 @@
 /**
- * Selects the events for the text summary of a run (Story.ts), and describes them in words. Timers
- * and all messages except the last delivered one are left out, because the summary shows their
- * effects.
+ * Selects the events for the text summary of a run (Story.ts), and describes them in words. The
+ * summary shows only the effects of timers and messages. The exception is the last delivered
+ * message, which is shown itself.
  */
 import type { Role } from "../../raft/State.js"
 import type { NodeState, TraceEvent } from "../engine/Trace.js"
@@ -23,7 +23,6 @@ export const roleText = (role: Role): string =>
  */
 const KNOWN_LOG = /^(is now the leader$|accepts .* as leader$)/
 
-/** The trace up to the violation, or all of it if there is none. */
 export const untilViolation = (trace: ReadonlyArray<TraceEvent>): ReadonlyArray<TraceEvent> => {
   const end = trace.findIndex(({ _tag }) => _tag === "Violation")
   return end === -1 ? trace : trace.slice(0, end + 1)

@@ -24,7 +24,7 @@ export interface Actions {
  */
 const neighbour = (indexes: Run.Indexes, cursor: number, step: number): number => {
   const place = Spans.firstIndex(indexes.length, (at) => indexes[at]! >= cursor)
-  // If the cursor is between two elements, the element at `place` is already one step after it.
+  // If the cursor is between two elements, `indexes[place]` is already the first step forward.
   const target = step > 0 && indexes[place] !== cursor ? place + step - 1 : place + step
   return indexes[Math.min(indexes.length - 1, Math.max(0, target))] ?? cursor
 }
