@@ -187,13 +187,13 @@ export const guardOf = ({ name, token }: Grant, { node }: Requests.Requests) => 
 })
 
 /**
- * Waits for a lease, in the order in which the cluster has received the requests, and holds it
- * until the scope closes. To wait for a limited time, use `Effect.timeoutOption`.
+ * Waits for a lease, and holds it until the scope closes. The cluster grants requests in the order
+ * of their arrival. To wait for a limited time, use `Effect.timeoutOption`.
  *
- * A process that does not run for a while, because of SIGSTOP, a suspended machine or a long
- * synchronous loop, learns late that it has lost the lease. `RaftCache.transaction` with the option
- * `lease` is safe even then. So is an external system that refuses a fencing token lower than the
- * highest it has seen.
+ * SIGSTOP, a suspended machine or a long synchronous loop can pause a process. The process then
+ * learns late that it has lost the lease. `RaftCache.transaction` with the option `lease` is safe
+ * even then. An external system is safe too if it refuses a fencing token lower than the highest it
+ * has seen.
  *
  * ```ts
  * const lease = yield* Lease.acquire("report")

@@ -20,8 +20,8 @@ const makeTools = (): Pick<Entry, "costs" | "writer"> => ({
 })
 
 /**
- * The reply encoder and the cost budget (`EntryBudget`) for the next log entry. They are reused
- * from entry to entry, except that an entry that is applied in several steps keeps its own.
+ * The reply encoder and the cost budget for the next log entry. Entries reuse both objects. An
+ * entry that takes several steps keeps both for itself, so `begin` creates new ones.
  */
 let tools = makeTools()
 
@@ -107,8 +107,8 @@ export const dueMillis = ({ nextExpiryMillis }: Store): number => nextExpiryMill
 export const TIME_GRAIN_MILLIS = 10
 
 /**
- * The commands that the leader proposes on its own (service/StateMachine.ts). They advance the
- * log's clock, set the memory limit and evict keys, and end leases that were not renewed.
+ * The commands that the leader proposes on its own (service/StateMachine.ts). They advance the time
+ * by which keys expire, set the memory limit, evict keys, and end overdue leases.
  */
 export const chores = (store: Store) => {
   const leases = new LeaseTimeouts(store)

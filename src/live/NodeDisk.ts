@@ -267,8 +267,8 @@ const readAll = (
   })
 
 /**
- * Maximum size of a synchronous write. The system only copies the bytes, which takes less time than
- * a thread-pool round trip. Syncs can take long, and are never synchronous.
+ * Maximum size of a write on the main thread. The system only copies the bytes, which is faster
+ * than a thread-pool round trip. An fdatasync can take long, so it always uses the thread pool.
  */
 const COPIED_LIMIT_BYTES = 256 * 1024
 
@@ -296,7 +296,7 @@ const copyAll = (handle: number, bytes: Uint8Array, from: number): Error | null 
  */
 const errorIfRemoved = (handle: number, path: string): Error | null => {
   try {
-    // This is the usual case, and much faster than `fstat`.
+    // Check the path first: it usually exists, and this check is much faster than `fstat`.
     if (FileSystem.existsSync(path)) return null
     if (FileSystem.fstatSync(handle).nlink === 0) FileSystem.statSync(path)
     return null

@@ -82,7 +82,10 @@ export class LeaderChores {
     return proposals
   }
 
-  /** Returns the time since the election if the chore defines `elected`, else the wall clock. */
+  /**
+   * The time for a chore: milliseconds since the election if the chore measures durations (it then
+   * defines `elected`), else `wallMillis`.
+   */
   #timeOf({ elected }: Chore, wallMillis: number): number {
     return elected === undefined ? wallMillis : this.#leadingMillis
   }

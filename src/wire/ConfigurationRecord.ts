@@ -1,9 +1,8 @@
 /**
- * Encodes a configuration, in the same way in messages, the log and snapshots. The configuration's
- * index is left out: a log entry has its own index, and elsewhere the caller writes the index. Two
- * optional settings come first. The feature level is a marker and a number. The sync mode
- * `everysec` is only a marker. Without settings, the encoding is that of the first released
- * version.
+ * Encodes a cluster configuration for messages, the Raft log and snapshots. The configuration's
+ * index is left out: a log entry has its own index, and elsewhere the caller writes the index. The
+ * encoding begins with two optional settings: the feature level (a marker and a number), then the
+ * sync mode `everysec` (only a marker). Without them, the encoding is that of the first release.
  */
 import type { Configuration } from "../raft/Configuration.js"
 import type { Index } from "../raft/EntryId.js"

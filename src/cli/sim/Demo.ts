@@ -1,8 +1,8 @@
 /**
- * `raftcache demo`: shows in text how a cluster works, using a simulated one. It elects a leader,
- * replicates, loses its leader to a partition, continues without it and takes it back. The nodes
- * run the same program as in production. The seed determines the delays of the links and the
- * election timeout, and thereby which node is elected.
+ * `raftcache demo`: describes a simulated cluster in text. The cluster elects a leader and
+ * replicates writes. A partition cuts the leader off, the other nodes continue, and the old leader
+ * rejoins. The nodes run the same program as in production. The seed determines the delays of the
+ * links and the election timeout, and thereby which node is elected.
  */
 import { Config, Effect } from "effect"
 import * as Command from "../../kv/Command.js"

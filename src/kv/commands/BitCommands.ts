@@ -103,7 +103,7 @@ const count: Run = (words, context) => {
   if (range === undefined) return reply.integer(0)
   const [from, to] = [range[0] * unit, (range[1] + 1) * unit]
   if (to - from <= 8 * Steps.STEP_BYTES) return Steps.finish(countBits(value, from, to, reply))
-  // Writes between the steps must not change this value in place, but copy it first.
+  // Later steps still read `value`. `retain` makes a write between the steps modify a copy.
   store.retain(key)
   return countBits(value, from, to, reply)
 }
@@ -185,7 +185,6 @@ interface FieldOperation {
   readonly isSigned: boolean
   readonly bits: number
   readonly offset: number
-  /** The value to set or to add. */
   readonly operand: bigint
   readonly overflow: Overflow
 }

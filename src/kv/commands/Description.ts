@@ -28,7 +28,6 @@ export type Keys = readonly [first: number, last: number, step: number]
 /** A type of reply. Every command may also reply with an error. */
 type ReplyType = "OK" | "array" | "integer" | "map" | "nil" | "status" | "string"
 
-/** All types of reply that a command has. */
 export type ReplyTypes =
   | ReplyType
   | `${ReplyType} | ${ReplyType}`
@@ -55,8 +54,8 @@ export interface Description {
    */
   readonly featureLevel?: number
   /**
-   * ACL categories of the command, in place of the category of its group. The categories that
-   * follow from the flags are added.
+   * ACL categories of the command. Default: the category of `group`. Categories that `flags` imply,
+   * such as "write", are always added.
    */
   readonly categories?: ReadonlyArray<string>
   /** Command tips of Redis, for clients that split requests among nodes. */
@@ -74,8 +73,8 @@ export interface Description {
   /** The types of the reply. Only commands on keys (DataCommand.ts) have this property. */
   readonly reply?: ReplyTypes
   /**
-   * Valid values for the arguments that do not accept every text or number, by the name of the
-   * argument. They are used to generate random requests.
+   * Sample values for generating random requests, by argument name. Needed for arguments that
+   * accept only certain values, such as the 0 or 1 of SETBIT.
    */
   readonly values?: Readonly<Record<string, ReadonlyArray<string>>>
   /** How the command differs from that of Redis, in one line. */

@@ -13,7 +13,6 @@ import type { Page, Placed } from "../store/HashOrderedMap.js"
 import * as CommandCost from "./CommandCost.js"
 import { matches, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
 
-/** Default of the option COUNT. */
 const COUNT = 10
 
 /**
@@ -95,9 +94,8 @@ export interface Selected<Name, A> extends Page<Name, A> {
 }
 
 /**
- * Selects the names of a page that match the pattern. `bytesOf` returns how many bytes the reply
- * contains for a name besides the name itself, such as the value of a hash field. It returns
- * undefined to skip the name.
+ * Filters the names in `page` by `pattern`. `bytesOf` returns the size of what the reply contains
+ * with a name, such as a hash field's value. If `bytesOf` returns undefined, the name is skipped.
  */
 export const select = <Name extends string, A>(
   page: Page<Name, A>,

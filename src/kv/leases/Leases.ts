@@ -174,7 +174,7 @@ export class Leases {
     this.#begin(id, node).renewal = renewal
   }
 
-  /** Adds a request of a process that was loaded before. */
+  /** Restores a request from a snapshot. Call `loadProcess` for the request's process first. */
   loadRequest(wanted: Omit<TakeLease, "_tag" | "node" | "mode">, token: number): void {
     const { name, number, permits, process, ttlMillis } = wanted
     const owner = this.#processes.get(process)!

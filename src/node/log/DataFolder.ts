@@ -33,9 +33,8 @@ const Contents = Schema.parseJson(Schema.Struct({
   incarnation: Id,
   start: Schema.NonNegativeInt,
   /**
-   * How long the node has promised to grant no vote after it has heard from a leader
-   * (`VotePromise`). Absent in a new folder, and if the file was written by raftcache's first
-   * release, which makes no such promise.
+   * After hearing from a leader, the node promises to grant no vote for this long (`VotePromise`).
+   * Absent in a new folder, and in files from raftcache's first release, which has no such promise.
    */
   votePromiseMillis: Schema.optionalWith(Schema.NonNegativeInt, { exact: true }),
   /** `Disk.bootId` when the folder was last opened. Absent if it was unknown. */
@@ -123,8 +122,8 @@ const load = ({ nodeId }: Options): Effect.Effect<DataFolder, Failure, Disk> =>
     if (folder.nodeId === nodeId) return folder
     return yield* StorageFailure.foreign(
       location,
-      `it belongs to the node "${folder.nodeId}", and this is "${nodeId}". Start this node with ` +
-        `its own folder, or with the id "${folder.nodeId}".`
+      `it belongs to the node "${folder.nodeId}", but this node is "${nodeId}". Start this ` +
+        `node with its own folder, or with the id "${folder.nodeId}".`
     )
   })
 

@@ -35,8 +35,8 @@ const change = (next: Draft, fields: Partial<Snapshotting>): void => {
 }
 
 /**
- * Counts the entries after `before`, which were just applied, towards the next snapshot, and
- * requests that snapshot if it is due.
+ * Called when the entries after index `before` were applied. Adds their size to the log's growth
+ * since the last snapshot, and requests a new snapshot if one is due.
  */
 export const applied = (step: Step, before: Index): void => {
   const { next } = step
@@ -54,8 +54,8 @@ export const applied = (step: Step, before: Index): void => {
 }
 
 /**
- * Handles a request for a snapshot that was made on this node. If a snapshot is already being
- * taken, the request is answered when that snapshot is durable.
+ * Handles a local request to take a snapshot. If a snapshot is already being taken, the request is
+ * answered when that snapshot is durable.
  */
 export const wanted = (step: Step, ref: Ref): void => {
   const { next } = step

@@ -28,7 +28,6 @@ import type { Operator } from "./Operator.js"
 import * as PossibleVoters from "./PossibleVoters.js"
 import { TermCount } from "./TermCount.js"
 
-/** Interval between two checks of the healthy majority. */
 const CHECK_MICROS = 20_000
 
 /** How long it may take until there is a leader, in election timeouts. */
@@ -53,8 +52,8 @@ const GROWTH_REQUEST_TIMEOUTS = 10
 export const QUIET_TIMEOUTS = 6
 
 /**
- * The final idle period is postponed if the leader must soon propose a command of its own, such as
- * the current time. "Soon" means within this many election timeouts. The value exceeds
+ * How far to look ahead, in election timeouts, for a command that the leader must propose on its
+ * own, such as the current time. Such a command postpones the final idle period. The value exceeds
  * `QUIET_TIMEOUTS` because node clocks may run fast.
  */
 const CHORE_TIMEOUTS = 2 * QUIET_TIMEOUTS
@@ -226,8 +225,8 @@ export class Liveness {
    */
   #whenIdle(): void {
     if (this.#stage === "last requests") return this.#enter("quiet")
-    // Wait until every member runs. A member that is still stopping cannot become the leader before
-    // it has restarted, which it does by itself.
+    // Wait until every member runs, so that each can become the leader. A member that is still
+    // stopping will restart by itself.
     if (this.#members().some((node) => this.#parts.hosts[node]!.status !== "Running")) return
     const change = this.#hasChangedLeader ? 0 : this.#parts.world.chooser.pick("process", 4)
     this.#hasChangedLeader = true
@@ -339,8 +338,9 @@ export class Liveness {
         return `${id} has applied ${state.applied} of ${last} entries`
       }
       if ((service?.status().pending ?? 0) > 0) return `${id} has not answered all requests`
-      // This node's vote counts only in a unanimous election (raft/election/Rejoining.ts). So if
-      // the leader failed, the other nodes might not be able to elect a new one.
+      // While a node is rejoining, its vote counts only in a unanimous election
+      // (raft/election/Rejoining.ts). So if the leader failed, the election of a new one might
+      // fail.
       if (state.rejoining !== undefined) return `${id} has not recovered from its power cut`
     }
     // Check by the leader's clock whether the leader must soon propose a command of its own. Other
@@ -378,11 +378,11 @@ export class Liveness {
     const heartbeats = ageMicros / 1_000 / this.#scenario.heartbeatMillis + 2
     const limit = QUIET_MESSAGES * hosts.length * hosts.length * heartbeats
     if (messages > limit) {
-      this.#fail(`${messages} messages in ${ageMicros / 1_000} ms, although the cluster was idle`)
+      this.#fail(`the idle cluster sent too many messages: ${messages} in ${ageMicros / 1_000} ms`)
     } else if (this.#whyNotIdle(0) !== undefined) {
       this.#fail(`the cluster did not remain idle: ${this.#whyNotIdle(0)}`)
     } else if (this.#healthyTerm() > this.#termAtQuiet) {
-      this.#fail(`there was an election in a healthy majority, for term ${this.#healthyTerm()}`)
+      this.#fail(`the idle, fault-free nodes held an election, for term ${this.#healthyTerm()}`)
     } else if (this.#terms.isTooMany(this.#highestTerm())) {
       this.#fail(
         `the nodes needed ${this.#terms.count(this.#highestTerm())} terms to elect a leader`

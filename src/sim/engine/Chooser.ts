@@ -39,8 +39,9 @@ export const random = (seed: number): Strategy => {
  * Probabilistic concurrency testing (Burckhardt et al., ASPLOS 2010). Every candidate has a random
  * priority, and the one with the highest priority runs. At `depth - 1` random steps the running
  * candidate gets the lowest priority. Assume that a bug shows only if `depth` steps happen in a
- * certain order. With `n` candidates and `steps` steps, a run finds it with a probability of at
- * least `1 / (n * steps^(depth - 1))`. Choices without keys are random.
+ * certain order. With `n` candidates and `steps` steps, a run finds the bug with a probability of
+ * at least `1 / (n * steps^(depth - 1))`. If `choose` gets no `keys` to identify the candidates, it
+ * chooses at random.
  */
 export const pct = (seed: number, depth: number, steps: number): Strategy => {
   const dice = random(seed)
@@ -103,7 +104,6 @@ export class Chooser {
     return index
   }
 
-  /** Returns true with a probability of `perMille` in a thousand. */
   chance(stream: Stream, perMille: number): boolean {
     return perMille > 0 && this.pick(stream, 1_000) >= 1_000 - perMille
   }
@@ -114,8 +114,8 @@ export class Chooser {
   }
 
   /**
-   * Returns `least` plus a whole number from an exponential distribution, whose mean is about
-   * `mean` and whose maximum is 5.5 times that.
+   * Returns `least` plus an exponentially distributed whole number. That number averages about
+   * `mean`, and is at most about 5.5 × `mean`.
    */
   delay(stream: Stream, least: number, mean: number): number {
     if (mean <= 0) return least

@@ -68,8 +68,8 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
 }
 
 /**
- * Draws a fault by which a program may lose its lease. Its node is cut off, paused or killed, its
- * renewals are answered late, or the wall clock of the leader jumps.
+ * Picks a fault that may make a program lose its lease. The program's node is cut off, paused or
+ * killed, the lease's renewals are answered late, or the leader's wall clock jumps.
  */
 const drawLoss = (
   dice: Dice,

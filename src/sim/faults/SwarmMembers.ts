@@ -13,7 +13,7 @@ const PRESENT_PER_MILLE = 500
 const NODES_LIMIT = 9
 
 /**
- * Adds spare nodes, which are not initial members, and changes of members. Removes the faults that
+ * Adds membership changes to the scenario, and spare nodes that can join. Removes the faults that
  * wipe a disk, because a node that joins later could not detect that a peer has lost its data.
  */
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {
@@ -65,7 +65,8 @@ const draw = (
 }
 
 /**
- * A change that is in progress when the liveness phase begins, and the faults that interrupt it.
+ * A membership change that is unfinished when the liveness phase begins, and the faults that
+ * interrupt the change.
  */
 const unfinished = (
   dice: Dice,
@@ -110,9 +111,9 @@ const unfinished = (
           leaderFault
         ]
       }
-      // Crash the leader while no other node has the entry that removes it (thesis 4.2.2, figure
-      // 4.6). Do this so late that the liveness phase usually begins before the others can elect a
-      // leader and continue without the entry.
+      // The leader appends the entry for its own removal, and crashes before any other node has
+      // that entry (thesis 4.2.2, figure 4.6). Crash it late, so that the liveness phase usually
+      // begins before the other nodes can elect a leader and continue without the entry.
       const lateMicros = Math.max(0, safetyMicros - dice.below(2 * timeoutMicros))
       const node = "outsider"
       const direction = "out"

@@ -1,7 +1,7 @@
 /**
- * Draws the leadership transfers that operators request in a run, both in calm times and during
- * faults. The transfers come from a random generator of their own, so that they do not change the
- * faults that SwarmFaults.ts draws for a seed.
+ * Generates the leadership transfers that operators request in a run, with or without concurrent
+ * faults. This file has its own random generator, so that it does not change the faults that
+ * SwarmFaults.ts generates for a seed.
  */
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, FaultKind } from "./Scenario.js"

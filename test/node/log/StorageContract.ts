@@ -223,7 +223,7 @@ export const contract = (name: string, place: Place): void => {
           yield* reopened(open)
           const error = yield* refused(open, { nodeId: "n2" })
           assert.strictEqual(error.reason, "Foreign")
-          assert.include(error.message, "it belongs to the node \"n1\", and this is \"n2\"")
+          assert.include(error.message, "it belongs to the node \"n1\", but this node is \"n2\"")
           assert.strictEqual((yield* reopened(open)).start, 2)
         })
     )
