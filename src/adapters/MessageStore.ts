@@ -154,10 +154,10 @@ const makeRequests = ({ keepFinished = "1 day", prefix }: MessageStoreOptions) =
 }
 
 /**
- * Finds unprocessed messages. Each read returns every unprocessed request, even if an earlier read
- * has returned it, because Effect Cluster skips requests that it is already processing. All other
- * messages, such as interruptions, are returned only if the previous read did not find them.
- * `reset` forgets the previous read, for example when this process has locked further shards.
+ * Finds unprocessed messages. `read` returns a request again and again until it is processed:
+ * Effect Cluster skips requests that are in progress. `read` returns any other kind of message,
+ * such as an interruption, only once. After `reset` it returns those messages again, which is
+ * needed when this process has locked further shards.
  */
 const makeInbox = (requests: RaftCache.Collection<Request>) => {
   const unfinished = Listing.make(

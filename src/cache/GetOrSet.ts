@@ -75,7 +75,7 @@ const fill = (
     )
   })
 
-/** `getOrSet` for values that are stored as text. */
+/** Like `getOrSet`, but for values of any type. The codec converts them to text and back. */
 export const getOrSetWith = <A, E, R>(
   name: string,
   make: Effect.Effect<A, E, R>,

@@ -72,9 +72,9 @@ const NO_TTL = -1
 
 /**
  * Adds `by` to a counter, and sets its TTL if it has none. One transaction creates a missing
- * counter with its TTL, and runs INCRBY. An existing counter without a TTL needs a second write,
- * PEXPIRE. Inside the transaction, PEXPIRE would run even if INCRBY failed. If the second write
- * fails, the next call repeats it.
+ * counter with its TTL, and runs INCRBY. An existing counter without a TTL needs PEXPIRE. That is a
+ * separate write, because a transaction would run it even after a failed INCRBY. If PEXPIRE fails,
+ * the next call repeats it.
  */
 const countWithin = (
   { write }: Requests.Requests,

@@ -9,7 +9,7 @@ import * as ReadLine from "node:readline"
 import type { DevCluster } from "./DevCluster.js"
 
 export const help = "  keys   k kill  r restart  p partition  h heal  s status  q quit  " +
-  "(1-9 before k, r or p chooses a node; without it, k and p act on the leader)"
+  "(to choose a node, press 1-9 before k, r or p; k and p default to the leader)"
 
 const print = (line: string) => Effect.sync(() => void process.stdout.write(`  ${line}\n`))
 

@@ -265,9 +265,9 @@ export class Node extends Context.Tag("raftcache/Node")<Node, {
   readonly changeMembers: (change: Change, answer: (outcome: MembershipOutcome) => void) => void
   /**
    * Prepares the node to stop: refuses new requests, transfers leadership if this node is the
-   * leader, and gives pending requests a limited time to finish. A node that stops does this by
-   * itself. A server runs `drain` earlier, before it closes its connections, so that clients still
-   * receive their replies.
+   * leader, and gives pending requests a limited time to finish. `drain` runs automatically when
+   * the node's scope closes. A server runs it earlier, before closing its connections, so that
+   * clients still receive their replies.
    */
   readonly drain: Effect.Effect<void>
   readonly status: () => Status

@@ -1,12 +1,11 @@
 /**
  * The replicated log as an immutable value: appending or truncating returns a new log and leaves
- * all older versions unchanged. Versions share their pages of entries. `last` limits what a version
- * can see, so the sharing is not observable. An append costs about as much as an array push, and a
+ * all older versions unchanged. Versions share pages of entries, but each version sees only the
+ * entries up to its own last index, `last`. An append costs about as much as an array push, and a
  * truncation only lowers `last`. The entries up to `base` have been compacted: a snapshot covers
  * them (thesis 5).
  *
- * Invariant: the entry at position `i` has index `i`, and terms never decrease from one entry to
- * the next.
+ * Invariant: from one entry to the next, the index grows by 1 and the term never decreases.
  */
 import type { Entry } from "./Entry.js"
 import type { EntryId, Index, Term } from "./EntryId.js"

@@ -130,8 +130,8 @@ const failure = (found: Report, { application, nodes, shrinkRuns, ...options }: 
     Story.describe(report, application),
     "To repeat the original run of this seed:",
     `  Simulation.simulate({ ${given}, record: "everything" })`,
-    `To repeat the reduced run described above (found in ${runs} runs), save the text below as ` +
-    "replay.json:",
+    `To repeat the reduced run described above (found in ${runs} runs), save the JSON at the end ` +
+    "of this message as replay.json, and run:",
     `  const { decisions, scenario } = Either.getOrThrow(`,
     `    Replay.decode(readFileSync("replay.json", "utf8"))`,
     "  )",

@@ -168,8 +168,8 @@ export class ChangeHistory {
    * must then begin again with a list of all keys.
    */
   cleared(index: number): void {
-    // Skip one more block number. If the history is empty, a reader may already be at the beginning
-    // of the next block, and that position must become invalid, too.
+    // The `+ 1` is for a history without blocks. A reader may then be waiting at the start of block
+    // number `#firstBlock`, and that position must become invalid, too.
     this.#firstBlock += this.#blocks.length + 1
     this.#blocks.length = 0
     this.#knownAfter = index

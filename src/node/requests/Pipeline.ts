@@ -7,8 +7,8 @@
  *   and all earlier requests of the client have been answered. By then the node has applied each
  *   earlier write that was acknowledged.
  * - If the node is about to apply a write of the client while earlier reads still wait, it executes
- *   these reads first. The write entered the log after they had arrived, so everything that was
- *   acknowledged before they arrived has been applied.
+ *   these reads first. This is safe: the write entered the log after the reads arrived. So the node
+ *   has applied all writes that were acknowledged before the reads arrived.
  *
  * A read needs the confirmation even if it follows a write that this node has just applied. This
  * node may lag: the leader may have committed later writes of other clients, and the read must show

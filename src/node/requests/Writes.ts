@@ -5,9 +5,8 @@
  * session's writes are applied in sequence order, each only once (kv/Session.ts), so resending is
  * always safe and writes are never reordered.
  *
- * When its deadline passes, an unsent write is refused, and the outcome of a sent write is reported
- * as unknown. Its sequence number is then resent without the command, because the session applies
- * later writes only after this number.
+ * At its deadline, an unsent write is refused. A sent write is answered with `UnknownOutcome`, and
+ * from then on is resent without its command: the session cannot skip a sequence number.
  */
 import * as Proposal from "../../wire/Proposal.js"
 import type { Before, WriteOutcome } from "../Node.js"

@@ -90,10 +90,10 @@ export const compacted = (next: Draft): void => {
 }
 
 /**
- * Whether this node may start an election. Every voter may. A non-voter may only after a candidate
- * with a less up-to-date log has asked for its vote. The request shows that this node is a voter in
- * the candidate's configuration. That configuration is either from before this node's removal
- * (thesis 4.2.2, figure 4.6), or newer than this node's. The cluster may then be unable to elect a
+ * Whether this node may start an election. Every voter may. A non-voter may start one only after a
+ * candidate with a less up-to-date log has asked for its vote. This node is then a voter in the
+ * candidate's configuration, which is either from before this node's removal (thesis 4.2.2, figure
+ * 4.6) or newer than this node's configuration. In both cases, the cluster may be unable to elect a
  * leader without this node. A non-voter does not count its own vote.
  */
 export const mayStartElection = ({ config: { id }, configuration, isCalledUpon }: State): boolean =>

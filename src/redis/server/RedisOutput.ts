@@ -37,7 +37,6 @@ export class RedisOutput {
     return this.#shared.out.length + this.#socket.writableLength < OUTPUT_LIMIT_BYTES
   }
 
-  /** Whether a reply was begun and is not complete. */
   get isWithinReply(): boolean {
     return this.#steps !== undefined
   }

@@ -35,8 +35,8 @@ export const of = ({ hosts, operator, oracles }: Parts): HealthyMajority.Possibl
 
 /**
  * Whether a membership change is in progress and can complete. `ids` are the nodes without faults.
- * They are a majority, so a joint configuration can always end. A change that waits for learners
- * can complete only if all learners are in `ids`.
+ * They are a majority of both the old and the new voters, so joint consensus can always complete. A
+ * change that waits for learners can complete only if all learners are in `ids`.
  */
 export const isChanging = (
   configuration: Configuration,

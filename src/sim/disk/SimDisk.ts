@@ -310,9 +310,7 @@ export class SimDisk {
         : Effect.fail(this.#error(operation, name, "NotFound", "no such file")))
   }
 
-  /**
-   * Runs the operation after this time, unless the power was cut or the process has died by then.
-   */
+  /** Calls `run` after `micros`, unless the power was cut or the process has died by then. */
   #runAfter<A>(
     micros: number,
     why: string,

@@ -10,16 +10,14 @@ import * as Search from "./LinearizabilitySearch.js"
 import type { Operation, Specification } from "./LinearizabilitySearch.js"
 
 /**
- * After some operations are omitted, a search checks that the contradiction remains. This is the
- * maximum number of states that the search may remember. At the limit, the omitted operations are
- * put back.
+ * Maximum number of states that one linearizability search may remember. Each search checks that
+ * the contradiction remains without some operations. If it hits the limit, those operations stay.
  */
 const CONFIGURATIONS_LIMIT = 50_000
 
 /**
- * The search tries to omit large parts of the history first, then halves their size up to this many
- * times (Ddmin.ts). This is enough to get down to single operations in any history that fits into
- * memory.
+ * Maximum number of times that Ddmin.ts halves the size of the groups of operations that it tries
+ * to omit. This is enough to reach single operations in any history that fits into memory.
  */
 const HALVINGS = 50
 
@@ -148,7 +146,7 @@ export const describe = <Request, Answer>(
     ? ""
     : `, whatever the ${others} other operations on the key did`
   const heading = operations.length === 1
-    ? `the answer of this operation has no explanation${condition}:`
+    ? `the answer of this operation is impossible${condition}:`
     : `no order of these ${operations.length} operations explains their answers${condition}:`
   const cells = operations.map(({ answer, calledAt, client, id, request, returnedAt }) => [
     `  operation ${id}`,

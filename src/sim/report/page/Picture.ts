@@ -14,10 +14,7 @@ import type { View } from "./View.js"
 
 const OVERVIEW_COLUMN_WIDTH = 3
 const TICK_WIDTH_MIN = 110
-/**
- * Minimum distance, in pixels, between a label of the time axis and the cursor or the violation,
- * which have their own labels there.
- */
+/** Labels of the time axis are omitted within this many pixels of the cursor or the violation. */
 const FLAG_WIDTH = 70
 /**
  * Maximum number of events in view that are drawn as dots. With more, only those that match the
