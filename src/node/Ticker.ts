@@ -25,9 +25,9 @@ export interface Ticker {
    * timeout.
    *
    * A node must not mistake its own pause (stopped, starved of CPU time, suspended) for silence of
-   * the other members. So if the node wakes up more than `graceTicks` late, the count stops
-   * `graceTicks` before the timeout. This leaves time for messages to arrive. The count is at least
-   * 1 after such a pause.
+   * the other members. So if the node wakes up more than `graceTicks` late, the returned `ticks` is
+   * at most `ticksUntilDue - graceTicks`, but at least 1. This leaves time for messages to arrive
+   * before the timeout.
    */
   readonly elapsed: (ticksUntilDue: number, graceTicks: number) => Elapsed
   /** Wakes the node after `ticks` ticks, unless an earlier wake-up is already set. */

@@ -115,10 +115,9 @@ export interface AppendAccepted {
 }
 
 /**
- * The sender's log does not contain the `prev` entry of the `Append`, or the `Append` is of an
- * older term. `rejected` is the index of `prev`. `hint` is the last entry at which the logs may
- * still match: the sender's last entry up to `rejected` whose term is not greater than that of
- * `prev`.
+ * Rejects an `Append`, because its term is outdated or the follower's log lacks its `prev` entry.
+ * `rejected` is `prev.index`. `hint` is the last entry at which the logs may still match: the
+ * follower's last entry with index <= `prev.index` and term <= `prev.term`.
  *
  * ```ts
  * const hint = EntryId.make(2, 97)

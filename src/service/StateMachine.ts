@@ -44,14 +44,14 @@ export interface Chore {
    */
   readonly dueMillis: (nowMillis: number) => number
   /**
-   * Before `dueMillis`, the leader proposes the command only together with client commands, and at
-   * most once in this many milliseconds. With `Infinity`, the leader always waits for `dueMillis`.
+   * Minimum interval between proposals before `dueMillis`. Such an early proposal is made only
+   * together with client commands. With `Infinity`, the leader always waits for `dueMillis`.
    */
   readonly grainMillis: number
   /**
-   * Define this function only if the chore measures durations. It is called first when this node
-   * becomes the leader. `nowMillis` and `dueMillis` then count from that moment on a monotonic
-   * clock, and not from 1970.
+   * Called when this node becomes the leader, before `propose` and `dueMillis`. Define it only if
+   * the chore measures durations. For such a chore, `nowMillis` and `dueMillis` count from the
+   * election on a monotonic clock, and not from 1970.
    */
   readonly elected?: () => void
 }
@@ -92,9 +92,10 @@ export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMac
    */
   readonly snapshot: (index: number, featureLevel: number) => Iterable<Part>
   /**
-   * Called when the node starts. `memory` holds the commands up to `index` that the node has read
-   * from its Raft log. Its arrays are never modified, so the state machine may keep a slice of a
-   * command without copying it. The slice keeps its whole array, with many commands, in memory.
+   * Called when the node starts. `memory` lists the buffers into which the node has read the
+   * commands up to `index` from its Raft log. These buffers are never modified, so the state
+   * machine may keep a slice of a command without copying it. A slice keeps its whole buffer in
+   * memory.
    */
   readonly adopt?: (memory: ReadonlyArray<Uint8Array>, index: number) => void
   /** Begins to replace the state by that of a snapshot whose last entry is `index`. */

@@ -2,8 +2,8 @@
  * Isolates the programs of a simulated cluster from the real world. While such a cluster exists,
  * some globals and modules of Node.js are replaced, so that programs get simulated time and random
  * numbers. If a program begins to wait for something real, such as a promise or a file, the test
- * fails with an error that names the line. Otherwise the test would hang, because simulated time
- * does not pass during such a wait.
+ * fails with an error that names the source line. Without this error the test would hang, because
+ * simulated time does not pass during such a wait.
  *
  * The programs are recognized by the scheduler of their fibers. All other code in the process, such
  * as the test runner and other tests, still uses the originals.
@@ -147,8 +147,8 @@ const NEVER_MILLIS = 2 ** 31 - 1
 const refuseWaits = (replace: Replace): () => void => {
   const refusal = (refused: (error: Error) => void, what: string, line: string): Error => {
     const error = new Error(
-      `a simulated program waits for ${what}, which is not simulated, ${line}. It may wait only ` +
-        "for the cache and for Effect's Clock, as Effect.sleep does"
+      `a simulated program waits for ${what}, which is not simulated, ${line}. A program may ` +
+        "wait only for the cache and for Effect's Clock (for example with Effect.sleep)"
     )
     refused(error)
     return error
@@ -237,9 +237,9 @@ const replaceChance = (replace: Replace): void => {
       limit === undefined ? word() % least : least + word() % (limit - least)
   )
 
-  // Effect takes the hash of an object from `Math.random` and caches it. Without this replacement,
-  // only the first run that hashes the object would consume a random number, so later runs with the
-  // same seed would get a shifted sequence.
+  // Take object hashes from a separate generator. Effect would call `Math.random` and cache the
+  // hash. Only the first run would make that call, so later runs with the same seed would get a
+  // shifted sequence of random numbers.
   const hashes = GlobalValue.globalValue(
     Symbol.for("effect/Hash/randomHashCache"),
     () => new WeakMap<object, number>()

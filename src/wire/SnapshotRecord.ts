@@ -1,9 +1,9 @@
 /**
- * Encoding of snapshots: the description of a snapshot in messages and in the log, and the file
- * that contains the snapshot itself. A file is a sequence of frames (LogFrame.ts). The first one
- * identifies the snapshot and its cluster; the others are blocks with the parts that the state
- * machine produced. Every node that receives the file stores the same bytes, so its frames are
- * bound to the cluster and to the snapshot's position in the log, not to a data folder.
+ * Encodes snapshot files, and the snapshot metadata in messages and in the Raft log. A file is a
+ * sequence of frames (LogFrame.ts). The first frame identifies the snapshot and its cluster. Each
+ * later frame is a block of the state machine's data. Nodes copy the file to each other unchanged.
+ * So the salt of its checksums depends on the cluster and on the snapshot's last entry, not on a
+ * data folder.
  */
 import * as FixedIntegers from "../kv/bytes/FixedIntegers.js"
 import type { Configuration } from "../raft/Configuration.js"
@@ -16,9 +16,9 @@ import * as ConfigurationRecord from "./ConfigurationRecord.js"
 import * as LogFrame from "./LogFrame.js"
 
 /**
- * Format versions of the file. The first release of the program writes version 2. Version 3 may
- * also contain a feature level above the first, and version 4 a sync mode. A release rejects files
- * with a version that it does not support.
+ * Format versions of the file. Version 2 is the oldest. Version 3 is written if the configuration
+ * has a feature level above 1, and version 4 if it has a sync mode. A release rejects files with a
+ * version that it does not support.
  */
 export const FORMAT_VERSION_MIN = 2
 export const FORMAT_VERSION_MAX = 4
@@ -83,8 +83,8 @@ export const encodeHead = (writer: Writer, { clusterId, configuration, id }: Hea
 }
 
 /**
- * Decodes the first frame of a file. Returns only the format version if this build does not support
- * it, and `undefined` if `body` is not a head.
+ * Decodes the first frame of a file. If the file's format version is not supported, returns that
+ * version number. If `body` is not a valid `Head`, returns `undefined`.
  */
 export const decodeHead = (body: Uint8Array): Head | number | undefined =>
   Bytes.decode(body, (reader) => {

@@ -43,8 +43,8 @@ export const TOO_LONG = "ERR string exceeds maximum allowed size (proto-max-bulk
 const EMPTY = new Uint8Array(0)
 
 /**
- * Maximum number of bytes that GETRANGE copies. A longer reply is a view of the string. Then the
- * next write must copy the whole string, and cannot change it in place.
+ * Maximum number of bytes that GETRANGE copies. A longer reply shares memory with the stored
+ * string, so the next write to that key must first copy the whole string.
  */
 const COPIED_BYTES = 64 * 1024
 

@@ -5,13 +5,11 @@
 
 export const STRING = 0
 export const HASH = 1
-/**
- * A part with more fields of the same hash as the previous part. A large hash has several parts.
- */
+/** Continues the hash that the previous part holds. A large hash has several parts. */
 export const MORE_FIELDS = 2
 /** A process that holds leases or waits for them, and the id of its node (leases/Leases.ts). */
 export const PROCESS = 3
-/** A request of such a process for a lease, whether the lease is already granted or not. */
+/** A lease that a process holds or waits for. */
 export const LEASE = 4
 
 /**

@@ -59,7 +59,6 @@ export const fileOf = ({ checksum, id: { index } }: Snapshot): string =>
   `${String(index).padStart(INDEX_DIGITS, "0")}-` +
   checksum.toString(16).padStart(CHECKSUM_DIGITS, "0") + SUFFIX
 
-/** Whether the file is a snapshot, complete or partial. */
 const isSnapshotFile = (file: string): boolean =>
   file === TAKEN_PARTIAL || file === RECEIVED_PARTIAL || file.endsWith(SUFFIX)
 

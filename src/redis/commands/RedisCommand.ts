@@ -45,7 +45,6 @@ export interface Server {
   readonly transfer: Node["Type"]["transfer"]
   readonly snapshot: Node["Type"]["snapshot"]
   readonly changeMembers: Node["Type"]["changeMembers"]
-  /** The host on which the server listens. */
   readonly host: string
   readonly port: () => number
   /** Protected mode: if clients need no password, the server starts only on a loopback address. */

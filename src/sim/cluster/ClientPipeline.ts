@@ -67,8 +67,9 @@ export class ClientPipeline {
   }
 
   /**
-   * Sends a request. Calls `onResponse` when the node responds, and again if the node responds
-   * twice, which is an error. A response is ignored unless `onResponse` calls `accept`.
+   * Sends a request. Calls `onResponse` for every response of the node, even for a duplicate, which
+   * is a bug. `onResponse` must call `accept`, or the response is ignored. `answer` gets the
+   * outcome, in the order of the requests.
    */
   send(
     request: Request,
