@@ -26,10 +26,7 @@ import type { WriteError } from "./CacheService.js"
  * ```
  */
 export interface RequestOptions {
-  /**
-   * How current the values that are read must be. The argument `reads` of a call overrides this
-   * option.
-   */
+  /** The consistency mode of reads. The argument `reads` of a call overrides this option. */
   readonly reads?: ReadMode | undefined
   /**
    * Time limit for each request, if it is shorter than the layer's `requestTimeout`. After this
@@ -75,8 +72,8 @@ export interface Requests {
     before?: (store: Store) => void
   ) => Effect.Effect<Applied, WriteError>
   /**
-   * Runs `look` on the node's own store as soon as its state is current enough. `look` must be
-   * short, because the node does nothing else meanwhile. If it throws, the effect dies.
+   * Runs `look` on the node's own store as soon as the store is as current as `reads` requires.
+   * `look` must be fast, because it blocks the node. If `look` throws, the effect dies.
    */
   readonly read: <A>(
     look: (store: Store) => A,
@@ -234,7 +231,7 @@ export const make = (
     }
   })
 
-/** The requests of the node that belongs to the service in the context. */
+/** Gets the `Requests` object of the `RaftCache` service. Dies if the service is a mock. */
 export const ofService: Effect.Effect<Requests, never, CacheService.RaftCache> = Effect.flatMap(
   CacheService.RaftCache,
   (service) => {

@@ -227,8 +227,8 @@ const verdict = ({ isRunning, survey }: Report): ReadonlyArray<string> => {
     ...(torn === undefined ? [] : [
       `${torn.file}, byte ${torn.wholeBytes}: ${torn.sizeBytes - torn.wholeBytes} bytes ` +
       (isRunning
-        ? "of a write that the node has not completed yet"
-        : "of a torn write, which was never acknowledged. The node removes it when it starts")
+        ? "belong to a write that the node has not completed yet"
+        : "belong to a torn write, which was never acknowledged. The node removes them at startup")
     ])
   ]
 }

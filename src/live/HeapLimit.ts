@@ -1,9 +1,8 @@
 /**
  * Limits how much of the V8 heap the keys may use. V8 ends a process whose heap is full, and the
  * heap has a limit of its own: by default at most 2 or 4 GB, however much memory the machine has.
- * Most of the memory for keys and values is outside the heap (kv/store/Keys.ts). If the heap is too
- * small for the rest, the node evicts keys or refuses writes before the heap is full
- * (kv/store/Eviction.ts).
+ * Keys and values are mostly stored outside the heap (kv/store/Keys.ts), but use some heap too.
+ * Before they fill the heap, the node evicts keys or refuses writes (kv/store/Eviction.ts).
  *
  * The heap also holds other data, such as connections and the application that embeds the node. The
  * size of this other data varies, so it is measured after every full garbage collection.
@@ -71,14 +70,11 @@ export const warningFor = (limitBytes: number, machineBytes: number): string | u
   }
   const { capacityBytes } = Layout.standard
   if (limitBytes <= capacityBytes) return undefined
-  return `maxmemory is ${limitBytes} bytes, but keys with short values can take at most ` +
-    `${capacityBytes} bytes. Beyond that, the node evicts keys or refuses writes`
+  return `maxmemory is ${limitBytes} bytes, but all keys and short values can take at most ` +
+    `${capacityBytes} bytes in total. At that size, the node evicts keys or refuses writes`
 }
 
-/**
- * The details that Node.js adds to the performance entries of garbage collections, and that its
- * type declarations lack.
- */
+/** The performance entry of a garbage collection. The types of Node.js lack `detail`. */
 interface Collection {
   readonly detail: { readonly kind: number }
 }

@@ -1,8 +1,8 @@
 /**
- * The random faults in a test with the option `faults`, one after another until the test ends them:
- * a node crashes, is stopped, paused or disconnected, or its disk stalls. Only one node has such a
- * fault at a time, and none while the test itself disturbs the cluster. So a cluster of three or
- * more keeps a majority, and requests succeed if they are given time.
+ * Injects random faults into a test that has the option `faults`: a node crashes, is stopped,
+ * paused or disconnected, or its disk stalls. Only one node has such a fault at a time. No fault
+ * begins while the test itself disturbs the cluster. So a cluster of three or more keeps a
+ * majority, and requests succeed if they are given time.
  */
 import * as Dice from "../sim/engine/Dice.js"
 import { NO_NODE } from "../sim/engine/Timeline.js"

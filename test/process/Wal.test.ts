@@ -113,7 +113,7 @@ describe("raftcache wal", () => {
     const { size } = FileSystem.statSync(file)
     const { code, output } = await wal("verify")
     assert.strictEqual(code, 0, output)
-    const torn = /^000000000002\.log, byte (\d+): \d+ bytes of a torn write, which was/m.exec(
+    const torn = /^000000000002\.log, byte (\d+): \d+ bytes belong to a torn write, which/m.exec(
       output
     )
     assert.isNotNull(torn, output)

@@ -16,7 +16,7 @@ import * as ExpiryOptions from "./ExpiryOptions.js"
 import { toHash } from "./HashCommands.js"
 import { fieldAt, ofHash } from "./HashReads.js"
 
-/** The latest expiration time of a field in Redis, in milliseconds since 1970. */
+/** The latest expiration time that Redis allows for a field, in milliseconds since 1970. */
 const MOMENT_LIMIT = 2 ** 46 - 1
 
 /** Result codes. A reply has one code for each field. */

@@ -35,14 +35,14 @@ const TOKEN_AT = LEVEL_AT + FixedIntegers.INTEGER_BYTES
 const HEAD_BYTES = TOKEN_AT + FixedIntegers.INTEGER_BYTES
 
 const REVISION_AT = 1
-/** Position of the expiration time in the part of a key. The time is 0 for a key without a TTL. */
+/** Offset of a key's expiration time in its snapshot part. The time is 0 if there is no TTL. */
 const EXPIRY_AT = REVISION_AT + FixedIntegers.INTEGER_BYTES
 const LENGTH_AT = EXPIRY_AT + FixedIntegers.INTEGER_BYTES
 const KEY_AT = LENGTH_AT + FixedIntegers.WORD_BYTES
 
 /**
- * Short parts share buffers of this size (bytes/Slab.ts). This retains little memory, because each
- * part is needed only for a short time.
+ * Size of the buffers that short snapshot parts share (bytes/Slab.ts). A buffer is freed soon,
+ * because each part is needed only briefly.
  */
 const PARTS_BYTES = 64 * 1024
 
@@ -125,9 +125,9 @@ export class Loading {
   featureLevel = Levels.FIRST
   readonly #order: Order | undefined
   #isFirst = true
-  /** The LRU or LFU data (Usage.ts) for every loaded key: that of a new key. */
+  /** The LRU or LFU value (Usage.ts) of a new key. Every loaded key starts with this value. */
   #usage = 0
-  /** The array that contained the last loaded part of the snapshot, and a view of it. */
+  /** Cache for `#viewOf`: its last argument and its last result. */
   #bytes: Uint8Array = new Uint8Array()
   #view: DataView = new DataView(this.#bytes.buffer)
 

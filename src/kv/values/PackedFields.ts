@@ -10,7 +10,7 @@ import * as FixedIntegers from "../bytes/FixedIntegers.js"
 import * as Latin1 from "../bytes/Latin1.js"
 import * as FieldValue from "./FieldValue.js"
 
-/** Maximum length of the array. */
+/** Maximum length of the byte array that holds the fields of a hash. */
 export const PACKED_LIMIT_BYTES = 8 * 1024
 
 /** Size of the header before each field: the lengths of its name and its value, two bytes each. */
@@ -116,7 +116,7 @@ export class PackedFields {
     return copy
   }
 
-  /** The position of a field, which is valid until the next change, or -1. */
+  /** The position of a field, or -1 if it is absent. Any change invalidates the position. */
   find(name: string): number {
     const bytes = this.#bytes
     for (let at = 0; at < this.#end; at = this.#after(at)) {

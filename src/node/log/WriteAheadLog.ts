@@ -93,8 +93,8 @@ const make = (
   )
 
 /**
- * Whether the end of the log may be missing: if it is synced only once a second, a power cut or a
- * failed sync can have removed entries that were acknowledged.
+ * Whether acknowledged entries may be missing from the end of the log. With the sync mode
+ * `everysec`, a power cut or a failed sync can lose such entries.
  */
 const hasLostEntries = (
   folder: DataFolder.DataFolder,

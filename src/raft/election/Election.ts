@@ -130,7 +130,7 @@ const tally = (step: Step): void => {
   else becomeLeader(step)
 }
 
-/** Becomes leader and appends the no-op, which allows it to commit all entries before it. */
+/** Becomes leader and appends a no-op. Committing the no-op commits all earlier entries. */
 const becomeLeader = (step: Step): void => {
   const { next } = step
   const first = next.log.last + 1
@@ -184,9 +184,9 @@ export const preVoteAnswered = (step: Step, from: NodeId, answer: PreVoteRespons
 }
 
 /**
- * Grants or refuses a vote. This node is already in the term of the request. It refuses if it has
- * recently heard from a leader of any term. That rule does not apply to a leadership transfer. For
- * a request of a higher term, `enterTerm` in Raft.ts applies the rule before it raises the term.
+ * Grants or refuses a vote. This node is already in the term of the request. Leader stickiness: a
+ * node that has recently heard from a leader of any term refuses, except in a leadership transfer.
+ * `enterTerm` in Raft.ts makes the same check before it adopts a request's higher term.
  */
 export const voteRequested = (step: Step, from: NodeId, request: VoteRequest): void => {
   const { next } = step

@@ -23,9 +23,9 @@ export const UNANSWERED_LIMIT = 1024
 export const UNANSWERED_LIMIT_BYTES = 4 * 1024 * 1024
 
 /**
- * Maximum size of the stored replies of one connection. If a read is still waiting when a later
- * write is about to be applied, the read is executed first, and its reply is stored until it can be
- * written. Beyond the limit, writes wait until earlier reads are answered.
+ * Maximum size of the buffered replies of one connection. A read is executed early if a later write
+ * is about to be applied. Its reply is buffered until it can be sent. At the limit, writes wait
+ * until earlier reads are answered.
  */
 export const KEPT_LIMIT_BYTES = 1024 * 1024
 
@@ -50,15 +50,15 @@ export class UnansweredRequests extends Pipeline<Waiting> {
   readonly #server: Server
   /** Returns how many push messages have been queued for the client since it connected. */
   readonly #pushes: () => number
-  /** Number of unanswered requests except those of `Local` commands, which do not wait. */
+  /** Number of unanswered reads, writes and tasks. `Local` commands, such as PING, do not count. */
   #inFlight = 0
   #heldBytes = 0
   /**
-   * Whether a `Task` is in flight, or a write that first runs tasks (`Request.prepare`, for EXEC).
-   * Until that request is answered, only `Local` requests may start.
+   * Whether a request is in flight that must run alone: a `Task` command, or an EXEC with
+   * `Request.prepare`. Until it is answered, only `Local` requests may start.
    */
   #isExclusive = false
-  /** Number of unanswered reads that cannot be executed early, before a later write. */
+  /** Number of unanswered reads that lack `runEarly`. Later writes wait for these reads. */
   #inTurn = 0
   #keptBytes = 0
 
@@ -83,8 +83,8 @@ export class UnansweredRequests extends Pipeline<Waiting> {
     if (kind === "Local" || this.#inFlight === 0) return true
     if (this.#isExclusive || kind === "Task") return false
     if (kind === "Read" || this.reads === 0) return true
-    // If the client uses client-side caching, its writes wait for its reads. Otherwise it could be
-    // notified of a change first, and then receive and cache the old value.
+    // With client-side caching, writes wait for earlier reads. Otherwise the client could receive
+    // the invalidation first, and then receive and cache the old value.
     return prepare === undefined && this.#inTurn === 0 && this.#keptBytes < KEPT_LIMIT_BYTES &&
       this.#client.caching === undefined
   }

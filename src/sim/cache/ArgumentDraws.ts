@@ -41,7 +41,7 @@ const KEYS_OF_GROUPS: Partial<Record<DataCommand["group"], DrawKey>> = {
   hash: hashKey
 }
 
-/** The keys for commands that need numbers, or short strings, as values. */
+/** Key generators for commands that need a key whose value is a number or a short string. */
 const KEYS_OF_COMMANDS: Readonly<Record<string, DrawKey>> = {
   incr: counterKey,
   decr: counterKey,
@@ -107,7 +107,7 @@ const NUMBERS: Readonly<Record<string, DrawWord>> = {
   "unix-time-milliseconds": (draw) => String(moment(draw))
 }
 
-/** Arguments for which a particular command needs other values, by command and argument. */
+/** Generators that override the defaults for one command, indexed by "command argument". */
 const OF_COMMANDS: Readonly<Record<string, DrawWord>> = {
   "setrange offset": (draw) => String(1 + draw(12)),
   "setrange value": (draw, id) => draw(8) > 0 ? `r${id}` : "",

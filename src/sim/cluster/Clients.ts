@@ -1,8 +1,8 @@
 /**
  * The clients of the simulated cluster. Most send one request at a time, to one node. A refused
- * request had no effect, so the client tries the next node. If the node dies, the client does not
- * know the outcome of its write. A client never repeats a write, because the nodes retry writes
- * themselves, in sessions that prevent a write from being applied twice.
+ * request had no effect, so the client tries the next node. If a node dies during a write, the
+ * outcome is unknown, and the client does not repeat the write. Only nodes retry such writes, in
+ * sessions that prevent a write from being applied twice.
  */
 import type { ReadOutcome, WriteOutcome } from "../../node/Node.js"
 import type { Application } from "../Application.js"
@@ -201,9 +201,9 @@ export class Clients {
   }
 
   /**
-   * The number of the node that an operation is sent to first. "leader" stands for any node if
-   * there is no leader. If there are several leaders, it stands for the one with the lowest term,
-   * so that clients sometimes ask an outdated leader.
+   * The number of the node that an operation is sent to first. For "leader", picks the leader with
+   * the lowest term, so that clients sometimes ask an outdated leader. Without a leader, the `id`
+   * of the operation picks the node.
    */
   #firstNode(node: Operation["node"], id: number): number {
     if (node !== "leader") return node
@@ -269,7 +269,7 @@ export class Clients {
         return
       }
       if (!hasReturned || hasAnswered) {
-        const when = hasAnswered ? "twice" : "before the call that sent it had returned"
+        const when = hasAnswered ? "twice" : "before `read` or `write` had returned"
         this.#world.violate("answered-once", `${this.#describe(call)} was answered ${when}`)
       }
       hasAnswered = true

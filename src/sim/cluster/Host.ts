@@ -32,7 +32,6 @@ import type { OnStep } from "../oracles/SnapshotOracle.js"
 import * as HostProgram from "./HostProgram.js"
 import type { Replica } from "./ReplicaWatch.js"
 
-/** One process of the node. */
 interface NodeProcess {
   readonly start: Start
   readonly scheduler: SimScheduler
@@ -358,8 +357,8 @@ export class Host {
     if (reason === "Full") marks.hit("full disk stopped the node")
     if (reason === "Failed") marks.hit("fsync failed and stopped the node")
     if (reason === "Corrupt") marks.hit("damaged log refused")
-    // A node may refuse its data because of its version in two cases: it was downgraded, or it is
-    // too old for the feature level that the cluster had reached before it joined.
+    // A `Version` error is expected in two cases: the node was downgraded, or it joined a cluster
+    // whose feature level it does not support.
     const neededLevel = Math.max(this.#highestLevel, this.#oracles.members.levelAtJoining(this.id))
     const isOlder = reason === "Version" && nodeProcess.start.featureLevel < neededLevel
     if (isOlder) marks.hit("older version refused the log")

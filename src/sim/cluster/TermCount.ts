@@ -1,11 +1,11 @@
 /**
  * Counts the terms needed to elect a leader once a majority of the nodes has no more faults
- * (Liveness.ts). Terms in which messages are dropped do not count. A minimal majority needs the
- * votes of all its nodes, so each lost vote may cost a term.
+ * (Liveness.ts). Terms do not count while the network drops messages. A candidate may need the vote
+ * of every node in that majority, so each dropped vote may cost a term.
  */
 import type { Host } from "./Host.js"
 
-/** Maximum number of terms that an election may take, in addition to one for each node. */
+/** An election may take this many terms, plus one term for each node. */
 const TERMS_LIMIT = 6
 
 /**

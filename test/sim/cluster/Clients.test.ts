@@ -354,7 +354,7 @@ describe("the oracle answered-once", () => {
     const stage = new Stage(true).schedule(write(1))
     assert.match(
       stage.world.violation!.message,
-      /was answered before the call that sent it had returned/
+      /was answered before `read` or `write` had returned/
     )
   })
 
