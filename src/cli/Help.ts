@@ -194,7 +194,7 @@ const sim = `Test simulated clusters under faults, one run for each seed
 The same seed always gives the same run. Exit code 1: a run has failed.
 
   --seeds A..B          the seeds from A to B (default: 1..1000)
-  --minutes M           run the seeds from A or 1 on for M minutes
+  --minutes M           run for M minutes, from the start of the seed range
   --seed N              one seed: print its scenario with all faults, and run it
   --nodes N             1 to 9 (default: random for each seed)
   --workers W           threads; 1 runs in the main thread (default: one a core)

@@ -99,8 +99,8 @@ const exchange = (
   })
 
 /**
- * Sends the arguments `argv`, with one character for each byte, and returns the reply. Fails if
- * the reply is an error.
+ * Sends the command `argv` and returns the reply. Each character is sent as one byte. Fails if the
+ * reply is an error.
  */
 export const ask = (
   address: Address,

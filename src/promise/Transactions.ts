@@ -49,8 +49,8 @@ export const make = ({ run }: Calls): RaftCache["transaction"] => (body, options
     Transaction.transaction((tx) => {
       const result = body(toPromised(tx))
       if (!isPromise(result)) return Either.right(result)
-      // Prevent an unhandled rejection: this promise rejects if the function still uses the
-      // transaction.
+      // Prevent an unhandled rejection: `result` rejects if `body` uses the transaction after an
+      // `await`.
       result.then(undefined, () => {})
       throw new TypeError(ASYNCHRONOUS)
     }, options),

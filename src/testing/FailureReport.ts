@@ -12,7 +12,7 @@ import * as OutsideWorld from "./OutsideWorld.js"
 /** The environment variable that sets the seed of all tests that do not set their own. */
 export const SEED_VARIABLE = "RAFTCACHE_SEED"
 
-/** Maximum number of events that the text describes. */
+/** Maximum number of events in the report of a failed test. */
 const EVENTS_LIMIT = 30
 
 /** The file of the test that is running, relative to the working folder. */

@@ -63,9 +63,8 @@ export interface Listener {
 }
 
 /**
- * The node that sent the hello belongs to this cluster, expects this node, and shares a protocol
- * version with it. Whether its messages are accepted also depends on its incarnation
- * (`Storage.knownPeers`).
+ * The hello is valid: its sender belongs to this cluster and expects this node, and the two share a
+ * protocol version. The sender's incarnation is checked separately (`Storage.knownPeers`).
  */
 export interface Accepted {
   readonly _tag: "Accepted"
@@ -155,7 +154,7 @@ const examine = (hello: Hello | undefined, listener: Listener): Accepted | Refus
       "UnsupportedVersion",
       `${self.nodeId} supports protocol versions ${min} to ${max}, and the other node ${theirs}. ` +
         "Upgrade the node with the lower versions, and start it without --feature-level. If the " +
-        "new release supports none of the other node's versions, use an intermediate release first"
+        "nodes would still share no version, upgrade to an intermediate release first"
     )
   }
   const { from, to } = hello.introduction

@@ -101,8 +101,8 @@ export class SharedComputations {
         const hasEnded = Either.isLeft(claim) && claim.left._tag === "Ended"
         const found = mode === "Beside" ? Option.none() : yield* work.look(true)
         if (Option.isSome(found)) return { value: found.value.value }
-        // The request for the claim has ended, and there is still no value, for example because the
-        // key was deleted. Ask for the claim again.
+        // The wait for the claim was cancelled, for example by a deletion of the key. There is
+        // still no value, so ask for the claim again.
         if (hasEnded) return { next: mode }
         return { value: yield* work.compute(Either.getOrUndefined(claim)) }
       }))

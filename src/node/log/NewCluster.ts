@@ -100,7 +100,7 @@ const clear = (disk: Disk["Type"]): Effect.Effect<void, Failure> =>
     if (files.includes(DataFolder.FILE) || (files.length > 0 && !files.includes(UNFINISHED_FILE))) {
       return yield* StorageFailure.foreign(
         disk.location,
-        "it is not empty. Choose an empty folder or a new path."
+        "the folder is not empty. Choose an empty folder or a new path."
       )
     }
     for (const file of files) if (file !== UNFINISHED_FILE) yield* disk.remove(file)
@@ -173,9 +173,9 @@ const writeLog = (
   })
 
 /**
- * Replaces the members in a configuration entry by the new member. Each feature level takes effect
- * at the same entry as in the old log, because the level determines how later entries are applied.
- * A configuration without a feature level becomes a no-op.
+ * Replaces the members in a configuration entry by the new member. The entry keeps its feature
+ * level, which determines how later entries are applied. A configuration without a feature level
+ * becomes a no-op.
  */
 const forSingleMember = (member: NewMember) => (entry: Entry): Entry => {
   if (entry.kind !== "Configuration") return entry

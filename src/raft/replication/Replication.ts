@@ -67,8 +67,8 @@ const lacksCommit = (next: State, { commitSent, mode, next: following }: Progres
   mode === "Replicate" && commitSent < Math.min(next.commit, following - 1)
 
 /**
- * When no commands were appended for this many ticks, the commit index is sent in a message of its
- * own.
+ * How long the leader waits for another command, whose append would carry the commit index. Then
+ * it sends an empty append.
  */
 const COMMIT_DELAY_TICKS = 2
 
@@ -80,7 +80,7 @@ export const sendCommitAt = (state: State): number => {
   return Infinity
 }
 
-/** Sends the commit index to followers that have not received it with an append in time. */
+/** After `COMMIT_DELAY_TICKS` without a new command, sends followers the commit index they lack. */
 export const sendCommit = (step: Step): void => {
   const { next } = step
   if (next.now < next.proposedAt + COMMIT_DELAY_TICKS) return
@@ -91,8 +91,8 @@ export const sendCommit = (step: Step): void => {
 }
 
 /**
- * Records that a client connected to `peer` waits until `peer` has applied `index`, so that
- * `replicateTo` sends the commit index without delay.
+ * Records that a client of `peer` is waiting for `peer` to apply `index`. `replicateTo` then sends
+ * the commit index without delay.
  */
 export const awaitCommit = ({ next }: Step, peer: NodeId, index: Index): void => {
   if (!Object.hasOwn(next.progress, peer)) return
@@ -194,7 +194,7 @@ const isStale = ({ match, mode, next }: Progress, rejected: Index): boolean =>
 /**
  * Uses the reply to a heartbeat to find out which appends have arrived. If entries were lost, the
  * leader probes again. If only replies were lost, the leader sends an empty append to get a new
- * reply. Otherwise it might stay at its in-flight limit forever (etcd-io/etcd#14633).
+ * reply. Without a reply, it might stay at its in-flight limit forever (etcd-io/etcd#14633).
  */
 export const heartbeatAnswered = (step: Step, from: NodeId, answer: HeartbeatResponse): void => {
   const { next } = step

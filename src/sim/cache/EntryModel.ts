@@ -85,10 +85,10 @@ const editedKey = (request: Words): string | undefined => {
 }
 
 /**
- * Updates `edited`, the keys whose strings this log entry has already copied. Further edits change
- * such a copy in place. Any other command may read the copy, which must then stay unchanged
- * (`Store.endEdits`). So such a command removes its keys from `edited`. A command without keys
- * empties `edited`.
+ * Updates `edited`: the keys whose strings this log entry can edit in place, without a new copy.
+ * An edit, such as SETRANGE, copies the string and adds its key. Any other command removes its own
+ * keys, because a string that it reads must stay unchanged (`Store.endEdits`). A command without
+ * keys empties `edited`.
  */
 const noteEdited = (state: State, words: Words, edited: Set<string | undefined>): void => {
   const key = editedKey(words)

@@ -6,7 +6,7 @@
 import * as LogFrame from "../../wire/LogFrame.js"
 import * as MemoryDisk from "./MemoryDisk.js"
 
-/** For each file: the number of durable bytes after its last sync, and before that sync. */
+/** Each file's durable length in bytes: its current length, and its length before the last sync. */
 export interface Durable {
   readonly synced: ReadonlyMap<string, number>
   readonly before: ReadonlyMap<string, number>

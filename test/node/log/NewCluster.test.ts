@@ -151,11 +151,11 @@ describe("a new cluster from the data of a surviving node", () => {
     const taken = MemoryDisk.make()
     Either.getOrThrow(attempt(source, taken))
     const again = Either.getOrThrow(Either.flip(attempt(source, taken)))
-    assert.include(again.message, "cannot be used: it is not empty")
+    assert.include(again.message, "cannot be used: the folder is not empty")
     const lost = survivor(false)
     MemoryDisk.alter(lost, "identity", () => new Uint8Array(0))
     const refused = Either.getOrThrow(Either.flip(attempt(source, lost)))
-    assert.include(refused.message, "cannot be used: it is not empty")
+    assert.include(refused.message, "cannot be used: the folder is not empty")
   })
 
   it.each([0, 1])(
