@@ -91,8 +91,8 @@ export const through = <A, E, R>(
  * fails, is interrupted or its process dies, the next caller runs its own `make`. So a caller only
  * gets errors of its own `make`.
  *
- * If the key is written or deleted in the meantime, the result is returned but not stored. So
- * delete the key after each change of the data from which the value is computed.
+ * If the key is written or deleted while `make` runs, the result is returned but not stored. To
+ * avoid outdated values, delete the key after each change of the data that `make` reads.
  *
  * ```ts
  * const page = RaftCache.getOrSet("page:home", render, { ttl: "1 minute", staleFor: "1 hour" })

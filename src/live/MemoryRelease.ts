@@ -10,10 +10,10 @@ import { Node } from "../node/Node.js"
 
 export const POLL_MILLIS = 1_000
 
-/** The keys must shrink by at least this much before a snapshot is taken. */
+/** Minimum drop in the store's memory usage that causes a snapshot. */
 export const FREED_MIN_BYTES = 64 << 20
 
-/** V8 starts a full garbage collection once new buffers total half of this size. */
+/** Size of the buffer that provokes a garbage collection: twice V8's threshold. */
 const PRESSURE_BYTES = 128 << 20
 
 /**
@@ -26,7 +26,7 @@ const provokeCollection: Effect.Effect<void> = Effect.ignore(
 )
 
 /**
- * Whenever the keys have shrunk to half of their peak size, takes a snapshot to compact the Raft
+ * Whenever the store has shrunk to half of its peak size, takes a snapshot to compact the Raft
  * log, and then runs `collect`. This threshold limits the cost: the snapshot writes no more data
  * than was deleted.
  */

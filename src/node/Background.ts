@@ -1,9 +1,8 @@
 /**
  * Lets background work, such as taking a snapshot of a million keys, give way to other work. A
- * background fiber runs `yieldNow` after each piece of its work. A scheduler that respects
- * priorities, such as live/ImmediateScheduler.ts, resumes the fiber when no other fiber has work to
- * do. On a busy node, the fiber gets a share of the time. Other schedulers treat it like any other
- * fiber.
+ * background fiber runs `yieldNow` after each piece of its work. live/ImmediateScheduler.ts resumes
+ * the fiber when no other fiber has work to do, but also gives it a share of the time on a busy
+ * node. Schedulers that ignore priorities treat a background fiber like any other.
  */
 import { Effect } from "effect"
 

@@ -1,9 +1,9 @@
 /**
  * Tracks which feature level each member supports (raft/FeatureLevel.ts). The leader raises the
- * cluster's level once all members are connected and support a higher level. A disconnected member
- * delays this, because it might return with an older version and be refused. A removed node with an
- * older version also delays this while it is connected: it must still receive the Raft log to learn
- * of its removal (raft/membership/Followers.ts).
+ * cluster's level once all members are connected and support a higher level. It waits for
+ * disconnected members, because a member that returned with an older version would be refused. It
+ * also waits until removed nodes with an older version disconnect: they still need the Raft log to
+ * learn of their removal (raft/membership/Followers.ts).
  */
 import * as Configurations from "../raft/Configuration.js"
 import type { NodeId, PeerIntroduced } from "../raft/Event.js"

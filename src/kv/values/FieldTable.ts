@@ -1,8 +1,8 @@
 /**
- * The fields of a large Redis hash, ordered by place. A field's place is the hash code of its name
- * (store/HashOrderedMap.ts). Each list in the table holds a few neighbouring fields. The expiration
- * times of the fields are also kept separately (FieldExpiries.ts), so that expired fields are found
- * and counted without visiting the other fields.
+ * The fields of a large Redis hash, ordered by the hash codes of their names
+ * (store/HashOrderedMap.ts). Such a hash code is called a "place". Neighbouring fields are stored
+ * together in a `FieldList`. The expiration times are also kept separately (FieldExpiries.ts), so
+ * that expired fields are found and counted without visiting the other fields.
  */
 import { HashOrderedMap, placeOf } from "../store/HashOrderedMap.js"
 import type { Page, Placed } from "../store/HashOrderedMap.js"
@@ -28,7 +28,6 @@ export class FieldTable {
     return this.#fields.size
   }
 
-  /** Number of fields with a TTL. */
   get ttlCount(): number {
     return this.#expiries.size
   }
@@ -69,8 +68,8 @@ export class FieldTable {
   }
 
   /**
-   * Returns a copy. This is fast even for many fields: the copy shares all parts, and a part is
-   * copied when it is modified.
+   * Returns a copy. This is fast even for many fields: both tables share each `FieldList` until one
+   * table modifies that list.
    */
   copy(): FieldTable {
     return new FieldTable(this.#fields.copy(), this.#expiries.copy())
@@ -92,7 +91,6 @@ export class FieldTable {
     return [...lists].flatMap((list) => [...list.expiredBy(last)])
   }
 
-  /** Number of fields that expire by `millis`. */
   countExpired(millis: number): number {
     return this.#expiries.countUpTo(millis)
   }
@@ -106,7 +104,7 @@ export class FieldTable {
     return new FieldTable(left, this.#expiries)
   }
 
-  /** Returns all current fields, ordered by the hashes of their names, one part at a time. */
+  /** Returns all current fields, in batches, ordered by the hash codes of their names. */
   inOrder(): Iterable<ReadonlyArray<Placed<string, FieldValue.FieldValue>>> {
     return this.#fields.copy().inOrder()
   }

@@ -1,7 +1,7 @@
 /**
- * Keyspace notifications: publishes events on keys to this node's subscribers, in the two channels
- * that Redis has for each event, if `notify-keyspace-events` selects them. Each node has a setting
- * of its own, because each node notifies its own subscribers.
+ * Keyspace notifications: publishes events on keys to this node's subscribers. As in Redis, the
+ * setting `notify-keyspace-events` selects the events and the channels (keyspace, keyevent or
+ * both). The setting is per node, because each node notifies its own subscribers.
  */
 import * as Latin1 from "../../kv/bytes/Latin1.js"
 import type { Key } from "../../kv/Key.js"

@@ -54,20 +54,19 @@ const OPERATIONS_LIMIT = 250
 const LEASE_TESTS_PER_MILLE = 150
 
 /**
- * Share of runs that only test application leases, which work like locks (SwarmLeaseHolders.ts).
- * Runs that test the leader lease are not counted.
+ * Among the runs that do not test the leader lease: the share that only tests application leases,
+ * which work like locks (SwarmLeaseHolders.ts).
  */
 const HOLDER_TESTS_PER_MILLE = 60
 
 /**
- * Of the runs that test neither kind of lease: the share that only tests elections
- * (SwarmElections.ts).
+ * Among the runs that are not lease tests: the share that only tests elections (SwarmElections.ts).
  */
 const ELECTION_TESTS_PER_MILLE = 60
 
 /**
- * Share of runs that are short and full of faults (SwarmShortRuns.ts). Runs that only test leases
- * or elections are not counted.
+ * Among the runs that are not lease tests or election tests: the share that is short and full of
+ * faults (SwarmShortRuns.ts).
  */
 const SHORT_RUNS_PER_MILLE = 700
 

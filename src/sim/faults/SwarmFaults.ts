@@ -200,8 +200,9 @@ const crashDuringSnapshot: Family = ({ atMicros, dice, nodes, timeoutMicros }) =
 }
 
 /**
- * A node starts an election, persists its new term, and crashes before any other node receives its
- * request. So only this node knows the term. The leader was merely paused, and continues to lead.
+ * Pauses the leader, so that a follower starts an election. This candidate persists its new term
+ * and crashes before its vote requests arrive. No other node learns of the term, so the leader can
+ * resume and still lead.
  */
 const crashedCandidate: Family = ({ atMicros, dice, timeoutMicros }) => [
   {
