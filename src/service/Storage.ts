@@ -148,8 +148,8 @@ export interface KnownPeers {
 }
 
 /**
- * How long this node grants no vote after it has heard from a leader. Leaders rely on this for
- * their leases (raft/reads/LeaderLease.ts), even after the process that promised it has ended.
+ * This node's promise not to vote for some time after a leader's message. Leader leases
+ * (raft/reads/LeaderLease.ts) rely on the promise, even after this node has restarted.
  */
 export interface VotePromise {
   /** The longest promised time on which a leader may still rely; 0 if there is none. */

@@ -1,7 +1,6 @@
 /**
- * Glob patterns as Redis matches keys with them (`stringmatchlen`): * for anything, ? for one byte,
- * [...] for one of several, \ before a byte that stands for itself. Patterns and texts have one
- * character for each byte.
+ * Redis's glob patterns (`stringmatchlen`): * matches any bytes, ? one byte, and [...] one byte of
+ * a set; \ escapes the next byte. Patterns and texts are Latin-1 strings: one character per byte.
  */
 import * as Latin1 from "./Latin1.js"
 
@@ -65,7 +64,6 @@ export class Pattern {
   }
 }
 
-/** Parses a pattern that is an argument of a request. */
 export const fromWord = (word: Uint8Array): Pattern =>
   new Pattern(word.length > LIMIT_BYTES ? NOTHING : Latin1.decode(word, 0, word.length))
 

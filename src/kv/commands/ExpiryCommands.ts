@@ -78,11 +78,12 @@ const LEAST_SECONDS = -(2n ** 63n / 1_000n)
 const FAR_BELOW = Latin1.encode(String(-(2n ** 63n)))
 
 /**
- * Returns the arguments for the log. A duration below `LEAST_SECONDS` must be refused, because it
- * does not fit into 64 bits in milliseconds. But `expire` checks only the sum of the duration and
- * the current time. If the duration is slightly below `LEAST_SECONDS`, the sum fits, and `expire`
- * deletes the key. `expire` must not change, because entries in existing logs must keep their
- * effect. So in new requests, the duration is replaced by one that `expire` always refuses.
+ * Returns the arguments of EXPIRE for the Raft log. Replaces a duration below `LEAST_SECONDS` by
+ * `FAR_BELOW`, which `expire` always refuses.
+ *
+ * Such a duration overflows 64 bits in milliseconds, so it must be refused. But `expire` checks
+ * only the sum of the duration and the current time. If that sum fits, `expire` deletes the key.
+ * `expire` cannot be fixed, because entries in existing logs must keep their effect.
  */
 const rewordSeconds = (words: Words): Words => {
   const seconds = Integer.parse(words[2]!)

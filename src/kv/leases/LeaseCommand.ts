@@ -44,7 +44,7 @@ export interface Overdue {
    * its leases after that entry, none of them ends.
    */
   readonly renewal: number
-  /** A lease or waiting request of the process ends if its TTL is at most this long. */
+  /** The process's leases and waiting requests end only if their own TTL is at most this value. */
   readonly ttlMillis: number
 }
 

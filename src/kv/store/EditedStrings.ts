@@ -3,9 +3,9 @@
  * string copies it, because a reader may still use the old bytes. Further edits modify this copy,
  * until a command reads it.
  *
- * Later log entries reuse the copy if the string is long. A read ends this reuse, and nodes serve
- * different reads. But the cost of a log entry must be the same on all nodes
- * (commands/CommandCost.ts). So the cost is counted as if each log entry copied the string again.
+ * Later log entries reuse the unread copy of a long string. Nodes serve different reads, so one
+ * node may reuse a copy while another must copy again. But a log entry must have the same cost on
+ * all nodes (commands/CommandCost.ts). So each log entry is charged for a new copy.
  */
 import type { Words } from "../Command.js"
 import * as Key from "../Key.js"
@@ -38,8 +38,8 @@ export class EditedStrings {
   }
 
   /**
-   * The copy of the key's string that the current log entry has made; undefined if there is none,
-   * or if it is shorter than `leastBytes`.
+   * Returns the current log entry's copy of the string at `key`. Undefined if there is no such copy
+   * with at least `leastBytes`.
    */
   ofEntry(key: Key.Key, leastBytes: number): Uint8Array | undefined {
     return longEnough(this.#ofEntry.get(key), leastBytes)
@@ -69,9 +69,8 @@ export class EditedStrings {
   }
 
   /**
-   * Makes the next edit of a string count as a new copy, because another command may have read the
-   * string (`Store.endEdits`). Applies to the strings whose keys are in `words`, or to all strings
-   * if `words` is undefined.
+   * Charges the next edit of a string for a new copy, because another command may have read the
+   * string (`Store.endEdits`). `words` lists the affected keys; undefined means all keys.
    */
   endEdits(words: Words | undefined): void {
     if (this.#ofEntry.size === 0) return

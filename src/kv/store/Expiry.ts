@@ -16,8 +16,8 @@ import type { Store } from "./Store.js"
 export const REMOVALS_LIMIT = 1_000
 
 /**
- * Visiting this many fields of a hash counts as much as removing one expired field
- * (`REMOVALS_LIMIT`). All fields of a small hash are visited to find those that have expired.
+ * Number of visited hash fields that count as one removal towards `REMOVALS_LIMIT`. Finding the
+ * expired fields of a small hash visits all its fields.
  */
 const VISITS_PER_REMOVAL = 16
 
@@ -49,7 +49,6 @@ export const nextMillis = ({ firstToExpire, firstWithExpiringItem }: Keys): numb
     firstWithExpiringItem?.firstItemExpiryMillis ?? Infinity
   )
 
-/** Removes expired keys, at most `REMOVALS_LIMIT`. */
 export const removeKeys = (store: Store): void => {
   for (let removals = 0; removals < REMOVALS_LIMIT; removals++) {
     const first = store.ownKeys.firstToExpire

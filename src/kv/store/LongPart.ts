@@ -1,8 +1,7 @@
 /**
  * A part of a snapshot that is too long to be encoded at once. It is generated in pieces, and can
- * be generated several times: first to compute its checksum, then to write it. Only snapshots at
- * feature level 1 have such parts, because they contain each hash as a single part
- * (values/HashParts.ts).
+ * be generated several times: first to compute its checksum, then to write it. Long parts occur
+ * only at feature level 1, where a snapshot stores each hash as one part (values/HashParts.ts).
  */
 export class LongPart {
   readonly lengthBytes: number

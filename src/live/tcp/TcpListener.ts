@@ -2,8 +2,8 @@
  * Accepts connections from peers and receives their payloads. Invalid data only ever closes the
  * connection on which it arrives.
  *
- * This node may not know the address of a member that connects, because that member was added while
- * this node was away. It answers such a member on the connection that the member has opened.
+ * If a member was added while this node was away, this node may not know the member's address. This
+ * node then answers on the connection that the member has opened.
  */
 import { Effect, FiberSet } from "effect"
 import type { Scope } from "effect"
@@ -83,8 +83,8 @@ export const serve = (options: Options): Effect.Effect<Answer, NetworkError, Sco
       const own = inbound.established.get(peer)
       if (own === undefined) return false
       if (own.connection.waitingBytes() > options.queueLimitBytes) return true
-      // Leader leases need the note `VotePromise` (wire/Note.ts) to precede the first payload.
-      // Notes can be sent here: the handshake is complete, so the peer reads them.
+      // Send the notes before the first payload: leader leases depend on the note `VotePromise`
+      // (wire/Note.ts) arriving first. The handshake is complete, so the peer accepts notes.
       if (!own.hasSentPayloads) own.notes.forEach(own.connection.writeNote)
       own.hasSentPayloads = true
       own.connection.write(payload)
@@ -108,10 +108,9 @@ interface InboundConnections {
 /** Stands for the peer's id in warnings about connections without a valid hello. */
 const UNIDENTIFIED = "unidentified"
 
-const SENT_TOO_EARLY = "it sent data before the handshake was complete, so it is not a working " +
-  "raftcache node"
+const SENT_TOO_EARLY = "the peer sent data before the handshake was complete, which a working " +
+  "raftcache node never does"
 
-/** Handles one accepted connection until it ends. */
 const handle = (
   socket: Net.Socket,
   options: Options,

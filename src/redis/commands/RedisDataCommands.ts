@@ -45,9 +45,8 @@ const encode = ({ keys, reword }: Encoded) => (words: Words): Uint8Array | strin
 }
 
 /**
- * Creates the context of a read. The read bypasses the Raft log, so no log index and no feature
- * level apply. The fields are listed and not copied with `...`, because every read needs a context
- * and copying is slower.
+ * Creates the context of a read. Reads bypass the Raft log, so `index` and `featureLevel` are
+ * placeholders. This runs for every read, so it avoids the slower spread syntax (`...`).
  */
 const contextOf = (reply: Reply, { countsAccess }: Client, { draw, store }: Server): Context => ({
   store,

@@ -51,7 +51,7 @@ const scan: Command = ({ state, words: [cursor, ...options] }) => {
   return EncodedReply.array([bulk(String(next)), bulks(wanted)])
 }
 
-/** Stores `entry` at the key `to`. The key is reported as new even if it existed. */
+/** Stores `entry` at the key `to`. Emits the keyspace event `new` even if the key existed. */
 const move = (state: State, to: string, entry: Entry): void => {
   state.entries.delete(to)
   put(state, to, entry)

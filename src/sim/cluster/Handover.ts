@@ -1,7 +1,7 @@
 /**
  * A planned change of leader in the last phase of a run (Liveness.ts). An operator requests the
- * change, or the leader is asked to stop. A majority of the nodes is healthy: it has no more
- * faults. So the new leader must be elected in the next term, without an election timeout.
+ * change, or the leader is asked to stop. In this phase, a majority of the nodes is healthy (free
+ * of faults). So the new leader must be elected in the next term, without an election timeout.
  */
 import type { Term } from "../../raft/EntryId.js"
 import type { World } from "../engine/World.js"
@@ -32,7 +32,7 @@ export class Handover {
 
   /**
    * Requests a transfer of leadership from `from`, the current leader, to `to`. With `isStop`, asks
-   * the leader to stop instead. The other healthy nodes must then be a majority.
+   * the leader to stop instead. `isStop` requires a healthy majority without the leader.
    */
   constructor(parts: Parts, from: number, to: number, isStop: boolean) {
     this.#parts = parts

@@ -93,8 +93,9 @@ export const RUNS_LIMIT = 800
 export const EVENTS_LIMIT = 4_000_000
 
 /**
- * Each pass tries to remove a whole list, such as the faults, then halves, quarters and so on
- * (Ddmin.ts). The first pass halves 3 times, down to eighths. The second pass halves 3 + 2 times.
+ * How often the first pass of `shrink` halves a list, such as the faults (Ddmin.ts). With 3, it
+ * tries to remove the whole list, then halves, quarters and eighths. Each further pass halves
+ * `MORE_HALVINGS` more times.
  */
 const FIRST_HALVINGS = 3
 const MORE_HALVINGS = 2
@@ -261,9 +262,9 @@ const simplify = (search: Search, halvings: number): void => {
 }
 
 /**
- * Removes large parts of the scenario. This is done first, while all random choices of the original
- * run are still there. Such a large edit changes the course of the run, so the failure can only
- * recur by chance. That is unlikely once most random choices are reset to their defaults.
+ * Removes large parts of the scenario. Such an edit changes the course of the run, so the failure
+ * can only recur by chance. The chance is small once most random choices are reset to their
+ * defaults. So this step comes before `resetChoices`.
  */
 const removeLargeParts = (search: Search): void => {
   const { nodes } = search.best.scenario
@@ -325,8 +326,8 @@ const removeFaults = (search: Search, halvings: number): void => {
 }
 
 /**
- * Sets as many random choices as possible to 0, the default: the first event in line, no delay, no
- * fault.
+ * Resets as many random choices as possible to the default, 0. Depending on the choice, 0 means the
+ * first queued event, no delay, or no fault.
  */
 const resetChoices = (search: Search, stream: Decision["stream"], halvings: number): void => {
   const { scenario } = search.best

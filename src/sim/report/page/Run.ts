@@ -13,10 +13,10 @@ export interface Run {
   readonly startMicros: number
   /** Always later than `startMicros`, even if the run has no events. */
   readonly endMicros: number
-  /** The ids of the nodes, in the order of their lanes. */
+  /** The node ids, in the order in which the page shows them. */
   readonly nodes: ReadonlyArray<string>
   readonly clients: ReadonlyArray<number>
-  /** The events of each lane (see `laneOf`). */
+  /** The events of each lane (row of the timeline). See `laneOf`. */
   readonly lanes: ReadonlyMap<string, Indexes>
   /**
    * By node: the events that change its Raft state, and those that change the status of its
@@ -24,7 +24,7 @@ export interface Run {
    */
   readonly stateChanges: ReadonlyMap<string, Indexes>
   readonly processChanges: ReadonlyMap<string, Indexes>
-  /** The status and the log of each node over time, by the position of the node in `nodes`. */
+  /** Each node's status and Raft log length over time, in the order of `nodes`. */
   readonly statuses: ReadonlyArray<Spans.Spans<RunSpans.Valued<RunSpans.NodeStatus>>>
   readonly logs: ReadonlyArray<Spans.Spans<RunSpans.Valued<RunSpans.LogLength>>>
   readonly phases: Spans.Spans<RunSpans.Valued<string>>
@@ -36,7 +36,7 @@ export interface Run {
   readonly violationIndex: number | undefined
 }
 
-/** The lane of an event: a node, `client 1`, or `faults` for what concerns the whole cluster. */
+/** The timeline row of an event: a node id, a client (`client 1`), or `faults` if cluster-wide. */
 export const laneOf = (event: TraceEvent): string => {
   switch (event._tag) {
     case "Invoked":
