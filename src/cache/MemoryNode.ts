@@ -40,14 +40,13 @@ export const clock: Effect.Effect<Clock.Clock> = Effect.map(
   (dated) => clockOf(() => dated.unsafeCurrentTimeMillis())
 )
 
-/** Runs a node with the `clock` defined above. */
 export const run = (settings: NodeProgram.Options) =>
   Effect.flatMap(clock, (own) => Effect.withClock(NodeProgram.make(settings), own))
 
 /**
- * Runs a node on which keys expire as soon as a test moves its clock. An ordinary node would remove
- * them too late, because moving the clock does not wake it. This node removes expired keys before
- * each read, and also when a key expires, so that `Keys.changes` reports the expiry without a read.
+ * Runs a node on which keys expire as soon as a test moves its clock. Moving the clock does not
+ * wake an ordinary node, so this node removes expired keys before each read. It also sets a timer
+ * for the next expiry, so that `Keys.changes` reports the expiry without a read.
  */
 export const make = (settings: NodeProgram.Options) =>
   Effect.gen(function*() {

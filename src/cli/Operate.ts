@@ -75,7 +75,7 @@ const jsonOfMembers = (reply: Value) => {
 
 /**
  * Makes a request that changes the members. Its reply is the log index of the new configuration.
- * The output says `what` was changed, and below that what to do `next`.
+ * `what` describes the change in the output. `next` tells the operator what to do next.
  */
 const describeChange = (command: ReadonlyArray<string>, what: string, next = ""): Request => ({
   command: ["RAFT", ...command],

@@ -54,7 +54,6 @@ export const toMillis = (input: Duration.Input): number =>
     ? NaN
     : Option.match(Duration.fromInput(input), { onNone: () => NaN, onSome: Duration.toMillis })
 
-/** Converts an optional duration to milliseconds. */
 export const millis = (input: Duration.Input | undefined): number | undefined =>
   input === undefined ? undefined : toMillis(input)
 

@@ -98,8 +98,8 @@ export interface Machine extends Model {
   /** The keys and leases of the cache, for programs that embed a node (cluster/LeaseUsers.ts). */
   readonly store?: Store
   /**
-   * Called when the node starts. `memory` holds the bytes of the recovered commands up to `index`,
-   * and never changes. So the machine need not copy these commands (service/StateMachine.ts).
+   * Called when the node starts. `memory` holds the recovered commands up to `index`. It never
+   * changes, so the state machine may keep slices of it without copying (service/StateMachine.ts).
    */
   readonly adopt?: (memory: ReadonlyArray<Uint8Array>, index: number) => void
   /**

@@ -1,8 +1,9 @@
 /**
- * The content of a command entry: a command and its position in the session of the node that
- * proposed it, so that a proposal that was forwarded, retried or committed twice is applied once
- * and in order (thesis 6.3). A `Skip` replaces a command whose client was told that the outcome is
- * unknown. It uses up the command's sequence number, so that the command cannot be applied later.
+ * The content of a command entry in the Raft log: a command, the node that proposed it, and a
+ * sequence number. The number ensures that commands are applied once and in order, even if they are
+ * forwarded, retried or committed twice (thesis 6.3). If a caller was told that a command's outcome
+ * is unknown, a `Skip` replaces the command. The `Skip` uses up the sequence number, so that the
+ * command cannot be applied later.
  */
 import * as FixedIntegers from "../kv/bytes/FixedIntegers.js"
 import * as Latin1 from "../kv/bytes/Latin1.js"
@@ -65,8 +66,8 @@ export const decode = (bytes: Uint8Array): Proposal | undefined => {
 let lastClient = ""
 
 /**
- * Reads the client's id. If it is the same as in the previous proposal, which is the usual case,
- * returns the same string again, because the engine has already computed the hash of that string.
+ * Reads the client's id, which is usually the same as in the previous proposal. In that case the
+ * previous string is reused: V8 has cached its hash code, which speeds up `Map` lookups.
  */
 const clientOf = (bytes: Uint8Array): string => {
   for (let at = 0; at < CLIENT_BYTES; at++) {

@@ -28,14 +28,14 @@ import type { Sizes } from "./KeysView.js"
 import * as Size from "./Size.js"
 
 /**
- * A write compacts the memory for records if too much of that memory is unused. For each byte
- * written, about this many bytes of other records are moved.
+ * Approximate number of bytes that compaction moves for each byte written. A write compacts the
+ * memory of the records if too much of that memory is unused.
  */
 const MOVED_PER_WRITTEN = 2
 
 /**
- * Old records are kept while a frozen view (`Keys.freeze`) shows them. Once the view has ended,
- * each write frees at most this many of them.
+ * Maximum number of old records that one write frees. An old record can be freed once no frozen
+ * view (`Keys.freeze`) shows it.
  */
 const FREED_AT_ONCE = 16
 
@@ -194,9 +194,9 @@ export class Keys extends KeysView {
   }
 
   /**
-   * Adds a string key, much faster than `set`. The bytes `[from, to)` of `view` are the name and
-   * then the value. Used to load snapshots, which list the keys by ascending hash. Adds nothing and
-   * returns false if the value is long, or if the key's hash is not greater than all hashes in its
+   * Adds a string key, much faster than `set`. Used to load snapshots, which are sorted by name
+   * hash. The bytes `[from, to)` of `view` hold the name and then the value. Adds nothing and
+   * returns false if the value is long, or if the name hash would not be the last in its sorted
    * index table (memory/Index.ts).
    */
   appendString(view: DataView, from: number, to: number, nameBytes: number, state: State): boolean {

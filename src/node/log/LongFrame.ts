@@ -1,8 +1,7 @@
 /**
- * A frame of a snapshot file that contains a single Redis hash. The hash is too long to hold its
- * encoding in memory at once, so it is encoded in pieces (kv/store/LongPart.ts). The frame's header
- * comes first and contains the checksum, so the pieces are generated twice: to compute the checksum
- * and to write them.
+ * A frame of a snapshot file. The frame contains one very large Redis hash, which is encoded in
+ * pieces to save memory (kv/store/LongPart.ts). The frame's header comes first and contains the
+ * checksum. So the pieces are generated twice: to compute the checksum, and to write them.
  */
 import { Effect } from "effect"
 import { crc32 } from "node:zlib"
@@ -14,8 +13,8 @@ import * as LogFrame from "../../wire/LogFrame.js"
 import * as Background from "../Background.js"
 
 /**
- * Maximum length of a frame. Versions that support only feature level 1 read a frame with one
- * system call, which returns at most this many bytes.
+ * Maximum length of a frame. Old raftcache versions (feature level 1) read a frame with one system
+ * call, which returns at most this many bytes.
  */
 const LIMIT_BYTES = 2 ** 31 - 1
 

@@ -18,8 +18,8 @@ import * as Steps from "../Step.js"
 export const PARTING_ELECTION_TIMEOUTS = 10
 
 /**
- * Sets up the followers of a new leader. They are all other members, and the members of earlier
- * configurations in the log. A node that was removed may not know of its removal yet.
+ * Sets up the followers of a new leader: all other members, and the members of earlier
+ * configurations in the log. A former member is included because it may not know of its removal.
  */
 export const begin = (next: Draft): void => {
   next.progress = {}

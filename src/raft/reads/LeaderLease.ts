@@ -23,7 +23,7 @@ import type { Draft } from "../Step.js"
 export interface Lease {
   /** When the lease ends, in ticks. 0 if there is none. */
   readonly until: number
-  /** Only heartbeat rounds with a higher number than this one extend the lease. */
+  /** A heartbeat round extends the lease only if its number is greater than `afterRound`. */
   readonly afterRound: number
 }
 

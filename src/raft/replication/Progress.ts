@@ -31,8 +31,8 @@ export interface Stream {
   /** Number of bytes that the follower has reported as stored. */
   readonly acknowledged: number
   /**
-   * Offset of the next chunk to send. If one chunk is sent at a time (`isProbing`): the offset of
-   * that chunk.
+   * Offset of the next chunk to send. While chunks are sent one at a time (`isProbing`), the offset
+   * advances only when the follower replies.
    */
   readonly next: number
   /**

@@ -1,8 +1,8 @@
 /**
  * Receives a snapshot from the leader (thesis 5.1, figure 5.3). The chunks are stored in order,
- * separately from the log. When the whole snapshot is durable, one write makes the log start after
- * it. A follower that already holds the snapshot's last entry does not need it: the logs match up
- * to that entry, and the entries after it are kept.
+ * separately from the log. When the whole snapshot is durable, one write replaces the log with the
+ * snapshot. A follower skips the snapshot if its log already holds the snapshot's last entry. Its
+ * log then matches the leader's up to that entry, and later entries are kept.
  */
 import type { EntryId as Id } from "../EntryId.js"
 import type { ChunkStored, NodeId, SnapshotNotReceived, SnapshotReceived } from "../Event.js"

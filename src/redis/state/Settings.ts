@@ -95,7 +95,7 @@ type NameAndValue = readonly [name: string, value: string]
 /**
  * Returns the settings whose names match any of the patterns, each once, in the order of
  * `settings`. As in Redis, a setting that was requested without wildcards is returned under the
- * name that the client wrote. A request may have many patterns, so this runs in steps.
+ * name that the client wrote. Yields now and then, so that many patterns do not block the node.
  */
 export function* matching(
   settings: ReadonlyArray<Setting>,

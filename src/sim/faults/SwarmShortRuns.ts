@@ -55,7 +55,7 @@ const drawLimits = (dice: Dice): Partial<Scenario["limits"]> => ({
   inflightAppends: dice.weighted([[1, 1], [dice.between(2, 5), 1], [64, 2]]),
   applyBytes: dice.weighted([[1, 1], [dice.between(50, 400), 1], [1 << 20, 2]]),
   uncommittedBytes: dice.weighted([[dice.between(500, 4_000), 1], [1 << 26, 4]]),
-  // Take a snapshot in nearly every outage, or none in the whole run.
+  // Either so small that nearly every outage spans a snapshot, or so large that none is taken.
   snapshotEntries: dice.weighted([[dice.between(3, 10), 3], [dice.between(10, 40), 3], [
     10_000,
     3
@@ -149,9 +149,8 @@ const drawBusy = (dice: Dice, nodes: number, untilMicros: number): ReadonlyArray
 const QUIET_TIMES = 4
 
 /**
- * Draws the requests: a few to random nodes at any time, and many at once to the node that a
- * sequence of faults names in `burst`. When a node returns after an outage, it often gets mostly
- * reads for a while.
+ * Generates the requests. During each fault sequence, a few requests go to random nodes, and a
+ * burst of requests goes to one node (`burst.node`).
  */
 const drawOperations = (
   dice: Dice,
@@ -166,12 +165,12 @@ const drawOperations = (
   const writesPerMille = dice.oneOf([300, 600, 900])
   for (const { atMicros, burst, returns, untilMicros } of sequences) {
     const endMicros = untilMicros + timeoutMicros
-    // Often send most requests to the node that returns, mainly reads: it must not answer from its
-    // outdated state while it catches up.
+    // When a node returns after an outage, often send it many reads. It must not answer them from
+    // its outdated state while it catches up.
     const readsMostly = returns !== undefined && dice.chance(700)
     const readsMicros = readsMostly ? returns.atMicros : endMicros
-    // Sometimes send few requests to random nodes. An isolated leader that gets the `burst` of
-    // requests then appends more entries than the rest of the cluster.
+    // Sometimes reduce the requests to random nodes. If `burst.node` is an isolated leader, it then
+    // appends more entries than the rest of the cluster.
     const meanGapMicros = dice.chance(400) ? QUIET_TIMES * gapMicros : gapMicros
     for (let at = atMicros; at < readsMicros; at += 1 + dice.exponential(meanGapMicros)) {
       drafts.push([at, dice.below(nodes), dice.chance(writesPerMille) ? "write" : "read"])

@@ -1,8 +1,7 @@
 /**
- * Makes the members sync their logs only once a second in some runs, so that a node that loses its
- * power may lack entries that it has acknowledged (raft/election/Rejoining.ts). These choices come
- * from a random generator of their own, so that they do not change the other random choices for a
- * seed.
+ * In some runs, makes the members sync their logs only once a second. A node that loses power may
+ * then lack entries that it has acknowledged (raft/election/Rejoining.ts). This module has its own
+ * random generator, so that it does not change the other random choices for a seed.
  */
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, FaultKind, Scenario } from "./Scenario.js"
@@ -10,7 +9,7 @@ import { range } from "./SwarmFamily.js"
 
 const RUNS_PER_MILLE = 250
 
-/** Share of the `everysec` runs with extra faults that make nodes lose acknowledged entries. */
+/** Chance that an `everysec` run gets extra faults, in which nodes lose acknowledged entries. */
 const LOSSES_PER_MILLE = 700
 
 /**
@@ -60,7 +59,7 @@ const drawLosses = (
     const cutMicros = some(0.3, 2)
     const end = at + cutMicros
     for (const node of cutOff) add(at, cutMicros, { _tag: "Isolate", node, direction: "both" })
-    // Sometimes `loser` restarts early enough to receive messages from the old leader.
+    // `loser` is the node that loses power. Sometimes it restarts while the old leader still runs.
     add(end - some(0, 0.5), some(0, 0.3), { _tag: "Crash", node: loser!, while: "any" })
     add(end, some(3, 6), { _tag: "Kill", node: "leader", while: "any" })
   }

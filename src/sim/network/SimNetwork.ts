@@ -4,9 +4,9 @@
  * holds up their messages or delivers them again. It may or may not notify senders of a lost
  * connection. Payloads always arrive complete and unaltered.
  *
- * As in the real network, two processes begin with a handshake (SimHandshake.ts). If a node returns
- * with another incarnation, which is the id of its data folder, it has lost its data, and its
- * messages are refused.
+ * As in the real network, two processes begin with a handshake (SimHandshake.ts). A node that
+ * returns with a different data folder id (incarnation) has lost its data. Its peers refuse its
+ * messages.
  */
 import { Effect, FiberSet, Layer } from "effect"
 import type { Scope } from "effect"
@@ -340,9 +340,8 @@ export class SimNetwork {
   }
 
   /**
-   * Counts a vote that arrives when its candidate has left the term. This is the case if the vote
-   * takes longer than two election timeouts, because a candidate stays in one term for at most that
-   * long.
+   * Records in the run's statistics that a vote arrived after its candidate had left the term. A
+   * vote counts as late if it took two election timeouts: no candidate stays in a term longer.
    */
   #markLate({ payload, sentMicros }: Message): void {
     const { marks, nowMicros, scenario } = this.#world

@@ -5,9 +5,9 @@
 
 /**
  * Returns a subsequence of `items` for which `holds` is true. `holds(items)` must be true. Tries to
- * remove the whole list, then halves, quarters and so on. The size is halved at most `halvings`
- * times. No item of the result can be left out if the size has reached 1 and `holds` is monotonic
- * (adding items never makes it false).
+ * remove blocks of items: first the whole list, then halves, quarters and so on. The block size is
+ * halved at most `halvings` times. The result is minimal if the block size has reached 1 and
+ * `holds` is monotonic (adding items never makes it false).
  *
  * Removes items from the end first, because late items matter least for the rest of a run.
  */
