@@ -89,7 +89,7 @@ To replace a lost node, also give --replaces OLD-ID.
 You can also change the members first, with "members add" or "members replace".
 Then start the new node with the command above, without --replaces.
 
-A new node gets a vote when it has copied the data. A removed node stops, with
+A new node votes once it has copied the data. A removed node stops, with
 exit code 3. Only one change can be in progress: if an added node does not
 run, start or remove it before the next change.
 

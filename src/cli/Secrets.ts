@@ -61,7 +61,7 @@ const readPassword = (
           : Effect.void
     ),
     (password) => password !== "",
-    () => usage(`${flag}: ${file} is empty: its first line must be the password`)
+    () => usage(`${flag}: the first line of ${file} is empty, but must be the password`)
   )
 
 const NAME = /^[!-~]{1,64}$/

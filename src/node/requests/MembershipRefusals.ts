@@ -10,7 +10,7 @@ export const describe = (why: MembershipRefusal, members: ReadonlyArray<string>)
   texts[why](members.join(", "))
 
 const texts: Readonly<Record<MembershipRefusal, (members: string) => string>> = {
-  NotReady: () => "the leader has just been elected. Try again",
+  NotReady: () => "the leader is new, or is changing a setting of the cluster. Try again",
   UnderWay: () =>
     "another change of the members is not complete yet. Wait for it, or cancel it by removing " +
     "the members that it adds",
