@@ -107,7 +107,7 @@ export interface Machine extends Model {
    * reports to applications (oracles/ChangesOracle.ts).
    */
   readonly cacheStore?: Store
-  /** Commands that the leader proposes without a client request, such as the current time. */
+  /** Commands that the leader proposes without a client request, for example to expire keys. */
   readonly chores?: ReadonlyArray<Chore | TellingChore>
 }
 

@@ -52,9 +52,9 @@ const GROWTH_REQUEST_TIMEOUTS = 10
 export const QUIET_TIMEOUTS = 6
 
 /**
- * How far to look ahead, in election timeouts, for a command that the leader must propose on its
- * own, such as the current time. Such a command postpones the final idle period. The value exceeds
- * `QUIET_TIMEOUTS` because node clocks may run fast.
+ * The final idle period is postponed if, within this many election timeouts, the leader must write
+ * a log entry of its own, for example to expire a key. The value exceeds `QUIET_TIMEOUTS` because
+ * node clocks may run fast.
  */
 const CHORE_TIMEOUTS = 2 * QUIET_TIMEOUTS
 
