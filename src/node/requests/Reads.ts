@@ -107,9 +107,8 @@ export class Reads {
   }
 
   /**
-   * Refuses every read whose deadline has passed. The core may answer a request late, because this
-   * node must first apply all entries that the reads must show: a stalled disk or a network
-   * partition can delay that.
+   * Refuses every read whose deadline has passed. A read waits until this node has applied the log
+   * up to the read index. A stalled disk or a network partition can make that take too long.
    */
   expire(now: number): void {
     const late = this.#waiting.filter(({ deadlineAt }) => deadlineAt <= now)

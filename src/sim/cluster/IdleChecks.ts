@@ -29,7 +29,7 @@ export const check = ({ hosts, oracles, world }: Parts, members: ReadonlyArray<n
 }
 
 /**
- * Whether the leader must propose a command of its own within `withinMillis`, such as `Time`
+ * Whether the leader is due to propose a command by itself within `withinMillis`, such as `Time`
  * (`Chore` in service/StateMachine.ts). Always true while an application holds a lease: leases
  * expire by a monotonic timer (`Chore.elected`), and this check cannot read that timer.
  */

@@ -343,11 +343,10 @@ export class Liveness {
       // fail.
       if (state.rejoining !== undefined) return `${id} has not recovered from its power cut`
     }
-    // Check by the leader's clock whether the leader must soon propose a command of its own. Other
-    // clocks may be hours ahead.
+    // Only the leader's clock decides when a key expires. Other clocks may be hours ahead.
     const soonMillis = soonTimeouts * longestElectionTimeoutMillis(this.#scenario)
     return IdleChecks.isDue(hosts[leader]!, soonMillis)
-      ? "the leader must soon propose a command of its own"
+      ? "the leader still has scheduled work, such as expiring a key"
       : undefined
   }
 

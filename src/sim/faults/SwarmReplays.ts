@@ -11,13 +11,13 @@
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, Link, Operation } from "./Scenario.js"
 
-/** Share of runs with replays. */
+/** Share of runs in which a node is killed, and its old messages then arrive again. */
 const PRESENT_PER_MILLE = 250
 
-/** Share of the operations during a replay that are sent to the node that dies. */
+/** Share of client requests sent to that node, so that it has many messages to be repeated. */
 const ASKED_PER_MILLE = 700
 
-/** Maximum number of times that the process dies during one replay. */
+/** Maximum number of times that the node is killed before its messages arrive again. */
 const DEATHS_LIMIT = 3
 
 export const draw = (
@@ -74,7 +74,7 @@ const drawEcho = (
   ]
 }
 
-/** Sends many of the requests to the node that dies, so that there are messages to replay. */
+/** Sends many client requests to the node that is killed, so that it has messages to repeat. */
 export const aimRequests = (
   dice: Dice,
   operations: ReadonlyArray<Operation>,
