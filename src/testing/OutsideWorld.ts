@@ -31,8 +31,8 @@ export interface Surroundings {
    */
   readonly refused: ((error: Error) => void) | undefined
   /**
-   * Called with a description of a real operation that a fiber has begun. A fiber that waits for
-   * the result hangs.
+   * Called when a fiber starts I/O that is not simulated, such as a file read. If the program then
+   * hangs, the error message names this I/O as a possible cause.
    */
   readonly begun?: (what: string) => void
 }

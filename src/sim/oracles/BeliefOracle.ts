@@ -10,8 +10,8 @@ import { nodeId } from "../faults/Scenario.js"
 import type { DurableState } from "./DurableState.js"
 
 /**
- * Checks what a node assumes after a step. `leaderLog` is the log of the leader of the node's term,
- * as last seen. It is undefined if the term has no known leader.
+ * Checks that a node is right about how much of its log is durable, and how much matches the
+ * leader's log. `leaderLog` is undefined if no leader of the node's term is known.
  */
 export const check = (
   world: World,
