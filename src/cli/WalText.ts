@@ -198,7 +198,7 @@ const describeRecord = ({ bytes, kind, offset, parts }: RecordLines): ReadonlyAr
 
 const describeBegins = ({ baseIndex, file, isAnew, upTo }: BeginsLine): string =>
   isAnew
-    ? `replaces the log by snapshot ${file} from another node, up to entry ${upTo}`
+    ? `replaces the whole log by the leader's snapshot ${file}, which ends at entry ${upTo}`
     : `has snapshot ${file} up to entry ${upTo}${withoutEntries(baseIndex)}`
 
 const withoutEntries = (baseIndex: Index): string =>

@@ -31,8 +31,8 @@ export interface Surroundings {
    */
   readonly refused: ((error: Error) => void) | undefined
   /**
-   * Called when a fiber starts I/O that is not simulated, such as a file read. If the program then
-   * hangs, the error message names this I/O as a possible cause.
+   * Called when a fiber starts work that is not simulated, such as `gzip`. If the program then
+   * hangs, the error message names this work as a possible cause.
    */
   readonly begun?: (what: string) => void
 }

@@ -438,7 +438,7 @@ export const startOf = (
 }
 
 /**
- * The longest election timeout of all processes of all nodes.
+ * The longest election timeout that any node uses, before or after a restart.
  *
  * ```ts
  * const longestMillis = Scenario.longestElectionTimeoutMillis(Swarm.draw(7))

@@ -14,7 +14,7 @@ import type { Fault, Link, Operation } from "./Scenario.js"
 /** Share of runs in which a node is killed, and its old messages then arrive again. */
 const PRESENT_PER_MILLE = 250
 
-/** Share of client requests sent to that node, so that it has many messages to be repeated. */
+/** Share of client requests that go to the node that the simulator kills and restarts. */
 const ASKED_PER_MILLE = 700
 
 /** Maximum number of times that the node is killed before its messages arrive again. */
