@@ -30,9 +30,9 @@ export interface HardState {
 }
 
 /**
- * Make durable, in this order: remove all entries from index `truncateFrom` on, append `append`,
- * replace the hard state. After a crash, each `Persist` must be present completely or not at all,
- * and only together with all earlier ones.
+ * Change the log on disk, in this order: remove all entries from index `truncateFrom` on, append
+ * `append`, replace the hard state. After a crash, each `Persist` must be present completely or not
+ * at all, and only together with all earlier ones.
  *
  * ```ts
  * if (action._tag === "Persist") {
@@ -57,8 +57,8 @@ export interface Persist {
 }
 
 /**
- * Make durable, atomically: remove all entries and start the log after `snapshot`, which itself is
- * already durable. After a crash, either the whole old log or the new one is present.
+ * Replace the log on disk with an empty log that starts after `snapshot`. The snapshot is already
+ * durable. After a crash, either the whole old log or the new one must be present.
  *
  * ```ts
  * if (action._tag === "InstallSnapshot") {

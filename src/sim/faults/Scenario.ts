@@ -330,7 +330,7 @@ export type Schedule =
 export interface LeaseUser {
   readonly node: number
   readonly work: "hold" | "compute" | "invalidate"
-  /** The name of the lease or of the value. */
+  /** The name of the lease to hold, or the key of the cached value to compute or invalidate. */
   readonly name: string
   /** Number of programs that may hold the lease at once. */
   readonly permits: number
