@@ -1,8 +1,9 @@
 /**
  * Measures the longest time for which a node's event loop was blocked before the node was told to
  * stop. This includes garbage collections, but not the time of waiting for a processor, which the
- * other processes use as well. Loaded into the node with `node --import`. Writes each new
- * maximum to the file `RAFTCACHE_STANDSTILL` plus the process id. Linux only.
+ * other processes use as well. A second maximum also leaves out steal time, in which the host of a
+ * virtual machine gave a processor to another machine. Loaded into the node with `node --import`.
+ * Writes both maximums to the file `RAFTCACHE_STANDSTILL` plus the process id. Linux only.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs"
 
@@ -23,9 +24,19 @@ const waitedMillis = (thread) => {
 const waits = () =>
   new Map(readdirSync("/proc/self/task").map((thread) => [thread, waitedMillis(thread)]))
 
+/** `/proc/stat` counts in hundredths of a second. */
+const STAT_UNIT_MILLIS = 10
+const STEAL_COLUMN = 8
+
+/** Total steal time of each processor. */
+const steals = () =>
+  readFileSync("/proc/stat", "utf8").match(/^cpu\d.*/gm)
+    .map((line) => STAT_UNIT_MILLIS * Number(line.split(" ")[STEAL_COLUMN]))
+
 let last = performance.now()
 let lastWaits = waits()
-let longestMillis = 0
+let lastSteals = steals()
+let longest = { millis: 0, ownMillis: 0 }
 const looking = setInterval(() => {
   const now = performance.now()
   const current = waits()
@@ -34,10 +45,16 @@ const looking = setInterval(() => {
   // During a collection this thread waits for helper threads, which wait for a processor, too.
   const helpers = [...current].filter(([thread]) => thread !== main).map(waited)
   const blockedMillis = now - last - waited([main, current.get(main)]) - Math.max(0, ...helpers)
-  if (now > START_MILLIS && blockedMillis > longestMillis) {
-    longestMillis = blockedMillis
-    writeFileSync(`${process.env["RAFTCACHE_STANDSTILL"]}${process.pid}`, String(longestMillis))
+  const stolen = steals()
+  const ownMillis = blockedMillis - Math.max(...stolen.map((millis, at) => millis - lastSteals[at]))
+  if (now > START_MILLIS && (blockedMillis > longest.millis || ownMillis > longest.ownMillis)) {
+    longest = {
+      millis: Math.max(longest.millis, blockedMillis),
+      ownMillis: Math.max(longest.ownMillis, ownMillis)
+    }
+    writeFileSync(`${process.env["RAFTCACHE_STANDSTILL"]}${process.pid}`, JSON.stringify(longest))
   }
+  lastSteals = stolen
   last = now
   lastWaits = current
 }, LOOK_MILLIS).unref()

@@ -85,9 +85,13 @@ process.env["NODE_OPTIONS"] = before
 
 const { nodes } = cluster
 const leader = await cluster.leader()
-const blockedMillis = () =>
-  nodes.map(({ process: { pid } }) => Number(readFileSync(join(standstills, `${pid}`))).toFixed(0))
-    .join(", ")
+const describeBlocked = () => {
+  const all = nodes.map(({ process: { pid } }) =>
+    JSON.parse(readFileSync(join(standstills, `${pid}`)))
+  )
+  const list = (name) => all.map((longest) => longest[name].toFixed(0)).join(", ")
+  return `${list("millis")} ms (without steal time: ${list("ownMillis")} ms)`
+}
 const termOf = () => Raftcache.ask(leader.port, "current_term")
 const firstTerm = await termOf()
 await Writer.writeAll(leader, { count: keys, nameOf, value })
@@ -96,7 +100,8 @@ const { stop, told } = writer
 
 const partMillis = Number(values.minutes) * 60_000 / PARTS
 console.log(
-  `${values.minutes} minutes, ${keys} keys of ${value.length} bytes; maximum of each sixth`
+  `${values.minutes} minutes, ${keys} keys of ${value.length} bytes, leader ${leader.id}; ` +
+    "maximum of each sixth"
 )
 console.log(`    writes/s   MB of memory: ${nodes.map(({ id }) => id).join("     ")}   MB on disk`)
 for (let part = 0; part < PARTS; part++) {
@@ -122,20 +127,20 @@ console.log(`${told.done} writes, ${told.refused} refused; ${lastTerm - firstTer
 
 for (const { port } of nodes) await Raftcache.sendTo(port, "RAFT SNAPSHOT")
 const taken = nodes.map((node) => memoryOf(node.process))
-const blocked = blockedMillis()
+const blocked = describeBlocked()
 await Raftcache.sendTo(leader.port, "FLUSHALL")
 await sleep(RELEASE_MILLIS)
 const emptied = nodes.map((node) => memoryOf(node.process))
-const blockedAtLast = blockedMillis()
+const blockedAtLast = describeBlocked()
 await cluster.stop()
-console.log(`longest time for which the event loop was blocked: ${blocked} ms`)
+console.log(`longest time for which the event loop was blocked: ${blocked}`)
 const redis = await memoryOfRedis()
 console.log(
   `right after a snapshot: ${taken.map(megabytes).join(" ")} MB; ` +
     (redis === undefined ? "no redis-server is installed" : `Redis: ${megabytes(redis)} MB`)
 )
 console.log(
-  `after FLUSHALL:         ${emptied.map(megabytes).join(" ")} MB; blocked: ${blockedAtLast} ms`
+  `after FLUSHALL:         ${emptied.map(megabytes).join(" ")} MB; blocked: ${blockedAtLast}`
 )
 rmSync(folder, { recursive: true, force: true })
 process.exit(0)
