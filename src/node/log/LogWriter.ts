@@ -124,8 +124,8 @@ export class LogWriter {
   }
 
   /**
-   * Syncs the last segment. Cannot be interrupted, so that `#beginSegment`, which interrupts
-   * `#syncing`, waits for a running sync to end before it creates a new segment.
+   * Syncs the last segment. The sync is uninterruptible, because `#beginSegment` must not create
+   * the next segment until a running sync has ended.
    */
   #syncNow(): Effect.Effect<void, DiskError> {
     return Effect.uninterruptible(Effect.suspend(() => {
