@@ -59,7 +59,7 @@ export interface Options {
    */
   readonly ttl?: Duration.DurationInput | undefined
   /**
-   * How many holders the lease may have at once. Use the same number for all requests. Default 1.
+   * Maximum number of holders at once. All users of a lease must pass the same number. Default 1.
    */
   readonly permits?: number | undefined
 }

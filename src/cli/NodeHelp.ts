@@ -1,3 +1,4 @@
+/** What `raftcache help node` prints. */
 export const text = `Run one node of a cluster
 
   raftcache --id ID --peers LIST [options]

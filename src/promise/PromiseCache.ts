@@ -309,7 +309,7 @@ export interface LeaseOptions extends Pick<CallOptions, "signal"> {
    */
   readonly ttl?: Duration | undefined
   /**
-   * Maximum number of holders at the same time. Use the same number for all requests. Default 1.
+   * Maximum number of holders at once. All users of a lease must pass the same number. Default 1.
    */
   readonly permits?: number | undefined
 }

@@ -115,7 +115,7 @@ describe("a data folder", () => {
     logsOf(one).forEach((file) => FileSystem.rmSync(file))
     await assertRefused(one.launch(), /is damaged/, /all of its files are missing/)
     FileSystem.rmSync(join(other.folder, "identity"))
-    await assertRefused(other.launch(), /cannot be used: it belongs to the node/, /its own/)
+    await assertRefused(other.launch(), /cannot be used: it contains/, /its own/)
     FileSystem.rmSync(one.folder, { recursive: true })
     FileSystem.renameSync(third.folder, one.folder)
     await assertRefused(one.launch(), /it belongs to the node "n3"/, /its own folder/)

@@ -189,8 +189,8 @@ const tooOften = (group: Group, index: number, application: Application): string
   if (group.allowed === 1) {
     return `${subject} was applied twice: at index ${group.index} and at index ${index}`
   }
-  return `the command of ${subject} may be applied ${group.allowed} times, but was applied ` +
-    `${group.applied} times, the last time at index ${index}`
+  return `the command of ${subject} was applied ${group.applied} times instead of at most ` +
+    `${group.allowed}, the last time at index ${index}`
 }
 
 /**

@@ -224,8 +224,8 @@ describe("exactly once", () => {
   it("is violated by a command that was applied more often than it was sent", () => {
     assertBreaks(
       "exactly-once",
-      "the command of operation 2 (client 1, flushall) may be applied 2 times, but was applied " +
-        "3 times, the last time at index 9",
+      "the command of operation 2 (client 1, flushall) was applied 3 times instead of at most " +
+        "2, the last time at index 9",
       [
         call(1, flush, [1, 2], { outcome: "refused" }),
         call(2, flush, [3]),
