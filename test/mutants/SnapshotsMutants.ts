@@ -204,7 +204,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A leader postpones its snapshot for as long as a follower lags behind",
     source: "analysis",
     file: "raft/snapshots/LogCompaction.ts",
-    find: "hasGrown(state, 1) && !hasGrown(state, POSTPONED_GROWTH) &&",
+    find: "hasGrown(state, 1) && !isOverdue(state) &&",
     replace: "hasGrown(state, 1) &&"
   },
   {

@@ -180,9 +180,9 @@ const grown = (
 }
 
 /** A leader of term 1. Its snapshot covers entries up to 4, and its log begins after 3. */
-const compacted = (of = limits): State => {
+const compacted = (of = limits, latest = snapshot(1, 4)): State => {
   const [due] = grown(run(leader({ log: [], limits: of }), unreachable("n3"))[0], 2, 3, 4)
-  return run(due, taken(snapshot(1, 4)), persisted(due.seq + 1))[0]
+  return run(due, taken(latest), persisted(due.seq + 1))[0]
 }
 
 /** The same leader after it has learned that n3 has none of its entries. */
@@ -299,6 +299,15 @@ describe("a leader with a follower that is catching up", () => {
     const [later, few] = grown(state, 5, 6, 7, 8, 9)
     equal(takings(few), [])
     equal(takings(grown(later, 10)[1]), [take(1, 10)])
+  })
+
+  it("postpones it further while the log is smaller than the snapshot that it sends", () => {
+    const large = snapshot(1, 4, 8 * Entries.sizeBytes(command(1, 5)))
+    const lost = [unreachable("n3"), receive("n3", heartbeatResponse(1, 0, 0))]
+    const [state] = run(compacted(limits, large), ...lost, ...answered(0))
+    const [later, few] = grown(state, 5, 6, 7, 8, 9, 10, 11)
+    equal(takings(few), [])
+    equal(takings(grown(later, 12)[1]), [take(1, 12)])
   })
 
   it("takes it once the follower needs none of the entries that would be compacted", () => {

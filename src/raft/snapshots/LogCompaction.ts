@@ -27,7 +27,7 @@ const RETRY_DOUBLINGS_LIMIT = 6
 export const retryAfter = ({ config, now }: State, failures: number): number =>
   now + config.electionTimeoutTicks * 2 ** Math.min(failures, RETRY_DOUBLINGS_LIMIT)
 
-/** A postponed snapshot is taken anyway at this multiple of the usual snapshot threshold. */
+/** A snapshot may be postponed until the log has grown to this multiple of the threshold. */
 export const POSTPONED_GROWTH = 2
 
 const change = (next: Draft, fields: Partial<Snapshotting>): void => {
@@ -68,8 +68,16 @@ const isDue = (next: Draft): boolean =>
 
 /** Whether a snapshot is due, but this leader postpones it because a follower is catching up. */
 export const isPostponed = (state: State): boolean =>
-  !state.snapshots.isWanted && hasGrown(state, 1) && !hasGrown(state, POSTPONED_GROWTH) &&
-  isAnyCatchingUp(state)
+  !state.snapshots.isWanted && hasGrown(state, 1) && !isOverdue(state) && isAnyCatchingUp(state)
+
+/**
+ * Whether the log has grown too much to postpone a snapshot any longer. It may always grow to the
+ * size of the last snapshot. Otherwise a large snapshot could be overdue as soon as it is complete:
+ * the leader would take one after another, and never send any.
+ */
+const isOverdue = (state: State): boolean =>
+  hasGrown(state, POSTPONED_GROWTH) &&
+  state.snapshots.bytesSince >= state.snapshots.latest.sizeBytes
 
 /** Whether the log's growth since the last snapshot has reached `times` × the threshold. */
 const hasGrown = (

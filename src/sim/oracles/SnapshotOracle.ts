@@ -105,7 +105,7 @@ export class SnapshotOracle {
   /**
    * Checks after an event that the node does not postpone a snapshot for too long. It must begin
    * one before the number of entries since the last snapshot reaches `POSTPONED_GROWTH` times the
-   * usual limit.
+   * usual limit. Only a leader may wait longer, until these entries are as large as that snapshot.
    */
   observe(node: number, state: State): void {
     const { applied, applying, config: { limits }, snapshots } = state
@@ -113,6 +113,7 @@ export class SnapshotOracle {
     if (applied < applying || taking !== undefined || failures > 0) return
     const entries = applied - latest.id.index
     if (entries < LogCompaction.POSTPONED_GROWTH * limits.snapshotEntries) return
+    if (state.role === "Leader" && snapshots.bytesSince < latest.sizeBytes) return
     // Skip a new node that has not yet applied a configuration with the members: it cannot take a
     // snapshot before that.
     if (EffectiveConfiguration.asOf(state, applied).voters.length === 0) return
