@@ -194,7 +194,7 @@ export class Oracles {
     const leaderLog = this.#logs.get(state.term)
     BeliefOracle.check(this.#world, node, before, state, this.#durable[node]!, leaderLog)
     this.#checkCommit(node, watched, state)
-    this.snapshots.observe(node, state)
+    this.snapshots.observe(node, before, state)
     this.#transfers.observe(node, before, state)
     this.members.observe(node, before, state, this.#durableOf)
     this.#checkApplied(node, watched, state)

@@ -107,13 +107,15 @@ export class SnapshotOracle {
    * one before the number of entries since the last snapshot reaches `POSTPONED_GROWTH` times the
    * usual limit. Only a leader may wait longer, until these entries are as large as that snapshot.
    */
-  observe(node: number, state: State): void {
+  observe(node: number, before: State | undefined, state: State): void {
     const { applied, applying, config: { limits }, snapshots } = state
     const { failures, latest, taking } = snapshots
     if (applied < applying || taking !== undefined || failures > 0) return
     const entries = applied - latest.id.index
     if (entries < LogCompaction.POSTPONED_GROWTH * limits.snapshotEntries) return
-    if (state.role === "Leader" && snapshots.bytesSince < latest.sizeBytes) return
+    // A leader that has just stepped down may wait until it applies the next entry.
+    const mayWait = state.role === "Leader" || before?.applied === applied
+    if (mayWait && snapshots.bytesSince < latest.sizeBytes) return
     // Skip a new node that has not yet applied a configuration with the members: it cannot take a
     // snapshot before that.
     if (EffectiveConfiguration.asOf(state, applied).voters.length === 0) return
