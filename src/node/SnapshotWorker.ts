@@ -61,6 +61,7 @@ export const make = (
   Effect.gen(function*() {
     const takeJobs = yield* Mailbox.make<TakeJob>()
     const jobs = yield* Mailbox.make<Job>()
+    const unsent = new Set<SendChunk>()
     let latestAtMillis: number | undefined
     const recordTime = Effect.map(
       Clock.currentTimeMillis,
@@ -79,15 +80,32 @@ export const make = (
         const parts = applier.snapshot(action.id.index)
         takeJobs.unsafeOffer({ ...action, parts })
       },
-      offer: (job) => void jobs.unsafeOffer(job),
+      offer: (job) => {
+        if (job._tag === "SendChunk") addChunk(unsent, job)
+        jobs.unsafeOffer(job)
+      },
       latestAtMillis: () => latestAtMillis,
       run: Effect.raceFirst(
         forever(takeJobs, (job) => take(storage, job, recordTime, offer)),
-        forever(jobs, (job) =>
-          job._tag === "StoreChunk" ? store(job) : runJob(storage, applier, job, offer))
+        forever(jobs, (job) => {
+          if (job._tag === "SendChunk" && !unsent.delete(job)) return Effect.void
+          return job._tag === "StoreChunk" ? store(job) : runJob(storage, applier, job, offer)
+        })
       )
     }
   })
+
+/**
+ * Adds a chunk to those that wait to be read and sent. If the core has gone back to an earlier
+ * offset, it will request the later chunks again, so the waiting ones are removed. Otherwise each
+ * such restart would add a whole window of chunks, perhaps faster than the disk can read them.
+ */
+const addChunk = (unsent: Set<SendChunk>, chunk: SendChunk): void => {
+  for (const waiting of unsent) {
+    if (waiting.to === chunk.to && waiting.offset >= chunk.offset) unsent.delete(waiting)
+  }
+  unsent.add(chunk)
+}
 
 const take = (
   { snapshots }: Storage["Type"],
