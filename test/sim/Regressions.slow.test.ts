@@ -85,7 +85,8 @@ const regressions: ReadonlyArray<readonly [what: string, seeds: ReadonlyArray<nu
   ["a program that waited for a lease on a removed node was expected to end", [707_414]],
   ["a cancelled timer let the time jump ahead", [722_987]],
   ["a leader that had stepped down was expected to begin its snapshot at once", [730_076]],
-  ["each restart of a snapshot transfer queued all of its chunks again", [748_704]]
+  ["each restart of a snapshot transfer queued all of its chunks again", [748_704]],
+  ["the model refused no more reads after a SCAN with an invalid COUNT", [220_443_687]]
 ]
 
 /** Takes longer than all others together, because its nodes exchange very many messages. */

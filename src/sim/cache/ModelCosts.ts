@@ -28,7 +28,8 @@ const SCANNED = 10
 export const scannedBytes = (size: number, options: ReadonlyArray<string>): number => {
   const at = options.indexOf("count")
   const count = at < 0 ? SCANNED : Number(options[at + 1])
-  return VISIT_BYTES * Math.min(size, count + SCANNED_MORE)
+  // A scan with an invalid COUNT visits nothing.
+  return Number.isNaN(count) ? 0 : VISIT_BYTES * Math.min(size, count + SCANNED_MORE)
 }
 
 const valueAt = (state: State, key: string): Value => find(state, key)?.value ?? ""
