@@ -41,6 +41,6 @@ describe("the expiration times of fields", () => {
   it("cannot be removed if they were never added", () => {
     const expiries = new FieldExpiries()
     expiries.add(5, 1)
-    assert.throws(() => expiries.remove(5, 2), "is missing")
+    assert.throws(() => expiries.remove(5, 2), "missing from the list of expiration times")
   })
 })
