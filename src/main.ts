@@ -5,6 +5,16 @@ import { join } from "node:path"
 import * as Help from "./cli/Help.js"
 import * as Version from "./live/Version.js"
 
+/** The exit code that a shell reports for a program that was ended by SIGPIPE. */
+const OUTPUT_CLOSED = 141
+
+// Exit without a message when the output is no longer read, as in `raftcache sim | head`. Other
+// programs are ended by SIGPIPE then, but Node.js ignores that signal.
+process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+  if (error.code !== "EPIPE") throw error
+  process.exit(OUTPUT_CLOSED)
+})
+
 const argv = process.argv.slice(2)
 const asks = (...words: ReadonlyArray<string>): boolean => argv.some((word) => words.includes(word))
 

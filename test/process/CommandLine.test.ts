@@ -39,6 +39,13 @@ describe("the command line", () => {
     assert.notMatch(output, /--max-memory/)
   })
 
+  it.each(["--help", "sim --seed 1"])("exits quietly if its output is closed: %s", async (line) => {
+    const program = new Program(line.split(" "), { workingFolder: temporaryFolder() })
+    program.stopReading()
+    assert.strictEqual((await program.ended).code, 141)
+    assert.strictEqual(program.output, "")
+  })
+
   it("refuses invalid flags with exit code 2 and a reason", async () => {
     assert.deepStrictEqual(await say(["--id", "n1", "--peers", "n1"]), {
       code: 2,

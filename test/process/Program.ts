@@ -102,6 +102,11 @@ export class Program {
     return this.ended
   }
 
+  /** Closes the pipe of its standard output, as `head` does when it has read enough. */
+  stopReading(): void {
+    this.#child.stdout?.destroy()
+  }
+
   /** Pauses the process until `resume`. Its sockets stay open. */
   pause(): void {
     this.#child.kill("SIGSTOP")
