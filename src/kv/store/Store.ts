@@ -356,8 +356,10 @@ export class Store {
    */
   evict({ key, revision }: Watched): boolean {
     if (this.keys.get(key)?.revision !== revision) return false
-    if (this.#remove(key, "Evicted")) this.notify("evicted", "evicted", key)
-    this.evictedKeys++
+    if (this.#remove(key, "Evicted")) {
+      this.notify("evicted", "evicted", key)
+      this.evictedKeys++
+    }
     return true
   }
 

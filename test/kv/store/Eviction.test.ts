@@ -7,6 +7,7 @@ import * as Machine from "../../../src/kv/Machine.js"
 import * as Layout from "../../../src/kv/memory/Layout.js"
 import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
 import * as Eviction from "../../../src/kv/store/Eviction.js"
+import { REMOVALS_LIMIT } from "../../../src/kv/store/Expiry.js"
 import * as MemoryPolicy from "../../../src/kv/store/MemoryPolicy.js"
 import * as Size from "../../../src/kv/store/Size.js"
 import * as Store from "../../../src/kv/store/Store.js"
@@ -260,6 +261,18 @@ describe("evicted keys", () => {
     replica.apply(Command.encode(memory(0, ["a", 1], ["b", 2])))
     assert.deepStrictEqual(heard, [["evicted", "a"]])
     assert.strictEqual(replica.store.evictedKeys, 1)
+  })
+
+  it("are not counted if the key had expired", () => {
+    const replica = new Replica()
+    // One more than the clock removes at once, so that an expired key stays in memory.
+    const sets = Array.from({ length: REMOVALS_LIMIT + 1 }, (_, at) => `set ${at} 1 px ${at + 1}`)
+    replica.run(...sets, 10_000)
+    const name = String(REMOVALS_LIMIT)
+    assert.deepStrictEqual(replica.names, [name])
+    replica.apply(Command.encode(memory(0, [name, sets.length])))
+    assert.deepStrictEqual(replica.names, [])
+    assert.strictEqual(replica.store.evictedKeys, 0)
   })
 
   it("are limited in their number and in the length of their names per command", () => {
