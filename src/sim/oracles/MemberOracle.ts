@@ -217,13 +217,18 @@ export class MemberOracle {
     )
   }
 
-  /** Called when a node stops because it was removed. Some committed configuration must lack it. */
+  /**
+   * Called when a node stops because it was removed. A committed configuration must lack the node.
+   * Configurations from before the node joined do not count.
+   */
   removed(node: number): void {
     const id = nodeId(node)
     this.#world.marks.hit("removed node ended")
     // The latest configuration may contain the node: the cluster may have added it again without
-    // its knowledge. So any committed configuration that lacks the node is enough.
-    const isOut = this.#committed.some((each) => !Configurations.isMember(each, id))
+    // its knowledge.
+    const joinedAt = this.#committed.findIndex((each) => Configurations.isMember(each, id))
+    const isOut = this.#committed.findLastIndex((each) => !Configurations.isMember(each, id)) >
+      joinedAt
     if (isOut && this.last.index > 0) return
     this.#world.violate(
       "removed-is-no-member",

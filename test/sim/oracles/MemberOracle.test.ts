@@ -162,6 +162,13 @@ describe("a node", () => {
     oracle.removed(0)
     equal(violated(), "removed-is-no-member")
   })
+
+  it("does not report its removal because it was not a member before it joined", () => {
+    const { oracle, violated } = stage()
+    for (const each of [learning, joint, final]) oracle.commit(configured(each))
+    oracle.removed(3)
+    equal(violated(), "removed-is-no-member")
+  })
 })
 
 describe("the possible configurations", () => {
