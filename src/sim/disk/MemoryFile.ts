@@ -75,8 +75,8 @@ export const replace = (file: File, bytes: Uint8Array): void => {
 
 export const change = (file: File, next: Change): void => {
   file.content = apply(file.content, next)
-  // Clip the failed ranges to the new size of the file, because data that is later written beyond
-  // that size can become durable.
+  // Data in a failed range never becomes durable. Truncating the file removes that data, so the
+  // range must not apply to new data at the same offsets.
   if (next._tag === "Truncate") {
     file.failedRanges = file.failedRanges
       .filter(([from]) => from < next.size)
