@@ -159,6 +159,10 @@ These are real bugs that were not found within 100 to 200 seconds:
   fail afterwards, and the same entry must be missing on other nodes.
 - A log that starts again after a snapshot keeps old entries that reach further: it must have an
   uncommitted tail of that length, and the node must restart before the tail is replaced.
+- A snapshot transfer that starts again keeps its queued chunks: it must start again faster than the
+  disk reads. Seed 748704 found this bug.
+- A leader stops postponing its snapshot while the log is smaller than the last snapshot: writes
+  must go on for as long as the follower catches up. A unit test covers this rule.
 - Keys that expire in the same millisecond are reported in the order in which a replica stores them:
   two such keys must exist, and replicas must store them in different orders.
 
