@@ -93,7 +93,7 @@ export const run = (argv: ReadonlyArray<string>) =>
       const { id, term } = yield* awaitLeader(cluster)
       const took = (yield* Clock.currentTimeMillis) - startedAt
       yield* print(banner(cluster, memory ? "in memory" : data, took, id, term))
-      yield* Effect.fork(announce(cluster, `leader ${id} (term ${term})`))
+      yield* Effect.forkScoped(announce(cluster, `leader ${id} (term ${term})`))
       if (process.stdin.isTTY) return yield* DevKeys.run(cluster)
       return yield* Effect.never
     }).pipe(Effect.scoped, Effect.provide(Logs.layer(logLevel)))

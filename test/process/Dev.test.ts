@@ -1,5 +1,5 @@
 /**
- * `raftcache dev` without a terminal, as in a script.
+ * `raftcache dev` as a process.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { existsSync } from "node:fs"
@@ -10,6 +10,15 @@ import { Program } from "./Program.js"
 import { RespClient } from "./RespClient.js"
 
 const WANTED_PORT = 6379
+
+/** A module that makes stdin look like a terminal, on which `q` is pressed at once. */
+const PRESSES_Q = `data:text/javascript,${
+  encodeURIComponent(`
+    const stdin = Object.assign(process.stdin, { isTTY: true, setRawMode() {} })
+    stdin.on("newListener", (event) => {
+      if (event === "keypress") setImmediate(() => stdin.emit(event, "q", {}))
+    })`)
+}`
 
 afterEach(cleanUp)
 
@@ -36,6 +45,13 @@ describe("raftcache dev", () => {
       for (const client of clients) assert.strictEqual(await client.send("GET", "key"), "value")
       assert.deepStrictEqual(await program.signal("SIGTERM"), { code: 0, signal: null })
     }
+  })
+
+  it("quits on q, and does not report the loss of the leader that this causes", async () => {
+    const environment = { NODE_OPTIONS: `--import=${PRESSES_Q}` }
+    const program = new Program(["dev"], { environment, workingFolder: temporaryFolder() })
+    assert.deepStrictEqual(await program.ended, { code: 0, signal: null })
+    assert.match(program.standardOutput, /q quit .*\n$/)
   })
 
   it("keeps no data with --memory, and avoids ports that are in use", async () => {
