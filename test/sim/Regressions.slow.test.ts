@@ -86,6 +86,7 @@ const regressions: ReadonlyArray<readonly [what: string, seeds: ReadonlyArray<nu
   ["a cancelled timer let the time jump ahead", [722_987]],
   ["a leader that had stepped down was expected to begin its snapshot at once", [730_076]],
   ["each restart of a snapshot transfer queued all of its chunks again", [748_704]],
+  ["a feature level that was raised in the final idle period counted as a failure", [777_703]],
   ["the model refused no more reads after a SCAN with an invalid COUNT", [220_443_687]]
 ]
 

@@ -92,6 +92,7 @@ export class Liveness {
   readonly #terms: TermCount
   #messagesAtQuiet = 0
   #termAtQuiet = 0
+  #levelAtQuiet = 0
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -212,8 +213,8 @@ export class Liveness {
         )
       }
       case "quiet":
-        if (age >= QUIET_TIMEOUTS * timeoutMicros) this.#checkQuiet(age)
-        return
+        if (age < QUIET_TIMEOUTS * timeoutMicros) return
+        return this.#hasRaisedLevel() ? this.#enter("last requests") : this.#checkQuiet(age)
       case "over":
         return
     }
@@ -295,6 +296,23 @@ export class Liveness {
     if (stage !== "quiet") return
     this.#messagesAtQuiet = this.#parts.network.sentMessages
     this.#termAtQuiet = this.#highestTerm()
+    this.#levelAtQuiet = this.#featureLevel()
+  }
+
+  /**
+   * Whether the leader has raised the feature level during the final idle period, without an
+   * election. It does so when the last member connects, which a faulty node may do at any time. The
+   * cluster must then become idle again.
+   */
+  #hasRaisedLevel(): boolean {
+    return this.#featureLevel() > this.#levelAtQuiet && this.#healthyTerm() <= this.#termAtQuiet
+  }
+
+  /** The feature level in the leader's log, committed or not. */
+  #featureLevel(): number {
+    const leader = this.#leader()
+    if (leader === undefined) return FeatureLevel.FIRST
+    return Configurations.featureLevel(this.#parts.oracles.stateOf(leader)!.configuration)
   }
 
   #fail(what: string): void {
