@@ -82,18 +82,20 @@ const { cluster, leader } = many
 const follower = cluster.nodes.find((node) => node !== leader)
 // The first request may be answered by a snapshot that was begun before the last writes.
 for (let i = 0; i < 2; i++) await Raftcache.sendTo(follower.port, "RAFT SNAPSHOT")
-await follower.process.end("SIGTERM")
-const began = performance.now()
-follower.start()
-await Processes.eventually(async () => {
-  const reply = await Raftcache.sendTo(follower.port, "GET key")
-  return reply?.startsWith("$") || undefined
-})
-const seconds = (performance.now() - began) / 1_000
+const restarts = []
+for (let round = 0; round < Number(values.rounds); round++) {
+  await follower.process.end("SIGTERM")
+  const began = performance.now()
+  follower.start()
+  await Processes.eventually(async () => {
+    const reply = await Raftcache.sendTo(follower.port, "GET key")
+    return reply?.startsWith("$") || undefined
+  })
+  restarts.push((performance.now() - began) / 1_000)
+}
 console.log(
-  `a node with ${many.count} keys answers ${
-    seconds.toFixed(1)
-  } s after its start, with a new snapshot`
+  `a node with ${many.count} keys answers ${median(restarts).toFixed(1)} s after its start, with ` +
+    `a new snapshot (median of ${restarts.map((seconds) => seconds.toFixed(1)).join(", ")})`
 )
 await cluster.stop()
 rmSync(folder, { recursive: true, force: true })
