@@ -8,7 +8,7 @@ import * as Version from "./live/Version.js"
 /** The exit code that a shell reports for a program that was ended by SIGPIPE. */
 const OUTPUT_CLOSED = 141
 
-// Exit without a message when the output is no longer read, as in `raftcache sim | head`. Other
+// Exit without a message when the output is closed, as in `raftcache sim | head`. Other
 // programs are ended by SIGPIPE then, but Node.js ignores that signal.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code !== "EPIPE") throw error

@@ -5,6 +5,7 @@ import { execFile, spawn } from "node:child_process"
 import { randomInt } from "node:crypto"
 import { readFileSync } from "node:fs"
 import { connect, createServer } from "node:net"
+import { createInterface } from "node:readline"
 import { promisify } from "node:util"
 
 const running = new Set()
@@ -16,10 +17,12 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.e
 
 /**
  * Starts a process. `ended` resolves when it has ended. `errors` is the destination of its error
- * output.
+ * output: "inherit", "ignore", or a function that is called with each line.
  */
 export const start = (program, words, errors = "inherit") => {
-  const child = spawn(program, words, { stdio: ["ignore", "ignore", errors] })
+  const isRead = typeof errors === "function"
+  const child = spawn(program, words, { stdio: ["ignore", "ignore", isRead ? "pipe" : errors] })
+  if (isRead) createInterface({ input: child.stderr }).on("line", errors)
   running.add(child)
   const ended = new Promise((resolve) => {
     child.once("error", resolve)

@@ -65,8 +65,11 @@ export const ask = async (port, name) => {
   return new RegExp(`^${name}:(\\S+)`, "m").exec(text ?? "")?.[1]
 }
 
-/** `options` are more flags for all nodes. */
-export const startCluster = async (folder, options = {}, size = 3) => {
+/**
+ * `options` are more flags for all nodes. `onLog`, if given, is called with the id of a node and
+ * each line of its error output.
+ */
+export const startCluster = async (folder, options = {}, size = 3, onLog) => {
   const ids = Array.from({ length: size }, (_, at) => `n${at + 1}`)
   const ports = await Processes.freePorts(2 * size)
   const peers = ids.map((id, at) => `${id}=127.0.0.1:${ports[at]}`).join(",")
@@ -78,7 +81,7 @@ export const startCluster = async (folder, options = {}, size = 3) => {
     /** `before` is an optional command that starts the node, such as `nice`. */
     const start = (...before) => {
       const [program, ...rest] = [...before, ...words]
-      node.process = Processes.start(program, rest)
+      node.process = Processes.start(program, rest, onLog && ((line) => onLog(id, line)))
     }
     const node = { id, port, data: flags.data, process: undefined, start }
     return node

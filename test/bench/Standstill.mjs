@@ -2,10 +2,13 @@
  * Measures the longest time for which a node's event loop was blocked before the node was told to
  * stop. This includes garbage collections, but not the time of waiting for a processor, which the
  * other processes use as well. A second maximum also leaves out steal time, in which the host of a
- * virtual machine gave a processor to another machine. Loaded into the node with `node --import`.
- * Writes both maximums to the file `RAFTCACHE_STANDSTILL` plus the process id. Linux only.
+ * virtual machine gave a processor to another machine. `faults` counts the major page faults during
+ * the longest block: the node waits for the disk if the system has evicted a page of its code.
+ *
+ * Loaded into the node with `node --import`. Linux only. Reports to the error output, which should
+ * be a pipe: writing a file can wait for the disk, and would itself block the event loop.
  */
-import { readdirSync, readFileSync, writeFileSync } from "node:fs"
+import { readdirSync, readFileSync, writeSync } from "node:fs"
 
 const LOOK_MILLIS = 5
 
@@ -36,7 +39,8 @@ const steals = () =>
 let last = performance.now()
 let lastWaits = waits()
 let lastSteals = steals()
-let longest = { millis: 0, ownMillis: 0 }
+let lastFaults = process.resourceUsage().majorPageFault
+let longest = { millis: 0, ownMillis: 0, faults: 0 }
 const looking = setInterval(() => {
   const now = performance.now()
   const current = waits()
@@ -47,13 +51,16 @@ const looking = setInterval(() => {
   const blockedMillis = now - last - waited([main, current.get(main)]) - Math.max(0, ...helpers)
   const stolen = steals()
   const ownMillis = blockedMillis - Math.max(...stolen.map((millis, at) => millis - lastSteals[at]))
+  const faults = process.resourceUsage().majorPageFault
   if (now > START_MILLIS && (blockedMillis > longest.millis || ownMillis > longest.ownMillis)) {
     longest = {
       millis: Math.max(longest.millis, blockedMillis),
-      ownMillis: Math.max(longest.ownMillis, ownMillis)
+      ownMillis: Math.max(longest.ownMillis, ownMillis),
+      faults: blockedMillis > longest.millis ? faults - lastFaults : longest.faults
     }
-    writeFileSync(`${process.env["RAFTCACHE_STANDSTILL"]}${process.pid}`, JSON.stringify(longest))
+    writeSync(2, `standstill ${JSON.stringify(longest)}\n`)
   }
+  lastFaults = faults
   lastSteals = stolen
   last = now
   lastWaits = current

@@ -7,7 +7,7 @@
  *
  *   npm run bench:memory -- [--minutes N] [--keys N] [--bytes N]
  */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs"
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { parseArgs } from "node:util"
@@ -75,22 +75,27 @@ const memoryOfRedis = async () => {
   return bytes
 }
 
-const standstills = join(folder, "standstill")
-mkdirSync(standstills)
-process.env["RAFTCACHE_STANDSTILL"] = `${standstills}/`
+/** The latest report of Standstill.mjs, by node. */
+const standstills = new Map()
+const stepDowns = []
+const onLog = (id, line) => {
+  const report = /^standstill (.*)/.exec(line)
+  if (report !== null) standstills.set(id, JSON.parse(report[1]))
+  else if (line.includes("is no longer the leader")) stepDowns.push(line)
+  else if (!/ level=(INFO|WARN) /.test(line)) console.error(line)
+}
+
 const before = process.env["NODE_OPTIONS"] ?? ""
 process.env["NODE_OPTIONS"] = `${before} --import=${new URL("Standstill.mjs", import.meta.url)}`
-const cluster = await Raftcache.startCluster(folder)
+const cluster = await Raftcache.startCluster(folder, { "log-level": "info" }, 3, onLog)
 process.env["NODE_OPTIONS"] = before
 
 const { nodes } = cluster
 const leader = await cluster.leader()
 const describeBlocked = () => {
-  const all = nodes.map(({ process: { pid } }) =>
-    JSON.parse(readFileSync(join(standstills, `${pid}`)))
-  )
-  const list = (name) => all.map((longest) => longest[name].toFixed(0)).join(", ")
-  return `${list("millis")} ms (without steal time: ${list("ownMillis")} ms)`
+  const list = (name) => nodes.map(({ id }) => standstills.get(id)[name].toFixed(0)).join(", ")
+  return `${list("millis")} ms (without steal time: ${list("ownMillis")} ms; ` +
+    `major page faults: ${list("faults")})`
 }
 const termOf = () => Raftcache.ask(leader.port, "current_term")
 const firstTerm = await termOf()
@@ -124,6 +129,7 @@ for (let part = 0; part < PARTS; part++) {
 await stop()
 const lastTerm = await termOf()
 console.log(`${told.done} writes, ${told.refused} refused; ${lastTerm - firstTerm} elections`)
+for (const line of stepDowns) console.log(line)
 
 for (const { port } of nodes) await Raftcache.sendTo(port, "RAFT SNAPSHOT")
 const taken = nodes.map((node) => memoryOf(node.process))
