@@ -4,10 +4,9 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Logger, LogLevel } from "effect"
-import { setFlagsFromString } from "node:v8"
-import { runInNewContext } from "node:vm"
 import * as States from "../../src/raft/State.js"
 import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
+import * as Garbage from "../Garbage.js"
 import * as TestCluster from "./TestCluster.js"
 import { elapse, increment, set, told } from "./TestCluster.js"
 
@@ -37,22 +36,6 @@ const entryOf = (cluster: Cluster, id: string, index: number) => {
   assert(entry?.kind === "Command")
   return new WeakRef(entry.bytes.buffer)
 }
-
-const collectGarbage: () => void = (() => {
-  setFlagsFromString("--expose-gc")
-  return runInNewContext("gc")
-})()
-
-/**
- * Returns the referenced object unless it was collected. Waits for a new task first, because the
- * engine keeps objects that the current task has used.
- */
-const aliveAfterCollection = <A extends WeakKey>(reference: WeakRef<A>) =>
-  Effect.promise(async () => {
-    await new Promise((resolve) => setImmediate(resolve))
-    collectGarbage()
-    return reference.deref()
-  })
 
 describe.concurrent("a node", () => {
   it.scoped("takes a snapshot on request, but no new one if nothing was applied since", () =>
@@ -97,10 +80,10 @@ describe.concurrent("a node", () => {
       yield* elapse(cluster.leader)
       const index = cluster.state("n1").log.base.index + 1
       const found = entryOf(cluster, "n1", index)
-      assert.isDefined(yield* aliveAfterCollection(found))
+      assert.isDefined(yield* Effect.promise(() => Garbage.aliveAfterCollection(found)))
       yield* count(cluster, "n1", 20)
       assert.isAtLeast(cluster.state("n1").log.base.index, index)
-      assert.isUndefined(yield* aliveAfterCollection(found))
+      assert.isUndefined(yield* Effect.promise(() => Garbage.aliveAfterCollection(found)))
     }))
 
   it.scoped("whose missing entries were compacted installs the leader's snapshot", () =>

@@ -62,9 +62,14 @@ export class FrozenKeys extends KeysView {
     { end, leaveBefore }: Pick<FrozenKeys, "end" | "leaveBefore">
   ) {
     super(memory, index, sizes)
-    this.end = end
+    this.end = () => {
+      // The registry refers to all keys through `end`. After FLUSHALL, it would keep them in memory
+      // until the second garbage collection, which may never come on an idle node.
+      forgotten.unregister(end)
+      end()
+    }
     this.leaveBefore = leaveBefore
-    forgotten.register(this, end)
+    forgotten.register(this, end, end)
   }
 }
 

@@ -8,6 +8,7 @@ import { Keys } from "../../../src/kv/store/Keys.js"
 import type { FrozenKeys } from "../../../src/kv/store/Keys.js"
 import type { KeysView } from "../../../src/kv/store/KeysView.js"
 import { Hash } from "../../../src/kv/values/Hash.js"
+import * as Garbage from "../../Garbage.js"
 
 interface Written {
   readonly value: string
@@ -125,6 +126,15 @@ describe("the keys of a store", () => {
     frozen.leaveBefore(half + 1)
     assert.deepStrictEqual(namesOf(frozen), namesOf(keys, half))
     assert.lengthOf(namesOf(keys), 100)
+  })
+
+  it("are freed by a single garbage collection after their frozen view has ended", async () => {
+    const abandon = () => {
+      const keys = new Keys(Layout.small)
+      keys.freeze().end()
+      return new WeakRef(keys.memory.pages)
+    }
+    assert.isUndefined(await Garbage.aliveAfterCollection(abandon()))
   })
 
   it("are moved together if much memory between them is free", () => {

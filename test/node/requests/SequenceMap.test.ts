@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
-import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8"
-import { runInNewContext } from "node:vm"
+import { getHeapSpaceStatistics } from "node:v8"
 import { SequenceMap } from "../../../src/node/requests/SequenceMap.js"
+import * as Garbage from "../../Garbage.js"
 
 interface Item {
   readonly text: string
@@ -19,11 +19,7 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
   fc.record({ _tag: fc.constant("Take" as const), at: fc.nat(40) })
 )
 
-const collectYoung: () => void = (() => {
-  setFlagsFromString("--expose-gc")
-  const collect = runInNewContext("gc") as (options: { readonly type: "minor" }) => void
-  return () => collect({ type: "minor" })
-})()
+const collectYoung = () => Garbage.collect({ type: "minor" })
 
 /** The memory of V8's old generation. */
 const oldBytes = (): number =>
