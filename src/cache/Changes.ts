@@ -9,6 +9,7 @@ import { LOST } from "../kv/store/ChangeHistory.js"
 import type { Place } from "../kv/store/ChangeHistory.js"
 import * as ChangeReader from "../kv/store/ChangeReader.js"
 import type { Removal } from "../kv/store/Events.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache, ReadError, Revision } from "./CacheService.js"
@@ -148,5 +149,5 @@ export const changes = (
       const id = node.historyId()
       return Chunk.unsafeFromArray(reader.read().map((change) => toChange(change, id)))
     }, "stale")
-    return Stream.repeatEffectChunk(Effect.zipRight(changed, next))
+    return Stream.repeatEffectChunk(Effect.zipRight(AsyncContext.keep(changed), next))
   }))

@@ -8,6 +8,7 @@ import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import * as Leases from "../kv/leases/Leases.js"
 import * as Levels from "../kv/Levels.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import type { Invalid } from "./CacheError.js"
@@ -116,7 +117,7 @@ export const getOrSetWith = <A, E, R>(
       Option.Option<A>,
       E | WriteError,
       Exclude<R, Scope.Scope>
-    >({ key, look, compute, maxWaitMillis })
+    >({ key, look, compute, maxWaitMillis }).pipe(AsyncContext.keep)
     return Option.isSome(found) ? found.value : yield* Effect.scoped(make)
   })
 

@@ -7,6 +7,7 @@ import * as Key from "../kv/Key.js"
 import type { Mode } from "../kv/leases/LeaseCommand.js"
 import * as Leases from "../kv/leases/Leases.js"
 import * as Levels from "../kv/Levels.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import type { Refusal } from "../node/leases/LeaseKeeper.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
@@ -149,13 +150,15 @@ const request = (
     const release = (lease: ReturnType<typeof leases.take>) =>
       Effect.async<void>((resume) => leases.release(lease, () => resume(Effect.void))).pipe(
         Effect.interruptible,
-        Effect.timeoutOption(RELEASE_MILLIS)
+        Effect.timeoutOption(RELEASE_MILLIS),
+        AsyncContext.keep
       )
     const lease = yield* Effect.acquireRelease(
       Effect.sync(() => leases.take({ ...wanted, mode })),
       release
     )
     const token = yield* Deferred.await(lease.granted).pipe(
+      AsyncContext.keep,
       Effect.onInterrupt(() => Effect.sync(() => leases.release(lease))),
       Effect.asSome,
       Effect.catchAll((refusal) => errorOf(refusal) ?? Effect.succeedNone)
@@ -163,7 +166,10 @@ const request = (
     return Option.map(token, (token) => ({
       name,
       token,
-      lost: Effect.zipRight(Deferred.await(lease.lost), lossOf(name, token, node))
+      lost: Effect.zipRight(
+        AsyncContext.keep(Deferred.await(lease.lost)),
+        lossOf(name, token, node)
+      )
     }))
   })
 

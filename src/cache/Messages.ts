@@ -7,6 +7,7 @@ import { Effect, Exit, Mailbox, Option, Schema, Stream } from "effect"
 import type { ParseResult, Scope } from "effect"
 import * as Command from "../kv/Command.js"
 import type { Listener } from "../kv/store/Events.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, MessagesLost } from "./CacheError.js"
@@ -80,7 +81,12 @@ const subscribe = (name: string): Channel<string>["subscribe"] =>
     )
     const stopped = CacheError.unavailable({ reason: "Stopping" })
     yield* Effect.forkScoped(Effect.catchAll(node.stopped, () => mailbox.fail(stopped)))
-    return Stream.map(Mailbox.toStream(mailbox), (text) => {
+    const next = Effect.matchEffect(AsyncContext.keep(mailbox.takeAll), {
+      onFailure: (error) => Effect.fail(Option.some(error)),
+      onSuccess: ([texts, isDone]) =>
+        isDone && texts.length === 0 ? Effect.fail(Option.none()) : Effect.succeed(texts)
+    })
+    return Stream.map(Stream.repeatEffectChunkOption(next), (text) => {
       waiting--
       length -= text.length
       return text

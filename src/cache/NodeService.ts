@@ -4,6 +4,7 @@
  */
 import { Effect, Layer } from "effect"
 import type { Clock } from "effect"
+import * as AsyncContext from "../live/AsyncContext.js"
 import * as Cache from "../node/Cache.js"
 import * as Members from "../node/Members.js"
 import { Node } from "../node/Node.js"
@@ -16,30 +17,32 @@ import type { MembersChange, WriteError } from "./CacheService.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Requests from "./Requests.js"
 
+const LATE = "the membership change timed out, and may or may not take effect. Check `members`"
+
 const changeMembers =
   (node: Node["Type"]) => (change: MembersChange): Effect.Effect<number, WriteError> =>
     Effect.async((resume) => {
       const { expected, remove = [] } = change
       const add = (change.add ?? []).map(Members.toNew)
-      node.changeMembers({ add, remove, expected }, (outcome) => {
-        switch (outcome._tag) {
-          case "MembershipChanged":
-            return resume(Effect.succeed(outcome.index))
-          case "ChangeRefused": {
-            const message = MembershipRefusals.describe(outcome.why, node.status().members)
-            return resume(new Invalid({ message }))
+      node.changeMembers(
+        { add, remove, expected },
+        AsyncContext.bind((outcome) => {
+          switch (outcome._tag) {
+            case "MembershipChanged":
+              return resume(Effect.succeed(outcome.index))
+            case "ChangeRefused": {
+              const message = MembershipRefusals.describe(outcome.why, node.status().members)
+              return resume(new Invalid({ message }))
+            }
+            case "Refused":
+              return resume(CacheError.unavailable(outcome))
+            case "UnknownOutcome":
+              return resume(
+                new UnknownOutcome({ message: LATE })
+              )
           }
-          case "Refused":
-            return resume(CacheError.unavailable(outcome))
-          case "UnknownOutcome":
-            return resume(
-              new UnknownOutcome({
-                message:
-                  "the membership change timed out, and may or may not take effect. Check `members`"
-              })
-            )
-        }
-      })
+        })
+      )
     })
 
 /**
@@ -60,7 +63,7 @@ export const layer = (
         status: Effect.sync(node.status),
         members: Effect.sync(() => node.status().membership),
         changeMembers: changeMembers(node),
-        stopped: node.stopped,
+        stopped: AsyncContext.keep(node.stopped),
         [CacheService.node]: requests
       })
     })

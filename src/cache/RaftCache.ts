@@ -8,6 +8,7 @@
  */
 import { Config, Effect, Either, Layer } from "effect"
 import type { Clock, ConfigError } from "effect"
+import * as AsyncContext from "../live/AsyncContext.js"
 import * as Endpoints from "../live/Endpoints.js"
 import * as HeapLimit from "../live/HeapLimit.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
@@ -174,7 +175,7 @@ export const layer = (
         MemoryRelease.layer,
         assemble(valid, NodePorts.layer(options.data, valid, world))
       )
-  ))
+  )).pipe(AsyncContext.detachLayer)
 
 /**
  * Like `layer`, with options from Effect's configuration, such as environment variables:
@@ -232,4 +233,4 @@ export const layerMemory: Layer.Layer<Services> = Layer.suspend(() =>
     () => Layer.empty,
     MemoryNode.clock
   ))
-)
+).pipe(AsyncContext.detachLayer)

@@ -8,6 +8,7 @@ import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import * as EncodedReply from "../kv/replies/EncodedReply.js"
 import type { Store } from "../kv/store/Store.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import * as FeatureLevels from "../node/FeatureLevels.js"
 import * as LeaseKeeper from "../node/leases/LeaseKeeper.js"
 import { SharedComputations } from "../node/leases/SharedComputations.js"
@@ -73,7 +74,8 @@ export interface Requests {
   ) => Effect.Effect<Applied, WriteError>
   /**
    * Runs `look` on the node's own store as soon as the store is as current as `reads` requires.
-   * `look` must be fast, because it blocks the node. If `look` throws, the effect dies.
+   * `look` runs in the caller's context, and must be fast, because it blocks the node. If `look`
+   * throws, the effect dies.
    */
   readonly read: <A>(
     look: (store: Store) => A,
@@ -130,16 +132,20 @@ export const replicate = <A>(
     return new Invalid({ message })
   }
   const request = Effect.async<A, WriteError>((resume) =>
-    node.write(command, (outcome) => {
-      switch (outcome._tag) {
-        case "Done":
-          return resume(applied(outcome))
-        case "Refused":
-          return resume(CacheError.unavailable(outcome))
-        case "UnknownOutcome":
-          return resume(new UnknownOutcome({ message: LATE }))
-      }
-    }, before)
+    node.write(
+      command,
+      AsyncContext.bind((outcome) => {
+        switch (outcome._tag) {
+          case "Done":
+            return resume(applied(outcome))
+          case "Refused":
+            return resume(CacheError.unavailable(outcome))
+          case "UnknownOutcome":
+            return resume(new UnknownOutcome({ message: LATE }))
+        }
+      }),
+      before
+    )
   )
   return Effect.flatMap(
     CurrentOptions,
@@ -172,12 +178,13 @@ export const read =
     Effect.flatMap(CurrentOptions, (options) => {
       const request = Effect.async<A, Unavailable>((resume) =>
         node.read(
-          (outcome) =>
+          AsyncContext.bind((outcome) =>
             resume(
               outcome._tag === "Readable"
                 ? attempt(() => look(state))
                 : CacheError.unavailable(outcome)
-            ),
+            )
+          ),
           reads ?? options.reads ?? defaultReads
         )
       )

@@ -11,6 +11,7 @@ import type * as Key from "../kv/Key.js"
 import type { Store } from "../kv/store/Store.js"
 import type { Stored } from "../kv/store/Store.js"
 import { isString, typeOf } from "../kv/values/Types.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
@@ -247,6 +248,6 @@ export function transaction<A, E>(
         if (Option.isSome(next)) return next.value
       }
       return yield* new Unavailable({ reason: "Overloaded", message: CONFLICTS })
-    }))
+    })).pipe(AsyncContext.keep)
   })
 }

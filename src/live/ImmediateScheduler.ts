@@ -10,6 +10,7 @@
 import { Scheduler } from "effect"
 import { performance } from "node:perf_hooks"
 import * as Background from "../node/Background.js"
+import * as AsyncContext from "./AsyncContext.js"
 
 /**
  * Maximum number of times that the queue is drained in a row before sockets and timers are served.
@@ -39,9 +40,12 @@ const OWED_LIMIT_MILLIS = FOREGROUND_SHARE * TURN_LIMIT_MILLIS
 /** When fibers must next give way to sockets and timers, as a time of `performance.now`. */
 let turnEndsAt = 0
 
+/** A caller may schedule the node's work, but that work must not inherit the caller's context. */
+const nextTurn = (work: () => void): void => void AsyncContext.detached(() => setImmediate(work))
+
 const runner = new Scheduler.SchedulerRunner((depth, drain) => {
   if (depth % DRAINS_LIMIT !== 0 && performance.now() < turnEndsAt) return drain(depth + 1)
-  setImmediate(() => {
+  nextTurn(() => {
     const beganAt = performance.now()
     turnEndsAt = beganAt + TURN_LIMIT_MILLIS
     drain(depth + 1)
@@ -64,7 +68,7 @@ let isArmed = false
 const arm = (): void => {
   if (isArmed || background.length === 0) return
   isArmed = true
-  setImmediate(() => {
+  nextTurn(() => {
     isArmed = false
     if (!runner.running) runNext()
     else while (owedMillis <= 0 && background.length > 0) runNext()

@@ -4,6 +4,7 @@ import type { Scope } from "effect"
 import { Invalid, Unavailable } from "../cache/CacheError.js"
 import type { WriteError } from "../cache/CacheService.js"
 import * as Requests from "../cache/Requests.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import type { Node, ReadMode, Removed, Status } from "../node/Node.js"
 import type { StateMachine } from "../service/StateMachine.js"
 import { StorageError } from "../service/Storage.js"
@@ -131,6 +132,6 @@ export const make = <State, Command, Answer>(
     submit,
     read: (look, mode) => read(({ state }) => look(state), mode),
     status: Effect.sync(node.status),
-    stopped: orVersionError(node.stopped)
+    stopped: AsyncContext.keep(orVersionError(node.stopped))
   })
 }

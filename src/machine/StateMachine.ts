@@ -9,6 +9,7 @@ import type { WriteError } from "../cache/CacheService.js"
 import * as MemoryNode from "../cache/MemoryNode.js"
 import * as NodePorts from "../cache/NodePorts.js"
 import * as RaftCache from "../cache/RaftCache.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import * as HeapLimit from "../live/HeapLimit.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
@@ -136,7 +137,7 @@ const assemble = <Name extends string, State, Command, Answer, E, R, E2, R2>(
       Effect.flatMap(Node, (node) => MachineService.make(machine.name, node, replica, reads))
     )
     return Layer.provide(service, Layer.provide(node(port), ports))
-  })
+  }).pipe(AsyncContext.detachLayer)
 
 /**
  * Runs a node that replicates the state machine. The nodes of a state machine form a cluster of

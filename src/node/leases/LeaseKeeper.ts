@@ -325,7 +325,9 @@ export const make = (
     const wakeAt = (millis: number): void => {
       if (millis >= armedFor) return
       armedFor = millis
-      run(Effect.andThen(clock.sleep(Duration.millis(Math.max(0, millis - nowMillis()))), tick))
+      const sleep = clock.sleep(Duration.millis(Math.max(0, millis - nowMillis())))
+      // Through the scheduler, so that the timer does not inherit the context of a caller.
+      run(Effect.andThen(sleep, tick), { immediate: false })
     }
     const keeper = new LeaseKeeper({ node, store, process, nowMillis, wakeAt })
     const { listener } = keeper

@@ -8,6 +8,7 @@ import * as Net from "node:net"
 import type { Listener } from "../../kv/store/Events.js"
 import * as HashOrderedMap from "../../kv/store/HashOrderedMap.js"
 import type { Store } from "../../kv/store/Store.js"
+import * as AsyncContext from "../../live/AsyncContext.js"
 import * as DirectSockets from "../../live/DirectSockets.js"
 import { Endpoints } from "../../live/Endpoints.js"
 import type { Endpoint } from "../../live/Endpoints.js"
@@ -159,7 +160,8 @@ type Needs = Node | Cache | Endpoints
  */
 export const layer = (
   options: Options
-): Layer.Layer<RedisServer, RedisServerError, Needs> => Layer.scoped(RedisServer, make(options))
+): Layer.Layer<RedisServer, RedisServerError, Needs> =>
+  AsyncContext.detachLayer(Layer.scoped(RedisServer, make(options)))
 
 const make = (
   options: Options

@@ -1,0 +1,24 @@
+import { Effect, ManagedRuntime, Result } from "effect-4"
+import { it } from "vitest"
+import { Lease, RaftCache } from "../../src/effect4/index.js"
+import { check } from "../entrances/Contexts.js"
+
+it("the functions of a fiber run in its context", async () => {
+  const runtime = ManagedRuntime.make(RaftCache.layerMemory)
+  await runtime.runPromise(RaftCache.ready)
+  await check(
+    ["make", "transaction", "hold", "after"],
+    (name, here) =>
+      runtime.runPromise(Effect.gen(function*() {
+        yield* RaftCache.getOrSet("shared", Effect.sync(() => (here("make"), name)), { ttl: 0 })
+        yield* RaftCache.transaction((tx) => {
+          here("transaction")
+          tx.get("a")
+          return Result.succeed(tx.set("a", name))
+        })
+        yield* Lease.hold("desk", () => Effect.sync(() => here("hold")))
+        here("after")
+      }))
+  )
+  await runtime.dispose()
+})
