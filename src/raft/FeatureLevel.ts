@@ -18,6 +18,7 @@
  *   transactions that edit a string (SETBIT, SETRANGE or BITFIELD) several times: if another
  *   command names the key in between, the next edit counts as a copy of the whole string
  *   (kv/store/EditedStrings.ts).
+ * - 6: protocol 7.
  */
 export const FIRST = 1
 
@@ -25,7 +26,7 @@ export const FIRST = 1
 export const SYNC_MODES = 5
 
 /** The highest level that this version supports. */
-export const NEWEST = 5
+export const NEWEST = 6
 
 export const isKnown = (level: number): boolean =>
   Number.isInteger(level) && level >= FIRST && level <= NEWEST

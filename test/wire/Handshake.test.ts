@@ -86,7 +86,7 @@ describe("a handshake", () => {
   })
 
   it.each([
-    ["newer", Handshake.VERSION_MAX + 1, 7],
+    ["newer", Handshake.VERSION_MAX + 1, Handshake.VERSION_MAX + 2],
     ["older", 0, 0]
   ])("refuses a build that is too much %s, whatever else it says", (_, min, max) => {
     const rest = Uint8Array.of(1, 2, 3)

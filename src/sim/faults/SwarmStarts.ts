@@ -20,6 +20,9 @@ const STARTS = 3
 
 const { FIRST, NEWEST } = FeatureLevel
 
+/** The highest feature levels of the released versions. */
+const RELEASED_LEVELS: readonly [number, number] = [FIRST, 5]
+
 /**
  * Gives all processes the same settings, unless the scenario already has settings for them. Used
  * for runs that test leader leases (SwarmLeases.ts).
@@ -52,5 +55,8 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   }
   const first = draw()
   const starts = Array.from({ length: scenario.nodes }, () => isAlike ? first : draw())
-  return { ...scenario, starts }
+  const older = dice.oneOf(RELEASED_LEVELS)
+  const released = (start: Start): Start =>
+    start.featureLevel === FIRST ? { ...start, featureLevel: older } : start
+  return { ...scenario, starts: starts.map((each) => each.map(released)) }
 }

@@ -45,7 +45,8 @@ export const FORMAT = "raftcache replay"
  * - 4: how long disks take to read, timeouts of silent connections, connection resets, blocked
  *   event loops and corrupted last writes;
  * - 5: simulated programs that use leases (`Scenario.LeaseUser`);
- * - 6: logs that are synced once a second.
+ * - 6: logs that are synced once a second;
+ * - 7: processes that support feature level 6.
  *
  * A file has the lowest version that covers its contents. A release rejects files with a newer
  * version than it supports, because it would ignore the additions.
@@ -54,11 +55,12 @@ export const FORMAT = "raftcache replay"
  * console.log(`reads replay files up to version ${Replay.VERSION}`)
  * ```
  */
-export const VERSION = 6
+export const VERSION = 7
 
 const versionOf = (
   { disk, faults, leaseUsers = [], network, operations, starts = [], sync }: Scenario
 ): number => {
+  if (starts.flat().some(({ featureLevel }) => featureLevel > 5)) return 7
   if (sync !== undefined) return 6
   if (leaseUsers.length > 0) return 5
   const isFourth = disk.read !== undefined || network.silence !== undefined ||
