@@ -112,6 +112,7 @@ const describe = (
     ),
     `The new cluster keeps all entries of this node, up to entry ${last.index}, committed or not.`,
     "Writes that this node lacks will be lost, even if they were acknowledged.",
+    "Revisions and fencing tokens will continue at numbers of 16 digits, above all old ones.",
     ""
   ].join("\n")
 

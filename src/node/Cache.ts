@@ -44,6 +44,7 @@ export const layer = (
           apply: (command, index, level, isAsked) =>
             Machine.begin(store, command, index, level, isAsked),
           snapshot: (_, featureLevel) => Store.snapshot(store, featureLevel),
+          indexBumped: (index) => void (store.leases.lastToken = index),
           restore: (index) => Store.restore(store, index),
           chores: Machine.chores(store)
         })

@@ -13,6 +13,7 @@ import type { Index } from "../raft/EntryId.js"
 import type { NodeId } from "../raft/Event.js"
 import * as FeatureLevel from "../raft/FeatureLevel.js"
 import * as Raft from "../raft/Raft.js"
+import type { Snapshot } from "../raft/snapshots/Snapshot.js"
 import type { Limits, State } from "../raft/State.js"
 import * as States from "../raft/State.js"
 import { Network } from "../service/Network.js"
@@ -24,6 +25,7 @@ import type { Recovered } from "../service/Storage.js"
 import { Applier } from "./Applier.js"
 import { FeatureLevels } from "./FeatureLevels.js"
 import * as Inbox from "./Inbox.js"
+import * as IndexBump from "./IndexBump.js"
 import type { Input, Request } from "./Input.js"
 import * as JoinCommand from "./JoinCommand.js"
 import { LeaderChores } from "./LeaderChores.js"
@@ -238,12 +240,24 @@ const promiseVote = (
     return boundMillis
   })
 
-/** Restores the state machine from the latest snapshot, before any input is processed. */
-const restore = ({ recovered: { snapshot }, snapshots }: Storage["Type"], applier: Applier) =>
-  Effect.suspend(() => {
-    if (snapshot === undefined) return Effect.void
-    const { addSlice, done } = applier.restore(snapshot)
-    return Effect.map(snapshots.load(snapshot, addSlice), done)
+/**
+ * Restores the state machine from the latest snapshot, before any input is processed. Returns the
+ * state with which the core begins: `booted`, unless the log must continue at a higher index.
+ */
+const restore = (booted: State, parts: IndexBump.Parts): Effect.Effect<State, StorageError> =>
+  Effect.gen(function*() {
+    const { applier, storage: { recovered: { bumpIndexTo = 0, hardState, snapshot }, snapshots } } =
+      parts
+    const load = (saved: Snapshot): Effect.Effect<void, StorageError> => {
+      const { addSlice, done } = applier.restore(saved)
+      return Effect.map(snapshots.load(saved, addSlice), done)
+    }
+    if (snapshot !== undefined) yield* load(snapshot)
+    if (booted.log.last >= bumpIndexTo) return booted
+    const bumped = yield* IndexBump.run(booted, bumpIndexTo, parts)
+    // Load the new snapshot, so that this replica equals those of the members that will receive it.
+    yield* load(bumped)
+    return Raft.boot(booted.config, { hardState, snapshot: bumped, base: bumped.id, entries: [] })
   })
 
 const makeShell = (
@@ -271,13 +285,14 @@ const makeShell = (
       ))
     const seed = yield* Random.nextIntBetween(0, SEEDS)
     const promisedMillis = yield* promiseVote(options.electionTimeoutMillis, storage)
-    const state = bootState(options, storage.recovered, promisedMillis, seed)
+    const booted = bootState(options, storage.recovered, promisedMillis, seed)
     const featureLevels = new FeatureLevels(options.featureLevel ?? FeatureLevel.NEWEST)
-    const refusal = higherLevel(state, featureLevels.highest)
+    const refusal = higherLevel(booted, featureLevels.highest)
     if (refusal !== undefined) return yield* refusal
-    machine.adopt?.(storage.recovered.memory, state.log.last)
+    machine.adopt?.(storage.recovered.memory, booted.log.last)
     storage.releaseLog()
-    yield* restore(storage, applier)
+    const featureLevel = featureLevels.highest
+    const state = yield* restore(booted, { storage, machine, applier, featureLevel })
     const loop = new Loop.Loop(state, {
       applier,
       writes,

@@ -98,6 +98,12 @@ export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMac
    * memory.
    */
   readonly adopt?: (memory: ReadonlyArray<Uint8Array>, index: number) => void
+  /**
+   * Called before the first snapshot of a cluster that was made from the data of another one, and
+   * whose log continues at `index` (node/IndexBump.ts). The old cluster may have applied commands
+   * that this one lacks. A counter whose values must never repeat has to continue at `index`, too.
+   */
+  readonly indexBumped?: (index: number) => void
   /** Begins to replace the state by that of a snapshot whose last entry is `index`. */
   readonly restore: (index: number) => Restoring
   /**

@@ -40,6 +40,11 @@ export interface Recovered {
    */
   readonly mayLackEntries: boolean
   /**
+   * If the folder was made from the data of another cluster: the index that the log must reach
+   * before the node serves requests (node/IndexBump.ts).
+   */
+  readonly bumpIndexTo?: Index | undefined
+  /**
    * The initial members; none for a node that joins an existing cluster. Ignored if the snapshot or
    * an entry contains a configuration.
    */

@@ -40,7 +40,9 @@ const Contents = Schema.parseJson(Schema.Struct({
   /** `Disk.bootId` when the folder was last opened. Absent if it was unknown. */
   bootId: Schema.optionalWith(Schema.String, { exact: true }),
   /** Whether the end of the log may be missing; see `Recovered` in service/Storage.ts. */
-  mayLackEntries: Schema.optionalWith(Schema.Boolean, { exact: true })
+  mayLackEntries: Schema.optionalWith(Schema.Boolean, { exact: true }),
+  /** Set by `raftcache recover`; see `Recovered` in service/Storage.ts. */
+  bumpIndexTo: Schema.optionalWith(Schema.NonNegativeInt, { exact: true })
 }))
 
 /** Contents of the identity file. `start` counts successful openings. */
@@ -103,11 +105,13 @@ export const countStart = (
     }))
 
 const create = (options: Options) =>
-  Effect.flatMap(drawIncarnation, (incarnation) => begin(options, incarnation))
+  Effect.flatMap(drawIncarnation, (incarnation) => save(unopened(options, incarnation)))
 
-/** Writes the identity of a new folder, which has not been opened yet. */
-export const begin = ({ clusterId, members, nodeId }: Options, incarnation: string) =>
-  save({ format: FORMAT_VERSION, clusterId, nodeId, members, incarnation, start: 0 })
+/** The identity of a new folder, which has not been opened yet. */
+export const unopened = (
+  { clusterId, members, nodeId }: Options,
+  incarnation: string
+): DataFolder => ({ format: FORMAT_VERSION, clusterId, nodeId, members, incarnation, start: 0 })
 
 /** Generates a random id of 16 hex digits, such as the incarnation of a new folder. */
 export const drawIncarnation = Effect.map(

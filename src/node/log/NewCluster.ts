@@ -5,9 +5,10 @@
  * The old folder is only read. The new folder gets all entries of the old log, committed or not,
  * under a new cluster id and incarnation, so that no member of the old cluster communicates with
  * the new one. The identity file is written last. Until then no node can start from the folder, and
- * an interrupted attempt can be repeated from the start.
+ * an interrupted attempt can be repeated from the start. The identity also names the index at which
+ * the log continues, so that no revision or fencing token is given twice (../IndexBump.ts).
  */
-import { Effect } from "effect"
+import { Clock, Effect } from "effect"
 import type { HardState } from "../../raft/Action.js"
 import type { Configuration } from "../../raft/Configuration.js"
 import * as Configurations from "../../raft/Configuration.js"
@@ -24,6 +25,7 @@ import type { StorageError } from "../../service/Storage.js"
 import * as Bytes from "../../wire/Bytes.js"
 import * as LogFrame from "../../wire/LogFrame.js"
 import * as LogRecord from "../../wire/LogRecord.js"
+import * as IndexBump from "../IndexBump.js"
 import * as DataFolder from "./DataFolder.js"
 import * as Recovery from "./Recovery.js"
 import * as Segment from "./Segment.js"
@@ -87,7 +89,9 @@ export const make = (
     const snapshot = yield* copySnapshot(survivor, source, disk, clusterId, member)
     yield* writeLog(survivor, snapshot, member, incarnation)
     const options = { clusterId, nodeId: member.id, members: { [member.id]: member.address } }
-    const folder = yield* DataFolder.begin(options, incarnation)
+    const bumpIndexTo = IndexBump.target(survivor.last.index, yield* Clock.currentTimeMillis)
+    const folder = { ...DataFolder.unopened(options, incarnation), bumpIndexTo }
+    yield* DataFolder.save(folder)
     yield* disk.remove(UNFINISHED_FILE)
     yield* disk.syncDirectory
     return folder
@@ -150,7 +154,8 @@ const writeLog = (
     const disk = yield* Disk
     const beginning = { snapshot: Snapshots.none, base: EntryIds.zero }
     const nothing = { term: 0, vote: undefined }
-    const hardState = { term, vote: undefined }
+    // The term is 0 if the survivor never had a leader, and no snapshot can have that term.
+    const hardState = { term: Math.max(1, term), vote: undefined }
     const writes: Array<LogRecord.Write> = splitIntoFrames(entries.map(forSingleMember(member)))
       .map((append) => ({ _tag: "Entries", append, hardState, truncateFrom: undefined }))
     if (snapshot.id.index > 0) {

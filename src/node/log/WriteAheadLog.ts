@@ -60,6 +60,7 @@ const make = (
         bootstrap: DataFolder.bootstrap(opened),
         hardState,
         mayLackEntries,
+        bumpIndexTo: folder.bumpIndexTo,
         snapshot: EntryIds.equals(snapshot.id, EntryIds.zero) ? undefined : snapshot,
         base,
         get entries() {
