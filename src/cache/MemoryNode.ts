@@ -14,7 +14,12 @@ import { Network } from "../service/Network.js"
 /** The storage, the network and the addresses of a node without peers. */
 export const ports = Layer.mergeAll(
   EphemeralStorage.layer("n1"),
-  Layer.succeed(Network, { run: () => Effect.void, setPeers: () => {}, send: () => {} }),
+  Layer.succeed(Network, {
+    run: () => Effect.void,
+    setPeers: () => {},
+    disconnect: () => {},
+    send: () => {}
+  }),
   Endpoints.layerAlone
 )
 

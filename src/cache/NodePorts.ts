@@ -62,6 +62,7 @@ export const layer = (
     yield* NodeOptions.warnOfOthers(valid, recovered)
     return TcpNetwork.layer({
       identity: recovered.identity,
+      lineage: recovered.lineage,
       knownPeers,
       listen: bind,
       moved: Members.addressesOf(peers),

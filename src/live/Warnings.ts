@@ -23,6 +23,7 @@ const ERRORS: ReadonlyArray<string> = [
   "WrongCluster",
   "WrongNode",
   "WrongIncarnation",
+  "WentBack",
   "RefusedByPeer"
 ]
 

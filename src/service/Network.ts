@@ -65,6 +65,11 @@ export class Network extends Context.Tag("raftcache/Network")<Network, {
    */
   readonly setPeers: (addresses: Addresses, featureLevel: number) => void
   /**
+   * Closes the connections with `peer`. No further payload of it is delivered unless it is admitted
+   * again (`KnownPeers` in Storage.ts).
+   */
+  readonly disconnect: (peer: string) => void
+  /**
    * Queues the payload and returns at once. Never fails. A payload is dropped if it exceeds the
    * frame limit, or if `to` is neither a peer nor a node that has connected to this one. If the
    * queue is full, the oldest payloads are dropped. The payload must not be modified afterwards.

@@ -10,6 +10,7 @@ import type { Configuration } from "../raft/Configuration.js"
 import type { Entry } from "../raft/Entry.js"
 import type { EntryId, Index } from "../raft/EntryId.js"
 import type { Snapshot } from "../raft/snapshots/Snapshot.js"
+import type { Lineage } from "../wire/Lineage.js"
 
 /**
  * The owner of a data folder. Written once when the folder is created, and compared each time it is
@@ -33,6 +34,8 @@ export interface Recovered {
    * each start of the node.
    */
   readonly start: number
+  /** This process, and the last ones that opened the folder before it. */
+  readonly lineage: Lineage
   readonly hardState: HardState
   /**
    * Whether entries at the end of the log may be missing, because they were not synced at once
@@ -123,25 +126,42 @@ export interface Snapshots {
 }
 
 /**
- * The result of comparing a peer's incarnation (the random id of its data folder) with the stored
- * one. `Refused`: they differ. `message` says what to do, for the operators of both nodes.
+ * The result of comparing a peer's data folder with what is stored about it. `message` says what to
+ * do, for the operators of both nodes. The reasons for a refusal:
+ *
+ * - `WrongIncarnation`: it is another folder.
+ * - `WentBack`: it is an old copy of the folder.
+ * - `Replaced`: a later process of the peer has connected, so this one has probably ended.
  */
 export type Admission =
   | { readonly _tag: "Admitted" }
-  | { readonly _tag: "Refused"; readonly message: string }
+  | {
+    readonly _tag: "Refused"
+    readonly reason: "WrongIncarnation" | "WentBack" | "Replaced"
+    readonly message: string
+  }
 
 /**
- * The incarnation (`Identity.incarnation`) of each peer to which this node has been connected. A
- * peer that lost its data folder comes back with another incarnation. It has forgotten its votes
- * and the entries that it acknowledged, so its messages are refused. If a method of `KnownPeers`
- * fails, the Raft log is not affected, and the peer counts as unknown.
+ * The data folder of each peer to which this node has been connected. A peer that comes back with
+ * another folder, or with an old copy of its own, has forgotten votes and entries that it
+ * acknowledged, so its messages are refused. If a method of `KnownPeers` fails, the Raft log is not
+ * affected, and the peer counts as unknown.
  */
 export interface KnownPeers {
   /**
-   * Compares the peer's incarnation with the stored one. The incarnation of a new peer is stored
-   * durably before this completes.
+   * Compares the peer's incarnation and lineage with the stored ones, and stores what is new before
+   * it completes. Fails only if a new incarnation cannot be stored. Older versions of the program
+   * send no lineage.
    */
-  readonly admit: (peer: string, incarnation: string) => Effect.Effect<Admission, StorageError>
+  readonly admit: (
+    peer: string,
+    incarnation: string,
+    lineage?: Lineage
+  ) => Effect.Effect<Admission, StorageError>
+  /**
+   * Refuses the peer's folder from now on, because it lacks entries that the peer has acknowledged.
+   */
+  readonly wentBack: (peer: string) => Effect.Effect<void>
   /**
    * Records the members of the committed configuration at `index`. A previous member that is not
    * among them has left the cluster. From then on its id may be used with another incarnation.

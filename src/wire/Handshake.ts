@@ -3,11 +3,16 @@
  * hello; the other one answers with its own hello, or with the reason why it refuses. Both check
  * the other's hello by the same rules. Each message is the payload of one frame.
  *
+ * From protocol 7 on, the two exchange their lineages (Lineage.ts) between hello and answer, the
+ * node that was dialled first. The hello has no room for one: older versions must be able to read
+ * it.
+ *
  * This guards against mistakes (a wrong address, a copied or wiped data folder, two clusters on one
  * network), not against attackers: it contains no secret.
  */
 import * as FeatureLevel from "../raft/FeatureLevel.js"
 import * as Bytes from "./Bytes.js"
+import * as Lineage from "./Lineage.js"
 
 /** The oldest and the newest protocol version that this build supports. */
 export const VERSION_MIN = 1
@@ -115,6 +120,20 @@ export const refused = (message: string): Uint8Array => {
   return writer.written()
 }
 
+/** The first protocol version in which nodes exchange their lineages. */
+export const LINEAGE_VERSION = 7
+
+export const encodeLineage = (lineage: Lineage.Lineage): Uint8Array => {
+  const writer = new Bytes.Writer()
+  writer.u8(LINEAGE)
+  Lineage.write(writer, lineage)
+  return writer.written()
+}
+
+/** Returns `undefined` if the payload is anything but a lineage. */
+export const decodeLineage = (payload: Uint8Array): Lineage.Lineage | undefined =>
+  Bytes.decode(payload, (reader) => reader.u8() === LINEAGE ? Lineage.read(reader) : undefined)
+
 export const examineHello = (payload: Uint8Array, listener: Listener): Accepted | Refused =>
   examine(Bytes.decode(payload, (reader) => readHello(reader, versionsOf(listener))), listener)
 
@@ -221,6 +240,7 @@ const printable = (text: string, limit = FOREIGN_TEXT_LIMIT): string =>
 const MAGIC = 0x70_63_66_72 // "rfcp"
 const REFUSED = 0
 const ACCEPTED = 1
+const LINEAGE = 2
 
 // The magic number and the versions have the same position in every future protocol version, so
 // that two builds without a common version can still report that.

@@ -57,7 +57,12 @@ const open = async () => {
     nodeId: "n1",
     members: { n1: "127.0.0.1:1" }
   })
-  const silence = { run: () => Effect.void, setPeers: () => {}, send: () => {} }
+  const silence = {
+    run: () => Effect.void,
+    setPeers: () => {},
+    disconnect: () => {},
+    send: () => {}
+  }
   const network = Layer.succeed(Network, silence)
   const layer = Layer.scoped(Node, program).pipe(
     Layer.provide(Layer.merge(storage, network)),

@@ -132,10 +132,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A restarted node does not load its snapshot",
     source: "analysis",
     file: "node/NodeProgram.ts",
-    find: `    if (snapshot === undefined) return Effect.void
+    find: `    if (snapshot !== undefined) yield* load(snapshot)
 `,
-    replace: `    if (snapshot === undefined || snapshot.sizeBytes > 0) return Effect.void
-`
+    replace: ""
   },
   {
     id: "S21",

@@ -89,6 +89,7 @@ const joining = Effect.gen(function*() {
   const network = Layer.succeed(Network, {
     run: (receiver) => Effect.asVoid(Deferred.succeed(connected, receiver)),
     setPeers: () => {},
+    disconnect: () => {},
     send: () => {}
   })
   const folder = { clusterId: "0123456789abcdef", nodeId: "n4", members: {} }

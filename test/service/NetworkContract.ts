@@ -12,6 +12,7 @@ import { FRAME_LIMIT_BYTES } from "../../src/wire/Frame.js"
 export interface Member {
   readonly send: (to: string, payload: Uint8Array) => void
   readonly setPeers: (addresses: Addresses, featureLevel?: number) => void
+  readonly disconnect: (peer: string) => void
   readonly received: Queue.Queue<readonly [from: string, payload: Uint8Array]>
   readonly introduced: Queue.Queue<readonly [peer: string, introduction: Introduction]>
   readonly unreachable: Queue.Queue<string>
@@ -45,10 +46,11 @@ export const join = (
       }, self),
       scope
     )
-    const { send } = service
+    const { disconnect, send } = service
     return {
       send,
       setPeers,
+      disconnect,
       received,
       introduced,
       unreachable,

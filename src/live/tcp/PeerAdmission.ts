@@ -1,12 +1,13 @@
 /**
  * Decides whether to admit a peer that has sent a valid hello, before its payloads are processed.
- * The incarnation in the hello, which identifies the peer's data folder, must be the one that this
- * node has stored for the peer's id. The incarnation of a new peer is first stored durably. If the
- * connection closes in the meantime, the peer is neither admitted nor refused.
+ * The peer's incarnation and lineage must fit what this node has stored about the peer's data
+ * folder. What is new is first stored. If the connection closes in the meantime, the peer is
+ * neither admitted nor refused.
  */
 import { Effect } from "effect"
 import type { KnownPeers } from "../../service/Storage.js"
 import type * as Handshake from "../../wire/Handshake.js"
+import type { Lineage } from "../../wire/Lineage.js"
 import type * as TcpConnection from "./TcpConnection.js"
 
 export interface Handlers {
@@ -23,16 +24,17 @@ export interface Handlers {
 export const make = (
   { admit }: Pick<KnownPeers, "admit">,
   { incarnation, peer }: Handshake.Accepted,
+  lineage: Lineage | undefined,
   connection: TcpConnection.Connection,
   { admitted, refused }: Handlers
 ): Effect.Effect<void> =>
-  Effect.match(admit(peer, incarnation), {
+  Effect.match(admit(peer, incarnation, lineage), {
     onFailure: ({ message }) => {
       if (connection.isOpen()) refused("NotRemembered", `${peer} is not admitted yet: ${message}`)
     },
     onSuccess: (admission) => {
       if (!connection.isOpen()) return
       if (admission._tag === "Admitted") admitted()
-      else refused("WrongIncarnation", admission.message)
+      else refused(admission.reason, admission.message)
     }
   })

@@ -31,6 +31,7 @@ export interface Ending {
     | Frame.Violation
     | Handshake.Refused["reason"]
     | "WrongIncarnation"
+    | "WentBack"
     | "NotRemembered"
     | "HandshakeTimeout"
     | "Silent"

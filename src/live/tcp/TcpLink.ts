@@ -14,6 +14,7 @@ import type { Receiver } from "../../service/Network.js"
 import type { KnownPeers } from "../../service/Storage.js"
 import * as Frame from "../../wire/Frame.js"
 import * as Handshake from "../../wire/Handshake.js"
+import type { Lineage } from "../../wire/Lineage.js"
 import type { ClusterSubscriptions, UnsentCounts } from "../ClusterSubscriptions.js"
 import * as DirectSockets from "../DirectSockets.js"
 import type { Warning, Warnings } from "../Warnings.js"
@@ -43,6 +44,7 @@ export const BACK_OFF_MAX_MILLIS = 1000
 
 export interface Options {
   readonly self: Handshake.Identity
+  readonly lineage: Lineage
   readonly versions: () => Handshake.Versions
   readonly peer: string
   readonly host: string
@@ -68,6 +70,8 @@ export interface Link {
   /** Sends this node's notes (wire/Note.ts), such as its Redis address, if connected. */
   readonly sendNotes: () => void
   readonly isConnected: () => boolean
+  /** Closes the connection, if there is one. The link then dials again. */
+  readonly disconnect: () => void
   /**
    * Ends the delay before the next attempt: the peer has just connected to this node, so it is
    * probably reachable.
@@ -137,18 +141,22 @@ export const make = (options: Options): Link => {
       // After an established connection, wait even if the peer has dialled this node meanwhile
       // (`wake`). Otherwise two nodes whose connections keep breaking would redial without delay.
       if (ending.established) yield* peerSeen.close
-      const maxMillis = Math.min(BACK_OFF_MIN_MILLIS * 2 ** failures, BACK_OFF_MAX_MILLIS)
-      const waitMillis = yield* Random.nextRange(maxMillis / 2, maxMillis)
-      yield* Effect.timeoutOption(peerSeen.await, waitMillis)
+      yield* Effect.timeoutOption(peerSeen.await, yield* backOffMillis(failures))
     }
   })
   return {
     send,
     sendNotes,
     isConnected: () => connection !== undefined,
+    disconnect: () => connection?.close("Lost", "this node closed it"),
     wake: () => void peerSeen.unsafeOpen(),
     run
   }
+}
+
+const backOffMillis = (failures: number): Effect.Effect<number> => {
+  const maxMillis = Math.min(BACK_OFF_MIN_MILLIS * 2 ** failures, BACK_OFF_MAX_MILLIS)
+  return Random.nextRange(maxMillis / 2, maxMillis)
 }
 
 interface Handlers {
@@ -168,18 +176,23 @@ const dial = (options: Options, handlers: Handlers): Effect.Effect<TcpConnection
     const early: Array<() => void> = []
     let unsentCounts: UnsentCounts | undefined
     let isAdmitted = false
+    let lineageOfPeer: Lineage | undefined
     const whenAdmitted = (process: () => void): void => {
       if (isAdmitted) process()
       else early.push(process)
     }
     const examine = (payload: Uint8Array): void => {
+      if (lineageOfPeer === undefined) {
+        lineageOfPeer = Handshake.decodeLineage(payload)
+        if (lineageOfPeer) return connection.write(Handshake.encodeLineage(options.lineage))
+      }
       const answer = Handshake.examineAnswer(payload, peer, { self, versions: offeredVersions })
       if (answer._tag === "Refused") return connection.close(answer.reason, answer.message)
       // The peer has accepted the connection and may send data now. Data that arrived with its
       // answer is kept in `early`; the rest waits in the socket.
       connection.establish(answer.version)
       socket.pause()
-      fork(PeerAdmission.make(knownPeers, answer, connection, {
+      fork(PeerAdmission.make(knownPeers, answer, lineageOfPeer, connection, {
         admitted: () => {
           isAdmitted = true
           options.connected(peer, answer.version)
@@ -223,6 +236,7 @@ const PERMANENT_REASONS: ReadonlyArray<TcpConnection.Ending["reason"]> = [
   "WrongCluster",
   "WrongNode",
   "WrongIncarnation",
+  "WentBack",
   "RefusedByPeer"
 ]
 

@@ -11,6 +11,7 @@ import * as Net from "node:net"
 import { NetworkError } from "../../service/Network.js"
 import type { KnownPeers } from "../../service/Storage.js"
 import * as Handshake from "../../wire/Handshake.js"
+import type { Lineage } from "../../wire/Lineage.js"
 import * as DirectSockets from "../DirectSockets.js"
 import * as SystemError from "../SystemError.js"
 import type { Warnings } from "../Warnings.js"
@@ -25,6 +26,7 @@ export const UNIDENTIFIED_LIMIT = 64
 
 export interface Options {
   readonly self: Handshake.Identity
+  readonly lineage: Lineage
   readonly versions: () => Handshake.Versions
   readonly host: string
   readonly port: number
@@ -54,11 +56,15 @@ export interface Options {
   readonly warn: Warnings
 }
 
-/** Sends a payload on the connection that `peer` has opened. Returns false if there is none. */
-export type Answer = (peer: string, payload: Uint8Array) => boolean
+export interface Listener {
+  /** Sends a payload on the connection that `peer` has opened. Returns false if there is none. */
+  readonly answer: (peer: string, payload: Uint8Array) => boolean
+  /** Closes the connection that `peer` has opened, if there is one. */
+  readonly disconnect: (peer: string) => void
+}
 
 /** Accepts connections until the scope closes. Returns when the node listens. */
-export const serve = (options: Options): Effect.Effect<Answer, NetworkError, Scope.Scope> =>
+export const serve = (options: Options): Effect.Effect<Listener, NetworkError, Scope.Scope> =>
   Effect.gen(function*() {
     const { unidentifiedLimit, warn } = options
     const fork = yield* FiberSet.makeRuntime()
@@ -79,7 +85,7 @@ export const serve = (options: Options): Effect.Effect<Answer, NetworkError, Sco
       const message = `cannot accept a connection: ${error.message}`
       fork(warn({ reason: "AcceptFailed", peer: UNIDENTIFIED, message }))
     })
-    return (peer, payload) => {
+    const answer: Listener["answer"] = (peer, payload) => {
       const own = inbound.established.get(peer)
       if (own === undefined) return false
       if (own.connection.waitingBytes() > options.queueLimitBytes) return true
@@ -90,6 +96,9 @@ export const serve = (options: Options): Effect.Effect<Answer, NetworkError, Sco
       own.connection.write(payload)
       return true
     }
+    const disconnect: Listener["disconnect"] = (peer) =>
+      inbound.established.get(peer)?.connection.close("Lost", "this node closed it")
+    return { answer, disconnect }
   })
 
 interface InboundConnection {
@@ -111,6 +120,39 @@ const UNIDENTIFIED = "unidentified"
 const SENT_TOO_EARLY = "the peer sent data before the handshake was complete, which a working " +
   "raftcache node never does"
 
+const refuse = (
+  connection: TcpConnection.Connection,
+  reason: TcpConnection.Ending["reason"],
+  message: string
+): void => connection.close(reason, message, Handshake.refused(message))
+
+/**
+ * Returns the function that receives the payloads of a connection until its peer is admitted: the
+ * hello, and then the lineage if the protocol has one. Calls `complete` if they are valid.
+ */
+const makeHandshake = (
+  own: Handshake.Listener & Pick<Options, "lineage">,
+  complete: (hello: Handshake.Accepted, lineage: Lineage | undefined) => void
+) => {
+  let awaitingLineage: Handshake.Accepted | undefined
+  let isComplete = false
+  return (connection: TcpConnection.Connection, payload: Uint8Array): void => {
+    if (isComplete) return refuse(connection, "NoHandshake", SENT_TOO_EARLY)
+    if (awaitingLineage !== undefined) {
+      const lineage = Handshake.decodeLineage(payload)
+      if (lineage === undefined) return refuse(connection, "NoHandshake", SENT_TOO_EARLY)
+      isComplete = true
+      return complete(awaitingLineage, lineage)
+    }
+    const hello = Handshake.examineHello(payload, own)
+    if (hello._tag === "Refused") return refuse(connection, hello.reason, hello.message)
+    isComplete = hello.version < Handshake.LINEAGE_VERSION
+    if (isComplete) return complete(hello, undefined)
+    awaitingLineage = hello
+    connection.write(Handshake.encodeLineage(own.lineage))
+  }
+}
+
 const handle = (
   socket: Net.Socket,
   options: Options,
@@ -120,29 +162,22 @@ const handle = (
   const { connected, knownPeers, lost, noteReceived, received, self, timeLimits, versions, warn } =
     options
   const from = `${socket.remoteAddress}:${socket.remotePort}`
-  let isAdmitting = false
   let own: InboundConnection | undefined
   let peer = UNIDENTIFIED
   const untilClosed = Effect.async<TcpConnection.Ending>((resume) => {
     inbound.unidentified += 1
-    const refuse: PeerAdmission.Handlers["refused"] = (reason, message) =>
-      connection.close(reason, message, Handshake.refused(message))
     const offeredVersions = versions()
-    const receiveHello = (payload: Uint8Array): void => {
-      if (isAdmitting) return refuse("NoHandshake", SENT_TOO_EARLY)
-      const hello = Handshake.examineHello(payload, { self, versions: offeredVersions })
-      if (hello._tag === "Refused") return refuse(hello.reason, hello.message)
-      isAdmitting = true
-      fork(PeerAdmission.make(knownPeers, hello, connection, {
+    const decide = (hello: Handshake.Accepted, lineage: Lineage | undefined): void =>
+      fork(PeerAdmission.make(knownPeers, hello, lineage, connection, {
         admitted: () => admit(hello),
         refused: (reason, message) => {
           // Warnings.ts keeps a record for each peer id forever, so a warning must not name an
-          // arbitrary id. This id is safe: only known peers are refused with `WrongIncarnation`.
-          if (reason === "WrongIncarnation") peer = hello.peer
-          refuse(reason, message)
+          // arbitrary id. This id is safe: only known peers are refused for the other reasons.
+          if (reason !== "NotRemembered") peer = hello.peer
+          refuse(connection, reason, message)
         }
       }))
-    }
+    const receiveHandshake = makeHandshake({ ...options, versions: offeredVersions }, decide)
     const admit = ({ peer: id, version }: Handshake.Accepted): void => {
       peer = id
       own = { connection, notes: options.notes(version), hasSentPayloads: false }
@@ -154,7 +189,8 @@ const handle = (
       connected(peer, version)
     }
     const connection = TcpConnection.open(socket, timeLimits, {
-      payload: (payload) => own === undefined ? receiveHello(payload) : received(peer, payload),
+      payload: (payload) =>
+        own === undefined ? receiveHandshake(connection, payload) : received(peer, payload),
       note: (note) => noteReceived(peer, note),
       drained: () => {},
       closed: (ending) => {

@@ -13,6 +13,7 @@ import { Network } from "../../service/Network.js"
 import type { Addresses, Introduction, NetworkError, Receiver } from "../../service/Network.js"
 import type { KnownPeers } from "../../service/Storage.js"
 import * as Handshake from "../../wire/Handshake.js"
+import type { Lineage } from "../../wire/Lineage.js"
 import * as Note from "../../wire/Note.js"
 import { ClusterSubscriptions } from "../ClusterSubscriptions.js"
 import * as Endpoints from "../Endpoints.js"
@@ -53,6 +54,7 @@ export const defaultLimits: Limits = {
 
 export interface Options {
   readonly identity: Handshake.Identity
+  readonly lineage: Lineage
   readonly knownPeers: KnownPeers
   readonly listen: { readonly host: string; readonly port: number }
   /** New addresses of peers that an operator has moved. They override those of `setPeers`. */
@@ -88,6 +90,7 @@ export const layer = (options: Options): Layer.Layer<Network | Endpoints.Endpoin
         state.featureLevel = featureLevel
         state.running?.update(addresses)
       },
+      disconnect: (peer) => state.running?.disconnect(peer),
       send: (to, payload) => {
         if (isOpen(to)) state.running?.send(to, payload)
       }
@@ -122,6 +125,7 @@ interface NetworkState {
 
 interface Running {
   readonly update: (addresses: Addresses) => void
+  readonly disconnect: (peer: string) => void
   readonly send: (to: string, payload: Uint8Array) => void
   readonly sendNotes: () => void
   readonly isConnected: (peer: string) => boolean
@@ -135,7 +139,7 @@ const run = (
   introduction: Introduction
 ): Effect.Effect<void, NetworkError, Scope.Scope> =>
   Effect.gen(function*() {
-    const { knownPeers, identity: self, listen } = options
+    const { knownPeers, identity: self, lineage, listen } = options
     const versions = (): Handshake.Versions =>
       options.versions ?? Handshake.versionsFor(state.featureLevel, introduction.featureLevel)
     const notes = notesOf(state, introduction)
@@ -150,16 +154,9 @@ const run = (
       }
     }
     const introductions = makeIntroductions(state, receiver)
-    const shared = {
-      self,
-      versions,
-      knownPeers,
-      queueLimitBytes,
-      warn,
-      fork,
-      notes,
-      noteReceived: introductions.noteReceived
-    }
+    const { noteReceived } = introductions
+    const admission = { self, lineage, versions, knownPeers }
+    const shared = { ...admission, queueLimitBytes, warn, fork, notes, noteReceived }
     const timeLimits = { handshakeMillis: limits.dialMillis, pingMillis }
     const links = yield* makeLinks(
       (peer, { host, port }) =>
@@ -176,7 +173,7 @@ const run = (
       options,
       fork
     )
-    const answer = yield* TcpListener.serve({
+    const listener = yield* TcpListener.serve({
       ...shared,
       ...listen,
       timeLimits: { handshakeMillis: limits.handshakeMillis, pingMillis },
@@ -192,9 +189,13 @@ const run = (
     })
     state.running = {
       update: links.update,
+      disconnect: (peer) => {
+        links.get(peer)?.disconnect()
+        listener.disconnect(peer)
+      },
       send: (to, payload) => {
         const link = links.get(to)
-        if (link?.isConnected() !== true && answer(to, payload)) return
+        if (link?.isConnected() !== true && listener.answer(to, payload)) return
         link?.send(payload)
       },
       sendNotes: links.sendNotes,

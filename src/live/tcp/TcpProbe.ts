@@ -31,8 +31,9 @@ export const probe = (
       payload: (payload) => {
         const answer = Handshake.examineAnswer(payload, peer, { self })
         // Count a refusal as an answer: the peer is running, and may be a member that accepts other
-        // nodes.
-        const isRunning = answer._tag === "Accepted" || answer.reason === "RefusedByPeer"
+        // nodes. Do not answer a lineage, so that the peer does not take the probe for a process.
+        const isRunning = answer._tag === "Accepted" || answer.reason === "RefusedByPeer" ||
+          Handshake.decodeLineage(payload) !== undefined
         resume(Effect.succeed(isRunning ? undefined : answer.message))
         connection.close("Stopped", "the probe is complete")
       },

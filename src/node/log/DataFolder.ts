@@ -12,6 +12,7 @@ import { Disk } from "../../service/Disk.js"
 import type { DiskError } from "../../service/Disk.js"
 import type { Addresses } from "../../service/Network.js"
 import type { StorageError } from "../../service/Storage.js"
+import * as Lineage from "../../wire/Lineage.js"
 import * as StorageFailure from "./StorageFailure.js"
 import * as TextFile from "./TextFile.js"
 
@@ -32,6 +33,11 @@ const Contents = Schema.parseJson(Schema.Struct({
   members: Schema.Record({ key: Schema.String, value: Schema.String }),
   incarnation: Id,
   start: Schema.NonNegativeInt,
+  /**
+   * The processes that opened the folder last (wire/Lineage.ts). Older versions drop the field when
+   * they count a start, so the last id is always that of `start`.
+   */
+  processes: Schema.optionalWith(Schema.Array(Id), { exact: true }),
   /**
    * After hearing from a leader, the node promises to grant no vote for this long (`VotePromise`).
    * Absent in a new folder, and in files from raftcache's first release, which has no such promise.
@@ -96,13 +102,14 @@ export const countStart = (
   self: DataFolder,
   mayLackEntries: boolean
 ): Effect.Effect<DataFolder, DiskError, Disk> =>
-  Effect.flatMap(Disk, ({ bootId }) =>
+  Effect.zipWith(Disk, drawIncarnation, ({ bootId }, process) =>
     save({
       ...self,
       start: self.start + 1,
+      processes: Lineage.append(self.processes ?? [], process),
       mayLackEntries,
       ...(bootId === undefined ? {} : { bootId })
-    }))
+    })).pipe(Effect.flatten)
 
 const create = (options: Options) =>
   Effect.flatMap(drawIncarnation, (incarnation) => save(unopened(options, incarnation)))

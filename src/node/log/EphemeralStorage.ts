@@ -24,6 +24,7 @@ const noSnapshots: Snapshots = {
 /** Accepts every peer and remembers none, because a single node has no peers. */
 const noKnownPeers: KnownPeers = {
   admit: () => Effect.succeed({ _tag: "Admitted" }),
+  wentBack: () => Effect.void,
   membersCommitted: () => Effect.void
 }
 
@@ -40,6 +41,7 @@ export const layer = (nodeId: string): Layer.Layer<Storage> =>
         recovered: {
           identity: { clusterId, nodeId, incarnation },
           start: 1,
+          lineage: { start: 1, processes: [incarnation] },
           hardState: { term: 0, vote: undefined },
           mayLackEntries: false,
           bootstrap: Configurations.bootstrap([nodeId]),

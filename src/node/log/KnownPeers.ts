@@ -5,13 +5,17 @@
  * twice, and acknowledged writes could be lost. So an id is accepted with one incarnation only,
  * until the cluster has committed its removal.
  *
- * A failure to write this file does not affect the log. The peer that could not be recorded is
+ * The same holds for a node that runs on an old copy of its folder. So the file also has the
+ * lineage (wire/Lineage.ts) of each peer's last process, and the next one must descend from it.
+ *
+ * A failure to write this file does not affect the log. A new peer that could not be recorded is
  * rejected and may try again.
  */
 import { Effect, Schema } from "effect"
 import { Disk } from "../../service/Disk.js"
 import type { DiskError } from "../../service/Disk.js"
 import type { Admission, KnownPeers, StorageError } from "../../service/Storage.js"
+import * as Lineage from "../../wire/Lineage.js"
 import * as JoinCommand from "../JoinCommand.js"
 import * as StorageFailure from "./StorageFailure.js"
 import * as TextFile from "./TextFile.js"
@@ -31,7 +35,14 @@ export const REMOVED_LIMIT = 256
 const KnownPeer = Schema.Struct({
   id: Schema.String,
   incarnation: Schema.String,
-  standing: Schema.Literal("Met", "Member", "Left")
+  standing: Schema.Literal("Met", "Member", "Left"),
+  // Older versions ignore the following fields, and drop them when they write the file.
+  /** The lineage of the last process that was admitted with one. */
+  lineage: Schema.optional(
+    Schema.Struct({ start: Schema.NonNegativeInt, processes: Schema.Array(Schema.String) })
+  ),
+  /** Whether an old copy of the folder has connected since. */
+  wentBack: Schema.optional(Schema.Literal(true))
 })
 
 type KnownPeer = typeof KnownPeer.Type
@@ -55,58 +66,121 @@ export const make = (
 ): Effect.Effect<KnownPeers, DiskError | StorageError, Disk> =>
   Effect.gen(function*() {
     const disk = yield* Disk
-    let contents = yield* load(disk)
-    const mutex = yield* Effect.makeSemaphore(1)
+    const file = new PeersFile(disk, yield* load(disk))
+    const exclusively = (yield* Effect.makeSemaphore(1)).withPermits(1)
 
-    /** Rewrites the file. `contents` changes only when the write is durable. */
-    const save = (next: Contents): Effect.Effect<void, StorageError> =>
-      Effect.gen(function*() {
-        yield* TextFile.write(disk, FILE, Contents, next)
-        contents = next
-      }).pipe(
-        Effect.uninterruptible,
-        Effect.mapError(StorageFailure.ofPeers(disk.location))
-      )
-
-    /**
-     * Decides whether to admit a peer, if the recorded data suffices. Returns undefined if the peer
-     * must first be recorded, because its id is new or the previous node with this id was removed.
-     */
-    const decide = (peer: string, incarnation: string): Admission | undefined => {
-      const known = contents.peers.find(({ id }) => id === peer)
-      if (known === undefined || known.incarnation === incarnation) return known && admitted
-      return known.standing === "Left" ? undefined : wrongIncarnation(peer, self)
+    const admit: KnownPeers["admit"] = (id, incarnation, lineage) => {
+      const decideNow = Effect.sync(() => decide(self, file.find(id), incarnation, lineage))
+      const record = Effect.flatMap(decideNow, (decision) => {
+        if (decision === "New") return Effect.as(file.add(id, incarnation, lineage), admitted)
+        const { admission, changed } = decision
+        return Effect.as(changed === undefined ? Effect.void : file.update(changed), admission)
+      })
+      // Answer at once if nothing has to be written, without waiting while others are recorded.
+      return Effect.flatMap(decideNow, (decision) =>
+        decision === "New" || decision.changed !== undefined
+          ? exclusively(record)
+          : Effect.succeed(decision.admission))
     }
 
-    const admit = (id: string, incarnation: string): Effect.Effect<Admission, StorageError> =>
-      Effect.suspend(() => {
-        const admission = decide(id, incarnation)
-        if (admission !== undefined) return Effect.succeed(admission)
-        const others = contents.peers.filter((known) => known.id !== id)
-        const standing = contents.members.includes(id) ? "Member" : "Met"
-        const peers: Contents["peers"] = [...others, { id, incarnation, standing }]
-        return Effect.as(save({ ...contents, peers }), admitted)
-      })
+    const wentBack: KnownPeers["wentBack"] = (id) =>
+      exclusively(Effect.suspend(() => {
+        const known = file.find(id)
+        // Drop the lineage, because it is that of the old copy.
+        return known ? file.update({ ...known, lineage: undefined, wentBack: true }) : Effect.void
+      }))
 
     const membersCommitted: KnownPeers["membersCommitted"] = (index, members) =>
-      Effect.suspend(() => {
-        if (index <= contents.settledIndex) return Effect.void
-        const peers = withMembers(contents, members)
-        return save({ ...contents, settledIndex: index, members, peers })
-      })
+      exclusively(Effect.suspend(() =>
+        file.setMembers(index, members)
+      ))
 
-    return {
-      admit: (peer, incarnation) =>
-        Effect.suspend(() => {
-          const admission = decide(peer, incarnation)
-          // Answer at once for a known peer. Nothing has to be written for it, so it need not wait
-          // while other peers are recorded.
-          if (admission !== undefined) return Effect.succeed(admission)
-          return mutex.withPermits(1)(admit(peer, incarnation))
-        }),
-      membersCommitted: (index, members) => mutex.withPermits(1)(membersCommitted(index, members))
-    }
+    return { admit, wentBack, membersCommitted }
   })
+
+/** The contents of the file, and their changes. Only one change may be in progress. */
+class PeersFile {
+  readonly #disk: Disk["Type"]
+  #contents: Contents
+
+  constructor(disk: Disk["Type"], contents: Contents) {
+    this.#disk = disk
+    this.#contents = contents
+  }
+
+  find(peer: string): KnownPeer | undefined {
+    return this.#contents.peers.find(({ id }) => id === peer)
+  }
+
+  add(
+    id: string,
+    incarnation: string,
+    lineage: Lineage.Lineage | undefined
+  ): Effect.Effect<void, StorageError> {
+    const { members, peers } = this.#contents
+    const standing = members.includes(id) ? "Member" : "Met"
+    const others = peers.filter((known) => known.id !== id)
+    const added: KnownPeer = { id, incarnation, standing, lineage }
+    return this.#save({ ...this.#contents, peers: [...others, added] })
+  }
+
+  /**
+   * Changes the record of a known peer. If the file cannot be written, the change is kept in memory
+   * until the next write: a full disk on this node is no reason to refuse a peer.
+   */
+  update(changed: KnownPeer): Effect.Effect<void> {
+    const peers = this.#contents.peers.map((known) => known.id === changed.id ? changed : known)
+    const next = { ...this.#contents, peers }
+    return Effect.catchAll(this.#save(next), ({ message }) => {
+      this.#contents = next
+      return Effect.logWarning(message)
+    })
+  }
+
+  setMembers(index: number, members: ReadonlyArray<string>): Effect.Effect<void, StorageError> {
+    if (index <= this.#contents.settledIndex) return Effect.void
+    const peers = withMembers(this.#contents, members)
+    return this.#save({ ...this.#contents, settledIndex: index, members, peers })
+  }
+
+  /** Rewrites the file. The contents in memory change when the write is durable. */
+  #save(next: Contents): Effect.Effect<void, StorageError> {
+    return TextFile.write(this.#disk, FILE, Contents, next).pipe(
+      Effect.map(() => void (this.#contents = next)),
+      Effect.uninterruptible,
+      Effect.mapError(StorageFailure.ofPeers(this.#disk.location))
+    )
+  }
+}
+
+/**
+ * `New`: the peer is admitted when its incarnation is stored. Otherwise the answer, and the peer's
+ * record if it has to change.
+ */
+type Decision = "New" | { readonly admission: Admission; readonly changed?: KnownPeer }
+
+const decide = (
+  self: string,
+  known: KnownPeer | undefined,
+  incarnation: string,
+  lineage: Lineage.Lineage | undefined
+): Decision => {
+  if (known === undefined) return "New"
+  if (known.incarnation !== incarnation) {
+    return known.standing === "Left" ? "New" : { admission: wrongIncarnation(known.id, self) }
+  }
+  const relation = lineage && known.lineage ? Lineage.relate(lineage, known.lineage) : "Unknown"
+  if (relation === "Same") return { admission: admitted }
+  if (relation === "Earlier") return { admission: earlierProcess(known.id, self) }
+  // Once a copy has appeared, only a process that descends from the recorded one is admitted.
+  // Otherwise the copy would get in by restarting until its lineage no longer shows the fork.
+  if (known.wentBack && relation !== "Later") return { admission: oldCopy(known.id, self) }
+  if (relation === "Forked") {
+    return { admission: oldCopy(known.id, self), changed: { ...known, wentBack: true } }
+  }
+  if (lineage === undefined) return { admission: admitted }
+  return { admission: admitted, changed: { ...known, lineage, wentBack: undefined } }
+}
 
 /** Reads the file, which does not exist before the first write. */
 const load = (disk: Disk["Type"]): Effect.Effect<Contents, DiskError | StorageError> =>
@@ -135,9 +209,30 @@ const withMembers = (
 
 const admitted: Admission = { _tag: "Admitted" }
 
-const wrongIncarnation = (peer: string, self: string): Admission => ({
-  _tag: "Refused",
-  message: `${peer} has a different data folder than at its first contact with ${self}: the old ` +
-    `folder was lost, or a second node has the same id. Run only the node with the old folder. ` +
-    `If that folder is lost, replace the node: ${JoinCommand.replace(peer)}`
-})
+const refused = (
+  reason: Extract<Admission, { readonly _tag: "Refused" }>["reason"],
+  message: string
+): Admission => ({ _tag: "Refused", reason, message })
+
+const wrongIncarnation = (peer: string, self: string): Admission =>
+  refused(
+    "WrongIncarnation",
+    `${peer} has a different data folder than at its first contact with ${self}: the old ` +
+      `folder was lost, or a second node has the same id. Run only the node with the old folder. ` +
+      `If that folder is lost, replace the node: ${JoinCommand.replace(peer)}`
+  )
+
+const oldCopy = (peer: string, self: string): Admission =>
+  refused(
+    "WentBack",
+    `the data folder of ${peer} went back in time: ${self} knows a later state of it. An old ` +
+      "copy of a folder lacks votes and acknowledged writes, and must not be used. Stop that " +
+      `node, and replace it: ${JoinCommand.replace(peer)}`
+  )
+
+const earlierProcess = (peer: string, self: string): Admission =>
+  refused(
+    "Replaced",
+    `${self} has met a later process of ${peer}. If this one runs on a restored image of its ` +
+      `machine, stop it, and replace the node: ${JoinCommand.replace(peer)}`
+  )

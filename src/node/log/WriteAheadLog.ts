@@ -44,7 +44,7 @@ const make = (
     const mayLackEntries = hasLostEntries(opened, recovered, disk.bootId)
     const folder = yield* DataFolder.countStart(opened, mayLackEntries)
     const identity = yield* makeIdentity(folder)
-    const { clusterId, incarnation, nodeId, start } = folder
+    const { clusterId, incarnation, nodeId, processes = [], start } = folder
     const { base, snapshot } = beginning
     const lastIndex = base.index + log.entries.length
     const tail: Tail = { formatVersion, hardState, lastIndex, beginning, segments }
@@ -57,6 +57,7 @@ const make = (
       recovered: {
         identity: { clusterId, nodeId, incarnation },
         start,
+        lineage: { start, processes },
         bootstrap: DataFolder.bootstrap(opened),
         hardState,
         mayLackEntries,

@@ -192,6 +192,8 @@ export const layer = (hub: Hub, node: string): Layer.Layer<Network> =>
           featureLevel: reachable.featureLevel
         }),
       setPeers: reachable.setPeers,
+      // This network has no connections, and admits every node.
+      disconnect: () => {},
       send: (to, payload) => {
         if (reachable.isKnown(to)) hub.send(node, to, payload)
       }

@@ -1,12 +1,14 @@
 /**
  * The handshake between two processes of simulated nodes. As on a real connection, each process
- * first compares the peer's incarnation (the id of the peer's data folder) with the one that it has
- * on record (`knownPeers` in service/Storage.ts). So a node that returns with a wiped disk is
- * refused by the same code as in production.
+ * first compares the peer's data folder with what it has on record (`knownPeers` in
+ * service/Storage.ts). So a node that returns with a wiped disk, or with an old copy of its folder,
+ * is refused by the same code as in production.
  */
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { Introduction, Receiver } from "../../service/Network.js"
 import type { Admission } from "../../service/Storage.js"
+import * as Handshake from "../../wire/Handshake.js"
+import type { Lineage } from "../../wire/Lineage.js"
 import type { Marks } from "../engine/Marks.js"
 import { nodeId } from "../faults/Scenario.js"
 import { areCompatible } from "./ReachablePeers.js"
@@ -15,12 +17,18 @@ import type { Versioned } from "./ReachablePeers.js"
 /** A process of a node, as the network sees it. */
 export interface Endpoint extends Versioned {
   readonly incarnation: string
+  readonly lineage: Lineage
   readonly receiver: Receiver
   /**
    * Checks in the storage of this process whether messages from `node` may be accepted. `decided`
    * is not called if the process dies in the meantime.
    */
-  readonly meet: (node: string, incarnation: string, decided: (verdict: Verdict) => void) => void
+  readonly meet: (
+    node: string,
+    incarnation: string,
+    lineage: Lineage | undefined,
+    decided: (verdict: Verdict) => void
+  ) => void
   /**
    * For each peer process, the messages that wait for the handshake. The value is undefined once
    * the handshake is complete.
@@ -29,10 +37,10 @@ export interface Endpoint extends Versioned {
 }
 
 /**
- * The result of comparing a peer's incarnation (the id of the peer's data folder) with the one on
- * record. `Failed`: the storage could not record the incarnation.
+ * The result of comparing a peer's data folder with what is on record. `Failed`: the storage could
+ * not record the folder.
  */
-export type Verdict = Admission["_tag"] | "Failed"
+export type Verdict = Admission | { readonly _tag: "Failed" }
 
 export interface Message {
   readonly id: number
@@ -94,6 +102,12 @@ export class SimHandshake {
     if (!other[1].handshakes.has(one[1])) this.#start(one, other, [])
   }
 
+  /** Makes the next message between the two processes, in either direction, need a handshake. */
+  disconnect(one: Endpoint, other: Endpoint): void {
+    one.handshakes.delete(other)
+    other.handshakes.delete(one)
+  }
+
   #start(one: Party, other: Party, waiting: Array<Message>): void {
     const [, sender] = one
     const [, endpoint] = other
@@ -103,33 +117,41 @@ export class SimHandshake {
       for (const message of waiting) this.#transport.lose(message)
     }
     const complete = (): void => {
+      if (endpoint.handshakes.get(sender) !== waiting) return refuse()
       endpoint.handshakes.set(sender, undefined)
       endpoint.receiver.introduced(nodeId(one[0]), introductionOf(sender, endpoint))
       for (const message of waiting) this.#transport.receive(message, endpoint)
     }
-    const checkBack = (): void => this.#checkIncarnation(other, one, refuse, complete)
+    const checkBack = (): void => this.#checkFolder(other, one, refuse, complete)
     if (!areCompatible(endpoint, sender)) return refuse()
-    this.#checkIncarnation(one, other, refuse, checkBack)
+    this.#checkFolder(one, other, refuse, checkBack)
   }
 
   /**
-   * Has the second process check the incarnation of the first. Neither callback is called if the
+   * Has the second process check the data folder of the first. Neither callback is called if the
    * second process dies during the check.
    */
-  #checkIncarnation(
-    [node, { incarnation }]: Party,
+  #checkFolder(
+    [node, { incarnation, introduction, lineage }]: Party,
     [other, endpoint]: Party,
     refuse: () => void,
     accept: () => void
   ): void {
     if (this.#transport.endpointOf(other) !== endpoint) return refuse()
-    this.#transport.arrive(other, ({ meet }) =>
-      meet(nodeId(node), incarnation, (verdict) => {
-        if (verdict === "Refused") this.#marks.hit("wiped disk refused")
-        if (verdict !== "Admitted") return refuse()
-        this.#knownTo.set(node, (this.#knownTo.get(node) ?? new Set()).add(other))
-        accept()
-      }))
+    const level = Math.min(introduction.featureLevel, endpoint.introduction.featureLevel)
+    const hasLineages = level >= Handshake.featureLevelOf(Handshake.LINEAGE_VERSION)
+    this.#transport.arrive(
+      other,
+      ({ meet }) =>
+        meet(nodeId(node), incarnation, hasLineages ? lineage : undefined, (verdict) => {
+          if (verdict._tag === "Refused" && verdict.reason === "WrongIncarnation") {
+            this.#marks.hit("wiped disk refused")
+          }
+          if (verdict._tag !== "Admitted") return refuse()
+          this.#knownTo.set(node, (this.#knownTo.get(node) ?? new Set()).add(other))
+          accept()
+        })
+    )
   }
 }
 

@@ -5,8 +5,8 @@
  * connection. Payloads always arrive complete and unaltered.
  *
  * As in the real network, two processes begin with a handshake (SimHandshake.ts). A node that
- * returns with a different data folder id (incarnation) has lost its data. Its peers refuse its
- * messages.
+ * returns with another data folder, or with an old copy of its own, has lost data. Its peers refuse
+ * its messages.
  */
 import { Effect, FiberSet, Layer } from "effect"
 import type { Scope } from "effect"
@@ -92,6 +92,10 @@ export class SimNetwork {
         return {
           run: (receiver, self) => this.#attach(node, storage, reachable, receiver, self),
           setPeers: reachable.setPeers,
+          disconnect: (peer) => {
+            const [own, other] = [node, ids.get(peer)!].map((one) => this.#sockets.endpointOf(one))
+            if (own !== undefined && other !== undefined) this.#handshakes.disconnect(own, other)
+          },
           send: (to, payload) => {
             const target = ids.get(to)
             const endpoint = this.#sockets.endpointOf(node)
@@ -254,20 +258,20 @@ export class SimNetwork {
 
   #attach(
     node: number,
-    { knownPeers, recovered: { identity: { incarnation } } }: Storage["Type"],
+    { knownPeers, recovered: { identity: { incarnation }, lineage } }: Storage["Type"],
     { featureLevel, tracking }: ReachablePeers.ReachablePeers,
     receiver: Receiver,
     introduction: Introduction
   ): Effect.Effect<void, never, Scope.Scope> {
     return Effect.gen(this, function*() {
       const fork = yield* FiberSet.makeRuntime()
-      const meet: Endpoint["meet"] = (other, theirs, decided) =>
-        void fork(Effect.match(knownPeers.admit(other, theirs), {
-          onFailure: () => decided("Failed"),
-          onSuccess: ({ _tag }) => decided(_tag)
+      const meet: Endpoint["meet"] = (other, folder, processes, decided) =>
+        void fork(Effect.match(knownPeers.admit(other, folder, processes), {
+          onFailure: () => decided({ _tag: "Failed" }),
+          onSuccess: decided
         }))
       const common = { introduction, featureLevel, receiver: tracking(receiver) }
-      const endpoint: Endpoint = { incarnation, ...common, meet, handshakes: new Map() }
+      const endpoint: Endpoint = { incarnation, lineage, ...common, meet, handshakes: new Map() }
       this.#sockets.begin(node, endpoint)
       this.#dial(node, endpoint)
       yield* Effect.addFinalizer(() =>

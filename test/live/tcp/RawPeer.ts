@@ -8,6 +8,7 @@ import * as Net from "node:net"
 import type { AddressInfo } from "node:net"
 import * as Frame from "../../../src/wire/Frame.js"
 import * as Handshake from "../../../src/wire/Handshake.js"
+import type { Lineage } from "../../../src/wire/Lineage.js"
 import * as FakeKnownPeers from "../../service/FakeKnownPeers.js"
 
 export const host = "127.0.0.1"
@@ -18,9 +19,12 @@ export const identity = (nodeId: string): Handshake.Identity => ({
   incarnation: `${nodeId}'s folder`
 })
 
+export const lineage: Lineage = { start: 1, processes: ["first"] }
+
 /** Options of a node that knows no peers. */
 export const options = (nodeId: string) => ({
   identity: identity(nodeId),
+  lineage,
   knownPeers: FakeKnownPeers.make(nodeId)
 })
 
@@ -92,6 +96,22 @@ export const freePort: Effect.Effect<number> = Effect.map(Effect.scoped(listen),
 export const write = (peer: RawPeer, ...payloads: ReadonlyArray<Uint8Array>): void => {
   peer.socket.write(Buffer.concat(payloads.map(Frame.encode)))
 }
+
+/**
+ * Sends `hello`, and then `own` if the node exchanges lineages. Returns the answer of the node.
+ */
+export const introduce = (
+  peer: RawPeer,
+  hello: Uint8Array,
+  own: Lineage = lineage
+): Effect.Effect<Uint8Array> =>
+  Effect.gen(function*() {
+    write(peer, hello)
+    const first = yield* Queue.take(peer.payloads)
+    if (Handshake.decodeLineage(first) === undefined) return first
+    write(peer, Handshake.encodeLineage(own))
+    return yield* Queue.take(peer.payloads)
+  })
 
 /** Accepts the next connection to `listener`, which is from node `to`, in the role of node `as`. */
 export const accept = (

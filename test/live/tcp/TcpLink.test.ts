@@ -56,6 +56,34 @@ describe("a node that dials a peer", () => {
       assert.deepStrictEqual([...payloads], [Uint8Array.of(1), Uint8Array.of(2)])
     }))
 
+  it.scopedLive("exchanges lineages, and closes the connection to an old copy of a folder", () =>
+    Effect.gen(function*() {
+      const { knownPeers } = RawPeer.options("n1")
+      yield* knownPeers.admit("n2", RawPeer.identity("n2").incarnation, RawPeer.lineage)
+      const { n1, n2 } = yield* dialling({}, { knownPeers })
+      n1.send("n2", Uint8Array.of(1))
+      const connection = yield* next(n2)
+      RawPeer.write(connection, Handshake.encodeLineage({ start: 1, processes: ["of a copy"] }))
+      const lineage = Handshake.decodeLineage(yield* Queue.take(connection.payloads))
+      assert.deepStrictEqual(lineage, RawPeer.lineage)
+      accept(connection)
+      yield* connection.closed
+      assert.strictEqual(yield* Queue.size(connection.payloads), 0)
+    }))
+
+  it.scopedLive("closes both connections with a peer on request, and dials again", () =>
+    Effect.gen(function*() {
+      const { n1, n2, port } = yield* dialling({ pingMillis: 60_000 })
+      const outgoing = yield* next(n2)
+      accept(outgoing)
+      yield* Queue.take(n1.introduced)
+      const incoming = yield* RawPeer.dial(port)
+      yield* RawPeer.introduce(incoming, Handshake.hello(RawPeer.identity("n2"), "n1"))
+      n1.disconnect("n2")
+      yield* Effect.all([outgoing.closed, incoming.closed])
+      yield* next(n2)
+    }))
+
   it.scopedLive("accepts payloads while it still writes a new peer to disk", () =>
     Effect.gen(function*() {
       const { knownPeers } = RawPeer.options("n1")
@@ -175,7 +203,7 @@ describe("a node that dials a peer", () => {
       refused.socket.end()
       yield* refused.closed
       const incoming = yield* RawPeer.dial(port)
-      RawPeer.write(incoming, Handshake.hello(RawPeer.identity("n2"), "n1"))
+      yield* RawPeer.introduce(incoming, Handshake.hello(RawPeer.identity("n2"), "n1"))
       yield* next(n2)
     }))
 

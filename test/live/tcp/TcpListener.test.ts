@@ -36,8 +36,7 @@ const helloOf = (nodeId: string): Uint8Array => Handshake.hello(RawPeer.identity
 const connect = (port: number, nodeId: string) =>
   Effect.gen(function*() {
     const peer = yield* RawPeer.dial(port)
-    RawPeer.write(peer, helloOf(nodeId))
-    const answer = Handshake.examineAnswer(yield* Queue.take(peer.payloads), "n1", {
+    const answer = Handshake.examineAnswer(yield* RawPeer.introduce(peer, helloOf(nodeId)), "n1", {
       self: RawPeer.identity(nodeId)
     })
     assert.strictEqual(answer._tag, "Accepted")
@@ -144,14 +143,40 @@ describe("a node that listens", () => {
       const { port, reasons } = yield* lonely()
       yield* connect(port, "n2")
       const wiped = yield* RawPeer.dial(port)
-      wiped.socket.write(changed({ incarnation: "a new folder" }))
-      const answer = Handshake.examineAnswer(yield* Queue.take(wiped.payloads), "n1", {
+      const hello = Handshake.hello({ ...RawPeer.identity("n2"), incarnation: "a new one" }, "n1")
+      const answer = Handshake.examineAnswer(yield* RawPeer.introduce(wiped, hello), "n1", {
         self: RawPeer.identity("n2")
       })
       assert(answer._tag === "Refused")
       assert.include(answer.message, "--replaces n2")
       yield* wiped.closed
       assert.strictEqual(yield* Queue.take(reasons), "WrongIncarnation")
+    }))
+
+  it.scopedLive("refuses a peer that returns with an old copy of its data folder", () =>
+    Effect.gen(function*() {
+      const { port, reasons } = yield* lonely()
+      yield* connect(port, "n2")
+      const copy = yield* RawPeer.dial(port)
+      const payload = yield* RawPeer.introduce(copy, helloOf("n2"), { start: 1, processes: ["b"] })
+      const answer = Handshake.examineAnswer(payload, "n1", { self: RawPeer.identity("n2") })
+      assert(answer._tag === "Refused")
+      assert.match(answer.message, /n2 went back in time.* --replaces n2 --data EMPTY$/)
+      yield* copy.closed
+      assert.strictEqual(yield* Queue.take(reasons), "WentBack")
+    }))
+
+  it.scopedLive("answers the hello of an older version at once, without a lineage", () =>
+    Effect.gen(function*() {
+      const { port } = yield* lonely()
+      const older = yield* RawPeer.dial(port)
+      const [self, versions] = [RawPeer.identity("n2"), { min: 1, max: 6 }]
+      RawPeer.write(older, Handshake.hello(self, "n1", versions))
+      const payload = yield* Queue.take(older.payloads)
+      assert.strictEqual(
+        Handshake.examineAnswer(payload, "n1", { self, versions })._tag,
+        "Accepted"
+      )
     }))
 
   it.scopedLive("accepts a node that is not a known peer, and replies on its connection", () =>
@@ -195,8 +220,7 @@ describe("a node that listens", () => {
       const another = yield* RawPeer.dial(port)
       yield* another.closed
       assert.strictEqual(yield* Queue.take(reasons), "TooManyStrangers")
-      RawPeer.write(stranger, helloOf("n2"))
-      yield* Queue.take(stranger.payloads)
+      yield* RawPeer.introduce(stranger, helloOf("n2"))
       RawPeer.write(stranger, Uint8Array.of(2))
       assert.deepStrictEqual(yield* Queue.take(n1.received), ["n2", Uint8Array.of(2)])
     }))

@@ -66,8 +66,7 @@ describe("a node that serves clients", () => {
     Effect.gen(function*() {
       const n1 = yield* node(yield* RawPeer.freePort)
       const n2 = yield* RawPeer.dial(n1.port)
-      RawPeer.write(n2, Handshake.hello(RawPeer.identity("n2"), "n1"))
-      yield* Queue.take(n2.payloads)
+      yield* RawPeer.introduce(n2, Handshake.hello(RawPeer.identity("n2"), "n1"))
       const notes = ["127.0.0.1:6381", "nowhere", "a b:1", "a\n:1"].map(serves)
       n2.socket.write(Buffer.concat([...notes, Uint8Array.of(99)].map(Frame.encodeNote)))
       RawPeer.write(n2, Uint8Array.of(1))

@@ -3,17 +3,19 @@
  * even after restarts and crashes, until the removal of the peer is committed.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Either } from "effect"
+import { Effect, Either, Logger, LogLevel } from "effect"
 import * as KnownPeers from "../../../src/node/log/KnownPeers.js"
 import { Disk } from "../../../src/service/Disk.js"
 import type { KnownPeers as Service } from "../../../src/service/Storage.js"
 import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
+import * as Lineage from "../../../src/wire/Lineage.js"
 
 /** One start of n1 on `disk`. */
 const using = <A, E>(disk: MemoryDisk.MemoryDisk, use: (self: Service) => Effect.Effect<A, E>) =>
   Effect.runSync(
     Effect.flatMap(KnownPeers.make("n1"), use).pipe(
       Effect.provide(MemoryDisk.layer(disk)),
+      Logger.withMinimumLogLevel(LogLevel.None),
       Effect.either
     )
   )
@@ -142,6 +144,102 @@ describe("a node", () => {
     const error = Either.flip(using(disk, ({ admit }) => admit("n2", "i2"))).pipe(Either.getOrThrow)
     assert(error._tag === "StorageError")
     assert.strictEqual(error.reason, "Corrupt")
+  })
+})
+
+/** The lineage of a folder that these processes have opened, one letter for each. */
+const after = (processes: string): Lineage.Lineage => ({
+  start: processes.length,
+  processes: [...processes].reduce(Lineage.append, [])
+})
+
+const verdictOf = ({ admit }: Service, lineage: Lineage.Lineage | undefined) =>
+  Effect.map(
+    admit("n2", "i2", lineage),
+    (admission) => admission._tag === "Admitted" ? admission._tag : admission.reason
+  )
+
+/** The verdicts on processes of n2 that connect one after the other. n1 restarts in between. */
+const verdicts = (...lineages: ReadonlyArray<Lineage.Lineage | undefined>): string => {
+  const disk = MemoryDisk.make()
+  return lineages.map((lineage) => {
+    MemoryDisk.crash(disk)
+    return Either.getOrThrow(using(disk, (self) => verdictOf(self, lineage)))
+  }).join(" ")
+}
+
+const many = "x".repeat(Lineage.LIMIT)
+
+describe("a process of a known peer", () => {
+  it("is admitted if it descends from the last one, however many lie in between", () => {
+    assert.strictEqual(
+      verdicts(after("a"), after("a"), after("abc"), after(`abc${many}`)),
+      "Admitted Admitted Admitted Admitted"
+    )
+  })
+
+  it.each([["fewer", "aX"], ["as many", "aXY"], ["more", "aXYZ"]])(
+    "is refused if it runs on an old copy with %s starts",
+    (_, copy) =>
+      assert.strictEqual(
+        verdicts(after("a"), after("abc"), after(copy)),
+        "Admitted Admitted WentBack"
+      )
+  )
+
+  it("is refused if its copy is older than the whole lineage", () => {
+    assert.strictEqual(verdicts(after(`ab${many}`), after("aX")), "Admitted WentBack")
+  })
+
+  it("stays refused after many restarts, and after a downgrade", () => {
+    assert.strictEqual(
+      verdicts(after("ab"), after("aX"), after(`aX${many}`), undefined),
+      "Admitted WentBack WentBack WentBack"
+    )
+  })
+
+  it("is admitted on its own folder after a copy was refused", () => {
+    assert.strictEqual(
+      verdicts(after("ab"), after("aX"), after("abc"), undefined),
+      "Admitted WentBack Admitted Admitted"
+    )
+  })
+
+  it("is not taken for a copy if its connection arrives after that of the next process", () => {
+    assert.strictEqual(
+      verdicts(after("ab"), after("a"), undefined),
+      "Admitted Replaced Admitted"
+    )
+  })
+
+  it("is admitted before, during and after a time with a version that keeps no lineage", () => {
+    assert.strictEqual(
+      verdicts(undefined, after("ab"), undefined, { start: 4, processes: ["d"] }),
+      "Admitted Admitted Admitted Admitted"
+    )
+  })
+
+  it("is refused, like all later ones, once it has lacked entries that it acknowledged", () => {
+    const disk = MemoryDisk.make()
+    using(disk, (self) => Effect.zipRight(verdictOf(self, after("ab")), self.wentBack("n2")))
+    for (const processes of ["ab", "abc"]) {
+      const verdict = using(disk, (self) => verdictOf(self, after(processes)))
+      assert.strictEqual(Either.getOrThrow(verdict), "WentBack")
+    }
+    settles(disk, 1, all)
+    settles(disk, 2, ["n1", "n3"])
+    assert.strictEqual(meets(disk, "n2", "an empty folder"), "Admitted")
+  })
+
+  it("is admitted and remembered in memory if the disk of this node is full", () => {
+    const disk = MemoryDisk.make()
+    const outcome = using(disk, (self) =>
+      Effect.gen(function*() {
+        yield* verdictOf(self, after("a"))
+        disk.fault = () => "NoSpace"
+        return [yield* verdictOf(self, after("ab")), yield* verdictOf(self, after("aX"))]
+      }))
+    assert.deepStrictEqual(Either.getOrThrow(outcome), ["Admitted", "WentBack"])
   })
 })
 

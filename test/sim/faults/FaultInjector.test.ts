@@ -318,7 +318,9 @@ describe("a process", () => {
       assert.deepStrictEqual(messages(report, "Sent", [LEADER, other], [1_000, 2_000]), [])
       assert.deepStrictEqual(messages(report, "Delivered", [other, LEADER], IN), [])
     }
-    assert.isNotEmpty(messages(report, "Delivered", [FOLLOWER, LEADER], [2_000, 2_001]))
+    // Only the node that has started an election has sent anything.
+    const late = (from: number) => messages(report, "Delivered", [from, LEADER], [2_000, 2_001])
+    assert.isNotEmpty([FOLLOWER, OTHER].flatMap(late))
     assert.strictEqual(report.marks["process paused"], 1)
   })
 

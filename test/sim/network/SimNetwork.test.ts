@@ -22,6 +22,7 @@ const storage = (incarnation: string, knownPeers: KnownPeers): Layer.Layer<Stora
     recovered: {
       identity: { clusterId: "0123456789abcdef", nodeId: "any", incarnation },
       start: 1,
+      lineage: { start: 1, processes: [incarnation] },
       mayLackEntries: false,
       hardState: { term: 0, vote: undefined },
       bootstrap: Configurations.none,
@@ -54,8 +55,9 @@ const knownPeersInMemory = (): KnownPeers => {
         incarnations.set(peer, known)
         return known === incarnation
           ? { _tag: "Admitted" }
-          : { _tag: "Refused", message: "it is another" }
+          : { _tag: "Refused", reason: "WrongIncarnation", message: "it is another" }
       }),
+    wentBack: () => Effect.void,
     membersCommitted: () => Effect.void
   }
 }
@@ -68,12 +70,13 @@ const addresses = { n1: "", n2: "", n3: "" }
 const advancing = (world: World, network: SimNetwork, node: number): Layer.Layer<Network> => {
   const memory = storage(`00000000000000f${node}`, FakeKnownPeers.make(nodeId(node)))
   return Layer.map(Layer.provide(network.layer(node), memory), (context) => {
-    const { run, send, setPeers } = Context.get(context, Network)
+    const { disconnect, run, send, setPeers } = Context.get(context, Network)
     const soon = (): void => queueMicrotask(() => Scenarios.settle(world))
     return Context.make(Network, {
       run: (receiver, self) =>
         Effect.zipRight(Effect.addFinalizer(() => Effect.sync(soon)), run(receiver, self)),
       setPeers,
+      disconnect,
       send: (to, payload) => {
         send(to, payload)
         soon()

@@ -25,6 +25,7 @@ const found = (
 ): Recovered => ({
   identity: { clusterId: "0123456789abcdef", nodeId: "n1", incarnation: "00000000000000f1" },
   start: 1,
+  lineage: { start: 1, processes: ["first"] },
   hardState: { term, vote },
   mayLackEntries: false,
   bootstrap: Configurations.none,

@@ -103,6 +103,7 @@ class Stage {
       recovered: {
         identity,
         start: 1,
+        lineage: { start: 1, processes: ["first"] },
         mayLackEntries,
         hardState,
         bootstrap: Configurations.none,
