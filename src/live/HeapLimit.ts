@@ -11,6 +11,7 @@ import { Effect, Layer } from "effect"
 import { totalmem } from "node:os"
 import { constants, PerformanceObserver } from "node:perf_hooks"
 import { getHeapStatistics } from "node:v8"
+import { resourceLimits } from "node:worker_threads"
 import * as Layout from "../kv/memory/Layout.js"
 import { Cache } from "../node/Cache.js"
 import { defaultLimits } from "../raft/State.js"
@@ -18,8 +19,13 @@ import type { Limits } from "../raft/State.js"
 
 const MIB = 1024 * 1024
 
-/** Size of V8's young generation, which V8 includes in the heap limit. */
-const YOUNG_GENERATION_BYTES = 48 * MIB
+/**
+ * Bounds of V8's young generation, which V8 includes in the heap limit and does not report. Its
+ * size depends on the memory of the machine and on the version: at most 48 MiB in Node.js 20 and
+ * 22, 192 MiB in 24, and 96 MiB in 26. By default it is at most 3/32 of the old generation.
+ */
+const YOUNG_GENERATION_MAX_BYTES = 192 * MIB
+const YOUNG_GENERATION_MAX_FRACTION = 3 / 35
 
 /**
  * The greatest fraction of the heap that may be in use. Above it, V8 spends most of its time on
@@ -37,7 +43,28 @@ const LOG_ENTRY_BYTES = 250
 const LOG_FRACTION = 1 / 8
 
 /** The heap limit without the young generation: the value that `--max-old-space-size` sets. */
-export const sizeBytes = (): number => getHeapStatistics().heap_size_limit - YOUNG_GENERATION_BYTES
+export const sizeBytes = (): number =>
+  oldGenerationBytes(
+    getHeapStatistics().heap_size_limit,
+    [process.env.NODE_OPTIONS, ...process.execArgv].join(" "),
+    resourceLimits?.maxYoungGenerationSizeMb
+  )
+
+/**
+ * The old generation's part of the heap limit. It is exact if the `flags` of Node.js set it, or in
+ * a worker thread, which knows its `youngMib`. Otherwise it may be up to 9% too low.
+ */
+export const oldGenerationBytes = (
+  limitBytes: number,
+  flags: string,
+  youngMib?: number
+): number => {
+  const setMib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1])
+  if (setMib > 0) return Math.min(limitBytes, setMib * MIB)
+  if (youngMib !== undefined) return limitBytes - youngMib * MIB
+  const youngBytes = Math.floor(YOUNG_GENERATION_MAX_FRACTION * limitBytes)
+  return limitBytes - Math.min(youngBytes, YOUNG_GENERATION_MAX_BYTES)
+}
 
 /**
  * The default limits of the Raft core, with fewer log entries if the heap is small. The log itself

@@ -7,6 +7,24 @@ const MIB = 1024 * 1024
 const GIB = 1024 * MIB
 
 describe("the heap size of a process", () => {
+  const oldMib = (limitMib: number, flags = "", youngMib?: number) =>
+    HeapLimit.oldGenerationBytes(limitMib * MIB, flags, youngMib) / MIB
+
+  it.each([48, 96, 192])("leaves out a young generation of %i MiB", (youngMib) => {
+    assert.strictEqual(oldMib(256 + youngMib, "--max-old-space-size=256"), 256)
+    assert.strictEqual(oldMib(256 + youngMib, "", youngMib), 256)
+    assert.isAtMost(oldMib(4096 + youngMib), 4096)
+    assert.isAtLeast(oldMib(4096 + youngMib), 3900)
+  })
+
+  it("is set by the last of several flags", () => {
+    assert.strictEqual(oldMib(448, "--max-old-space-size=64 --max_old_space_size=256"), 256)
+  })
+
+  it("is most of the limit on a small machine, whose young generation is small", () => {
+    assert.approximately(oldMib(256 + 3), 246, 10)
+  })
+
   it("does not change the log limits if it is at least 2 GiB", () => {
     assert.deepStrictEqual(HeapLimit.limits(2 * GIB), defaultLimits)
     assert.deepStrictEqual(HeapLimit.limits(8 * GIB), defaultLimits)
