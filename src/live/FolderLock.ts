@@ -13,6 +13,9 @@
  * Docker Desktop or WSL. There the operating system's lock on the folder is used instead
  * (Flock.ts).
  *
+ * On Windows, Node.js has named pipes instead of Unix sockets. There the lock is a pipe that is
+ * named after the folder: only one process can listen on it, and it ends with that process.
+ *
  * The lock works between processes of one machine, also in containers that share the folder. It
  * does not work between two machines that share the folder over a network.
  */
@@ -23,6 +26,7 @@ import * as FileSystem from "node:fs/promises"
 import * as Net from "node:net"
 import * as OperatingSystem from "node:os"
 import * as Path from "node:path"
+import * as StorageFailure from "../node/log/StorageFailure.js"
 import { DiskError } from "../service/Disk.js"
 import * as Flock from "./Flock.js"
 import * as SystemError from "./SystemError.js"
@@ -38,6 +42,30 @@ const NO_SOCKETS = ["ENOTSUP", "EOPNOTSUPP", "EPERM", "EINVAL", "EIO", "ENOSYS",
  * with `Unlockable` if the folder cannot be locked at all.
  */
 export const acquire = (folder: string): Effect.Effect<void, DiskError, Scope.Scope> =>
+  isWindows() ? acquirePipe(folder) : acquireSocket(folder)
+
+const isWindows = (): boolean => process.platform === "win32"
+
+const acquirePipe = (folder: string): Effect.Effect<void, DiskError, Scope.Scope> =>
+  Effect.flatMap(pipeOf(folder), (pipe) =>
+    Effect.catchIf(
+      Effect.acquireRelease(listen(folder, pipe), stopListening),
+      ({ cause }) => SystemError.codeOf(cause) === "EADDRINUSE",
+      () => locked(folder, `its lock ${pipe} is held`)
+    ))
+
+/** The name of the folder's pipe. Paths of Windows that differ only in letter case are equal. */
+const pipeOf = (folder: string): Effect.Effect<string, DiskError> =>
+  Effect.map(realPathOf(folder), (real) => `\\\\.\\pipe\\${nameOf(real.toLowerCase())}`)
+
+const realPathOf = (folder: string): Effect.Effect<string, DiskError> =>
+  attempt(folder, () => FileSystem.realpath(folder))
+
+/** A short name that stands for a path. */
+const nameOf = (path: string): string =>
+  `raftcache-${createHash("sha256").update(path).digest("hex").slice(0, 16)}`
+
+const acquireSocket = (folder: string): Effect.Effect<void, DiskError, Scope.Scope> =>
   Effect.gen(function*() {
     const location = yield* chooseLocation(folder)
     const own = `${location.prefix}${randomBytes(4).toString("hex")}`
@@ -76,7 +104,6 @@ const unlockable = (
   { cause }: DiskError,
   why: string
 ): DiskError => {
-  const socket = cause instanceof Error ? cause.message : String(cause)
   const where = location.isOutsideFolder
     ? "the path of the folder is too long for a socket, and no socket can be created in " +
       location.folder
@@ -85,13 +112,14 @@ const unlockable = (
     operation: "open",
     file: folder,
     reason: "Unlockable",
-    cause: new Error(`${where} (${socket}), and ${why}`)
+    cause: new Error(`${where} (${StorageFailure.describe(cause)}), and ${why}`)
   })
 }
 
 /** Whether a process has locked the folder. Does not change the folder. */
 export const isHeld = (folder: string): Effect.Effect<boolean, DiskError> =>
   Effect.gen(function*() {
+    if (isWindows()) return yield* isAlive(yield* pipeOf(folder))
     const location = yield* chooseLocation(folder)
     for (const other of yield* attempt(folder, () => otherSockets(location, ""))) {
       if (yield* isAlive(other)) return true
@@ -111,13 +139,12 @@ interface SocketLocation {
  * temporary files if the path would be too long for a socket.
  */
 const chooseLocation = (folder: string): Effect.Effect<SocketLocation, DiskError> =>
-  Effect.map(attempt(folder, () => FileSystem.realpath(folder)), (real) => {
+  Effect.map(realPathOf(folder), (real) => {
     const longest = Path.join(real, ".lock-00000000")
     if (Buffer.byteLength(longest) <= PATH_BYTES_MAX) {
       return { folder: real, prefix: "lock-", isOutsideFolder: false }
     }
-    const hash = createHash("sha256").update(real).digest("hex").slice(0, 16)
-    return { folder: OperatingSystem.tmpdir(), prefix: `raftcache-${hash}-`, isOutsideFolder: true }
+    return { folder: OperatingSystem.tmpdir(), prefix: `${nameOf(real)}-`, isOutsideFolder: true }
   })
 
 const otherSockets = async (
@@ -139,8 +166,7 @@ const openSocket = (folder: string, location: SocketLocation, name: string) =>
   Effect.gen(function*() {
     const path = Path.join(location.folder, name)
     const hidden = Path.join(location.folder, `.${name}`)
-    const server = yield* listen(folder, hidden)
-    const close = Effect.async<void>((resume) => void server.close(() => resume(Effect.void)))
+    const close = stopListening(yield* listen(folder, hidden))
     yield* attempt(folder, () => FileSystem.rename(hidden, path)).pipe(Effect.onError(() => close))
     const remove = Effect.ignore(attempt(folder, () => FileSystem.rm(path, { force: true })))
     const closeSocket = Effect.zipRight(close, remove)
@@ -157,9 +183,14 @@ const listen = (folder: string, path: string): Effect.Effect<Net.Server, DiskErr
   Effect.async((resume) => {
     const server = Net.createServer((socket) => socket.destroy())
     server.on("error", (cause) => resume(Effect.fail(SystemError.toDisk("open", folder, cause))))
-    server.listen(path, () => resume(Effect.succeed(server)))
+    // Without `exclusive`, a worker of `node:cluster` lets the primary process listen for it, and
+    // reports that it is listening. PM2 takes that report to mean that the application is up.
+    server.listen({ path, exclusive: true }, () => resume(Effect.succeed(server)))
     server.unref()
   })
+
+const stopListening = (server: Net.Server): Effect.Effect<void> =>
+  Effect.async((resume) => void server.close(() => resume(Effect.void)))
 
 /** A socket counts as alive unless the error shows that its process is dead. */
 const isAlive = (path: string): Effect.Effect<boolean> =>

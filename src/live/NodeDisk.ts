@@ -10,39 +10,53 @@ import { Effect, Layer } from "effect"
 import type { Scope } from "effect"
 import * as FileSystem from "node:fs"
 import * as Path from "node:path"
+import * as Segment from "../node/log/Segment.js"
 import * as StorageFailure from "../node/log/StorageFailure.js"
 import * as WriteAheadLog from "../node/log/WriteAheadLog.js"
 import { Disk } from "../service/Disk.js"
 import type { DiskError } from "../service/Disk.js"
 import type { Storage, StorageError } from "../service/Storage.js"
 import * as DirectRead from "./DirectRead.js"
+import * as DiskThread from "./DiskThread.js"
 import * as FolderLock from "./FolderLock.js"
 import * as SystemError from "./SystemError.js"
 
 /**
  * The folder as a `Disk`. Creates the folder if it does not exist. Fails with `Locked` while
- * another process uses it.
+ * another process uses it. `thread` says where the log waits for the disk. Other files, which no
+ * write waits for, always use the thread pool.
  */
-export const layer = (folder: string): Layer.Layer<Disk, DiskError> =>
-  Layer.scoped(Disk, make(Path.resolve(folder)))
+export const layer = (folder: string, thread: Thread = inPool): Layer.Layer<Disk, DiskError> =>
+  Layer.scoped(Disk, make(Path.resolve(folder), thread))
+
+type Thread = typeof DiskThread.make
+
+const inPool: Thread = Effect.succeed(DiskThread.pool)
 
 /** The write-ahead log in a folder of this machine. */
 export const layerStorage = (
   folder: string,
-  options: WriteAheadLog.Options
+  options: WriteAheadLog.Options,
+  thread?: Thread
 ): Layer.Layer<Storage, StorageError> =>
   WriteAheadLog.layer(options).pipe(
-    Layer.provide(Layer.mapError(layer(folder), StorageFailure.fromDisk(Path.resolve(folder))))
+    Layer.provide(
+      Layer.mapError(layer(folder, thread), StorageFailure.fromDisk(Path.resolve(folder)))
+    )
   )
 
 const { O_APPEND, O_CREAT, O_WRONLY } = FileSystem.constants
 
-const make = (folder: string): Effect.Effect<Disk["Type"], DiskError, Scope.Scope> =>
+const make = (
+  folder: string,
+  thread: Thread
+): Effect.Effect<Disk["Type"], DiskError, Scope.Scope> =>
   Effect.gen(function*() {
     yield* makeFolder(folder)
     yield* FolderLock.acquire(folder)
-    const directory = yield* Effect.acquireRelease(openDirectory(folder), close)
-    const { onHandle, release } = yield* makeHandles(folder)
+    const log = yield* thread
+    const syncDirectory = yield* openDirectory(folder, log)
+    const { onHandle, release } = yield* makeHandles(folder, log)
     // Each sync needs a path, and `Path.join` is slow.
     const pathOf = (file: string) => folder + Path.sep + file
     const read = (file: string) =>
@@ -51,15 +65,18 @@ const make = (folder: string): Effect.Effect<Disk["Type"], DiskError, Scope.Scop
       onHandle(
         file,
         done,
-        (handle) => writeAll(handle, bytes, 0, done),
+        ({ calls, handle }) =>
+          bytes.length <= COPIED_LIMIT_BYTES
+            ? done(copyAll(handle, bytes))
+            : calls.append(handle, bytes, done),
         O_WRONLY | O_APPEND | O_CREAT
       )
     const sync = (file: string, done: Done<void>): void =>
       onHandle(
         file,
         done,
-        (handle) =>
-          FileSystem.fdatasync(
+        ({ calls, handle }) =>
+          calls.fdatasync(
             handle,
             (error) => done(error ?? errorIfRemoved(handle, pathOf(file)))
           )
@@ -82,12 +99,9 @@ const make = (folder: string): Effect.Effect<Disk["Type"], DiskError, Scope.Scop
       append: (file, bytes) => attempt("append", file, (done) => append(file, bytes, done)),
       sync: (file) => attempt("sync", file, (done) => sync(file, done)),
       ...makeAppends(append, sync),
+      // By its path, because Windows cannot truncate a file through a handle for appending.
       truncate: (file, size) =>
-        attempt(
-          "truncate",
-          file,
-          (done) => onHandle(file, done, (handle) => FileSystem.ftruncate(handle, size, done))
-        ),
+        attempt("truncate", file, (done) => FileSystem.truncate(pathOf(file), size, done)),
       rename: (from, to) =>
         Effect.zipRight(
           Effect.zipRight(release(from), release(to)),
@@ -98,7 +112,7 @@ const make = (folder: string): Effect.Effect<Disk["Type"], DiskError, Scope.Scop
           release(file),
           attempt<void>("remove", file, (done) => FileSystem.unlink(pathOf(file), done))
         ),
-      syncDirectory: syncDirectory(folder)(directory)
+      syncDirectory
     })
   })
 
@@ -132,39 +146,47 @@ const readBootId = (): string | undefined => {
   }
 }
 
+interface OpenFile {
+  readonly handle: number
+  readonly calls: DiskThread.Calls
+}
+
 /** The open files of the folder, by name. They are closed with the scope. */
-const makeHandles = (folder: string) =>
+const makeHandles = (folder: string, log: DiskThread.Calls) =>
   Effect.gen(function*() {
     const handles = yield* Effect.acquireRelease(
-      Effect.sync(() => new Map<string, number>()),
-      (open) => Effect.forEach(open.values(), close, { discard: true })
+      Effect.sync(() => new Map<string, OpenFile>()),
+      (open) => Effect.forEach(open.values(), ({ handle }) => close(handle), { discard: true })
     )
 
     /**
      * Runs `run` on the open file, which is first opened for appending if it is not open yet. All
-     * operations that write share this handle; reads open one of their own.
+     * appends and syncs share this handle; reads open one of their own.
      */
     const onHandle = (
       file: string,
       done: Done<void>,
-      run: (handle: number) => void,
+      run: (open: OpenFile) => void,
       flags = O_WRONLY | O_APPEND
     ): void => {
-      let handle = handles.get(file)
+      let open = handles.get(file)
       try {
-        handle ??= FileSystem.openSync(Path.join(folder, file), flags)
+        open ??= {
+          handle: FileSystem.openSync(Path.join(folder, file), flags),
+          calls: Segment.sequenceOf(file) === undefined ? DiskThread.pool : log
+        }
       } catch (error) {
         return done(error as Error)
       }
-      handles.set(file, handle)
-      run(handle)
+      handles.set(file, open)
+      run(open)
     }
 
     const release = (file: string) =>
       Effect.suspend(() => {
-        const handle = handles.get(file)
+        const open = handles.get(file)
         handles.delete(file)
-        return handle === undefined ? Effect.void : close(handle)
+        return open === undefined ? Effect.void : close(open.handle)
       })
 
     return { onHandle, release }
@@ -191,15 +213,26 @@ const makeFolder = (folder: string): Effect.Effect<void, DiskError> =>
     )
     while (topmost !== undefined && made.length >= topmost.length) {
       made = Path.dirname(made)
-      yield* Effect.acquireUseRelease(openDirectory(made), syncDirectory(made), close)
+      yield* Effect.scoped(Effect.flatten(openDirectory(made, DiskThread.pool)))
     }
   })
 
-const syncDirectory = (folder: string) => (handle: number) =>
-  attempt<void>("syncDirectory", folder, (done) => FileSystem.fsync(handle, done))
-
-const openDirectory = (folder: string) =>
-  attempt<number>("open", folder, (done) => FileSystem.open(folder, "r", done))
+/**
+ * Opens a folder until the scope closes, and returns the effect that syncs it. Windows refuses to
+ * sync a folder, so there the names of files are as durable as the journal of NTFS makes them.
+ */
+const openDirectory = (
+  folder: string,
+  calls: DiskThread.Calls
+): Effect.Effect<Disk["Type"]["syncDirectory"], DiskError, Scope.Scope> =>
+  Effect.gen(function*() {
+    if (process.platform === "win32") return Effect.void
+    const handle = yield* Effect.acquireRelease(
+      attempt<number>("open", folder, (done) => FileSystem.open(folder, "r", done)),
+      close
+    )
+    return attempt<void>("syncDirectory", folder, (done) => calls.fsync(handle, done))
+  })
 
 const close = (handle: number): Effect.Effect<void> =>
   Effect.async((resume) => FileSystem.close(handle, () => resume(Effect.void)))
@@ -268,21 +301,13 @@ const readAll = (
 
 /**
  * Maximum size of a write on the main thread. The system only copies the bytes, which is faster
- * than a thread-pool round trip. An fdatasync can take long, so it always uses the thread pool.
+ * than a thread-pool round trip. An fdatasync can take long, so it always uses another thread.
  */
 const COPIED_LIMIT_BYTES = 256 * 1024
 
-const writeAll = (handle: number, bytes: Uint8Array, from: number, done: Done<void>): void => {
-  if (bytes.length - from <= COPIED_LIMIT_BYTES) return done(copyAll(handle, bytes, from))
-  FileSystem.write(handle, bytes, from, bytes.length - from, null, (error, written) => {
-    if (error || from + written === bytes.length) done(error)
-    else writeAll(handle, bytes, from + written, done)
-  })
-}
-
-const copyAll = (handle: number, bytes: Uint8Array, from: number): Error | null => {
+const copyAll = (handle: number, bytes: Uint8Array): Error | null => {
   try {
-    for (let at = from; at < bytes.length;) at += FileSystem.writeSync(handle, bytes, at)
+    for (let at = 0; at < bytes.length;) at += FileSystem.writeSync(handle, bytes, at)
     return null
   } catch (error) {
     return error as Error

@@ -1,10 +1,9 @@
 /** Translates error codes of the operating system into the errors of this program. */
+import { Predicate } from "effect"
 import { DiskError } from "../service/Disk.js"
 
 export const codeOf = (cause: unknown): string | undefined =>
-  cause instanceof Error && "code" in cause && typeof cause.code === "string"
-    ? cause.code
-    : undefined
+  Predicate.hasProperty(cause, "code") && typeof cause.code === "string" ? cause.code : undefined
 
 export const toDisk = (
   operation: DiskError["operation"],

@@ -2,6 +2,7 @@
  * Error messages for operators when a node cannot use its data folder. Each says what happened, why
  * it stops the node, and what to do.
  */
+import { Predicate } from "effect"
 import type { DiskError } from "../../service/Disk.js"
 import { StorageError } from "../../service/Storage.js"
 import * as JoinCommand from "../JoinCommand.js"
@@ -145,4 +146,6 @@ export const otherFormat = (location: string, file: string, formatVersion: numbe
       "another one."
   })
 
-const describe = (cause: unknown): string => cause instanceof Error ? cause.message : String(cause)
+/** The message of an error, also of one that Node.js has made outside a sandbox such as Jest's. */
+export const describe = (cause: unknown): string =>
+  String(Predicate.hasProperty(cause, "message") ? cause.message : cause)

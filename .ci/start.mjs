@@ -1,0 +1,18 @@
+/**
+ * `npm start`: builds, and runs `raftcache dev` with the same arguments. npm passes a signal only
+ * to the shell that it has started, and the shell of Windows has no `exec`. So the cluster stops by
+ * itself when that shell has ended.
+ */
+const CHECK_MILLIS = 200
+
+const shell = process.ppid
+await import("./build.mjs")
+if (process.exitCode === undefined) {
+  const check = setInterval(() => {
+    if (process.ppid === shell) return
+    clearInterval(check)
+    process.kill(process.pid, "SIGTERM")
+  }, CHECK_MILLIS).unref()
+  process.argv.splice(2, 0, "dev")
+  await import("../dist/main.js")
+}

@@ -1,0 +1,110 @@
+/**
+ * A thread that does nothing but wait for the disk on behalf of the log. The functions of `node:fs`
+ * wait in libuv's thread pool, which has four threads and one queue for the whole process. In an
+ * application, a burst of password hashes or compressions in that queue would delay every write of
+ * the cluster, until requests time out.
+ */
+import { Effect } from "effect"
+import type { Scope } from "effect"
+import * as FileSystem from "node:fs"
+import { Worker } from "node:worker_threads"
+
+type Done = (error: Error | null) => void
+
+/** The system calls that can take long. Any thread can use the handles of the process. */
+export interface Calls {
+  /** Appends all of `bytes`, which must not change before `done` is called. */
+  readonly append: (handle: number, bytes: Uint8Array, done: Done) => void
+  readonly fdatasync: (handle: number, done: Done) => void
+  readonly fsync: (handle: number, done: Done) => void
+}
+
+/** Makes the calls in libuv's thread pool. */
+export const pool: Calls = {
+  append: (handle, bytes, done) =>
+    FileSystem.write(handle, bytes, 0, bytes.length, null, (error, written) => {
+      if (error || written === bytes.length) done(error)
+      else pool.append(handle, bytes.subarray(written), done)
+    }),
+  fdatasync: (handle, done) => FileSystem.fdatasync(handle, done),
+  fsync: (handle, done) => FileSystem.fsync(handle, done)
+}
+
+/**
+ * The program of the thread, as text, because a bundler would leave a file behind. It answers each
+ * call in order, with `null` or a `Failure`: a copy of the error itself would lack its code.
+ */
+const PROGRAM = `
+const fs = require("node:fs")
+const { parentPort } = require("node:worker_threads")
+parentPort.on("message", ([name, ...parameters]) => {
+  try {
+    fs[name](...parameters)
+    parentPort.postMessage(null)
+  } catch ({ code, message }) {
+    parentPort.postMessage({ code, message })
+  }
+})`
+
+interface Failure {
+  readonly code: string | undefined
+  readonly message: string
+}
+
+/**
+ * Makes the calls in a thread of their own, until the scope closes. If no thread can be started, as
+ * under `node --permission`, it warns and uses the pool.
+ */
+export const make: Effect.Effect<Calls, never, Scope.Scope> = Effect.suspend(() =>
+  Effect.acquireRelease(start, (thread) => Effect.promise(() => thread.terminate())).pipe(
+    Effect.map(callsOf),
+    Effect.catchAll(({ message }) =>
+      Effect.as(
+        Effect.logWarning(
+          `cannot start a thread for the log (${message}). Its syncs wait in the thread pool of ` +
+            "Node.js, behind the application's work with crypto, zlib and files. If writes are " +
+            "slow, allow worker threads or raise UV_THREADPOOL_SIZE"
+        ),
+        pool
+      )
+    )
+  )
+)
+
+const start = Effect.async<Worker, Error>((resume) => {
+  const failed = (error: unknown): void => resume(Effect.fail(error as Error))
+  try {
+    // Pass on no flags and no `NODE_OPTIONS`, which would load the application's tools again.
+    const thread = new Worker(PROGRAM, { eval: true, execArgv: [], env: {}, name: "raftcache log" })
+    thread.once("error", failed).once("online", () => resume(Effect.succeed(thread)))
+  } catch (error) {
+    failed(error)
+  }
+})
+
+const callsOf = (thread: Worker): Calls => {
+  const waiting: Array<Done> = []
+  let ending: Error | undefined
+  const end = (error: Error): void => {
+    ending ??= error
+    for (const done of waiting.splice(0)) done(ending)
+  }
+  thread.on("error", end).on("exit", () => end(new Error("the thread of the log has ended")))
+  thread.on("message", (failure: Failure | null) => {
+    waiting.shift()?.(failure && Object.assign(new Error(failure.message), failure))
+  })
+  const call = (message: ReadonlyArray<unknown>, done: Done, moved?: Array<ArrayBuffer>): void => {
+    if (ending !== undefined) return done(ending)
+    waiting.push(done)
+    thread.postMessage(message, moved)
+  }
+  return {
+    append: (handle, bytes, done) => {
+      // A message would copy the whole buffer of which `bytes` is a part.
+      const copy = new Uint8Array(bytes)
+      call(["appendFileSync", handle, copy], done, [copy.buffer])
+    },
+    fdatasync: (handle, done) => call(["fdatasyncSync", handle], done),
+    fsync: (handle, done) => call(["fsyncSync", handle], done)
+  }
+}
