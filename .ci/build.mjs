@@ -114,7 +114,10 @@ const bundle = () => {
     ...minified,
     entryPoints: { "bundle/promise": "promise/index.js" },
     outExtension: { ".js": ".cjs" },
-    format: "cjs"
+    format: "cjs",
+    // It loads only modules of Node.js. An application that is bundled as an ES module has no
+    // `require` for them.
+    banner: { js: `"use strict";var require=process.getBuiltinModule;` }
   })
   rmSync(EMPTY)
 }

@@ -164,7 +164,7 @@ export class Applier {
     const applied = command === undefined
       ? nothing
       : this.#machine.apply(command, index, this.#featureLevel, isOwn)
-    if (!(applied instanceof Uint8Array)) return finish(applied, answered)
+    if (!ArrayBuffer.isView(applied)) return finish(applied, answered)
     answered(applied)
     return undefined
   }

@@ -29,7 +29,7 @@ const describe = ({ issues = [] }: Result): string =>
 /** Returns the value that the schema makes of `data`, or what is wrong with `data`. */
 const validate = <A>(schema: Standard<A>, data: unknown): { value: A } | string => {
   const result = schema["~standard"].validate(data) as Result | Promise<Result>
-  if (result instanceof Promise) {
+  if ("then" in result) {
     // Prevent an unhandled rejection: the result of this promise is not used.
     result.catch(() => {})
     return "the schema validates asynchronously, but only synchronous schemas are supported"

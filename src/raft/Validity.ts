@@ -42,7 +42,7 @@ const holdsItsKind = (entry: Partial<Entry>): boolean => {
   switch (entry.kind) {
     case "Noop":
     case "Command":
-      return entry.bytes instanceof Uint8Array
+      return ArrayBuffer.isView(entry.bytes)
     case "Configuration":
       return isConfiguration(entry.configuration) && entry.configuration.index === entry.index
     default:
@@ -81,7 +81,7 @@ const isSnapshot = (value: unknown): value is Snapshot => {
 /** Whether the chunk is not empty and lies within the snapshot. */
 const isChunk = ({ bytes, offset, snapshot, term }: SnapshotChunk): boolean =>
   isSnapshot(snapshot) && snapshot.id.term <= term && isCount(offset) &&
-  bytes instanceof Uint8Array && bytes.length > 0 && offset + bytes.length <= snapshot.sizeBytes
+  ArrayBuffer.isView(bytes) && bytes.length > 0 && offset + bytes.length <= snapshot.sizeBytes
 
 const isVote = ({ granted, isConditional }: PreVoteResponse | VoteResponse): boolean =>
   typeof granted === "boolean" &&

@@ -22,7 +22,7 @@ export interface DeferredRead {
 export type DeferredReply = Uint8Array | string | DeferredRead
 
 export const isRead = (deferred: DeferredReply): deferred is DeferredRead =>
-  typeof deferred !== "string" && !(deferred instanceof Uint8Array)
+  typeof deferred !== "string" && !ArrayBuffer.isView(deferred)
 
 /** Releases deferred replies that no client waits for. */
 export const endAll = (deferred: ReadonlyArray<DeferredReply>): void => {

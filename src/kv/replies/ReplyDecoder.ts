@@ -77,7 +77,7 @@ export class ReplyDecoder {
     const { value } = this.#deferred.next()
     // This does not happen, because a node that decodes a reply also has all its deferred replies.
     if (value === undefined) return reply.error(EncodedReply.UNREADABLE)
-    if (value instanceof Uint8Array) reply.bulk(value)
+    if (ArrayBuffer.isView(value)) reply.bulk(value)
     else if (typeof value === "string") reply.text(value)
     else {
       try {

@@ -53,7 +53,7 @@ export class EditedStrings {
   toEdit(key: Key.Key, held: unknown, leastBytes: number): Uint8Array {
     const earlier = longEnough(this.#long.get(key), leastBytes)
     if (earlier !== undefined) return earlier
-    const value = held instanceof Uint8Array ? held : NOTHING
+    const value = ArrayBuffer.isView(held) ? held as Uint8Array : NOTHING
     const copy = new Uint8Array(Math.max(leastBytes, value.length))
     copy.set(value)
     return copy

@@ -85,7 +85,7 @@ function* encodeAll(
       const begin = (kind: number, valueBytes: number) =>
         beginPart(pieces, kind, record, valueBytes)
       const parts = record.type.partsOf(record.value, begin, splits)
-      if (parts instanceof Uint8Array || parts instanceof LongPart) yield parts
+      if (ArrayBuffer.isView(parts) || parts instanceof LongPart) yield parts
       else yield* parts
     }
   } finally {

@@ -44,7 +44,7 @@ export const encode = (report: Report, texts: { title: string; command: string }
   }
   const json = JSON.stringify(
     data,
-    (_, value: unknown) => value instanceof Uint8Array ? legible(value) : value
+    (_, value: unknown) => ArrayBuffer.isView(value) ? legible(value as Uint8Array) : value
   )
   return json.replaceAll("<", "\\u003c")
 }
