@@ -8,10 +8,10 @@
  */
 import { Config, Effect, Either, Layer } from "effect"
 import type { Clock, ConfigError } from "effect"
-import * as AsyncContext from "../live/AsyncContext.js"
 import * as Endpoints from "../live/Endpoints.js"
 import * as HeapLimit from "../live/HeapLimit.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
+import * as Isolation from "../live/Isolation.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
 import * as MemoryRelease from "../live/MemoryRelease.js"
 import * as NodeOptions from "../live/NodeOptions.js"
@@ -175,7 +175,7 @@ export const layer = (
         MemoryRelease.layer,
         assemble(valid, NodePorts.layer(options.data, valid, world))
       )
-  )).pipe(AsyncContext.detachLayer)
+  )).pipe(Isolation.layer)
 
 /**
  * Like `layer`, with options from Effect's configuration, such as environment variables:
@@ -233,4 +233,4 @@ export const layerMemory: Layer.Layer<Services> = Layer.suspend(() =>
     () => Layer.empty,
     MemoryNode.clock
   ))
-).pipe(AsyncContext.detachLayer)
+).pipe(Isolation.exceptClock)

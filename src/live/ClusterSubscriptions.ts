@@ -13,6 +13,7 @@ import type { Reach } from "../kv/store/Events.js"
 import * as Note from "../wire/Note.js"
 import * as SubscriptionCounts from "../wire/SubscriptionCounts.js"
 import type { Kind, SubscriptionCount } from "../wire/SubscriptionCounts.js"
+import * as SystemTime from "./SystemTime.js"
 import type * as TcpConnection from "./tcp/TcpConnection.js"
 
 /**
@@ -156,7 +157,7 @@ export class ClusterSubscriptions {
     for (const counts of this.#unsent) counts.changed(kind, name)
     if (this.#isScheduled) return
     this.#isScheduled = true
-    setImmediate(() => {
+    SystemTime.afterIo(() => {
       this.#isScheduled = false
       for (const counts of this.#unsent) counts.send()
     })

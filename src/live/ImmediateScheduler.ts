@@ -8,9 +8,9 @@
  * never idle they get a share of the time, so that snapshots still complete.
  */
 import { Scheduler } from "effect"
-import { performance } from "node:perf_hooks"
 import * as Background from "../node/Background.js"
 import * as AsyncContext from "./AsyncContext.js"
+import * as SystemTime from "./SystemTime.js"
 
 /**
  * Maximum number of times that the queue is drained in a row before sockets and timers are served.
@@ -37,19 +37,22 @@ const FOREGROUND_SHARE = 1
  */
 const OWED_LIMIT_MILLIS = FOREGROUND_SHARE * TURN_LIMIT_MILLIS
 
-/** When fibers must next give way to sockets and timers, as a time of `performance.now`. */
+/** When fibers must next give way to sockets and timers, by `SystemTime.monotonicMillis`. */
 let turnEndsAt = 0
 
 /** A caller may schedule the node's work, but that work must not inherit the caller's context. */
-const nextTurn = (work: () => void): void => void AsyncContext.detached(() => setImmediate(work))
+const nextTurn = (work: () => void): void =>
+  void AsyncContext.detached(() => SystemTime.afterIo(work))
 
 const runner = new Scheduler.SchedulerRunner((depth, drain) => {
-  if (depth % DRAINS_LIMIT !== 0 && performance.now() < turnEndsAt) return drain(depth + 1)
+  if (depth % DRAINS_LIMIT !== 0 && SystemTime.monotonicMillis() < turnEndsAt) {
+    return drain(depth + 1)
+  }
   nextTurn(() => {
-    const beganAt = performance.now()
+    const beganAt = SystemTime.monotonicMillis()
     turnEndsAt = beganAt + TURN_LIMIT_MILLIS
     drain(depth + 1)
-    owedMillis = Math.max(-OWED_LIMIT_MILLIS, owedMillis - (performance.now() - beganAt))
+    owedMillis = Math.max(-OWED_LIMIT_MILLIS, owedMillis - (SystemTime.monotonicMillis() - beganAt))
   })
 })
 
@@ -77,9 +80,9 @@ const arm = (): void => {
 }
 
 const runNext = (): void => {
-  const beganAt = performance.now()
+  const beganAt = SystemTime.monotonicMillis()
   background.shift()?.()
-  const tookMillis = performance.now() - beganAt
+  const tookMillis = SystemTime.monotonicMillis() - beganAt
   owedMillis = Math.min(OWED_LIMIT_MILLIS, owedMillis + FOREGROUND_SHARE * tookMillis)
 }
 

@@ -9,9 +9,9 @@ import type { WriteError } from "../cache/CacheService.js"
 import * as MemoryNode from "../cache/MemoryNode.js"
 import * as NodePorts from "../cache/NodePorts.js"
 import * as RaftCache from "../cache/RaftCache.js"
-import * as AsyncContext from "../live/AsyncContext.js"
 import * as HeapLimit from "../live/HeapLimit.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
+import * as Isolation from "../live/Isolation.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
 import * as NodeOptions from "../live/NodeOptions.js"
 import * as TimerAlarm from "../live/TimerAlarm.js"
@@ -137,7 +137,7 @@ const assemble = <Name extends string, State, Command, Answer, E, R, E2, R2>(
       Effect.flatMap(Node, (node) => MachineService.make(machine.name, node, replica, reads))
     )
     return Layer.provide(service, Layer.provide(node(port), ports))
-  }).pipe(AsyncContext.detachLayer)
+  })
 
 /**
  * Runs a node that replicates the state machine. The nodes of a state machine form a cluster of
@@ -175,7 +175,7 @@ export const layer = <Name extends string, State, Command, Answer>(
     }
     const ports = NodePorts.layer(options.data, { ...valid, machine: machine.name })
     return assemble(machine, valid, node, ports)
-  }))
+  })).pipe(Isolation.layer)
 
 /**
  * A single replica without network and disk, for tests. It works under `TestClock`, like
@@ -190,5 +190,7 @@ export const layerMemory = <Name extends string, State, Command, Answer>(
 ): Layer.Layer<Replicated<Name>> => {
   const node = (port: Layer.Layer<Port.StateMachine>) =>
     Layer.provide(Layer.scoped(Node, MemoryNode.run(NodeOptions.defaults)), port)
-  return Layer.orDie(assemble(machine, NodeOptions.defaults, node, MemoryNode.ports))
+  return Layer.orDie(assemble(machine, NodeOptions.defaults, node, MemoryNode.ports)).pipe(
+    Isolation.exceptClock
+  )
 }

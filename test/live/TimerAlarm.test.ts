@@ -1,5 +1,5 @@
-import { afterEach, assert, beforeEach, describe, it, vi } from "@effect/vitest"
-import { Effect, TestClock } from "effect"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
 import * as TimerAlarm from "../../src/live/TimerAlarm.js"
 
 const make = Effect.gen(function*() {
@@ -7,42 +7,37 @@ const make = Effect.gen(function*() {
   return { rung, set: yield* TimerAlarm.alarm(() => void rung.count++) }
 })
 
-describe("the alarm of a node on the system's clock", () => {
-  beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }))
-  afterEach(() => void vi.useRealTimers())
+/** Timers run in the order of their times, so this ends after all that were set to less. */
+const later = Effect.sleep(20)
 
+describe("the alarm of a node", () => {
   it.scopedLive("rings once, at the time that was set last", () =>
-    Effect.map(make, ({ rung, set }) => {
-      set(10)
-      set(30)
-      vi.advanceTimersByTime(29)
+    Effect.gen(function*() {
+      const { rung, set } = yield* make
+      set(1)
+      set(60_000)
+      yield* later
       assert.strictEqual(rung.count, 0)
-      vi.advanceTimersByTime(1_000)
+      set(1)
+      set(2)
+      yield* later
       assert.strictEqual(rung.count, 1)
     }))
 
   it.scopedLive("does not ring at once if the time is too far away for a timer", () =>
-    Effect.map(make, ({ rung, set }) => {
+    Effect.gen(function*() {
+      const { rung, set } = yield* make
       set(2 ** 40)
-      vi.advanceTimersByTime(1_000)
+      yield* later
       assert.strictEqual(rung.count, 0)
     }))
 
-  it.live("leaves no timer when its scope is closed, even if it is set again", () =>
+  it.live("does not ring when its scope is closed, even if it is set again", () =>
     Effect.gen(function*() {
-      const { set } = yield* Effect.scoped(Effect.tap(make, (alarm) => alarm.set(10)))
-      assert.strictEqual(vi.getTimerCount(), 0)
-      set(10)
-      assert.strictEqual(vi.getTimerCount(), 0)
-    }))
-})
-
-describe("the alarm of a node on another clock", () => {
-  it.scoped("rings by that clock", () =>
-    Effect.gen(function*() {
-      const { rung, set } = yield* make
-      set(60_000)
-      yield* TestClock.adjust(60_000)
-      assert.strictEqual(rung.count, 1)
+      const { rung, set } = yield* Effect.scoped(Effect.tap(make, (alarm) => alarm.set(1)))
+      yield* later
+      set(1)
+      yield* later
+      assert.strictEqual(rung.count, 0)
     }))
 })

@@ -5,6 +5,7 @@
 import * as Integer from "../../kv/bytes/Integer.js"
 import * as Latin1 from "../../kv/bytes/Latin1.js"
 import * as Steps from "../../kv/replies/Steps.js"
+import * as SystemTime from "../../live/SystemTime.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as Subscriptions from "../state/Subscriptions.js"
 import { INVALID_NAME } from "./RedisAuthentication.js"
@@ -53,7 +54,8 @@ const getName: Run = (_words, out, client) => {
   else out.text(client.name)
 }
 
-const secondsSince = (millis: number): number => Math.floor((Date.now() - millis) / 1000)
+const secondsSince = (millis: number): number =>
+  Math.floor((SystemTime.nowMillis() - millis) / 1000)
 
 const flagsOf = (client: Client): string => {
   const { caching } = client

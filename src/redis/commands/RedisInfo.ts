@@ -3,6 +3,7 @@
  * Redis names. The section "Raft" describes the cluster, under the field names of RedisRaft. Fields
  * of Redis that do not apply to this server are omitted.
  */
+import * as SystemTime from "../../live/SystemTime.js"
 import { VERSION } from "../../live/Version.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 import type { Client, Server } from "./RedisCommand.js"
@@ -13,7 +14,7 @@ export const REDIS_VERSION = "7.0.15"
 type Fields = Readonly<Record<string, string | number>>
 
 const serverFields = (server: Server): Fields => {
-  const uptimeSeconds = Math.floor((Date.now() - server.startedAtMillis) / 1000)
+  const uptimeSeconds = Math.floor((SystemTime.nowMillis() - server.startedAtMillis) / 1000)
   return {
     redis_version: REDIS_VERSION,
     redis_mode: "standalone",

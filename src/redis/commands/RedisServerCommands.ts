@@ -2,6 +2,7 @@
  * Commands that report the state of the server: INFO, ROLE, TIME and LASTSAVE. DEBUG is refused.
  */
 import * as Latin1 from "../../kv/bytes/Latin1.js"
+import * as SystemTime from "../../live/SystemTime.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 import { entriesOf } from "./RedisCommand.js"
 import type { RedisCommand, Run } from "./RedisCommand.js"
@@ -14,7 +15,7 @@ const NO_DEBUG = "ERR DEBUG command not allowed. If the enable-debug-command opt
   "the configuration file, and then restart the server."
 
 const time: Run = (_words, out) => {
-  const millis = Date.now()
+  const millis = SystemTime.nowMillis()
   out.array(2)
   out.text(String(Math.floor(millis / 1000)))
   out.text(String(millis % 1000 * 1000))

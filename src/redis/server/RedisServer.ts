@@ -4,15 +4,17 @@
  */
 import { Context, Data, Deferred, Effect, Exit, Layer, Option, Runtime } from "effect"
 import type { Scope } from "effect"
+import { randomInt } from "node:crypto"
 import * as Net from "node:net"
 import type { Listener } from "../../kv/store/Events.js"
 import * as HashOrderedMap from "../../kv/store/HashOrderedMap.js"
 import type { Store } from "../../kv/store/Store.js"
-import * as AsyncContext from "../../live/AsyncContext.js"
 import * as DirectSockets from "../../live/DirectSockets.js"
 import { Endpoints } from "../../live/Endpoints.js"
 import type { Endpoint } from "../../live/Endpoints.js"
+import * as Isolation from "../../live/Isolation.js"
 import { codeOf } from "../../live/SystemError.js"
+import * as SystemTime from "../../live/SystemTime.js"
 import * as Warnings from "../../live/Warnings.js"
 import { Cache } from "../../node/Cache.js"
 import { Node } from "../../node/Node.js"
@@ -161,7 +163,7 @@ type Needs = Node | Cache | Endpoints
 export const layer = (
   options: Options
 ): Layer.Layer<RedisServer, RedisServerError, Needs> =>
-  AsyncContext.detachLayer(Layer.scoped(RedisServer, make(options)))
+  Isolation.layer(Layer.scoped(RedisServer, make(options)))
 
 const make = (
   options: Options
@@ -185,7 +187,7 @@ const make = (
     const { notifications, subscriptions } = yield* listenTo(store, endpoints, totals, options)
     const server: Server = {
       store,
-      draw: () => Math.floor(Math.random() * HashOrderedMap.PLACES),
+      draw: () => randomInt(HashOrderedMap.PLACES),
       status: node.status,
       features: node.features,
       transfer: node.transfer,
@@ -200,11 +202,11 @@ const make = (
       watches: new Watches(store),
       subscriptions,
       notifications,
-      startedAtMillis: Date.now(),
+      startedAtMillis: SystemTime.nowMillis(),
       connections,
       connectionsLimit,
       totals,
-      rates: new Totals.Rates(totals, performance.now()),
+      rates: new Totals.Rates(totals, SystemTime.monotonicMillis()),
       slowLog: new SlowLog(),
       advise: adviseOnce((message) => void fork(Effect.logInfo(message)))
     }
@@ -272,7 +274,7 @@ const observerOf = (server: Server, fork: (effect: Effect.Effect<void>) => void)
   let isObserving = false
   const look: Effect.Effect<void> = Effect.suspend(() => {
     checkMaster()
-    server.rates.sample(performance.now())
+    server.rates.sample(SystemTime.monotonicMillis())
     isObserving = server.connections.size > 0
     return isObserving ? Effect.delay(look, SwitchMaster.CHECK_MILLIS) : Effect.void
   })

@@ -4,6 +4,7 @@
  */
 import type { Socket } from "node:net"
 import { descriptorOf } from "../../live/DirectSockets.js"
+import * as SystemTime from "../../live/SystemTime.js"
 import type { ReadMode } from "../../node/Node.js"
 import type { Protocol, Writer } from "../../wire/RespReply.js"
 import type { ClientCaching } from "./ClientCaching.js"
@@ -93,9 +94,9 @@ export const make = (
   descriptor: () => descriptorOf(socket),
   address: () => `${socket.remoteAddress}:${socket.remotePort}`,
   localAddress: () => `${socket.localAddress}:${socket.localPort}`,
-  connectedAtMillis: Date.now(),
+  connectedAtMillis: SystemTime.nowMillis(),
   isClosed: () => socket.destroyed,
-  lastReceivedAtMillis: Date.now(),
+  lastReceivedAtMillis: SystemTime.nowMillis(),
   command: "",
   replies: "on",
   subscribed: Subscriptions.nothing(),

@@ -7,6 +7,7 @@
  */
 import * as Latin1 from "../../kv/bytes/Latin1.js"
 import * as Command from "../../kv/Command.js"
+import * as SystemTime from "../../live/SystemTime.js"
 import type { Client, Words } from "../commands/RedisCommand.js"
 import type { Request } from "../server/RedisRequest.js"
 import * as Settings from "./Settings.js"
@@ -77,7 +78,7 @@ export class SlowLog {
     if (words === undefined) return
     this.#entries.push({
       id: ++this.#lastId,
-      atSeconds: Math.floor(Date.now() / 1000),
+      atSeconds: Math.floor(SystemTime.nowMillis() / 1000),
       micros: Math.round(millis * MILLI_MICROS),
       words,
       address: client.address(),
@@ -114,7 +115,7 @@ const wordsOf = ({ command, encoded, words }: Request): Kept["words"] | undefine
 }
 
 const shown = ({ words }: Kept): Words => {
-  if (!(words instanceof Uint8Array)) return words
+  if (!ArrayBuffer.isView(words)) return words
   const decoded = Command.decode(words)
   return decoded?._tag === "Call" ? shorten(decoded.words) : []
 }

@@ -16,6 +16,7 @@
 import type { Key } from "../../kv/Key.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
+import * as SystemTime from "../../live/SystemTime.js"
 import type { TransactionReads } from "../server/TransactionReads.js"
 import { Broadcasts } from "./Broadcasts.js"
 import { ClientCaching, single } from "./ClientCaching.js"
@@ -214,7 +215,7 @@ export class Tracking implements Observer {
     }
     if (this.#isEvicting) return
     this.#isEvicting = true
-    setImmediate(() => {
+    SystemTime.afterIo(() => {
       this.#isEvicting = false
       this.#evict()
     })

@@ -10,6 +10,7 @@
  */
 import { Effect } from "effect"
 import * as Crypto from "node:crypto"
+import * as SystemTime from "../../live/SystemTime.js"
 import * as PasswordHash from "./PasswordHash.js"
 
 export const DEFAULT_USER = "default"
@@ -26,7 +27,7 @@ export interface Users {
 export const noAuthentication: Users = {
   initial: DEFAULT_USER,
   names: [DEFAULT_USER],
-  verify: (name, _password, done) => queueMicrotask(() => done(name === DEFAULT_USER))
+  verify: (name, _password, done) => SystemTime.soon(() => done(name === DEFAULT_USER))
 }
 
 export type Hashes = ReadonlyMap<string, PasswordHash.PasswordHash>
@@ -57,7 +58,7 @@ const withPasswords = (hashes: Hashes, dummyHash: PasswordHash.PasswordHash): Us
 
   const verify: Users["verify"] = (name, password, done) => {
     const digest = Crypto.createHmac("sha256", key).update(password).digest()
-    if (isKnown(name, digest)) return queueMicrotask(() => done(true))
+    if (isKnown(name, digest)) return SystemTime.soon(() => done(true))
     const finish = (isCorrect: boolean): void => {
       if (isCorrect) known.set(name, digest)
       done(isCorrect)
@@ -67,7 +68,7 @@ const withPasswords = (hashes: Hashes, dummyHash: PasswordHash.PasswordHash): Us
     // Check again, because another client may have sent the same password while this one waited.
     const begin = () =>
       isKnown(name, digest)
-        ? queueMicrotask(() => finish(true))
+        ? SystemTime.soon(() => finish(true))
         : PasswordHash.verify(password, hashes.get(name) ?? dummyHash, finish)
     if (waiting.push(begin) === 1) next()
   }

@@ -1,0 +1,70 @@
+/**
+ * Keeps a node from inheriting what the application that builds its layer has set up for itself.
+ * With a seeded `Random`, for example, all nodes would draw the same session id, and would take
+ * each other's writes for repetitions of their own.
+ *
+ * The simulator does not use this module: it replaces the same services on purpose.
+ */
+import {
+  Clock,
+  Context,
+  DefaultServices,
+  FiberRef,
+  FiberRefs,
+  HashSet,
+  Layer,
+  Logger,
+  Random,
+  Scheduler
+} from "effect"
+import { randomUUID } from "node:crypto"
+import * as AsyncContext from "./AsyncContext.js"
+import * as SystemTime from "./SystemTime.js"
+
+const { currentServices } = DefaultServices
+
+const defaultClock = Context.get(
+  FiberRefs.getOrDefault(FiberRefs.empty(), currentServices),
+  Clock.Clock
+)
+
+/** A logger that throws would end the fiber that logs, such as the one that connects to a peer. */
+const guarded = (logger: Logger.Logger<unknown, unknown>): Logger.Logger<unknown, unknown> =>
+  Logger.make((entry) => {
+    try {
+      logger.log(entry)
+    } catch {
+      // There is nowhere to report this.
+    }
+  })
+
+/** Like `layer`, for a node of tests, which uses the application's `Clock` where it needs to. */
+export const exceptClock = <A, E, R>(self: Layer.Layer<A, E, R>): Layer.Layer<A, E, R> =>
+  self.pipe(
+    Layer.locallyWith(
+      currentServices,
+      (services) => Context.add(services, Random.Random, Random.make(randomUUID()))
+    ),
+    Layer.locallyWith(FiberRef.currentLoggers, HashSet.map(guarded)),
+    AsyncContext.detachLayer,
+    Layer.locally(FiberRef.currentScheduler, Scheduler.defaultScheduler)
+  )
+
+/**
+ * The clock of a node. Its date is the system's, unless the application has given Effect another
+ * clock, such as `TestClock`: then keys expire by that. Timeouts always use the system's time.
+ */
+const clockFor = (given: Clock.Clock): Clock.Clock =>
+  SystemTime.clockOf(
+    given === defaultClock
+      ? SystemTime.nowMillis
+      : () => given.unsafeCurrentTimeMillis()
+  )
+
+/** Builds and runs the layer with a clock, random numbers, a scheduler and a context of its own. */
+export const layer = <A, E, R>(self: Layer.Layer<A, E, R>): Layer.Layer<A, E, R> =>
+  Layer.locallyWith(
+    exceptClock(self),
+    currentServices,
+    (services) => Context.add(services, Clock.Clock, clockFor(Context.get(services, Clock.Clock)))
+  )
