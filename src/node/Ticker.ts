@@ -28,6 +28,9 @@ export interface Ticker {
    * the other members. So if the node wakes up more than `graceTicks` late, the returned `ticks` is
    * at most `ticksUntilDue - graceTicks`, but at least 1. This leaves time for messages to arrive
    * before the timeout.
+   *
+   * The ticks never add up to more time than has passed: a voter's promise, on which the leader's
+   * lease rests, is counted in them (raft/reads/LeaderLease.ts).
    */
   readonly elapsed: (ticksUntilDue: number, graceTicks: number) => Elapsed
   /** Wakes the node after `ticks` ticks, unless an earlier wake-up is already set. */
@@ -87,7 +90,8 @@ export const make = (
         const now = monotonicMillis(clock)
         const slept = hasSlept(now)
         const ticks = Math.floor((now - countedTo) / TICK_MILLIS)
-        const late = now - armedFor > graceTicks * TICK_MILLIS
+        // Several turns may run before an overdue alarm rings. Only the first of them is late.
+        const late = now - Math.max(armedFor, countedTo) > graceTicks * TICK_MILLIS
         if (late) {
           countedTo = now
           const counted = Math.max(1, Math.min(ticks, ticksUntilDue - graceTicks))

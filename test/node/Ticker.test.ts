@@ -58,6 +58,25 @@ describe("a node's ticker", () => {
       assert.strictEqual(elapsed(), 1)
     }))
 
+  it.scoped("counts no time that has not passed, in the turns between a pause and the alarm", () =>
+    Effect.gen(function*() {
+      const ticker = yield* Ticker.make(() => {}, () => Effect.succeed(() => {}))
+      const turn = () => {
+        const elapsed = ticker.elapsed(DUE_TICKS, GRACE_TICKS)
+        ticker.arm(DUE_TICKS)
+        return elapsed
+      }
+      const afterPause = { ticks: DUE_TICKS - GRACE_TICKS, heldUp: true }
+      turn()
+      yield* TestClock.adjust(5_000)
+      assert.deepStrictEqual(turn(), afterPause)
+      assert.deepStrictEqual(turn(), { ticks: 0, heldUp: false })
+      yield* TestClock.adjust(10)
+      assert.deepStrictEqual(turn(), { ticks: 1, heldUp: false })
+      yield* TestClock.adjust(5_000)
+      assert.deepStrictEqual(turn(), afterPause)
+    }))
+
   it.scoped("counts the planned sleep in full", () =>
     Effect.gen(function*() {
       const { elapsed, pass, ticker } = yield* make
