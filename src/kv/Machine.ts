@@ -101,12 +101,6 @@ export const proposeTime = (store: Store, millis: number): Uint8Array | undefine
 export const dueMillis = ({ nextExpiryMillis }: Store): number => nextExpiryMillis
 
 /**
- * Minimum interval between two `Time` commands, unless a key or hash field expires. So when a
- * client command is applied, the log's clock may be this far behind the leader's clock.
- */
-export const TIME_GRAIN_MILLIS = 10
-
-/**
  * The commands that the leader proposes on its own (service/StateMachine.ts). They advance the time
  * by which keys expire, set the memory limit, evict keys, and end overdue leases.
  */
@@ -116,7 +110,8 @@ export const chores = (store: Store) => {
     {
       propose: (millis: number): Uint8Array | undefined => proposeTime(store, millis),
       dueMillis: (): number => dueMillis(store),
-      grainMillis: TIME_GRAIN_MILLIS
+      grainMillis: 1,
+      isClock: true
     },
     {
       propose: (): Uint8Array | undefined => Eviction.propose(store),

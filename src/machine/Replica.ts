@@ -8,12 +8,6 @@ import type { Definition } from "./Definition.js"
 import * as LogCommand from "./LogCommand.js"
 import type { Announcement } from "./LogCommand.js"
 
-/**
- * Maximum lag of the state machine's time behind the leader's clock when a command is proposed, in
- * milliseconds. The time advances through log entries, so a smaller value adds more entries.
- */
-const TIME_GRAIN_MILLIS = 10
-
 const FIRST_VERSION = 1
 
 export type Outcome<Answer> =
@@ -227,7 +221,8 @@ export class Replica<State, Command, Answer> {
       propose: (millis) =>
         millis > this.#now ? LogCommand.encode({ _tag: "Time", millis }) : undefined,
       dueMillis: () => Infinity,
-      grainMillis: TIME_GRAIN_MILLIS
+      grainMillis: 1,
+      isClock: true
     }]
   }
 }

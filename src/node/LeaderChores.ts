@@ -4,12 +4,11 @@
  * way). Each kind of such commands is a `Chore` (service/StateMachine.ts).
  *
  * A chore that is due is proposed even if there are no client commands. Any other chore is proposed
- * only together with client commands, and at most once per `grainMillis`, so that constant traffic
- * does not add a clock entry to every batch.
+ * only together with client commands, and at most once per `grainMillis`.
  *
- * In the log, these commands precede the client commands of the same batch. A client command
- * therefore sees about the time at which it arrived at the leader. The two times can differ by
- * `grainMillis`, or by the duration of a commit or of a write to the leader's disk.
+ * In the log, these commands precede the client commands of the same batch, also those that are
+ * sent again. A client command therefore sees the time at which the leader appended it, which is
+ * later than the time at which its client sent it.
  *
  * The leader's clock may be wrong, and the next leader's clock may be behind it. The state machine
  * therefore accepts only a time later than the one it has.
@@ -18,21 +17,22 @@ import type { State } from "../raft/State.js"
 import type { Chore } from "../service/StateMachine.js"
 import { TICK_MILLIS } from "./Ticker.js"
 
-/** A command to propose before client commands. Call `done` once when its outcome is known. */
+/** A command to propose before client commands. */
 export interface ChoreProposal {
   readonly command: Uint8Array
-  readonly done: () => void
+  /** Call this once: when the command is applied or refused, or when the leadership is lost. */
+  readonly done: (isRefused?: boolean) => void
 }
 
 interface ChoreState {
   readonly chore: Chore
   /**
-   * When this node last proposed a command of this chore, by the clock that the chore uses
-   * (`#timeOf`).
+   * When this node last appended a command of this chore in its current term, by the clock that the
+   * chore uses (`#timeOf`).
    */
   proposedAtMillis: number
-  /** Whether the outcome of a proposed command of this chore is not known yet. */
-  isPending: boolean
+  /** Number of proposed commands of this chore whose outcome is not known yet. */
+  pending: number
 }
 
 export class LeaderChores {
@@ -48,7 +48,7 @@ export class LeaderChores {
   #leadingMillis = 0
 
   constructor(chores: ReadonlyArray<Chore>, now: () => number) {
-    this.#all = chores.map((chore) => ({ chore, proposedAtMillis: -Infinity, isPending: false }))
+    this.#all = chores.map((chore) => ({ chore, proposedAtMillis: -Infinity, pending: 0 }))
     this.#now = now
   }
 
@@ -62,9 +62,8 @@ export class LeaderChores {
       this.#term = term
       this.#electedAt = now
       for (const state of this.#all) {
-        if (state.chore.elected === undefined) continue
         state.proposedAtMillis = -Infinity
-        state.chore.elected()
+        state.chore.elected?.()
       }
     }
     this.#leadingMillis = (now - this.#electedAt) * TICK_MILLIS
@@ -91,26 +90,31 @@ export class LeaderChores {
   }
 
   #propose(state: ChoreState, wallMillis: number, hasCommands: boolean): ChoreProposal | undefined {
-    const { chore, isPending, proposedAtMillis } = state
+    const { chore, pending, proposedAtMillis } = state
     const now = this.#timeOf(chore, wallMillis)
     const isDue = chore.dueMillis(now) <= now
     const isStale = hasCommands && now >= proposedAtMillis + chore.grainMillis
-    // Propose one command at a time: repeated ones would fill the log and leave no room for client
-    // commands.
-    if (isPending || (!isStale && !isDue)) return undefined
+    // A chore stays due until its command is applied. Repeating the command until then would fill
+    // the log.
+    const mustWait = pending > 0 && !(isStale && chore.isClock === true)
+    if (mustWait || (!isStale && !isDue)) return undefined
     const command = chore.propose(now)
     if (command === undefined) return undefined
     state.proposedAtMillis = now
-    state.isPending = true
-    return { command, done: () => void (state.isPending = false) }
+    state.pending++
+    const done = (isRefused = false): void => {
+      state.pending--
+      if (isRefused) state.proposedAtMillis = -Infinity
+    }
+    return { command, done }
   }
 
   /** Ticks until the next chore is due. Relevant only on the leader. */
   get ticksUntilDue(): number {
     const wallMillis = this.#now()
     let millis = Infinity
-    for (const { chore, isPending } of this.#all) {
-      if (isPending) continue
+    for (const { chore, pending } of this.#all) {
+      if (pending > 0) continue
       const now = this.#timeOf(chore, wallMillis)
       millis = Math.min(millis, chore.dueMillis(now) - now)
     }

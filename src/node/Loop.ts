@@ -23,7 +23,7 @@ import type { Outbox } from "./Outbox.js"
 import type { Peers } from "./Peers.js"
 import type { ForwardedProposals } from "./requests/ForwardedProposals.js"
 import type { Memberships } from "./requests/Memberships.js"
-import { OwnProposals } from "./requests/OwnProposals.js"
+import type { OwnProposals } from "./requests/OwnProposals.js"
 import type { Reads } from "./requests/Reads.js"
 import { SnapshotRequests } from "./requests/SnapshotRequests.js"
 import type { Transfers } from "./requests/Transfers.js"
@@ -39,6 +39,7 @@ export interface Parts {
   readonly writes: Writes
   readonly reads: Reads
   readonly forwarded: ForwardedProposals
+  readonly proposed: OwnProposals
   readonly transfers: Transfers
   readonly memberships: Memberships
   readonly peers: Peers
@@ -69,7 +70,6 @@ export class Loop {
   /** Peers whose messages cannot be decoded. Each is reported once. */
   readonly #undecodable = new Set<NodeId>()
   #nextRef: Ref
-  readonly #proposed = new OwnProposals()
   readonly #snapshotRequests = new SnapshotRequests()
   /**
    * The leader to which writes were last sent, and its term. When either changes, all writes that
@@ -302,9 +302,10 @@ export class Loop {
     if (this.#parts.memberships.decided(ref, outcome, this.#state, this.#core)) return
     if (this.#parts.transfers.decided(ref, outcome, this.#state.now, this.#core)) return
     if (outcome._tag === "Committed" || outcome._tag === "Unknown") {
-      return this.#proposed.settled(ref)
+      return this.#parts.proposed.settled(ref)
     }
-    const origin = this.#proposed.refused(ref)
+    const origin = this.#parts.proposed.refused(ref)
+    if (origin?.done !== undefined) return
     if (origin === undefined) {
       this.#parts.reads.refused(ref)
       this.#readsHeldUntil = this.#state.now + 1
@@ -364,36 +365,32 @@ export class Loop {
    * for the next one.
    */
   #propose(): void {
-    const { applier, chores, forwarded, outbox, requestTimeoutTicks, writes } = this.#parts
-    const { log, now, term, transfer, writes: underWay } = this.#state
+    const { applier, chores, forwarded, outbox, proposed, writes } = this.#parts
+    const { log, term, transfer, writes: underWay } = this.#state
     // Let commands wait for the next leader during a leadership transfer.
     if (underWay.length > 0 || transfer !== undefined) return
-    if (!this.#proposed.prepare(term, () => applier.lookAhead(log))) return
+    if (!proposed.prepare(term, () => applier.lookAhead(log))) return
     const incomplete: Array<NodeId> = []
-    const admit = (
-      items: Array<ProposeItem>,
-      from: NodeId | undefined,
-      bytes: Uint8Array
-    ): void => {
+    const commands: Array<ProposeItem> = []
+    const admit = (from: NodeId | undefined, bytes: Uint8Array): void => {
       const ref = this.#nextRef++
-      const verdict = this.#proposed.admit(ref, from, bytes)
-      if (verdict === "Apply") items.push({ ref, bytes, from })
+      const verdict = proposed.admit(ref, from, bytes)
+      if (verdict === "Apply") commands.push({ ref, bytes, from })
       else if (verdict === "Gap" && from !== undefined && !incomplete.includes(from)) {
         incomplete.push(from)
       }
     }
-    const arrived: Array<ProposeItem> = []
-    for (const { from, proposal } of forwarded.takeAll()) admit(arrived, from, proposal)
+    for (const bytes of writes.takeUnsent(BATCH_BYTES)) admit(undefined, bytes)
+    for (const { from, proposal } of forwarded.takeAll()) admit(from, proposal)
     for (const from of incomplete) outbox.add(from, { _tag: "ForwardRefused", reason: "Gap" })
-    // New commands may make the leader add an entry with its current time (LeaderChores.ts).
-    // Duplicates of commands in the log must not cause such an entry, so `arrived` omits them.
-    const proposals = chores.next(arrived.length > 0 || writes.hasUnsent)
-    for (const { command, done } of proposals.toReversed()) {
-      writes.addFirst(command, done, now + requestTimeoutTicks)
-    }
-    const items: Array<ProposeItem> = []
-    for (const bytes of writes.takeUnsent(BATCH_BYTES)) admit(items, undefined, bytes)
-    for (const item of arrived) items.push(item)
-    if (items.length > 0) this.#step({ _tag: "Propose", items })
+    // New commands make the leader add an entry with its current time (LeaderChores.ts). Duplicates
+    // of commands in the log must not cause such an entry, so `commands` omits them.
+    const own = chores.next(commands.length > 0).map((chore): ProposeItem => {
+      const ref = this.#nextRef++
+      return { ref, bytes: proposed.admitChore(ref, chore) }
+    })
+    const items = own.length === 0 ? commands : own.concat(commands)
+    // Append the chores only with the first command: alone, they could take its room at every try.
+    if (items.length > 0) this.#step({ _tag: "Propose", items, together: own.length + 1 })
   }
 }

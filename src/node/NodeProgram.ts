@@ -39,6 +39,7 @@ import { Outbox } from "./Outbox.js"
 import { Peers } from "./Peers.js"
 import { ForwardedProposals } from "./requests/ForwardedProposals.js"
 import { Memberships } from "./requests/Memberships.js"
+import { OwnProposals } from "./requests/OwnProposals.js"
 import { Reads } from "./requests/Reads.js"
 import { Transfers } from "./requests/Transfers.js"
 import { Writes } from "./requests/Writes.js"
@@ -298,6 +299,7 @@ const makeShell = (
       writes,
       reads: new Reads(),
       forwarded: new ForwardedProposals(),
+      proposed: new OwnProposals(client),
       transfers: new Transfers(),
       memberships: new Memberships(Math.ceil(requestTimeoutTicks / 4)),
       peers: new Peers(network, membersCommitted),

@@ -86,6 +86,8 @@ export interface ProposeItem {
 export interface Propose {
   readonly _tag: "Propose"
   readonly items: ReadonlyArray<ProposeItem>
+  /** The first `together` items are all appended, or all refused. Default 1. */
+  readonly together?: number
 }
 
 /**

@@ -95,7 +95,7 @@ const dispatch = (current: Step, event: Event): void => {
     case "Receive":
       return receive(current, event.from, event.message)
     case "Propose":
-      return Proposals.propose(current, event.items)
+      return Proposals.propose(current, event)
     case "Read":
       return ReadIndex.read(current, event.ref, event.mode)
     case "TransferLeadership":

@@ -35,7 +35,7 @@ export interface Chore {
    * Returns the command to propose; undefined if the state machine is up to date. `nowMillis` is
    * the leader's clock, in milliseconds since 1970. The command goes into the log ahead of the
    * waiting client commands. While the command is pending, the leader proposes no other command for
-   * the same chore.
+   * the same chore, unless the chore is a clock (`isClock`).
    */
   readonly propose: (nowMillis: number) => Uint8Array | undefined
   /**
@@ -48,6 +48,11 @@ export interface Chore {
    * together with client commands. With `Infinity`, the leader always waits for `dueMillis`.
    */
   readonly grainMillis: number
+  /**
+   * Whether the command tells the time to the client commands that follow it. It then precedes them
+   * even while an earlier one is pending, which may be as old as an outage is long.
+   */
+  readonly isClock?: boolean
   /**
    * Called when this node becomes the leader, before `propose` and `dueMillis`. Define it only if
    * the chore measures durations. For such a chore, `nowMillis` and `dueMillis` count from the

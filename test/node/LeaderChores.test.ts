@@ -142,6 +142,45 @@ describe("a leader chore", () => {
     assert.deepStrictEqual([asked, elections], [[50, 50], 2])
   })
 
+  describe("that is a clock", () => {
+    const makeClock = () => {
+      const clock = { millis: 1_000 }
+      const { self, state } = chore(1)
+      const chores = new LeaderChores([{ ...self, isClock: true }], () => clock.millis)
+      return { clock, chores, state }
+    }
+
+    it("precedes client commands even while an earlier command is pending", () => {
+      const { chores, clock, state } = makeClock()
+      for (const millis of [1_000, 1_000, 1_001, 4_500]) {
+        clock.millis = millis
+        chores.next(BEFORE_COMMANDS)
+      }
+      assert.deepStrictEqual(state.asked, [1_000, 1_001, 4_500])
+    })
+
+    it("is not repeated without client commands until every pending command is done", () => {
+      const { chores, clock, state } = makeClock()
+      state.dueMillis = 0
+      const [first] = chores.next(BEFORE_COMMANDS)
+      clock.millis++
+      const [second] = chores.next(BEFORE_COMMANDS)
+      first!.done()
+      assert.lengthOf(chores.next(WITHOUT_COMMANDS), 0)
+      second!.done()
+      assert.lengthOf(chores.next(WITHOUT_COMMANDS), 1)
+    })
+
+    it("is repeated in the same millisecond after a refusal, and in a new term", () => {
+      const { chores } = makeClock()
+      chores.turn({ role: "Leader", term: 1, now: 0 })
+      chores.next(BEFORE_COMMANDS)[0]!.done(true)
+      assert.lengthOf(chores.next(BEFORE_COMMANDS), 1)
+      chores.turn({ role: "Leader", term: 2, now: 0 })
+      assert.lengthOf(chores.next(BEFORE_COMMANDS), 1)
+    })
+  })
+
   it("does not exist for a state machine without chores", () => {
     const { commands, upkeep } = make()
     assert.deepStrictEqual([commands(BEFORE_COMMANDS), upkeep.ticksUntilDue], [[], Infinity])

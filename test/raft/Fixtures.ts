@@ -12,7 +12,7 @@ import * as Entries from "../../src/raft/Entry.js"
 import type { Entry } from "../../src/raft/Entry.js"
 import type { EntryId, Index, Term } from "../../src/raft/EntryId.js"
 import * as EntryIds from "../../src/raft/EntryId.js"
-import type { Event, NodeId, Ref } from "../../src/raft/Event.js"
+import type { Event, NodeId, Propose, Ref } from "../../src/raft/Event.js"
 import type { Append, Message } from "../../src/raft/Message.js"
 import * as Raft from "../../src/raft/Raft.js"
 import type { Config, Limits, State } from "../../src/raft/State.js"
@@ -45,7 +45,7 @@ export const persisted = (seq: number): Event => ({ _tag: "Persisted", seq })
 export const applied = (index: Index): Event => ({ _tag: "Applied", index })
 
 /** Proposes one command for each ref. The command is a single byte, the ref itself. */
-export const propose = (...refs: ReadonlyArray<Ref>): Event => ({
+export const propose = (...refs: ReadonlyArray<Ref>): Propose => ({
   _tag: "Propose",
   items: refs.map((ref) => ({ ref, bytes: Uint8Array.of(ref) }))
 })

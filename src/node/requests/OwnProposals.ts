@@ -7,18 +7,29 @@
  * session table (kv/Session.ts) as it will be when the whole log is applied, and appends only
  * commands that this table accepts. The table is exact, because during a term only the leader's own
  * appends change its log.
+ *
+ * The leader's chores (LeaderChores.ts) have a session of their own, which lasts for one term. In
+ * the session of the node's clients they could not precede a write that is sent again, because that
+ * write already has its sequence number.
  */
 import * as Session from "../../kv/Session.js"
 import type { Term } from "../../raft/EntryId.js"
 import type { NodeId, Ref } from "../../raft/Event.js"
 import * as Proposal from "../../wire/Proposal.js"
+import type { ChoreProposal } from "../LeaderChores.js"
 import { SequenceMap } from "./SequenceMap.js"
 
 export interface Origin {
   /** The node that forwarded the command. Undefined for this node's own commands. */
   readonly from: NodeId | undefined
   readonly position: Session.Position
+  /** Defined if the command is a chore, which is never sent again. */
+  readonly done?: ChoreProposal["done"]
 }
+
+/** The client id of a node's chores: the id of the node's own session, with every bit inverted. */
+const choreClientOf = (client: string): string =>
+  Array.from(client, (digit) => (0xf ^ Number.parseInt(digit, 16)).toString(16)).join("")
 
 export class OwnProposals {
   readonly #waiting = new SequenceMap<Origin>()
@@ -28,6 +39,12 @@ export class OwnProposals {
    * leader of `#term`.
    */
   #ahead = Session.make()
+  readonly #choreClient: string
+
+  /** `client` is the id of this node's own session. */
+  constructor(client: string) {
+    this.#choreClient = choreClientOf(client)
+  }
 
   /**
    * Prepares to propose commands as the leader of `term`. Once per term it calls `lookAhead`, which
@@ -56,9 +73,18 @@ export class OwnProposals {
     return verdict
   }
 
+  /** Numbers the command of a chore, and returns the bytes to propose as `ref`. */
+  admitChore(ref: Ref, { command, done }: ChoreProposal): Uint8Array {
+    const [client, epoch] = [this.#choreClient, this.#term]
+    const position = { client, epoch, sequence: Session.lastOf(this.#ahead, client, epoch) + 1 }
+    Session.admit(this.#ahead, position)
+    this.#waiting.add(ref, { from: undefined, position, done })
+    return Proposal.encode({ client, epoch, sequence: position.sequence, command })
+  }
+
   /** Forgets the command, because it was applied or this node has lost its leadership. */
   settled(ref: Ref): void {
-    this.#waiting.take(ref)
+    this.#waiting.take(ref)?.done?.()
   }
 
   /**
@@ -70,6 +96,7 @@ export class OwnProposals {
     const origin = this.#waiting.take(ref)
     if (origin === undefined) return undefined
     Session.withdraw(this.#ahead, origin.position)
+    origin.done?.(true)
     return origin
   }
 }

@@ -87,17 +87,6 @@ export class Writes {
   }
 
   /**
-   * Adds a command of the node itself (LeaderChores.ts) before all waiting writes. It is never
-   * refused. Its deadline is at most that of the next write, because `expire` stops at the first
-   * write whose deadline has not passed.
-   */
-  addFirst(command: Uint8Array, answer: Answer, latestAt: number): void {
-    this.#bytes += command.length
-    const deadlineAt = Math.min(latestAt, this.#waiting[0]?.deadlineAt ?? Infinity)
-    this.#waiting.unshift({ command, answer, before: undefined, deadlineAt })
-  }
-
-  /**
    * Returns the proposals to send now, in order. Their total size is about `limitBytes`. If any
    * write waits, at least one is returned.
    */

@@ -5,7 +5,7 @@
  */
 import * as Entries from "../Entry.js"
 import type { Entry } from "../Entry.js"
-import type { ProposeItem, Ref } from "../Event.js"
+import type { Propose, Ref } from "../Event.js"
 import type { Proposals } from "../State.js"
 import type { Step } from "../Step.js"
 import * as Steps from "../Step.js"
@@ -20,9 +20,9 @@ const FLOWING_TICKS = 1
 /**
  * Appends as many commands as the limit allows. If a command does not fit, it is refused together
  * with all later ones of the batch, so that none of these overtakes it. A leader without
- * uncommitted entries accepts at least one command, whatever its size.
+ * uncommitted entries accepts at least the first `together` commands, whatever their size.
  */
-export const propose = (step: Step, items: ReadonlyArray<ProposeItem>): void => {
+export const propose = (step: Step, { items, together = 1 }: Propose): void => {
   const { next } = step
   if (next.role !== "Leader" || next.transfer !== undefined) {
     const leader = next.transfer?.to ?? next.leader
@@ -32,19 +32,25 @@ export const propose = (step: Step, items: ReadonlyArray<ProposeItem>): void => 
   const first = next.log.last + 1
   const entries: Array<Entry> = []
   const refs: Array<Ref> = []
+  const isIdle = next.uncommittedBytes === 0
+  let total = next.uncommittedBytes
   for (const { bytes, ref } of items) {
     const entry = Entries.command(next.term, first + entries.length, bytes)
-    const total = next.uncommittedBytes + Entries.sizeBytes(entry)
-    const fits = total <= next.config.limits.uncommittedBytes || next.uncommittedBytes === 0
-    if (!fits) break
-    next.uncommittedBytes = total
+    const withEntry = total + Entries.sizeBytes(entry)
+    const isFirst = entries.length < together
+    if (withEntry > next.config.limits.uncommittedBytes && !(isIdle && isFirst)) {
+      if (isFirst) refs.length = 0
+      break
+    }
+    total = withEntry
     entries.push(entry)
     refs.push(ref)
   }
   for (const { ref } of items.slice(refs.length)) {
     Steps.reply(step, ref, { _tag: "Overloaded" })
   }
-  if (entries.length === 0) return
+  if (refs.length === 0) return
+  next.uncommittedBytes = total
   next.log = next.log.append(entries)
   next.proposals = [...next.proposals, { first, refs }]
   if (next.now - next.proposedAt > FLOWING_TICKS) next.urgent = next.log.last

@@ -38,8 +38,13 @@ export class RetryOracle {
     }
   }
 
-  #proposed({ now }: State, { items }: Propose, actions: ReadonlyArray<Action>): void {
-    const last = items.findLast(({ from }) => from === undefined)
+  #proposed(
+    { now }: State,
+    { items, together = 1 }: Propose,
+    actions: ReadonlyArray<Action>
+  ): void {
+    // Leave out the leader's chores, which precede the first write and are not retried.
+    const last = items.slice(together - 1).findLast(({ from }) => from === undefined)
     if (last === undefined) return
     const isRefused = actions.some((action) => action._tag === "Reply" && action.ref === last.ref)
     this.#refusedAt = isRefused ? now : undefined

@@ -12,6 +12,7 @@ import * as Snapshots from "../../../src/raft/snapshots/Snapshot.js"
 import * as Proposal from "../../../src/wire/Proposal.js"
 
 const client = "00000000000000a1"
+const LEADER = "00000000000000b2"
 const command = Uint8Array.of(1)
 
 const proposal = (sequence: number, epoch = 1): Uint8Array =>
@@ -19,7 +20,7 @@ const proposal = (sequence: number, epoch = 1): Uint8Array =>
 
 /** A leader of term 1 with an empty log, and a function that forwards proposals of n2 to it. */
 const make = () => {
-  const proposed = new OwnProposals()
+  const proposed = new OwnProposals(LEADER)
   proposed.prepare(1, Session.make)
   let ref = 0
   const admit = (...sequences: ReadonlyArray<number>) =>

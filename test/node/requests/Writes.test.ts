@@ -126,15 +126,6 @@ describe("the writes of a node", () => {
     assert.deepStrictEqual(take(), ["1:", "2:b"])
   })
 
-  it("time out at their own deadline, even behind a later one of the node itself", () => {
-    const { add, answers, take, writes } = make()
-    add("a", 100)
-    writes.addFirst(bytes("the time"), () => {}, 200)
-    assert.deepStrictEqual(take(), ["1:the time", "2:a"])
-    writes.expire(100)
-    assert.deepStrictEqual(answers, [["a", { _tag: "UnknownOutcome" }]])
-  })
-
   it("are refused beyond the limit of pending bytes, and accepted again below it", () => {
     const { answers, take, writes } = make()
     const large = new Uint8Array(Writes.PENDING_BYTES)

@@ -119,6 +119,21 @@ describe("commands beyond the limit of uncommitted bytes", () => {
     ])
   })
 
+  it("are accepted together, beyond the limit, if nothing else is uncommitted", () => {
+    const entries = [command(1, 2, 7), command(1, 3, 8)]
+    equal(actionsOf(limited(1), { ...propose(7, 8, 9), together: 2 }), [
+      persist(3, { append: entries }),
+      overloaded(9),
+      ...sendAll(append(1, id(1, 1), entries, 1))
+    ])
+  })
+
+  it("are refused together if only some of those that belong together fit", () => {
+    const [state, actions] = run(limited(66), propose(7), { ...propose(8, 9), together: 2 })
+    equal(actions, [overloaded(8), overloaded(9)])
+    equal(state.uncommittedBytes, 33)
+  })
+
   it("leave no uncommitted bytes after they are committed", () => {
     const [state, actions] = run(
       limited(66),
