@@ -1,89 +1,203 @@
 /**
  * Checks the arguments of the embedded API, and converts them to arguments of commands in the log.
- * A request with an invalid argument is refused before it is sent.
+ * A request with an invalid argument is refused before it is sent. The checks do not rely on the
+ * declared types, because programs in plain JavaScript have none.
  */
-import { Duration, Either, Option } from "effect"
+/// <reference lib="es2024.string" />
+import { Duration, Either, Option, Predicate } from "effect"
 import * as Command from "../kv/Command.js"
 import * as Key from "../kv/Key.js"
+import { readModes } from "../node/Node.js"
+import type { ReadMode } from "../node/Node.js"
 import { Invalid } from "./CacheError.js"
 import type { Revision, Value, WriteOptions } from "./CacheService.js"
+import * as CallOptions from "./CallOptions.js"
+import { kindOf, typeOf } from "./CallOptions.js"
+
+type Checked<A> = Either.Either<A, Invalid>
 
 const encoder = new TextEncoder()
 
-const invalid = (message: string): Either.Either<never, Invalid> =>
-  Either.left(new Invalid({ message }))
+export const invalid = (message: string): Checked<never> => Either.left(new Invalid({ message }))
 
-/** Describes an argument of a wrong type, which a program in plain JavaScript may pass. */
-const kindOf = (given: unknown): string => given === null ? "null" : typeof given
+/** For the functions of a transaction, which ends with the `Invalid` that they throw. */
+export const orThrow = <A>(argument: Checked<A>): A =>
+  Either.getOrThrowWith(argument, (error) => error)
 
-/**
- * Whether this is a `Uint8Array`, even one of another JavaScript realm. Some test runners run
- * programs in a realm of their own.
- */
-const isBytes = (given: unknown): boolean =>
-  ArrayBuffer.isView(given) && Reflect.get(given, Symbol.toStringTag) === "Uint8Array"
-
-export const key = (text: string): Either.Either<Key.Key, Invalid> => {
-  if (typeof text !== "string") return invalid(`the key is ${kindOf(text)}, not a string`)
-  const bytes = encoder.encode(text)
-  return bytes.length > Key.LIMIT_BYTES
-    ? invalid(`the key has ${bytes.length} bytes, but the limit is ${Key.LIMIT_BYTES}`)
-    : Either.right(Key.fromBytes(bytes))
+/** Shows a wrong number, duration or name of a mode in an error message. */
+export const show = (given: unknown): string => {
+  if (typeof given === "string") return JSON.stringify(given)
+  return typeof given === "number" ? String(given) : kindOf(given)
 }
 
-export const keys = (texts: Iterable<string>): Either.Either<Array<Key.Key>, Invalid> =>
-  Either.all(Array.from(texts, key))
+/** Encodes text. Refuses half of a surrogate pair, for which UTF-8 has only U+FFFD. */
+const utf8 = (what: string, text: string): Checked<Uint8Array> =>
+  text.isWellFormed() ? Either.right(encoder.encode(text)) : invalid(
+    `${what} has half of a surrogate pair, which UTF-8 cannot store. Cut text only between ` +
+      "characters, or call toWellFormed()"
+  )
 
-export const value = (given: Value): Either.Either<Uint8Array, Invalid> => {
-  if (typeof given !== "string" && !isBytes(given)) {
+export const text = (what: string, given: string): Checked<string> =>
+  typeof given === "string"
+    ? Either.right(given)
+    : invalid(`${what} is ${kindOf(given)}, not a string`)
+
+export const key = (given: string): Checked<Key.Key> =>
+  Either.flatMap(
+    Either.flatMap(text("the key", given), () => utf8("the key", given)),
+    (bytes) =>
+      bytes.length > Key.LIMIT_BYTES
+        ? invalid(`the key has ${bytes.length} bytes, but the limit is ${Key.LIMIT_BYTES}`)
+        : Either.right(Key.fromBytes(bytes))
+  )
+
+/**
+ * The text of a key of a collection, or of the name of a channel. Besides a string, it may be a
+ * number, or an object with a `toString` of its own, such as the id of a database.
+ */
+export const name = (what: string, given: unknown): Checked<string> => {
+  if (typeof given === "string") return Either.right(given)
+  if (Number.isFinite(given) || typeof given === "bigint") return Either.right(String(given))
+  const isId = Predicate.isRecord(given) && "toString" in given && !ArrayBuffer.isView(given) &&
+    typeOf(given) !== "Date" && !String(given).startsWith("[object ")
+  return isId ? Either.right(String(given)) : invalid(`${what} is ${show(given)}, not a string`)
+}
+
+/** Converts each item of a list. A string is iterable, but it is not taken for a list. */
+export const list = <A, B>(
+  what: string,
+  example: string,
+  given: Iterable<A>,
+  convert: (item: A) => Checked<B>
+): Checked<Array<B>> =>
+  typeof given === "object" && Predicate.isIterable(given)
+    ? Either.all(Array.from(given, (item) => convert(item)))
+    : invalid(`the ${what} are ${kindOf(given)}, not a list. Pass ${example}`)
+
+export const keys = <A>(given: Iterable<string>, convert: (key: string) => Checked<A>) =>
+  list("keys", `["a", "b"]`, given, convert)
+
+const ENTRIES = `[["a", "1"], ["b", "2", { ttl: "1 hour" }]]`
+
+export const entries = <V, A>(
+  given: Iterable<readonly [key: string, value: V, options?: WriteOptions]>,
+  convert: (key: string, value: V, options?: WriteOptions) => Checked<A>
+): Checked<Array<A>> =>
+  list("entries", ENTRIES, given, (entry) =>
+    Array.isArray(entry)
+      ? convert(entry[0], entry[1], entry[2])
+      : invalid(`an entry is ${kindOf(entry)}, not an array. Pass ${ENTRIES}`))
+
+/**
+ * Checks what was passed after the entries of `setMany`, where a TTL would be ignored. A number is
+ * the index that `Effect.forEach` passes.
+ */
+export const afterEntries = (given: unknown): Checked<unknown> =>
+  CallOptions.check(given as object, { ...CallOptions.setMany, ignoresIndex: true })
+
+/**
+ * Defers the check of a list to each run of an effect. An iterator can be read only once, so it is
+ * checked at once: otherwise a retry would find it empty, and succeed without doing anything.
+ */
+export const repeatable = <A>(given: Iterable<unknown>, check: () => A): () => A => {
+  if (!Predicate.hasProperty(given, "next")) return check
+  const checked = check()
+  return () => checked
+}
+
+/** Returns bytes that the caller does not have, so that it may reuse its own. */
+export const value = (given: Value): Checked<Uint8Array> => {
+  const isBytes = ArrayBuffer.isView(given) && typeOf(given) === "Uint8Array"
+  if (typeof given !== "string" && !isBytes) {
     return invalid(`the value is ${kindOf(given)}, not a string or bytes`)
   }
-  const bytes = typeof given === "string" ? encoder.encode(given) : given
   const limit = Command.VALUE_LIMIT_BYTES
-  return bytes.length > limit
-    ? invalid(`the value has ${bytes.length} bytes, but the limit is ${limit}`)
-    : Either.right(bytes)
+  const within = (bytes: Uint8Array) =>
+    bytes.length > limit
+      ? invalid(`the value has ${bytes.length} bytes, but the limit is ${limit}`)
+      : Either.right(bytes)
+  return typeof given === "string"
+    ? Either.flatMap(utf8("the value", given), within)
+    : Either.map(within(given), (bytes) => new Uint8Array(bytes))
 }
 
-export const revision = (given: Revision): Either.Either<Revision, Invalid> =>
+export const revision = (given: Revision): Checked<Revision> =>
   Number.isSafeInteger(given) && given >= 0
     ? Either.right(given)
-    : invalid(`${given} is not a revision`)
+    : invalid(`${show(given)} is not a revision`)
 
-/**
- * Converts a TTL to whole milliseconds, rounded up. Returns 0 if the key is to be deleted, and
- * `Infinity` if it does not expire.
- */
-export const ttlMillis = (
-  ttl: Duration.DurationInput | undefined
-): Either.Either<number, Invalid> => {
-  if (ttl === undefined) return Either.right(Infinity)
-  const duration = Number.isNaN(ttl) ? Option.none() : Duration.decodeUnknown(ttl)
-  if (Option.isNone(duration)) return invalid(`ttl: ${String(ttl)} is not a duration`)
+export const callback = <F>(what: string, given: F): Checked<F> =>
+  typeof given === "function"
+    ? Either.right(given)
+    : invalid(`${what} is ${kindOf(given)}, not a function`)
+
+export const reads = (given: ReadMode | undefined): Checked<ReadMode | undefined> => {
+  if (Predicate.isNullable(given)) return Either.right(undefined)
+  return readModes.includes(given)
+    ? Either.right(given)
+    : invalid(`reads: ${show(given)} is not a mode. Pass "linearizable", "lease" or "stale"`)
+}
+
+/** Converts a duration to whole milliseconds, rounded up. A negative one gives 0. */
+export const millis = (what: string, given: Duration.DurationInput): Checked<number> => {
+  const duration = Number.isNaN(given) ? Option.none() : Duration.decodeUnknown(given)
+  if (Option.isNone(duration)) {
+    return invalid(
+      `${what}: ${show(given)} is not a duration. Pass a number of milliseconds, a text such as ` +
+        `"60 seconds", or Infinity`
+    )
+  }
   const millis = Math.ceil(Duration.toMillis(duration.value))
   return Either.right(millis === Infinity ? millis : Math.min(millis, Number.MAX_SAFE_INTEGER))
 }
 
-/** Makes the request that sets a key to a value, or deletes it if it would expire at once. */
-export const set = (
-  name: string,
-  given: Value,
-  { keepTtl, ttl }: WriteOptions = {}
-): Either.Either<Command.Words, Invalid> =>
+/** Converts an optional TTL: 0 if the key is to be deleted, `Infinity` if it does not expire. */
+export const ttlMillis = (ttl: Duration.DurationInput | undefined): Checked<number> =>
+  ttl === undefined ? Either.right(Infinity) : millis("ttl", ttl)
+
+/** A write of one key. */
+export interface Write {
+  readonly key: Key.Key
+  readonly value: Uint8Array
+  readonly ttlMillis: number
+  readonly keepTtl: boolean
+  /** The request that sets the key, or deletes it if it would expire at once. */
+  readonly words: Command.Words
+}
+
+const wordsOf = ({ keepTtl, key, ttlMillis, value }: Omit<Write, "words">): Command.Words => {
+  if (ttlMillis === 0) return Command.words("del", key)
+  if (keepTtl) return Command.words("set", key, value, "keepttl")
+  return ttlMillis === Infinity
+    ? Command.words("set", key, value)
+    : Command.words("set", key, value, "px", String(ttlMillis))
+}
+
+export const write = (name: string, given: Value, options?: WriteOptions): Checked<Write> =>
   Either.gen(function*() {
-    const [checked, bytes, millis] = [yield* key(name), yield* value(given), yield* ttlMillis(ttl)]
-    if (keepTtl === true && ttl !== undefined) {
+    const { keepTtl = false, ttl } = yield* CallOptions.check(options, CallOptions.write)
+    if (typeof keepTtl !== "boolean") {
+      return yield* invalid(`keepTtl: ${show(keepTtl)} is neither true nor false`)
+    }
+    if (keepTtl && ttl !== undefined) {
       return yield* invalid("the options ttl and keepTtl cannot be used together")
     }
-    if (millis === 0) return Command.words("del", checked)
-    const request = Command.words("set", checked, bytes)
-    if (keepTtl === true) return [...request, ...Command.words("keepttl")]
-    return millis === Infinity ? request : [...request, ...Command.words("px", String(millis))]
+    const parts = {
+      key: yield* key(name),
+      value: yield* value(given),
+      ttlMillis: yield* ttlMillis(ttl),
+      keepTtl
+    }
+    return Object.assign(parts, { words: wordsOf(parts) })
   })
 
+/** Makes the request that sets a key to a value, or deletes it if it would expire at once. */
+export const set = (name: string, given: Value, options?: WriteOptions): Checked<Command.Words> =>
+  Either.map(write(name, given, options), ({ words }) => words)
+
+export const channel = (given: string): Checked<Uint8Array> =>
+  Either.flatMap(name("the channel", given), (text) => utf8("the channel", text))
+
 /** Makes the request that publishes a message. */
-export const publish = (
-  channel: string,
-  message: Value
-): Either.Either<Command.Words, Invalid> =>
-  Either.map(value(message), (bytes) => Command.words("publish", encoder.encode(channel), bytes))
+export const publish = (name: string, message: Value): Checked<Command.Words> =>
+  Either.zipWith(channel(name), value(message), (to, bytes) => Command.words("publish", to, bytes))

@@ -1,16 +1,16 @@
-/**
- * Keys with a common prefix, whose values have a schema. Values are stored as JSON. From version 2
- * of a schema on, the version precedes the JSON, as in `2;{"name":"Ann"}`. No JSON text begins like
- * that, so a value without such a prefix has version 1.
- */
-import { Chunk, Effect, Either, Option, Schema, Stream } from "effect"
-import type { Duration, Scope } from "effect"
+/** Keys with a common prefix, whose values have a schema and are stored as JSON. */
+import { Chunk, Effect, Either, Option, Predicate, Stream } from "effect"
+import type { Duration, Schema, Scope } from "effect"
 import type { ReadMode } from "../node/Node.js"
-import { Invalid, Undecodable } from "./CacheError.js"
+import * as Arguments from "./Arguments.js"
+import type { Invalid, Undecodable } from "./CacheError.js"
 import { RaftCache } from "./CacheService.js"
 import type { ReadError, Revision, TtlOption, WriteError, WriteOptions } from "./CacheService.js"
+import * as CallOptions from "./CallOptions.js"
 import * as Changes from "./Changes.js"
 import type { Change, ChangesOptions } from "./Changes.js"
+import * as CollectionCodec from "./CollectionCodec.js"
+import type { Codec } from "./CollectionCodec.js"
 import * as GetOrSet from "./GetOrSet.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Keys from "./Keys.js"
@@ -132,64 +132,74 @@ export interface Collection<A> {
   }
 }
 
-const FIRST = 1
-
-/** Matches a stored value of version 2 or higher: `<version>;<JSON>`. */
-const VERSIONED = /^(\d+);([^]*)$/
-
-interface Codec<A> {
-  readonly encode: (value: A) => Either.Either<string, Invalid>
-  readonly decode: (key: string, text: string) => Either.Either<A, Undecodable>
-}
-
-const makeCodec = <A>(newest: SchemaOf<A>, options: CollectionOptions<A>): Codec<A> => {
-  const { older = {}, prefix, version = FIRST, write = version } = options
-  const schemaOf = (wanted: number) => wanted === version ? newest : older[wanted]
-  const written = schemaOf(write)
-  if (written === undefined) {
-    throw new Error(
-      `collection ${prefix}: \`write\` is ${write}, but there is no schema for that version`
-    )
-  }
-  const encode = Schema.encodeEither(Schema.parseJson(written))
-  const mark = write === FIRST ? "" : `${write};`
-  return {
-    encode: (value) =>
-      Either.mapBoth(encode(value), {
-        onLeft: ({ message }) => new Invalid({ message }),
-        onRight: (text) => mark + text
-      }),
-    decode: (key, text) => {
-      const [, stored = String(FIRST), json = text] = VERSIONED.exec(text) ?? []
-      const schema = schemaOf(Number(stored))
-      if (schema === undefined) {
-        const message = `${prefix}${key} was stored with version ${stored} of its schema, which ` +
-          "this process does not know"
-        return Either.left(new Undecodable({ key, message }))
-      }
-      return Either.mapLeft(
-        Schema.decodeEither(Schema.parseJson(schema))(json),
-        ({ message }) => new Undecodable({ key, message })
+/** Checks the arguments of a collection's functions, and converts them to those of the cache's. */
+const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A>) => {
+  const options = CallOptions.check(given, CallOptions.collection)
+  const { prefix = "", ttl } = Either.getOrElse(options, (): Partial<typeof given> => ({}))
+  const codec = CollectionCodec.make(schema, Either.getOrElse(options, () => ({})))
+  // Wrong options fail each request, and not the start of the application.
+  const checked = Either.flatMap(
+    options,
+    ({ prefix }) =>
+      typeof prefix === "string" ? Either.right(prefix) : Arguments.invalid(
+        `the prefix is ${CallOptions.kindOf(prefix)}. Pass ${CallOptions.collection.example}`
       )
-    }
-  }
+  )
+  /** The key in the cache. */
+  const nameOf = (key: string): Either.Either<string, Invalid> =>
+    Either.zipWith(checked, Arguments.name("the key", key), (prefix, key) => prefix + key)
+  const write = (key: string, value: A, given?: WriteOptions) =>
+    Either.gen(function*() {
+      const name = yield* nameOf(key)
+      const own = yield* CallOptions.check(given, CallOptions.write)
+      const options = own.ttl === undefined && own.keepTtl !== true ? { ...own, ttl } : own
+      return { name, options, ...yield* codec.encode(value) }
+    })
+  const read = (key: string) => (text: Option.Option<string>) =>
+    Option.match(text, {
+      onNone: () => Either.right(Option.none<A>()),
+      onSome: (text) => Either.map(codec.decode(key, text), Option.some)
+    })
+  return { ...codec, nameOf, prefix, read, ttl, write }
 }
 
-const ifPresent = <A, E>(
-  text: Option.Option<string>,
-  decode: (text: string) => Either.Either<A, E>
-): Either.Either<Option.Option<A>, E> =>
-  Option.match(text, {
-    onNone: () => Either.right(Option.none()),
-    onSome: (text) => Either.map(decode(text), Option.some)
-  })
+type Converter<A> = ReturnType<typeof makeConverter<A>>
+
+const inside = <A>({ nameOf, read, write }: Converter<A>): Collection<A>["in"] => (tx) => ({
+  get: (key) => read(key)(tx.get(Arguments.orThrow(nameOf(key)))),
+  set: (key, value, given) =>
+    Either.map(write(key, value, given), ({ name, options, text }) => tx.set(name, text, options)),
+  delete: (key) => tx.delete(Arguments.orThrow(nameOf(key)))
+})
+
+const modify =
+  <A>({ nameOf, read, write }: Converter<A>): Collection<A>["modify"] => (key, change) =>
+    Transactions.transaction((tx) =>
+      Either.gen(function*() {
+        yield* Arguments.callback("the change", change)
+        const before = yield* read(key)(tx.get(yield* nameOf(key)))
+        if (Option.isNone(before)) return before
+        const changed = change(before.value)
+        if (Predicate.isPromiseLike(changed)) {
+          // Prevent an unhandled rejection: the result of this promise is not used.
+          changed.then(undefined, () => {})
+          return yield* Arguments.invalid(ASYNCHRONOUS)
+        }
+        const { name, options, text, value } = yield* write(key, changed, { keepTtl: true })
+        tx.set(name, text, options)
+        return Option.some(value)
+      })
+    )
+
+const ASYNCHRONOUS = "the function of `modify` returned a promise, but it must be synchronous. " +
+  "Wait for other systems before or after the call"
 
 const entriesOf = <A>(
   prefix: string,
   begin: string,
   getMany: Collection<A>["getMany"]
 ): ReturnType<Collection<A>["entries"]> =>
-  Keys.withPrefix(prefix + begin).pipe(
+  Keys.withPrefix(begin).pipe(
     Stream.map((key) => key.slice(prefix.length)),
     Stream.mapChunksEffect((chunk) => {
       const keys = Chunk.toReadonlyArray(chunk)
@@ -230,70 +240,72 @@ export const collection = <A, I>(
   schema: Schema.Schema<A, I>,
   options: CollectionOptions<A>
 ): Collection<A> => {
-  const { prefix, ttl } = options
-  const { decode, encode } = makeCodec(schema, options)
-  const read = (key: string) => (text: Option.Option<string>) =>
-    ifPresent(text, (text) => decode(key, text))
-  const withTtl = <O extends WriteOptions>(given: O | undefined) =>
-    given?.ttl === undefined && given?.keepTtl !== true ? { ttl } : given
-  const inside: Collection<A>["in"] = (tx) => ({
-    get: (key) => read(key)(tx.get(prefix + key)),
-    set: (key, value, given) =>
-      Either.map(encode(value), (text) => tx.set(prefix + key, text, withTtl(given))),
-    delete: (key) => tx.delete(prefix + key)
-  })
+  const converter = makeConverter<A>(schema, options)
+  const { decode, encode, nameOf, prefix, read, ttl, write } = converter
   const get: Collection<A>["get"] = (key, reads) =>
-    Effect.flatMap(
-      Effect.flatMap(RaftCache, (cache) => cache.get(prefix + key, reads)),
-      read(key)
-    )
+    Effect.gen(function*() {
+      const cache = yield* RaftCache
+      return yield* read(key)(yield* cache.get(yield* nameOf(key), reads))
+    })
   const getMany: Collection<A>["getMany"] = (keys, reads) =>
-    Effect.flatMap(
-      Values.getMany(keys.map((key) => prefix + key), reads),
-      (texts) => Either.all(texts.map((text, at) => read(keys[at]!)(text)))
-    )
+    Effect.gen(function*() {
+      const names = yield* Arguments.keys(keys, nameOf)
+      const texts = yield* Values.getMany(names, reads)
+      return yield* Either.all(texts.map((text, at) => read(names[at]!.slice(prefix.length))(text)))
+    })
   return {
     get,
     getMany,
     set: (key, value, given) =>
       Effect.flatMap(
-        encode(value),
-        (text) =>
-          Effect.flatMap(RaftCache, (cache) => cache.set(prefix + key, text, withTtl(given)))
+        write(key, value, given),
+        ({ name, options, text }) =>
+          Effect.flatMap(RaftCache, (cache) => cache.set(name, text, options))
       ),
     setIfAbsent: (key, value, given) =>
       Effect.flatMap(
-        encode(value),
-        (text) => Values.setIfAbsent(prefix + key, text, withTtl(given))
+        write(key, value, given),
+        ({ name, options, text }) => Values.setIfAbsent(name, text, options)
       ),
-    setMany: (entries) =>
+    setMany: (entries, misplaced?: unknown) =>
       Effect.flatMap(
-        Either.all(Array.from(entries, ([key, value, given]) =>
-          Either.map(encode(value), (text) =>
-            [prefix + key, text, withTtl(given)] as const))),
-        Values.setMany
+        Either.flatMap(Arguments.afterEntries(misplaced), () => Arguments.entries(entries, write)),
+        (writes) => Values.setMany(writes.map(({ name, options, text }) => [name, text, options]))
       ),
-    delete: (key) => Effect.flatMap(RaftCache, (cache) => cache.delete(prefix + key)),
-    entries: (begin = "") => entriesOf(prefix, begin, getMany),
-    changes: (given) => Stream.mapEffect(Changes.changes(prefix, given), typed(prefix, decode)),
+    delete: (key) =>
+      Effect.flatMap(
+        nameOf(key),
+        (name) => Effect.flatMap(RaftCache, (cache) => cache.delete(name))
+      ),
+    entries: (begin = "") =>
+      Stream.unwrap(Effect.map(nameOf(begin), (name) => entriesOf(prefix, name, getMany))),
+    changes: (given) =>
+      Stream.unwrap(
+        Effect.map(nameOf(""), (name) =>
+          Stream.mapEffect(Changes.changes(name, given), typed(prefix, decode)))
+      ),
     getAndTouch: (key, given = ttl) =>
       given === undefined
         ? get(key)
-        : Effect.flatMap(Values.getAndTouch(prefix + key, given), read(key)),
-    modify: (key, change) =>
-      Transactions.transaction((tx) =>
-        Either.gen(function*() {
-          const own = inside(tx)
-          const value = Option.map(yield* own.get(key), change)
-          if (Option.isSome(value)) yield* own.set(key, value.value, { keepTtl: true })
-          return value
-        })
-      ),
+        : Effect.flatMap(
+          Effect.flatMap(nameOf(key), (name) => Values.getAndTouch(name, given)),
+          read(key)
+        ),
+    modify: modify(converter),
     getOrSet: (key, make, given) =>
-      GetOrSet.getOrSetWith(prefix + key, make, { ...given, ttl: given?.ttl ?? ttl ?? Infinity }, {
-        encode,
-        decode: (text) => Either.getRight(decode(key, text))
+      Effect.gen(function*() {
+        const name = yield* nameOf(key)
+        const own = yield* CallOptions.check(given, CallOptions.getOrSet)
+        return yield* GetOrSet.getOrSetWith(
+          name,
+          make,
+          { ...own, ttl: own.ttl ?? ttl ?? Infinity },
+          {
+            encode: (value) => Either.map(encode(value), ({ text }) => text),
+            decode: (text) => Either.getRight(decode(key, text))
+          }
+        )
       }),
-    in: inside
+    in: inside(converter)
   }
 }

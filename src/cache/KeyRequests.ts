@@ -2,49 +2,63 @@
  * Implements the single-key requests of the service `RaftCache`. Writes go through the Raft log.
  * Reads use the node's own store.
  */
-import { Effect, Option } from "effect"
-import * as Slab from "../kv/bytes/Slab.js"
+import { Effect, Either, Option } from "effect"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import type * as EncodedReply from "../kv/replies/EncodedReply.js"
 import type { Stored } from "../kv/store/Store.js"
 import { isString, typeOf } from "../kv/values/Types.js"
+import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
-import { Invalid } from "./CacheError.js"
-import type { Entry, Service, WriteError } from "./CacheService.js"
+import type { Invalid } from "./CacheError.js"
+import type { Entry, ReadError, Service, WriteError } from "./CacheService.js"
+import * as CallOptions from "./CallOptions.js"
 import * as Requests from "./Requests.js"
 
-const decoder = new TextDecoder()
+/** Without `ignoreBOM`, a decoder drops U+FEFF at the beginning of a text. */
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
 
 export const textOf = ({ value }: Pick<Entry, "value">): string => decoder.decode(value)
 
-/** Converts a result of `Store.read` to an `Entry`. Fails if the value is not a string. */
+/**
+ * Converts a result of `Store.read` to an `Entry`. Fails if the value is not a string. The bytes
+ * may be the replica's own: give an application `textOf` or `copyOf` the entry.
+ */
 export const entryOf = (
   name: string,
-  stored: Stored | undefined
-): Effect.Effect<Option.Option<Entry>, Invalid> => {
-  if (stored === undefined) return Effect.succeedNone
+  stored: Pick<Stored, "revision" | "value"> | undefined
+): Either.Either<Option.Option<Entry>, Invalid> => {
+  if (stored === undefined) return Either.right(Option.none())
   const { revision, value } = stored
   return isString(value)
-    ? Effect.succeedSome({ value: Slab.own(value), revision })
-    : new Invalid({ message: `${name} holds a ${typeOf(value).name}` })
+    ? Either.right(Option.some({ value, revision }))
+    : Arguments.invalid(`${name} holds a ${typeOf(value).name}`)
 }
 
-const getEntry = ({ read }: Requests.Requests): Service["getEntry"] => (name, reads) =>
-  Effect.gen(function*() {
-    const key = yield* Arguments.key(name)
-    return yield* entryOf(name, yield* read((store) => store.read(key), reads))
-  })
+export const copyOf = ({ revision, value }: Entry): Entry => ({
+  value: new Uint8Array(value),
+  revision
+})
+
+const getAs =
+  <A>({ read }: Requests.Requests, convert: (entry: Entry) => A) =>
+  (name: string, reads?: ReadMode): Effect.Effect<Option.Option<A>, ReadError> =>
+    Effect.gen(function*() {
+      const key = yield* Arguments.key(name)
+      const stored = yield* read((store) => store.read(key), yield* Arguments.reads(reads))
+      return Option.map(yield* entryOf(name, stored), convert)
+    })
 
 const remove = ({ write }: Requests.Requests): Service["delete"] => (name, options) =>
   Effect.gen(function*() {
     const key = yield* Arguments.key(name)
-    if (options?.ifRevision === undefined) {
+    const { ifRevision } = yield* CallOptions.check(options, CallOptions.remove)
+    if (ifRevision === undefined) {
       const { answer } = yield* write(Requests.call("del", key))
       return answer._tag === "Integer" && answer.value === 1
     }
-    const revision = yield* Arguments.revision(options.ifRevision)
+    const revision = yield* Arguments.revision(ifRevision)
     const { answer } = yield* write(
       Requests.ifRevision(key, revision, Command.words("del", key))
     )
@@ -55,16 +69,14 @@ const compareAndSet =
   ({ write }: Requests.Requests): Service["compareAndSet"] => (name, expected, value, options) =>
     Effect.gen(function*() {
       const revision = yield* Arguments.revision(expected)
-      const words = yield* Arguments.set(name, value, options)
-      const key = yield* Arguments.key(name)
-      const isDeleted = (yield* Arguments.ttlMillis(options?.ttl)) === 0
+      const { key, ttlMillis, words } = yield* Arguments.write(name, value, options)
       let current = 0
       const { answer, index } = yield* write(
         Requests.ifRevision(key, revision, words),
         (store) => void (current = store.revision(key))
       )
       return answer._tag === "List"
-        ? { succeeded: true, revision: isDeleted ? 0 : index }
+        ? { succeeded: true, revision: ttlMillis === 0 ? 0 : index }
         : { succeeded: false, revision: current }
     })
 
@@ -99,10 +111,13 @@ const countWithin = (
 const increment = (requests: Requests.Requests): Service["increment"] => (name, by = 1, options) =>
   Effect.gen(function*() {
     if (!Number.isSafeInteger(by)) {
-      return yield* new Invalid({ message: `${by} is not a whole number below 2^53` })
+      return yield* Arguments.invalid(
+        `${Arguments.show(by)} is not a whole number below 2^53. Call increment(key, 1, options)`
+      )
     }
     const key = yield* Arguments.key(name)
-    const ttlMillis = yield* Arguments.ttlMillis(options?.ttl)
+    const { ttl } = yield* CallOptions.check(options, CallOptions.write)
+    const ttlMillis = yield* Arguments.ttlMillis(ttl)
     const sum = ttlMillis === Infinity
       ? (yield* requests.write(Requests.call("incrby", key, String(by)))).answer
       : yield* countWithin(requests, key, String(by), ttlMillis)
@@ -116,8 +131,8 @@ type Requested = Pick<
 >
 
 export const make = (requests: Requests.Requests): Requested => ({
-  get: (name, reads) => Effect.map(getEntry(requests)(name, reads), Option.map(textOf)),
-  getEntry: getEntry(requests),
+  get: getAs(requests, textOf),
+  getEntry: getAs(requests, copyOf),
   set: (name, value, options) =>
     Effect.gen(function*() {
       const words = yield* Arguments.set(name, value, options)

@@ -5,12 +5,10 @@
  * again.
  */
 import { Clock, Duration, Effect, Either, Option } from "effect"
-import * as Slab from "../kv/bytes/Slab.js"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import type { Store } from "../kv/store/Store.js"
 import type { Stored } from "../kv/store/Store.js"
-import { isString, typeOf } from "../kv/values/Types.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
@@ -18,6 +16,7 @@ import * as CacheError from "./CacheError.js"
 import { Invalid, Unavailable } from "./CacheError.js"
 import type { LeaseLost } from "./CacheError.js"
 import type { Entry, RaftCache, Value, WriteError, WriteOptions } from "./CacheService.js"
+import * as CallOptions from "./CallOptions.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Lease from "./Lease.js"
 import * as Requests from "./Requests.js"
@@ -52,10 +51,6 @@ interface KeyState {
   readonly expiresAtMillis: number
 }
 
-/** Returns a valid argument. For an invalid one, throws `Invalid`, which `run` catches. */
-const checked = <A>(argument: Either.Either<A, Invalid>): A =>
-  Either.getOrThrowWith(argument, (error) => error)
-
 class Draft implements Transaction {
   readonly now: number
   readonly calls: Array<Command.Words> = []
@@ -78,45 +73,31 @@ class Draft implements Transaction {
     this.#store = undefined
   }
 
-  readonly get = (name: string) => Option.map(this.getEntry(name), KeyRequests.textOf)
+  readonly get = (name: string) => Option.map(this.#entry(name), KeyRequests.textOf)
 
-  readonly getEntry = (name: string) => {
-    const seen = this.#read(checked(Arguments.key(name)))
-    if (seen === undefined) return Option.none()
-    const { revision, value } = seen
-    if (!isString(value)) throw new Invalid({ message: `${name} holds a ${typeOf(value).name}` })
-    return Option.some({ value: Slab.own(value), revision })
-  }
+  readonly getEntry = (name: string) => Option.map(this.#entry(name), KeyRequests.copyOf)
 
   readonly ttl = (name: string) => {
-    const seen = this.#read(checked(Arguments.key(name)))
+    const seen = this.#read(Arguments.orThrow(Arguments.key(name)))
     return Option.map(
       Option.fromNullable(seen),
       ({ expiresAtMillis }) => Duration.millis(Math.max(0, expiresAtMillis - this.now))
     )
   }
 
-  readonly set = (name: string, value: Value, options: WriteOptions = {}) => {
-    const [words, ttlMillis] = checked(
-      Either.all([Arguments.set(name, value, options), Arguments.ttlMillis(options.ttl)])
+  readonly set = (name: string, given: Value, options?: WriteOptions) => {
+    const { keepTtl, key, ttlMillis, value, words } = Arguments.orThrow(
+      Arguments.write(name, given, options)
     )
-    const key = checked(Arguments.key(name))
-    const before = options.keepTtl === true ? this.#read(key) : undefined
+    const before = keepTtl ? this.#read(key) : undefined
     const expiresAtMillis = before?.expiresAtMillis ?? this.now + ttlMillis
     const revision = this.revisions.get(key) ?? this.#open().revision(key)
-    this.#written.set(
-      key,
-      ttlMillis === 0 ? undefined : {
-        value: words[2]!,
-        revision,
-        expiresAtMillis
-      }
-    )
+    this.#written.set(key, ttlMillis === 0 ? undefined : { value, revision, expiresAtMillis })
     this.calls.push(words)
   }
 
   readonly delete = (name: string) => {
-    const key = checked(Arguments.key(name))
+    const key = Arguments.orThrow(Arguments.key(name))
     this.#open()
     this.#written.set(key, undefined)
     this.calls.push(Command.words("del", key))
@@ -124,12 +105,18 @@ class Draft implements Transaction {
 
   readonly publish = (channel: string, message: Value) => {
     this.#open()
-    this.calls.push(checked(Arguments.publish(channel, message)))
+    this.calls.push(Arguments.orThrow(Arguments.publish(channel, message)))
   }
 
   #open(): Store {
     if (this.#store !== undefined) return this.#store
     throw new Error("a transaction was used after its function had returned")
+  }
+
+  #entry(name: string): Option.Option<Entry> {
+    return Arguments.orThrow(
+      KeyRequests.entryOf(name, this.#read(Arguments.orThrow(Arguments.key(name))))
+    )
   }
 
   #read(key: Key.Key): KeyState | undefined {
@@ -143,11 +130,15 @@ class Draft implements Transaction {
 
 type Body<A, E> = (tx: Transaction) => Either.Either<A, E>
 
+const NO_RESULT = "the function of a transaction did not return an Either. It must be " +
+  "synchronous, and return Either.right(result), or Either.left(error) to write nothing"
+
 /** Runs `body` on the store. Afterwards, `body` can no longer use the draft that it received. */
 const run = <A, E>(body: Body<A, E>, store: Store, now: number) => {
   const draft = new Draft(store, now)
   try {
-    return { draft, result: body(draft) }
+    const result = body(draft)
+    return { draft, result: Effect.isEffect(result) ? result : Arguments.invalid(NO_RESULT) }
   } catch (error) {
     if (error instanceof Invalid) return { draft, result: Either.left(error) }
     throw error
@@ -196,6 +187,12 @@ const attempt = <A, E>(
     return answer._tag === "List" ? Option.some(value) : Option.none()
   })
 
+const isGrant = (lease: Lease.Grant | null): boolean =>
+  typeof lease?.name === "string" && Number.isSafeInteger(lease.token) && lease.token >= 0
+
+const NO_GRANT = "the option lease is not a lease. Pass the object with `name` and `token` that " +
+  "`acquire` or `hold` provides"
+
 const CONFLICTS = "the transaction timed out, because other requests changed its keys during " +
   "every attempt. Divide the data among more keys, or try again later"
 
@@ -235,7 +232,9 @@ export function transaction<A, E>(
 ): Effect.Effect<A, E | WriteError | LeaseLost, RaftCache> {
   return Effect.gen(function*() {
     const requests = yield* Requests.ofService
-    const guard = options?.lease && Lease.guardOf(options.lease, requests)
+    const { lease } = yield* CallOptions.check(options, CallOptions.transaction)
+    if (lease !== undefined && !isGrant(lease)) return yield* Arguments.invalid(NO_GRANT)
+    const guard = lease && Lease.guardOf(lease, requests)
     const endsAtMillis = (yield* Clock.currentTimeMillis) + requests.timeoutMillis
     const first = yield* attempt(requests, body, guard)
     if (Option.isSome(first)) return first.value

@@ -2,9 +2,9 @@
  * More functions for the service `RaftCache`: to read or write several keys at once, to write a key
  * only if it does not exist, and to read or change times to live.
  */
-import { Duration, Effect, Option } from "effect"
+import { Duration, Effect, Either, Option } from "effect"
 import * as Command from "../kv/Command.js"
-import type * as Key from "../kv/Key.js"
+import * as Key from "../kv/Key.js"
 import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import type { Unavailable } from "./CacheError.js"
@@ -17,6 +17,7 @@ import type {
   WriteError,
   WriteOptions
 } from "./CacheService.js"
+import * as CallOptions from "./CallOptions.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Requests from "./Requests.js"
 
@@ -33,11 +34,14 @@ export const getMany = (
   reads?: ReadMode
 ): Effect.Effect<Array<Option.Option<string>>, ReadError, RaftCache> =>
   Effect.gen(function*() {
-    const checked = yield* Arguments.keys(keys)
+    const checked = yield* Arguments.keys(keys, Arguments.key)
+    const mode = yield* Arguments.reads(reads)
     const { read } = yield* Requests.ofService
-    const found = yield* read((store) => checked.map((key) => store.read(key)), reads)
-    return yield* Effect.forEach(found, (stored, at) =>
-      Effect.map(KeyRequests.entryOf(keys[at]!, stored), Option.map(KeyRequests.textOf)))
+    const found = yield* read((store) => checked.map((key) => store.read(key)), mode)
+    const entries = yield* Either.all(
+      found.map((stored, at) => KeyRequests.entryOf(keys[at]!, stored))
+    )
+    return entries.map(Option.map(KeyRequests.textOf))
   })
 
 /**
@@ -48,15 +52,17 @@ export const getMany = (
  * yield* RaftCache.setMany([["a", "1"], ["b", "2", { ttl: "1 hour" }]])
  * ```
  */
-export const setMany = (
+export const setMany: (
   entries: Iterable<readonly [key: string, value: Value, options?: WriteOptions]>
-): Effect.Effect<Revision, WriteError, RaftCache> =>
-  Effect.gen(function*() {
-    const calls: Array<Command.Words> = []
-    for (const entry of entries) calls.push(yield* Arguments.set(...entry))
+) => Effect.Effect<Revision, WriteError, RaftCache> = (entries, misplaced?: unknown) => {
+  const check = Arguments.repeatable(entries, () => Arguments.entries(entries, Arguments.set))
+  return Effect.gen(function*() {
+    yield* Arguments.afterEntries(misplaced)
+    const calls = yield* check()
     const { write } = yield* Requests.ofService
     return (yield* write(Requests.transaction(calls))).index
   })
+}
 
 /**
  * Deletes several keys at one moment. Returns how many of them existed.
@@ -65,14 +71,20 @@ export const setMany = (
  * const deleted = yield* RaftCache.deleteMany(["user:1", "user:2"])
  * ```
  */
-export const deleteMany = (keys: Iterable<string>): Effect.Effect<number, WriteError, RaftCache> =>
-  Effect.gen(function*() {
-    const checked = yield* Arguments.keys(keys)
+export const deleteMany = (
+  keys: Iterable<string>
+): Effect.Effect<number, WriteError, RaftCache> => {
+  const check = Arguments.repeatable(keys, () => Arguments.keys(keys, Arguments.key))
+  return Effect.gen(function*() {
+    const checked = yield* check()
     if (checked.length === 0) return 0
     const { write } = yield* Requests.ofService
-    const { answer } = yield* write(Requests.call("del", ...checked))
+    // The keys are not passed as arguments of a function, because the stack limits their number.
+    const words = Command.words("del").concat(checked.map(Key.toBytes))
+    const { answer } = yield* write(Command.encodeCall(words))
     return answer._tag === "Integer" ? Number(answer.value) : 0
   })
+}
 
 /**
  * Sets a key only if it does not exist. Returns whether it was set.
@@ -84,13 +96,13 @@ export const deleteMany = (keys: Iterable<string>): Effect.Effect<number, WriteE
 export const setIfAbsent = (
   key: string,
   value: Value,
-  options: TtlOption = {}
+  options?: TtlOption
 ): Effect.Effect<boolean, WriteError, RaftCache> =>
   Effect.gen(function*() {
-    const checked = yield* Arguments.key(key)
-    const words = yield* Arguments.set(key, value, { ttl: options.ttl })
+    const { ttl } = yield* CallOptions.check(options, CallOptions.write)
+    const checked = yield* Arguments.write(key, value, { ttl })
     const { write } = yield* Requests.ofService
-    const { answer } = yield* write(Requests.ifRevision(checked, 0, words))
+    const { answer } = yield* write(Requests.ifRevision(checked.key, 0, checked.words))
     return answer._tag === "List"
   })
 
@@ -108,7 +120,7 @@ export const expire = (
 ): Effect.Effect<boolean, WriteError, RaftCache> =>
   Effect.gen(function*() {
     const checked = yield* Arguments.key(key)
-    const millis = yield* Arguments.ttlMillis(ttl)
+    const millis = yield* Arguments.millis("ttl", ttl)
     const { write } = yield* Requests.ofService
     // Send EXISTS, too, because PERSIST does not say whether a key without a TTL exists.
     const change = millis === Infinity
@@ -136,6 +148,7 @@ export const ttl = (
 ): Effect.Effect<Option.Option<Duration.Duration>, ReadError, RaftCache> =>
   Effect.gen(function*() {
     const checked = yield* Arguments.key(key)
+    const mode = yield* Arguments.reads(reads)
     const { read } = yield* Requests.ofService
     const clock = yield* Effect.clock
     return yield* read((store) => {
@@ -145,7 +158,7 @@ export const ttl = (
       const nowMillis = Math.max(store.timeMillis, clock.unsafeCurrentTimeMillis())
       const { expiresAtMillis = Infinity } = record
       return Option.some(Duration.millis(Math.max(0, expiresAtMillis - nowMillis)))
-    }, reads)
+    }, mode)
   })
 
 const touch = (key: Key.Key, ttlMillis: number): Uint8Array => {
@@ -168,7 +181,7 @@ export const getAndTouch = (
 ): Effect.Effect<Option.Option<string>, WriteError, RaftCache> =>
   Effect.gen(function*() {
     const checked = yield* Arguments.key(key)
-    const millis = yield* Arguments.ttlMillis(ttl)
+    const millis = yield* Arguments.millis("ttl", ttl)
     const { write } = yield* Requests.ofService
     const { answer } = yield* write(touch(checked, millis))
     return answer._tag === "Bulk" ? Option.some(KeyRequests.textOf(answer)) : Option.none()

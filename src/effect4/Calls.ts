@@ -2,11 +2,18 @@
  * Runs calls of `raftcache/promise` as effects of Effect 4, with the options that
  * `withRequestOptions` has set for the caller.
  */
-import { Context, Duration, Effect, Option, Stream } from "effect-4"
-import type { Code, RaftCache as PromiseCache, ReadMode, ReadOptions } from "../promise/index.js"
+import { Context, Duration, Effect, Option, Predicate, Stream } from "effect-4"
+import type {
+  Code,
+  RaftCache as PromiseCache,
+  ReadMode,
+  ReadOptions,
+  WriteOption
+} from "../promise/index.js"
 import * as CacheError from "./CacheError.js"
 import { RaftCache } from "./CacheService.js"
 import * as CacheService from "./CacheService.js"
+import type { WriteOptions } from "./CacheService.js"
 
 /** The codes of the errors of a write. */
 export type Writing = "Unavailable" | "Invalid" | "UnknownOutcome"
@@ -31,7 +38,7 @@ const CurrentOptions = Context.Reference<RequestOptions>("raftcache/RequestOptio
 })
 
 /**
- * Sets options for all requests of an effect.
+ * Sets options for all requests of an effect. With unknown options, it dies with `Invalid`.
  *
  * ```ts
  * const limited = RaftCache.withRequestOptions({ timeout: "200 millis" })(program)
@@ -39,29 +46,91 @@ const CurrentOptions = Context.Reference<RequestOptions>("raftcache/RequestOptio
  */
 export const withRequestOptions =
   (options: RequestOptions) => <A, E, R>(self: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-    Effect.flatMap(CurrentOptions, (outer) =>
-      Effect.provideService(self, CurrentOptions, {
-        reads: options.reads ?? outer.reads,
-        timeout: options.timeout ?? outer.timeout
-      }))
+    Effect.flatMap(
+      CurrentOptions,
+      (outer) =>
+        isObject(options) && Object.keys(options).every((name) => REQUEST_OPTIONS.includes(name))
+          ? Effect.provideService(self, CurrentOptions, {
+            reads: options.reads ?? outer.reads,
+            timeout: options.timeout ?? outer.timeout
+          })
+          : Effect.die(new CacheError.Invalid({ message: NO_OPTIONS }))
+    )
+
+const REQUEST_OPTIONS = ["reads", "timeout", "signal"]
+
+const NO_OPTIONS = `these are not options of requests. Pass { reads: "stale", timeout: "1 second" }`
+
+const isObject = (given: unknown): given is object =>
+  Object.prototype.toString.call(given) === "[object Object]"
+
+const UNIT = /^(week|day|hour|minute|(milli|micro|nano)?second)s$/
 
 /**
- * Converts a duration to milliseconds. An invalid one becomes `NaN`, which `raftcache/promise`
- * refuses.
+ * Whether an object names a duration, like `{ minutes: 5 }`. Effect takes any other object for
+ * zero, also a `Date` and `{ minute: 5 }`, and a TTL of zero deletes the key.
  */
-export const toMillis = (input: Duration.Input): number =>
-  Number.isNaN(input)
-    ? NaN
-    : Option.match(Duration.fromInput(input), { onNone: () => NaN, onSome: Duration.toMillis })
+const hasUnits = (input: object): boolean => {
+  const parts = Object.entries(input).filter(([, amount]) => amount !== undefined)
+  return parts.length > 0 &&
+    parts.every(([unit, amount]) => UNIT.test(unit) && typeof amount === "number" && !isNaN(amount))
+}
+
+/**
+ * Converts a duration to milliseconds. This and the next functions leave a wrong argument as it is,
+ * so that `raftcache/promise` refuses it and says what is wrong.
+ */
+export const toMillis = (input: Duration.Input): number => {
+  const isParts = Predicate.isObject(input) && !Duration.isDuration(input)
+  if (typeof input === "number" || (isParts && !hasUnits(input))) return input as number
+  return Option.match(Duration.fromInput(input), {
+    onNone: () => input as unknown as number,
+    onSome: Duration.toMillis
+  })
+}
 
 export const millis = (input: Duration.Input | undefined): number | undefined =>
   input === undefined ? undefined : toMillis(input)
 
-/** Converts the option `ttl` of a write to milliseconds. */
+/** Adds the options of a call to `common`, after `convert` has converted their durations. */
+export const merge = <C extends object, O extends object, B extends object>(
+  common: C,
+  given: O | undefined,
+  convert: (given: Partial<O>) => B
+): C & Omit<O, keyof B> & B => {
+  const own: unknown = given === undefined || given === null || given as unknown === false
+    ? {}
+    : given
+  return (isObject(own) ? { ...common, ...own, ...convert(own) } : own) as C & Omit<O, keyof B> & B
+}
+
+/** Converts the option `ttl` to milliseconds, and adds the options to `common`. */
 export const withMillis = <O extends { readonly ttl?: Duration.Input | undefined }>(
-  options: O | undefined
-): Omit<O, "ttl"> & { readonly ttl: number | undefined } =>
-  ({ ...options, ttl: millis(options?.ttl) }) as Omit<O, "ttl"> & { ttl: number | undefined }
+  given: O | undefined,
+  common: ReadOptions = {}
+) => merge(common, given, ({ ttl }) => ({ ttl: millis(ttl) }))
+
+type Entry<V, O> = readonly [key: string, value: V, options?: O]
+
+/** Converts the entries of `setMany`. */
+export const entries = <V>(
+  given: Iterable<Entry<V, WriteOptions>>
+): Iterable<Entry<V, WriteOption>> =>
+  typeof given === "object" && Predicate.isIterable(given)
+    ? Array.from(given, (entry) =>
+      Array.isArray(entry) ? [entry[0], entry[1], withMillis(entry[2])] : entry as never)
+    : given
+
+/**
+ * Adds what was passed after the entries of `setMany` to `common`, so that a misplaced TTL is
+ * refused. A number is the index that `Effect.forEach` passes.
+ */
+export const afterEntries = (given: unknown, common: ReadOptions): ReadOptions =>
+  typeof given === "number" ? common : withMillis(given as object, common)
+
+/** Reads an iterator at once. Otherwise a retry would find it empty, and do nothing. */
+export const repeatable = <A>(given: Iterable<A>): Iterable<A> =>
+  Predicate.hasProperty(given, "next") ? Array.from(given) : given
 
 const optionsOf = (reads: ReadMode | undefined): Effect.Effect<ReadOptions> =>
   Effect.map(CurrentOptions, (current) => ({

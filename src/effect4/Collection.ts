@@ -147,14 +147,12 @@ type Changing = Reading | "UnknownOutcome"
  * function creates the collection only once per cache.
  */
 const collectionOf = <A>(schema: SchemaOf<A>, options: CollectionOptions<A>) => {
-  const { older = {}, ttl } = options
-  const converted = {
-    ...options,
+  const converted = Calls.merge({}, options, ({ older = {}, ttl }) => ({
     ttl: Calls.millis(ttl),
     older: Object.fromEntries(
       Object.entries(older).map(([version, each]) => [version, StandardSchema.toPromised(each)])
     )
-  }
+  }))
   const json = StandardSchema.toPromised(schema)
   const made = new WeakMap<Promised.RaftCache, Promised.Collection<A>>()
   return (cache: Promised.RaftCache): Promised.Collection<A> => {
@@ -187,19 +185,18 @@ export const collection = <A>(
       ),
     set: (key, value, given) =>
       Calls.request()((cache, options) =>
-        of(cache).set(key, value, { ...options, ...Calls.withMillis(given) })
+        of(cache).set(key, value, Calls.withMillis(given, options))
       ),
     setIfAbsent: (key, value, given) =>
       Calls.request()((cache, options) =>
-        of(cache).setIfAbsent(key, value, { ...options, ...Calls.withMillis(given) })
+        of(cache).setIfAbsent(key, value, Calls.withMillis(given, options))
       ),
-    setMany: (entries) =>
-      Calls.request()((cache, options) =>
-        of(cache).setMany(
-          Array.from(entries, ([key, value, given]) => [key, value, Calls.withMillis(given)]),
-          options
-        )
-      ),
+    setMany: (given, misplaced?: unknown) => {
+      const entries = Calls.repeatable(given)
+      return Calls.request()((cache, options) =>
+        of(cache).setMany(Calls.entries(entries), Calls.afterEntries(misplaced, options))
+      )
+    },
     delete: (key) => Calls.request()((cache, options) => of(cache).delete(key, options)),
     getAndTouch: (key, ttl) =>
       optional(
@@ -211,7 +208,7 @@ export const collection = <A>(
       optional(
         Calls.request<Changing>()((cache, options) => of(cache).modify(key, change, options))
       ),
-    getOrSet: (key, make, given = {}) =>
+    getOrSet: (key, make, given) =>
       GetOrSet.through(
         make,
         given,

@@ -4,6 +4,7 @@
 import { Effect, Exit } from "effect-4"
 import type { Cause, Duration, Scope } from "effect-4"
 import type * as Promised from "../promise/index.js"
+import { Invalid } from "./CacheError.js"
 import type { RaftCache, WriteError } from "./CacheService.js"
 import * as Calls from "./Calls.js"
 
@@ -41,6 +42,8 @@ class Failed<E> {
   }
 }
 
+const NO_EFFECT = "the computation is not an effect. Pass one such as Effect.promise(() => load())"
+
 type Options<A> = Partial<Promised.GetOrSetOptions<A>>
 
 const optionsOf = <A>(
@@ -59,7 +62,7 @@ const optionsOf = <A>(
  */
 export const through = <A, E, R>(
   make: Effect.Effect<A, E, R>,
-  options: Partial<GetOrSetOptions<A>>,
+  options: Partial<GetOrSetOptions<A>> | undefined,
   body: (
     cache: Promised.RaftCache,
     make: (signal: AbortSignal) => Promise<A>,
@@ -67,6 +70,7 @@ export const through = <A, E, R>(
   ) => Promise<A>
 ): Effect.Effect<A, E | WriteError, Exclude<R, Scope.Scope> | RaftCache> =>
   Effect.gen(function*() {
+    if (!Effect.isEffect(make)) return yield* new Invalid({ message: NO_EFFECT })
     const run = Effect.runPromiseExitWith(yield* Effect.context<Exclude<R, Scope.Scope>>())
     const compute = async (signal: AbortSignal) => {
       const exit = await run(Effect.scoped(make), { signal })
@@ -74,7 +78,11 @@ export const through = <A, E, R>(
       throw new Failed(exit.cause)
     }
     const exit = yield* Calls.request()((cache, given) =>
-      body(cache, compute, { ...given, ...optionsOf(options) }).then(
+      body(
+        cache,
+        compute,
+        Calls.merge(given, options as GetOrSetOptions<A> | undefined, optionsOf<A>)
+      ).then(
         Exit.succeed,
         (error: unknown) => {
           if (error instanceof Failed) return Exit.failCause(error.cause as Cause.Cause<E>)
@@ -106,6 +114,6 @@ export const getOrSet = <E, R>(
   through(
     make,
     options,
-    (cache, compute, { ttl = Infinity, ...others }) =>
-      cache.getOrSet(key, compute, { ...others, ttl })
+    (cache, compute, given) =>
+      cache.getOrSet(key, compute, given as Promised.GetOrSetOptions<string>)
   )

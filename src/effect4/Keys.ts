@@ -35,9 +35,9 @@ export const withPrefix = (prefix: string): Stream.Stream<string, ReadError, Raf
  */
 export const changes = (
   prefix: string,
-  { after }: Pick<ChangesOptions, "after"> = {}
+  options?: Pick<ChangesOptions, "after">
 ): Stream.Stream<Change, ReadError, RaftCache> =>
-  Calls.stream()((cache) => cache.keys.changes(prefix, { after }))
+  Calls.stream()((cache) => cache.keys.changes(prefix, options))
 
 /**
  * Returns the number of keys that begin with `prefix`, by default of all keys.

@@ -86,7 +86,7 @@ export const acquire = (
   options?: Options
 ): Effect.Effect<Held, ReadError, Scope.Scope | RaftCache> =>
   Effect.map(
-    keep((cache, signal) => cache.lease.acquire(name, { ...Calls.withMillis(options), signal })),
+    keep((cache, signal) => cache.lease.acquire(name, Calls.withMillis(options, { signal }))),
     Option.getOrThrow
   )
 
@@ -102,7 +102,7 @@ export const acquireIfFree = (
   name: string,
   options?: Options
 ): Effect.Effect<Option.Option<Held>, ReadError, Scope.Scope | RaftCache> =>
-  keep((cache, signal) => cache.lease.acquireIfFree(name, { ...Calls.withMillis(options), signal }))
+  keep((cache, signal) => cache.lease.acquireIfFree(name, Calls.withMillis(options, { signal })))
 
 /**
  * Waits for a lease, and runs `work` while the lease is held. If the lease is lost, the work is

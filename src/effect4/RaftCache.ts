@@ -65,14 +65,15 @@ const serviceOf = (cache: Promised.RaftCache): Service => ({
   getEntry: (key, reads) =>
     optional(Calls.call<Reading>()((options) => cache.getEntry(key, options), reads)),
   set: (key, value, given) =>
-    Calls.call()((options) => cache.set(key, value, { ...options, ...Calls.withMillis(given) })),
-  delete: (key, given) => Calls.call()((options) => cache.delete(key, { ...options, ...given })),
+    Calls.call()((options) => cache.set(key, value, Calls.withMillis(given, options))),
+  delete: (key, given) =>
+    Calls.call()((options) => cache.delete(key, Calls.merge(options, given, () => ({})))),
   compareAndSet: (key, expected, value, given) =>
     Calls.call()((options) =>
-      cache.compareAndSet(key, expected, value, { ...options, ...Calls.withMillis(given) })
+      cache.compareAndSet(key, expected, value, Calls.withMillis(given, options))
     ),
   increment: (key, by, given) =>
-    Calls.call()((options) => cache.increment(key, by, { ...options, ...Calls.withMillis(given) })),
+    Calls.call()((options) => cache.increment(key, by, Calls.withMillis(given, options))),
   status: Effect.promise(() => cache.status()),
   members: Effect.promise(() => cache.members()),
   changeMembers: (change) => Calls.call()((options) => cache.changeMembers(change, options)),
@@ -107,15 +108,14 @@ export const getMany = (
  * yield* RaftCache.setMany([["a", "1"], ["b", "2", { ttl: "1 hour" }]])
  * ```
  */
-export const setMany = (
+export const setMany: (
   entries: Iterable<readonly [key: string, value: Promised.Value, options?: WriteOptions]>
-): Effect.Effect<number, WriteError, RaftCache> =>
-  Calls.request()((cache, options) =>
-    cache.setMany(
-      Array.from(entries, ([key, value, given]) => [key, value, Calls.withMillis(given)]),
-      options
-    )
+) => Effect.Effect<number, WriteError, RaftCache> = (given, misplaced?: unknown) => {
+  const entries = Calls.repeatable(given)
+  return Calls.request()((cache, options) =>
+    cache.setMany(Calls.entries(entries), Calls.afterEntries(misplaced, options))
   )
+}
 
 /**
  * Deletes several keys at one moment. Returns how many of them existed.
@@ -124,8 +124,12 @@ export const setMany = (
  * const deleted = yield* RaftCache.deleteMany(["user:1", "user:2"])
  * ```
  */
-export const deleteMany = (keys: Iterable<string>): Effect.Effect<number, WriteError, RaftCache> =>
-  Calls.request()((cache, options) => cache.deleteMany(keys, options))
+export const deleteMany = (
+  keys: Iterable<string>
+): Effect.Effect<number, WriteError, RaftCache> => {
+  const listed = Calls.repeatable(keys)
+  return Calls.request()((cache, options) => cache.deleteMany(listed, options))
+}
 
 /**
  * Sets a key only if it does not exist. Returns whether it was set.
@@ -140,7 +144,7 @@ export const setIfAbsent = (
   given?: TtlOption
 ): Effect.Effect<boolean, WriteError, RaftCache> =>
   Calls.request()((cache, options) =>
-    cache.setIfAbsent(key, value, { ...options, ...Calls.withMillis(given) })
+    cache.setIfAbsent(key, value, Calls.withMillis(given, options))
   )
 
 /**

@@ -1,5 +1,6 @@
 /** Transactions for Effect 4. The function of a transaction returns a `Result`. */
 import { Duration, Effect, Option, Result } from "effect-4"
+import { RaftCacheError } from "../promise/index.js"
 import type {
   Entry,
   Grant,
@@ -33,6 +34,9 @@ export interface Transaction {
   /** Sends a message if the transaction succeeds. */
   readonly publish: (channel: string, message: Value) => void
 }
+
+const NO_RESULT = "the function of a transaction did not return a Result. It must be " +
+  "synchronous, and return Result.succeed(result), or Result.fail(error) to write nothing"
 
 /** Thrown to end a transaction with a failure. */
 class Failed {
@@ -110,10 +114,11 @@ export function transaction<A, E>(
     Calls.request<Calls.Writing | "LeaseLost">()((cache, options) =>
       cache.transaction((tx) => {
         const result = body(from(cache, tx))
+        if (!Result.isResult(result)) throw new RaftCacheError("Invalid", NO_RESULT)
         if (Result.isSuccess(result)) return result
         // Throw, because `cache.transaction` discards the writes only if this function throws.
         throw new Failed(result)
-      }, { ...options, lease: given?.lease }).catch((error: unknown) => {
+      }, Calls.merge(options, given, () => ({}))).catch((error: unknown) => {
         if (error instanceof Failed) return error.result as Result.Result<A, E>
         throw error
       })

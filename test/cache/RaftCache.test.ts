@@ -82,7 +82,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the cache in memory
       ])
       assert.deepStrictEqual(refusals.map((error) => `${error._tag}: ${error.message}`), [
         "Invalid: value is not an integer or out of range",
-        "Invalid: 0.5 is not a whole number below 2^53",
+        "Invalid: 0.5 is not a whole number below 2^53. Call increment(key, 1, options)",
         "Invalid: the key has 65537 bytes, but the limit is 65536",
         "Invalid: the key has 65537 bytes, but the limit is 65536",
         "Invalid: the value has 8388609 bytes, but the limit is 8388608",

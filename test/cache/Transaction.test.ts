@@ -67,7 +67,11 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("a transaction", (it
         tx.set("x", "1", { ttl: NaN })
         return Either.void
       }))
-      assert.strictEqual(error.message, "ttl: NaN is not a duration")
+      assert.strictEqual(
+        error.message,
+        `ttl: NaN is not a duration. Pass a number of milliseconds, a text such as ` +
+          `"60 seconds", or Infinity`
+      )
       assert.deepStrictEqual(yield* (yield* Cache).get("before"), Option.none())
     }))
 

@@ -89,11 +89,13 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the TTL of a key", 
       const cache = yield* Cache
       assert.strictEqual(
         yield* messageOf(cache.set("c", "1", { ttl: NaN })),
-        "Invalid: ttl: NaN is not a duration"
+        `Invalid: ttl: NaN is not a duration. Pass a number of milliseconds, a text such as ` +
+          `"60 seconds", or Infinity`
       )
       assert.strictEqual(
         yield* messageOf(cache.set("c", "1", { ttl: "soon" as "1 hour" })),
-        "Invalid: ttl: soon is not a duration"
+        `Invalid: ttl: "soon" is not a duration. Pass a number of milliseconds, a text such as ` +
+          `"60 seconds", or Infinity`
       )
       assert.strictEqual(
         yield* messageOf(cache.set("c", "1", { ttl: 5, keepTtl: true })),

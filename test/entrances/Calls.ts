@@ -33,7 +33,90 @@ export const REVISION = "a revision"
 
 const failure = (code: string): Failure => ({ code })
 
-export const calls: ReadonlyArray<readonly [Call, expected: unknown]> = [
+type Cases = ReadonlyArray<readonly [Call, expected: unknown]>
+
+const refused = (...all: ReadonlyArray<Call>): Cases =>
+  all.map((call) => [call, failure("Invalid")])
+
+const roundTrips: Cases = [
+  [["set", "\ufeffcsv", "\ufeffname;price"], REVISION],
+  [["get", "\ufeffcsv"], "\ufeffname;price"],
+  [["getMany", ["\ufeffcsv"]], ["\ufeffname;price"]],
+  [["getAndTouch", "\ufeffcsv", Infinity], "\ufeffname;price"],
+  [["transaction", { steps: [["get", "\ufeffcsv"]] }], "\ufeffname;price"],
+  [["set", "\ufffd", "😀"], REVISION],
+  ...refused(["set", "\ud83d", "other"], ["delete", "\ud83e"], ["set", "\ufffd", "😀".slice(1)]),
+  [["get", "\ufffd"], "😀"]
+]
+
+/** Mistakes of programs without types. None of them changes the keys `a` and `b`. */
+const mistakes: Cases = [
+  [["setMany", [["a", "1", { ttl: 60_000 }], ["b", "1"]]], REVISION],
+  ...refused(
+    ["set", "a", "2", 60],
+    ["set", "a", "2", "EX", 60],
+    ["set", "a", "2", { EX: 60 }],
+    ["set", "a", "2", { ttl: 60, NX: true }],
+    ["set", "a", "2", { ifRevision: 1 }],
+    ["set", "a", "2", new Date(START)],
+    ["set", "a", "2", { ttl: new Date(START) }],
+    ["set", "a", "2", { ttl: { minute: 5 } }],
+    ["set", "a", "2", { ttl: {} }],
+    ["set", "a", "2", { ttl: "60" }],
+    ["set", "a", "2", { keepTtl: "true" }],
+    ["setIfAbsent", "c", "2", 60],
+    ["compareAndSet", "c", 0, "2", { EX: 60 }],
+    ["increment", "b", 1, 60],
+    ["increment", "b", { ttl: 60 }],
+    ["setMany", ["ab"]],
+    ["setMany", { a: "2" }],
+    ["setMany", [["a", "2", 60]]],
+    ["delete", "a", 1],
+    ["delete", "a", "b"],
+    ["delete", "a", { revision: 1 }],
+    ["deleteMany", "ab"],
+    ["deleteMany", { a: true }],
+    ["getMany", "ab"],
+    ["expire", "a"],
+    ["getAndTouch", "a"],
+    ["transaction", { steps: [["delete", "b"], ["set", "a", "2", 60]] }],
+    ["transaction", { steps: [["delete", "b"], ["publish", undefined, "2"]] }]
+  ),
+  [["getMany", ["a", "b", "c"]], ["1", "1", undefined]],
+  [["ttl", "a"], 60_000],
+  // These calls are odd, but do what they say.
+  [["set", "b", "2", { ttl: 1_000, other: undefined }], REVISION],
+  [["set", "b", "2", false], REVISION],
+  [["delete", "b", { ttl: 1_000 }], true]
+]
+
+const MANY_KEYS = Array.from({ length: 150_000 }, (_, at) => `${at}`)
+
+/** Arguments at the ends of what the types and limits allow. */
+const extremes: Cases = [
+  [["set", "7", "1"], REVISION],
+  [["deleteMany", MANY_KEYS], 1],
+  [["getMany", []], []],
+  [["setMany", []], REVISION],
+  [["deleteMany", []], 0],
+  [["set", "", "", { ttl: Number.MAX_VALUE }], REVISION],
+  [["get", ""], ""],
+  [["expire", "", Number.MAX_SAFE_INTEGER], true],
+  [["getAndTouch", "", "1000000000 weeks"], ""],
+  [["delete", "", { ifRevision: Number.MAX_SAFE_INTEGER }], false],
+  [["set", "", "", { ttl: -Infinity }], REVISION],
+  [["get", ""], undefined],
+  [
+    ["increment", "sum", Number.MIN_SAFE_INTEGER, { ttl: Number.MAX_VALUE }],
+    Number.MIN_SAFE_INTEGER
+  ],
+  [["lease.hold", "job", { computes: "done" }, {
+    ttl: Number.MAX_VALUE,
+    permits: Number.MAX_SAFE_INTEGER
+  }], "done"]
+]
+
+export const calls: Cases = [
   [["get", "name"], undefined],
   [["set", "name", "ann"], REVISION],
   [["get", "name"], "ann"],
@@ -96,7 +179,11 @@ export const calls: ReadonlyArray<readonly [Call, expected: unknown]> = [
   [["keys.deletePrefix", ""], failure("Invalid")],
   [["keys.deletePrefix", "user:"], 2],
   [["deleteMany", ["name", "other", "absent"]], 2],
-  [["ready"], undefined]
+  [["ready"], undefined],
+
+  ...roundTrips,
+  ...mistakes,
+  ...extremes
 ]
 
 /** How a test calls the functions of one entrance. */

@@ -38,7 +38,7 @@ describe("a request", () => {
     [
       "a value",
       () => cache.set("a", { name: "ann" } as unknown as string),
-      "the value is object, not a string or bytes"
+      "the value is an object, not a string or bytes"
     ],
     [
       "a timeout",

@@ -11,7 +11,6 @@
  * all keys. During the listing it also returns new changes, because keys that it has already listed
  * may change.
  */
-import * as Slab from "../bytes/Slab.js"
 import type { Key } from "../Key.js"
 import * as Keys from "../Key.js"
 import { isString } from "../values/Types.js"
@@ -26,6 +25,7 @@ export type Change =
   | {
     readonly _tag: "Set"
     readonly key: Key
+    /** A copy, which the caller may modify. */
     readonly value: Uint8Array
     /** Index of the log entry that wrote the value. */
     readonly revision: number
@@ -157,7 +157,7 @@ export class ChangeReader {
     const last = this.#changes.at(-1)
     // If one log entry has written the key several times, return the value only once.
     if (last?._tag === "Set" && last.key === key && last.revision === revision) return
-    const value = Slab.own(stored.value)
+    const value = new Uint8Array(stored.value)
     this.#valueBytes += value.length
     this.#changes.push({ _tag: "Set", key, value, revision })
   }

@@ -1,0 +1,87 @@
+/**
+ * Checks which options a call was given. A program without types can pass anything, and an option
+ * that is ignored makes the call do something else than it says: with `{ EX: 60 }`, a key would
+ * never expire. The values of the options are checked where they are converted (Arguments.ts).
+ */
+import { Either } from "effect"
+import { Invalid } from "./CacheError.js"
+
+/** The options of one kind of call. */
+export interface Form {
+  readonly names: ReadonlySet<string>
+  /** Correct options, for error messages. */
+  readonly example: string
+  /** Whether a number is ignored. `keys.map(cache.get)` passes an index in place of the options. */
+  readonly ignoresIndex?: true
+}
+
+/** The options of every call of `raftcache/promise`, which passes them on with the others. */
+const COMMON = ["reads", "signal", "timeout"]
+
+/** Calls that cannot store a value accept these, so that one object can serve a group of calls. */
+const EXPIRY = ["ttl", "keepTtl"]
+
+const form = (example: string, ...names: ReadonlyArray<string>): Form => ({
+  names: new Set([...names, ...COMMON]),
+  example
+})
+
+export const read: Form = { ...form(`{ reads: "stale" }`, ...EXPIRY), ignoresIndex: true }
+export const write: Form = form(`{ ttl: "60 seconds" }`, ...EXPIRY)
+export const setMany: Form = form(`the TTL in each entry, as in [key, value, { ttl: "1 hour" }]`)
+export const remove: Form = form("{ ifRevision: 7 }", "ifRevision", ...EXPIRY)
+/** Deletions without a condition, and messages. */
+export const unconditional: Form = {
+  ...form(`{ timeout: "1 second" }`, ...EXPIRY),
+  ignoresIndex: true
+}
+/** Writes whose TTL is an argument or cannot be chosen. */
+export const plain: Form = form(`{ timeout: "1 second" }`)
+export const transaction: Form = form("{ lease }", "lease")
+export const getOrSet: Form = form(`{ ttl: "60 seconds" }`, "ttl", "staleFor", "maxWait")
+export const lease: Form = form(`{ ttl: "10 seconds", permits: 1 }`, "ttl", "permits")
+export const changes: Form = form("{ after: 0 }", "after")
+export const members: Form = form(`{ add: [member], remove: ["n1"] }`, "add", "remove", "expected")
+export const collection: Form = form(
+  `{ prefix: "user:", ttl: "1 day" }`,
+  "prefix",
+  "ttl",
+  "version",
+  "older",
+  "write"
+)
+
+/** The built-in type of a value, such as `Object` or `Date`, whichever realm has created it. */
+export const typeOf = (given: unknown): string =>
+  Object.prototype.toString.call(given).slice("[object ".length, -1)
+
+/** Describes an argument of a wrong type. Does not show its content, which may be a secret. */
+export const kindOf = (given: unknown): string => {
+  if (given === null || given === undefined) return String(given)
+  const kind = typeof given === "object" && typeOf(given) !== "Object"
+    ? typeOf(given)
+    : typeof given
+  return `${/^[aeio]/i.test(kind) ? "an" : "a"} ${kind}`
+}
+
+const NONE = Either.right({})
+
+/** Returns the options, or an empty object if there are none. */
+export const check = <O extends object>(
+  given: O | undefined,
+  { example, ignoresIndex, names }: Form
+): Either.Either<Partial<O>, Invalid> => {
+  const found: unknown = given
+  // Conditions give `null` and `false`, as in `isTemporary && { ttl }`.
+  if (found === undefined || found === null || found === false) return NONE
+  if (typeof found === "number" && ignoresIndex === true) return NONE
+  if (Object.prototype.toString.call(found) !== "[object Object]") {
+    const message = `the options are ${kindOf(found)}, not an object. Pass ${example}`
+    return Either.left(new Invalid({ message }))
+  }
+  for (const name in given) {
+    if (names.has(name) || given[name as keyof O] === undefined) continue
+    return Either.left(new Invalid({ message: `this call has no option ${name}. Pass ${example}` }))
+  }
+  return Either.right(given!)
+}

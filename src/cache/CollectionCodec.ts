@@ -1,0 +1,55 @@
+/**
+ * The stored form of the values of a collection (Collection.ts): JSON. From version 2 of a schema
+ * on, the version precedes the JSON, as in `2;{"name":"Ann"}`. No JSON text begins like that, so a
+ * value without such a prefix has version 1.
+ */
+import { Either, Schema } from "effect"
+import * as Arguments from "./Arguments.js"
+import { Undecodable } from "./CacheError.js"
+import type { Invalid } from "./CacheError.js"
+import type { CollectionOptions, SchemaOf } from "./Collection.js"
+import * as StoredJson from "./StoredJson.js"
+
+export interface Codec<A> {
+  readonly encode: (value: A) => Either.Either<StoredJson.Stored<A>, Invalid>
+  readonly decode: (key: string, text: string) => Either.Either<A, Undecodable>
+}
+
+const FIRST = 1
+
+/** Matches a stored value of version 2 or higher: `<version>;<JSON>`. */
+const VERSIONED = /^(\d+);([^]*)$/
+
+export const make = <A>(newest: SchemaOf<A>, options: Partial<CollectionOptions<A>>): Codec<A> => {
+  const { older = {}, prefix, version = FIRST, write = version } = options
+  const schemas: { readonly [version: number]: SchemaOf<A> } = { ...older, [version]: newest }
+  const written = schemas[write]
+  if (written === undefined) {
+    throw new Error(
+      `collection ${prefix}: \`write\` is ${write}, but there is no schema for that version`
+    )
+  }
+  const encode = StoredJson.encodeEither<A, unknown>(written)
+  const mark = write === FIRST ? "" : `${write};`
+  const decoders = new Map(
+    Object.entries(schemas).map((
+      [version, schema]
+    ) => [Number(version), Schema.decodeEither(Schema.parseJson(schema))])
+  )
+  return {
+    encode: (value) =>
+      Number.isSafeInteger(Number(write)) && write >= 0
+        ? Either.map(encode(value), ({ text, value }) => ({ text: mark + text, value }))
+        : Arguments.invalid(`version: ${Arguments.show(write)} is not a whole number`),
+    decode: (key, text) => {
+      const [, stored = String(FIRST), json = text] = VERSIONED.exec(text) ?? []
+      const decode = decoders.get(Number(stored))
+      if (decode === undefined) {
+        const message = `${prefix}${key} was stored with version ${stored} of its schema, which ` +
+          "this process does not know"
+        return Either.left(new Undecodable({ key, message }))
+      }
+      return Either.mapLeft(decode(json), ({ message }) => new Undecodable({ key, message }))
+    }
+  }
+}

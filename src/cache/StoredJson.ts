@@ -1,0 +1,130 @@
+/**
+ * Converts values of a schema to JSON that reads back as what was written. A schema alone does not
+ * ensure that: JSON has no `Infinity` and no `Map`, and a schema may change a value at each
+ * reading. So a value is read back before it is stored, and is refused if it has not survived.
+ *
+ * A schema may normalize a value once, for example trim a text or fill in a default. The normalized
+ * value is then stored, so that all readers get the same, even if the default is a random id.
+ */
+import { Effect, Either, Predicate, Schema } from "effect"
+import type { ParseResult, Utils } from "effect"
+import { isDeepStrictEqual } from "node:util"
+import * as Arguments from "./Arguments.js"
+import type { Invalid } from "./CacheError.js"
+import { kindOf, typeOf } from "./CallOptions.js"
+
+export interface Stored<A> {
+  readonly text: string
+  /** What readers of `text` get. */
+  readonly value: A
+}
+
+/** A part of a value that was lost on its way through JSON. */
+interface Loss {
+  readonly path: ReadonlyArray<string>
+  readonly written: unknown
+  readonly read: unknown
+}
+
+/**
+ * Finds a part of `written` that JSON cannot represent, and that the schema has not restored in
+ * `read`. All other differences are the schema's normalization.
+ */
+const lossOf = (written: unknown, read: unknown): Loss | undefined => {
+  const unless = (isKept: boolean) => isKept ? undefined : { path: [], written, read }
+  if (typeof written === "string" || typeof written === "boolean" || written === null) return
+  if (typeof written === "number") {
+    return unless(Number.isFinite(written) || Object.is(written, read))
+  }
+  if (typeof written !== "object") return unless(typeof read === typeof written)
+  if ("toJSON" in written && typeof written.toJSON === "function" && !ArrayBuffer.isView(written)) {
+    const json: unknown = written.toJSON()
+    if (!Predicate.isObject(json)) return unless(json !== null && Predicate.isObject(read))
+    return Predicate.hasProperty(read, "toJSON") ? undefined : lossInFields(json, read)
+  }
+  return Array.isArray(written) || typeOf(written) === "Object"
+    ? lossInFields(written, read)
+    : unless(isDeepStrictEqual(written, read))
+}
+
+const lossInFields = (written: object, read: unknown): Loss | undefined => {
+  if (!Predicate.isObject(read)) return undefined
+  const isList = Array.isArray(written)
+  for (const name of isList ? written.keys() : Object.keys(written)) {
+    const before: unknown = Reflect.get(written, name)
+    const after: unknown = Reflect.get(read, name)
+    // An undefined field counts as absent, and a schema may drop the fields that it does not know.
+    if (after === undefined || (before === undefined && !isList)) continue
+    const loss = lossOf(before, after)
+    if (loss !== undefined) return { ...loss, path: [String(name), ...loss.path] }
+  }
+  return undefined
+}
+
+const describe = ({ path, read, written }: Loss): string =>
+  `${path.length === 0 ? "the value" : `the field ${path.join(".")}`} is ` +
+  `${Arguments.show(written)}, but would be read from JSON as ${kindOf(read)}. Convert it to ` +
+  "JSON data, or use a schema that restores it"
+
+const UNSTABLE = "the schema changes the value again at each reading, so the value would not be " +
+  "read as it was written. Transform it before the write, and use a schema that only validates it"
+
+const stringify = (data: unknown): Either.Either<string, Invalid> => {
+  try {
+    return Either.right(JSON.stringify(data) ?? "null")
+  } catch (error) {
+    return Arguments.invalid(`the value cannot be converted to JSON: ${String(error)}`)
+  }
+}
+
+/** The two directions of a schema: between values and the data that become JSON. */
+interface Directions<A, R> {
+  readonly encode: (value: A) => Effect.Effect<unknown, Invalid, R>
+  readonly decode: (data: unknown) => Effect.Effect<A, Invalid, R>
+}
+
+function* roundTrip<A, R>({ decode, encode }: Directions<A, R>, value: A) {
+  if (Predicate.isPromiseLike(value)) {
+    return yield* Arguments.invalid("the value is a promise. Wait for its result, and pass that")
+  }
+  const data = yield* encode(value)
+  const text = yield* stringify(data)
+  const read = yield* decode(JSON.parse(text))
+  const readData = yield* encode(read)
+  const loss = lossOf(data, readData)
+  if (loss !== undefined) return yield* Arguments.invalid(describe(loss))
+  const normalized = yield* stringify(readData)
+  if (normalized === text) return { text, value: read }
+  const again = yield* decode(JSON.parse(normalized))
+  // The values are compared as well as the texts, because a schema that encrypts never repeats one.
+  const isStable = isDeepStrictEqual(read, again) ||
+    (yield* stringify(yield* encode(again))) === normalized
+  return isStable ? { text: normalized, value: again } : yield* Arguments.invalid(UNSTABLE)
+}
+
+const refuse = ({ message }: ParseResult.ParseError) => Arguments.invalid(message)
+
+export const encode = <A, I, R>(
+  schema: Schema.Schema<A, I, R>
+): (value: A) => Effect.Effect<Stored<A>, Invalid, R> => {
+  const [to, from] = [Schema.encode(schema), Schema.decodeUnknown(schema)]
+  const directions: Directions<A, R> = {
+    encode: (value) => Effect.catchAll(to(value), refuse),
+    decode: (data) => Effect.catchAll(from(data), refuse)
+  }
+  return (value) => Effect.gen(() => roundTrip(directions, value))
+}
+
+/** Like `encode`, for a synchronous schema. */
+export const encodeEither = <A, I>(
+  schema: Schema.Schema<A, I>
+): (value: A) => Either.Either<Stored<A>, Invalid> => {
+  const [to, from] = [Schema.encodeEither(schema), Schema.decodeUnknownEither(schema)]
+  const directions: Directions<A, never> = {
+    encode: (value) => Either.orElse(to(value), refuse),
+    decode: (data) => Either.orElse(from(data), refuse)
+  }
+  // With these directions, each effect that `roundTrip` yields is an `Either`.
+  type Steps = Generator<Utils.YieldWrap<Either.Either<unknown, Invalid>>, Stored<A>, never>
+  return (value) => Either.gen(() => roundTrip(directions, value) as Steps)
+}
