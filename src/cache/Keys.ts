@@ -6,6 +6,7 @@
 import { Effect, Option, Stream } from "effect"
 import * as Command from "../kv/Command.js"
 import * as Key from "../kv/Key.js"
+import * as Levels from "../kv/Levels.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache, ReadError, WriteError } from "./CacheService.js"
@@ -88,9 +89,28 @@ export const size = (prefix = ""): Effect.Effect<number, ReadError, RaftCache> =
   Stream.runFold(pages(prefix), 0, (sum, found) => sum + found.length)
 
 /**
+ * Keeps the computations of `getOrSet` that are under way for keys with this prefix from storing
+ * their results, if the feature level allows it. Returns a log index that is not before any result
+ * that they have stored, nor before any acknowledged write.
+ */
+const invalidate = (
+  { node, read, write }: Requests.Requests,
+  prefix: Key.Key
+): Effect.Effect<number, WriteError> =>
+  Effect.gen(function*() {
+    const isSupported = (): boolean => node.features.level() >= Levels.CLAIMS_END_BY_PREFIX
+    if (!isSupported()) {
+      // A node that has just started learns the level of the cluster only by catching up.
+      const applied = yield* read(() => node.status().appliedIndex, "linearizable")
+      if (!isSupported()) return applied
+    }
+    return (yield* write(Command.encode({ _tag: "EndClaims", prefix }))).index
+  })
+
+/**
  * Deletes the keys that begin with `prefix`, in steps, and returns how many were deleted. A key
- * that is written after the deletion has begun is not deleted. Fails with `Invalid` if `prefix` is
- * empty.
+ * that is written after the deletion has begun is not deleted. As after `delete`, a `getOrSet` that
+ * is under way for such a key does not store its result. Fails with `Invalid` if `prefix` is empty.
  *
  * ```ts
  * const deleted = yield* Keys.deletePrefix("session:")
@@ -101,8 +121,8 @@ export const deletePrefix = (prefix: string): Effect.Effect<number, WriteError, 
     if (prefix === "") return yield* new Invalid({ message: "the prefix is empty" })
     const checked = yield* Arguments.key(prefix)
     const requests = yield* Requests.ofService
-    const { node, read, write } = requests
-    const latest = yield* read(() => node.status().appliedIndex, "linearizable")
+    const { write } = requests
+    const latest = yield* invalidate(requests, checked)
     let deleted = 0
     for (let cursor: number | undefined = 0; cursor !== undefined;) {
       const page: Page = yield* pageFrom(requests, checked, cursor)

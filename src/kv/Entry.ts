@@ -58,6 +58,10 @@ export const applyEntry = (entry: Entry, bytes: Uint8Array): Steps.Steps | void 
       return entry.featureLevel < Levels.LEASES
         ? writer.error(NOT_UNDERSTOOD)
         : applyLease(entry, command)
+    case "EndClaims":
+      return entry.featureLevel < Levels.CLAIMS_END_BY_PREFIX
+        ? writer.error(NOT_UNDERSTOOD)
+        : applyLease(entry, command)
   }
 }
 
@@ -74,6 +78,9 @@ const applyLease = (entry: Entry, command: LeaseCommand): Steps.Steps | void => 
       return writer.simple("OK")
     case "EndLeases":
       return writer.integer(leases.end(command.overdue))
+    case "EndClaims":
+      leases.endClaims(command.prefix)
+      return writer.simple("OK")
     case "Guarded":
       return leases.isHeld(command.name, command.token)
         ? applyEntry(entry, command.command)

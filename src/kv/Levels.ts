@@ -35,3 +35,6 @@ export const LEASES = 4
  * example, the sequence SETBIT, TTL, SETBIT costs two copies.
  */
 export const EDITS_END_BY_NAME = 5
+
+/** From this level on, one entry can end the claims of all keys with a prefix (`EndClaims`). */
+export const CLAIMS_END_BY_PREFIX = 6

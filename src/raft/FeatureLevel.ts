@@ -18,7 +18,7 @@
  *   transactions that edit a string (SETBIT, SETRANGE or BITFIELD) several times: if another
  *   command names the key in between, the next edit counts as a copy of the whole string
  *   (kv/store/EditedStrings.ts).
- * - 6: protocol 7.
+ * - 6: protocol 7. An entry that ends the claims of all keys with a prefix (kv/leases/Leases.ts).
  */
 export const FIRST = 1
 

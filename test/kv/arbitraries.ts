@@ -108,6 +108,13 @@ export const lease = (
       })
     },
     {
+      weight: 1,
+      arbitrary: fc.record({
+        _tag: fc.constant("EndClaims" as const),
+        prefix: fc.constantFrom("", "a", "ab")
+      })
+    },
+    {
       weight: 2,
       arbitrary: fc.record({
         _tag: fc.constant("Guarded" as const),

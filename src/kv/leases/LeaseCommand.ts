@@ -54,6 +54,15 @@ export interface EndLeases {
   readonly overdue: ReadonlyArray<Overdue>
 }
 
+/**
+ * Ends the claims of all keys that begin with `prefix`, as deleting each of these keys does. Needs
+ * feature level `Levels.CLAIMS_END_BY_PREFIX`.
+ */
+export interface EndClaims {
+  readonly _tag: "EndClaims"
+  readonly prefix: string
+}
+
 /** A request or transaction that is executed only if `token` still holds the lease `name`. */
 export interface Guarded {
   readonly _tag: "Guarded"
@@ -63,12 +72,13 @@ export interface Guarded {
   readonly command: Uint8Array
 }
 
-export type LeaseCommand = TakeLease | RenewLeases | EndLeases | Guarded
+export type LeaseCommand = TakeLease | RenewLeases | EndLeases | EndClaims | Guarded
 
 const TAKE = 11
 const RENEW = 12
 const END = 13
 const GUARDED = 14
+const END_CLAIMS = 15
 
 const MODES: ReadonlyArray<Mode> = ["Wait", "IfFree", "Beside"]
 
@@ -90,6 +100,8 @@ export const encode = (command: LeaseCommand): Uint8Array => {
       ) => [process, renewal, ttlMillis])
       return Fields.encode(END, [overdue.length, ...rows])
     }
+    case "EndClaims":
+      return Fields.encode(END_CLAIMS, [command.prefix])
     case "Guarded":
       return Fields.encode(GUARDED, [command.name, command.token, command.command])
   }
@@ -132,6 +144,8 @@ const read = (kind: number | undefined, reader: Fields.Reader): LeaseCommand | u
       })
       return { _tag: "EndLeases", overdue }
     }
+    case END_CLAIMS:
+      return { _tag: "EndClaims", prefix: reader.text() }
     case GUARDED: {
       const name = reader.text()
       const token = reader.number()

@@ -7,8 +7,8 @@
  * A lease is granted in the order of the requests, except in the mode `Beside` (LeaseCommand.ts).
  * Each grant gets a higher fencing token than all earlier grants.
  *
- * A claim is a lease on a key, held by the process that computes the key's value. FLUSHALL and each
- * write or deletion of the key end the claim, even if the key does not exist.
+ * A claim is a lease on a key, held by the process that computes the key's value. FLUSHALL,
+ * `EndClaims` and each write or deletion of the key end the claim, even if the key does not exist.
  */
 import type { Key } from "../Key.js"
 import type { Overdue, RenewLeases, TakeLease } from "./LeaseCommand.js"
@@ -144,10 +144,11 @@ export class Leases {
     if (this.#claims > 0) this.#clear(claimOf(key))
   }
 
-  /** Ends all claims (leases on keys), because all keys were deleted. */
-  flushed(): void {
+  /** Ends the claims of all keys that begin with `prefix`, and the requests that wait for them. */
+  endClaims(prefix = ""): void {
     if (this.#claims === 0) return
-    for (const name of this.#queues.keys()) if (name.startsWith(CLAIM)) this.#clear(name)
+    const start = CLAIM + prefix
+    for (const name of this.#queues.keys()) if (name.startsWith(start)) this.#clear(name)
   }
 
   /**

@@ -259,19 +259,18 @@ export class Store {
    */
   put(key: Key, value: Value, revision: number, expiresAtMillis: number | undefined): void {
     this.leases.written(key)
-    let isNew: boolean
     if (expiresAtMillis !== undefined && expiresAtMillis <= this.timeMillis) {
-      isNew = !this.#remove(key)
-    } else {
-      const before = this.keys.get(key)
-      const usage = before === undefined
-        ? Usage.first(this.#order, this.timeMillis)
-        : this.#nextUsage(before)
-      isNew = before === undefined || this.#discard(key, before)
-      this.ownKeys.set(key, value, { revision, expiresAtMillis, usage })
-      this.#touch(key, "Set")
+      return this.#remove(key) ? undefined : this.notify("new", "new", key)
     }
-    if (isNew) this.notify("new", "new", key)
+    const before = this.keys.get(key)
+    const usage = before === undefined
+      ? Usage.first(this.#order, this.timeMillis)
+      : this.#nextUsage(before)
+    const wasExpired = before !== undefined && this.#discard(key, before)
+    if (wasExpired) this.history?.touched(key, "Expired", this.#index)
+    this.ownKeys.set(key, value, { revision, expiresAtMillis, usage })
+    this.#touch(key, "Set")
+    if (before === undefined || wasExpired) this.notify("new", "new", key)
   }
 
   /** Sets the value of the key, and keeps its TTL. */
@@ -366,7 +365,7 @@ export class Store {
   /** Deletes all keys. Frozen views still show them. */
   clear(): void {
     this.#edited.forgetAll()
-    this.leases.flushed()
+    this.leases.endClaims()
     this.keys = new Keys(this.#layout)
     this.#cleared()
   }

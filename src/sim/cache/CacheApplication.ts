@@ -152,6 +152,8 @@ const describe = ({ bytes }: Request): string => {
       return `renew leases, release ${command.released.join(" ") || "none"}`
     case "EndLeases":
       return `end leases of ${command.overdue.length} processes`
+    case "EndClaims":
+      return `end claims of ${command.prefix}*`
     case "Guarded": {
       const { command: bytes, name, token } = command
       return `if ${name} ${token} is held ${describe({ kind: "write", bytes })}`

@@ -100,7 +100,7 @@ const apply = (state: State, command: Command.Command, place: Place): Uint8Array
         )
     }
     default:
-      return place.featureLevel < LEASES_SINCE
+      return place.featureLevel < (command._tag === "EndClaims" ? END_CLAIMS_SINCE : LEASES_SINCE)
         ? misunderstood
         : LeaseModel.apply(
           state.leases,
@@ -114,6 +114,9 @@ const apply = (state: State, command: Command.Command, place: Place): Uint8Array
 
 /** The first feature level of the cluster (raft/FeatureLevel.ts) that has application leases. */
 const LEASES_SINCE = 4
+
+/** The first feature level at which the claims of keys can be ended by a prefix. */
+const END_CLAIMS_SINCE = 6
 
 const misunderstood = EncodedReply.error(
   "ERR command not understood: it comes from a newer version. " +

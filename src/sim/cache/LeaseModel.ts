@@ -120,6 +120,9 @@ export const apply = (
       }
       return EncodedReply.integer(count)
     }
+    case "EndClaims":
+      remove(self, self.requests.filter(({ name }) => name.startsWith(`k${command.prefix}`)))
+      return EncodedReply.ok
     case "Guarded":
       return isHeld(self, command.name, command.token)
         ? inner(command.command)

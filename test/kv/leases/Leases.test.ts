@@ -168,6 +168,22 @@ describe("the claim of a key", () => {
     assert.deepStrictEqual(holders("kc"), line === "flushall" ? [] : ["n3 2"])
   })
 
+  it("ends if its key has a given prefix, and so do the requests that wait, but no lease", () => {
+    const { apply, holders, store, take } = make(Levels.CLAIMS_END_BY_PREFIX)
+    const names = ["ka", "kab", "kab", "kba", "la"]
+    names.forEach((name, at) => take(1, at, { name }))
+    assert.strictEqual(apply({ _tag: "EndClaims", prefix: "a" }), "Ok")
+    assert.deepStrictEqual(names.filter((name) => holders(name).length > 0), ["kba", "la"])
+    assert.strictEqual(store.leases.counts.waiting, 0)
+  })
+
+  it("does not end by a prefix below that feature level, as for an older version", () => {
+    const { apply, holders, take } = make(Levels.CLAIMS_END_BY_PREFIX - 1)
+    take(1, 1, { name })
+    assert.strictEqual(apply({ _tag: "EndClaims", prefix: "a" }), NOT_UNDERSTOOD)
+    assert.deepStrictEqual(holders(name), ["n1 1"])
+  })
+
   it.each([
     ["is read", ["get a"]],
     ["is not changed, because a condition does not hold", ["set a 1 xx", "incrby b 1"]]

@@ -179,6 +179,18 @@ describe("a reader of changes", () => {
     assert.deepStrictEqual(reader.read().map(({ _tag }) => _tag), ["Removed", "Synced"])
   })
 
+  it.each([
+    ["hset k field 1", ["k Expired"]],
+    ["set k 2", ["k Expired", `k=2 @${Expiry.REMOVALS_LIMIT + 4}`]]
+  ])("reports the expiry of a key that %s replaces before it is removed", (request, expected) => {
+    const replica = new Replica({ blockBytes: 1 << 20, blocks: 3, readAtOnce: 10_000 }).advance(1)
+    for (let at = 0; at < Expiry.REMOVALS_LIMIT; at++) replica.apply(`set other${at} 1 px 5`)
+    replica.apply("set k 1 px 6")
+    const reader = replica.follow("k")
+    replica.advance(10).apply(request)
+    assert.deepStrictEqual(all(reader), [...expected, `synced ${replica.index}`])
+  })
+
   it("returns long values in several parts", () => {
     const replica = new Replica()
     const reader = replica.follow()
