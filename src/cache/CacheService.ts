@@ -217,7 +217,7 @@ export interface Service {
   readonly changeMembers: (change: MembersChange) => Effect.Effect<Membership["index"], WriteError>
   /**
    * Never succeeds. Fails when this node's disk fails, or when the cluster has removed this node,
-   * which has then stopped.
+   * which has then stopped. Is interrupted when the node is closed.
    */
   readonly stopped: Effect.Effect<never, StorageError | Removed>
   /** The node. Functions of this package, such as `getMany`, need this field. */

@@ -3,7 +3,7 @@
  * only its position in the node's history of changes (kv/store/ChangeReader.ts), so that no changes
  * pile up in memory if it is read slowly.
  */
-import { Chunk, Effect, Stream } from "effect"
+import { Chunk, Context, Effect, Stream } from "effect"
 import * as Key from "../kv/Key.js"
 import { LOST } from "../kv/store/ChangeHistory.js"
 import type { Place } from "../kv/store/ChangeHistory.js"
@@ -11,7 +11,9 @@ import * as ChangeReader from "../kv/store/ChangeReader.js"
 import type { Removal } from "../kv/store/Events.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
+import * as CacheError from "./CacheError.js"
 import { Invalid } from "./CacheError.js"
+import type { Unavailable } from "./CacheError.js"
 import type { RaftCache, ReadError, Revision } from "./CacheService.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Requests from "./Requests.js"
@@ -115,39 +117,94 @@ const toChange = (change: ChangeReader.Change, history: string): Change => {
  * too slowly, after `FLUSHALL`, and after `raftcache recover`. Hashes, which only Redis clients can
  * write, are left out.
  *
- * Fails with `Unavailable` if the node finds no leader at the beginning, and when the node stops.
+ * The stream ends when the node is closed. It fails with `Unavailable` if the node finds no leader
+ * at the beginning, and when the node stops by itself.
  */
 export const changes = (
   prefix: string,
   { after }: ChangesOptions = {}
 ): Stream.Stream<Change, ReadError, RaftCache> =>
-  Stream.unwrapScoped(Effect.gen(function*() {
+  Stream.unwrap(Effect.gen(function*() {
     const checked = yield* Arguments.key(prefix)
     const position = typeof after === "string" ? yield* parse(after) : undefined
-    const { node, read, store } = yield* Requests.ofService
+    const requests = yield* Requests.ofService
+    const { lifetime, node, read, store } = requests
     const { history } = store
     if (history === undefined) return yield* Effect.dieMessage("this node records no changes")
+    const start = (yield* CurrentStart) ?? (yield* startOfRun(requests))
     const place = (): Place => {
-      if (position === undefined) return after === undefined ? history.end : LOST
+      if (after === undefined) return history.after(start)
+      if (position === undefined) return LOST
       const applied = { history: node.historyId(), index: node.status().appliedIndex }
       return ChangeReader.placeOf(history, position, applied)
     }
     // Wait until this node has applied every acknowledged write, because the position may come from
     // a node that was ahead of this one.
-    const reader = yield* read(
+    const opened = read(
       () => new ChangeReader.ChangeReader(store, history, checked, place()),
       "linearizable"
     )
-    // Wake the stream when the node has stopped, so that its next read fails.
-    const wake = Effect.sync(() => history.wakeAll())
-    yield* Effect.forkScoped(Effect.catchAll(node.stopped, () => wake))
-    const changed = Effect.async<void>((resume) => {
-      const cancel = reader.wait(() => resume(Effect.void))
-      return Effect.sync(cancel)
-    })
-    const next = read(() => {
-      const id = node.historyId()
-      return Chunk.unsafeFromArray(reader.read().map((change) => toChange(change, id)))
-    }, "stale")
-    return Stream.repeatEffectChunk(Effect.zipRight(AsyncContext.keep(changed), next))
+    return Stream.unwrap(Effect.map(opened, (reader) => chunksOf(requests, reader))).pipe(
+      Stream.catchAll((error) => Stream.execute(lifetime.end ?? error))
+    )
   }))
+
+/** Returns what the reader finds, until the node ends. The stream then fails. */
+const chunksOf = (
+  { lifetime, node, read }: Requests.Requests,
+  reader: ChangeReader.ChangeReader
+): Stream.Stream<Change, Unavailable> => {
+  const changed = Effect.acquireUseRelease(
+    Effect.sync((): Array<() => void> => []),
+    (cancels) =>
+      Effect.async<void>((resume) => {
+        const wake = (): void => resume(Effect.void)
+        cancels.push(reader.wait(wake), lifetime.onEnd(wake))
+      }),
+    (cancels) => Effect.sync(() => cancels.forEach((cancel) => cancel()))
+  )
+  const next = read(() => {
+    const id = node.historyId()
+    return Chunk.unsafeFromArray(reader.read().map((change) => toChange(change, id)))
+  }, "stale")
+  return Stream.repeatEffectChunk(
+    AsyncContext.keep(changed).pipe(Effect.zipRight(lifetime.check), Effect.zipRight(next))
+  )
+}
+
+/** The log index after which a stream without the option `after` begins; see `beginNow`. */
+class CurrentStart extends Context.Reference<CurrentStart>()("raftcache/ChangesStart", {
+  defaultValue: (): number | undefined => undefined
+}) {}
+
+/**
+ * The log index after which a stream begins that is run now. A write that begins later gets a
+ * higher index than any that is committed. A node that knows no leader may not even know how much
+ * of its own log is committed, so it marks the start with an empty entry.
+ */
+const startOfRun = (
+  { lifetime, node, write }: Requests.Requests
+): Effect.Effect<number, ReadError> =>
+  Effect.gen(function*() {
+    yield* lifetime.check
+    const { commitIndex, leader } = node.status()
+    if (leader !== undefined) return commitIndex
+    const marked = Effect.catchTag(write(Requests.transaction([])), "UnknownOutcome", () =>
+      CacheError.unavailable({ reason: "NoLeader" }))
+    return (yield* marked).index
+  })
+
+/**
+ * Makes a stream of changes begin now, although it is run later. The node must have caught up since
+ * its start, or the stream begins with old changes.
+ *
+ * @internal
+ */
+export const beginNow = <A, E>(
+  stream: Stream.Stream<A, E, RaftCache>
+): Effect.Effect<Stream.Stream<A, E | Unavailable, RaftCache>, never, RaftCache> =>
+  Effect.flatMap(Requests.ofService, ({ lifetime, node }) =>
+    Effect.match(lifetime.check, {
+      onFailure: Stream.fail,
+      onSuccess: () => Stream.provideService(stream, CurrentStart, node.status().commitIndex)
+    }))

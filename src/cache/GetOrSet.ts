@@ -37,8 +37,8 @@ export interface GetOrSetOptions<A> {
    */
   readonly staleFor?: Duration.DurationInput | undefined
   /**
-   * How long to wait for the result of another caller. After that time, this caller computes the
-   * value itself. Default 5 seconds.
+   * How long to wait for the result of another caller. After that, one waiting caller of each
+   * process computes, too, and the others take whichever result comes first. Default 5 seconds.
    */
   readonly maxWait?: Duration.DurationInput | undefined
 }
@@ -103,22 +103,23 @@ export const getOrSetWith = <A, E, R>(
           return { value, isFresh: Option.isNone(value) || stored!.leftMillis > staleMillis }
         })
       })
+    const made = requests.lifetime.bound(Effect.scoped(make))
     const compute = (claim: number | undefined) =>
       Effect.gen(function*() {
-        const value = yield* Effect.scoped(make)
+        const value = yield* made
         const ttlMillis = yield* Arguments.ttlMillis(typeof ttl === "function" ? ttl(value) : ttl)
         const text = yield* encode(value)
         if (claim !== undefined && ttlMillis > 0) {
           yield* fill(requests, key, name, text, ttlMillis + staleMillis, claim)
         }
-        return Option.some(value)
+        return { value: Option.some(value), text }
       })
     const found = yield* requests.computations.get<
       Option.Option<A>,
       E | WriteError,
       Exclude<R, Scope.Scope>
-    >({ key, look, compute, maxWaitMillis }).pipe(AsyncContext.keep)
-    return Option.isSome(found) ? found.value : yield* Effect.scoped(make)
+    >({ key, look, compute, decode, maxWaitMillis }).pipe(AsyncContext.keep)
+    return Option.isSome(found) ? found.value : yield* made
   })
 
 const plain: Codec<string> = { encode: Either.right, decode: Option.some }

@@ -2,17 +2,18 @@
  * Leases: locks that end by themselves if their process dies or is cut off. They are not keys, so
  * neither FLUSHALL nor eviction affects them.
  */
-import { Deferred, Duration, Effect, Option, Scope } from "effect"
+import { Deferred, Duration, Effect, Either, ExecutionStrategy, Exit, Option, Scope } from "effect"
 import * as Key from "../kv/Key.js"
 import type { Mode } from "../kv/leases/LeaseCommand.js"
 import * as Leases from "../kv/leases/Leases.js"
 import * as Levels from "../kv/Levels.js"
 import * as AsyncContext from "../live/AsyncContext.js"
-import type { Refusal } from "../node/leases/LeaseKeeper.js"
+import type { Lease, LeaseKeeper, Refusal } from "../node/leases/LeaseKeeper.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, LeaseLost, Unavailable } from "./CacheError.js"
 import type { RaftCache, ReadError } from "./CacheService.js"
+import * as Lifetime from "./Lifetime.js"
 import * as Requests from "./Requests.js"
 
 /**
@@ -134,43 +135,77 @@ const errorOf = (refusal: Refusal): Unavailable | undefined => {
   }
 }
 
+/** A lease that was granted to this process. */
+interface Granted {
+  readonly held: Held
+  /** Whether the lease has ended before its release. Certain only after the release. */
+  readonly isLost: Effect.Effect<boolean>
+}
+
 /**
  * Asks for a lease once. Returns `None` if others hold the lease, or if the request has ended
- * because this process was cut off while it waited.
+ * because this process was cut off while it waited. Only a granted request stays in the scope.
  */
 const request = (
-  { leases, node, whenSupported }: Requests.Requests,
+  { leases, lifetime, node, whenSupported }: Requests.Requests,
   name: string,
   options: Options,
   mode: Mode
-): Effect.Effect<Option.Option<Held>, ReadError, Scope.Scope> =>
+): Effect.Effect<Option.Option<Granted>, ReadError, Scope.Scope> =>
   Effect.gen(function*() {
     const wanted = yield* check(name, options)
+    yield* lifetime.check
     yield* whenSupported(Levels.LEASES, "a lease")
-    const release = (lease: ReturnType<typeof leases.take>) =>
-      Effect.async<void>((resume) => leases.release(lease, () => resume(Effect.void))).pipe(
-        Effect.interruptible,
-        Effect.timeoutOption(RELEASE_MILLIS),
-        AsyncContext.keep
-      )
-    const lease = yield* Effect.acquireRelease(
-      Effect.sync(() => leases.take({ ...wanted, mode })),
-      release
+    return yield* Effect.uninterruptibleMask((restore) =>
+      Effect.gen(function*() {
+        const scope = yield* Scope.fork(yield* Effect.scope, ExecutionStrategy.sequential)
+        const lease = leases.take({ ...wanted, mode })
+        yield* Scope.addFinalizer(scope, release(leases, lease))
+        const exit = yield* Effect.exit(restore(AsyncContext.keep(Deferred.await(lease.granted))))
+        if (Exit.isSuccess(exit)) return Option.some(grantedOf(name, exit.value, lease, node))
+        // A caller that gives up does not wait for the cluster to confirm the release.
+        leases.release(lease)
+        yield* Scope.close(scope, exit)
+        return yield* Effect.catchAll(
+          Effect.failCause(exit.cause),
+          (refusal) => errorOf(refusal) ?? Effect.succeedNone
+        )
+      })
     )
-    const token = yield* Deferred.await(lease.granted).pipe(
-      AsyncContext.keep,
-      Effect.onInterrupt(() => Effect.sync(() => leases.release(lease))),
-      Effect.asSome,
-      Effect.catchAll((refusal) => errorOf(refusal) ?? Effect.succeedNone)
-    )
-    return Option.map(token, (token) => ({
-      name,
-      token,
-      lost: Effect.zipRight(
-        AsyncContext.keep(Deferred.await(lease.lost)),
-        lossOf(name, token, node)
-      )
-    }))
+  })
+
+const release = (leases: LeaseKeeper, lease: Lease): Effect.Effect<void> =>
+  Effect.async<void>((resume) => leases.release(lease, () => resume(Effect.void))).pipe(
+    Effect.interruptible,
+    Effect.timeoutOption(RELEASE_MILLIS),
+    Effect.asVoid,
+    AsyncContext.keep
+  )
+
+const grantedOf = (
+  name: string,
+  token: number,
+  lease: Lease,
+  node: Requests.Requests["node"]
+): Granted => {
+  const lost = Effect.flatMap(
+    AsyncContext.keep(Deferred.await(lease.lost)),
+    () => lossOf(name, token, node)
+  )
+  return { held: { name, token, lost }, isLost: Deferred.isDone(lease.lost) }
+}
+
+/** Asks for a lease until it is granted. */
+const waitFor = (
+  name: string,
+  options: Options = {}
+): Effect.Effect<Granted, ReadError, Scope.Scope | RaftCache> =>
+  Effect.gen(function*() {
+    const requests = yield* Requests.ofService
+    while (true) {
+      const granted = yield* request(requests, name, options, "Wait")
+      if (Option.isSome(granted)) return granted.value
+    }
   })
 
 const lossOf = (lease: string, token: number, node: Requests.Requests["node"]): LeaseLost =>
@@ -210,13 +245,7 @@ export const acquire = (
   name: string,
   options: Options = {}
 ): Effect.Effect<Held, ReadError, Scope.Scope | RaftCache> =>
-  Effect.flatMap(Requests.ofService, (requests) => {
-    const again: Effect.Effect<Held, ReadError, Scope.Scope> = Effect.flatMap(
-      request(requests, name, options, "Wait"),
-      Option.match({ onNone: () => again, onSome: Effect.succeed })
-    )
-    return again
-  })
+  Effect.map(waitFor(name, options), ({ held }) => held)
 
 /**
  * Like `acquire`, but returns `None` at once if others hold the lease or wait for it.
@@ -230,11 +259,13 @@ export const acquireIfFree = (
   name: string,
   options: Options = {}
 ): Effect.Effect<Option.Option<Held>, ReadError, Scope.Scope | RaftCache> =>
-  Effect.flatMap(Requests.ofService, (requests) => request(requests, name, options, "IfFree"))
+  Effect.flatMap(Requests.ofService, (requests) => request(requests, name, options, "IfFree")).pipe(
+    Effect.map(Option.map(({ held }) => held))
+  )
 
 /**
- * Waits for a lease, and runs `work` while holding it. If the lease is lost, the work is
- * interrupted, and the effect fails with `LeaseLost`.
+ * Waits for a lease, and runs `work` while holding it. If the lease is lost before the work has
+ * ended, the work is interrupted, and the effect fails with `LeaseLost`.
  *
  * ```ts
  * const nightly = Lease.hold("report", ({ token }) => write(report, token))
@@ -245,23 +276,25 @@ export const hold = <A, E, R>(
   work: (lease: Held) => Effect.Effect<A, E, R>,
   options?: Options
 ): Effect.Effect<A, E | ReadError | LeaseLost, R | RaftCache> =>
-  Effect.acquireUseRelease(
-    Scope.make(),
-    (scope) =>
-      Effect.flatMap(
-        Scope.extend(acquire(name, options), scope),
-        (lease) => Effect.raceFirst(work(lease), lease.lost)
-      ),
-    Scope.close
-  )
+  Effect.gen(function*() {
+    const [exit, { held, isLost }] = yield* Effect.scopedWith((scope) =>
+      Effect.flatMap(Scope.extend(waitFor(name, options), scope), (granted) => {
+        const { held } = granted
+        const working = Lifetime.until(Effect.suspend(() => work(held)), held.lost)
+        return Effect.map(Effect.exit(working), (exit) => [exit, granted] as const)
+      })
+    )
+    if (yield* isLost) return yield* held.lost
+    return yield* exit
+  })
 
 /**
  * Runs a job in one process of the cluster at a time. All processes call this: one of them runs the
  * job, and another one takes over when that process has stopped, died or was cut off. When a
  * process has lost the lease, it waits for the lease again, and then starts the job anew.
  *
- * The effect ends with the job. It fails with `Unavailable` if no leader is found while it asks for
- * the lease, so retry it:
+ * Returns the result of the job, or undefined if the node is closed first. Fails with `Unavailable`
+ * if the node stops by itself, or if no leader is found while it asks for the lease, so retry it:
  *
  * ```ts
  * const RemindersLive = Layer.scopedDiscard(
@@ -274,14 +307,19 @@ export const singleton = <A, E, R>(
   name: string,
   job: (lease: Held) => Effect.Effect<A, E, R>,
   options?: Options
-): Effect.Effect<A, E | ReadError, R | RaftCache> =>
-  Effect.catchAll(
-    hold(name, job, options),
-    (error): Effect.Effect<A, E | ReadError, R | RaftCache> =>
-      error instanceof LeaseLost && error.lease === name
-        ? singleton(name, job, options)
-        : Effect.fail(error as E | ReadError)
-  )
+): Effect.Effect<A | undefined, E | ReadError, R | RaftCache> =>
+  Effect.gen(function*() {
+    const { lifetime } = yield* Requests.ofService
+    yield* lifetime.check
+    while (true) {
+      const result = yield* Effect.either(hold(name, job, options))
+      if (Either.isRight(result)) return result.right
+      if (lifetime.end !== undefined) return yield* Effect.as(lifetime.end, undefined)
+      const error = result.left
+      const wasLost = error instanceof LeaseLost && error.lease === name
+      if (!wasLost) return yield* Effect.fail(error as E | ReadError)
+    }
+  })
 
 /**
  * The node that holds a lease, and its fencing token.

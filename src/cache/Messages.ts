@@ -8,8 +8,8 @@ import type { ParseResult, Scope } from "effect"
 import * as Command from "../kv/Command.js"
 import type { Listener } from "../kv/store/Events.js"
 import * as AsyncContext from "../live/AsyncContext.js"
+import * as Log from "../raft/Log.js"
 import * as Arguments from "./Arguments.js"
-import * as CacheError from "./CacheError.js"
 import { Invalid, MessagesLost } from "./CacheError.js"
 import type { Unavailable } from "./CacheError.js"
 import type { RaftCache, WriteError } from "./CacheService.js"
@@ -28,11 +28,12 @@ export interface Channel<A, R = never> {
   /**
    * Subscribes until the scope closes. The stream has every message that is published after
    * `subscribe` has returned. So to miss nothing, subscribe first, and then read the data that the
-   * messages are about.
+   * messages are about. `subscribe` waits like a read, so that earlier messages are not delivered.
    *
    * The stream fails with `MessagesLost` if it is read so slowly that 10,000 messages or 16 million
    * characters are queued, or if the node falls so far behind that it receives a snapshot instead
-   * of the messages. It fails with `Unavailable` when the node stops.
+   * of the messages. It ends when the node is closed, and fails with `Unavailable` when the node
+   * stops by itself.
    */
   readonly subscribe: Effect.Effect<
     Stream.Stream<A, Unavailable | MessagesLost, R>,
@@ -53,17 +54,36 @@ const decoder = new TextDecoder()
 const isSame = (one: Uint8Array, other: Uint8Array): boolean =>
   one.length === other.length && one.every((byte, at) => byte === other[at])
 
+/**
+ * Waits, like a read, until this node has applied the messages that were published earlier. If the
+ * read is refused, the subscription begins nevertheless, and the node may still have to apply
+ * entries that its log already had. Returns a function that tells these by their index.
+ */
+const catchUp = ({ node, read }: Requests.Requests): Effect.Effect<(index: number) => boolean> =>
+  Effect.match(read(() => {}, "linearizable"), {
+    onSuccess: () => () => false,
+    onFailure: () => {
+      const last = Log.lastId(node.state().log)
+      // A later leader may replace the end of the log by new messages, which have its own term.
+      return (index) =>
+        index <= last.index && (Log.termAt(node.state().log, index) ?? 0) <= last.term
+    }
+  })
+
 const subscribe = (name: string): Channel<string>["subscribe"] =>
   Effect.gen(function*() {
-    const { node, store } = yield* Requests.ofService
+    const requests = yield* Requests.ofService
+    const { lifetime, store } = requests
+    if (lifetime.end !== undefined) return Stream.execute(lifetime.check)
+    const isOld = yield* catchUp(requests)
     const mailbox = yield* Mailbox.make<string, Unavailable | MessagesLost>()
     const wanted = encoder.encode(name)
     let [waiting, length] = [0, 0]
     const fail = (message: string) =>
       void mailbox.unsafeDone(Exit.fail(new MessagesLost({ message })))
     const listener: Listener = {
-      published: ({ channel, payload, reach }) => {
-        if (reach !== "channel" || !isSame(channel, wanted)) return
+      published: ({ channel, index, payload, reach }) => {
+        if (reach !== "channel" || !isSame(channel, wanted) || isOld(index)) return
         if (waiting >= WAITING_LIMIT || length > WAITING_LENGTH) {
           return fail(`messages of the channel ${name} were read too slowly. Subscribe again`)
         }
@@ -79,8 +99,10 @@ const subscribe = (name: string): Channel<string>["subscribe"] =>
       Effect.sync(() => store.listeners.add(listener)),
       () => Effect.zipRight(Effect.sync(() => store.listeners.delete(listener)), mailbox.end)
     )
-    const stopped = CacheError.unavailable({ reason: "Stopping" })
-    yield* Effect.forkScoped(Effect.catchAll(node.stopped, () => mailbox.fail(stopped)))
+    yield* Effect.acquireRelease(
+      Effect.sync(() => lifetime.onEnd((end) => mailbox.unsafeDone(end))),
+      (cancel) => Effect.sync(cancel)
+    )
     const next = Effect.matchEffect(AsyncContext.keep(mailbox.takeAll), {
       onFailure: (error) => Effect.fail(Option.some(error)),
       onSuccess: ([texts, isDone]) =>

@@ -2,7 +2,7 @@
  * Makes the service `RaftCache` from the services of a node. The node may run in production or in a
  * test.
  */
-import { Effect, Layer } from "effect"
+import { Context, Effect, Layer } from "effect"
 import type { Clock } from "effect"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Cache from "../node/Cache.js"
@@ -15,6 +15,7 @@ import * as CacheService from "./CacheService.js"
 import { RaftCache } from "./CacheService.js"
 import type { MembersChange, WriteError } from "./CacheService.js"
 import * as KeyRequests from "./KeyRequests.js"
+import * as Lifetime from "./Lifetime.js"
 import * as Requests from "./Requests.js"
 
 const LATE = "the membership change timed out, and may or may not take effect. Check `members`"
@@ -48,23 +49,27 @@ const changeMembers =
 /**
  * Offers the node's replica of the cache as the service `RaftCache`. `clock` is the clock of the
  * node.
+ *
+ * Also offers the node itself, for a server on top. A server drains the node before this layer is
+ * closed. Leases must be released before that, because a draining node refuses all requests.
  */
 export const layer = (
   settings: Requests.Settings,
   clock: Effect.Effect<Clock.Clock> = Effect.clock
-): Layer.Layer<RaftCache, never, Node | Cache.Cache> =>
-  Layer.scoped(
-    RaftCache,
+): Layer.Layer<RaftCache | Node, never, Node | Cache.Cache> =>
+  Layer.scopedContext(
     Effect.gen(function*() {
       const node = yield* Node
       const requests = yield* Requests.make(node, yield* Cache.Cache, settings, yield* clock)
-      return RaftCache.of({
+      const cache = RaftCache.of({
         ...KeyRequests.make(requests),
         status: Effect.sync(node.status),
         members: Effect.sync(() => node.status().membership),
         changeMembers: changeMembers(node),
-        stopped: AsyncContext.keep(node.stopped),
+        stopped: yield* Lifetime.untilClosed(node.stopped),
         [CacheService.node]: requests
       })
+      const drain = Effect.zipRight(requests.lifetime.close, node.drain)
+      return Context.make(RaftCache, cache).pipe(Context.add(Node, { ...node, drain }))
     })
   )

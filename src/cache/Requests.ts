@@ -17,6 +17,7 @@ import * as CacheError from "./CacheError.js"
 import { Invalid, Unavailable, UnknownOutcome } from "./CacheError.js"
 import * as CacheService from "./CacheService.js"
 import type { WriteError } from "./CacheService.js"
+import * as Lifetime from "./Lifetime.js"
 
 /**
  * Options for all requests of an effect.
@@ -87,6 +88,7 @@ export interface Requests {
   readonly timeoutMillis: number
   /** Lets only one transaction at a time retry after a conflict. */
   readonly repeating: Effect.Semaphore
+  readonly lifetime: Lifetime.Lifetime
   /** The leases (locks with a TTL) that the application takes in this process. */
   readonly leases: LeaseKeeper.LeaseKeeper
   readonly computations: SharedComputations
@@ -176,18 +178,18 @@ export const read =
   <State>(node: Node["Type"], state: State, defaultReads: ReadMode) =>
   <A>(look: (state: State) => A, reads?: ReadMode): Effect.Effect<A, Unavailable> =>
     Effect.flatMap(CurrentOptions, (options) => {
-      const request = Effect.async<A, Unavailable>((resume) =>
+      const request = Effect.async<A, Unavailable>((resume) => {
+        // `look` may be a function of the application, which must not run after an interruption.
+        let isWanted = true
         node.read(
-          AsyncContext.bind((outcome) =>
-            resume(
-              outcome._tag === "Readable"
-                ? attempt(() => look(state))
-                : CacheError.unavailable(outcome)
-            )
-          ),
+          AsyncContext.bind((outcome) => {
+            if (outcome._tag === "Refused") resume(CacheError.unavailable(outcome))
+            else if (isWanted) resume(attempt(() => look(state)))
+          }),
           reads ?? options.reads ?? defaultReads
         )
-      )
+        return Effect.sync(() => isWanted = false)
+      })
       return within(request, options, () => {
         const reason = node.status().leader === undefined ? "NoLeader" : "Behind"
         return CacheError.unavailable({ reason })
@@ -225,6 +227,9 @@ export const make = (
 ): Effect.Effect<Requests, never, Scope.Scope> =>
   Effect.gen(function*() {
     const leases = yield* LeaseKeeper.make(node, store, clock)
+    const lifetime = yield* Lifetime.make(node)
+    lifetime.onEnd(() => leases.close())
+    const awaitLevel = whenSupported(node, requestTimeoutMillis, clock)
     return {
       write: write(node, store),
       read: read(node, store, reads),
@@ -232,9 +237,13 @@ export const make = (
       store,
       timeoutMillis: requestTimeoutMillis,
       repeating: yield* Effect.makeSemaphore(1),
+      lifetime,
       leases,
       computations: new SharedComputations(leases, yield* Effect.scope),
-      whenSupported: whenSupported(node, requestTimeoutMillis, clock)
+      whenSupported: (level, what) =>
+        Effect.suspend(() =>
+          node.features.level() >= level ? Effect.void : lifetime.bound(awaitLevel(level, what))
+        )
     }
   })
 

@@ -3,8 +3,8 @@ import { Cause, Context, Effect, Either, Schedule } from "effect"
 import type { Scope } from "effect"
 import { Invalid, Unavailable } from "../cache/CacheError.js"
 import type { WriteError } from "../cache/CacheService.js"
+import * as Lifetime from "../cache/Lifetime.js"
 import * as Requests from "../cache/Requests.js"
-import * as AsyncContext from "../live/AsyncContext.js"
 import type { Node, ReadMode, Removed, Status } from "../node/Node.js"
 import type { StateMachine } from "../service/StateMachine.js"
 import { StorageError } from "../service/Storage.js"
@@ -128,10 +128,13 @@ export const make = <State, Command, Answer>(
         ({ index }) => resultOf(replica.outcomeAt(index))
       )
     })
-  return Effect.as(Effect.forkScoped(announce(name, node, replica)), {
-    submit,
-    read: (look, mode) => read(({ state }) => look(state), mode),
-    status: Effect.sync(node.status),
-    stopped: AsyncContext.keep(orVersionError(node.stopped))
+  return Effect.gen(function*() {
+    yield* Effect.forkScoped(announce(name, node, replica))
+    return {
+      submit,
+      read: (look, mode) => read(({ state }) => look(state), mode),
+      status: Effect.sync(node.status),
+      stopped: yield* Lifetime.untilClosed(orVersionError(node.stopped))
+    }
   })
 }

@@ -2,9 +2,10 @@
  * Runs the effects of the embedded API (cache/RaftCache.ts) as promises. Applies the options of a
  * call, such as `timeout`, and rejects with the errors of RaftCacheError.ts.
  */
-import { Cause, Chunk, Duration, Effect, Exit, Option, Runtime, Scope, Stream } from "effect"
+import { Cause, Duration, Effect, Exit, Option, Runtime, Scope, Stream } from "effect"
 import { Invalid } from "../cache/CacheError.js"
 import type { RaftCache } from "../cache/CacheService.js"
+import * as Changes from "../cache/Changes.js"
 import * as Requests from "../cache/Requests.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 import type { Code, Details } from "./RaftCacheError.js"
@@ -38,6 +39,16 @@ export const compute = <A>(
   make: (signal: AbortSignal) => A | Promise<A>
 ): Effect.Effect<A> => Effect.promise(async (signal) => make(signal))
 
+/** Makes a scope. Every call of `close` resolves only when all finalizers have ended. */
+export const makeScope = (): {
+  readonly scope: Scope.Scope
+  readonly close: () => Promise<void>
+} => {
+  const scope = Effect.runSync(Scope.make())
+  let closed: Promise<void> | undefined
+  return { scope, close: () => closed ??= Effect.runPromise(Scope.close(scope, Exit.void)) }
+}
+
 export interface Calls {
   readonly run: <A>(
     effect: Effect.Effect<A, Failure, RaftCache>,
@@ -48,6 +59,8 @@ export interface Calls {
     stream: Stream.Stream<A, Failure, RaftCache>,
     options?: ReadOptions
   ) => AsyncIterableIterator<A>
+  /** Like `iterate`, for a stream of changes: it begins at this call, not at the first `next`. */
+  readonly follow: Calls["iterate"]
 }
 
 const withOptions = <A, E, R>(
@@ -88,7 +101,7 @@ const valuesOf = async function*<A>(
 ) {
   const { signal } = options
   const leave = () => left.abort(signal?.reason)
-  const scope = Effect.runSync(Scope.make())
+  const { close, scope } = makeScope()
   try {
     signal?.throwIfAborted()
     signal?.addEventListener("abort", leave)
@@ -99,12 +112,16 @@ const valuesOf = async function*<A>(
     )
     while (true) {
       const chunk = await run(runtime, withOptions(next, options), left)
+      signal?.throwIfAborted()
       if (Option.isNone(chunk)) return
-      yield* Chunk.toReadonlyArray(chunk.value)
+      for (const value of chunk.value) {
+        yield value
+        signal?.throwIfAborted()
+      }
     }
   } finally {
     signal?.removeEventListener("abort", leave)
-    await Effect.runPromise(Scope.close(scope, Exit.void))
+    await close()
   }
 }
 
@@ -134,5 +151,7 @@ const iterate = <A>(
 
 export const make = (runtime: Runtime.Runtime<RaftCache>): Calls => ({
   run: (effect, options = {}) => run(runtime, withOptions(effect, options), options),
-  iterate: (stream, options) => iterate(runtime, stream, options)
+  iterate: (stream, options) => iterate(runtime, stream, options),
+  follow: (stream, options) =>
+    iterate(runtime, Runtime.runSync(runtime)(Changes.beginNow(stream)), options)
 })

@@ -25,7 +25,7 @@ const inside = <A>(collection: Collections.Collection<A>): Collection<A>["in"] =
 }
 
 export const make =
-  ({ iterate, run }: Calls.Calls): RaftCache["collection"] =>
+  ({ follow, iterate, run }: Calls.Calls): RaftCache["collection"] =>
   (schema, { older = {}, ...options }) => {
     const collection = Collections.collection(StandardSchema.toEffect(schema), {
       ...options,
@@ -50,7 +50,7 @@ export const make =
       getOrSet: (key, make, options) =>
         run(collection.getOrSet(key, Calls.compute(make), options), options),
       entries: (prefix, options) => iterate(collection.entries(prefix), options),
-      changes: (options) => iterate(collection.changes(options), options),
+      changes: (options) => follow(collection.changes(options), options),
       in: inside(collection)
     }
   }

@@ -5,9 +5,9 @@
  */
 import { Effect, Exit, Option, Scope } from "effect"
 import * as Effects from "../cache/Lease.js"
+import * as Requests from "../cache/Requests.js"
 import * as Calls from "./Calls.js"
 import type { Held, Lease, LeaseOptions, Work } from "./PromiseCache.js"
-import { RaftCacheError } from "./RaftCacheError.js"
 
 /**
  * Requests a lease and holds it until `release` is called. Returns undefined if the lease was not
@@ -18,8 +18,7 @@ const keep = async (
   request: ReturnType<typeof Effects.acquireIfFree>,
   options: LeaseOptions | undefined
 ): Promise<Held | undefined> => {
-  const scope = Effect.runSync(Scope.make())
-  const release = () => Effect.runPromise(Scope.close(scope, Exit.void))
+  const { close: release, scope } = Calls.makeScope()
   const ending = new AbortController()
   const abortWhenLost = ({ lost }: Effects.Held) =>
     Effect.forkScoped(
@@ -45,47 +44,41 @@ const keep = async (
 const acquire = async (calls: Calls.Calls, name: string, options?: LeaseOptions): Promise<Held> =>
   (await keep(calls, Effect.asSome(Effects.acquire(name, options)), options))!
 
-const hold = async <A>(
-  calls: Calls.Calls,
-  name: string,
-  work: Work<A>,
-  options?: LeaseOptions
-): Promise<A> => {
-  const held = await acquire(calls, name, options)
-  const signals = options?.signal === undefined ? [held.lost] : [held.lost, options.signal]
-  const lost = AbortSignal.any(signals)
-  try {
-    const result = await work({ name, token: held.token, lost })
-    lost.throwIfAborted()
-    return result
-  } catch (error) {
-    // If the signal was aborted, report the reason for that, even if `work` has thrown another
-    // error.
-    throw lost.aborted ? lost.reason : error
-  } finally {
-    await held.release()
-  }
-}
-
-const singleton = async <A>(
-  calls: Calls.Calls,
-  name: string,
-  job: Work<A>,
-  options?: LeaseOptions
-): Promise<A> => {
-  try {
-    return await hold(calls, name, job, options)
-  } catch (error) {
-    const wasLost = error instanceof RaftCacheError && error.code === "LeaseLost"
-    if (!wasLost || error.lease !== name) throw error
-    return singleton(calls, name, job, options)
-  }
-}
+/**
+ * Runs `work` as an effect. An interruption aborts the signal `lost`, and waits until the work has
+ * ended. `signal` is that of the call.
+ */
+const effectOf = <A>(work: Work<A>, signal: AbortSignal | undefined) => (held: Effects.Held) =>
+  Effect.flatMap(Requests.ofService, (requests) =>
+    Effect.async<A>((resume) => {
+      const { name, token } = held
+      const ending = new AbortController()
+      const abort = () =>
+        ending.abort(
+          signal?.aborted === true
+            ? signal.reason
+            : Calls.toError(Effects.guardOf(held, requests).lost)
+        )
+      if (signal?.aborted === true) abort()
+      signal?.addEventListener("abort", abort)
+      const ended = (async () => work({ name, token, lost: ending.signal }))()
+        .then(Exit.succeed, Exit.die)
+        .then((exit) => {
+          signal?.removeEventListener("abort", abort)
+          resume(exit)
+        })
+      return Effect.promise(() => {
+        abort()
+        return ended
+      })
+    }))
 
 export const make = (calls: Calls.Calls): Lease => ({
   acquire: (name, options) => acquire(calls, name, options),
   acquireIfFree: (name, options) => keep(calls, Effects.acquireIfFree(name, options), options),
-  hold: (name, work, options) => hold(calls, name, work, options),
-  singleton: (name, job, options) => singleton(calls, name, job, options),
+  hold: (name, work, options) =>
+    calls.run(Effects.hold(name, effectOf(work, options?.signal), options), options),
+  singleton: (name, job, options) =>
+    calls.run(Effects.singleton(name, effectOf(job, options?.signal), options), options),
   holders: (name, options) => calls.run(Effects.holders(name), options)
 })

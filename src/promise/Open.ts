@@ -2,10 +2,10 @@
  * Opens a node for an application without Effect.
  */
 import {
+  Cause,
   Context,
   Duration,
   Effect,
-  Exit,
   Layer,
   Logger,
   LogLevel,
@@ -35,7 +35,7 @@ const optional = <A, E, R>(effect: Effect.Effect<Option.Option<A>, E, R>) =>
   Effect.map(effect, Option.getOrUndefined)
 
 const requestsOf = (cache: Effects.Service, calls: Calls.Calls): Requests => {
-  const { iterate, run } = calls
+  const { follow, iterate, run } = calls
   return {
     get: (key, options) => run(optional(cache.get(key)), options),
     getEntry: (key, options) => run(optional(cache.getEntry(key)), options),
@@ -64,7 +64,7 @@ const requestsOf = (cache: Effects.Service, calls: Calls.Calls): Requests => {
       withPrefix: (prefix, options) => iterate(Keys.withPrefix(prefix), options),
       size: (prefix, options) => run(Keys.size(prefix), options),
       deletePrefix: (prefix, options) => run(Keys.deletePrefix(prefix), options),
-      changes: (prefix, options) => iterate(Keys.changes(prefix, options), options)
+      changes: (prefix, options) => follow(Keys.changes(prefix, options), options)
     },
     messages: { channel: Channels.channelOf(calls) },
     lease: Leases.make(calls),
@@ -130,8 +130,7 @@ const start = async (
   layer: Layer.Layer<Effects.RaftCache, StartError>,
   signal: AbortSignal | undefined
 ): Promise<RaftCache> => {
-  const scope = Effect.runSync(Scope.make())
-  const close = () => Effect.runPromise(Scope.close(scope, Exit.void))
+  const { close, scope } = Calls.makeScope()
   try {
     const runtime = await Calls.run(
       Runtime.defaultRuntime,
@@ -140,7 +139,10 @@ const start = async (
     )
     const cache = Context.get(runtime.context, Effects.RaftCache)
     const calls = Calls.make(runtime)
-    const stopped = calls.run(cache.stopped)
+    const stopped = calls.run(Effect.catchAllCause(
+      cache.stopped,
+      (cause) => Cause.isInterruptedOnly(cause) ? Effect.never : Effect.failCause(cause)
+    ))
     // Prevent an unhandled rejection. An application that does not use `stopped` learns of the
     // failure from its requests.
     stopped.catch(() => {})

@@ -126,8 +126,8 @@ export interface GetOrSetOptions<A> extends ReadOptions {
    */
   readonly staleFor?: Duration | undefined
   /**
-   * How long a caller waits for the result of another caller. After that it computes the value
-   * itself. Default 5 seconds.
+   * How long a caller waits for the result of another caller. After that, one waiting caller of
+   * each process computes, too, and the others take whichever result comes first. Default 5 s.
    */
   readonly maxWait?: Duration | undefined
 }
@@ -201,8 +201,8 @@ export interface Keys {
   /** Deletes the keys that begin with `prefix`, and returns how many it deleted. */
   deletePrefix(prefix: string, options?: CallOptions): Promise<number>
   /**
-   * Returns the changes of the keys that begin with `prefix`, in the order of the log, until the
-   * loop is left. To continue later, also on another node, use the option `after`.
+   * Returns the changes of the keys that begin with `prefix`, in the order of the log, from this
+   * call until the loop is left or the cache is closed. To continue later, use the option `after`.
    *
    * ```ts
    * for await (const change of cache.keys.changes("user:", { after: 0 })) {
@@ -217,7 +217,7 @@ export interface Keys {
 
 /**
  * The messages that are published in a channel after `subscribe` has resolved. The subscription
- * ends when `close` is called or the loop over it is left.
+ * ends when it or the cache is closed, or the loop over it is left.
  *
  * ```ts
  * const first = async (messages: Subscription<string>) => (await messages.next()).value
@@ -353,13 +353,10 @@ export interface Lease {
    * Runs a job in one process of the cluster at a time. Call this in all processes: one of them
    * runs the job, and another one takes over when that process has stopped or died. A process that
    * has lost the lease waits until its job has ended. Then it requests the lease again, to run the
-   * job anew.
+   * job anew. Returns the result of the job, or undefined if the cache is closed first.
    */
-  singleton<A>(name: string, job: Work<A>, options?: LeaseOptions): Promise<A>
-  /**
-   * Returns the nodes that hold a lease and their fencing tokens, as recorded in the cluster's
-   * state.
-   */
+  singleton<A>(name: string, job: Work<A>, options?: LeaseOptions): Promise<A | undefined>
+  /** Returns the nodes that hold a lease and their fencing tokens, as the cluster records them. */
   holders(
     name: string,
     options?: ReadOptions
@@ -495,6 +492,9 @@ export interface RaftCache extends AsyncDisposable {
    * then stopped, and all requests reject with `Unavailable`.
    */
   readonly stopped: Promise<never>
-  /** Answers the accepted requests, hands over the leadership, and stops the node. */
+  /**
+   * Ends leases, computations and loops over changes and messages, answers the accepted requests,
+   * hands over the leadership, and stops the node.
+   */
   close(): Promise<void>
 }

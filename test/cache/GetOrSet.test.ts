@@ -1,5 +1,6 @@
 import { assert, layer } from "@effect/vitest"
 import { Data, Deferred, Duration, Effect, Exit, Fiber, Option, Schema } from "effect"
+import * as Keys from "../../src/cache/Keys.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 
 const { getOrSet } = RaftCache
@@ -87,6 +88,94 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("getOrSet", (it) => 
       yield* Deferred.succeed(result, "slow")
       assert.strictEqual(yield* Fiber.join(slow), "slow")
       assert.deepStrictEqual(yield* cache.get("e"), Option.some("quick"))
+    }))
+
+  /** Lets many callers become overdue behind a first one. Their computation is `second`. */
+  const overdue = (key: string, options: RaftCache.GetOrSetOptions<string>) =>
+    Effect.gen(function*() {
+      const [first, second] = [yield* controlled, yield* controlled]
+      const slow = yield* Effect.fork(getOrSet(key, first.make, options))
+      yield* first.begun
+      const waiters = yield* Effect.forkAll(Array.from(
+        { length: 20 },
+        () => Effect.merge(getOrSet(key, second.make, { ...options, maxWait: 0 }))
+      ))
+      yield* second.begun
+      yield* RaftCache.ready
+      return { first, second, slow, waiters }
+    })
+
+  it.effect("lets one overdue caller compute, and gives its result to the others", () =>
+    Effect.gen(function*() {
+      const { second, waiters } = yield* overdue("h", { ttl })
+      yield* Deferred.succeed(second.result, "second")
+      assert.deepStrictEqual(new Set(yield* Fiber.join(waiters)), new Set(["second"]))
+      assert.strictEqual(second.state.runs, 1)
+    }))
+
+  it.effect("gives overdue callers the result of the first caller if that comes first", () =>
+    Effect.gen(function*() {
+      const [first, second] = [yield* controlled, yield* controlled]
+      yield* Effect.fork(getOrSet("i", first.make, { ttl }))
+      yield* first.begun
+      const call = getOrSet("i", second.make, { ttl, maxWait: 0 })
+      yield* Effect.fork(call)
+      yield* second.begun
+      const others = yield* Effect.fork(Effect.all([call, call], { concurrency: "unbounded" }))
+      yield* RaftCache.ready
+      yield* Deferred.succeed(first.result, "first")
+      assert.deepStrictEqual(yield* Fiber.join(others), ["first", "first"])
+      assert.strictEqual(second.state.runs, 1)
+    }))
+
+  it.effect("gives overdue callers a result that is not stored, but never an error", () =>
+    Effect.gen(function*() {
+      const unstored = yield* overdue("j", { ttl: 0 })
+      yield* Deferred.succeed(unstored.second.result, "second")
+      assert.deepStrictEqual(new Set(yield* Fiber.join(unstored.waiters)), new Set(["second"]))
+      assert.strictEqual(unstored.second.state.runs, 1)
+
+      const failing = yield* overdue("k", { ttl })
+      yield* Deferred.fail(failing.second.result, new Down({ by: "second" }))
+      assert.lengthOf(yield* Fiber.join(failing.waiters), 20)
+      assert.strictEqual(failing.second.state.runs, 20)
+    }))
+
+  it.effect("gives an overdue caller no result from before its own invalidation", () =>
+    Effect.gen(function*() {
+      const { second, waiters } = yield* overdue("l", { ttl })
+      const [third, fourth] = [yield* controlled, yield* controlled]
+      yield* Fiber.interrupt(waiters)
+      const call = (make: Effect.Effect<string, Down>) =>
+        Effect.fork(getOrSet("l", make, { ttl, maxWait: 0 }))
+      const outdated = yield* call(third.make)
+      yield* third.begun
+      yield* (yield* RaftCache.RaftCache).delete("l")
+      yield* call(fourth.make)
+      yield* fourth.begun
+      const late = yield* call(second.make)
+      yield* Effect.repeatN(RaftCache.ready, 5)
+      yield* Deferred.succeed(third.result, "old")
+      yield* Fiber.join(outdated)
+      yield* Deferred.succeed(fourth.result, "new")
+      assert.strictEqual(yield* Fiber.join(late), "new")
+    }))
+
+  it.effect("does not store a value that was invalidated by its prefix", () =>
+    Effect.gen(function*() {
+      const [inside, outside] = [yield* controlled, yield* controlled]
+      const callers = yield* Effect.forkAll([
+        getOrSet("price:1", inside.make, { ttl }),
+        getOrSet("prize:1", outside.make, { ttl })
+      ])
+      yield* Effect.all([inside.begun, outside.begun])
+      assert.strictEqual(yield* Keys.deletePrefix("price:"), 0)
+      for (const { result } of [inside, outside]) yield* Deferred.succeed(result, "old")
+      assert.deepStrictEqual(yield* Fiber.join(callers), ["old", "old"])
+      assert.deepStrictEqual(
+        yield* RaftCache.getMany(["price:1", "prize:1"]),
+        [Option.none(), Option.some("old")]
+      )
     }))
 
   it.effect("returns an old value while one caller computes the next", () =>

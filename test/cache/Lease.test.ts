@@ -76,7 +76,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("a lease", (it) => {
           ? Effect.zipRight(endLeases, Effect.never)
           : Effect.succeed(token)
       })
-      assert.deepStrictEqual(tokens, [token - 1, token])
+      assert.deepStrictEqual(tokens, [token! - 1, token])
     }))
 
   it.effect("guards a transaction, which the cluster refuses after the lease has ended", () =>

@@ -1,8 +1,12 @@
-import { assert, layer } from "@effect/vitest"
-import { Chunk, Context, Effect, Either, Schema, Stream } from "effect"
+import { assert, it, layer } from "@effect/vitest"
+import { Chunk, Context, Effect, Either, Fiber, Layer, Schema, Stream } from "effect"
+import { join } from "node:path"
+import * as Keys from "../../src/cache/Keys.js"
 import * as Messages from "../../src/cache/Messages.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import { Cache } from "../../src/node/Cache.js"
+import { freePort } from "../live/tcp/RawPeer.js"
+import { temporaryFolder } from "../live/TemporaryFolder.js"
 
 const Notice = Schema.Struct({ text: Schema.String, at: Schema.DateFromString })
 
@@ -65,3 +69,32 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("a channel", (it) =>
       assert.strictEqual((yield* Effect.flip(Stream.runDrain(slow)))._tag, "MessagesLost")
     }))
 })
+
+it.scopedLive.each(
+  [
+    ["in time", undefined],
+    ["only after the subscription has begun", 0]
+  ] as const
+)(
+  "a restarted node replays nothing if it finds a leader %s",
+  ([, timeout]) =>
+    Effect.gen(function*() {
+      const folder = yield* temporaryFolder
+      const peers = `n1=127.0.0.1:${yield* freePort},n2=127.0.0.1:${yield* freePort}`
+      const node = (id: string) =>
+        RaftCache.layer({ id, peers, data: join(folder, id), requestTimeout: "30 seconds" })
+      const { publish, subscribe } = Messages.channel("orders")
+      const send = (text: string) =>
+        Effect.all([publish(text), RaftCache.setMany([[text, ""]])], { concurrency: 2 })
+      yield* Layer.build(node("n2"))
+      yield* Effect.provide(send("old"), node("n1"))
+      yield* Effect.gen(function*() {
+        const sets = Stream.filter(Keys.changes(""), (change) => change._tag === "Set")
+        const changes = yield* Effect.fork(take(sets, 1))
+        const incoming = yield* RaftCache.withRequestOptions({ timeout })(subscribe)
+        yield* send("new")
+        assert.deepStrictEqual(yield* take(incoming, 1), ["new"])
+        assert.deepInclude((yield* Fiber.join(changes))[0], { key: "new" })
+      }).pipe(Effect.scoped, Effect.provide(node("n1")))
+    })
+)

@@ -103,5 +103,12 @@ export const mutants: ReadonlyArray<Mutant> = [
     "kv/leases/Leases.ts",
     "[queue.holders.values(), queue.waiting()]",
     "[queue.holders.values(), [...queue.waiting()].reverse()]"
+  ),
+  own(
+    "A14",
+    "Deleting keys by a prefix invalidates only the computation of the key that equals the prefix",
+    "kv/leases/Leases.ts",
+    "if (name.startsWith(start)) this.#clear(name)",
+    "if (prefix === \"\" ? name.startsWith(start) : name === start) this.#clear(name)"
   )
 ]

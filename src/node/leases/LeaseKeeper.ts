@@ -15,7 +15,7 @@ import type { LeaseRequest } from "../../kv/leases/LeaseQueue.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import type { Listener } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
-import type { Node, Refused, UnknownOutcome, WriteOutcome } from "../Node.js"
+import type { Before, Node, Refused, UnknownOutcome, WriteOutcome } from "../Node.js"
 import * as Ticker from "../Ticker.js"
 
 /** How many times a lease is renewed during its TTL. */
@@ -26,6 +26,9 @@ const RENEWALS = 3
  * timers fire late in a busy process.
  */
 const MARGIN_MILLIS = 50
+
+/** Time after which a release that has failed is sent again, unless a renewal is sent earlier. */
+const RETRY_MILLIS = 1_000
 
 /**
  * The lease that a caller asks for. `name` is its name in the log, as `nameOf` or `claimOf` returns
@@ -40,9 +43,9 @@ export interface Wanted {
 
 /**
  * Why a lease was not granted. `NotFree`: others hold it or wait for it. `Ended`: the request ended
- * while it waited, because this process could not renew its leases or is stopping. A request for a
- * claim (the lease to compute a key's value, kv/leases/Leases.ts) also ends when the key is written
- * or deleted. `Failed`: the state machine refused the request with an error reply.
+ * while it waited, because this process could not renew its leases. A request for a claim (the
+ * lease to compute a key's value, kv/leases/Leases.ts) also ends when the key is written or
+ * deleted. `Failed`: the state machine refused the request with an error reply.
  */
 export type Refusal =
   | { readonly _tag: "NotFree" }
@@ -51,6 +54,8 @@ export type Refusal =
   | Refused
   | UnknownOutcome
 
+const STOPPING: Refusal = { _tag: "Refused", reason: "Stopping" }
+
 /**
  * A request for a lease and, once it is granted, the lease itself. The caller must end it with
  * `release`, unless the request is refused.
@@ -58,19 +63,26 @@ export type Refusal =
 export interface Lease {
   /** Identifies the request in this process. */
   readonly number: number
-  /** Succeeds with the fencing token when the lease is granted. Fails if the request is refused. */
+  /**
+   * Succeeds with the fencing token when the lease is granted. Fails if the request is refused, and
+   * is interrupted if the request is released first.
+   */
   readonly granted: Deferred.Deferred<number, Refusal>
-  /** Succeeds when the lease has been granted and then ends without a call of `release`. */
+  /**
+   * Succeeds when the lease has been granted and ends before it is released. This may be noticed
+   * only by `release`, for example after the event loop was blocked.
+   */
   readonly lost: Deferred.Deferred<void>
 }
 
 interface Own extends Lease {
   readonly ttlMillis: number
+  readonly onLost: () => void
   /** Whether this node has applied the request. */
   isApplied: boolean
   /** The fencing token; 0 until the lease is granted. */
   token: number
-  /** Whether the caller has received the lease. */
+  /** Whether the caller has received the lease, and has not been told that it is lost. */
   isHeld: boolean
 }
 
@@ -95,10 +107,11 @@ export class LeaseKeeper {
    */
   readonly #withheld = new Set<Own>()
   /**
-   * Numbers of requests and leases that have ended on this node. They are sent with each renewal
-   * until a renewal succeeds.
+   * Numbers of requests and leases that have ended on this node, and that the next renewal must
+   * release. A number is in one renewal at a time, and returns here if that renewal fails.
    */
-  readonly #released = new Set<number>()
+  #released: Array<number> = []
+  #isClosed = false
   #lastNumber = 0
   /** When the last renewal was sent. */
   #sentAtMillis = 0
@@ -133,17 +146,23 @@ export class LeaseKeeper {
     }
   }
 
-  take({ mode, name, permits, ttlMillis }: Wanted): Lease {
+  /** Requests a lease. Calls `onLost` at the moment at which `Lease.lost` succeeds. */
+  take({ mode, name, permits, ttlMillis }: Wanted, onLost: () => void = () => {}): Lease {
     const { node, nowMillis, process, wakeAt } = this.#parts
     const number = ++this.#lastNumber
     const own: Own = {
       number,
       ttlMillis,
+      onLost,
       granted: Deferred.unsafeMake(FiberId.none),
       lost: Deferred.unsafeMake(FiberId.none),
       isApplied: false,
       token: 0,
       isHeld: false
+    }
+    if (this.#isClosed) {
+      this.#refuse(own, STOPPING)
+      return own
     }
     const sentAtMillis = nowMillis()
     if (this.#own.size === 0) this.#sentAtMillis = sentAtMillis
@@ -164,25 +183,31 @@ export class LeaseKeeper {
 
   /**
    * Ends a request or a lease, if it has not ended yet. Calls `done` when the cluster has confirmed
-   * the end, or when the attempt has failed. After a failure, the lease ends with the next
-   * successful renewal, or when its TTL has passed.
+   * the end, or when the attempt has failed. After a failure, the release is sent again until it
+   * succeeds.
    */
   release({ number }: Pick<Lease, "number">, done: () => void = () => {}): void {
     const own = this.#own.get(number)
     if (own === undefined) return done()
+    const { nowMillis, process, store } = this.#parts
     this.#forget(own)
-    this.#released.add(number)
-    this.#renew(done)
+    this.#released.push(number)
+    if (!own.isHeld) Deferred.unsafeDone(own.granted, Effect.interrupt)
+    else if (nowMillis() >= this.#endOf(own)) this.#ended(own)
+    // The clock does not show every loss: it stands still while the machine is suspended.
+    this.#renew(done, (isNow) => {
+      if (isNow && own.isHeld && store.leases.find(process, number) === undefined) this.#ended(own)
+    })
   }
 
-  /** Ends all requests and leases, because the process stops. */
+  /** Ends all requests and leases, and refuses further requests, because the node stops. */
   close(): void {
-    if (this.#own.size === 0) return
+    this.#isClosed = true
     for (const own of this.#own.values()) {
-      this.#released.add(own.number)
-      this.#ended(own)
+      this.#released.push(own.number)
+      this.#ended(own, STOPPING)
     }
-    this.#renew()
+    if (this.#released.length > 0) this.#renew()
   }
 
   /** Ends leases that were not renewed in time, and renews the others if it is time to do so. */
@@ -191,19 +216,17 @@ export class LeaseKeeper {
     const now = nowMillis()
     let shortestMillis = Infinity
     let endsAtMillis = Infinity
-    let hasLost = false
     for (const own of this.#own.values()) {
       if (own.isHeld && now >= this.#endOf(own)) {
-        this.#released.add(own.number)
+        this.#released.push(own.number)
         this.#ended(own)
-        hasLost = true
         continue
       }
       shortestMillis = Math.min(shortestMillis, own.ttlMillis)
       if (own.isHeld) endsAtMillis = Math.min(endsAtMillis, this.#endOf(own))
     }
     const isDue = now >= this.#sentAtMillis + shortestMillis / RENEWALS
-    if (hasLost || isDue) this.#renew()
+    if (this.#released.length > 0 || isDue) this.#renew()
     if (this.#own.size === 0) return
     wakeAt(Math.min(endsAtMillis, this.#sentAtMillis + shortestMillis / RENEWALS))
   }
@@ -218,10 +241,11 @@ export class LeaseKeeper {
   #taken(own: Own, outcome: WriteOutcome, sentAtMillis: number): void {
     own.isApplied = true
     if (outcome._tag === "UnknownOutcome") {
+      this.#refuse(own, outcome)
       // Release the lease, because the request may have been applied, or may still be, and nobody
       // else would release it.
       this.release(own)
-      return this.#refuse(own, outcome)
+      return
     }
     const answer = outcome._tag === "Done" ? EncodedReply.read(outcome.answer) : undefined
     if (answer?._tag === "Integer") return this.#renewed(sentAtMillis)
@@ -264,18 +288,21 @@ export class LeaseKeeper {
     Deferred.unsafeDone(own.granted, Effect.succeed(own.token))
   }
 
-  #renew(done: () => void = () => {}): void {
-    const { nowMillis, process } = this.#parts
+  #renew(done: () => void = () => {}, before?: Before): void {
+    const { nowMillis, process, wakeAt } = this.#parts
     const sentAtMillis = nowMillis()
-    const released = [...this.#released]
+    const released = this.#released
+    this.#released = []
     this.#sentAtMillis = sentAtMillis
     this.#write({ _tag: "RenewLeases", process, released }, ({ _tag }) => {
       if (_tag === "Done") {
-        for (const number of released) this.#released.delete(number)
         this.#renewed(sentAtMillis)
+      } else if (released.length > 0 && !this.#isClosed) {
+        for (const number of released) this.#released.push(number)
+        wakeAt(nowMillis() + RETRY_MILLIS)
       }
       done()
-    })
+    }, before)
   }
 
   #renewed(sentAtMillis: number): void {
@@ -283,10 +310,12 @@ export class LeaseKeeper {
     for (const own of this.#withheld) this.#hand(own)
   }
 
-  #ended(own: Own): void {
+  #ended(own: Own, refusal: Refusal = { _tag: "Ended" }): void {
     this.#forget(own)
-    if (own.isHeld) Deferred.unsafeDone(own.lost, Effect.void)
-    else this.#refuse(own, { _tag: "Ended" })
+    if (!own.isHeld) return this.#refuse(own, refusal)
+    own.isHeld = false
+    Deferred.unsafeDone(own.lost, Effect.void)
+    own.onLost()
   }
 
   #refuse({ granted }: Own, refusal: Refusal): void {
@@ -298,8 +327,8 @@ export class LeaseKeeper {
     this.#withheld.delete(own)
   }
 
-  #write(command: LeaseCommand, answer: (outcome: WriteOutcome) => void): void {
-    this.#parts.node.write(Command.encode(command), answer)
+  #write(command: LeaseCommand, answer: (outcome: WriteOutcome) => void, before?: Before): void {
+    this.#parts.node.write(Command.encode(command), answer, before)
   }
 }
 

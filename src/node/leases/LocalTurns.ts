@@ -5,40 +5,65 @@
 import { Deferred, Effect, FiberId } from "effect"
 import type { Key } from "../../kv/Key.js"
 
-/** The place of a caller in the queue of a key. The caller must give it up with `leave`. */
+/** The place of a caller in the queue of a key. */
 export interface Turn {
-  /** Succeeds when it is this caller's turn. */
-  readonly begins: Deferred.Deferred<void>
+  /** Succeeds when it is this caller's turn, or earlier with a result that `share` has passed. */
+  readonly begins: Effect.Effect<string | undefined>
+  /** Lets the next caller proceed. A second call does nothing. */
+  readonly leave: () => void
+}
+
+interface Caller {
+  readonly arrival: number
+  readonly begins: Deferred.Deferred<string | undefined>
 }
 
 export class LocalTurns {
   /** The callers of each key, the current one first. */
-  readonly #turns = new Map<Key, Set<Turn>>()
+  readonly #queues = new Map<Key, Set<Caller>>()
 
   isBusy(key: Key): boolean {
-    return this.#turns.has(key)
+    return this.#queues.has(key)
   }
 
-  join(key: Key): Turn {
-    const turn: Turn = { begins: Deferred.unsafeMake(FiberId.none) }
-    const turns = this.#turns.get(key)
-    if (turns !== undefined) {
-      turns.add(turn)
-      return turn
+  /**
+   * Runs `use` with a place in the queue of the key, which it leaves at its end at the latest.
+   * `arrival` numbers the caller for `share`.
+   */
+  within<A, E, R>(
+    key: Key,
+    arrival: number,
+    use: (turn: Turn) => Effect.Effect<A, E, R>
+  ): Effect.Effect<A, E, R> {
+    return Effect.acquireUseRelease(
+      Effect.sync(() => this.#join(key, arrival)),
+      use,
+      ({ leave }) => Effect.sync(leave)
+    )
+  }
+
+  /** Ends the wait of all callers whose arrival is at most `upTo`, and gives them the result. */
+  share(key: Key, upTo: number, result: string): void {
+    for (const caller of this.#queues.get(key) ?? []) {
+      if (caller.arrival <= upTo) begin(caller, result)
     }
-    this.#turns.set(key, new Set([turn]))
-    begin(turn)
-    return turn
   }
 
-  leave(key: Key, turn: Turn): void {
-    const turns = this.#turns.get(key)!
-    turns.delete(turn)
-    const [next] = turns
-    if (next === undefined) this.#turns.delete(key)
-    else begin(next)
+  #join(key: Key, arrival: number): Turn {
+    const caller: Caller = { arrival, begins: Deferred.unsafeMake(FiberId.none) }
+    const queue = this.#queues.get(key) ?? new Set()
+    this.#queues.set(key, queue.add(caller))
+    if (queue.size === 1) begin(caller)
+    const leave = (): void => {
+      if (!queue.delete(caller)) return
+      const [next] = queue
+      if (next === undefined) this.#queues.delete(key)
+      else begin(next)
+    }
+    return { begins: Deferred.await(caller.begins), leave }
   }
 }
 
 /** Lets the caller proceed. A second call does nothing. */
-const begin = ({ begins }: Turn): void => Deferred.unsafeDone(begins, Effect.void)
+const begin = ({ begins }: Caller, result?: string): void =>
+  Deferred.unsafeDone(begins, Effect.succeed(result))

@@ -6,6 +6,9 @@
  *
  * Each write or deletion of the key ends the claim, and a value is stored only while its claim is
  * held. So a value that was read before an invalidation is never stored after it.
+ *
+ * A caller that has waited for too long is overdue. One overdue caller of each process computes
+ * beside the holder of the claim, and the others take whichever result comes first.
  */
 import { Clock, Deferred, Effect, Either, Option } from "effect"
 import type { Scope } from "effect"
@@ -14,6 +17,7 @@ import type { Mode } from "../../kv/leases/LeaseCommand.js"
 import * as Leases from "../../kv/leases/Leases.js"
 import type { LeaseKeeper, Refusal } from "./LeaseKeeper.js"
 import { LocalTurns } from "./LocalTurns.js"
+import type { Turn } from "./LocalTurns.js"
 
 /** The TTL of a claim: how long other callers wait after the process that computes has died. */
 export const CLAIM_MILLIS = 3_000
@@ -22,6 +26,12 @@ export interface Found<A> {
   readonly value: A
   /** False if the value may still be used, but a new one should be computed. */
   readonly isFresh: boolean
+}
+
+export interface Computed<A> {
+  readonly value: A
+  /** The value as it is stored. */
+  readonly text: string
 }
 
 export interface Work<A, E, R> {
@@ -33,8 +43,10 @@ export interface Work<A, E, R> {
    */
   readonly look: (isLater: boolean) => Effect.Effect<Option.Option<Found<A>>, E>
   /** Computes the value. Stores it only if `claim` is the token of a claim that is still held. */
-  readonly compute: (claim: number | undefined) => Effect.Effect<A, E, R>
-  /** How long a caller waits for another caller's result before it computes the value itself. */
+  readonly compute: (claim: number | undefined) => Effect.Effect<Computed<A>, E, R>
+  /** Converts the text that another caller has computed to a value for this caller. */
+  readonly decode: (text: string) => A
+  /** How long a caller waits for another caller's result before it is overdue. */
   readonly maxWaitMillis: number
 }
 
@@ -43,7 +55,12 @@ export class SharedComputations {
   /** The scope in which values are refreshed in the background. */
   readonly #scope: Scope.Scope
   readonly #claimMillis: number
-  readonly #turns = new LocalTurns()
+  /** All callers that have found no value. The first one asks for the claim. */
+  readonly #waiting = new LocalTurns()
+  /** Those of them that are overdue. The first one computes beside the holder of the claim. */
+  readonly #overdue = new LocalTurns()
+  /** Number of callers that have found no value so far. */
+  #arrivals = 0
 
   constructor(leases: LeaseKeeper, scope: Scope.Scope, claimMillis: number = CLAIM_MILLIS) {
     this.#leases = leases
@@ -69,57 +86,96 @@ export class SharedComputations {
    */
   #inTurn<A, E, R>(work: Work<A, E, R>): Effect.Effect<A, E, R> {
     const { key, maxWaitMillis } = work
-    return Effect.acquireUseRelease(
-      Effect.sync(() => this.#turns.join(key)),
-      ({ begins }) =>
-        Effect.gen(this, function*() {
-          const endsAtMillis = (yield* Clock.currentTimeMillis) + maxWaitMillis
-          const begun = yield* Effect.timeoutOption(Deferred.await(begins), maxWaitMillis)
-          if (Option.isNone(begun)) return yield* this.#claim(work, "Beside", endsAtMillis)
-          const found = yield* work.look(true)
-          if (Option.isSome(found)) return found.value.value
-          return yield* this.#claim(work, "Wait", endsAtMillis)
-        }),
-      (turn) => Effect.sync(() => this.#turns.leave(key, turn))
+    const arrival = ++this.#arrivals
+    return this.#waiting.within(key, arrival, (turn) =>
+      Effect.gen(this, function*() {
+        const endsAtMillis = (yield* Clock.currentTimeMillis) + maxWaitMillis
+        const begun = yield* before(endsAtMillis, turn.begins)
+        const found = Option.isNone(begun)
+          ? Option.none()
+          : yield* this.#claim(work, turn.leave, endsAtMillis)
+        return Option.isSome(found) ? found.value : yield* this.#beside(work, arrival, turn)
+      }))
+  }
+
+  /** Waits for earlier overdue callers in this process, and computes if they have no result. */
+  #beside<A, E, R>(work: Work<A, E, R>, arrival: number, waiting: Turn): Effect.Effect<A, E, R> {
+    return this.#overdue.within(
+      work.key,
+      arrival,
+      (overdue) =>
+        Effect.flatMap(overdue.begins, (shared) => {
+          if (shared !== undefined) return Effect.succeed(work.decode(shared))
+          const leave = (): void => {
+            waiting.leave()
+            overdue.leave()
+          }
+          return Effect.map(this.#claim(work, leave, undefined), Option.getOrThrow)
+        })
     )
   }
 
-  /** Locks the key and computes its value, unless another process stores a value first. */
+  /**
+   * Claims the key and computes its value, unless another caller stores a value first. Returns
+   * `None` if others hold the claim until `endsAtMillis`. Without that time, computes beside them.
+   *
+   * Calls `leave` when the claim ends: another result was stored, or this one will not be, so the
+   * next caller has no reason to wait for it.
+   */
   #claim<A, E, R>(
     work: Work<A, E, R>,
-    mode: Mode,
-    endsAtMillis: number
-  ): Effect.Effect<A, E, R> {
-    const attempt = this.#whileClaimed(work, mode, (granted) =>
-      Effect.gen(function*() {
-        const waitMillis = endsAtMillis - (yield* Clock.currentTimeMillis)
-        const outcome = yield* mode === "Beside"
-          ? Effect.asSome(Effect.either(granted))
-          : Effect.timeoutOption(Effect.either(granted), Math.max(0, waitMillis))
-        if (Option.isNone(outcome)) return { next: "Beside" as const }
-        const claim = outcome.value
-        const hasEnded = Either.isLeft(claim) && claim.left._tag === "Ended"
-        const found = mode === "Beside" ? Option.none() : yield* work.look(true)
-        if (Option.isSome(found)) return { value: found.value.value }
-        // The wait for the claim was cancelled, for example by a deletion of the key. There is
-        // still no value, so ask for the claim again.
-        if (hasEnded) return { next: mode }
-        return { value: yield* work.compute(Either.getOrUndefined(claim)) }
-      }))
-    return Effect.flatMap(attempt, (result) =>
-      "next" in result
-        ? this.#claim(work, result.next, endsAtMillis)
-        : Effect.succeed(result.value))
+    leave: () => void,
+    endsAtMillis: number | undefined
+  ): Effect.Effect<Option.Option<A>, E, R> {
+    const mode = endsAtMillis === undefined ? "Beside" : "Wait"
+    const attempt = this.#whileClaimed(
+      work,
+      mode,
+      leave,
+      (granted) =>
+        Effect.gen(this, function*() {
+          const outcome = yield* before(endsAtMillis, Effect.either(granted))
+          if (Option.isNone(outcome)) return Option.none()
+          const claim = outcome.value
+          // The wait for the claim was cancelled, for example by a deletion of the key.
+          if (Either.isLeft(claim) && claim.left._tag === "Ended") return "Again"
+          const found = yield* work.look(true)
+          if (Option.isSome(found)) return Option.some(found.value.value)
+          return Option.some(yield* this.#compute(work, Either.getOrUndefined(claim)))
+        })
+    )
+    return Effect.gen(function*() {
+      while (true) {
+        const found = yield* work.look(true)
+        if (Option.isSome(found)) return Option.some(found.value.value)
+        const result = yield* attempt
+        if (result !== "Again") return result
+      }
+    })
+  }
+
+  /**
+   * Computes the value, and passes it to the overdue callers, which would compute one after the
+   * other if it was not stored. A caller that has asked after the computation began does not get
+   * it, because that caller may have invalidated the key in between.
+   */
+  #compute<A, E, R>(work: Work<A, E, R>, claim: number | undefined): Effect.Effect<A, E, R> {
+    const arrived = this.#arrivals
+    return Effect.map(work.compute(claim), ({ text, value }) => {
+      this.#overdue.share(work.key, arrived, text)
+      return value
+    })
   }
 
   #whileClaimed<A, E, R, B, E2, R2>(
     { key }: Work<A, E, R>,
     mode: Mode,
+    onLost: () => void,
     use: (granted: Effect.Effect<number, Refusal>) => Effect.Effect<B, E2, R2>
   ): Effect.Effect<B, E2, R2> {
     const wanted = { name: Leases.claimOf(key), ttlMillis: this.#claimMillis, permits: 1, mode }
     return Effect.acquireUseRelease(
-      Effect.sync(() => this.#leases.take(wanted)),
+      Effect.sync(() => this.#leases.take(wanted, onLost)),
       ({ granted }) => use(Deferred.await(granted)),
       (lease) => Effect.sync(() => this.#leases.release(lease))
     )
@@ -128,23 +184,37 @@ export class SharedComputations {
   /** Computes a new value in the background, unless another caller already does so. */
   #refresh<A, E, R>(work: Work<A, E, R>): Effect.Effect<void, never, R> {
     const { key } = work
-    if (this.#turns.isBusy(key) || this.#leases.isHeld(Leases.claimOf(key))) return Effect.void
-    const compute = this.#whileClaimed(work, "IfFree", (granted) =>
-      Effect.gen(function*() {
-        const claim = yield* granted
-        const found = yield* work.look(true)
-        if (Option.isNone(found) || !found.value.isFresh) yield* work.compute(claim)
-      }))
-    return Effect.acquireUseRelease(
-      Effect.sync(() => this.#turns.isBusy(key) ? undefined : this.#turns.join(key)),
-      (turn) => turn === undefined ? Effect.void : compute,
-      (turn) => Effect.sync(() => turn && this.#turns.leave(key, turn))
-    ).pipe(
+    if (this.#waiting.isBusy(key) || this.#leases.isHeld(Leases.claimOf(key))) return Effect.void
+    const refresh = this.#waiting.within(
+      key,
+      this.#arrivals,
+      ({ leave }) =>
+        this.#whileClaimed(work, "IfFree", leave, (granted) =>
+          Effect.gen(this, function*() {
+            const claim = yield* granted
+            const found = yield* work.look(true)
+            if (Option.isNone(found) || !found.value.isFresh) yield* this.#compute(work, claim)
+          }))
+    )
+    return Effect.suspend(() => this.#waiting.isBusy(key) ? Effect.void : refresh).pipe(
       Effect.catchAllCause((cause) =>
         Effect.logDebug("A value could not be refreshed, and the old one stays in use", cause)
       ),
+      // Closing the scope must end the refresh, even if its caller was uninterruptible.
+      Effect.interruptible,
       Effect.forkIn(this.#scope),
       Effect.asVoid
     )
   }
 }
+
+/** Waits until `endsAtMillis` at most, if that is given. Returns `None` if the time is up. */
+const before = <A>(
+  endsAtMillis: number | undefined,
+  wait: Effect.Effect<A>
+): Effect.Effect<Option.Option<A>> =>
+  endsAtMillis === undefined ? Effect.asSome(wait) : Effect.flatMap(
+    Clock.currentTimeMillis,
+    // In an uninterruptible caller, the timeout could not end the wait.
+    (nowMillis) => Effect.timeoutOption(Effect.interruptible(wait), endsAtMillis - nowMillis)
+  )

@@ -149,20 +149,28 @@ export class LeaseUsers {
             yield* Effect.sleep(forMillis)
             if (claim !== undefined) yield* fill(embedding, key, version, claim)
             this.#world.marks.hit("value computed for all")
-            return version
-          })
+            return { value: version, text: String(version) }
+          }),
+        decode: Number
       }))
       if (Option.isSome(found)) returned(found.value)
     })
   }
 
-  /** Changes the data that a value is computed from, and then deletes the value. */
-  #invalidate(key: Key, { node }: Embedding): Effect.Effect<void> {
+  /**
+   * Changes the data that a value is computed from, and then deletes the value: every other time by
+   * a prefix, if the feature level allows it.
+   */
+  #invalidate(key: Key, embedding: Embedding): Effect.Effect<void> {
     const invalidated = this.#oracle.change(key)
-    const command = Command.encodeCall(Command.words("del", key))
-    return Effect.map(write(node, command), (isDone) => {
-      if (isDone) invalidated()
-    })
+    const isByPrefix = this.#oracle.version(key) % 2 === 0 &&
+      embedding.node.features.level() >= Levels.CLAIMS_END_BY_PREFIX
+    return Effect.map(
+      isByPrefix ? removeByPrefix(embedding, key) : remove(embedding, key),
+      (isDone) => {
+        if (isDone) invalidated()
+      }
+    )
   }
 }
 
@@ -171,6 +179,18 @@ const write = (node: Node["Type"], command: Uint8Array): Effect.Effect<boolean> 
   Effect.async((resume) =>
     node.write(command, ({ _tag }) => resume(Effect.succeed(_tag === "Done")))
   )
+
+const remove = ({ node }: Embedding, key: Key): Effect.Effect<boolean> =>
+  write(node, Command.encodeCall(Command.words("del", key)))
+
+/** Ends the claims under a prefix of the key, and deletes the key only if it exists. */
+const removeByPrefix = (embedding: Embedding, key: Key): Effect.Effect<boolean> =>
+  Effect.gen(function*() {
+    const command = Command.encode({ _tag: "EndClaims", prefix: key.slice(0, -1) })
+    if (!(yield* write(embedding.node, command))) return false
+    const found = yield* look(embedding, key, true)
+    return Option.isNone(found) || (yield* remove(embedding, key))
+  }).pipe(Effect.orElseSucceed(() => false))
 
 const fill = ({ node }: Embedding, key: Key, version: number, claim: number) => {
   const command = Command.encodeCall(Command.words("set", key, String(version), "px", TTL_MILLIS))

@@ -5,7 +5,7 @@ import * as Machine from "../../../src/kv/Machine.js"
 import { Store } from "../../../src/kv/store/Store.js"
 import { LeaseKeeper } from "../../../src/node/leases/LeaseKeeper.js"
 import type { Lease } from "../../../src/node/leases/LeaseKeeper.js"
-import type { WriteOutcome } from "../../../src/node/Node.js"
+import type { Before, WriteOutcome } from "../../../src/node/Node.js"
 import { NEWEST } from "../../../src/raft/FeatureLevel.js"
 import * as State from "../../../src/raft/State.js"
 
@@ -22,11 +22,13 @@ const make = () => {
   const clock = { millis: 0 }
   let index = 0
   const process = (id: number) => {
-    const sent: Array<{ command: Uint8Array; answer: (outcome: WriteOutcome) => void }> = []
+    const sent: Array<
+      { command: Uint8Array; answer: (outcome: WriteOutcome) => void; before: Before | undefined }
+    > = []
     const wakes: Array<number> = []
     const keeper = new LeaseKeeper({
       node: {
-        write: (command, answer) => void sent.push({ command, answer }),
+        write: (command, answer, before) => void sent.push({ command, answer, before }),
         status: () => ({ id: `n${id}` }) as never,
         state: () => ({ config: { limits: State.defaultLimits } }) as never
       },
@@ -38,7 +40,8 @@ const make = () => {
     store.listeners.add(keeper.listener)
     /** Applies everything that was sent, and returns the kinds of commands. */
     const apply = () =>
-      sent.splice(0).map(({ answer, command }) => {
+      sent.splice(0).map(({ answer, before, command }) => {
+        before?.(true)
         const reply = Machine.apply(store, command, ++index, NEWEST)
         answer({ _tag: "Done", answer: reply, index })
         return Command.decode(command)?._tag
@@ -125,6 +128,65 @@ describe("the leases of a process", () => {
       false,
       true
     ])
+  })
+
+  it("are released again after a failed release, also if the process has no other lease", () => {
+    const { clock, one, store } = make()
+    const lease = one.keeper.take(wanted)
+    one.apply()
+    one.keeper.release(lease)
+    one.wakes.length = 0
+    one.sent.splice(0)[0]!.answer({ _tag: "UnknownOutcome" })
+    clock.millis = one.wakes[0]!
+    assert.isBelow(clock.millis, TTL_MILLIS)
+    one.keeper.tick()
+    one.apply()
+    assert.isTrue(store.leases.isEmpty)
+  })
+
+  it("are each named once in the log if many are released at once", () => {
+    const { one } = make()
+    const leases = [1, 2, 3, 4].map((at) => one.keeper.take({ ...wanted, name: `l${at}` }))
+    one.apply()
+    for (const lease of leases) one.keeper.release(lease)
+    const released = one.sent.map(({ command }) => Command.decode(command))
+      .flatMap((command) => command?._tag === "RenewLeases" ? command.released : [])
+    assert.deepStrictEqual(released, [1, 2, 3, 4])
+  })
+
+  it("are lost if they are released after their time, although no timer has fired", () => {
+    const { clock, one } = make()
+    const [early, late] = [one.keeper.take(wanted), one.keeper.take({ ...wanted, name: "lb" })]
+    one.apply()
+    clock.millis = OWN_MILLIS - 1
+    one.keeper.release(early)
+    clock.millis += 1
+    one.keeper.release(late)
+    one.apply()
+    assert.deepStrictEqual([early, late].map(isLost), [false, true])
+  })
+
+  it("are lost if the log ends them before their release, whatever the clock says", () => {
+    const { one, store } = make()
+    const lease = one.keeper.take(wanted)
+    one.apply()
+    one.keeper.release(lease)
+    store.leases.end([{ process: 1, renewal: 1, ttlMillis: TTL_MILLIS }])
+    one.apply()
+    assert.isTrue(isLost(lease))
+  })
+
+  it("are refused when the process stops, and not requested any more", () => {
+    const { one, other } = make()
+    other.keeper.take(wanted)
+    other.apply()
+    const waiting = one.keeper.take(wanted)
+    one.apply()
+    one.keeper.close()
+    const later = one.keeper.take(wanted)
+    assert.deepStrictEqual(one.apply(), ["RenewLeases"])
+    const stopping = { _tag: "Refused", reason: "Stopping" } as const
+    assert.deepStrictEqual([waiting, later].map(tokenOf), [stopping, stopping])
   })
 
   it("are lost when the cluster has ended them, also if a snapshot says so", () => {
