@@ -3,7 +3,11 @@
  * log, in production and in simulation.
  */
 import { Either, ParseResult, Schema } from "effect"
+import type { Invalid } from "../cache/CacheError.js"
+import * as StoredJson from "../cache/StoredJson.js"
 import type { Chore, Restoring } from "../service/StateMachine.js"
+import { StorageError } from "../service/Storage.js"
+import * as Copies from "./Copies.js"
 import type { Definition } from "./Definition.js"
 import * as LogCommand from "./LogCommand.js"
 import type { Announcement } from "./LogCommand.js"
@@ -39,9 +43,20 @@ const decodeHead = Schema.decodeUnknownEither(Head)
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
+const noSnapshot = (name: string, cause: unknown): StorageError =>
+  new StorageError({
+    reason: "Failed",
+    message: `No snapshot of the state machine ${name} was taken, because its state could not be ` +
+      `restored from it: ${cause instanceof Error ? cause.message : String(cause)}. Nothing is ` +
+      "lost, but the log grows until `snapshot` returns parts that the schema `part` can store as " +
+      "JSON.",
+    cause
+  })
+
 export class Replica<State, Command, Answer> {
   readonly #definition: Definition<string, State, Command, Answer, unknown>
   readonly #command: Schema.Schema<Command, string>
+  readonly #encodeCommand: (command: Command) => Either.Either<StoredJson.Stored<Command>, Invalid>
   readonly #part: Schema.Schema<unknown, string>
   #state: State
   #now = 0
@@ -54,8 +69,9 @@ export class Replica<State, Command, Answer> {
   constructor(definition: Definition<string, State, Command, Answer, unknown>) {
     this.#definition = definition
     this.#command = Schema.parseJson(definition.command)
+    this.#encodeCommand = StoredJson.encodeEither<Command, unknown>(definition.command)
     this.#part = Schema.parseJson(definition.part)
-    this.#state = definition.initial
+    this.#state = Copies.copy(definition.initial)
   }
 
   get state(): State {
@@ -73,16 +89,15 @@ export class Replica<State, Command, Answer> {
   }
 
   /**
-   * Encodes a command for the log. Returns a `Left` with an error message if the command could not
-   * be decoded again: JSON has no `NaN`, for example. Such a command must not enter the log,
-   * because it would stop every node.
+   * Encodes a command for the log. Returns a `Left` with an error message if the command would not
+   * be decoded as it is: JSON has no `NaN`, for example. Such a command must not enter the log,
+   * because it could stop every node.
    */
   encode(command: Command, id?: number): Either.Either<Uint8Array, string> {
-    return Schema.encodeEither(this.#command)(command).pipe(
-      Either.flatMap((json) => Either.map(Schema.decodeEither(this.#command)(json), () => json)),
-      Either.map((json) => LogCommand.encode({ _tag: "Command", json, ...(id && { id }) })),
-      Either.mapLeft((error) => ParseResult.TreeFormatter.formatErrorSync(error))
-    )
+    return Either.mapBoth(this.#encodeCommand(command), {
+      onLeft: ({ message }) => message,
+      onRight: ({ text }) => LogCommand.encode({ _tag: "Command", json: text, ...(id && { id }) })
+    })
   }
 
   /** Describes which members do not know this command yet. Undefined if all do. */
@@ -169,7 +184,8 @@ export class Replica<State, Command, Answer> {
 
   /**
    * Returns the current state in parts. Each part is encoded when the iterator reaches it. Later
-   * commands do not change the result.
+   * commands do not change the result. The iterator throws a `StorageError` at a part that would not
+   * be restored as it is, so that the node keeps its log.
    */
   snapshot(): Iterable<Uint8Array> {
     const head = encodeHead({
@@ -179,11 +195,17 @@ export class Replica<State, Command, Answer> {
       versions: this.#versions
     })
     const state = this.#state
-    const encode = Schema.encodeSync(this.#part)
-    const { snapshot } = this.#definition
+    const { name, part: schema, snapshot } = this.#definition
+    const encode = StoredJson.encodeEither<unknown, unknown>(schema)
     return (function*() {
       yield encoder.encode(head)
-      for (const part of snapshot(state)) yield encoder.encode(encode(part))
+      try {
+        for (const part of snapshot(state)) {
+          yield encoder.encode(Either.getOrThrowWith(encode(part), (error) => error).text)
+        }
+      } catch (cause) {
+        throw noSnapshot(name, cause)
+      }
     })()
   }
 

@@ -4,7 +4,8 @@
 import type { Schema } from "./Requests.js"
 
 /**
- * A schema that accepts any JSON data without validation.
+ * A schema that accepts any JSON data without validation. Writes of other values, such as a `Date`,
+ * are refused.
  *
  * ```ts
  * const users = cache.collection(json<{ name: string }>(), { prefix: "user:" })

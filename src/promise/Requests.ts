@@ -134,7 +134,8 @@ export interface CompareAndSet {
 
 /**
  * A schema of any library that implements https://standardschema.dev, such as zod, valibot or
- * arktype. It must validate synchronously. Values are stored as JSON.
+ * arktype. It must validate synchronously. Values are stored as JSON. A write is refused if JSON
+ * would lose a part of the value, or if the schema changes the value again at each reading.
  *
  * ```ts
  * const user: Schema<{ name: string }> = z.object({ name: z.string() })
@@ -147,6 +148,6 @@ export interface Schema<A> {
     readonly validate: (value: unknown) => unknown
     readonly types?: { readonly input: unknown; readonly output: A } | undefined
   }
-  /** Converts a value to JSON data. Default: `JSON.parse(JSON.stringify(value))`. */
+  /** Converts a value to JSON data. Default: the value itself. */
   readonly "~raftcache/encode"?: ((value: A) => unknown) | undefined
 }

@@ -37,36 +37,29 @@ const validate = <A>(schema: Standard<A>, data: unknown): { value: A } | string 
   return result.issues === undefined ? { value: result.value as A } : describe(result)
 }
 
-/** Converts a value to JSON data. Throws if that is not possible. */
-const toJson = <A>(schema: Standard<A>, value: A): unknown => {
-  const encode = schema["~raftcache/encode"]
-  return encode === undefined ? JSON.parse(JSON.stringify(value) ?? "null") : encode(value)
-}
-
-/** Returns the JSON data to store for `value`, or what is wrong with `value`. */
-const dataOf = <A>(schema: Standard<A>, value: A): { value: unknown } | string => {
-  try {
-    const data = toJson(schema, value)
-    const result = validate(schema, data)
-    return typeof result === "string" ? result : { value: data }
-  } catch (error) {
-    return String(error)
+/** Runs a function of the schema. What it throws becomes an issue of the value. */
+const attempt =
+  <A, B>(convert: (given: A) => { value: B } | string) =>
+  (given: A, _: unknown, ast: SchemaAST.AST) => {
+    const refuse = (why: string) => ParseResult.fail(new ParseResult.Type(ast, given, why))
+    try {
+      const found = convert(given)
+      return typeof found === "string" ? refuse(found) : ParseResult.succeed(found.value)
+    } catch (error) {
+      return refuse(String(error))
+    }
   }
-}
 
 /**
- * Converts a Standard Schema to an Effect schema. Before a value is written, its JSON data are
- * validated in the same way as when they are read. So a value that JSON cannot represent is refused
- * when it is written, and not later when it is read.
+ * Converts a Standard Schema to an Effect schema. A Standard Schema only decodes, so a value is
+ * validated when it is read back before the write (cache/StoredJson.ts).
  */
-export const toEffect = <A>(schema: Standard<A>): SchemaOf<A> => {
-  const convert = <B>(found: { value: B } | string, ast: SchemaAST.AST, given: unknown) =>
-    typeof found === "string"
-      ? ParseResult.fail(new ParseResult.Type(ast, given, found))
-      : ParseResult.succeed(found.value)
-  return Schema.transformOrFail(Schema.Unknown, Schema.Any as Schema.Schema<A>, {
+export const toEffect = <A>(schema: Standard<A>): SchemaOf<A> =>
+  Schema.transformOrFail(Schema.Unknown, Schema.Any as Schema.Schema<A>, {
     strict: true,
-    decode: (data, _, ast) => convert(validate(schema, data), ast, data),
-    encode: (value, _, ast) => convert(dataOf(schema, value), ast, value)
+    decode: attempt((data) => validate(schema, data)),
+    encode: attempt((value: A) => {
+      const encode = schema["~raftcache/encode"]
+      return { value: encode === undefined ? value : encode(value) }
+    })
   })
-}

@@ -8,6 +8,7 @@ import type { Definition } from "../machine/Definition.js"
 import * as LogCommand from "../machine/LogCommand.js"
 import { Replica } from "../machine/Replica.js"
 import type { Outcome } from "../machine/Replica.js"
+import { StorageError } from "../service/Storage.js"
 import type { Application, Draw, Invariant, Machine } from "../sim/Application.js"
 import { nodeId } from "../sim/faults/Scenario.js"
 import * as Traps from "./Traps.js"
@@ -97,7 +98,12 @@ export const makeChecked = <State, Command, Answer>(
     read: () => encoder.encode(text),
     digest: () => text,
     snapshot: () => {
-      copy = copyOf(replica, definition)
+      try {
+        copy = copyOf(replica, definition)
+      } catch (error) {
+        if (!(error instanceof StorageError)) throw error
+        problem ??= error.message
+      }
       if (textOfState(copy.state) !== text) {
         problem ??= "restore does not return the state of the snapshot"
       }
@@ -156,7 +162,11 @@ const commandsOf = <State, Command, Answer>(
   command: Options<State, Command>["command"]
 ): (draw: Draw) => Command => {
   if (command !== undefined) return command
-  const make = () => Arbitrary.make(definition.command as Schema.Schema<Command, unknown>)
+  const codec = new Replica(definition)
+  // `submit` refuses the values that JSON cannot carry, so they never reach a replica.
+  const make = () =>
+    Arbitrary.make(definition.command as Schema.Schema<Command, unknown>)
+      .filter((command) => Either.isRight(codec.encode(command)))
   // Create the generator lazily: `Arbitrary.make` fails for some schemas, and only simulated
   // clients need the generator.
   let arbitrary: ReturnType<typeof make> | undefined

@@ -14,7 +14,8 @@ import type { Part } from "../../kv/store/LongPart.js"
 import type { Snapshot } from "../../raft/snapshots/Snapshot.js"
 import * as SnapshotMeta from "../../raft/snapshots/Snapshot.js"
 import type { Disk, DiskError } from "../../service/Disk.js"
-import type { Snapshots, StorageError } from "../../service/Storage.js"
+import { StorageError } from "../../service/Storage.js"
+import type { Snapshots } from "../../service/Storage.js"
 import * as Bytes from "../../wire/Bytes.js"
 import * as Checksum from "../../wire/Checksum.js"
 import * as LogFrame from "../../wire/LogFrame.js"
@@ -99,6 +100,10 @@ export const make = (
     save: (id, configuration, parts) =>
       writeSnapshot(disk, { clusterId, id, configuration }, blockBytes, parts[Symbol.iterator]())
         .pipe(
+          // A state machine throws this error if it cannot make a part.
+          Effect.catchAllDefect((thrown) =>
+            thrown instanceof StorageError ? thrown : Effect.die(thrown)
+          ),
           Effect.tapError(() => clean(TAKEN_PARTIAL)),
           Effect.catchTag("DiskError", (error) => Effect.fail(failure(error)))
         ),
