@@ -18,7 +18,7 @@ export interface Form {
 /** The options of every call of `raftcache/promise`, which passes them on with the others. */
 const COMMON = ["reads", "signal", "timeout"]
 
-/** Calls that cannot store a value accept these, so that one object can serve a group of calls. */
+/** Calls that store no value accept these, too, so that one object can serve several calls. */
 const EXPIRY = ["ttl", "keepTtl"]
 
 const form = (example: string, ...names: ReadonlyArray<string>): Form => ({
@@ -30,13 +30,8 @@ export const read: Form = { ...form(`{ reads: "stale" }`, ...EXPIRY), ignoresInd
 export const write: Form = form(`{ ttl: "60 seconds" }`, ...EXPIRY)
 export const setMany: Form = form(`the TTL in each entry, as in [key, value, { ttl: "1 hour" }]`)
 export const remove: Form = form("{ ifRevision: 7 }", "ifRevision", ...EXPIRY)
-/** Deletions without a condition, and messages. */
-export const unconditional: Form = {
-  ...form(`{ timeout: "1 second" }`, ...EXPIRY),
-  ignoresIndex: true
-}
-/** Writes whose TTL is an argument or cannot be chosen. */
-export const plain: Form = form(`{ timeout: "1 second" }`)
+/** Calls that have no options of their own. */
+export const plain: Form = { ...form(`{ timeout: "1 second" }`, ...EXPIRY), ignoresIndex: true }
 export const transaction: Form = form("{ lease }", "lease")
 export const getOrSet: Form = form(`{ ttl: "60 seconds" }`, "ttl", "staleFor", "maxWait")
 export const lease: Form = form(`{ ttl: "10 seconds", permits: 1 }`, "ttl", "permits")

@@ -13,6 +13,7 @@ import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, LeaseLost, Unavailable } from "./CacheError.js"
 import type { RaftCache, ReadError } from "./CacheService.js"
+import * as CallOptions from "./CallOptions.js"
 import * as Lifetime from "./Lifetime.js"
 import * as Requests from "./Requests.js"
 
@@ -94,8 +95,12 @@ export const NAME_LIMIT_BYTES = 1_024
  */
 const RELEASE_MILLIS = 1_000
 
-const check = (name: string, { permits = 1, ttl = DEFAULT_TTL_MILLIS }: Options) =>
+const check = (name: string, options: Options) =>
   Effect.gen(function*() {
+    const { permits = 1, ttl = DEFAULT_TTL_MILLIS } = yield* CallOptions.check(
+      options,
+      CallOptions.lease
+    )
     const key = yield* Arguments.key(name)
     if (key.length > NAME_LIMIT_BYTES) {
       const message =
@@ -109,7 +114,9 @@ const check = (name: string, { permits = 1, ttl = DEFAULT_TTL_MILLIS }: Options)
       return yield* new Invalid({ message })
     }
     if (!Number.isSafeInteger(permits) || permits < 1) {
-      return yield* new Invalid({ message: `permits: ${permits} is not a positive whole number` })
+      return yield* new Invalid({
+        message: `permits: ${Arguments.show(permits)} is not a positive whole number`
+      })
     }
     return { name: Leases.nameOf(key), permits, ttlMillis }
   })

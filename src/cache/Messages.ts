@@ -10,10 +10,12 @@ import type { Listener } from "../kv/store/Events.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Log from "../raft/Log.js"
 import * as Arguments from "./Arguments.js"
-import { Invalid, MessagesLost } from "./CacheError.js"
+import { MessagesLost } from "./CacheError.js"
 import type { Unavailable } from "./CacheError.js"
 import type { RaftCache, WriteError } from "./CacheService.js"
+import * as KeyRequests from "./KeyRequests.js"
 import * as Requests from "./Requests.js"
+import * as StoredJson from "./StoredJson.js"
 
 /**
  * A named channel, for values of type `A`.
@@ -48,9 +50,6 @@ const WAITING_LIMIT = 10_000
 /** Maximum total length of the messages that wait for a subscriber, in characters. */
 const WAITING_LENGTH = 16 * 1024 * 1024
 
-const encoder = new TextEncoder()
-const decoder = new TextDecoder()
-
 const isSame = (one: Uint8Array, other: Uint8Array): boolean =>
   one.length === other.length && one.every((byte, at) => byte === other[at])
 
@@ -72,12 +71,12 @@ const catchUp = ({ node, read }: Requests.Requests): Effect.Effect<(index: numbe
 
 const subscribe = (name: string): Channel<string>["subscribe"] =>
   Effect.gen(function*() {
+    const wanted = yield* Effect.orDie(Arguments.channel(name))
     const requests = yield* Requests.ofService
     const { lifetime, store } = requests
     if (lifetime.end !== undefined) return Stream.execute(lifetime.check)
     const isOld = yield* catchUp(requests)
     const mailbox = yield* Mailbox.make<string, Unavailable | MessagesLost>()
-    const wanted = encoder.encode(name)
     let [waiting, length] = [0, 0]
     const fail = (message: string) =>
       void mailbox.unsafeDone(Exit.fail(new MessagesLost({ message })))
@@ -87,7 +86,7 @@ const subscribe = (name: string): Channel<string>["subscribe"] =>
         if (waiting >= WAITING_LIMIT || length > WAITING_LENGTH) {
           return fail(`messages of the channel ${name} were read too slowly. Subscribe again`)
         }
-        const text = decoder.decode(payload)
+        const text = KeyRequests.textOf({ value: payload })
         waiting++
         length += text.length
         mailbox.unsafeOffer(text)
@@ -155,15 +154,10 @@ export function channel<A, I, R>(
       Effect.logWarning(`Skipped an invalid message in the channel ${name}: ${error.message}`),
       Option.none()
     )
-  const json = Schema.parseJson(schema)
-  const encode = Schema.encode(json)
-  const decode = Schema.decode(json)
+  const encode = StoredJson.encode(schema)
+  const decode = Schema.decode(Schema.parseJson(schema))
   return {
-    publish: (message: A) =>
-      Effect.flatMap(
-        Effect.mapError(encode(message), (error) => new Invalid({ message: error.message })),
-        plain.publish
-      ),
+    publish: (message: A) => Effect.flatMap(encode(message), ({ text }) => plain.publish(text)),
     subscribe: Effect.map(plain.subscribe, (texts) =>
       texts.pipe(
         Stream.mapEffect((text) => Effect.catchAll(Effect.asSome(decode(text)), skip)),

@@ -2,49 +2,72 @@
  * Makes the service `RaftCache` from the services of a node. The node may run in production or in a
  * test.
  */
-import { Context, Effect, Layer } from "effect"
+import { Context, Effect, Either, Layer } from "effect"
 import type { Clock } from "effect"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Cache from "../node/Cache.js"
 import * as Members from "../node/Members.js"
 import { Node } from "../node/Node.js"
 import * as MembershipRefusals from "../node/requests/MembershipRefusals.js"
+import type { Change } from "../node/requests/Memberships.js"
+import type { NewMember } from "../raft/Event.js"
+import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, UnknownOutcome } from "./CacheError.js"
 import * as CacheService from "./CacheService.js"
 import { RaftCache } from "./CacheService.js"
 import type { MembersChange, WriteError } from "./CacheService.js"
+import * as CallOptions from "./CallOptions.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Lifetime from "./Lifetime.js"
 import * as Requests from "./Requests.js"
 
 const LATE = "the membership change timed out, and may or may not take effect. Check `members`"
 
-const changeMembers =
-  (node: Node["Type"]) => (change: MembersChange): Effect.Effect<number, WriteError> =>
-    Effect.async((resume) => {
-      const { expected, remove = [] } = change
-      const add = (change.add ?? []).map(Members.toNew)
-      node.changeMembers(
-        { add, remove, expected },
-        AsyncContext.bind((outcome) => {
-          switch (outcome._tag) {
-            case "MembershipChanged":
-              return resume(Effect.succeed(outcome.index))
-            case "ChangeRefused": {
-              const message = MembershipRefusals.describe(outcome.why, node.status().members)
-              return resume(new Invalid({ message }))
-            }
-            case "Refused":
-              return resume(CacheError.unavailable(outcome))
-            case "UnknownOutcome":
-              return resume(
-                new UnknownOutcome({ message: LATE })
-              )
-          }
-        })
-      )
+const newMember = (given: Members.Member | null): Either.Either<NewMember, Invalid> =>
+  typeof given?.id === "string" && typeof given.host === "string"
+    ? Either.mapBoth(Members.parseMember(Members.format([given])), {
+      onLeft: (message) => new Invalid({ message }),
+      onRight: Members.toNew
     })
+    : Arguments.invalid(`a member lacks its id or host. Pass ${MEMBER}`)
+
+const MEMBER = `{ id: "n4", host: "10.0.0.4", port: 7001 }`
+
+/** Checks a change, and copies its lists, which the node keeps. */
+const check = (change: MembersChange): Either.Either<Change, Invalid> =>
+  Either.gen(function*() {
+    const { add, expected, remove } = yield* CallOptions.check(change, CallOptions.members)
+    return {
+      add: yield* Arguments.list("members to add", `[${MEMBER}]`, add ?? [], newMember),
+      remove: yield* Arguments.list("members to remove", `["n1"]`, remove ?? [], (id) =>
+        Arguments.text("the id of a member to remove", id)),
+      expected: expected === undefined ? undefined : yield* Arguments.revision(expected)
+    }
+  })
+
+const changeMembers = (node: Node["Type"]) => (change: Change): Effect.Effect<number, WriteError> =>
+  Effect.async((resume) => {
+    node.changeMembers(
+      change,
+      AsyncContext.bind((outcome) => {
+        switch (outcome._tag) {
+          case "MembershipChanged":
+            return resume(Effect.succeed(outcome.index))
+          case "ChangeRefused": {
+            const message = MembershipRefusals.describe(outcome.why, node.status().members)
+            return resume(new Invalid({ message }))
+          }
+          case "Refused":
+            return resume(CacheError.unavailable(outcome))
+          case "UnknownOutcome":
+            return resume(
+              new UnknownOutcome({ message: LATE })
+            )
+        }
+      })
+    )
+  })
 
 /**
  * Offers the node's replica of the cache as the service `RaftCache`. `clock` is the clock of the
@@ -65,7 +88,7 @@ export const layer = (
         ...KeyRequests.make(requests),
         status: Effect.sync(node.status),
         members: Effect.sync(() => node.status().membership),
-        changeMembers: changeMembers(node),
+        changeMembers: (change) => Effect.flatMap(check(change), changeMembers(node)),
         stopped: yield* Lifetime.untilClosed(node.stopped),
         [CacheService.node]: requests
       })

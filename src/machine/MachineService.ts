@@ -1,6 +1,7 @@
 /** Carries out the requests of an application to its state machine (StateMachine.ts). */
 import { Cause, Context, Effect, Either, Schedule } from "effect"
 import type { Scope } from "effect"
+import * as Arguments from "../cache/Arguments.js"
 import { Invalid, Unavailable } from "../cache/CacheError.js"
 import type { WriteError } from "../cache/CacheService.js"
 import * as Lifetime from "../cache/Lifetime.js"
@@ -8,6 +9,7 @@ import * as Requests from "../cache/Requests.js"
 import type { Node, ReadMode, Removed, Status } from "../node/Node.js"
 import type { StateMachine } from "../service/StateMachine.js"
 import { StorageError } from "../service/Storage.js"
+import * as Copies from "./Copies.js"
 import * as LogCommand from "./LogCommand.js"
 import { Unsupported } from "./Replica.js"
 import type { Outcome, Replica } from "./Replica.js"
@@ -61,7 +63,7 @@ export const port = <State, Command, Answer>(
 const resultOf = <Answer>(outcome: Outcome<Answer> | undefined): Effect.Effect<Answer> => {
   switch (outcome?._tag) {
     case "Answered":
-      return Effect.succeed(outcome.answer)
+      return Effect.succeed(Copies.copy(outcome.answer))
     case "Threw":
       return Effect.die(outcome.defect)
     case undefined:
@@ -132,7 +134,11 @@ export const make = <State, Command, Answer>(
     yield* Effect.forkScoped(announce(name, node, replica))
     return {
       submit,
-      read: (look, mode) => read(({ state }) => look(state), mode),
+      read: (look, given) =>
+        Effect.flatMap(
+          Effect.orDie(Arguments.reads(given)),
+          (mode) => read(({ state }) => Copies.copy(look(state)), mode)
+        ),
       status: Effect.sync(node.status),
       stopped: yield* Lifetime.untilClosed(orVersionError(node.stopped))
     }

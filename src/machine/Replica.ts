@@ -48,8 +48,8 @@ const noSnapshot = (name: string, cause: unknown): StorageError =>
     reason: "Failed",
     message: `No snapshot of the state machine ${name} was taken, because its state could not be ` +
       `restored from it: ${cause instanceof Error ? cause.message : String(cause)}. Nothing is ` +
-      "lost, but the log grows until `snapshot` returns parts that the schema `part` can store as " +
-      "JSON.",
+      "lost, but the log grows until `snapshot` returns parts that the schema `part` can store " +
+      "as JSON.",
     cause
   })
 
@@ -184,8 +184,8 @@ export class Replica<State, Command, Answer> {
 
   /**
    * Returns the current state in parts. Each part is encoded when the iterator reaches it. Later
-   * commands do not change the result. The iterator throws a `StorageError` at a part that would not
-   * be restored as it is, so that the node keeps its log.
+   * commands do not change the result. The iterator throws a `StorageError` at a part that would
+   * not be restored as it is, so that the node keeps its log.
    */
   snapshot(): Iterable<Uint8Array> {
     const head = encodeHead({

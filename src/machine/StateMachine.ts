@@ -44,7 +44,8 @@ export interface StateMachine<Name extends string, State, Command, Answer> {
   readonly submit: (command: Command) => Effect.Effect<Answer, WriteError, Replicated<Name>>
   /**
    * Calls `look` with this node's state as soon as the state is current enough. `look` must be
-   * short, and must not change the state.
+   * short, and must not change the state. Arrays, plain objects and other mutable containers in its
+   * result are copied, so return no more of the state than is needed.
    *
    * `reads` says how current the state must be. Default: what `withRequestOptions` says, or else
    * the layer's option `reads`.

@@ -52,6 +52,39 @@ describe("a state machine of an application", () => {
       assert.include(error.message, "an integer")
     }).pipe(Effect.provide(StateMachine.layerMemory(Counter))))
 
+  it.effect("shares no list with the application", () => {
+    const initial = [1]
+    const List = StateMachine.make({
+      name: "list",
+      command: Schema.Int,
+      initial,
+      apply: (list, item) => {
+        const next = [...list, item]
+        return [next, { list: next }]
+      },
+      part: Schema.Int,
+      snapshot: (list) => list,
+      restore: (items) => [...items]
+    })
+    return Effect.gen(function*() {
+      initial.push(9)
+      const answer = yield* List.submit(2)
+      answer.list.push(9)
+      const list = yield* List.read((list) => list)
+      list.push(9)
+      assert.deepStrictEqual(yield* List.read((list) => list), [1, 2])
+    }).pipe(Effect.provide(StateMachine.layerMemory(List)))
+  })
+
+  it.effect("dies of a mode of reads that does not exist", () =>
+    Effect.gen(function*() {
+      const exit = yield* Effect.exit(Counter.read(({ count }) => count, "Stale" as never))
+      assert.match(
+        String(Exit.isFailure(exit) && Cause.squash(exit.cause)),
+        /Invalid: reads: "Stale"/
+      )
+    }).pipe(Effect.provide(StateMachine.layerMemory(Counter))))
+
   it("must have a whole number as its version", () => {
     assert.throws(() => StateMachine.make({ ...Counter.definition, version: 0 }), RangeError)
   })
