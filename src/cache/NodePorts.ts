@@ -65,7 +65,8 @@ export const layer = (
       lineage: recovered.lineage,
       knownPeers,
       listen: bind,
-      moved: Members.addressesOf(peers),
+      listed: Members.addressesOf(peers),
+      initial: recovered.bootstrap.addresses,
       ...(world.gate === undefined ? {} : { gate: world.gate })
     })
   }))

@@ -4,6 +4,7 @@ import * as Net from "node:net"
 import * as Latin1 from "../kv/bytes/Latin1.js"
 import * as Members from "../node/Members.js"
 import * as RespValue from "../wire/RespValue.js"
+import * as HostName from "./tcp/HostName.js"
 
 /**
  * Time limit for a reply. It is longer than the default time limit that a node has for requests.
@@ -98,6 +99,22 @@ const exchange = (
     socket.write(encode(credentials === undefined ? argv : authentication(credentials)))
   })
 
+const request = (
+  address: Address,
+  lookup: Net.LookupFunction,
+  argv: ReadonlyArray<string>
+): Effect.Effect<RespValue.Value, RedisClientError> =>
+  Effect.acquireUseRelease(
+    Effect.sync(() =>
+      Net.connect({ host: address.host, port: address.port, lookup, noDelay: true })
+    ),
+    (socket) => exchange(address, socket, argv),
+    (socket) => Effect.sync(() => socket.destroy())
+  ).pipe(Effect.timeoutFail({
+    duration: REPLY_LIMIT_MILLIS,
+    onTimeout: () => noAnswer(address, `waited ${REPLY_LIMIT_MILLIS / 1000} s`)
+  }))
+
 /**
  * Sends the command `argv` and returns the reply. Each character is sent as one byte. Fails if the
  * reply is an error.
@@ -106,15 +123,9 @@ export const ask = (
   address: Address,
   argv: ReadonlyArray<string>
 ): Effect.Effect<Exclude<RespValue.Value, RespValue.ErrorReply>, RedisClientError> =>
-  Effect.acquireUseRelease(
-    Effect.sync(() => Net.connect({ host: address.host, port: address.port, noDelay: true })),
-    (socket) => exchange(address, socket, argv),
-    (socket) => Effect.sync(() => socket.destroy())
-  ).pipe(
-    Effect.timeoutFail({
-      duration: REPLY_LIMIT_MILLIS,
-      onTimeout: () => noAnswer(address, `waited ${REPLY_LIMIT_MILLIS / 1000} s`)
-    }),
+  HostName.lookUp(address.host).pipe(
+    Effect.mapError((why) => noAnswer(address, why)),
+    Effect.flatMap((found) => request(address, HostName.lookupOf(found), argv)),
     Effect.flatMap((value) =>
       value !== null && typeof value === "object" && "_tag" in value
         ? new RedisClientError({ reason: "Refused", message: value.message })

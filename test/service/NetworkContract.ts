@@ -199,6 +199,10 @@ export const contract = (name: string, world: World): unknown =>
         n2.send("n1", Uint8Array.of(9))
         const back = yield* join(network("n2"), addresses)
         n1.send("n2", Uint8Array.of(1))
+        // n1 may have had two connections with n2, and notice the end of the second only now.
+        yield* Effect.fork(
+          Effect.map(Queue.take(n1.unreachable), () => n1.send("n2", Uint8Array.of(1)))
+        )
         back.send("n1", Uint8Array.of(2))
         assert.deepStrictEqual(yield* Queue.take(back.received), ["n1", Uint8Array.of(1)])
         assert.deepStrictEqual(yield* Queue.take(n1.received), ["n2", Uint8Array.of(2)])

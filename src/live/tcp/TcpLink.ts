@@ -10,6 +10,7 @@
  * new cluster, but not for minutes of heartbeats for a dead peer.
  */
 import { Effect, Random } from "effect"
+import * as Members from "../../node/Members.js"
 import type { Receiver } from "../../service/Network.js"
 import type { KnownPeers } from "../../service/Storage.js"
 import * as Frame from "../../wire/Frame.js"
@@ -18,6 +19,7 @@ import type { Lineage } from "../../wire/Lineage.js"
 import type { ClusterSubscriptions, UnsentCounts } from "../ClusterSubscriptions.js"
 import * as DirectSockets from "../DirectSockets.js"
 import type { Warning, Warnings } from "../Warnings.js"
+import * as HostName from "./HostName.js"
 import * as PeerAdmission from "./PeerAdmission.js"
 import { SendQueue } from "./SendQueue.js"
 import * as TcpConnection from "./TcpConnection.js"
@@ -31,7 +33,7 @@ export const QUEUE_LIMIT_BYTES = 64 * 1024 * 1024
  */
 export const UNCONNECTED_LIMIT_BYTES = 64 * 1024
 
-/** Time limit for dialling and the handshake together. */
+/** Time limit for dialling and the handshake together. It begins after the name is looked up. */
 export const DIAL_LIMIT_MILLIS = 2000
 
 /**
@@ -42,13 +44,18 @@ export const DIAL_LIMIT_MILLIS = 2000
 export const BACK_OFF_MIN_MILLIS = 50
 export const BACK_OFF_MAX_MILLIS = 1000
 
+export interface Address {
+  readonly host: string
+  readonly port: number
+}
+
 export interface Options {
   readonly self: Handshake.Identity
   readonly lineage: Lineage
   readonly versions: () => Handshake.Versions
   readonly peer: string
-  readonly host: string
-  readonly port: number
+  /** Where the peer may be. Not empty. After a failed attempt, the link dials the next address. */
+  readonly addresses: ReadonlyArray<Address>
   readonly knownPeers: KnownPeers
   readonly timeLimits: TcpConnection.TimeLimits
   readonly queueLimitBytes: number
@@ -116,7 +123,7 @@ export const make = (options: Options): Link => {
     for (const note of options.notes(connection?.version() ?? 0)) connection?.writeNote(note)
   }
 
-  const connectOnce = dial(options, {
+  const handlers: Handlers = {
     established: (opened) => {
       connection = opened
       sendNotes()
@@ -129,28 +136,14 @@ export const make = (options: Options): Link => {
       queue.clear()
       receiver.unreachable(peer)
     }
-  })
-
-  const run = Effect.gen(function*() {
-    let failures = 0
-    while (true) {
-      yield* peerSeen.close
-      const ending = yield* connectOnce
-      yield* warn(warningOf(options, ending))
-      failures = ending.established ? 0 : failures + 1
-      // After an established connection, wait even if the peer has dialled this node meanwhile
-      // (`wake`). Otherwise two nodes whose connections keep breaking would redial without delay.
-      if (ending.established) yield* peerSeen.close
-      yield* Effect.timeoutOption(peerSeen.await, yield* backOffMillis(failures))
-    }
-  })
+  }
   return {
     send,
     sendNotes,
     isConnected: () => connection !== undefined,
     disconnect: () => connection?.close("Lost", "this node closed it"),
     wake: () => void peerSeen.unsafeOpen(),
-    run
+    run: redial(options, handlers, peerSeen)
   }
 }
 
@@ -166,11 +159,53 @@ interface Handlers {
   readonly lost: () => void
 }
 
+/** Connects again and again. Opening `peerSeen` ends the delay before the next attempt. */
+const redial = (
+  options: Options,
+  handlers: Handlers,
+  peerSeen: Effect.Latch
+): Effect.Effect<never> => {
+  const routes = options.addresses.map((address) => ({
+    address,
+    connectOnce: Effect.matchEffect(HostName.repeated(address.host), {
+      onSuccess: (found) => dial(options, address, found, handlers),
+      onFailure: (message) =>
+        Effect.succeed<TcpConnection.Ending>({ reason: "Lost", message, established: false })
+    })
+  }))
+
+  return Effect.gen(function*() {
+    let failures = 0
+    let route = 0
+    while (true) {
+      yield* peerSeen.close
+      const { address, connectOnce } = routes[route]!
+      const ending = yield* connectOnce
+      yield* options.warn(warningOf(options.peer, address, ending))
+      if (!ending.established) route = (route + 1) % routes.length
+      failures = ending.established ? 0 : failures + 1
+      // After an established connection, wait even if the peer has dialled this node meanwhile
+      // (`wake`). Otherwise two nodes whose connections keep breaking would redial without delay.
+      if (ending.established) yield* peerSeen.close
+      yield* Effect.timeoutOption(peerSeen.await, yield* backOffMillis(failures))
+    }
+  })
+}
+
 /** Opens one connection, and returns when it has ended. */
-const dial = (options: Options, handlers: Handlers): Effect.Effect<TcpConnection.Ending> =>
+const dial = (
+  options: Options,
+  address: Address,
+  found: HostName.Found,
+  handlers: Handlers
+): Effect.Effect<TcpConnection.Ending> =>
   Effect.async((resume) => {
-    const { knownPeers, fork, host, timeLimits, peer, port, receiver, self, versions } = options
-    const socket = DirectSockets.connect({ host, port, noDelay: true })
+    const { knownPeers, fork, timeLimits, peer, receiver, self, versions } = options
+    const socket = DirectSockets.connect({
+      ...address,
+      lookup: HostName.lookupOf(found),
+      noDelay: true
+    })
     const offeredVersions = versions()
     /** Handlers for data that arrived before the peer was admitted (PeerAdmission.ts). */
     const early: Array<() => void> = []
@@ -240,7 +275,7 @@ const PERMANENT_REASONS: ReadonlyArray<TcpConnection.Ending["reason"]> = [
   "RefusedByPeer"
 ]
 
-const warningOf = ({ host, peer, port }: Options, ending: TcpConnection.Ending): Warning => {
+const warningOf = (peer: string, address: Address, ending: TcpConnection.Ending): Warning => {
   const { established, message, reason } = ending
   const next = PERMANENT_REASONS.includes(reason) ? "" : "; trying again"
   return {
@@ -248,8 +283,8 @@ const warningOf = ({ host, peer, port }: Options, ending: TcpConnection.Ending):
     // later one about a lost connection (Warnings.ts).
     reason: reason === "Lost" && !established ? "Unreachable" : reason,
     peer,
-    message: `${established ? "lost the" : "no"} connection to ${peer} at ${host}:${port}: ` +
-      `${message}${next}`
+    message: `${established ? "lost the" : "no"} connection to ${peer} at ` +
+      `${Members.formatAddress(address)}: ${message}${next}`
   }
 }
 

@@ -5,7 +5,7 @@
  * If a member was added while this node was away, this node may not know the member's address. This
  * node then answers on the connection that the member has opened.
  */
-import { Effect, FiberSet } from "effect"
+import { Effect, FiberSet, Schedule } from "effect"
 import type { Scope } from "effect"
 import * as Net from "node:net"
 import { NetworkError } from "../../service/Network.js"
@@ -15,6 +15,7 @@ import type { Lineage } from "../../wire/Lineage.js"
 import * as DirectSockets from "../DirectSockets.js"
 import * as SystemError from "../SystemError.js"
 import type { Warnings } from "../Warnings.js"
+import * as HostName from "./HostName.js"
 import * as PeerAdmission from "./PeerAdmission.js"
 import * as TcpConnection from "./TcpConnection.js"
 
@@ -23,6 +24,14 @@ export const HANDSHAKE_LIMIT_MILLIS = 5000
 
 /** Maximum number of connections without a valid hello. Further connections are closed at once. */
 export const UNIDENTIFIED_LIMIT = 64
+
+/**
+ * How long a starting node waits for its own host name to refer to this machine. An orchestrator
+ * may publish the name of a container only after it has started it.
+ */
+export const OWN_NAME_WAIT_MILLIS = 30_000
+
+const OWN_NAME_RETRY_MILLIS = 500
 
 export interface Options {
   readonly self: Handshake.Identity
@@ -80,7 +89,7 @@ export const serve = (options: Options): Effect.Effect<Listener, NetworkError, S
         fork(warn({ reason: "TooManyStrangers", peer: UNIDENTIFIED, message }))
       }
     }
-    const server = yield* listen(options, accept)
+    const server = yield* awaitOwnName(options, listen(options, accept))
     server.on("error", (error) => {
       const message = `cannot accept a connection: ${error.message}`
       fork(warn({ reason: "AcceptFailed", peer: UNIDENTIFIED, message }))
@@ -218,6 +227,37 @@ const handle = (
           : `closed the connection of ${peer} from ${from}: ${message}`
       }))
 }
+
+/** Repeats `listening` while the host is a name that is unknown, or is that of another machine. */
+const awaitOwnName = <A, R>(
+  { host, self, warn }: Options,
+  listening: Effect.Effect<A, NetworkError, R>
+): Effect.Effect<A, NetworkError, R> => {
+  const mayChange = ({ cause }: NetworkError): boolean =>
+    HostName.isName(host) && NAME_ERRORS.includes(SystemError.codeOf(cause))
+  const waiting = ({ cause }: NetworkError) =>
+    warn({
+      reason: "OwnName",
+      peer: self.nodeId,
+      message: `${host} is not a name of this machine (${SystemError.codeOf(cause)}). The node ` +
+        `waits up to ${OWN_NAME_WAIT_MILLIS / 1000} s for the name, to listen on its address`
+    })
+  return listening.pipe(
+    Effect.tapError((error) => mayChange(error) ? waiting(error) : Effect.void),
+    Effect.retry({
+      while: mayChange,
+      schedule: Schedule.upTo(Schedule.spaced(OWN_NAME_RETRY_MILLIS), OWN_NAME_WAIT_MILLIS)
+    })
+  )
+}
+
+/** The name is unknown, the resolver has failed, or the name has the address of another machine. */
+const NAME_ERRORS: ReadonlyArray<string | undefined> = [
+  "ENOTFOUND",
+  "EAI_AGAIN",
+  "EAI_FAIL",
+  "EADDRNOTAVAIL"
+]
 
 const listen = (
   { host, port }: Options,

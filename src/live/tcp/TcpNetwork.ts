@@ -5,7 +5,7 @@
  * dial a peer, it sends on the connection that the peer has opened. Data passes through plain
  * callbacks. Effect manages lifetimes, the delays between attempts and the warnings.
  */
-import { Context, Effect, Either, FiberMap, FiberSet, Layer } from "effect"
+import { Array as Arrays, Context, Effect, FiberMap, FiberSet, Layer } from "effect"
 import type { Scope } from "effect"
 import * as Members from "../../node/Members.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
@@ -57,8 +57,13 @@ export interface Options {
   readonly lineage: Lineage
   readonly knownPeers: KnownPeers
   readonly listen: { readonly host: string; readonly port: number }
-  /** New addresses of peers that an operator has moved. They override those of `setPeers`. */
-  readonly moved?: Addresses
+  /**
+   * The addresses of peers in this node's options. The log (`setPeers`) may have others, and either
+   * may be outdated, so the node tries both. It begins with the one in its options, unless that is
+   * still the peer's `initial` address.
+   */
+  readonly listed?: Addresses
+  readonly initial?: Addresses
   readonly gate?: Gate
   readonly limits?: Partial<Limits>
   /**
@@ -159,12 +164,11 @@ const run = (
     const shared = { ...admission, queueLimitBytes, warn, fork, notes, noteReceived }
     const timeLimits = { handshakeMillis: limits.dialMillis, pingMillis }
     const links = yield* makeLinks(
-      (peer, { host, port }) =>
+      (peer, addresses) =>
         TcpLink.make({
           ...shared,
           peer,
-          host,
-          port,
+          addresses,
           timeLimits,
           receiver: guarded,
           connected: introductions.dialled,
@@ -267,17 +271,23 @@ const makeIntroductions = (state: NetworkState, { introduced }: Receiver) => {
   }
 }
 
-interface Address {
-  readonly host: string
-  readonly port: number
+/** The addresses at which to dial `peer`, in order. `logged` is its address in the log. */
+const addressesOf = (
+  peer: string,
+  logged: string,
+  { initial = {}, listed = {} }: Options
+): ReadonlyArray<string> => {
+  const given = listed[peer] ?? logged
+  if (given === logged) return [logged]
+  return given === initial[peer] ? [logged, given] : [given, logged]
 }
 
 /**
  * The links to the current peers. A link is kept until its peer is removed or has a new address.
  */
 const makeLinks = (
-  make: (peer: string, address: Address) => TcpLink.Link,
-  { identity: { nodeId }, moved = {} }: Options,
+  make: (peer: string, addresses: ReadonlyArray<TcpLink.Address>) => TcpLink.Link,
+  options: Options,
   fork: (effect: Effect.Effect<void>) => void
 ) =>
   Effect.gen(function*() {
@@ -286,11 +296,10 @@ const makeLinks = (
     const start = yield* FiberMap.runtime(fibers)()
 
     const open = (peer: string, address: string): void => {
-      const parsed = Members.parseAddress(address)
-      if (Either.isLeft(parsed)) {
-        return fork(Effect.logError(`cannot reach ${peer}: ${parsed.left}`))
-      }
-      const link = make(peer, parsed.right)
+      const candidates = addressesOf(peer, address, options)
+      const [problems, valid] = Arrays.partitionMap(candidates, Members.parseAddress)
+      if (valid.length === 0) return fork(Effect.logError(`cannot reach ${peer}: ${problems[0]}`))
+      const link = make(peer, valid)
       links.set(peer, { address, link })
       // This also ends the link to the peer's previous address, if there is one.
       start(peer, link.run)
@@ -301,8 +310,7 @@ const makeLinks = (
       sendNotes: () => links.forEach(({ link }) => link.sendNotes()),
       update: (addresses: Addresses): void => {
         const wanted = new Map(Object.entries(addresses))
-        wanted.delete(nodeId)
-        for (const peer of wanted.keys()) wanted.set(peer, moved[peer] ?? wanted.get(peer)!)
+        wanted.delete(options.identity.nodeId)
         for (const peer of links.keys()) {
           if (wanted.has(peer)) continue
           links.delete(peer)

@@ -6,6 +6,7 @@ import { Effect, Either } from "effect"
 import * as Net from "node:net"
 import * as Members from "../../node/Members.js"
 import * as Handshake from "../../wire/Handshake.js"
+import * as HostName from "./HostName.js"
 import * as TcpConnection from "./TcpConnection.js"
 import * as TcpLink from "./TcpLink.js"
 
@@ -20,9 +21,19 @@ export const probe = (
 ): Effect.Effect<string | undefined> => {
   const parsed = Members.parseAddress(address)
   if (Either.isLeft(parsed)) return Effect.succeed(parsed.left)
-  return Effect.async((resume) => {
-    const { host, port } = parsed.right
-    const socket = Net.connect({ host, port, noDelay: true })
+  return Effect.matchEffect(HostName.lookUp(parsed.right.host), {
+    onFailure: Effect.succeed,
+    onSuccess: (found) => greet(self, peer, { ...parsed.right, lookup: HostName.lookupOf(found) })
+  })
+}
+
+const greet = (
+  self: Handshake.Identity,
+  peer: string,
+  where: Net.TcpNetConnectOpts
+): Effect.Effect<string | undefined> =>
+  Effect.async((resume) => {
+    const socket = Net.connect({ ...where, noDelay: true })
     const timeLimits = {
       handshakeMillis: TcpLink.DIAL_LIMIT_MILLIS,
       pingMillis: TcpConnection.PING_MILLIS
@@ -43,4 +54,3 @@ export const probe = (
     connection.write(Handshake.hello(self, peer))
     return Effect.sync(() => connection.close("Stopped", "the probe was interrupted"))
   })
-}

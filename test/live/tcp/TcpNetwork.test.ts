@@ -23,6 +23,20 @@ const world = (gate: TcpNetwork.Gate = { isOpen: () => true }) =>
     })
   )
 
+/** A node n1 whose options and whose log have different addresses for n2. */
+const withTwoAddresses = ({ isInitial }: { readonly isInitial: boolean }) =>
+  Effect.gen(function*() {
+    const [listed, logged] = [yield* RawPeer.listen, yield* RawPeer.listen]
+    const at = ({ port }: RawPeer.RawListener) => ({ n2: `${RawPeer.host}:${port}` })
+    const network = TcpNetwork.layer({
+      ...RawPeer.options("n1"),
+      listen: { host: RawPeer.host, port: 0 },
+      listed: at(listed),
+      initial: at(isInitial ? listed : logged)
+    })
+    return { listed, logged, n1: yield* join(network, at(logged)) }
+  })
+
 contract("the network over TCP", world())
 
 describe("the network over TCP", () => {
@@ -97,20 +111,32 @@ describe("the network over TCP", () => {
 
   it.scopedLive("prefers a peer address that the operator has set to the one in the log", () =>
     Effect.gen(function*() {
-      const n2 = yield* RawPeer.listen
-      const port = yield* RawPeer.freePort
-      const n1 = yield* join(
-        TcpNetwork.layer({
-          ...RawPeer.options("n1"),
-          listen: { host: RawPeer.host, port },
-          moved: { n2: `${RawPeer.host}:${n2.port}`, n9: "192.0.2.1:7001" }
-        }),
-        { n2: "192.0.2.1:7001" }
-      )
+      const { listed, logged, n1 } = yield* withTwoAddresses({ isInitial: false })
       n1.send("n2", Uint8Array.of(2))
-      const connection = yield* RawPeer.accept(n2, "n2", "n1")
+      const connection = yield* RawPeer.accept(listed, "n2", "n1")
       assert.deepStrictEqual(yield* Queue.take(connection.payloads), Uint8Array.of(2))
+      assert.strictEqual(yield* Queue.size(logged.accepted), 0)
     }))
+
+  it.scopedLive("prefers the address in the log to an initial one that is still listed", () =>
+    Effect.gen(function*() {
+      const { listed, logged } = yield* withTwoAddresses({ isInitial: true })
+      yield* RawPeer.accept(logged, "n2", "n1")
+      assert.strictEqual(yield* Queue.size(listed.accepted), 0)
+    }))
+
+  it.scopedLive.each([true, false])(
+    "tries the other address if one fails (%s)",
+    (isInitial) =>
+      Effect.gen(function*() {
+        const { listed, logged, n1 } = yield* withTwoAddresses({ isInitial })
+        const [first, second] = isInitial ? [logged, listed] : [listed, logged]
+        n1.send("n2", Uint8Array.of(2))
+        ;(yield* Queue.take(first.accepted)).socket.destroy()
+        const connection = yield* RawPeer.accept(second, "n2", "n1")
+        assert.deepStrictEqual(yield* Queue.take(connection.payloads), Uint8Array.of(2))
+      })
+  )
 
   it.scopedLive("still connects to other peers if one has an invalid address", () =>
     Effect.gen(function*() {

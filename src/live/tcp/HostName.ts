@@ -1,0 +1,72 @@
+/**
+ * Looks up host names, separately from connecting: a resolver may need longer than the time limit
+ * of a connection, for example 5 s for each name server that is down (resolv.conf(5)). A look-up
+ * cannot be cancelled, and waits for one of two threads. So a node that started one for each
+ * attempt to reach a dead peer would delay the look-ups of all other peers without limit.
+ */
+import { Deferred, Effect, Either, FiberId } from "effect"
+import Dns from "node:dns"
+import * as Net from "node:net"
+
+/** The IP addresses of a host. Never empty. */
+export type Found = ReadonlyArray<Dns.LookupAddress>
+
+/** How long an attempt to connect waits for a look-up if it has no earlier result to use. */
+export const FIRST_WAIT_MILLIS = 2000
+
+/** How long an attempt to connect waits for a look-up before it uses the previous result. */
+export const REFRESH_WAIT_MILLIS = 100
+
+export const isName = (host: string): boolean => Net.isIP(host) === 0
+
+/** Asks the resolver as `Net.connect` does. The left side of the result is an error message. */
+const ask = (host: string, done: (result: Either.Either<Found, string>) => void): void => {
+  if (!isName(host)) return done(Either.right([{ address: host, family: Net.isIP(host) }]))
+  const hints = process.platform === "win32" ? 0 : Dns.ADDRCONFIG
+  const failed = (why: string) => done(Either.left(`cannot look up ${host}: ${why}`))
+  try {
+    Dns.lookup(host, { all: true, hints }, (error, found) => {
+      if (error) failed(error.code ?? error.message)
+      else done(Either.right(found))
+    })
+  } catch {
+    failed("it is not a valid name")
+  }
+}
+
+/** Looks up `host` once, and waits as long as the resolver needs. Fails with an error message. */
+export const lookUp = (host: string): Effect.Effect<Found, string> =>
+  Effect.async((resume) => ask(host, resume))
+
+/**
+ * Returns a look-up of `host` to run before each attempt to connect. At most one request to the
+ * resolver is under way, and attempts share it. If the resolver is slow or fails, the result is its
+ * previous answer. An outdated address does no harm, because the handshake checks who answers.
+ */
+export const repeated = (host: string): Effect.Effect<Found, string> => {
+  let previous: Found | undefined
+  let underWay: Deferred.Deferred<Found, string> | undefined
+  const start = (): Deferred.Deferred<Found, string> => {
+    const answer = underWay = Deferred.unsafeMake<Found, string>(FiberId.none)
+    ask(host, (result) => {
+      underWay = undefined
+      if (Either.isRight(result)) previous = result.right
+      Deferred.unsafeDone(answer, result)
+    })
+    return answer
+  }
+  if (!isName(host)) return lookUp(host)
+  return Effect.suspend(() =>
+    Deferred.await(underWay ?? start()).pipe(
+      Effect.timeoutFail({
+        duration: previous === undefined ? FIRST_WAIT_MILLIS : REFRESH_WAIT_MILLIS,
+        onTimeout: () => `the look-up of ${host} takes more than ${FIRST_WAIT_MILLIS} ms`
+      }),
+      Effect.catchAll((why) => previous === undefined ? Effect.fail(why) : Effect.succeed(previous))
+    )
+  )
+}
+
+/** The option `lookup` of `Net.connect` that connects to `found`, without a further look-up. */
+export const lookupOf = (found: Found): Net.LookupFunction => (_, { all }, done) =>
+  all === true ? done(null, [...found]) : done(null, found[0]!.address, found[0]!.family)
