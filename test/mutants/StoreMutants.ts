@@ -432,5 +432,33 @@ export const mutants: ReadonlyArray<Mutant> = [
     "kv/memory/FrozenViews.ts",
     "      if (place >= from) return true\n",
     "      if (place > from + 2 ** 30) return true\n"
+  ),
+  own(
+    "K60",
+    "Each token extends a window by whole milliseconds",
+    "kv/commands/RateLimitCommand.ts",
+    "clamp(startedAt + Math.ceil(lengthMillis))",
+    "clamp(endedAt + Math.ceil(tokens * intervalMillis))"
+  ),
+  own(
+    "K61",
+    "A refused request counts against its window",
+    "kv/commands/RateLimitCommand.ts",
+    "const count = isTaken ? clamp(before + tokens) : before",
+    "const count = clamp(before + tokens)"
+  ),
+  own(
+    "K62",
+    "A bucket forgets the time since its last token came back",
+    "kv/commands/RateLimitCommand.ts",
+    "isFull ? now : since + refills * intervalMillis",
+    "now"
+  ),
+  own(
+    "K63",
+    "The counter of a rate limit does not expire",
+    "kv/commands/RateLimitCommand.ts",
+    "index, next.expiresAtMillis)",
+    "index, undefined)"
   )
 ]

@@ -87,7 +87,7 @@ describe("recording a run", () => {
 
   it("can be limited to a range of events", () => {
     const all = Simulation.simulate({ seed, record: "everything" }).trace
-    const some = Simulation.simulate({ seed, record: { from: 50, to: 60 } }).trace
+    const some = Simulation.simulate({ seed, record: { from: 50, to: 150 } }).trace
     assert.isNotEmpty(some)
     const without = (event: (typeof all)[number]) => ({ ...event, number: 0 })
     const at = all.findIndex((event) =>

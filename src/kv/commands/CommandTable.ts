@@ -15,14 +15,16 @@ import * as LcsCommand from "./LcsCommand.js"
 import * as MemoryCommand from "./MemoryCommand.js"
 import * as NumberCommands from "./NumberCommands.js"
 import * as PublishCommands from "./PublishCommands.js"
+import * as RateLimitCommand from "./RateLimitCommand.js"
 import * as StringCommands from "./StringCommands.js"
 import * as StringSetCommands from "./StringSetCommands.js"
 
-/** The commands that Redis also has. */
+/** The commands that Redis clients can send. */
 export const all: ReadonlyArray<DataCommand> = [
   ...StringCommands.commands,
   ...StringSetCommands.commands,
   ...NumberCommands.commands,
+  ...RateLimitCommand.commands,
   ...BitCommands.commands,
   ...LcsCommand.commands,
   ...KeyCommands.commands,
@@ -33,7 +35,7 @@ export const all: ReadonlyArray<DataCommand> = [
   ...PublishCommands.commands
 ]
 
-/** The commands in `all`, plus raftcache's own commands for programs that embed the cache. */
+/** The commands in `all`, plus those that are only for programs that embed the cache. */
 export const withOwn: ReadonlyArray<DataCommand> = [...all, ...StringSetCommands.ownCommands]
 
 /** A hash of a command's name that ignores case. Other words may have the same hash. */

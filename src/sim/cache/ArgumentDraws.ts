@@ -48,6 +48,7 @@ const KEYS_OF_COMMANDS: Readonly<Record<string, DrawKey>> = {
   incrby: counterKey,
   decrby: counterKey,
   incrbyfloat: counterKey,
+  ratelimit: oneOf("r1", "r2"),
   lcs: (draw) => oneOf(bitKey, counterKey)(draw)(draw)
 }
 

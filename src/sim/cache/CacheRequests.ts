@@ -14,6 +14,7 @@ import {
   counterKey,
   drawTtl,
   hashKey,
+  oneOf,
   query,
   someField,
   someKeys,
@@ -165,8 +166,16 @@ const askMuch: Make = (id, draw) => {
   return { kind: "write", bytes: Command.encode({ _tag: "Transaction", watched: [], calls }) }
 }
 
+/** Takes a token from one of a few rate limits, whose settings stay the same. */
+const takeToken: Make = (_, draw) => {
+  const [algorithm, interval] = [oneOf("window", "bucket")(draw), oneOf("300.25", "1500.5")(draw)]
+  const overflow = draw(4) === 3 ? ["overflow"] : []
+  return write("ratelimit", algorithm + interval, algorithm, "2", interval, "1", ...overflow)
+}
+
 const drawMake = weighted<Make>(
-  [60, set],
+  [54, set],
+  [2, DescribedRequests.anySet],
   [42, (_, draw) => query("get", anyKey(draw))],
   [18, (_, draw) => query("mget", anyKey(draw), ...someKeys(draw))],
   [10, (_, draw) => query("revision", anyKey(draw))],
@@ -187,6 +196,7 @@ const drawMake = weighted<Make>(
   [3, removeField],
   [2, persist],
   [1, () => write("flushall")],
+  [4, takeToken],
   [40, DescribedRequests.someWrite],
   [26, DescribedRequests.someRead]
 )

@@ -126,3 +126,6 @@ const known = CommandTable.all.filter(({ name }) => !UNPREDICTABLE.includes(name
 export const someWrite = requests(known.filter(({ kind }) => kind !== "Read"))
 
 export const someRead = requests(known.filter(({ kind }) => kind === "Read"))
+
+/** A SET with any options. It has so many that `someWrite` seldom uses each of them. */
+export const anySet = requests(known.filter(({ name }) => name === "set"))

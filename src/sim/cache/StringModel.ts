@@ -20,6 +20,7 @@ import {
   wrongType
 } from "./ModelState.js"
 import type { Call, Command, Commands, Entry } from "./ModelState.js"
+import { rateLimit } from "./RateLimitModel.js"
 
 /**
  * Executes a command on a string. `before` is the string before the command, undefined if the key
@@ -297,7 +298,8 @@ export const commands: Commands = {
   decr: count(() => -1n),
   incrby: count(({ words: [, by] }) => BigInt(by!)),
   decrby: count(({ words: [, by] }) => -BigInt(by!)),
-  incrbyfloat: addFloat
+  incrbyfloat: addFloat,
+  ratelimit: rateLimit
 }
 
 const CELL_BYTES = 2

@@ -143,7 +143,10 @@ const requestOf = (command: DataCommand): Phrase => {
 const numberOf = (version: string): number =>
   version.split(".").reduce((sum, part) => 1_000 * sum + Number(part), 0)
 
-const shared = CommandTable.all.filter(({ since }) => numberOf(since) <= numberOf(REDIS_VERSION))
+/** A command from before Redis 1.0 is one of raftcache's own. */
+const shared = CommandTable.all.filter(({ since }) =>
+  numberOf(since) >= numberOf("1.0.0") && numberOf(since) <= numberOf(REDIS_VERSION)
+)
 
 /** The commands of some groups. */
 export const family = (...groups: ReadonlyArray<DataCommand["group"]>): Family => {
