@@ -96,7 +96,7 @@ const packages: Readonly<Record<string, RegExp>> = {
   cache: /^(effect|node:.*)$/,
   promise: /^effect$/,
   effect4: /^effect-4$/,
-  adapters: /^(effect|@effect\/(cluster|experimental|platform)(\/\w+)?)$/,
+  adapters: /^(effect|node:crypto|@effect\/(cluster|experimental|platform)(\/\w+)?)$/,
   machine: /^effect$/,
   testing: /^(effect|node:.*)$/,
   "": /^(effect|node:.*)$/

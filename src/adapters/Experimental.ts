@@ -4,9 +4,13 @@
  */
 import * as Persistence from "@effect/experimental/Persistence"
 import { RateLimiterStore, RateLimitStoreError } from "@effect/experimental/RateLimiter"
-import { Duration, Effect, Either, Layer, Option, Schema } from "effect"
+import { Duration, Effect, Layer, Option, Schema } from "effect"
+import * as Arguments from "../cache/Arguments.js"
 import * as Keys from "../cache/Keys.js"
 import * as RaftCache from "../cache/RaftCache.js"
+import * as RateLimits from "../cache/RateLimits.js"
+import * as Names from "./Names.js"
+import * as Options from "./Options.js"
 
 export { layerPersistedQueueStore } from "./QueueStore.js"
 export type { QueueStoreOptions } from "./QueueStore.js"
@@ -62,16 +66,19 @@ const makeStore = (
  * ```
  */
 export const layerBackingPersistence = (
-  { prefix }: StoreOptions
+  options: StoreOptions
 ): Layer.Layer<Persistence.BackingPersistence, never, RaftCache.RaftCache> =>
   Layer.effect(
     Persistence.BackingPersistence,
-    Effect.map(RaftCache.RaftCache, (cache) =>
-      Persistence.BackingPersistence.of({
+    Effect.gen(function*() {
+      const cache = yield* RaftCache.RaftCache
+      const { prefix } = yield* Options.check("layerBackingPersistence", options)
+      return Persistence.BackingPersistence.of({
         [Persistence.BackingPersistenceTypeId]: Persistence.BackingPersistenceTypeId,
         make: (storeId) =>
           Effect.sync(() => makeStore(cache, `${prefix}${encodeURIComponent(storeId)}:`))
-      }))
+      })
+    })
   )
 
 /**
@@ -86,8 +93,6 @@ export const layerPersistence = (
 ): Layer.Layer<Persistence.ResultPersistence, never, RaftCache.RaftCache> =>
   Persistence.layerResult.pipe(Layer.provide(layerBackingPersistence(options)))
 
-const Bucket = Schema.Struct({ tokens: Schema.Number, refilledAt: Schema.Number })
-
 /**
  * The counters of `RateLimiter`, shared by all processes.
  *
@@ -99,47 +104,40 @@ const Bucket = Schema.Struct({ tokens: Schema.Number, refilledAt: Schema.Number 
  * ```
  */
 export const layerRateLimiterStore = (
-  { prefix }: StoreOptions
+  options: StoreOptions
 ): Layer.Layer<RateLimiterStore, never, RaftCache.RaftCache> =>
   Layer.effect(
     RateLimiterStore,
-    Effect.map(RaftCache.RaftCache, (cache) => {
-      const buckets = RaftCache.collection(Bucket, { prefix: `${prefix}bucket:` })
-      const run = <A, E extends { readonly message: string }>(request: Request<A, E>) =>
-        request.pipe(
+    Effect.gen(function*() {
+      const cache = yield* RaftCache.RaftCache
+      const { prefix } = yield* Options.check("layerRateLimiterStore", options)
+      const take = (key: string, wanted: RateLimits.Wanted) =>
+        Effect.flatMap(
+          Arguments.name("the key", key),
+          (key) => RateLimits.take(Names.key(`${prefix}${wanted.algorithm}:${key}`), wanted)
+        ).pipe(
           Effect.provideService(RaftCache.RaftCache, cache),
           Effect.mapError((cause) => new RateLimitStoreError({ message: cause.message, cause }))
         )
       return RateLimiterStore.of({
         fixedWindow: ({ key, limit, refillRate, tokens }) =>
-          run(RaftCache.transaction((tx) => {
-            const name = `${prefix}window:${key}`
-            const count = Number(Option.getOrElse(tx.get(name), () => "0")) + tokens
-            const left = Option.match(tx.ttl(name), { onNone: () => 0, onSome: Duration.toMillis })
-            if (limit !== undefined && count > limit) return Either.right([count, left] as const)
-            const ttl = left + tokens * Duration.toMillis(refillRate)
-            tx.set(name, String(count), { ttl })
-            return Either.right([count, ttl] as const)
-          })),
+          take(key, {
+            algorithm: "window",
+            limit: limit ?? 0,
+            intervalMillis: Duration.toMillis(refillRate),
+            tokens,
+            overflows: limit === undefined
+          }).pipe(
+            Effect.map(({ remaining, resetMillis }) => [(limit ?? 0) - remaining, resetMillis])
+          ),
         tokenBucket: ({ allowOverflow, key, limit, refillRate, tokens }) =>
-          run(RaftCache.transaction((tx) =>
-            Either.gen(function*() {
-              const own = buckets.in(tx)
-              const full = { tokens: limit, refilledAt: tx.now }
-              const before = Option.getOrElse(yield* own.get(key), () => full)
-              const rate = Duration.toMillis(refillRate)
-              const refills = Math.max(0, Math.floor((tx.now - before.refilledAt) / rate))
-              const available = Math.min(limit, before.tokens + refills)
-              const left = available - tokens
-              const kept = left < 0 && !allowOverflow ? available : left
-              const refilledAt = before.refilledAt + refills * rate
-              // Let the key expire when the bucket is full again, because an absent bucket counts
-              // as full.
-              const ttl = refilledAt + (limit - kept) * rate - tx.now
-              yield* own.set(key, { tokens: kept, refilledAt }, { ttl })
-              return left
-            })
-          ))
+          take(key, {
+            algorithm: "bucket",
+            limit,
+            intervalMillis: Duration.toMillis(refillRate),
+            tokens,
+            overflows: allowOverflow
+          }).pipe(Effect.map(({ remaining }) => remaining))
       })
     })
   )

@@ -2,10 +2,14 @@
  * `raftcache/platform`: the cache as the `KeyValueStore` of `@effect/platform`.
  */
 import { SystemError } from "@effect/platform/Error"
+import type { PlatformError } from "@effect/platform/Error"
 import { KeyValueStore, make } from "@effect/platform/KeyValueStore"
-import { Effect, Either, Layer, Option } from "effect"
+import type { SchemaStore } from "@effect/platform/KeyValueStore"
+import { Effect, Either, Layer, Option, Schema } from "effect"
+import * as Arguments from "../cache/Arguments.js"
 import * as Keys from "../cache/Keys.js"
 import * as RaftCache from "../cache/RaftCache.js"
+import * as Options from "./Options.js"
 
 /**
  * Options of a store that keeps its entries in the cache.
@@ -24,62 +28,110 @@ export interface StoreOptions {
 
 const reasons = { Unavailable: "Busy", UnknownOutcome: "Unknown", Invalid: "InvalidData" } as const
 
-const encoder = new TextEncoder()
-const decoder = new TextDecoder()
+type Request<A> = Effect.Effect<A, RaftCache.WriteError, RaftCache.RaftCache>
+
+const textIn = (tx: RaftCache.Transaction, key: string) => tx.get(key)
+
+const bytesIn = (tx: RaftCache.Transaction, key: string) =>
+  Option.map(tx.getEntry(key), ({ value }) => value)
+
+const makeStore = (cache: RaftCache.Service, prefix: string): KeyValueStore => {
+  const run = <A>(method: string, request: Request<A>): Effect.Effect<A, PlatformError> =>
+    request.pipe(
+      Effect.provideService(RaftCache.RaftCache, cache),
+      Effect.mapError((cause) =>
+        new SystemError({
+          module: "KeyValueStore",
+          method,
+          reason: reasons[cause._tag],
+          description: cause.message,
+          cause
+        })
+      )
+    )
+  const runAt = <A>(method: string, key: string, request: (name: string) => Request<A>) =>
+    run(method, Effect.flatMap(Arguments.name("the key", key), (key) => request(prefix + key)))
+  const modifyAs = <A extends RaftCache.Value>(
+    read: (tx: RaftCache.Transaction, key: string) => Option.Option<A>
+  ) =>
+  (key: string, change: (value: A) => A) =>
+    runAt("modify", key, (name) =>
+      RaftCache.transaction((tx) => {
+        const changed = Option.map(read(tx, name), change)
+        if (Option.isSome(changed)) tx.set(name, changed.value, { keepTtl: true })
+        return Either.right(changed)
+      }))
+  return make({
+    get: (key) => runAt("get", key, cache.get),
+    getUint8Array: (key) =>
+      Effect.map(runAt("get", key, cache.getEntry), Option.map(({ value }) => value)),
+    set: (key, value) => runAt("set", key, (name) => cache.set(name, value)),
+    remove: (key) => runAt("remove", key, cache.delete),
+    clear: run("clear", Keys.deletePrefix(prefix)),
+    size: run("size", Keys.size(prefix)),
+    modify: modifyAs(textIn),
+    modifyUint8Array: modifyAs(bytesIn)
+  })
+}
+
+/**
+ * The `modify` of a store with a schema; that of the package loses concurrent changes. A schema may
+ * be asynchronous and so cannot run in a transaction. The new value is therefore computed first,
+ * and stored only if the old one is still there.
+ */
+const modifyWith = <A, I, R>(
+  store: KeyValueStore,
+  schema: Schema.Schema<A, I, R>,
+  retrying: Effect.Semaphore
+): SchemaStore<A, R>["modify"] => {
+  const json = Schema.parseJson(schema)
+  return (key, change) => {
+    const attempt = Effect.gen(function*() {
+      const before = Option.getOrUndefined(yield* store.get(key))
+      if (before === undefined) return { isDone: true, value: Option.none<A>() }
+      const value = change(yield* Schema.decode(json)(before))
+      const after = yield* Schema.encode(json)(value)
+      let isUnchanged = false
+      const stored = yield* store.modify(key, (text) => {
+        isUnchanged = text === before
+        return isUnchanged ? after : text
+      })
+      return { isDone: isUnchanged, value: Option.as(stored, value) }
+    })
+    // Retry one call at a time, because concurrent retries would conflict again.
+    const again = retrying.withPermits(1)(Effect.repeat(attempt, { until: ({ isDone }) => isDone }))
+    return attempt.pipe(
+      Effect.filterOrElse(({ isDone }) => isDone, () => again),
+      Effect.map(({ value }) => value)
+    )
+  }
+}
 
 /**
  * A `KeyValueStore` whose entries are keys of the cache with the prefix `prefix`. `modify` keeps
- * the TTL of a key, and loses no concurrent change.
+ * the TTL of a key, and loses no concurrent change, also with a schema. For that it may call its
+ * function more than once.
  *
  * ```ts
  * const StoreLive = layerKeyValueStore({ prefix: "settings:" }).pipe(Layer.provide(CacheLive))
  * ```
  */
 export const layerKeyValueStore = (
-  { prefix }: StoreOptions
+  options: StoreOptions
 ): Layer.Layer<KeyValueStore, never, RaftCache.RaftCache> =>
   Layer.effect(
     KeyValueStore,
-    Effect.map(RaftCache.RaftCache, (cache) => {
-      const run = <A>(
-        method: string,
-        request: Effect.Effect<A, RaftCache.WriteError, RaftCache.RaftCache>
-      ) =>
-        request.pipe(
-          Effect.provideService(RaftCache.RaftCache, cache),
-          Effect.mapError((cause) =>
-            new SystemError({
-              module: "KeyValueStore",
-              method,
-              reason: reasons[cause._tag],
-              description: cause.message,
-              cause
-            })
-          )
-        )
-      const modifyUint8Array = (key: string, change: (value: Uint8Array) => Uint8Array) =>
-        run(
-          "modify",
-          RaftCache.transaction((tx) => {
-            const changed = Option.map(tx.getEntry(prefix + key), ({ value }) => change(value))
-            if (Option.isSome(changed)) tx.set(prefix + key, changed.value, { keepTtl: true })
-            return Either.right(changed)
-          })
-        )
-      return make({
-        get: (key) => run("get", cache.get(prefix + key)),
-        getUint8Array: (key) =>
-          run("get", Effect.map(cache.getEntry(prefix + key), Option.map(({ value }) => value))),
-        set: (key, value) => run("set", cache.set(prefix + key, value)),
-        remove: (key) => run("remove", cache.delete(prefix + key)),
-        clear: run("clear", Keys.deletePrefix(prefix)),
-        size: run("size", Keys.size(prefix)),
-        modifyUint8Array,
-        modify: (key, change) =>
-          Effect.map(
-            modifyUint8Array(key, (value) => encoder.encode(change(decoder.decode(value)))),
-            Option.map((value) => decoder.decode(value))
-          )
+    Effect.gen(function*() {
+      const { prefix } = yield* Options.check("layerKeyValueStore", options)
+      const store = makeStore(yield* RaftCache.RaftCache, prefix)
+      const retrying = yield* Effect.makeSemaphore(1)
+      return KeyValueStore.of({
+        ...store,
+        // `this` is another store if `KeyValueStore.prefix` has copied this method.
+        forSchema<A, I, R>(schema: Schema.Schema<A, I, R>) {
+          const inherited = store.forSchema.call(this, schema as never) as SchemaStore<A, R>
+          return { ...inherited, modify: modifyWith(this, schema, retrying) }
+        }
       })
     })
   )

@@ -4,11 +4,13 @@
  * element.
  */
 import { PersistedQueueError, PersistedQueueStore } from "@effect/experimental/PersistedQueue"
-import { Effect, Either, Exit, Layer, Option, Schema, Scope } from "effect"
+import { Effect, Either, Exit, Layer, Option, Runtime, Schema, Scope } from "effect"
 import type { Duration } from "effect"
 import * as Lease from "../cache/Lease.js"
 import * as RaftCache from "../cache/RaftCache.js"
 import * as Listing from "./Listing.js"
+import * as Names from "./Names.js"
+import * as Options from "./Options.js"
 
 /**
  * Options of the store for queues.
@@ -54,7 +56,7 @@ const keysOf = ({ prefix, rememberIds = "1 day" }: QueueStoreOptions, queue: str
   return {
     items: RaftCache.collection(Item, { prefix: `${prefix}item:${name}:` }),
     finished: (id) => `${prefix}finished:${name}:${id}`,
-    lease: (id) => `${prefix}${name}:${id}`,
+    lease: (id) => Names.lease(`${prefix}${name}:${id}`),
     rememberIds
   }
 }
@@ -88,9 +90,15 @@ const finish = ({ finished, items, rememberIds }: Keys, { id, item, lease }: Cla
   }, { lease })
 
 /**
- * Ends the work on an element. After success or the last attempt, the element is removed. Otherwise
- * the lease is released, and then the element is written again. This write wakes the callers that
- * wait for an element.
+ * Writes an element again, which moves it to the end of the queue and wakes the callers that wait.
+ */
+const requeue = ({ items }: Keys, { id }: Claimed, failures: number) =>
+  items.modify(id, (item) => ({ ...item, attempts: item.attempts + failures }))
+
+/**
+ * Ends the work on an element. After success or the last attempt, the element is removed. A failure
+ * is counted while the lease is held, so that the next caller sees it. Callers that wait are woken
+ * after the lease is released, so that they find the element free.
  */
 const settle = (
   keys: Keys,
@@ -98,24 +106,47 @@ const settle = (
   maxAttempts: number,
   release: Effect.Effect<void>
 ) =>
-(exit: Exit.Exit<unknown, unknown>) => {
-  const attempts = Exit.isInterrupted(exit) || Exit.isSuccess(exit) ? 0 : 1
-  const isOver = Exit.isSuccess(exit) || claimed.item.attempts + attempts >= maxAttempts
-  const again = keys.items.modify(
-    claimed.id,
-    (item) => ({ ...item, attempts: item.attempts + attempts })
-  )
-  const end: Effect.Effect<unknown, { readonly message: string }, RaftCache.RaftCache> = isOver
-    ? Effect.ensuring(finish(keys, claimed), release)
-    : Effect.zipRight(release, again)
-  return Effect.catchAll(
-    end,
-    ({ message }) =>
+(exit: Exit.Exit<unknown, unknown>) =>
+  Effect.gen(function*() {
+    const failures = Exit.isInterrupted(exit) || Exit.isSuccess(exit) ? 0 : 1
+    if (Exit.isSuccess(exit) || claimed.item.attempts + failures >= maxAttempts) {
+      return yield* finish(keys, claimed)
+    }
+    if (failures > 0) yield* requeue(keys, claimed, failures)
+    yield* release
+    yield* requeue(keys, claimed, 0)
+  }).pipe(
+    Effect.ensuring(release),
+    Effect.catchAll(({ message }) =>
       Effect.logWarning(
         `Could not record the outcome of the queue element ${keys.lease(claimed.id)}: ${message}`
       )
+    )
   )
-}
+
+/**
+ * Like `Effect.addFinalizer`, but also runs the finalizer if the calling fiber is interrupted and
+ * does not close the scope. `PersistedQueue` fails to close it if the interruption comes just as
+ * the store returns an element, and this process would then hold the element forever.
+ */
+const addFinalizer = <R>(
+  finalizer: (exit: Exit.Exit<unknown, unknown>) => Effect.Effect<void, never, R>
+): Effect.Effect<void, never, R | Scope.Scope> =>
+  Effect.withFiberRuntime((fiber) =>
+    Effect.gen(function*() {
+      const scope = yield* Effect.scopeWith((outer) => Scope.fork(outer, outer.strategy))
+      const runFork = Runtime.runFork(yield* Effect.runtime<never>())
+      const observer = (exit: Exit.Exit<unknown, unknown>): void => {
+        if (Exit.isInterrupted(exit)) runFork(Scope.close(scope, exit))
+      }
+      fiber.addObserver(observer)
+      const forget = Effect.sync(() => fiber.removeObserver(observer))
+      yield* Scope.extend(
+        Effect.addFinalizer((exit) => Effect.zipRight(forget, finalizer(exit))),
+        scope
+      )
+    })
+  )
 
 /** Makes the function that takes the elements of one queue, for all callers of this process. */
 const makeTake = (keys: Keys) => {
@@ -132,7 +163,7 @@ const makeTake = (keys: Keys) => {
             Effect.onError(() => release)
           )
           if (Option.isNone(claimed)) yield* release
-          else yield* Effect.addFinalizer(settle(keys, claimed.value, maxAttempts, release))
+          else yield* addFinalizer(settle(keys, claimed.value, maxAttempts, release))
           return claimed
         })
       const search = Effect.gen(function*() {
@@ -167,10 +198,12 @@ export const layerPersistedQueueStore = (
 ): Layer.Layer<PersistedQueueStore, never, RaftCache.RaftCache> =>
   Layer.effect(
     PersistedQueueStore,
-    Effect.map(RaftCache.RaftCache, (cache) => {
+    Effect.gen(function*() {
+      const cache = yield* RaftCache.RaftCache
+      const checked = yield* Options.check("layerPersistedQueueStore", options, "rememberIds")
       const takes = new Map<string, ReturnType<typeof makeTake>>()
       const takeOf = (queue: string) => {
-        const take = takes.get(queue) ?? makeTake(keysOf(options, queue))
+        const take = takes.get(queue) ?? makeTake(keysOf(checked, queue))
         takes.set(queue, take)
         return take
       }
@@ -183,7 +216,7 @@ export const layerPersistedQueueStore = (
         )
       return PersistedQueueStore.of({
         offer: ({ element, id, isCustomId, name }) => {
-          const { finished, items } = keysOf(options, name)
+          const { finished, items } = keysOf(checked, name)
           return run(RaftCache.transaction((tx) =>
             Either.gen(function*() {
               const own = items.in(tx)

@@ -3,11 +3,12 @@
  */
 import { PersistenceError } from "@effect/cluster/ClusterError"
 import * as RunnerStorage from "@effect/cluster/RunnerStorage"
-import { Effect, Either, Exit, Layer, Option, Schema, Scope } from "effect"
+import { Effect, Either, ExecutionStrategy, Exit, Layer, Option, Schema, Scope } from "effect"
 import type { Duration } from "effect"
 import * as Lease from "../cache/Lease.js"
 import * as RaftCache from "../cache/RaftCache.js"
 import * as Listing from "./Listing.js"
+import * as Options from "./Options.js"
 
 /**
  * Options of the store for runners.
@@ -34,35 +35,34 @@ const Runner = Schema.Struct({
 })
 
 /** The shards that this process has locked. A lock ends when it is released or its lease ends. */
-const makeLocks = (options: { readonly nameOf: (shard: string) => string } & Lease.Options) =>
+const makeLocks = (prefix: string, ttl: Duration.DurationInput) =>
   Effect.gen(function*() {
     const held = new Map<string, Scope.CloseableScope>()
     const release = (shard: string) =>
       Effect.suspend(() => {
         const scope = held.get(shard)
-        held.delete(shard)
         return scope === undefined ? Effect.void : Scope.close(scope, Exit.void)
       })
     const releaseAll = Effect.suspend(() =>
       Effect.forEach([...held.keys()], release, { concurrency: "unbounded", discard: true })
     )
-    yield* Effect.addFinalizer(() => releaseAll)
+    const all = yield* Effect.scopeWith((scope) => Scope.fork(scope, ExecutionStrategy.parallel))
 
-    /** Locks a shard. Returns false if another runner has locked it. */
+    /** Locks a shard, unless another runner has locked it. */
     const acquire = (shard: string) =>
       Effect.uninterruptibleMask((restore) =>
         Effect.gen(function*() {
-          const scope = yield* Scope.make()
+          const scope = yield* Scope.fork(all, ExecutionStrategy.sequential)
           const lease = yield* restore(
-            Scope.extend(Lease.acquireIfFree(options.nameOf(shard), options), scope)
+            Scope.extend(Lease.acquireIfFree(`${prefix}shard:${shard}`, { ttl }), scope)
           ).pipe(Effect.onError((cause) => Scope.close(scope, Exit.failCause(cause))))
-          if (Option.isNone(lease)) return false
+          if (Option.isNone(lease)) return yield* Scope.close(scope, Exit.void)
           held.set(shard, scope)
           yield* Effect.catchAll(lease.value.lost, () => release(shard)).pipe(
             Effect.interruptible,
             Effect.forkIn(scope)
           )
-          return true
+          yield* Scope.addFinalizer(scope, Effect.sync(() => held.delete(shard)))
         })
       )
     /** Locks the shards that are free. If one request fails, the new locks are released. */
@@ -85,15 +85,20 @@ const makeLocks = (options: { readonly nameOf: (shard: string) => string } & Lea
  * ```
  */
 export const layerRunnerStorage = (
-  { prefix, shardLockExpiration: ttl = "35 seconds" }: RunnerStoreOptions
+  options: RunnerStoreOptions
 ): Layer.Layer<RunnerStorage.RunnerStorage, never, RaftCache.RaftCache> =>
   Layer.scoped(
     RunnerStorage.RunnerStorage,
     Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
+      const { prefix, shardLockExpiration: ttl = "35 seconds" } = yield* Options.check(
+        "layerRunnerStorage",
+        options,
+        "shardLockExpiration"
+      )
       const runners = RaftCache.collection(Runner, { prefix: `${prefix}runner:`, ttl })
       const registered = Listing.make(runners, ({ healthy, runner }) => [runner, healthy] as const)
-      const locks = yield* makeLocks({ nameOf: (shard) => `${prefix}shard:${shard}`, ttl })
+      const locks = yield* makeLocks(prefix, ttl)
       const run = <A, E>(request: Effect.Effect<A, E, RaftCache.RaftCache>) =>
         PersistenceError.refail(Effect.provideService(request, RaftCache.RaftCache, cache))
       return RunnerStorage.makeEncoded({

@@ -197,6 +197,30 @@ const CONFLICTS = "the transaction timed out, because other requests changed its
   "every attempt. Divide the data among more keys, or try again later"
 
 /**
+ * Repeats a read and a write that depends on it, as long as `attempt` returns `None` because
+ * another request came between them. Fails after the layer's `requestTimeout`.
+ */
+export const untilNoConflict = <A, E>(
+  { repeating, timeoutMillis }: Requests.Requests,
+  attempt: (reads?: ReadMode) => Effect.Effect<Option.Option<A>, E>
+): Effect.Effect<A, E | Unavailable> =>
+  Effect.gen(function*() {
+    const endsAtMillis = (yield* Clock.currentTimeMillis) + timeoutMillis
+    const first = yield* attempt()
+    if (Option.isSome(first)) return first.value
+    // Retry one transaction at a time, because concurrent retries would conflict again.
+    return yield* repeating.withPermits(1)(Effect.gen(function*() {
+      while ((yield* Clock.currentTimeMillis) < endsAtMillis) {
+        // Read without waiting: this node has applied the log entry of the previous attempt. So it
+        // has also applied every write that was acknowledged before the transaction began.
+        const next = yield* attempt("stale")
+        if (Option.isSome(next)) return next.value
+      }
+      return yield* new Unavailable({ reason: "Overloaded", message: CONFLICTS })
+    })).pipe(AsyncContext.keep)
+  })
+
+/**
  * Carries out all writes of `body`, or none, as if no other request came between its reads and its
  * writes. If `body` returns a `Left`, nothing is written, and the transaction fails with the error
  * in it.
@@ -235,18 +259,6 @@ export function transaction<A, E>(
     const { lease } = yield* CallOptions.check(options, CallOptions.transaction)
     if (lease !== undefined && !isGrant(lease)) return yield* Arguments.invalid(NO_GRANT)
     const guard = lease && Lease.guardOf(lease, requests)
-    const endsAtMillis = (yield* Clock.currentTimeMillis) + requests.timeoutMillis
-    const first = yield* attempt(requests, body, guard)
-    if (Option.isSome(first)) return first.value
-    // Retry one transaction at a time, because concurrent retries would conflict again.
-    return yield* requests.repeating.withPermits(1)(Effect.gen(function*() {
-      while ((yield* Clock.currentTimeMillis) < endsAtMillis) {
-        // Read without waiting: this node has applied the log entry of the previous attempt. So it
-        // has also applied every write that was acknowledged before `transaction` was called.
-        const next = yield* attempt(requests, body, guard, "stale")
-        if (Option.isSome(next)) return next.value
-      }
-      return yield* new Unavailable({ reason: "Overloaded", message: CONFLICTS })
-    })).pipe(AsyncContext.keep)
+    return yield* untilNoConflict(requests, (reads) => attempt(requests, body, guard, reads))
   })
 }

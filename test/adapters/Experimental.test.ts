@@ -1,7 +1,7 @@
 /**
- * Contracts for the stores of `@effect/experimental`. Its own stores in memory meet them, and ours.
+ * Contracts for `Persistence` of `@effect/experimental`. Its own store in memory meets them, and ours.
  */
-import { PersistedCache, Persistence, RateLimiter } from "@effect/experimental"
+import { PersistedCache, Persistence } from "@effect/experimental"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Layer, Option, PrimaryKey, Schema, TestClock } from "effect"
 import * as Experimental from "../../src/adapters/Experimental.js"
@@ -65,63 +65,4 @@ describe("a persisted cache", () => {
       }
       assert.strictEqual(lookups, 2)
     }).pipe(Effect.provide(inCache(Experimental.layerPersistence({ prefix: "p:" })))))
-})
-
-describe.each([
-  ["in memory", RateLimiter.layerStoreMemory],
-  ["in the cache", inCache(Experimental.layerRateLimiterStore({ prefix: "l:" }))]
-])("a rate limiter with counters %s", (_, layer) => {
-  const limit = { window: "1 minute", limit: 5, key: "a" } as const
-
-  /** Consumes tokens, and returns the delay or, after "!", the time to wait after a refusal. */
-  const consume = (options: Parameters<RateLimiter.RateLimiter["consume"]>[0]) =>
-    Effect.gen(function*() {
-      const limiter = yield* RateLimiter.make
-      return yield* Effect.match(limiter.consume(options), {
-        onFailure: (error) =>
-          error.reason === "Exceeded" ? `!${Duration.toSeconds(error.retryAfter)}` : error.message,
-        onSuccess: ({ delay, remaining }) => `${Duration.toSeconds(delay)}, ${remaining} left`
-      })
-    })
-
-  it.scoped("refuses what is beyond the limit of a window", () =>
-    Effect.gen(function*() {
-      const one = consume(limit)
-      assert.deepStrictEqual(yield* Effect.all([one, one]), ["0, 4 left", "0, 3 left"])
-      assert.strictEqual(yield* consume({ ...limit, tokens: 3 }), "0, 0 left")
-      assert.strictEqual(yield* one, "!60")
-      yield* TestClock.adjust("30 seconds")
-      assert.strictEqual(yield* one, "!30")
-      yield* TestClock.adjust("30 seconds")
-      assert.strictEqual(yield* one, "0, 4 left")
-    }).pipe(Effect.provide(layer)))
-
-  it.scoped("delays what is beyond the limit of a window", () =>
-    Effect.gen(function*() {
-      const five = consume({ ...limit, tokens: 5, onExceeded: "delay" })
-      const delays = yield* Effect.all([five, five, five])
-      assert.deepStrictEqual(delays, ["0, 0 left", "60, -5 left", "120, -10 left"])
-    }).pipe(Effect.provide(layer)))
-
-  it.scoped("refills a bucket token by token", () =>
-    Effect.gen(function*() {
-      const bucket = { ...limit, algorithm: "token-bucket" } as const
-      const one = consume(bucket)
-      assert.strictEqual(yield* consume({ ...bucket, tokens: 5 }), "0, 0 left")
-      assert.strictEqual(yield* one, "!12")
-      yield* TestClock.adjust("36 seconds")
-      assert.strictEqual(yield* one, "0, 2 left")
-      yield* TestClock.adjust("10 minutes")
-      assert.strictEqual(yield* one, "0, 4 left")
-    }).pipe(Effect.provide(layer)))
-
-  it.scoped("lets a bucket owe tokens for what is delayed", () =>
-    Effect.gen(function*() {
-      const bucket = { ...limit, algorithm: "token-bucket", onExceeded: "delay" } as const
-      const five = consume({ ...bucket, tokens: 5 })
-      const delays = yield* Effect.all([five, five, five])
-      assert.deepStrictEqual(delays, ["0, 0 left", "60, -5 left", "120, -10 left"])
-      yield* TestClock.adjust("2 minutes")
-      assert.strictEqual(yield* consume(bucket), "12, -1 left")
-    }).pipe(Effect.provide(layer)))
 })

@@ -4,8 +4,10 @@
 import { EntityAddress, MessageStorage, ShardId, Snowflake } from "@effect/cluster"
 import type { Envelope, Reply } from "@effect/cluster"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Option } from "effect"
+import { Effect, Option, Schema, TestClock } from "effect"
+import * as MessageInbox from "../../src/adapters/MessageInbox.js"
 import { makeEncoded } from "../../src/adapters/MessageStore.js"
+import type { Request } from "../../src/adapters/StoredRequest.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 
 const address = { shardId: { group: "default", id: 1 }, entityType: "Mail", entityId: "a" }
@@ -22,11 +24,11 @@ const request = (requestId: string): Envelope.Request.Encoded => ({
 const confirmation = (id: string, requestId: string, replyId: string) =>
   ({ _tag: "AckChunk", id, requestId, replyId, address }) as const
 
-const chunk = (id: string, requestId: string): Reply.ChunkEncoded<never> =>
-  ({ _tag: "Chunk", id, requestId, sequence: 0, values: [1] }) as never
+const chunk = (id: string, requestId: string, sequence = 0, value = 1): Reply.ChunkEncoded<never> =>
+  ({ _tag: "Chunk", id, requestId, sequence, values: [value] }) as never
 
-const exit = (id: string, requestId: string): Reply.WithExitEncoded<never> =>
-  ({ _tag: "WithExit", id, requestId, exit: { _tag: "Success", value: 7 } }) as never
+const exit = (id: string, requestId: string, value = 7): Reply.WithExitEncoded<never> =>
+  ({ _tag: "WithExit", id, requestId, exit: { _tag: "Success", value } }) as never
 
 const save = (
   storage: MessageStorage.Encoded,
@@ -92,6 +94,50 @@ describe.each([
       assert.deepStrictEqual(yield* unprocessed(storage), [["1", "5"]])
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 
+  it.scoped("returns no chunk again once it, or a later one, is confirmed", () =>
+    Effect.gen(function*() {
+      const storage = yield* make
+      yield* save(storage, request("1"))
+      for (const at of [0, 1, 2]) yield* storage.saveReply(chunk(String(5 + at), "1", at))
+      yield* save(storage, confirmation("8", "1", "5"))
+      yield* save(storage, confirmation("9", "1", "6"))
+      assert.deepStrictEqual(yield* storage.repliesFor(["1"]), [chunk("7", "1", 2)])
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
+
+  it.scoped("finishes a request whose result JSON cannot represent", () =>
+    Effect.gen(function*() {
+      const storage = yield* make
+      yield* save(storage, request("1"))
+      yield* storage.saveReply(exit("2", "1", Infinity))
+      assert.deepStrictEqual(yield* unprocessed(storage), [])
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
+
+  it.scoped("takes a primary key of any length", () =>
+    Effect.gen(function*() {
+      const storage = yield* make
+      const long = "😀".repeat(20_000)
+      const tags = yield* Effect.forEach([`${long}a`, `${long}b`, `${long}a`], (primaryKey, at) =>
+        Effect.map(save(storage, request(String(at)), { primaryKey }), ({ _tag }) =>
+          _tag))
+      assert.deepStrictEqual(tags, ["Success", "Success", "Duplicate"])
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
+
+  it.scoped("keeps requests back until they are due, and then returns them oldest first", () =>
+    Effect.gen(function*() {
+      const storage = yield* make
+      const week = 7 * 86_400_000
+      yield* save(storage, request("9"), { deliverAt: week })
+      yield* save(storage, request("10"), { deliverAt: 1_000 })
+      yield* save(storage, request("11"))
+      const idsAt = (now: number) =>
+        TestClock.setTime(now).pipe(
+          Effect.zipRight(unprocessed(storage, now)),
+          Effect.map((found) => found.map(([id]) => id).join(" "))
+        )
+      const found = yield* Effect.forEach([999, 1_000, week - 1, week, 999], idsAt)
+      assert.deepStrictEqual(found, ["11", "10 11", "10 11", "9 10 11", "11"])
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
+
   it.scoped("processes a request again when its replies are deleted", () =>
     Effect.gen(function*() {
       const storage = yield* make
@@ -115,12 +161,68 @@ describe.each([
 })
 
 describe("a storage of messages in the cache", () => {
-  it.scoped("keeps a request back until it is to be delivered", () =>
+  it.scoped("refuses a second result and a second chunk in one place, as the SQL storage does", () =>
     Effect.gen(function*() {
       const storage = yield* makeEncoded({ prefix: "c:" })
-      yield* save(storage, request("1"), { deliverAt: 1_000 })
-      assert.deepStrictEqual(yield* unprocessed(storage, 999), [])
-      assert.deepStrictEqual(yield* unprocessed(storage, 1_000), [["1", undefined]])
+      const isSaved = (reply: Reply.ReplyEncoded<never>) =>
+        Effect.isSuccess(storage.saveReply(reply))
+      yield* save(storage, request("1"))
+      const replies = [
+        chunk("2", "1", 0),
+        chunk("3", "1", 0, 99),
+        exit("4", "1"),
+        exit("5", "1", 99),
+        chunk("6", "1", 1)
+      ]
+      const saved = yield* Effect.forEach(replies, isSaved)
+      assert.deepStrictEqual(saved, [true, false, true, false, false])
+      assert.deepStrictEqual(yield* storage.repliesFor(["1"]), [replies[0], replies[2]])
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
+
+  it.scoped("keeps a reply once that a runner saves again after an unknown outcome", () =>
+    Effect.gen(function*() {
+      const storage = yield* makeEncoded({ prefix: "c:" })
+      yield* save(storage, request("1"))
+      const replies = [chunk("2", "1"), chunk("3", "1"), exit("4", "1"), exit("5", "1")]
+      yield* Effect.forEach(replies, storage.saveReply)
+      assert.deepStrictEqual(yield* storage.repliesFor(["1"]), [replies[1], replies[3]])
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
+
+  it.scoped("forgets a request a day after its result", () =>
+    Effect.gen(function*() {
+      const storage = yield* makeEncoded({ prefix: "c:" })
+      const again = Effect.map(save(storage, request("3"), { primaryKey: "k" }), ({ _tag }) => _tag)
+      yield* save(storage, request("1"), { primaryKey: "k" })
+      yield* TestClock.adjust("2 days")
+      yield* storage.saveReply(exit("2", "1"))
+      yield* TestClock.adjust("23 hours")
+      assert.strictEqual(yield* again, "Duplicate")
+      yield* TestClock.adjust("2 hours")
+      assert.strictEqual(yield* again, "Success")
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
+
+  it.scoped("does not look at requests that are due much later, or are for other shards", () =>
+    Effect.gen(function*() {
+      let looks = 0
+      const counted = (stored: Request): Request =>
+        new Proxy(stored, {
+          get: (target, name) => {
+            if (stored.envelope.requestId !== "1") looks++
+            return Reflect.get(target, name)
+          }
+        })
+      const schema = Schema.transform(Schema.Any, Schema.Any, { decode: counted, encode: (a) => a })
+      const inbox = MessageInbox.make(RaftCache.collection(schema, { prefix: "c:request:" }))
+      const storage = yield* makeEncoded({ prefix: "c:" })
+      const elsewhere = { ...address, shardId: { group: "default", id: 2 } }
+      yield* save(storage, request("1"))
+      yield* save(storage, request("2"), { deliverAt: 86_400_000 })
+      yield* save(storage, { ...request("3"), address: elsewhere })
+      yield* inbox.read(["default:1"], 1_000)
+      assert.isAbove(looks, 0)
+      looks = 0
+      assert.lengthOf(yield* inbox.read(["default:1"], 2_000), 1)
+      assert.strictEqual(looks, 0)
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 
   it.scoped("lets the next runner of a shard read the messages that the last one has read", () =>

@@ -44,6 +44,27 @@ const contract = (name: string, tested: Layer.Layer<KeyValueStore.KeyValueStore>
         assert.isFalse(yield* store.has("b"))
       }))
 
+    it.effect("keeps a byte order mark", () =>
+      Effect.gen(function*() {
+        const store = yield* KeyValueStore.KeyValueStore
+        yield* store.set("a", "\ufeff1")
+        assert.strictEqual(valueOf(yield* store.modify("a", (text) => `${text}+`)), "\ufeff1+")
+        assert.strictEqual(valueOf(yield* store.get("a")), "\ufeff1+")
+      }))
+
+    it.effect("loses no concurrent change of a value with a schema", () =>
+      Effect.gen(function*() {
+        const store = KeyValueStore.prefix(yield* KeyValueStore.KeyValueStore, "count/")
+        const numbers = store.forSchema(Schema.Number)
+        yield* numbers.set("a", 0)
+        const sums = yield* Effect.replicateEffect(numbers.modify("a", (n) => n + 1), 20, {
+          concurrency: "unbounded"
+        })
+        assert.sameMembers(sums.map(valueOf), Array.from({ length: 20 }, (_, at) => at + 1))
+        assert.strictEqual(valueOf(yield* store.get("a")), "20")
+        assert.isUndefined(valueOf(yield* numbers.modify("b", (n) => n + 1)))
+      }))
+
     it.effect("can have a prefix, and values with a schema", () =>
       Effect.gen(function*() {
         const store = yield* KeyValueStore.KeyValueStore
@@ -76,6 +97,35 @@ describe("a store in the cache", () => {
       yield* clear
       assert.deepStrictEqual(yield* cache.get("other"), Option.some(""))
     }).pipe(Effect.provide(Layer.provideMerge(store, RaftCache.layerMemory))))
+
+  it.live("loses no concurrent change with an asynchronous schema, in several processes", () =>
+    Effect.gen(function*() {
+      const slowly = (n: number) => Effect.as(Effect.yieldNow(), n)
+      const Slow = Schema.transformOrFail(Schema.Number, Schema.Number, {
+        decode: slowly,
+        encode: slowly
+      })
+      const stores = yield* Effect.replicateEffect(
+        Effect.provide(KeyValueStore.KeyValueStore, Layer.fresh(store)),
+        3
+      )
+      yield* stores[0]!.set("a", "0")
+      const changes = stores.flatMap((each) =>
+        Effect.replicate(each.forSchema(Slow).modify("a", (n) => n + 1), 5)
+      )
+      yield* Effect.all(changes, { concurrency: "unbounded" })
+      assert.strictEqual(valueOf(yield* stores[0]!.get("a")), "15")
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
+
+  it.live("refuses an object as a key", () =>
+    Effect.gen(function*() {
+      const { set, size } = yield* KeyValueStore.KeyValueStore
+      assert.strictEqual(
+        (yield* Effect.flip(set({ id: 1 } as never, ""))).description,
+        "the key is an object, not a string"
+      )
+      assert.strictEqual(yield* size, 0)
+    }).pipe(Effect.provide(Layer.provide(store, RaftCache.layerMemory))))
 
   it.live("fails with the errors of the platform", () =>
     Effect.gen(function*() {

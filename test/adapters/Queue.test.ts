@@ -3,9 +3,11 @@
  */
 import { PersistedQueue } from "@effect/experimental"
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect, Exit, Fiber, Layer, Schema } from "effect"
+import { Deferred, Effect, Exit, Fiber, Layer, Schema, Scope } from "effect"
 import { layerPersistedQueueStore } from "../../src/adapters/Experimental.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
+import * as Requests from "../../src/cache/Requests.js"
+import type { Key } from "../../src/kv/Key.js"
 import { endLeases } from "../cache/EndLeases.js"
 
 const mails = PersistedQueue.make({ name: "mails", schema: Schema.String })
@@ -28,6 +30,22 @@ describe.each([
       yield* queue.offer("again", { id: "1" })
       yield* queue.offer("d")
       assert.strictEqual(yield* take, "d")
+    }).pipe(Effect.provide(layer)))
+
+  it.scoped("takes long ids and names, and elements without a value", () =>
+    Effect.gen(function*() {
+      const long = "é".repeat(1_100)
+      for (const name of ["short", long]) {
+        const queue = yield* PersistedQueue.make({ name, schema: Schema.Void })
+        const ids = [`${long}a`, `${long}b`, "c"].map((id) => id + name.length)
+        for (const id of ids) yield* queue.offer(undefined, { id })
+        // Each element is taken while the work on the one before goes on.
+        const take = (count: number): Effect.Effect<ReadonlyArray<string>, unknown> =>
+          count === 0
+            ? Effect.succeed([])
+            : queue.take((_, { id }) => Effect.map(take(count - 1), (rest) => [id, ...rest]))
+        assert.deepStrictEqual(yield* Effect.orDie(take(3)), ids)
+      }
     }).pipe(Effect.provide(layer)))
 
   it.scoped("returns an element again if its work has failed, up to a number of attempts", () =>
@@ -78,6 +96,37 @@ describe("a queue that processes share", () => {
       ))
       for (const value of values) yield* queues[0]!.offer(value)
       assert.sameMembers(yield* Fiber.join(taking), values)
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
+
+  it.scoped("counts a failed attempt before it frees the element", () =>
+    Effect.gen(function*() {
+      const queue = yield* another
+      const { store } = yield* Requests.ofService
+      yield* queue.offer("a", { id: "1" })
+      const seenWhenFreed: Array<number> = []
+      store.listeners.add({
+        published: () => {},
+        notified: () => {},
+        leased: (_, isOver) => {
+          const item = store.get("q:item:mails:1" as Key)?.value as Uint8Array
+          if (isOver) seenWhenFreed.push(JSON.parse(new TextDecoder().decode(item)).attempts)
+        }
+      })
+      yield* Effect.flip(queue.take(Effect.fail))
+      assert.deepStrictEqual(seenWhenFreed, [1])
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
+
+  it.scoped("frees an element whose taker is interrupted before it can close its scope", () =>
+    Effect.gen(function*() {
+      const queue = yield* another
+      const store = yield* Effect.provide(
+        PersistedQueue.PersistedQueueStore,
+        layerPersistedQueueStore({ prefix: "q:" })
+      )
+      yield* queue.offer("a")
+      const take = Scope.extend(store.take({ name: "mails", maxAttempts: 1 }), yield* Scope.make())
+      yield* Effect.flatMap(Effect.fork(Effect.zipRight(take, Effect.interrupt)), Fiber.await)
+      assert.strictEqual(yield* queue.take(Effect.succeed), "a")
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 
   it.scoped("gives it to another one when a process is cut off, which then cannot remove it", () =>
