@@ -49,7 +49,14 @@ export const make = <A>(newest: SchemaOf<A>, options: Partial<CollectionOptions<
           "this process does not know"
         return Either.left(new Undecodable({ key, message }))
       }
-      return Either.mapLeft(decode(json), ({ message }) => new Undecodable({ key, message }))
+      return Either.mapLeft(
+        decode(json),
+        ({ message }) =>
+          new Undecodable({
+            key,
+            message: `${prefix}${key} does not fit the schema of its collection: ${message}`
+          })
+      )
     }
   }
 }

@@ -98,7 +98,10 @@ export interface Service {
   readonly status: Effect.Effect<Status>
   readonly members: Effect.Effect<Membership>
   readonly changeMembers: (change: MembersChange) => Effect.Effect<number, WriteError>
-  /** Never succeeds. Fails when the disk fails or the cluster has removed this node. */
+  /**
+   * Never succeeds. Fails when the disk fails or the cluster has removed this node. Is interrupted
+   * when the node is closed.
+   */
   readonly stopped: Effect.Effect<never, StorageError | Removed>
   /** The node. Functions of this package, such as `getMany`, need this field. */
   readonly [node]?: unknown

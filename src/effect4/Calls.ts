@@ -2,7 +2,8 @@
  * Runs calls of `raftcache/promise` as effects of Effect 4, with the options that
  * `withRequestOptions` has set for the caller.
  */
-import { Context, Duration, Effect, Option, Predicate, Stream } from "effect-4"
+import { Context, Duration, Effect, Exit, Option, Predicate, Scope, Stream } from "effect-4"
+import type { Cause } from "effect-4"
 import type {
   Code,
   RaftCache as PromiseCache,
@@ -140,11 +141,46 @@ const optionsOf = (reads: ReadMode | undefined): Effect.Effect<ReadOptions> =>
 
 /**
  * Converts a promise to an effect. `C` are the codes of the errors with which the promise rejects.
+ * An interruption aborts the signal, and waits until the call has ended.
  */
 export const fromPromise = <C extends Code>() => <A>(body: (signal: AbortSignal) => Promise<A>) =>
-  Effect.catch(
-    Effect.tryPromise({ try: body, catch: (error) => error }),
-    CacheError.fromPromise<C>
+  Effect.callback<A, CacheError.Errors[C]>((resume, signal) => {
+    const ended = (async () => body(signal))().then(
+      (value) => resume(Effect.succeed(value)),
+      (error: unknown) => resume(CacheError.fromPromise<C>(error))
+    )
+    return Effect.promise(() => ended)
+  })
+
+/**
+ * Opens a resource, and closes it with the scope. `open` returns undefined if there is nothing to
+ * close. An abort can come too late to keep the resource from being opened. So an interruption
+ * waits for the result of `open`, and closes it.
+ */
+export const acquire = <C extends Code>() =>
+<A>(
+  open: (signal: AbortSignal) => Promise<A>,
+  close: (resource: A) => Promise<void> | undefined
+): Effect.Effect<A, CacheError.Errors[C], Scope.Scope> =>
+  Effect.uninterruptibleMask((restore) =>
+    Effect.gen(function*() {
+      const scope = yield* Scope.fork(yield* Effect.scope)
+      const aborting = new AbortController()
+      const opened = (async () => open(aborting.signal))()
+      yield* Scope.addFinalizer(
+        scope,
+        Effect.promise(() => {
+          aborting.abort()
+          return opened.then(close, () => {})
+        })
+      )
+      const result = Effect.catch(
+        Effect.tryPromise({ try: () => opened, catch: (error) => error }),
+        (error) => aborting.signal.aborted ? Effect.interrupt : CacheError.fromPromise<C>(error)
+      )
+      return yield* Effect.onExit(restore(result), (exit) =>
+        Exit.isSuccess(exit) && exit.value !== undefined ? Effect.void : Scope.close(scope, exit))
+    })
   )
 
 /**
@@ -183,6 +219,48 @@ export const request = <C extends Code = Writing>() =>
   body: (cache: PromiseCache, options: ReadOptions) => Promise<A>,
   reads?: ReadMode
 ) => Effect.flatMap(cache, (found) => call<C>()((options) => body(found, options), reads))
+
+/** Carries the failure of an effect of the application through a promise. */
+class Failed<E> {
+  readonly cause: Cause.Cause<E>
+  constructor(cause: Cause.Cause<E>) {
+    this.cause = cause
+  }
+}
+
+/** Runs an effect of the application as a promise, and interrupts it when `signal` is aborted. */
+export type Run<E, R> = <A>(effect: Effect.Effect<A, E, R>, signal: AbortSignal) => Promise<A>
+
+/**
+ * Like `request`, for calls that run effects of the application, with `run`. Ends only after the
+ * effects that the call has aborted have ended.
+ */
+export const requestRunning = <C extends Code, E, R>() =>
+<A>(
+  body: (cache: PromiseCache, options: ReadOptions, run: Run<E, R>) => Promise<A>
+): Effect.Effect<A, E | CacheError.Errors[C], R | RaftCache> =>
+  Effect.gen(function*() {
+    const start = Effect.runPromiseExitWith(yield* Effect.context<R>())
+    let last: { readonly signal: AbortSignal; readonly ended: Promise<unknown> } | undefined
+    const run: Run<E, R> = async (effect, signal) => {
+      const ended = start(effect, { signal })
+      last = { signal, ended }
+      const exit = await ended
+      if (Exit.isSuccess(exit)) return exit.value
+      throw new Failed(exit.cause)
+    }
+    const exit = yield* request<C>()(async (cache, options): Promise<Exit.Exit<A, E>> => {
+      try {
+        return Exit.succeed(await body(cache, options, run))
+      } catch (error) {
+        if (error instanceof Failed) return Exit.failCause(error.cause as Cause.Cause<E>)
+        throw error
+      } finally {
+        if (last?.signal.aborted === true) await last.ended
+      }
+    })
+    return yield* exit
+  })
 
 /** Like `request`, for calls that return an `AsyncIterable`, which becomes a stream. */
 export const stream = <C extends Code = "Unavailable" | "Invalid">() =>

@@ -1,8 +1,8 @@
 /**
  * Reads a value, or computes and stores it, for Effect 4.
  */
-import { Effect, Exit } from "effect-4"
-import type { Cause, Duration, Scope } from "effect-4"
+import { Effect } from "effect-4"
+import type { Duration, Scope } from "effect-4"
 import type * as Promised from "../promise/index.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache, WriteError } from "./CacheService.js"
@@ -28,18 +28,10 @@ export interface GetOrSetOptions<A> {
    */
   readonly staleFor?: Duration.Input | undefined
   /**
-   * How long to wait for the result of another caller. After that, this caller also computes the
-   * value. Default 5 seconds.
+   * How long to wait for the result of another caller. After that, one waiting caller of each
+   * process computes, too, and the others take whichever result comes first. Default 5 seconds.
    */
   readonly maxWait?: Duration.Input | undefined
-}
-
-/** Carries the failure of a computation through a promise. */
-class Failed<E> {
-  readonly cause: Cause.Cause<E>
-  constructor(cause: Cause.Cause<E>) {
-    this.cause = cause
-  }
 }
 
 const NO_EFFECT = "the computation is not an effect. Pass one such as Effect.promise(() => load())"
@@ -69,29 +61,19 @@ export const through = <A, E, R>(
     options: Options<A>
   ) => Promise<A>
 ): Effect.Effect<A, E | WriteError, Exclude<R, Scope.Scope> | RaftCache> =>
-  Effect.gen(function*() {
-    if (!Effect.isEffect(make)) return yield* new Invalid({ message: NO_EFFECT })
-    const run = Effect.runPromiseExitWith(yield* Effect.context<Exclude<R, Scope.Scope>>())
-    const compute = async (signal: AbortSignal) => {
-      const exit = await run(Effect.scoped(make), { signal })
-      if (Exit.isSuccess(exit)) return exit.value
-      throw new Failed(exit.cause)
-    }
-    const exit = yield* Calls.request()((cache, given) =>
+  Effect.isEffect(make)
+    ? Calls.requestRunning<Calls.Writing, E, Exclude<R, Scope.Scope>>()((cache, given, run) =>
       body(
         cache,
-        compute,
-        Calls.merge(given, options as GetOrSetOptions<A> | undefined, optionsOf<A>)
-      ).then(
-        Exit.succeed,
-        (error: unknown) => {
-          if (error instanceof Failed) return Exit.failCause(error.cause as Cause.Cause<E>)
-          throw error
-        }
+        (signal) => run(Effect.scoped(make), signal),
+        Calls.merge(
+          given,
+          options as GetOrSetOptions<A> | undefined,
+          (own) => ({ ...optionsOf<A>(own), signal: given.signal })
+        )
       )
-    )
-    return yield* exit
-  })
+    ) :
+    Effect.fail(new Invalid({ message: NO_EFFECT }))
 
 /**
  * Returns the value of a key. If there is none, runs `make`, stores the result and returns it.

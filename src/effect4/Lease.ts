@@ -2,11 +2,12 @@
  * Leases for Effect 4: locks that end by themselves if their process dies or is cut off from the
  * cluster.
  */
-import { Effect, Option, Scope } from "effect-4"
-import type { Duration } from "effect-4"
+import { Effect, Option } from "effect-4"
+import type { Duration, Scope } from "effect-4"
+import { RaftCacheError } from "../promise/index.js"
 import type * as Promised from "../promise/index.js"
 import * as CacheError from "./CacheError.js"
-import { LeaseLost } from "./CacheError.js"
+import type { LeaseLost } from "./CacheError.js"
 import type { RaftCache, ReadError } from "./CacheService.js"
 import * as Calls from "./Calls.js"
 
@@ -46,32 +47,50 @@ export interface Options {
 
 type Reading = "Unavailable" | "Invalid"
 
-/** Fails when the signal of a lease is aborted. */
+/** Fails when the signal of a lease is aborted because the lease was lost. */
 const lossOf = (lost: AbortSignal): Effect.Effect<never, LeaseLost> =>
   Effect.callback((resume) => {
-    const end = () => resume(CacheError.fromPromise<"LeaseLost">(lost.reason))
+    const end = () => {
+      if (lost.reason instanceof RaftCacheError) {
+        resume(CacheError.fromPromise<"LeaseLost">(lost.reason))
+      }
+    }
     if (lost.aborted) return end()
     lost.addEventListener("abort", end, { once: true })
     return Effect.sync(() => lost.removeEventListener("abort", end))
   })
 
+/** `signal` is aborted by an interruption, so no option may replace it. */
+const optionsOf = (
+  options: Options | undefined,
+  signal: AbortSignal | undefined
+): Promised.LeaseOptions =>
+  Calls.merge({}, options, ({ ttl }) => ({ ttl: Calls.millis(ttl), signal }))
+
+const heldOf = ({ lost, name, token }: Parameters<Promised.Work<unknown>>[0]): Held => ({
+  name,
+  token,
+  lost: lossOf(lost)
+})
+
 /** Asks for a lease, and releases it when the scope closes. */
 const keep = (
   request: (cache: Promised.RaftCache, signal: AbortSignal) => Promise<Promised.Held | undefined>
 ): Effect.Effect<Option.Option<Held>, ReadError, Scope.Scope | RaftCache> =>
-  Effect.flatMap(Calls.cache, (cache) =>
-    Effect.acquireRelease(
-      Calls.fromPromise<Reading>()((signal) => request(cache, signal)),
-      (held) => Effect.promise(async () => held?.release()),
-      { interruptible: true }
-    )).pipe(
-      Effect.map((held) =>
-        Option.map(
-          Option.fromUndefinedOr(held),
-          ({ lost, name, token }) => ({ name, token, lost: lossOf(lost) })
-        )
-      )
+  Effect.gen(function*() {
+    const cache = yield* Calls.cache
+    const held = yield* Calls.acquire<Reading>()(
+      (signal) => request(cache, signal),
+      (held) => held?.release()
     )
+    return Option.map(Option.fromUndefinedOr(held), heldOf)
+  })
+
+const workOf = <A, E, R>(
+  work: (lease: Held) => Effect.Effect<A, E, R>,
+  run: Calls.Run<E, R>
+): Promised.Work<A> =>
+(lease) => run(Effect.suspend(() => work(heldOf(lease))), lease.lost)
 
 /**
  * Waits for a lease, in the order of the requests, and holds it until the scope closes.
@@ -86,7 +105,7 @@ export const acquire = (
   options?: Options
 ): Effect.Effect<Held, ReadError, Scope.Scope | RaftCache> =>
   Effect.map(
-    keep((cache, signal) => cache.lease.acquire(name, Calls.withMillis(options, { signal }))),
+    keep((cache, signal) => cache.lease.acquire(name, optionsOf(options, signal))),
     Option.getOrThrow
   )
 
@@ -102,11 +121,11 @@ export const acquireIfFree = (
   name: string,
   options?: Options
 ): Effect.Effect<Option.Option<Held>, ReadError, Scope.Scope | RaftCache> =>
-  keep((cache, signal) => cache.lease.acquireIfFree(name, Calls.withMillis(options, { signal })))
+  keep((cache, signal) => cache.lease.acquireIfFree(name, optionsOf(options, signal)))
 
 /**
- * Waits for a lease, and runs `work` while the lease is held. If the lease is lost, the work is
- * interrupted, and the effect fails with `LeaseLost`.
+ * Waits for a lease, and runs `work` while the lease is held. If the lease is lost before the
+ * work has ended, the work is interrupted, and the effect fails with `LeaseLost`.
  *
  * ```ts
  * const nightly = Lease.hold("report", ({ token }) => write(report, token))
@@ -117,20 +136,16 @@ export const hold = <A, E, R>(
   work: (lease: Held) => Effect.Effect<A, E, R>,
   options?: Options
 ): Effect.Effect<A, E | ReadError | LeaseLost, R | RaftCache> =>
-  Effect.acquireUseRelease(
-    Scope.make(),
-    (scope) =>
-      Effect.flatMap(
-        Scope.provide(acquire(name, options), scope),
-        (lease) => Effect.raceFirst(work(lease), lease.lost)
-      ),
-    Scope.close
+  Calls.requestRunning<Reading | "LeaseLost", E, R>()((cache, { signal }, run) =>
+    cache.lease.hold(name, workOf(work, run), optionsOf(options, signal))
   )
 
 /**
  * Runs a job in one process of the cluster at a time. All processes call this: one of them runs the
  * job, and another one takes over when that process has stopped or died. A process that has lost
  * the lease waits until it gets the lease again, and then starts the job anew.
+ *
+ * Returns the result of the job, or undefined if the node is closed first.
  *
  * ```ts
  * const RemindersLive = Layer.effectDiscard(
@@ -143,13 +158,9 @@ export const singleton = <A, E, R>(
   name: string,
   job: (lease: Held) => Effect.Effect<A, E, R>,
   options?: Options
-): Effect.Effect<A, E | ReadError, R | RaftCache> =>
-  Effect.catch(
-    hold(name, job, options),
-    (error): Effect.Effect<A, E | ReadError, R | RaftCache> =>
-      error instanceof LeaseLost && error.lease === name
-        ? singleton(name, job, options)
-        : Effect.fail(error as E | ReadError)
+): Effect.Effect<A | undefined, E | ReadError, R | RaftCache> =>
+  Calls.requestRunning<Reading, E, R>()((cache, { signal }, run) =>
+    cache.lease.singleton(name, workOf(job, run), optionsOf(options, signal))
   )
 
 /**

@@ -37,9 +37,9 @@ const make = <A>(of: (cache: Promised.RaftCache) => Promised.Channel<A>): Channe
   publish: (message) => Calls.request()((cache, options) => of(cache).publish(message, options)),
   subscribe: Effect.gen(function*() {
     const cache = yield* Calls.cache
-    const subscription = yield* Effect.acquireRelease(
-      Effect.promise(() => of(cache).subscribe()),
-      (open) => Effect.promise(() => open.close())
+    const subscription = yield* Calls.acquire<never>()(
+      (signal) => of(cache).subscribe({ signal }),
+      (open) => open.close()
     )
     return Stream.fromAsyncIterable(subscription, (error) => error).pipe(
       Stream.catch((error) =>

@@ -80,7 +80,7 @@ const serviceOf = (cache: Promised.RaftCache): Service => ({
   stopped: Effect.catch(
     Effect.tryPromise({ try: () => cache.stopped, catch: (error) => error }),
     CacheError.fromPromise<"StorageError" | "Removed">
-  ),
+  ).pipe(Effect.andThen(Effect.interrupt)),
   [CacheService.node]: cache
 })
 
@@ -239,15 +239,11 @@ export type Options =
       | undefined
   }
 
-const scoped = <E>(
-  open: Effect.Effect<Promised.RaftCache, E>
-): Effect.Effect<Service, E, Scope.Scope> =>
-  Effect.map(
-    Effect.acquireRelease(open, (cache) => Effect.promise(() => cache.close()), {
-      interruptible: true
-    }),
-    serviceOf
-  )
+/** Opens a cache, and closes it with the scope. */
+const scoped = <C extends Promised.Code>(
+  open: (signal: AbortSignal) => Promise<Promised.RaftCache>
+): Effect.Effect<Service, CacheError.Errors[C], Scope.Scope> =>
+  Effect.map(Calls.acquire<C>()(open, (cache) => cache.close()), serviceOf)
 
 type Starting =
   | "Invalid"
@@ -278,7 +274,7 @@ const log = {
 export const layer = (options: Options): Layer.Layer<RaftCache, StartError> =>
   Layer.effect(
     RaftCache,
-    scoped(Effect.gen(function*() {
+    Effect.gen(function*() {
       const context = yield* Effect.context()
       const run = Effect.runForkWith(context)
       const settings: Promised.Options = {
@@ -288,8 +284,8 @@ export const layer = (options: Options): Layer.Layer<RaftCache, StartError> =>
         requestTimeout: Calls.millis(options.requestTimeout),
         log: (level, message) => void run(log[level](message))
       }
-      return yield* Calls.fromPromise<Starting>()((signal) => Promised.open(settings, { signal }))
-    }))
+      return yield* scoped<Starting>((signal) => Promised.open(settings, { signal }))
+    })
   )
 
 /**
@@ -326,9 +322,7 @@ export const layerMemory: Layer.Layer<RaftCache> = Layer.effect(
   Effect.flatMap(
     Clock.Clock,
     (clock) =>
-      scoped(
-        Effect.promise(() => Promised.openMemory({ now: () => clock.currentTimeMillisUnsafe() }))
-      )
+      scoped<never>(() => Promised.openMemory({ now: () => clock.currentTimeMillisUnsafe() }))
   )
 )
 

@@ -141,7 +141,7 @@ const start = async (
     const calls = Calls.make(runtime)
     const stopped = calls.run(Effect.catchAllCause(
       cache.stopped,
-      (cause) => Cause.isInterruptedOnly(cause) ? Effect.never : Effect.failCause(cause)
+      (cause) => Cause.isInterruptedOnly(cause) ? Effect.promise(close) : Effect.failCause(cause)
     ))
     // Prevent an unhandled rejection. An application that does not use `stopped` learns of the
     // failure from its requests.

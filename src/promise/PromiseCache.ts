@@ -489,9 +489,9 @@ export interface RaftCache extends AsyncDisposable {
   changeMembers(change: MembersChange, options?: CallOptions): Promise<number>
   /**
    * Rejects when this node's disk fails, or when the cluster has removed this node. The node has
-   * then stopped, and all requests reject with `Unavailable`.
+   * then stopped, and all requests reject with `Unavailable`. Resolves after `close`.
    */
-  readonly stopped: Promise<never>
+  readonly stopped: Promise<void>
   /**
    * Ends leases, computations and loops over changes and messages, answers the accepted requests,
    * hands over the leadership, and stops the node.

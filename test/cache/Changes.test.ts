@@ -88,7 +88,8 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the changes of keys
       assert.deepStrictEqual(yield* next, ["ann Deleted", "Synced"])
       yield* Effect.flatMap(RaftCache.RaftCache, (cache) => cache.set("user:bob", "{}"))
       const error = yield* Effect.flip(Stream.runDrain(users.changes({ after: 0 })))
-      assert.strictEqual(error._tag, "Undecodable")
+      assert.deepInclude(error, { _tag: "Undecodable", key: "bob" })
+      assert.match(error.message, /^user:bob does not fit the schema/)
     }))
 })
 

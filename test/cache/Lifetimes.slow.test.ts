@@ -53,7 +53,8 @@ specify(async (options) => {
         Messages.channel("news").subscribe.pipe(Effect.tap(begun), Effect.flatMap(Stream.runDrain)),
         signal
       ),
-    hold: (name, work, signal) => run(Lease.hold(name, () => effectOf(work), { ttl }), signal),
+    hold: (name, work, signal, own = ttl) =>
+      run(Lease.hold(name, () => effectOf(work), { ttl: own }), signal),
     singleton: (name, work, signal) =>
       run(Lease.singleton(name, () => effectOf(work), { ttl }), signal),
     acquire: (name, signal) => run(Lease.acquire(name, { ttl }), signal),

@@ -9,7 +9,8 @@ import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { setImmediate as nextTurn } from "node:timers/promises"
-import { assert, describe, expect, it, onTestFinished, vi } from "vitest"
+import { assert, describe, expect, it, onTestFinished } from "vitest"
+import { TTL_LEAST_MILLIS } from "../../src/cache/Lease.js"
 import { open as openPromises } from "../../src/promise/index.js"
 import { freePort } from "../live/tcp/RawPeer.js"
 
@@ -31,7 +32,7 @@ export interface Api {
   readonly changes: (see: (what: string) => void, signal?: AbortSignal) => Promise<unknown>
   /** Calls `begun` when it has subscribed, and reads messages until the stream ends. */
   readonly messages: (begun: () => void, signal?: AbortSignal) => Promise<unknown>
-  readonly hold: (name: string, work: Work, signal?: AbortSignal) => Promise<unknown>
+  readonly hold: (name: string, work: Work, signal?: AbortSignal, ttl?: number) => Promise<unknown>
   readonly singleton: (name: string, work: Work, signal?: AbortSignal) => Promise<unknown>
   /** Acquires a lease, and releases it. */
   readonly acquire: (name: string, signal?: AbortSignal) => Promise<unknown>
@@ -142,9 +143,11 @@ export const specify = (open: (options?: NodeOptions) => Promise<Api>): void => 
       assert.deepStrictEqual(await other.lease.holders("work"), [])
     })
 
-    it("whatever begins later is refused", async () => {
+    it("the wait for its stop ends, and whatever begins later is refused", async () => {
       const api = await inMemory()
+      const stopped = api.stopped()
       await api.close()
+      await stopped
       const { work } = endless()
       const calls = [
         api.changes(() => {}),
@@ -245,13 +248,11 @@ export const specify = (open: (options?: NodeOptions) => Promise<Api>): void => 
 
   it("hold fails if its work has blocked the process for longer than the lease", async () => {
     const api = await inMemory()
-    const { bigint } = process.hrtime
-    onTestFinished(() => void vi.restoreAllMocks())
-    const held = api.hold("lease", async () => {
-      vi.spyOn(process.hrtime, "bigint")
-        .mockImplementation(() => bigint() + BigInt(TTL_MILLIS) * 1_000_000n)
+    const block: Work = async () => {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, TTL_LEAST_MILLIS)
       return "done"
-    })
+    }
+    const held = api.hold("lease", block, undefined, TTL_LEAST_MILLIS)
     assert.strictEqual(await outcomeOf(held), "LeaseLost")
   })
 

@@ -20,7 +20,8 @@ specify(async (options) => {
       begun()
       for await (const _ of subscription);
     },
-    hold: (name, work, signal) => lease.hold(name, ({ lost }) => work(lost), { signal, ttl }),
+    hold: (name, work, signal, own = ttl) =>
+      lease.hold(name, ({ lost }) => work(lost), { signal, ttl: own }),
     singleton: (name, work, signal) =>
       lease.singleton(name, ({ lost }) => work(lost), { signal, ttl }),
     acquire: async (name, signal) => (await lease.acquire(name, { signal, ttl })).release(),
