@@ -45,6 +45,8 @@ const Contents = Schema.parseJson(Schema.Struct({
   votePromiseMillis: Schema.optionalWith(Schema.NonNegativeInt, { exact: true }),
   /** `Disk.bootId` when the folder was last opened. Absent if it was unknown. */
   bootId: Schema.optionalWith(Schema.String, { exact: true }),
+  /** Whether the node has synced its whole log and stopped since the folder was last opened. */
+  isClosed: Schema.optionalWith(Schema.Boolean, { exact: true }),
   /** Whether the end of the log may be missing; see `Recovered` in service/Storage.ts. */
   mayLackEntries: Schema.optionalWith(Schema.Boolean, { exact: true }),
   /** Set by `raftcache recover`; see `Recovered` in service/Storage.ts. */
@@ -91,11 +93,13 @@ export const bootstrap = ({ members }: DataFolder): Configuration =>
   Configurations.bootstrap(Object.keys(members).sort(), members)
 
 /**
- * Whether the machine may have lost its power since the folder was last opened. If the system has
- * no boot id, a power cut is assumed at every start except the first.
+ * Whether the machine may have lost its power before the log was synced. If the system has no boot
+ * id, a power cut is assumed whenever the folder was opened and not closed.
  */
-export const hasLostPower = ({ bootId, start }: DataFolder, current: string | undefined): boolean =>
-  start > 0 && (current === undefined || current !== bootId)
+export const hasLostPower = (
+  { bootId, isClosed = false, start }: DataFolder,
+  current: string | undefined
+): boolean => start > 0 && !isClosed && (current === undefined || current !== bootId)
 
 /** Saves that the folder was opened once more. Returns the updated identity. */
 export const countStart = (
@@ -107,6 +111,7 @@ export const countStart = (
       ...self,
       start: self.start + 1,
       processes: Lineage.append(self.processes ?? [], process),
+      isClosed: false,
       mayLackEntries,
       ...(bootId === undefined ? {} : { bootId })
     })).pipe(Effect.flatten)

@@ -67,12 +67,15 @@ export class LogWriter {
     this.#fork = Runtime.runFork(runtime)
   }
 
-  /** Syncs what is not synced yet, and waits until no files are being removed any more. */
-  readonly close: Effect.Effect<void> = Effect.suspend(() =>
+  /**
+   * Syncs what is not synced yet, and waits until no files are being removed any more. Returns
+   * whether all that was written is durable.
+   */
+  readonly close: Effect.Effect<boolean> = Effect.suspend(() =>
     Fiber.interrupt(this.#syncing).pipe(
       Effect.zipRight(Effect.ignore(this.#syncNow())),
       Effect.zipRight(Fiber.await(this.#removal)),
-      Effect.asVoid
+      Effect.map(() => this.#isSynced() && this.#failure === undefined)
     )
   )
 
@@ -131,7 +134,12 @@ export class LogWriter {
     return Effect.uninterruptible(Effect.suspend(() => {
       if (this.#isSynced() || this.#failure !== undefined) return Effect.void
       const { file, sequence, sizeBytes } = this.#lastSegment()
-      return Effect.map(this.#disk.sync(file), () => {
+      // Record a failure here, because an interrupted caller would not.
+      const synced = Effect.tapError(
+        this.#disk.sync(file),
+        (error) => Effect.succeed(this.#fail(error))
+      )
+      return Effect.map(synced, () => {
         if (sequence !== this.#lastSegment().sequence) return
         this.#syncedBytes = Math.max(this.#syncedBytes, sizeBytes)
       })

@@ -51,7 +51,10 @@ const make = (
     const limitBytes = options.segmentLimitBytes ?? Segment.LIMIT_BYTES
     const runtime = yield* Effect.runtime<never>()
     const writer = new LogWriter(disk, incarnation, tail, limitBytes, runtime)
-    yield* Effect.addFinalizer(() => writer.close)
+    // Ignore a failure: a folder that is not marked as closed is opened as after a crash.
+    yield* Effect.addFinalizer(() =>
+      Effect.ignore(Effect.whenEffect(identity.update({ isClosed: true }), writer.close))
+    )
     const blockBytes = options.snapshotBlockBytes ?? SnapshotFiles.BLOCK_BYTES
     return Storage.of({
       recovered: {

@@ -8,6 +8,7 @@ import * as WriteAheadLog from "../../../src/node/log/WriteAheadLog.js"
 import type { Persist } from "../../../src/raft/Action.js"
 import * as Configurations from "../../../src/raft/Configuration.js"
 import * as Entry from "../../../src/raft/Entry.js"
+import { Disk } from "../../../src/service/Disk.js"
 import { Storage } from "../../../src/service/Storage.js"
 import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
 import { entry, inEffects, options, persist } from "./StorageContract.js"
@@ -71,6 +72,39 @@ describe("a log that is synced once a second", () => {
       assert.deepStrictEqual(yield* recover(disk), { last: 1, isWhole: false })
       yield* open(disk, (storage) => storage.hasRejoined)
       assert.deepStrictEqual(yield* recover(disk), { last: 1, isWhole: true })
+    }))
+
+  it.effect("lacks nothing after a power cut if it was closed, until it is opened again", () =>
+    Effect.gen(function*() {
+      const disk = yield* two
+      yield* open(disk, (storage) => storage.persist([later([4, 10])]))
+      MemoryDisk.crash(disk)
+      const reopened = yield* open(disk, ({ recovered }) =>
+        Effect.sync(() => {
+          assert.isFalse(recovered.mayLackEntries)
+          return MemoryDisk.copy(disk)
+        }))
+      MemoryDisk.crash(reopened)
+      assert.deepStrictEqual(yield* recover(reopened), { last: 4, isWhole: false })
+    }))
+
+  it.effect("lacks nothing on a system without a boot id only if it was closed", () =>
+    Effect.gen(function*() {
+      const disk = yield* two
+      const mayLackEntries = (medium: MemoryDisk.MemoryDisk) => {
+        const withoutId = Layer.effect(
+          Disk,
+          Effect.map(Disk, (all) => ({ ...all, bootId: undefined }))
+        )
+        const log = WriteAheadLog.layer(options).pipe(
+          Layer.provide(Layer.provide(withoutId, MemoryDisk.layer(medium)))
+        )
+        return Effect.provide(Effect.map(Storage, ({ recovered }) => recovered.mayLackEntries), log)
+      }
+      assert.isTrue(yield* mayLackEntries(MemoryDisk.copy(disk)))
+      yield* recover(disk)
+      assert.isFalse(yield* mayLackEntries(disk))
+      assert.isFalse(yield* mayLackEntries(disk))
     }))
 
   it.effect("is synced within a second, and when it is closed", () =>
