@@ -5,6 +5,7 @@
 import { Clock, Effect, FiberHandle, Layer } from "effect"
 import * as Machine from "../kv/Machine.js"
 import * as Endpoints from "../live/Endpoints.js"
+import * as SystemTime from "../live/SystemTime.js"
 import { Cache } from "../node/Cache.js"
 import * as EphemeralStorage from "../node/log/EphemeralStorage.js"
 import { Node } from "../node/Node.js"
@@ -23,7 +24,7 @@ export const ports = Layer.mergeAll(
   Endpoints.layerAlone
 )
 
-/** Makes a clock that takes the date from `nowMillis`, and uses the timers of the process. */
+/** Makes a clock that takes the date from `nowMillis`, and uses the timers of the application. */
 export const clockOf = (nowMillis: () => number): Clock.Clock => {
   const running = Clock.make()
   return {
@@ -38,11 +39,11 @@ export const clockOf = (nowMillis: () => number): Clock.Clock => {
 
 /**
  * The clock of the node. It takes the date from the current clock, such as `TestClock`, but uses
- * the timers of the process, which also run while a `TestClock` stands still.
+ * the timers of the system, which also run while a `TestClock` or fake timers stand still.
  */
 export const clock: Effect.Effect<Clock.Clock> = Effect.map(
   Effect.clock,
-  (dated) => clockOf(() => dated.unsafeCurrentTimeMillis())
+  (dated) => SystemTime.clockOf(() => dated.unsafeCurrentTimeMillis())
 )
 
 export const run = (settings: NodeProgram.Options) =>

@@ -51,8 +51,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A node does not notice that its machine was restarted",
     source: "analysis",
     file: "node/log/DataFolder.ts",
-    find: `start > 0 && (current === undefined || current !== bootId)`,
-    replace: `start > 0 && current === undefined`
+    find: `!isClosed && (current === undefined || current !== bootId)`,
+    replace: `!isClosed && current === undefined`
   },
   {
     id: "P08",

@@ -11,6 +11,7 @@ import * as Frame from "../../wire/Frame.js"
 import * as Handshake from "../../wire/Handshake.js"
 import * as Note from "../../wire/Note.js"
 import * as DirectSockets from "../DirectSockets.js"
+import * as SystemTime from "../SystemTime.js"
 
 export const PING_MILLIS = 1000
 
@@ -103,7 +104,7 @@ export const open = (
   let version: number | undefined
   let ending: Ending | undefined
   let silentPings = 0
-  let ping: NodeJS.Timeout | undefined
+  let stopPings: SystemTime.Cancel | undefined
 
   const write = (payload: Uint8Array): void => {
     if (ending === undefined) writeFrame(payload)
@@ -111,14 +112,14 @@ export const open = (
 
   const establish: Connection["establish"] = (agreed) => {
     version = agreed
-    clearTimeout(deadline)
+    cancelDeadline()
     splitter.limitBytes = Frame.FRAME_LIMIT_BYTES
     splitter.takesNotes = agreed >= Note.VERSION
-    ping = setInterval(() => {
+    stopPings = SystemTime.every(timeLimits.pingMillis, () => {
       if (silentPings === SILENCE_LIMIT_PINGS) return close("Silent", silence(timeLimits))
       silentPings += 1
       if (socket.writableLength === 0) write(EMPTY)
-    }, timeLimits.pingMillis)
+    })
   }
 
   const end = (reason: Ending["reason"], message: string): Ending =>
@@ -135,9 +136,9 @@ export const open = (
     if (ending === undefined && payload.length > 0) handlers.payload(payload)
   }
 
-  const deadline = setTimeout(
-    () => close("HandshakeTimeout", `no handshake within ${timeLimits.handshakeMillis} ms`),
-    timeLimits.handshakeMillis
+  const cancelDeadline = SystemTime.after(
+    timeLimits.handshakeMillis,
+    () => close("HandshakeTimeout", `no handshake within ${timeLimits.handshakeMillis} ms`)
   )
   socket.on("data", (piece: Uint8Array) => {
     silentPings = 0
@@ -148,8 +149,8 @@ export const open = (
   socket.on("drain", handlers.drained)
   socket.on("error", (error) => end("Lost", reasonOf(error)))
   socket.on("close", () => {
-    clearTimeout(deadline)
-    clearInterval(ping)
+    cancelDeadline()
+    stopPings?.()
     handlers.closed(end("Lost", "the other node closed it"))
   })
   return {

@@ -4,8 +4,8 @@
  * load, such as a huge pipeline or thousands of clients, does not delay other clients or the
  * messages between nodes.
  */
-import { performance } from "node:perf_hooks"
 import type { Store } from "../../kv/store/Store.js"
+import * as SystemTime from "../../live/SystemTime.js"
 import type { RedisConnection } from "./RedisConnection.js"
 
 /** Time limit for all connections together in one iteration of the event loop. */
@@ -18,7 +18,7 @@ export class ConnectionTurns {
   #ready: Array<Connection> = []
   #isScheduled = false
   /**
-   * Deadline for this event loop iteration, as a `performance.now` time. It is 0 until the
+   * Deadline for this event loop iteration, by `SystemTime.monotonicMillis`. It is 0 until the
    * iteration's first call of `isOver`.
    */
   #endsAtMillis = 0
@@ -34,7 +34,7 @@ export class ConnectionTurns {
   isOver(nowMillis: number): boolean {
     if (this.#endsAtMillis === 0) {
       this.#endsAtMillis = nowMillis + LIMIT_MILLIS
-      setImmediate(() => {
+      SystemTime.afterIo(() => {
         this.#endsAtMillis = 0
       })
     }
@@ -48,7 +48,7 @@ export class ConnectionTurns {
     this.#ready.push(connection)
     if (this.#isScheduled) return
     this.#isScheduled = true
-    queueMicrotask(this.#run)
+    SystemTime.soon(this.#run)
   }
 
   readonly #run = (): void => {
@@ -56,7 +56,7 @@ export class ConnectionTurns {
     let taken = 0
     // A turn can schedule further connections, which are added at the end of `ready`.
     while (taken < ready.length) {
-      const nowMillis = performance.now()
+      const nowMillis = SystemTime.monotonicMillis()
       if (this.isOver(nowMillis)) break
       const connection = ready[taken++]!
       connection.scheduled = false
@@ -64,6 +64,6 @@ export class ConnectionTurns {
     }
     this.#ready = ready.slice(taken)
     this.#isScheduled = this.#ready.length > 0
-    if (this.#isScheduled) setImmediate(this.#run)
+    if (this.#isScheduled) SystemTime.afterIo(this.#run)
   }
 }

@@ -22,7 +22,7 @@
  * written take up memory.
  */
 import type { Socket } from "node:net"
-import { performance } from "node:perf_hooks"
+import * as SystemTime from "../../live/SystemTime.js"
 import type { ReadMode } from "../../node/Node.js"
 import * as Resp from "../../wire/Resp.js"
 import type { Client, Words } from "../commands/RedisCommand.js"
@@ -61,7 +61,7 @@ export class RedisConnection {
    */
   private sharedRead: PendingReply | undefined
   private sharedMode: ReadMode = "linearizable"
-  /** Cached `performance.now()`, updated in each `turn` call and after possibly slow commands. */
+  /** Cached `SystemTime.monotonicMillis`, updated in each turn and after possibly slow commands. */
   private nowMillis = 0
   /**
    * An unanswered request, such as HELLO, that changes how later requests are handled. Parsing
@@ -106,7 +106,7 @@ export class RedisConnection {
     this.unanswered = new UnansweredRequests(this.client, shared.server, () => this.output.pushes)
     socket.on("data", (chunk: Uint8Array) => {
       if (this.draining) return
-      this.client.lastReceivedAtMillis = Date.now()
+      this.client.lastReceivedAtMillis = SystemTime.nowMillis()
       shared.server.totals.inputBytes += chunk.length
       shared.server.totals.inputs++
       this.parser.push(chunk)
@@ -130,7 +130,7 @@ export class RedisConnection {
   }
 
   /** Processes requests as far as possible, and schedules another turn for the rest. */
-  turn(nowMillis = performance.now()): void {
+  turn(nowMillis = SystemTime.monotonicMillis()): void {
     if (this.closed) return
     const { turns } = this.shared
     if (turns.isOver(nowMillis) || this.process(nowMillis)) {
@@ -157,7 +157,7 @@ export class RedisConnection {
       if (out.length >= OUTPUT_LIMIT_BYTES) output.send()
       // Another pass can do more only if requests or replies had to wait in this one.
       mayContinue = (started || answered) && (this.stalled || isFull)
-      hasMore = mayContinue && turns.isOver(performance.now())
+      hasMore = mayContinue && turns.isOver(SystemTime.monotonicMillis())
     }
     this.sharedRead = undefined
     if (!output.flush()) this.socket.destroy()
@@ -188,7 +188,7 @@ export class RedisConnection {
       const isUnknown = request.kind === "Write" || request.kind === "Task"
       pending.outcome ??= isUnknown ? { _tag: "UnknownOutcome" } : STOPPING.outcome
     }
-    if (!this.shared.server.store.isChanging) this.process(performance.now())
+    if (!this.shared.server.store.isChanging) this.process(SystemTime.monotonicMillis())
     if (this.isFinished() && this.socket.writableLength === 0) this.socket.destroySoon()
     else this.socket.destroy()
   }
@@ -346,7 +346,7 @@ export class RedisConnection {
         break
       }
       if (request === this.barrier) this.barrier = undefined
-      if (isSlow || takesSteps) this.nowMillis = performance.now()
+      if (isSlow || takesSteps) this.nowMillis = SystemTime.monotonicMillis()
       const tookMillis = this.nowMillis - sinceMillis
       if (tookMillis >= server.slowLog.limitMillis) server.slowLog.add(request, client, tookMillis)
       this.unanswered.shift()

@@ -8,6 +8,7 @@
 import type { Socket } from "node:net"
 import type { Steps } from "../../kv/replies/Steps.js"
 import * as DirectSockets from "../../live/DirectSockets.js"
+import * as SystemTime from "../../live/SystemTime.js"
 import * as RespReply from "../../wire/RespReply.js"
 import type { WriteReply } from "../commands/RedisCommand.js"
 import { PushQueue } from "./PushQueue.js"
@@ -71,7 +72,7 @@ export class RedisOutput {
     const errorsBefore = out.errors
     while (this.#steps !== undefined && this.hasRoom) {
       if (this.#steps.next().done === true) this.#end()
-      else if (slices.isOver(performance.now())) break
+      else if (slices.isOver(SystemTime.monotonicMillis())) break
     }
     server.totals.errors += out.errors - errorsBefore
     return this.#steps === undefined

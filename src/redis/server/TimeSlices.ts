@@ -5,6 +5,7 @@
  * nodes and all other requests come first, and snapshots get their share of the time, too.
  */
 import { scheduler } from "../../live/ImmediateScheduler.js"
+import * as SystemTime from "../../live/SystemTime.js"
 import * as Background from "../../node/Background.js"
 
 /** Length of a slice. The work between two calls of `isOver` should take much less time. */
@@ -12,8 +13,8 @@ const SLICE_MILLIS = 2
 
 export class TimeSlices {
   /**
-   * When the time slice ends, by `performance.now`; 0 until `isOver` is first called in this
-   * iteration of the event loop.
+   * When the time slice ends, by `SystemTime.monotonicMillis`; 0 until `isOver` is first called
+   * in this iteration of the event loop.
    */
   #endsAtMillis = 0
   readonly #waiting: Array<() => void> = []
@@ -33,7 +34,7 @@ export class TimeSlices {
 
   #begin(nowMillis: number): void {
     this.#endsAtMillis = nowMillis + SLICE_MILLIS
-    setImmediate(() => {
+    SystemTime.afterIo(() => {
       this.#endsAtMillis = 0
     })
   }
@@ -43,9 +44,9 @@ export class TimeSlices {
     this.#isScheduled = true
     scheduler.scheduleTask(() => {
       this.#isScheduled = false
-      this.#begin(performance.now())
+      this.#begin(SystemTime.monotonicMillis())
       do this.#waiting.shift()!()
-      while (this.#waiting.length > 0 && !this.isOver(performance.now()))
+      while (this.#waiting.length > 0 && !this.isOver(SystemTime.monotonicMillis()))
       this.#schedule()
     }, Background.PRIORITY)
   }

@@ -1,12 +1,13 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { vi } from "vitest"
+import * as SystemTime from "../../../src/live/SystemTime.js"
 import { ConnectionTurns } from "../../../src/redis/server/ConnectionTurns.js"
 import { TimeSlices } from "../../../src/redis/server/TimeSlices.js"
 
 /** A clock that advances by a millisecond each time it is read. */
 const slowClock = () => {
   let millis = 0
-  vi.spyOn(performance, "now").mockImplementation(() => ++millis)
+  vi.spyOn(SystemTime, "monotonicMillis").mockImplementation(() => ++millis)
 }
 
 afterEach(() => void vi.restoreAllMocks())
@@ -63,7 +64,7 @@ describe("connections that all have work to do", () => {
     const goOn = (name: string, steps: number) => (): void => {
       for (let left = steps; left > 0; left--) {
         done.push(name)
-        if (slices.isOver(performance.now())) return slices.wait(goOn(name, left - 1))
+        if (slices.isOver(SystemTime.monotonicMillis())) return slices.wait(goOn(name, left - 1))
       }
     }
     for (const name of ["a", "b", "c"]) slices.wait(goOn(name, 10))
