@@ -31,8 +31,7 @@ export interface World {
  * from the cluster that the node joins.
  */
 const storageOf = (
-  data: string,
-  { join, machine, peers, self }: NodeOptions.Valid,
+  { join, machine, options: { data }, peers, self }: NodeOptions.Valid,
   world: World
 ): Layer.Layer<Storage, StorageError | RedisClientError> =>
   Layer.unwrapEffect(Effect.gen(function*() {
@@ -47,9 +46,8 @@ const storageOf = (
     return open({ clusterId, nodeId: self.id, members })
   }))
 
-/** The storage and the network of the node with these options. Its data is in the folder `data`. */
+/** The storage and the network of the node with these options. */
 export const layer = (
-  data: string,
   valid: NodeOptions.Valid,
   world: World = {}
 ): Layer.Layer<Network | Storage | Endpoints, StorageError | NetworkError | RedisClientError> => {
@@ -60,6 +58,7 @@ export const layer = (
       yield* JoinCluster.enter(self, join)
     }
     yield* NodeOptions.warnOfOthers(valid, recovered)
+    yield* NodeOptions.warnOfSync(valid, recovered)
     return TcpNetwork.layer({
       identity: recovered.identity,
       lineage: recovered.lineage,
@@ -70,5 +69,6 @@ export const layer = (
       ...(world.gate === undefined ? {} : { gate: world.gate })
     })
   }))
-  return Layer.provideMerge(network, storageOf(data, valid, world))
+  const warned = Layer.effectDiscard(NodeOptions.logWarnings(valid))
+  return Layer.provideMerge(network, Layer.provide(storageOf(valid, world), warned))
 }

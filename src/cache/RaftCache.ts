@@ -133,7 +133,8 @@ const assemble = <E>(
 }
 
 /**
- * Checks the options and fills in defaults. `Invalid` says what is wrong with them.
+ * Checks the options and fills in defaults. `Invalid` says why a node cannot start with them,
+ * and `warnings` lists the other mistakes.
  *
  * ```ts
  * const options = { id: "n1", peers: "n1=127.0.0.1", data: "/var/lib/shop" }
@@ -141,7 +142,10 @@ const assemble = <E>(
  * ```
  */
 export const validate = (options: Options): Either.Either<NodeOptions.Valid, Invalid> =>
-  Either.mapLeft(NodeOptions.validate(options), (message) => new Invalid({ message }))
+  Either.mapLeft(
+    NodeOptions.validate(options, "RaftCache.layer"),
+    (message) => new Invalid({ message })
+  )
 
 /**
  * The errors with which a node fails to start.
@@ -173,7 +177,7 @@ export const layer = (
     (valid) =>
       Layer.provideMerge(
         MemoryRelease.layer,
-        assemble(valid, NodePorts.layer(options.data, valid, world))
+        assemble(valid, NodePorts.layer(valid, world))
       )
   )).pipe(Isolation.layer)
 

@@ -6,6 +6,7 @@
 import { Config, ConfigError, ConfigProvider, Data, Effect, Either } from "effect"
 import { parseArgs } from "node:util"
 import type { ParseArgsConfig } from "node:util"
+import * as Spelling from "../live/options/Spelling.js"
 
 /** The command line is not valid. `message` says why. */
 export class UsageError extends Data.TaggedError("UsageError")<{ readonly message: string }> {}
@@ -90,6 +91,22 @@ const leavesOf = (error: ConfigError.ConfigError): ReadonlyArray<ConfigError.Con
   error._op === "And" || error._op === "Or"
     ? [...leavesOf(error.left), ...leavesOf(error.right)]
     : [error]
+
+/** One of `choices`, in any letter case. */
+export const choice = <const A extends string>(
+  name: string,
+  choices: ReadonlyArray<A>
+): Config.Config<A> =>
+  Config.mapOrFail(
+    Config.string(name),
+    (text) =>
+      Either.fromNullable(Spelling.match(text, choices), () =>
+        ConfigError.InvalidData(
+          [name],
+          `Expected one of (${choices.join(", ")}), but received "${text}". ` +
+            `Did you mean "${Spelling.nearest(text, choices)}"?`
+        ))
+  )
 
 /** A whole number from `min` to `max`, inclusive. */
 export const integer = (name: string, min: number, max: number): Config.Config<number> =>

@@ -102,25 +102,25 @@ export const config = Config.all({
     }),
     RedisServer.GROUP_NAME
   ),
-  clusterMode: Config.withDefault(Config.literal("yes", "no")("CLUSTER_MODE"), "yes"),
+  clusterMode: Config.withDefault(Flags.choice("CLUSTER_MODE", ["yes", "no"]), "yes"),
   secrets: Secrets.config,
-  protectedMode: Config.withDefault(Config.literal("yes", "no")("PROTECTED_MODE"), "yes"),
+  protectedMode: Config.withDefault(Flags.choice("PROTECTED_MODE", ["yes", "no"]), "yes"),
   maxClients: Config.withDefault(
     Flags.integer("MAX_CLIENTS", 1, CLIENTS_LIMIT),
     RedisServer.CONNECTIONS_LIMIT
   ),
   data: Config.option(Config.nonEmptyString("DATA")),
-  sync: Config.option(Config.literal(...Configurations.syncModes)("SYNC")),
+  sync: Config.option(Flags.choice("SYNC", Configurations.syncModes)),
   electionTimeout: millis("ELECTION_TIMEOUT", 30, NodeProgram.defaults.electionTimeoutMillis),
   heartbeat: millis("HEARTBEAT", 10, NodeProgram.defaults.heartbeatMillis),
   featureLevel: Config.withDefault(
     Flags.integer("FEATURE_LEVEL", FeatureLevel.FIRST, FeatureLevel.NEWEST),
     FeatureLevel.NEWEST
   ),
-  reads: Config.withDefault(Config.literal(...readModes)("READS"), "linearizable"),
+  reads: Config.withDefault(Flags.choice("READS", readModes), "linearizable"),
   maxMemoryBytes: Config.withDefault(bytes("MAX_MEMORY"), MemoryPolicy.defaults.limitBytes),
   maxMemoryPolicy: Config.withDefault(
-    Config.literal(...MemoryPolicy.policies)("MAX_MEMORY_POLICY"),
+    Flags.choice("MAX_MEMORY_POLICY", MemoryPolicy.policies),
     MemoryPolicy.defaults.policy
   ),
   notifyKeyspaceEvents: Config.withDefault(

@@ -47,22 +47,46 @@ const garbled = (what: string): string =>
   `${what} is neither UTF-8 nor UTF-16, so passwords with letters beyond ASCII would ` +
   "not match. Save it as UTF-8"
 
+/** First lines that are probably not meant as they stand, and what to say about the file. */
+const DOUBTFUL: ReadonlyArray<readonly [pattern: RegExp, doubt: string]> = [
+  [/\$scrypt\$/, "has a hash, which belongs into the file of --users"],
+  [/^\s*(#\s|#*$)/, "begins with a comment"],
+  [/^\s*(requirepass|masterauth|user)\s/i, "looks like a configuration of Redis"],
+  [/^(export )?\w*pass(word)?\s*(=[^=]|:\s)/i, "looks like a setting, with a name and a value"],
+  [/^-----BEGIN |^\{\s*"/, "looks like a key, a certificate or JSON"],
+  [/^(["']).*\1$/, "has quotes around its first line"],
+  [/\s$/, "has a space at the end of its first line"],
+  [/^\s/, "has a space at the beginning of its first line"]
+]
+
+/**
+ * Says why the text of a password file is probably a mistake; undefined if nothing suggests that.
+ * Never quotes the text.
+ */
+export const doubtAbout = (text: string): string | undefined => {
+  const [first = "", ...rest] = text.split(/\r?\n/)
+  const [, doubt] = DOUBTFUL.find(([pattern]) => pattern.test(first)) ?? []
+  return doubt ?? (rest.some((line) => line.trim() !== "") ? "has several lines" : undefined)
+}
+
 /** Returns the first line of a file, without its line break. */
-const readPassword = (
-  flag: string,
-  file: string
-): Effect.Effect<string, Flags.UsageError> =>
-  Effect.filterOrFail(
-    Effect.tap(
-      Effect.map(read(flag, file), (text) => text.split(/\r?\n/, 1)[0] ?? ""),
-      (password) =>
-        TextInput.isGarbled(password)
-          ? Effect.logWarning(`${flag}: ${garbled(file)}`)
-          : Effect.void
-    ),
-    (password) => password !== "",
-    () => usage(`${flag}: the first line of ${file} is empty, but must be the password`)
-  )
+const readPassword = (flag: string, file: string): Effect.Effect<string, Flags.UsageError> =>
+  Effect.gen(function*() {
+    const text = yield* read(flag, file)
+    const [password = ""] = text.split(/\r?\n/, 1)
+    if (password === "") {
+      return yield* usage(`${flag}: the first line of ${file} is empty, but must be the password`)
+    }
+    if (TextInput.isGarbled(password)) yield* Effect.logWarning(`${flag}: ${garbled(file)}`)
+    const doubt = doubtAbout(text)
+    if (doubt !== undefined) {
+      yield* Effect.logWarning(
+        `${flag}: ${file} ${doubt}. Its whole first line is the password, exactly as it stands. ` +
+          "Use a file that contains only the password"
+      )
+    }
+    return password
+  })
 
 const NAME = /^[!-~]{1,64}$/
 

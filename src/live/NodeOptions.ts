@@ -1,17 +1,20 @@
 /**
  * The options of a node: its id, the initial members of its cluster or the cluster that it joins,
- * its data folder, its timeouts and its limits. They are validated here.
+ * its data folder, its timeouts and its limits. Each is checked by options/OptionTable.ts.
  */
-import { Duration, Effect, Either } from "effect"
+import { Effect, Either } from "effect"
+import type { Duration } from "effect"
 import { createHash } from "node:crypto"
 import * as MemoryPolicy from "../kv/store/MemoryPolicy.js"
 import * as Members from "../node/Members.js"
 import type { ReadMode } from "../node/Node.js"
 import * as NodeProgram from "../node/NodeProgram.js"
 import type { SyncMode } from "../raft/Configuration.js"
-import * as FeatureLevel from "../raft/FeatureLevel.js"
+import * as EffectiveConfiguration from "../raft/membership/EffectiveConfiguration.js"
 import type { Recovered } from "../service/Storage.js"
 import type * as JoinCluster from "./JoinCluster.js"
+import type { Entrance } from "./options/OptionCheck.js"
+import * as OptionTable from "./options/OptionTable.js"
 import type { Credentials } from "./RedisClient.js"
 
 export interface Join {
@@ -29,8 +32,8 @@ export interface Options {
   readonly id: string
   /**
    * The initial members of the cluster, this node included: `"n1=host:port,..."` or an array of
-   * members. The node learns of later members from its Raft log. An address that is given here
-   * overrides the one in the log, because that member may have moved.
+   * members. The node learns of later members from its Raft log. If the log has another address
+   * for a member, the node tries both.
    */
   readonly peers?: string | ReadonlyArray<Members.Member>
   /** Makes the node join a running cluster. Use it instead of `peers`. */
@@ -115,13 +118,18 @@ export interface Valid extends Behavior {
   readonly join: JoinCluster.Join | undefined
   /** Name of the application's state machine that the node replicates instead of the cache. */
   readonly machine?: string
+  /** The options from which the other fields are derived. */
+  readonly options: OptionTable.Checked
+  /** Mistakes in the options with which the node can start. */
+  readonly warnings: ReadonlyArray<string>
 }
 
 type ClusterOptions = Pick<Valid, "join" | "peers" | "self">
 
-const clusterOptionsOf = (options: Options): Either.Either<ClusterOptions, string> =>
+const clusterOptionsOf = (
+  { id, join, peers }: OptionTable.Checked
+): Either.Either<ClusterOptions, string> =>
   Either.gen(function*() {
-    const { id, join, peers } = options
     if (join !== undefined && peers !== undefined) {
       return yield* Either.left(
         "both peers and join are set. Set either peers (new cluster) or join (existing cluster)"
@@ -131,70 +139,88 @@ const clusterOptionsOf = (options: Options): Either.Either<ClusterOptions, strin
       const { credentials } = join
       const address = yield* Either.mapLeft(Members.parseAddress(join.at), (why) => `join: ${why}`)
       const at = credentials === undefined ? address : { ...address, credentials }
-      const listen = `${id}=${join.listen}`
-      const [self] = yield* Either.mapLeft(Members.parse(listen), (why) => `listen: ${why}`)
-      return { self: self!, peers: [], join: { at, replaces: join.replaces } }
+      const listen = Members.parseMember(`${id}=${join.listen}`)
+      const self = yield* Either.mapLeft(listen, (why) => `listen: ${why}`)
+      return { self, peers: [], join: { at, replaces: join.replaces } }
     }
     if (peers === undefined) {
       return yield* Either.left(
         "neither peers nor join is set. Set peers (new cluster) or join (existing cluster)"
       )
     }
-    const parsed = typeof peers === "string" ? Members.parse(peers) : Members.validate(peers)
-    const members = yield* Either.mapLeft(parsed, (why) => `peers: ${why}`)
-    const self = members.find((member) => member.id === id)
+    const self = peers.find((member) => member.id === id)
     if (self === undefined) {
-      const ids = members.map((each) => each.id).join(", ")
+      const ids = peers.map((each) => each.id).join(", ")
       return yield* Either.left(`peers does not contain this node, ${id}: it lists ${ids}`)
     }
-    return { self, peers: members, join: undefined }
+    return { self, peers, join: undefined }
   })
 
-/** Checks the options and fills in defaults. An error message is on the left side. */
-export const validate = (options: Options): Either.Either<Valid, string> => {
-  const cluster = clusterOptionsOf(options)
-  if (Either.isLeft(cluster)) return Either.left(cluster.left)
-  const { self } = cluster.right
-  const bind = options.bind === undefined
-    ? Either.right({ host: self.host, port: self.port })
-    : Members.parseAddress(options.bind)
-  if (Either.isLeft(bind)) return Either.left(`bind: ${bind.left}`)
-  const { reads = defaults.reads } = options
-  const millis = (given: Duration.DurationInput | undefined, otherwise: number): number =>
-    given === undefined ? otherwise : Duration.toMillis(given)
-  const electionTimeoutMillis = millis(options.electionTimeout, defaults.electionTimeoutMillis)
-  const heartbeatMillis = millis(options.heartbeat, defaults.heartbeatMillis)
-  const requestTimeoutMillis = millis(options.requestTimeout, defaults.requestTimeoutMillis)
-  if (!(heartbeatMillis >= 10 && electionTimeoutMillis >= 3 * heartbeatMillis)) {
-    return Either.left(
-      `the heartbeat is ${heartbeatMillis} ms and the election timeout is ` +
-        `${electionTimeoutMillis} ms. The heartbeat must be at least 10 ms, and the election ` +
-        "timeout must be at least three heartbeats"
-    )
-  }
-  const { maxMemoryBytes: limitBytes = 0, maxMemoryPolicy: policy = MemoryPolicy.defaults.policy } =
-    options
-  if (!Number.isSafeInteger(limitBytes) || limitBytes < 0) {
-    return Either.left(`maxMemoryBytes: ${limitBytes} is not a number of bytes`)
-  }
-  const { featureLevel = FeatureLevel.NEWEST } = options
-  if (!FeatureLevel.isKnown(featureLevel)) {
-    const { FIRST, NEWEST } = FeatureLevel
-    return Either.left(
-      `featureLevel: this version does not support ${featureLevel}, only ${FIRST} to ${NEWEST}`
-    )
-  }
-  return Either.right({
-    ...cluster.right,
-    bind: bind.right,
-    featureLevel,
-    ...(options.sync === undefined ? {} : { sync: options.sync }),
-    electionTimeoutMillis,
-    heartbeatMillis,
-    requestTimeoutMillis,
-    reads,
-    memory: { ...MemoryPolicy.defaults, limitBytes, policy }
+/** Applies the rules that involve several options. */
+const combine = (options: OptionTable.Checked): Either.Either<Omit<Valid, "warnings">, string> =>
+  Either.gen(function*() {
+    const { electionTimeout, featureLevel, heartbeat, reads, sync } = options
+    const cluster = yield* clusterOptionsOf(options)
+    const { host, port } = cluster.self
+    const bind = options.bind === undefined
+      ? { host, port }
+      : yield* Either.mapLeft(Members.parseAddress(options.bind), (why) => `bind: ${why}`)
+    if (!(heartbeat >= 10 && electionTimeout >= 3 * heartbeat)) {
+      return yield* Either.left(
+        `the heartbeat is ${heartbeat} ms and the election timeout is ${electionTimeout} ms. The ` +
+          "heartbeat must be at least 10 ms, and the election timeout must be at least three " +
+          "heartbeats"
+      )
+    }
+    const { maxMemoryBytes: limitBytes, maxMemoryPolicy: policy } = options
+    return {
+      ...cluster,
+      bind,
+      featureLevel,
+      ...(sync === undefined ? {} : { sync }),
+      electionTimeoutMillis: electionTimeout,
+      heartbeatMillis: heartbeat,
+      requestTimeoutMillis: options.requestTimeout,
+      reads,
+      memory: { ...MemoryPolicy.defaults, limitBytes, policy },
+      options
+    }
   })
+
+/**
+ * Checks the options that were passed to `entrance`, and fills in defaults. An error message is on
+ * the left side. It includes the warnings, because a misspelt name may be the cause.
+ */
+export const validate = (given: unknown, entrance: Entrance): Either.Either<Valid, string> => {
+  const { options, warnings } = OptionTable.check(given, entrance)
+  return Either.mapBoth(Either.flatMap(options, combine), {
+    onLeft: (message) => [message, ...warnings].join("\n"),
+    onRight: (valid) => ({ ...valid, warnings })
+  })
+}
+
+export const logWarnings = ({ warnings }: Valid): Effect.Effect<void> =>
+  Effect.forEach(warnings, (warning) => Effect.logWarning(warning), { discard: true }).pipe(
+    // A logger of the application that throws must not keep the node from starting.
+    Effect.catchAllDefect(() => Effect.void)
+  )
+
+/**
+ * Warns if the log has the mode `everysec` and this node does not ask for it. The mode outlasts the
+ * option that has set it, which may have been a mistake.
+ */
+export const warnOfSync = (
+  { sync }: Valid,
+  { bootstrap, entries, snapshot }: Recovered
+): Effect.Effect<void> => {
+  const first = snapshot?.configuration ?? bootstrap
+  const { configuration } = EffectiveConfiguration.recovered(first, entries)
+  if (sync !== undefined || configuration.sync === undefined) return Effect.void
+  return Effect.logWarning(
+    "the cluster syncs its logs only once a second, because a leader had the option sync. This " +
+      "node does not have it, and keeps that mode. Set sync (--sync) on all nodes: to everysec " +
+      "if the mode is intended, and otherwise to always"
+  )
 }
 
 /**

@@ -3,12 +3,13 @@
  * every process that provides `layer` has a replica of the state, and all of them apply the same
  * commands in the same order.
  */
-import { Effect, Layer } from "effect"
+import { Effect, Either, Layer } from "effect"
+import { Invalid } from "../cache/CacheError.js"
 import type { Unavailable } from "../cache/CacheError.js"
 import type { WriteError } from "../cache/CacheService.js"
 import * as MemoryNode from "../cache/MemoryNode.js"
 import * as NodePorts from "../cache/NodePorts.js"
-import * as RaftCache from "../cache/RaftCache.js"
+import type * as RaftCache from "../cache/RaftCache.js"
 import * as HeapLimit from "../live/HeapLimit.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
 import * as Isolation from "../live/Isolation.js"
@@ -123,6 +124,12 @@ export type Options =
   >
   & { readonly peers: NonNullable<RaftCache.Options["peers"]> }
 
+const validate = (options: Options): Either.Either<NodeOptions.Valid, Invalid> =>
+  Either.mapLeft(
+    NodeOptions.validate(options, "StateMachine.layer"),
+    (message) => new Invalid({ message })
+  )
+
 /** Runs a node, and provides the service through which requests are sent to it. */
 const assemble = <Name extends string, State, Command, Answer, E, R, E2, R2>(
   machine: StateMachine<Name, State, Command, Answer>,
@@ -157,7 +164,7 @@ export const layer = <Name extends string, State, Command, Answer>(
   machine: StateMachine<Name, State, Command, Answer>,
   options: Options
 ): Layer.Layer<Replicated<Name>, RaftCache.StartError> =>
-  Layer.unwrapEffect(Effect.map(RaftCache.validate(options), (valid) => {
+  Layer.unwrapEffect(Effect.map(validate(options), (valid) => {
     const limits = HeapLimit.limits(HeapLimit.sizeBytes())
     const node = (port: Layer.Layer<Port.StateMachine>) => {
       const run = Layer.scoped(
@@ -174,7 +181,7 @@ export const layer = <Name extends string, State, Command, Answer>(
         Layer.provide(run, port)
       )
     }
-    const ports = NodePorts.layer(options.data, { ...valid, machine: machine.name })
+    const ports = NodePorts.layer({ ...valid, machine: machine.name })
     return assemble(machine, valid, node, ports)
   })).pipe(Isolation.layer)
 

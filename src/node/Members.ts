@@ -29,14 +29,15 @@ const ID = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$/
 export const PORT_LIMIT = 65_535
 
 /**
- * Parses `host:port`, with an IPv6 address in brackets. The left side of the result is an error
- * message.
+ * Parses `host:port`, with an IPv6 address in brackets. It may begin with `redis://` or `tcp://`.
+ * The left side of the result is an error message.
  */
 export const parseAddress = (
-  text: string
+  given: string
 ): Either.Either<{ readonly host: string; readonly port: number }, string> => {
+  const text = given.trim().replace(/^(redis|tcp):\/\//i, "")
   const colon = text.lastIndexOf(":")
-  const host = text.slice(0, colon).replace(/^\[(.*)\]$/, "$1")
+  const host = text.slice(0, colon).trimEnd().replace(/^\[(.*)\]$/, "$1")
   const port = Number(text.slice(colon + 1))
   if (colon < 1 || host === "" || text.endsWith(":")) {
     return Either.left(`"${text}" is not host:port`)
@@ -54,7 +55,7 @@ export const formatAddress = ({ host, port }: { host: string; port: number }): s
 export const parseMember = (text: string): Either.Either<Member, string> => {
   const equals = text.indexOf("=")
   if (equals < 1) return Either.left(`"${text}" is not id=host:port`)
-  const id = text.slice(0, equals)
+  const id = text.slice(0, equals).trim()
   if (!ID.test(id)) {
     return Either.left(
       `"${id}" is not a valid node id: use up to 64 letters, digits, "_", "." and "-", and ` +
@@ -64,9 +65,17 @@ export const parseMember = (text: string): Either.Either<Member, string> => {
   return Either.map(parseAddress(text.slice(equals + 1)), (address) => ({ id, ...address }))
 }
 
-/** Parses a comma-separated list of members. Keeps their order. */
-export const parse = (text: string): Either.Either<ReadonlyArray<Member>, string> =>
-  Either.flatMap(Either.all(text.split(",").map((each) => parseMember(each.trim()))), validate)
+/** A comma, a semicolon, a line break, or spaces after a port. */
+const SEPARATOR = /[,;\n]|(?<=:\d+)\s+/
+
+/** Parses a list of members. Keeps their order. */
+export const parse = (text: string): Either.Either<ReadonlyArray<Member>, string> => {
+  const listed = text.split(SEPARATOR).map((each) => each.trim()).filter((each) => each !== "")
+  return Either.flatMap(
+    Either.all((listed.length > 0 ? listed : [text]).map(parseMember)),
+    validate
+  )
+}
 
 /** Rejects duplicate ids, duplicate addresses and more than `MEMBERS_LIMIT` members. */
 export const validate = (

@@ -6,6 +6,7 @@ import {
   Context,
   Duration,
   Effect,
+  Either,
   Layer,
   Logger,
   LogLevel,
@@ -16,6 +17,8 @@ import {
 import * as Keys from "../cache/Keys.js"
 import * as MemoryNode from "../cache/MemoryNode.js"
 import * as Effects from "../cache/RaftCache.js"
+import * as NodeOptions from "../live/NodeOptions.js"
+import type * as OptionTable from "../live/options/OptionTable.js"
 import * as RedisServer from "../redis/server/RedisServer.js"
 import * as PasswordHash from "../redis/state/PasswordHash.js"
 import * as Users from "../redis/state/Users.js"
@@ -23,7 +26,7 @@ import * as Calls from "./Calls.js"
 import * as Channels from "./Channels.js"
 import * as Collections from "./Collections.js"
 import * as Leases from "./Leases.js"
-import type { MemoryOptions, Options, RedisOptions } from "./OpenOptions.js"
+import type { MemoryOptions, Options } from "./OpenOptions.js"
 import type { RaftCache } from "./PromiseCache.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 import type { CallOptions } from "./Requests.js"
@@ -102,7 +105,7 @@ const logTo = (log: NonNullable<Options["log"]>): Layer.Layer<never> => {
   )
 }
 
-const redisLayer = ({ host = "127.0.0.1", password, port }: RedisOptions) =>
+const redisLayer = ({ host, password, port }: OptionTable.Redis) =>
   Layer.unwrapEffect(Effect.gen(function*() {
     const hashes = new Map<string, PasswordHash.PasswordHash>()
     if (password !== undefined) {
@@ -111,14 +114,17 @@ const redisLayer = ({ host = "127.0.0.1", password, port }: RedisOptions) =>
     return RedisServer.layer({ host, port, users: yield* Users.make(hashes) })
   }))
 
-const layerOf = ({ join, log = consoleLog, redis, ...options }: Options) => {
-  const node = Effects.layer(defined({
-    ...options,
-    join: join === undefined ? undefined : defined(join)
-  }))
-  const served = redis === undefined ? node : Layer.provideMerge(redisLayer(redis), node)
-  return Layer.provideMerge(served, logTo(log))
-}
+const layerOf = (given: Options): Layer.Layer<Effects.RaftCache, StartError> =>
+  Either.match(NodeOptions.validate(given, "open"), {
+    onLeft: (message) => Layer.fail(new Effects.Invalid({ message })),
+    onRight: (valid) => {
+      const { log = consoleLog, redis, ...options } = valid.options
+      const warned = Layer.effectDiscard(NodeOptions.logWarnings(valid))
+      const node = Layer.provide(Effects.layer(options), warned)
+      const served = redis === undefined ? node : Layer.provideMerge(redisLayer(redis), node)
+      return Layer.provideMerge(served, logTo(log))
+    }
+  })
 
 type StartError = Effects.StartError | RedisServer.RedisServerError
 

@@ -1,0 +1,116 @@
+/**
+ * Checks an object of options against a table (OptionTable.ts), for callers without types. A node
+ * must not refuse to start because of a mistake that it can live with, so most mistakes are
+ * warnings: an unknown name is ignored, and a wrong value is replaced.
+ */
+import { Either, Predicate } from "effect"
+import * as Spelling from "./Spelling.js"
+
+/** The functions that take options. `open` stands for the `layer` of Effect 4, too. */
+export type Entrance = "open" | "RaftCache.layer" | "StateMachine.layer"
+
+export interface Context {
+  readonly entrance: Entrance
+  /** The full name of the option that is checked, such as `redis.port`. */
+  readonly name: string
+  readonly warn: (message: string) => void
+}
+
+/** A type of value. */
+export interface Kind<A> {
+  /** Converts any accepted spelling, and returns its own results unchanged. Left: the message. */
+  readonly parse: (given: unknown, context: Context) => Either.Either<A, string>
+  /** All values, if they can be listed. */
+  readonly choices?: ReadonlyArray<string>
+  /** The options within this one, if it is a group. */
+  readonly table?: Readonly<Record<string, Row<unknown>>>
+  /** Whether `null` is passed to `parse`, instead of meaning that the option is not set. */
+  readonly takesNull?: true
+}
+
+export interface Row<A> {
+  readonly kind: Kind<A>
+  /** The value if the option is not set. */
+  readonly default?: A
+  /** What a wrong value causes: an error, or a warning and the default, or a warning and `use`. */
+  readonly ifWrong: "refuse" | "default" | { readonly use: A }
+  /** Whether the option must be set. If it is not, it counts as wrong. */
+  readonly isRequired?: true
+  /** The functions that take the option, if not all do. */
+  readonly only?: ReadonlyArray<Entrance>
+}
+
+/** A row for each field of `O`. */
+export type Table<O> = { readonly [Name in keyof O]-?: Row<Exclude<O[Name], undefined>> }
+
+/** The kind of an object whose fields are options. */
+export const group = <O>(table: Table<O>): Kind<O> => ({
+  table,
+  parse: (given, context) => {
+    const rows: Readonly<Record<string, Row<unknown>>> = table
+    if (!Predicate.isRecord(given)) {
+      const names = Object.keys(rows).slice(0, EXAMPLE_NAMES).join(", ")
+      return Either.left(`${context.name || "options"}: must be an object, with ${names}`)
+    }
+    const values = byName(given, rows, context)
+    const checked: Record<string, unknown> = {}
+    for (const [name, row] of Object.entries(rows)) {
+      const value = valueOf(values.get(name), row, { ...context, name: within(context, name) })
+      if (Either.isLeft(value)) return Either.left(value.left)
+      if (value.right !== undefined) checked[name] = value.right
+    }
+    return Either.right(checked as O)
+  }
+})
+
+/** How many names of a group an error message lists. */
+const EXAMPLE_NAMES = 3
+
+const within = (context: Context, name: string): string =>
+  context.name === "" ? name : `${context.name}.${name}`
+
+/** The given values under their names in the table. Warns of those that have no effect. */
+const byName = (
+  given: Readonly<Record<string, unknown>>,
+  rows: Readonly<Record<string, Row<unknown>>>,
+  context: Context
+): ReadonlyMap<string, unknown> => {
+  const { entrance, warn } = context
+  const names = Object.keys(rows)
+  const taken = names.filter((name) => rows[name]!.only?.includes(entrance) ?? true)
+  // Read by name, not by enumeration: the options may be getters of a class.
+  const values = new Map(taken.map((name) => [name, given[name]]))
+  for (const [written, value] of Object.entries(given)) {
+    if (value === undefined || value === null || taken.includes(written)) continue
+    const name = Spelling.match(written, names)
+    const ignored = `the option ${JSON.stringify(within(context, written))} is ignored`
+    if (name === undefined) {
+      const nearest = within(context, Spelling.nearest(written, taken))
+      warn(`${ignored}, because there is no such option. Did you mean "${nearest}"?`)
+    } else if (!taken.includes(name)) warn(`${ignored}, because ${entrance} does not take it`)
+    else if (values.get(name) !== undefined) warn(`${ignored}, because "${name}" is set, too`)
+    else values.set(name, value)
+  }
+  return values
+}
+
+const valueOf = <A>(
+  given: unknown,
+  row: Row<A>,
+  context: Context
+): Either.Either<A | undefined, string> => {
+  const { ifWrong, isRequired, kind } = row
+  // A condition gives `false`, as in `redis: isFirst && { port }`.
+  const isSet = given === null
+    ? kind.takesNull === true
+    : given !== undefined && (given !== false || kind.table === undefined)
+  if (!isSet && isRequired !== true) return Either.right(row.default)
+  const parsed = isSet ? kind.parse(given, context) : Either.left(`${context.name} is not set`)
+  if (Either.isRight(parsed) || ifWrong === "refuse") return parsed
+  const used = ifWrong === "default" ? row.default : ifWrong.use
+  const outcome = used === undefined
+    ? "The option is ignored"
+    : `The node uses ${JSON.stringify(used)}`
+  context.warn(`${parsed.left}${parsed.left.endsWith("?") ? "" : "."} ${outcome}`)
+  return Either.right(used)
+}

@@ -1,0 +1,134 @@
+/**
+ * The types of values that options have, each with its ordinary spellings. Every number may also be
+ * a text, because options often come from environment variables.
+ */
+import { Duration, Either, Option, Predicate } from "effect"
+import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
+import * as Members from "../../node/Members.js"
+import type { Kind } from "./OptionCheck.js"
+import * as Spelling from "./Spelling.js"
+
+/** Shows a wrong value. An object is not shown, because it may contain a password. */
+const show = (given: unknown): string =>
+  typeof given === "string"
+    ? JSON.stringify(given)
+    : Predicate.isObject(given)
+    ? "the value"
+    : String(given)
+
+/** A kind whose error message begins with the name of the option. */
+const make = <A>(parse: (given: unknown) => Either.Either<A, string>): Kind<A> => ({
+  parse: (given, { name }) => Either.mapLeft(parse(given), (why) => `${name}: ${why}`)
+})
+
+/** `convert` returns undefined if the value is not what `expected` describes. */
+const expecting = <A>(expected: string, convert: (given: unknown) => A | undefined): Kind<A> =>
+  make((given) =>
+    Either.fromOption(
+      Option.fromNullable(convert(given)),
+      () => `${show(given)} is not ${expected}`
+    )
+  )
+
+const toNumber = (given: unknown): number =>
+  typeof given === "number"
+    ? given
+    : typeof given === "string" && given.trim() !== ""
+    ? Number(given)
+    : NaN
+
+export const text: Kind<string> = expecting(
+  "a string",
+  (given) => typeof given === "string" || typeof given === "number" ? String(given) : undefined
+)
+
+/** Any value is a password: to ignore a wrong one would leave the server without protection. */
+export const password: Kind<string> = {
+  takesNull: true,
+  parse: (given, { name, warn }) => {
+    if (typeof given !== "string" && typeof given !== "number") {
+      warn(`${name} is not a string, so its text form is the password. Pass a string or undefined`)
+    }
+    return Either.right(String(given))
+  }
+}
+
+export const choice = <A extends string>(choices: ReadonlyArray<A>): Kind<A> => ({
+  choices,
+  ...make((given) =>
+    Either.fromNullable(
+      typeof given === "string" ? Spelling.match(given, choices) : undefined,
+      () =>
+        `${show(given)} is not one of ${choices.join(", ")}. ` +
+        `Did you mean "${Spelling.nearest(typeof given === "string" ? given : "", choices)}"?`
+    )
+  )
+})
+
+/** A whole number from `min` to `max`, inclusive. */
+export const integer = (min: number, max: number): Kind<number> =>
+  expecting(`a whole number from ${min} to ${max}`, (given) => {
+    const number = toNumber(given)
+    return Number.isInteger(number) && number >= min && number <= max ? number : undefined
+  })
+
+/** A number, or a size as in Redis, such as `100mb`. */
+export const bytes: Kind<number> = expecting("a number of bytes", (given) => {
+  const count = typeof given === "string"
+    ? MemoryPolicy.parseBytes(given.replace(/\s/g, ""))
+    : toNumber(given)
+  return count !== undefined && Number.isSafeInteger(count) && count >= 0 ? count : undefined
+})
+
+const UNIT_MILLIS: Readonly<Record<string, number>> = { "": 1, ms: 1, s: 1000, sec: 1000 }
+
+const toMillis = (given: unknown): number => {
+  if (typeof given === "number") return given
+  const input = typeof given === "string" ? given.trim().toLowerCase() : given
+  const short = typeof input === "string" ? /^([\d.]+)\s*(|ms|s|sec)$/.exec(input) : null
+  return short === null
+    ? Option.match(Duration.decodeUnknown(input), { onNone: () => NaN, onSome: Duration.toMillis })
+    : Number(short[1]) * UNIT_MILLIS[short[2]!]!
+}
+
+/** A duration of Effect, milliseconds, or a text such as `300ms` or `5s`. Gives milliseconds. */
+export const duration: Kind<number> = expecting(
+  `a positive duration, such as 300 (milliseconds) or "5 seconds"`,
+  (given) => toMillis(given) > 0 ? toMillis(given) : undefined
+)
+
+export const callback = <A>(): Kind<A> =>
+  expecting("a function", (given) => typeof given === "function" ? given as A : undefined)
+
+/** `host:port`, which `Members.parseAddress` reads, or an object with these two fields. */
+export const address: Kind<string> = make((given) =>
+  typeof given === "string"
+    ? Either.right(given)
+    : hasAddress(given)
+    ? Either.right(Members.formatAddress(given))
+    : Either.left(`${show(given)} is not host:port`)
+)
+
+const hasAddress = (given: unknown): given is { readonly host: string; readonly port: number } =>
+  Predicate.hasProperty(given, "host") && typeof given.host === "string" &&
+  Predicate.hasProperty(given, "port") && Number.isInteger(toNumber(given.port))
+
+const member = (given: unknown): Either.Either<Members.Member, string> =>
+  typeof given === "string"
+    ? Members.parseMember(given)
+    : hasAddress(given) && Predicate.hasProperty(given, "id")
+    ? Either.right({ id: String(given.id), host: given.host, port: Number(given.port) })
+    : Either.left(`${show(given)} is neither "id=host:port" nor { id, host, port }`)
+
+/** A text that `Members.parse` reads, a list of members, or an object of addresses by id. */
+export const members: Kind<ReadonlyArray<Members.Member>> = make((given) => {
+  if (typeof given === "string") return Members.parse(given)
+  const list = Predicate.isIterable(given) || !Predicate.isRecord(given)
+    ? given
+    : Object.entries(given).map(([id, at]) =>
+      hasAddress(at) ? { ...at, id } : `${id}=${String(at)}`
+    )
+  return Predicate.isIterable(list)
+    ? Either.flatMap(Either.all(Array.from(list, member)), Members.validate)
+    : Either.left(`${show(given)} is not a list of members, such as "n1=host:port,n2=host:port"`)
+})
