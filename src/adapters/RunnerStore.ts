@@ -54,7 +54,7 @@ const makeLocks = (prefix: string, ttl: Duration.DurationInput) =>
         Effect.gen(function*() {
           const scope = yield* Scope.fork(all, ExecutionStrategy.sequential)
           const lease = yield* restore(
-            Scope.extend(Lease.acquireIfFree(`${prefix}shard:${shard}`, { ttl }), scope)
+            Scope.extend(Lease.acquireIfAbandoned(`${prefix}shard:${shard}`, { ttl }), scope)
           ).pipe(Effect.onError((cause) => Scope.close(scope, Exit.failCause(cause))))
           if (Option.isNone(lease)) return yield* Scope.close(scope, Exit.void)
           held.set(shard, scope)
@@ -78,7 +78,8 @@ const makeLocks = (prefix: string, ttl: Duration.DurationInput) =>
 
 /**
  * The `RunnerStorage` of Effect Cluster. A runner that does not renew its registration within
- * `shardLockExpiration` is removed, and other runners can lock its shards.
+ * `shardLockExpiration` is removed, and other runners can lock its shards. A runner that is
+ * restarted with the same node locks them again at once.
  *
  * ```ts
  * const RunnersLive = layerRunnerStorage({ prefix: "runners:" }).pipe(Layer.provide(CacheLive))

@@ -271,6 +271,33 @@ export const acquireIfFree = (
   )
 
 /**
+ * Like `acquireIfFree`, but also takes a lease that an earlier process of this node still holds.
+ * Use it only if the work under that lease has ended with its process.
+ *
+ * @internal
+ */
+export const acquireIfAbandoned = (
+  name: string,
+  options: Options
+): Effect.Effect<Option.Option<Held>, ReadError, Scope.Scope | RaftCache> =>
+  Effect.gen(function*() {
+    const free = yield* acquireIfFree(name, options)
+    if (Option.isSome(free)) return free
+    const requests = yield* Requests.ofService
+    const logged = (yield* check(name, options)).name
+    if (!requests.leases.isAbandoned(logged)) return Option.none()
+    const scope = yield* Scope.fork(yield* Effect.scope, ExecutionStrategy.sequential)
+    const granted = yield* Scope.extend(request(requests, name, options, "Beside"), scope)
+    // Look again: before this request, the old lease may have ended and gone to another process.
+    const lease = Option.map(granted, ({ held }) => held)
+    if (Option.exists(lease, ({ token }) => requests.leases.isAbandoned(logged, token))) {
+      return lease
+    }
+    yield* Scope.close(scope, Exit.void)
+    return Option.none()
+  })
+
+/**
  * Waits for a lease, and runs `work` while holding it. If the lease is lost before the work has
  * ended, the work is interrupted, and the effect fails with `LeaseLost`.
  *

@@ -12,9 +12,14 @@ import {
 } from "@effect/cluster"
 import { Rpc } from "@effect/rpc"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Layer, Schema, TestClock } from "effect"
+import { Context, Effect, Layer, Schema, Scope, TestClock } from "effect"
+import { vi } from "vitest"
 import { layerMessageStorage, layerRunnerStorage } from "../../src/adapters/Cluster.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
+import * as Requests from "../../src/cache/Requests.js"
+import * as Command from "../../src/kv/Command.js"
+import * as Leases from "../../src/kv/leases/Leases.js"
+import * as ClusterTest from "../../src/testing/ClusterTest.js"
 import { endLeases } from "../cache/EndLeases.js"
 
 const options = { prefix: "cluster:" }
@@ -52,6 +57,16 @@ describe("the storage of runners", () => {
       assert.deepStrictEqual(yield* other.acquire(bob.address, shards(1)), shards(1))
     }).pipe(provided))
 
+  it.scoped("holds no lock after its layer is closed", () =>
+    Effect.gen(function*() {
+      const closed = yield* Effect.scoped(
+        Effect.tap(another, (storage) => storage.acquire(ann.address, shards(1)))
+      )
+      yield* Effect.exit(closed.acquire(ann.address, shards(2)))
+      const other = yield* another
+      assert.deepStrictEqual(yield* other.acquire(bob.address, shards(1, 2)), shards(1, 2))
+    }).pipe(provided))
+
   it.scoped("knows the runners that renew their registration", () =>
     Effect.gen(function*() {
       const [one, other] = [yield* another, yield* another]
@@ -68,6 +83,66 @@ describe("the storage of runners", () => {
       yield* one.refresh(ann.address, [])
       yield* TestClock.adjust("20 seconds")
       assert.deepStrictEqual((yield* other.getRunners).map(([{ address }]) => address.port), [1])
+    }).pipe(provided))
+})
+
+describe("a runner that was killed", () => {
+  /** Locks shards, and keeps them for as long as the process runs. */
+  const lock = (node: string, who: Runner.Runner, ...ids: ReadonlyArray<number>) =>
+    ClusterTest.on(
+      node,
+      Effect.gen(function*() {
+        const storage = yield* Scope.extend(another, yield* Scope.make())
+        yield* RaftCache.ready
+        const locked = yield* storage.acquire(who.address, shards(...ids))
+        return locked.map(({ id }) => id)
+      })
+    )
+
+  it("locks its shards again at once, and only it does", () =>
+    ClusterTest.run(
+      { seeds: 3 },
+      Effect.gen(function*() {
+        assert.deepStrictEqual(yield* lock("n1", ann, 1, 2), [1, 2])
+        assert.deepStrictEqual(yield* lock("n2", bob, 3), [3])
+        yield* ClusterTest.crash("n1")
+        yield* ClusterTest.restart("n1")
+        assert.deepStrictEqual(yield* lock("n2", bob, 1, 2), [])
+        assert.deepStrictEqual(yield* lock("n1", ann, 1, 3), [1])
+        yield* Effect.sleep("1 minute")
+        assert.deepStrictEqual(yield* lock("n2", bob, 1, 2), [2])
+      })
+    ))
+
+  it.scoped("does not lock a shard that goes to another runner while it asks", () =>
+    Effect.gen(function*() {
+      const { leases, node, store, write } = yield* Requests.ofService
+      const storage = yield* another
+      yield* storage.acquire(ann.address, shards(9))
+      const name = Leases.nameOf("cluster:shard:default:1")
+      const take = (process: number, node: string) =>
+        Command.encode({
+          _tag: "TakeLease",
+          process,
+          node,
+          name,
+          number: 1,
+          ttlMillis: 35_000,
+          permits: 1,
+          mode: "Wait"
+        })
+      yield* write(take(1, "n1"))
+      yield* write(take(2, "n2"))
+      const isAbandoned = leases.isAbandoned.bind(leases)
+      vi.spyOn(leases, "isAbandoned").mockImplementationOnce((name) => {
+        node.write(
+          Command.encode({ _tag: "RenewLeases", process: 1, released: [1] }),
+          () => {}
+        )
+        return isAbandoned(name)
+      })
+      assert.deepStrictEqual(yield* storage.acquire(ann.address, shards(1)), [])
+      assert.deepStrictEqual(store.leases.holders(name).map(({ node }) => node), ["n2"])
     }).pipe(provided))
 })
 

@@ -129,6 +129,17 @@ describe("a queue that processes share", () => {
       assert.strictEqual(yield* queue.take(Effect.succeed), "a")
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 
+  it.scoped("fails a caller that waits when its node is closed", () =>
+    Effect.gen(function*() {
+      const scope = yield* Scope.make()
+      const cache = yield* Layer.buildWithScope(RaftCache.layerMemory, scope)
+      const queue = yield* Effect.provide(another, cache)
+      const taking = yield* Effect.fork(Effect.flip(queue.take(Effect.succeed)))
+      yield* Effect.provide(RaftCache.ready, cache)
+      yield* Scope.close(scope, Exit.void)
+      assert.match((yield* Fiber.join(taking)).message, /this node is stopping/)
+    }))
+
   it.scoped("gives it to another one when a process is cut off, which then cannot remove it", () =>
     Effect.gen(function*() {
       const [cutOff, other] = [yield* another, yield* another]

@@ -31,10 +31,10 @@ export const transactions: Without<
 > = true
 
 export const keys: Without<keyof typeof Effects.Keys, keyof typeof Effects4.Keys> = true
-/** `guardOf` is for `transaction`, and the others are constants. */
+/** `guardOf` and `acquireIfAbandoned` are internal, and the others are constants. */
 export const leases: Without<
   keyof typeof Effects.Lease,
-  keyof typeof Effects4.Lease | Uppercase<string> | "guardOf"
+  keyof typeof Effects4.Lease | Uppercase<string> | "guardOf" | "acquireIfAbandoned"
 > = true
 
 export const messages: Without<

@@ -49,10 +49,10 @@ export const keys: Without<
   keyof Promises.Keys
 > = true
 
-/** `guardOf` is for `transaction`, and the others are constants. */
+/** `guardOf` and `acquireIfAbandoned` are internal, and the others are constants. */
 export const leases: Without<
   keyof typeof Effects.Lease,
-  keyof Promises.Lease | Uppercase<string> | "guardOf"
+  keyof Promises.Lease | Uppercase<string> | "guardOf" | "acquireIfAbandoned"
 > = true
 
 export const messages: Without<keyof typeof Effects.Messages, keyof Promises.Messages> = true

@@ -182,6 +182,19 @@ export class LeaseKeeper {
   }
 
   /**
+   * Whether no holder uses the lease any more, apart from the token `except`. That is certain only
+   * if this process has given it up, or an earlier process of this node has left it behind: a data
+   * folder is used by one process at a time.
+   */
+  isAbandoned(name: string, except?: number): boolean {
+    const { node, store } = this.#parts
+    const { id } = node.status()
+    const used = new Set(Array.from(this.#own.values(), ({ token }) => token))
+    return store.leases.holders(name)
+      .every(({ node, token }) => token === except || (node === id && !used.has(token)))
+  }
+
+  /**
    * Ends a request or a lease, if it has not ended yet. Calls `done` when the cluster has confirmed
    * the end, or when the attempt has failed. After a failure, the release is sent again until it
    * succeeds.
