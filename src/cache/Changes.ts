@@ -4,6 +4,7 @@
  * pile up in memory if it is read slowly.
  */
 import { Chunk, Context, Effect, Stream } from "effect"
+import * as OverdueKeys from "../kv/commands/OverdueKeys.js"
 import * as Key from "../kv/Key.js"
 import { LOST } from "../kv/store/ChangeHistory.js"
 import type { Place } from "../kv/store/ChangeHistory.js"
@@ -140,10 +141,11 @@ export const changes = (
     }
     // Wait until this node has applied every acknowledged write, because the position may come from
     // a node that was ahead of this one.
-    const opened = read(
-      () => new ChangeReader.ChangeReader(store, history, checked, place()),
-      "linearizable"
-    )
+    const opened = read(() => {
+      // The stream may begin with all keys, and those must not have expired.
+      OverdueKeys.meetAll(store)
+      return new ChangeReader.ChangeReader(store, history, checked, place())
+    }, "linearizable")
     return Stream.unwrap(Effect.map(opened, (reader) => chunksOf(requests, reader))).pipe(
       Stream.catchAll((error) => Stream.execute(lifetime.end ?? error))
     )
@@ -151,7 +153,7 @@ export const changes = (
 
 /** Returns what the reader finds, until the node ends. The stream then fails. */
 const chunksOf = (
-  { lifetime, node, read }: Requests.Requests,
+  { lifetime, node }: Requests.Requests,
   reader: ChangeReader.ChangeReader
 ): Stream.Stream<Change, Unavailable> => {
   const changed = Effect.acquireUseRelease(
@@ -163,7 +165,8 @@ const chunksOf = (
       }),
     (cancels) => Effect.sync(() => cancels.forEach((cancel) => cancel()))
   )
-  const next = read(() => {
+  // Go by the log's clock alone: the change of a key that is hidden would never be delivered.
+  const next = Requests.read(node, reader, "stale")(() => {
     const id = node.historyId()
     return Chunk.unsafeFromArray(reader.read().map((change) => toChange(change, id)))
   }, "stale")

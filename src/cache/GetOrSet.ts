@@ -8,6 +8,7 @@ import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import * as Leases from "../kv/leases/Leases.js"
 import * as Levels from "../kv/Levels.js"
+import type { Store } from "../kv/store/Store.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
@@ -91,13 +92,14 @@ export const getOrSetWith = <A, E, R>(
     const requests = yield* Requests.ofService
     yield* requests.whenSupported(Levels.LEASES, "getOrSet")
     const clock = yield* Effect.clock
+    const find = (store: Store) => {
+      const nowMillis = Math.max(store.timeMillis, clock.unsafeCurrentTimeMillis())
+      const found = store.read(key)
+      return found && { ...found, leftMillis: (found.expiresAtMillis ?? Infinity) - nowMillis }
+    }
     const look = (isLater: boolean) =>
       Effect.gen(function*() {
-        const stored = yield* requests.read((store) => {
-          const nowMillis = Math.max(store.timeMillis, clock.unsafeCurrentTimeMillis())
-          const found = store.read(key)
-          return found && { ...found, leftMillis: (found.expiresAtMillis ?? Infinity) - nowMillis }
-        }, isLater ? "stale" : undefined)
+        const stored = yield* requests.read(find, undefined, { isCurrent: isLater })
         return Option.map(yield* KeyRequests.entryOf(name, stored), (entry) => {
           const value = decode(KeyRequests.textOf(entry))
           return { value, isFresh: Option.isNone(value) || stored!.leftMillis > staleMillis }

@@ -7,6 +7,7 @@ import { Effect, Option, Stream } from "effect"
 import * as Command from "../kv/Command.js"
 import * as Key from "../kv/Key.js"
 import * as Levels from "../kv/Levels.js"
+import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache, ReadError, WriteError } from "./CacheService.js"
@@ -37,18 +38,23 @@ interface Page {
 const pageFrom = (
   { read }: Requests.Requests,
   prefix: Key.Key,
-  cursor: number
+  cursor: number,
+  reads?: ReadMode
 ): Effect.Effect<Page, ReadError> =>
-  read((store) => {
-    const { found, next } = store.keys.scan(cursor, PAGE)
-    const matching = found.filter(({ held, name }) =>
-      name.startsWith(prefix) && !store.isExpired(held)
-    )
-    return {
-      next: next === 0 ? undefined : next,
-      found: matching.map(({ held, name }) => ({ key: name, revision: held.revision }))
-    }
-  }, cursor === 0 ? undefined : "stale")
+  read(
+    (store) => {
+      const { found, next } = store.keys.scan(cursor, PAGE)
+      const matching = found.filter(({ held, name }) =>
+        name.startsWith(prefix) && !store.isExpired(held)
+      )
+      return {
+        next: next === 0 ? undefined : next,
+        found: matching.map(({ held, name }) => ({ key: name, revision: held.revision }))
+      }
+    },
+    reads,
+    { isCurrent: cursor !== 0 }
+  )
 
 /** All keys that begin with `prefix`, page by page. */
 const pages = (prefix: string): Stream.Stream<ReadonlyArray<Found>, ReadError, RaftCache> =>
@@ -125,7 +131,8 @@ export const deletePrefix = (prefix: string): Effect.Effect<number, WriteError, 
     const latest = yield* invalidate(requests, checked)
     let deleted = 0
     for (let cursor: number | undefined = 0; cursor !== undefined;) {
-      const page: Page = yield* pageFrom(requests, checked, cursor)
+      // A stale read would hide keys that have expired only by the clock of this node.
+      const page: Page = yield* pageFrom(requests, checked, cursor, "linearizable")
       const watched = page.found.filter(({ revision }) => revision <= latest)
       if (watched.length > 0) {
         const words = Command.words("del", ...watched.map(({ key }) => key))

@@ -8,7 +8,6 @@ import * as Endpoints from "../live/Endpoints.js"
 import * as SystemTime from "../live/SystemTime.js"
 import { Cache } from "../node/Cache.js"
 import * as EphemeralStorage from "../node/log/EphemeralStorage.js"
-import { Node } from "../node/Node.js"
 import * as NodeProgram from "../node/NodeProgram.js"
 import { Network } from "../service/Network.js"
 
@@ -50,29 +49,22 @@ export const run = (settings: NodeProgram.Options) =>
   Effect.flatMap(clock, (own) => Effect.withClock(NodeProgram.make(settings), own))
 
 /**
- * Runs a node on which keys expire as soon as a test moves its clock. Moving the clock does not
- * wake an ordinary node, so this node removes expired keys before each read. It also sets a timer
- * for the next expiry, so that `Keys.changes` reports the expiry without a read.
+ * Runs a node that wakes when a test moves its clock past the next expiry, so that `Keys.changes`
+ * reports the expiry without a request. The node's own timers do not notice that clock.
  */
 export const make = (settings: NodeProgram.Options) =>
   Effect.gen(function*() {
     const store = yield* Cache
     const own = yield* clock
     const node = yield* Effect.withClock(NodeProgram.make(settings), own)
-    const read: Node["Type"]["read"] = (answer, mode) => {
-      const now = own.unsafeCurrentTimeMillis()
-      const time = Machine.dueMillis(store) <= now ? Machine.proposeTime(store, now) : undefined
-      if (time === undefined) node.read(answer, mode)
-      else node.write(time, () => node.read(answer, mode))
-    }
     const wakeLater = yield* FiberHandle.makeRuntime<never>()
     let dueMillis = Infinity
     const applied = (): void => {
       if (Machine.dueMillis(store) === dueMillis) return
       dueMillis = Machine.dueMillis(store)
-      const wake = Effect.sync(() => read(() => {}, "stale"))
+      const wake = Effect.sync(() => node.read(() => {}, "stale"))
       wakeLater(Effect.delay(wake, dueMillis - own.unsafeCurrentTimeMillis()))
     }
     store.observers.add({ touched: () => {}, cleared: () => {}, applied })
-    return Node.of({ ...node, read })
+    return node
   })

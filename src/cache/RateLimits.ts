@@ -11,7 +11,6 @@ import type { Wanted } from "../kv/commands/RateLimitCommand.js"
 import type * as Key from "../kv/Key.js"
 import type { Store } from "../kv/store/Store.js"
 import { isString } from "../kv/values/Types.js"
-import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid } from "./CacheError.js"
@@ -72,14 +71,12 @@ const foresee = (store: Store, key: Key.Key, wanted: Wanted, clockMillis: number
 const takeIfUnchanged = (
   { read, write }: Requests.Requests,
   key: Key.Key,
-  wanted: Wanted,
-  reads: ReadMode | undefined
+  wanted: Wanted
 ): Effect.Effect<Option.Option<Taken>, WriteError> =>
   Effect.gen(function*() {
     const clock = yield* Effect.clock
     const outcome = yield* read(
-      (store) => foresee(store, key, wanted, clock.unsafeCurrentTimeMillis()),
-      reads
+      (store) => foresee(store, key, wanted, clock.unsafeCurrentTimeMillis())
     )
     if (typeof outcome === "string") return yield* CacheError.ofAnswer(outcome)
     const { next, now, revision, ...taken } = outcome
@@ -101,10 +98,10 @@ export const take = (name: string, given: Wanted): Effect.Effect<Taken, WriteErr
     // Look at the level before each attempt: a new cluster raises it just after its first election.
     const taken = yield* Transactions.untilNoConflict(
       requests,
-      (reads): Effect.Effect<Option.Option<Taken | undefined>, WriteError> =>
+      (current): Effect.Effect<Option.Option<Taken | undefined>, WriteError> =>
         requests.node.features.level() >= RateLimitCommand.FEATURE_LEVEL
           ? Effect.succeedSome(undefined)
-          : takeIfUnchanged(requests, key, wanted, reads)
+          : takeIfUnchanged(current, key, wanted)
     )
     return taken ?? (yield* takeAtOnce(requests, key, wanted))
   })

@@ -7,12 +7,13 @@ import type { Clock, Scope } from "effect"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import * as EncodedReply from "../kv/replies/EncodedReply.js"
+import { Overdue } from "../kv/store/Overdue.js"
 import type { Store } from "../kv/store/Store.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as FeatureLevels from "../node/FeatureLevels.js"
 import * as LeaseKeeper from "../node/leases/LeaseKeeper.js"
 import { SharedComputations } from "../node/leases/SharedComputations.js"
-import type { Done, Node, ReadMode } from "../node/Node.js"
+import type { Done, Node, ReadMode, ReadOutcome } from "../node/Node.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, Unavailable, UnknownOutcome } from "./CacheError.js"
 import * as CacheService from "./CacheService.js"
@@ -64,6 +65,15 @@ export interface Applied {
   readonly index: number
 }
 
+/** How far the operation that a read belongs to has come. */
+export interface Progress {
+  /**
+   * Whether an earlier request of the operation has brought this node up to date. The read then
+   * needs no confirmation by the leader.
+   */
+  readonly isCurrent: boolean
+}
+
 export interface Requests {
   /**
    * Replicates a command. Calls `before` just before this node applies it. An error reply of the
@@ -77,10 +87,14 @@ export interface Requests {
    * Runs `look` on the node's own store as soon as the store is as current as `reads` requires.
    * `look` runs in the caller's context, and must be fast, because it blocks the node. If `look`
    * throws, the effect dies.
+   *
+   * If `look` meets an overdue key (kv/store/Overdue.ts) and the read is not stale, its result is
+   * dropped, and it runs again when the log has the current time.
    */
   readonly read: <A>(
     look: (store: Store) => A,
-    reads?: ReadMode
+    reads?: ReadMode,
+    progress?: Progress
   ) => Effect.Effect<A, Unavailable>
   readonly node: Node["Type"]
   readonly store: Store
@@ -173,21 +187,30 @@ const attempt = <A>(look: () => A): Effect.Effect<A> => {
   }
 }
 
-/** Reads the state of a node, with the options of the calling effect; see `Requests.read`. */
+/**
+ * Reads the state of a node, with the options of the calling effect; see `Requests.read`. Without
+ * the `overdue` of a store, the read goes by the log's clock alone.
+ */
 export const read =
-  <State>(node: Node["Type"], state: State, defaultReads: ReadMode) =>
-  <A>(look: (state: State) => A, reads?: ReadMode): Effect.Effect<A, Unavailable> =>
+  <State>(node: Node["Type"], state: State, defaultReads: ReadMode, overdue = new Overdue()) =>
+  <A>(
+    look: (state: State) => A,
+    reads?: ReadMode,
+    progress?: Progress
+  ): Effect.Effect<A, Unavailable> =>
     Effect.flatMap(CurrentOptions, (options) => {
+      const mode = reads ?? options.reads ?? defaultReads
       const request = Effect.async<A, Unavailable>((resume) => {
         // `look` may be a function of the application, which must not run after an interruption.
         let isWanted = true
-        node.read(
-          AsyncContext.bind((outcome) => {
-            if (outcome._tag === "Refused") resume(CacheError.unavailable(outcome))
-            else if (isWanted) resume(attempt(() => look(state)))
-          }),
-          reads ?? options.reads ?? defaultReads
-        )
+        const answer = AsyncContext.bind((outcome: ReadOutcome): void => {
+          if (outcome._tag === "Refused") return resume(CacheError.unavailable(outcome))
+          if (!isWanted) return
+          const result = overdue.hide(outcome.nowMillis, () => attempt(() => look(state)))
+          if (overdue.wasMet && mode !== "stale") node.read(answer, "timed")
+          else resume(result)
+        })
+        node.read(answer, progress?.isCurrent === true ? "stale" : mode)
         return Effect.sync(() => isWanted = false)
       })
       return within(request, options, () => {
@@ -232,7 +255,7 @@ export const make = (
     const awaitLevel = whenSupported(node, requestTimeoutMillis, clock)
     return {
       write: write(node, store),
-      read: read(node, store, reads),
+      read: read(node, store, reads, store.overdue),
       node,
       store,
       timeoutMillis: requestTimeoutMillis,

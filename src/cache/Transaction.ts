@@ -10,7 +10,6 @@ import type * as Key from "../kv/Key.js"
 import type { Store } from "../kv/store/Store.js"
 import type { Stored } from "../kv/store/Store.js"
 import * as AsyncContext from "../live/AsyncContext.js"
-import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, Unavailable } from "./CacheError.js"
@@ -162,8 +161,7 @@ interface Guard {
 const attempt = <A, E>(
   { read, write }: Requests.Requests,
   body: Body<A, E>,
-  guard: Guard | undefined,
-  reads?: ReadMode
+  guard: Guard | undefined
 ): Effect.Effect<Option.Option<A>, E | WriteError | LeaseLost> =>
   Effect.gen(function*() {
     const clock = yield* Effect.clock
@@ -172,7 +170,7 @@ const attempt = <A, E>(
         return { draft: undefined, result: Either.left(guard.lost) }
       }
       return run(body, store, clock.unsafeCurrentTimeMillis())
-    }, reads)
+    })
     const value = yield* result
     if (draft === undefined || draft.calls.length === 0) return Option.some(value)
     const watched = Array.from(draft.revisions, ([key, revision]) => ({ key, revision }))
@@ -201,19 +199,22 @@ const CONFLICTS = "the transaction timed out, because other requests changed its
  * another request came between them. Fails after the layer's `requestTimeout`.
  */
 export const untilNoConflict = <A, E>(
-  { repeating, timeoutMillis }: Requests.Requests,
-  attempt: (reads?: ReadMode) => Effect.Effect<Option.Option<A>, E>
+  requests: Requests.Requests,
+  attempt: (requests: Requests.Requests) => Effect.Effect<Option.Option<A>, E>
 ): Effect.Effect<A, E | Unavailable> =>
   Effect.gen(function*() {
+    const { repeating, timeoutMillis } = requests
     const endsAtMillis = (yield* Clock.currentTimeMillis) + timeoutMillis
-    const first = yield* attempt()
+    const first = yield* attempt(requests)
     if (Option.isSome(first)) return first.value
+    // This node has applied the log entry of the previous attempt. So it has also applied every
+    // write that was acknowledged before the transaction began.
+    const read: Requests.Requests["read"] = (look) =>
+      requests.read(look, "linearizable", { isCurrent: true })
     // Retry one transaction at a time, because concurrent retries would conflict again.
     return yield* repeating.withPermits(1)(Effect.gen(function*() {
       while ((yield* Clock.currentTimeMillis) < endsAtMillis) {
-        // Read without waiting: this node has applied the log entry of the previous attempt. So it
-        // has also applied every write that was acknowledged before the transaction began.
-        const next = yield* attempt("stale")
+        const next = yield* attempt({ ...requests, read })
         if (Option.isSome(next)) return next.value
       }
       return yield* new Unavailable({ reason: "Overloaded", message: CONFLICTS })
@@ -225,10 +226,10 @@ export const untilNoConflict = <A, E>(
  * writes. If `body` returns a `Left`, nothing is written, and the transaction fails with the error
  * in it.
  *
- * If `body` reads a key and another request then changes that key, `body` runs again. So `body`
- * must have no side effects, except through `tx`. `body` must be fast, because it blocks the node.
- * If the transaction does not succeed within the layer's `requestTimeout`, it fails with
- * `Unavailable`. The writes may total at most 9 MiB.
+ * If `body` uses a key that has just expired, or reads one that another request then changes,
+ * `body` runs again. So `body` must have no side effects, except through `tx`. `body` must be fast,
+ * because it blocks the node. If the transaction does not succeed within the layer's
+ * `requestTimeout`, it fails with `Unavailable`. The writes may total at most 9 MiB.
  *
  * ```ts
  * const take = (account: string, amount: number) =>
@@ -259,6 +260,6 @@ export function transaction<A, E>(
     const { lease } = yield* CallOptions.check(options, CallOptions.transaction)
     if (lease !== undefined && !isGrant(lease)) return yield* Arguments.invalid(NO_GRANT)
     const guard = lease && Lease.guardOf(lease, requests)
-    return yield* untilNoConflict(requests, (reads) => attempt(requests, body, guard, reads))
+    return yield* untilNoConflict(requests, (current) => attempt(current, body, guard))
   })
 }

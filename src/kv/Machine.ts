@@ -3,6 +3,7 @@ import * as Command from "./Command.js"
 import * as CommandTable from "./commands/CommandTable.js"
 import { fits, wrongArity } from "./commands/DataCommand.js"
 import { EntryBudget } from "./commands/EntryBudget.js"
+import * as OverdueKeys from "./commands/OverdueKeys.js"
 import { applyEntry, NOT_UNDERSTOOD } from "./Entry.js"
 import type { Entry } from "./Entry.js"
 import { LeaseTimeouts } from "./leases/LeaseTimeouts.js"
@@ -77,17 +78,31 @@ export const apply = (...given: Parameters<typeof begin>): Uint8Array => {
   return applied instanceof Uint8Array ? applied : Steps.finish(applied)
 }
 
-/** Executes a read, encoded as a `Call`, and returns the encoded reply. */
-export const read = (store: Store, query: Uint8Array): Uint8Array => {
+const wordsOf = (query: Uint8Array): Command.Words => {
   const call = Command.decode(query)
-  const words = call?._tag === "Call" ? call.words : []
+  return call?._tag === "Call" ? call.words : []
+}
+
+/**
+ * Executes a read, encoded as a `Call`, and returns the encoded reply. Hides what has expired by
+ * `nowMillis` (store/Overdue.ts).
+ */
+export const read = (store: Store, query: Uint8Array, nowMillis?: number): Uint8Array => {
+  const words = wordsOf(query)
   const command = words.length === 0 ? undefined : CommandTable.find(words)
   if (command?.kind !== "Read") return EncodedReply.error(NOT_UNDERSTOOD)
   if (!fits(command.arity, words)) return EncodedReply.error(wrongArity(command.name))
   const { writer } = tools
   const context = { store, index: 0, featureLevel: Infinity, reply: writer, draw: 0 }
-  Steps.finish(command.run(words, context))
+  Steps.finish(store.overdue.hide(nowMillis, () => command.run(words, context)))
   return writer.take()
+}
+
+/** Whether a read, encoded as a `Call`, may meet something that is overdue (store/Overdue.ts). */
+export const meetsOverdue = (store: Store, query: Uint8Array, nowMillis?: number): boolean => {
+  const words = wordsOf(query)
+  const command = words.length === 0 ? undefined : CommandTable.find(words)
+  return command !== undefined && OverdueKeys.areMet(store, command.keys, words, nowMillis)
 }
 
 /**

@@ -2,9 +2,9 @@
 import type { Observation } from "../raft/Action.js"
 import type { NodeId } from "../raft/Event.js"
 import type { Introduction } from "../service/Network.js"
-import type { Before, ReadMode } from "./Node.js"
+import type { Before } from "./Node.js"
 import type { Answer as MembershipAnswer, Change } from "./requests/Memberships.js"
-import type { Answer as ReadAnswer } from "./requests/Reads.js"
+import type { Answer as ReadAnswer, Mode } from "./requests/Reads.js"
 import type { Answer as SnapshotAnswer } from "./requests/SnapshotRequests.js"
 import type { Answer as TransferAnswer } from "./requests/Transfers.js"
 import type { Answer as WriteAnswer } from "./requests/Writes.js"
@@ -17,7 +17,7 @@ export type Request =
     readonly answer: WriteAnswer
     readonly before?: Before | undefined
   }
-  | { readonly _tag: "Read"; readonly answer: ReadAnswer; readonly mode: ReadMode }
+  | { readonly _tag: "Read"; readonly answer: ReadAnswer; readonly mode: Mode }
   | {
     readonly _tag: "Transfer"
     readonly to: NodeId | undefined

@@ -330,13 +330,24 @@ export class Loop {
   #serveReads(): void {
     const { reads } = this.#parts
     if (reads.pending === 0) return
-    for (const mode of ["linearizable", "lease"] as const) {
+    for (const mode of ["linearizable", "lease", "timed"] as const) {
       if (!reads.canAsk(mode) || this.#state.leader === undefined) continue
       if (this.#state.now < this.#readsHeldUntil) return
       const ref = this.#nextRef++
       reads.ask(ref, mode)
-      this.#step({ _tag: "Read", ref, mode })
+      if (mode === "timed") this.#askForTime(ref)
+      else this.#step({ _tag: "Read", ref, mode })
     }
+  }
+
+  /** Writes an entry without a command. Like every write, it follows the leader's current time. */
+  #askForTime(ref: Ref): void {
+    const { reads, requestTimeoutTicks, writes } = this.#parts
+    writes.add(
+      undefined,
+      ({ _tag }) => _tag === "Done" ? reads.confirmed(ref) : reads.refused(ref),
+      this.#state.now + requestTimeoutTicks
+    )
   }
 
   #sendWrites(): void {

@@ -62,6 +62,11 @@ export type WriteOutcome = Done | Refused | UnknownOutcome
 /** The caller may read the local state machine now, but only until its callback returns. */
 export interface Readable {
   readonly _tag: "Readable"
+  /**
+   * This node's clock when it granted the read, in milliseconds since 1970. The read must not show
+   * what has expired by then (kv/store/Overdue.ts). Absent for a `timed` read.
+   */
+  readonly nowMillis?: number
 }
 
 /**
@@ -241,9 +246,11 @@ export class Node extends Context.Tag("raftcache/Node")<Node, {
    * Calls `answer` when the caller may read the local state machine, or when the read is refused.
    * With the default `mode`, `linearizable`, the state machine then shows every write that was
    * acknowledged anywhere in the cluster before this call; see `ReadMode` for the other modes.
-   * `answer` is called exactly once, never before `read` returns.
+   * A `timed` read is linearizable, and also waits until the log has a time that the leader's clock
+   * showed after this call. It costs as much as a write. `answer` is called exactly once, never
+   * before `read` returns.
    */
-  readonly read: (answer: (outcome: ReadOutcome) => void, mode?: ReadMode) => void
+  readonly read: (answer: (outcome: ReadOutcome) => void, mode?: ReadMode | "timed") => void
   /**
    * Asks the leader, whichever node it is, to transfer leadership to `to`, or to the most
    * up-to-date voter if `to` is undefined (thesis 3.10). During the transfer, writes wait for the

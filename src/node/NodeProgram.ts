@@ -275,6 +275,7 @@ const makeShell = (
     const writes = new Writes(session)
     const machine = yield* StateMachine
     const clock = yield* Effect.clock
+    const wallMillis = (): number => clock.unsafeCurrentTimeMillis()
     const applier = new Applier(machine, session, writes, storage.recovered.bootstrap)
     const snapshots = yield* SnapshotWorker.make(storage, applier, offer)
     const requestTimeoutTicks = Ticker.toTicks(options.requestTimeoutMillis)
@@ -297,7 +298,7 @@ const makeShell = (
     const loop = new Loop.Loop(state, {
       applier,
       writes,
-      reads: new Reads(),
+      reads: new Reads(wallMillis),
       forwarded: new ForwardedProposals(),
       proposed: new OwnProposals(client),
       transfers: new Transfers(),
@@ -306,7 +307,7 @@ const makeShell = (
       featureLevels,
       sync: options.sync,
       outbox: new Outbox(network),
-      chores: new LeaderChores(machine.chores ?? [], () => clock.unsafeCurrentTimeMillis()),
+      chores: new LeaderChores(machine.chores ?? [], wallMillis),
       persist: (batch) => writer.add(batch),
       step: options.step ?? Raft.step,
       snapshots,

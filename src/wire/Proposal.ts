@@ -3,7 +3,7 @@
  * sequence number. The number ensures that commands are applied once and in order, even if they are
  * forwarded, retried or committed twice (thesis 6.3). If a caller was told that a command's outcome
  * is unknown, a `Skip` replaces the command. The `Skip` uses up the sequence number, so that the
- * command cannot be applied later.
+ * command cannot be applied later. A timed read (node/Node.ts) is a `Skip`, too.
  */
 import * as FixedIntegers from "../kv/bytes/FixedIntegers.js"
 import * as Latin1 from "../kv/bytes/Latin1.js"

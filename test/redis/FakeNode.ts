@@ -3,6 +3,7 @@
  * answers in a microtask or, while `held`, when the test calls `answer`.
  */
 import { Effect, Layer } from "effect"
+import * as Command from "../../src/kv/Command.js"
 import * as Machine from "../../src/kv/Machine.js"
 import * as Store from "../../src/kv/store/Store.js"
 import { ClusterSubscriptions } from "../../src/live/ClusterSubscriptions.js"
@@ -14,6 +15,7 @@ import { Node } from "../../src/node/Node.js"
 import type {
   Features,
   MembershipOutcome,
+  Readable,
   Refused,
   SnapshotOutcome,
   Status,
@@ -54,6 +56,8 @@ export class FakeNode {
   snapshotAtMillis: number | undefined
   hasLeft = false
   held = false
+  /** The clock of this node, and that of the leader, which a timed read puts into the log. */
+  readonly clocks = { own: 0, leader: 0 }
   private index = 0
   private wake: () => void = () => {}
 
@@ -133,7 +137,7 @@ export class FakeNode {
         this.modes.push(mode)
         this.received(
           "read",
-          (outcome) => answer(outcome?._tag === "Refused" ? outcome : { _tag: "Readable" })
+          (outcome) => answer(outcome?._tag === "Refused" ? outcome : this.grant(mode))
         )
       },
       write: (command, answer, before) =>
@@ -163,6 +167,12 @@ export class FakeNode {
     this.calls.push({ kind, answer })
     this.wake()
     if (!this.held) queueMicrotask(answer)
+  }
+
+  private grant(mode: string): Readable {
+    if (mode !== "timed") return { _tag: "Readable", nowMillis: this.clocks.own }
+    this.apply(Command.encode({ _tag: "Time", millis: this.clocks.leader }))
+    return { _tag: "Readable" }
   }
 
   /** Carries out a command that no client has sent. */

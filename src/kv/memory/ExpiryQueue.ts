@@ -34,6 +34,11 @@ export class ExpiryQueue {
     return this.#size
   }
 
+  /** The earliest expiration time; `Infinity` if the queue is empty. */
+  get firstMoment(): number {
+    return this.#size === 0 ? Infinity : this.#moments[0]![0]!
+  }
+
   /** The expiration time at this position, in milliseconds since 1970. */
   momentAt(place: number): number {
     return this.#moments[Math.floor(place / this.#pieceMoments)]![place % this.#pieceMoments]!

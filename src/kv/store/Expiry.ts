@@ -6,7 +6,6 @@
  */
 import { ORDERED_LIMIT } from "../values/Hash.js"
 import type { KeyRecord } from "./KeyRecord.js"
-import type { Keys } from "./Keys.js"
 import type { Store } from "./Store.js"
 
 /**
@@ -38,16 +37,6 @@ export const hasExpiredFields = (
 export const isExpired = (record: KeyRecord, timeMillis: number): boolean =>
   isDue(record, timeMillis) ||
   (hasExpiredFields(record, timeMillis) && record.type.isOver(record.value, timeMillis))
-
-/**
- * When the next key or hash field expires, in milliseconds since 1970; `Infinity` if none has a
- * TTL.
- */
-export const nextMillis = ({ firstToExpire, firstWithExpiringItem }: Keys): number =>
-  Math.min(
-    firstToExpire?.expiresAtMillis ?? Infinity,
-    firstWithExpiringItem?.firstItemExpiryMillis ?? Infinity
-  )
 
 export const removeKeys = (store: Store): void => {
   for (let removals = 0; removals < REMOVALS_LIMIT; removals++) {

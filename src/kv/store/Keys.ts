@@ -106,6 +106,14 @@ export class Keys extends KeysView {
     return this.#expiryQueue.size
   }
 
+  /**
+   * When the next key or hash field expires, in milliseconds since 1970; `Infinity` if none has a
+   * TTL.
+   */
+  get nextExpiryMillis(): number {
+    return Math.min(this.#expiryQueue.firstMoment, this.#itemQueue.firstMoment)
+  }
+
   get firstToExpire(): KeyRecord | undefined {
     return this.#expiryQueue.size === 0 ? undefined : this.#at(this.#expiryQueue.refAt(0))
   }

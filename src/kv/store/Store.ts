@@ -28,6 +28,7 @@ import type { KeyRecord } from "./KeyRecord.js"
 import { Keys } from "./Keys.js"
 import type { KeysView } from "./KeysView.js"
 import * as MemoryPolicy from "./MemoryPolicy.js"
+import { Overdue } from "./Overdue.js"
 import * as Size from "./Size.js"
 import type * as StoreSnapshot from "./StoreSnapshot.js"
 import * as Usage from "./Usage.js"
@@ -90,6 +91,7 @@ export class Store {
   /** Number of keys evicted since the node started, or since this number was last reset. */
   evictedKeys = 0
   lookups = new HitCounts()
+  readonly overdue = new Overdue()
   /** Deferred replies of the transaction that was applied last (replies/DeferredReply.ts). */
   deferred: ReadonlyArray<DeferredReply> = NONE
   #memory = MemoryPolicy.defaults
@@ -163,6 +165,7 @@ export class Store {
     frozen.end = keys?.end ?? frozen.end
     frozen.leaveBefore = keys?.leaveBefore ?? frozen.leaveBefore
     frozen.timeMillis = this.timeMillis
+    frozen.overdue.nowMillis = this.overdue.nowMillis
     frozen.featureLevel = this.featureLevel
     frozen.limitBytes = this.limitBytes
     frozen.memory = this.#memory
@@ -211,9 +214,9 @@ export class Store {
     this.#edited.forget(key)
   }
 
-  /** Whether the key has expired by `timeMillis`. It may not have been removed yet. */
+  /** Whether the key has expired, or is hidden (Overdue.ts). It may not have been removed yet. */
   isExpired(record: KeyRecord): boolean {
-    return Expiry.isExpired(record, this.timeMillis)
+    return Expiry.isExpired(record, this.overdue.timeFor(record, this.timeMillis))
   }
 
   /**
@@ -222,8 +225,8 @@ export class Store {
    */
   valueOf(record: KeyRecord): Value {
     const { type, value } = record
-    const hasExpiredFields = Expiry.hasExpiredFields(record, this.timeMillis)
-    return hasExpiredFields ? type.after(value, this.timeMillis) : value
+    const millis = this.overdue.timeFor(record, this.timeMillis)
+    return Expiry.hasExpiredFields(record, millis) ? type.after(value, millis) : value
   }
 
   /** Counts an access to the key, for eviction (Usage.ts). */
@@ -400,12 +403,9 @@ export class Store {
     Expiry.removeFields(this, revision)
   }
 
-  /**
-   * When the next key or hash field expires, in milliseconds since 1970; `Infinity` if none has a
-   * TTL.
-   */
+  /** When the next key or hash field expires (`Keys.nextExpiryMillis`). */
   get nextExpiryMillis(): number {
-    return Expiry.nextMillis(this.ownKeys)
+    return this.ownKeys.nextExpiryMillis
   }
 
   /**

@@ -1,8 +1,8 @@
 /**
  * Tracks the reads of this node's own clients. Reads of the same mode that arrive together share
  * one request to the Raft core, and so one heartbeat round of the leader. Stale reads need no
- * request to the core. A read has no side effects, so a refused one is simply retried until its
- * deadline.
+ * request to the core, and timed reads share a log entry instead. A read has no side effects, so a
+ * refused one is simply retried until its deadline.
  */
 import type { Ref } from "../../raft/Event.js"
 import type { ReadMode, ReadOutcome } from "../Node.js"
@@ -21,7 +21,9 @@ export const ASKED_REFS = 1_024
 
 export type Answer = (outcome: ReadOutcome) => void
 
-type AskedMode = Exclude<ReadMode, "stale">
+export type Mode = ReadMode | "timed"
+
+type AskedMode = Exclude<Mode, "stale">
 
 interface PendingRead {
   readonly answer: Answer
@@ -35,18 +37,27 @@ interface Asked {
   reads: ReadonlyArray<PendingRead>
 }
 
-const readable: ReadOutcome = { _tag: "Readable" }
 const noLeader: ReadOutcome = { _tag: "Refused", reason: "NoLeader" }
 const behind: ReadOutcome = { _tag: "Refused", reason: "Behind" }
 const overloaded: ReadOutcome = { _tag: "Refused", reason: "Overloaded" }
 const stopping: ReadOutcome = { _tag: "Refused", reason: "Stopping" }
 
+/** Leaves this node's time out of the outcome: a timed read goes by the log's clock alone. */
+const byLogClock = (answer: Answer): Answer => (outcome) =>
+  answer(outcome._tag === "Readable" ? { _tag: "Readable" } : outcome)
+
 export class Reads {
+  /** Wall clock in milliseconds since 1970. */
+  readonly #now: () => number
   #waiting: Array<PendingRead> = []
   readonly #asked = new SequenceMap<Asked>()
   #pending = 0
   /** Confirmed reads that wait for `release`. Undefined while reads are not held. */
   #held: Array<Answer> | undefined
+
+  constructor(now: () => number) {
+    this.#now = now
+  }
 
   get pending(): number {
     return this.#pending
@@ -62,14 +73,14 @@ export class Reads {
     return this.#asked.size < ASKED_REFS && this.#waiting.some(({ mode }) => mode === of)
   }
 
-  add(answer: Answer, deadlineAt: number, mode: ReadMode = "linearizable"): void {
+  add(answer: Answer, deadlineAt: number, mode: Mode = "linearizable"): void {
     if (this.#pending >= PENDING_READS) return answer(overloaded)
     if (mode === "stale") {
       this.#pending += 1
       return this.#grant([answer])
     }
     this.#pending += 1
-    this.#waiting.push({ answer, mode, deadlineAt })
+    this.#waiting.push({ answer: mode === "timed" ? byLogClock(answer) : answer, mode, deadlineAt })
   }
 
   /** Assigns all waiting reads of this mode to the request `ref`. */
@@ -135,7 +146,9 @@ export class Reads {
 
   #grant(answers: ReadonlyArray<Answer>): void {
     if (this.#held !== undefined) return void this.#held.push(...answers)
+    if (answers.length === 0) return
     this.#pending -= answers.length
+    const readable: ReadOutcome = { _tag: "Readable", nowMillis: this.#now() }
     for (const answer of answers) answer(readable)
   }
 

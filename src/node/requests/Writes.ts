@@ -20,7 +20,9 @@ export const PENDING_BYTES = 64 << 20
 export type Answer = (outcome: WriteOutcome) => void
 
 interface Waiting {
-  readonly command: Uint8Array
+  /** Undefined for a log entry without a command. */
+  readonly command: Uint8Array | undefined
+  readonly bytes: number
   readonly answer: Answer
   readonly before: Before | undefined
   /** When to give up the write, in ticks. */
@@ -78,12 +80,13 @@ export class Writes {
     return this.#first < this.#nextSequence ? this.#first : undefined
   }
 
-  add(command: Uint8Array, answer: Answer, deadlineAt: number, before?: Before): void {
-    if (this.pending >= PENDING_WRITES || this.#bytes + command.length > PENDING_BYTES) {
+  add(command: Uint8Array | undefined, answer: Answer, deadlineAt: number, before?: Before): void {
+    const bytes = command?.length ?? 0
+    if (this.pending >= PENDING_WRITES || this.#bytes + bytes > PENDING_BYTES) {
       return answer({ _tag: "Refused", reason: "Overloaded" })
     }
-    this.#bytes += command.length
-    this.#waiting.push({ command, answer, before, deadlineAt })
+    this.#bytes += bytes
+    this.#waiting.push({ command, bytes, answer, before, deadlineAt })
   }
 
   /**
@@ -108,10 +111,9 @@ export class Writes {
   #number(): void {
     const write = this.#waiting.shift()
     if (write === undefined) return
-    const { answer, before, command, deadlineAt } = write
+    const { answer, before, bytes, command, deadlineAt } = write
     const sequence = this.#nextSequence++
     const proposal = this.#encode(sequence, command)
-    const bytes = command.length
     this.#sent.add(sequence, { sequence, proposal, answer, before, deadlineAt, bytes })
   }
 
@@ -188,7 +190,7 @@ export class Writes {
 
   #refuse(write: Waiting | undefined, reason: "NoLeader" | "Stopping"): void {
     if (write === undefined) return
-    this.#bytes -= write.command.length
+    this.#bytes -= write.bytes
     write.answer({ _tag: "Refused", reason })
   }
 

@@ -23,6 +23,8 @@ export interface PendingReply {
    * reply.
    */
   pushes: number
+  /** For reads: whether they are stale reads, which never wait for the leader. */
+  isStale: boolean
 }
 
 /**
@@ -41,7 +43,8 @@ export const pendingReply = (outcome: Outcome | undefined, pushes = 0): PendingR
   outcome,
   receivers: undefined,
   deferred: undefined,
-  pushes
+  pushes,
+  isStale: false
 })
 
 /** The pending reply of requests that do not have to wait. */

@@ -250,20 +250,17 @@ export class RedisConnection {
     const { command, kind, prepare, words } = request
     const reads = request.reads ?? this.client.reads
     const encoded = request.encoded ?? request.encode?.()
-    const { node, server, turns } = this.shared
+    const { node, server } = this.shared
     const shared = kind === "Read" && reads === this.sharedMode ? this.sharedRead : undefined
     if (shared !== undefined) return shared
     const pending = pendingReply(undefined)
-    const resolve = (outcome: Outcome) => {
-      pending.outcome = outcome
-      pending.pushes = this.output.pushes
-      turns.schedule(this)
-    }
+    const resolve = (outcome: Outcome) => this.resolve(pending, outcome)
     if (command?.kind === "Task") {
       command.begin(words, this.client, server, (write) => resolve({ _tag: "Computed", write }))
     } else if (encoded === undefined) {
       this.sharedRead = pending
       this.sharedMode = reads
+      pending.isStale = reads === "stale"
       node.read(resolve, reads)
     } else {
       const before = this.unanswered.beforeNext()
@@ -281,6 +278,18 @@ export class RedisConnection {
       else prepare(this.client, server, write)
     }
     return pending
+  }
+
+  private resolve(pending: PendingReply, outcome: Outcome): void {
+    pending.outcome = outcome
+    pending.pushes = this.output.pushes
+    this.shared.turns.schedule(this)
+  }
+
+  /** Makes the granted reads that share `pending` wait for the leader's current time. */
+  private awaitTime(pending: PendingReply): void {
+    pending.outcome = undefined
+    this.shared.node.read((outcome) => this.resolve(pending, outcome), "timed")
   }
 
   private parse(): Request | undefined {
@@ -331,6 +340,7 @@ export class RedisConnection {
       const { pending, request, sinceMillis } = first
       const isSlow = RedisRequest.isSlow(request)
       if (!output.isWithinReply) {
+        if (RedisReply.needsTime(request, pending, server)) this.awaitTime(pending)
         if (pending.outcome === undefined) break
         if (isSlow && slices.isOver(this.nowMillis)) {
           this.delay()

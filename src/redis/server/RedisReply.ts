@@ -3,6 +3,9 @@
  * write, the output of a command that is executed here, or an error. A client that has disabled
  * replies (CLIENT REPLY) gets nothing.
  */
+import { NO_KEYS } from "../../kv/commands/DataCommand.js"
+import type { Keys } from "../../kv/commands/Description.js"
+import * as OverdueKeys from "../../kv/commands/OverdueKeys.js"
 import type { Steps } from "../../kv/replies/Steps.js"
 import type { Writer } from "../../wire/RespReply.js"
 import type { Client, Server } from "../commands/RedisCommand.js"
@@ -17,6 +20,24 @@ import type { Request } from "./RedisRequest.js"
  */
 export const isAuthorized = ({ isNoAuth }: Request, { user }: Client): boolean =>
   isNoAuth || user !== undefined
+
+/** The positions of the keys of WATCH, the only read without a `command`. */
+const WATCHED: Keys = [1, -1, 1]
+
+/**
+ * Whether a granted read must wait for the log's clock to catch up, because it would meet a key
+ * that has expired only by this node's clock (kv/store/Overdue.ts).
+ */
+export const needsTime = (
+  request: Request,
+  { isStale, outcome }: PendingReply,
+  { store }: Server
+): boolean => {
+  const { command, kind, words } = request
+  if (kind !== "Read" || isStale || outcome?._tag !== "Readable") return false
+  const keys = command === undefined ? WATCHED : command.keys ?? NO_KEYS
+  return !isNeverRefused(request) && OverdueKeys.areMet(store, keys, words, outcome.nowMillis)
+}
 
 /**
  * Writes the reply, and removes it again if the client has disabled replies. Returns the remaining
@@ -89,7 +110,9 @@ const writeAll = (
         ? run(request, out, client, server)
         : out.error(REFUSALS[outcome.reason])
     case "Readable":
-      return run(request, out, client, server)
+      return OverdueKeys.exist(server.store, outcome.nowMillis)
+        ? server.store.overdue.hide(outcome.nowMillis, () => run(request, out, client, server))
+        : run(request, out, client, server)
     case "UnknownOutcome":
       return out.error(UNKNOWN_OUTCOME)
     case "Computed":

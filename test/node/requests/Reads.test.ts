@@ -2,8 +2,10 @@ import { assert, describe, it } from "@effect/vitest"
 import type { ReadMode, ReadOutcome } from "../../../src/node/Node.js"
 import * as Reads from "../../../src/node/requests/Reads.js"
 
+const NOW_MILLIS = 1_000
+
 const make = () => {
-  const reads = new Reads.Reads()
+  const reads = new Reads.Reads(() => NOW_MILLIS)
   const answers: Array<string> = []
   const add = (name: string, deadlineAt = 100, mode?: ReadMode): void =>
     reads.add(
@@ -17,6 +19,20 @@ const make = () => {
 }
 
 describe("the reads of a node", () => {
+  it("are granted with the node's time, except for timed ones, which go by the log's", () => {
+    const { reads } = make()
+    const outcomes: Array<ReadOutcome> = []
+    for (const [ref, mode] of (["linearizable", "timed"] as const).entries()) {
+      reads.add((outcome) => void outcomes.push(outcome), 100, mode)
+      reads.ask(ref, mode)
+      reads.confirmed(ref)
+    }
+    assert.deepStrictEqual(outcomes, [
+      { _tag: "Readable", nowMillis: NOW_MILLIS },
+      { _tag: "Readable" }
+    ])
+  })
+
   it("that wait at the same time are confirmed and answered together", () => {
     const { add, answers, reads } = make()
     add("a")

@@ -1,0 +1,37 @@
+/**
+ * Tells whether a read would meet an overdue key or hash field (store/Overdue.ts), before the read
+ * has written a part of its reply or counted a miss.
+ */
+import type { Words } from "../Command.js"
+import { WORDS_AT_ONCE } from "../replies/Steps.js"
+import type { Store } from "../store/Store.js"
+import { keyAt } from "./DataCommand.js"
+import type { Keys } from "./Description.js"
+
+/** Whether anything in the store may be overdue. Takes constant time. */
+export const exist = (store: Store, nowMillis = 0): boolean =>
+  nowMillis > store.timeMillis && store.nextExpiryMillis <= nowMillis
+
+/** Makes the read that is running (`Overdue.hide`) count as one that may meet any key. */
+export const meetAll = (store: Store): void => {
+  if (exist(store, store.overdue.nowMillis)) store.overdue.wasMet = true
+}
+
+/**
+ * Whether the read `words`, with its keys at these positions, may meet something that is overdue. A
+ * read that names no keys, such as SCAN, or too many to look up at once, may meet any key.
+ */
+export const areMet = (
+  store: Store,
+  [first, last, step]: Keys,
+  words: Words,
+  nowMillis: number | undefined
+): boolean => {
+  if (!exist(store, nowMillis)) return false
+  const end = last < 0 ? words.length + last : last
+  if (first === 0 || end - first >= WORDS_AT_ONCE) return true
+  store.overdue.hide(nowMillis, () => {
+    for (let at = first; at <= end && at < words.length; at += step) store.find(keyAt(words, at))
+  })
+  return store.overdue.wasMet
+}
