@@ -32,8 +32,11 @@ export interface Model {
    * throw (`apply` in service/StateMachine.ts).
    */
   readonly apply: (command: Uint8Array, index: number, featureLevel?: number) => Uint8Array
-  /** Answers a query without changing the state. */
-  readonly read: (query: Uint8Array) => Uint8Array
+  /**
+   * Answers a query without changing the state. If `nowMillis` is given, the answer leaves out what
+   * has expired by that time, although no command has removed it yet.
+   */
+  readonly read: (query: Uint8Array, nowMillis?: number) => Uint8Array
   /**
    * Returns a text that describes the whole state. Equal states must have equal texts, whatever
    * commands led to them, and different states must have different texts.
@@ -95,6 +98,11 @@ export interface Machine extends Model {
   readonly snapshot: (index: number, featureLevel: number) => Iterable<Uint8Array>
   /** Receives the parts of a snapshot. `done` replaces the state by that of the snapshot. */
   readonly restore: (index: number) => Restoring
+  /**
+   * Whether the query may meet something that has expired by `nowMillis`, but not by the log's
+   * clock. Unless the read is stale, it is then repeated as a `timed` read (node/Node.ts).
+   */
+  readonly meetsOverdue?: (query: Uint8Array, nowMillis: number | undefined) => boolean
   /** The keys and leases of the cache, for programs that embed a node (cluster/LeaseUsers.ts). */
   readonly store?: Store
   /**

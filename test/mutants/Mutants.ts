@@ -15,6 +15,7 @@ import { mutants as replication } from "./ReplicationMutants.js"
 import { mutants as slips } from "./SlipMutants.js"
 import { mutants as snapshots } from "./SnapshotsMutants.js"
 import { mutants as store } from "./StoreMutants.js"
+import { mutants as time } from "./TimeMutants.js"
 import { mutants as transfers } from "./TransferMutants.js"
 import { mutants as votes } from "./VotesMutants.js"
 
@@ -34,5 +35,6 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...membership,
   ...snapshots,
   ...store,
+  ...time,
   ...transfers
 ].sort((one, other) => (one.id < other.id ? -1 : 1))

@@ -75,7 +75,8 @@ export const machineOf = (store: Store.Store): Machine => {
       return UNKNOWN_YET
     },
     events: () => [...told, ...leased.sort()].join(", "),
-    read: (query) => CacheMachine.read(store, query),
+    read: (query, nowMillis) => CacheMachine.read(store, query, nowMillis),
+    meetsOverdue: (query, nowMillis) => CacheMachine.meetsOverdue(store, query, nowMillis),
     digest: () => {
       store.ownKeys.check()
       return Store.digest(store)

@@ -43,10 +43,10 @@ export const make = (): Model => {
       const command = Command.decode(bytes)
       return command === undefined ? misunderstood : apply(state, command, { index, featureLevel })
     },
-    read: (bytes) => {
+    read: (bytes, nowMillis = 0) => {
       const command = Command.decode(bytes)
       return command?._tag === "Call"
-        ? call(state, command.words.map(text), NOWHERE)
+        ? call(seenAt(state, nowMillis), command.words.map(text), NOWHERE)
         : misunderstood
     },
     events: () => [...state.told, ...state.leases.events.sort()].join(", "),
@@ -136,6 +136,18 @@ const advance = (state: State, millis: number, revision: number): Uint8Array => 
   }
   FieldExpiryModel.removeExpired(state, revision)
   return EncodedReply.ok
+}
+
+/** The state without what has expired by `millis`. No entry removes it, so revisions stay. */
+const seenAt = (state: State, millis: number): State => {
+  if (millis <= state.nowMillis) return state
+  const stored = state.entries
+  const seen: State = { ...state, entries: new Map(stored), stored, told: [] }
+  advance(seen, millis, 0)
+  for (const [key, entry] of seen.entries) {
+    seen.entries.set(key, { ...entry, revision: stored.get(key)!.revision })
+  }
+  return seen
 }
 
 const limit = (state: State, { evicted, limitBytes }: Command.Memory): Uint8Array => {

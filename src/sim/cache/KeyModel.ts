@@ -37,6 +37,8 @@ const type: Command = ({ state, words: [key] }) => {
 
 const namesIn = ({ entries }: State): ReadonlyArray<string> => [...entries.keys()]
 
+const storedIn = ({ entries, stored }: State): ReadonlyMap<string, Entry> => stored ?? entries
+
 const keys: Command = ({ state, words: [pattern] }) =>
   bulks(
     KeyPattern.inOrder(namesIn(state)).filter((key) => KeyPattern.isMatch(pattern!, key))
@@ -44,9 +46,10 @@ const keys: Command = ({ state, words: [pattern] }) =>
 
 const scan: Command = ({ state, words: [cursor, ...options] }) => {
   const { count, isWanted, type } = KeyPattern.scanOptions(options)
-  const { found, next } = KeyPattern.scan(namesIn(state), Number(cursor), count)
+  const { found, next } = KeyPattern.scan([...storedIn(state).keys()], Number(cursor), count)
   const wanted = found.filter((key) =>
-    isWanted(key) && (type === undefined || typeOf(find(state, key)!.value) === type)
+    state.entries.has(key) && isWanted(key) &&
+    (type === undefined || typeOf(find(state, key)!.value) === type)
   )
   return EncodedReply.array([bulk(String(next)), bulks(wanted)])
 }
@@ -109,7 +112,7 @@ const encodingOf = ({ fieldDues, value }: Entry): string => {
 const about =
   (tell: (entry: Entry, key: string, state: State) => Uint8Array): Command =>
   ({ state, words: [key] }) => {
-    const entry = find(state, key!)
+    const entry = find(state, key!) && storedIn(state).get(key!)
     return entry === undefined ? EncodedReply.nil : tell(entry, key!, state)
   }
 
@@ -174,7 +177,7 @@ export const commands: Commands = {
   keys,
   scan,
   randomkey: ({ state }) => bulk(KeyPattern.inOrder(namesIn(state))[0]),
-  dbsize: ({ state }) => EncodedReply.integer(state.entries.size),
+  dbsize: ({ state }) => EncodedReply.integer(storedIn(state).size),
   rename,
   renamenx: rename,
   copy,

@@ -26,6 +26,11 @@ export interface Entry {
 
 export interface State {
   readonly entries: Map<string, Entry>
+  /**
+   * For a read that hides expired keys and fields: the entries with them. They still count for
+   * DBSIZE, for the pages of SCAN and for the size of a hash.
+   */
+  readonly stored?: ReadonlyMap<string, Entry>
   nowMillis: number
   limitBytes: number
   /**

@@ -16,6 +16,8 @@ import type { Replica } from "./ReplicaWatch.js"
 export interface ReadResult {
   readonly answer: Uint8Array
   readonly index: number
+  /** The node's time, by which it has hidden expired keys; undefined if it went by the log's. */
+  readonly nowMillis?: number | undefined
 }
 
 export type Outcome =
@@ -24,6 +26,7 @@ export type Outcome =
 
 interface PipelinedRequest {
   readonly isRead: boolean
+  readonly isStale: boolean
   readonly request: Request
   readonly answer: (outcome: Outcome) => void
   response: ReadOutcome | WriteOutcome | undefined
@@ -80,6 +83,7 @@ export class ClientPipeline {
     const isRead = request.kind === "read"
     const waiting: PipelinedRequest = {
       isRead,
+      isStale: mode === "stale",
       request,
       answer,
       response: undefined,
@@ -121,9 +125,23 @@ export class ClientPipeline {
     read.result = this.#read(read)
   }
 
-  #read({ request }: PipelinedRequest): ReadResult {
+  #read({ request }: PipelinedRequest, nowMillis?: number): ReadResult {
     const { machine, appliedIndex } = this.#server.replica
-    return { answer: machine.read(request.bytes), index: appliedIndex }
+    return { answer: machine.read(request.bytes, nowMillis), index: appliedIndex, nowMillis }
+  }
+
+  /** Repeats a granted read as a timed one if it meets an overdue key. Returns whether it does. */
+  #awaitsTime(read: PipelinedRequest): boolean {
+    const { isStale, request, response, result } = read
+    const { node, replica: { machine } } = this.#server
+    if (isStale || result !== undefined || response?._tag !== "Readable") return false
+    if (machine.meetsOverdue?.(request.bytes, response.nowMillis) !== true) return false
+    read.response = undefined
+    node.read((outcome) => {
+      read.response ??= outcome
+      this.#answer()
+    }, "timed")
+    return true
   }
 
   #answer(): void {
@@ -133,8 +151,10 @@ export class ClientPipeline {
       this.#world.timeline.after(RETRY_MICROS, NO_NODE, "client's turn", () => this.#answer())
       return
     }
-    const outcome = first.result ??
-      (first.response!._tag === "Readable" ? this.#read(first) : first.response!)
+    if (this.#awaitsTime(first)) return
+    const { response, result } = first
+    const outcome = result ??
+      (response!._tag === "Readable" ? this.#read(first, response!.nowMillis) : response!)
     if ("index" in outcome) this.#checkOrder(outcome.index, first.isRead)
     this.#pipeline.shift()
     first.answer(outcome)

@@ -6,6 +6,7 @@
  */
 import type { ReadOutcome, WriteOutcome } from "../../node/Node.js"
 import type { Application } from "../Application.js"
+import * as SimClock from "../engine/SimClock.js"
 import { NO_NODE } from "../engine/Timeline.js"
 import type { World } from "../engine/World.js"
 import type { Operation } from "../faults/Scenario.js"
@@ -24,6 +25,8 @@ const ATTEMPTS_LIMIT = 20
 
 interface ClientCall extends Call {
   readonly operation: Operation
+  /** The true time of the call. */
+  readonly calledAtMicros: number
   /** The node that the request was last sent to. */
   node: number
   attempts: number
@@ -178,6 +181,7 @@ export class Clients {
       client,
       request,
       calledAt: this.#world.recorder.events,
+      calledAtMicros: this.#world.nowMicros,
       outcome: "open",
       returnedAt: undefined,
       answer: undefined,
@@ -230,10 +234,14 @@ export class Clients {
     if (call.request.kind === "write") {
       node.write(call.request.bytes, (outcome) => onAnswer(() => this.#writeDone(call, outcome)))
     } else {
-      node.read(
-        (outcome) => onAnswer(() => this.#read(call, host, known, outcome)),
-        call.operation.reads
-      )
+      const granted = (outcome: ReadOutcome): void => {
+        if (!this.#needsTime(call, host, outcome)) {
+          return onAnswer(() => this.#read(call, host, known, outcome))
+        }
+        this.#world.marks.hit("read waited for the leader's time")
+        node.read(granted, "timed")
+      }
+      node.read(granted, call.operation.reads)
     }
     onAnswer(undefined)
   }
@@ -298,6 +306,11 @@ export class Clients {
     }
   }
 
+  #needsTime({ isStale, request }: ClientCall, { replica }: Host, outcome: ReadOutcome): boolean {
+    return isStale !== true && outcome._tag === "Readable" &&
+      replica?.machine.meetsOverdue?.(request.bytes, outcome.nowMillis) === true
+  }
+
   #read(call: ClientCall, host: Host, known: Known, outcome: ReadOutcome): void {
     if (outcome._tag === "Refused") return this.#refused(call, outcome.reason)
     const { node, replica } = host
@@ -305,19 +318,21 @@ export class Clients {
     if (replica.isChanging) {
       this.#world.violate("whole-entries", `${this.#describe(call)} reads a partly applied entry`)
     }
-    const answer = replica.machine.read(call.request.bytes)
-    this.#readDone(call, host, known, { answer, index: replica.appliedIndex })
+    const { nowMillis } = outcome
+    const answer = replica.machine.read(call.request.bytes, nowMillis)
+    this.#readDone(call, host, known, { answer, index: replica.appliedIndex, nowMillis })
   }
 
   #readDone(
     call: ClientCall,
     { node }: Host,
     known: Known,
-    { answer, index }: ClientPipeline.ReadResult
+    { answer, index, nowMillis }: ClientPipeline.ReadResult
   ): void {
     if (node !== undefined) this.#reads.returned(known, call.operation.reads, node.state(), index)
     call.answer = answer
     call.index = index
+    if (call.isStale === true) call.hiddenAtMillis = nowMillis
     this.ackedReads += 1
     this.#settle(call, "done", "done", () => this.#application.describeAnswer(answer))
   }
@@ -352,6 +367,10 @@ export class Clients {
   ): void {
     this.#world.progressed()
     call.outcome = outcome
+    if (outcome === "done") {
+      const clocks = this.#hosts.map(({ clock }) => clock)
+      call.calledAtMillis = SimClock.earliestAt(clocks, call.calledAtMicros)
+    }
     if (outcome !== "unknown") call.returnedAt = this.#world.recorder.events
     if (this.#world.recorder.isRecording) {
       const { client, id: operation, node } = call

@@ -67,6 +67,7 @@ export const required = [
   "feature level raised",
   "older version refused the log",
   "stale read served",
+  "read waited for the leader's time",
   "clock jumped back",
   "client abandoned a request",
   "key evicted",

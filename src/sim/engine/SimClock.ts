@@ -15,7 +15,19 @@ const MILLION = 1_000_000
  */
 export const EPOCH_MILLIS = 1_767_225_600_000
 
+const trueMillis = (micros: number): number => EPOCH_MILLIS + Math.floor(micros / 1_000)
+
+/** The true time `micros` by the slowest that any of these clocks has been so far. */
+export const earliestAt = (clocks: ReadonlyArray<SimClock>, micros: number): number =>
+  trueMillis(micros) + Math.min(...clocks.map(({ errorMillis }) => errorMillis.least))
+
+/** The true time `micros` by the fastest that any of these clocks has been so far. */
+export const latestAt = (clocks: ReadonlyArray<SimClock>, micros: number): number =>
+  trueMillis(micros) + Math.max(...clocks.map(({ errorMillis }) => errorMillis.most))
+
 export class SimClock {
+  /** By how much the wall clock was ahead of the true time, in all its readings so far. */
+  readonly errorMillis: { least: number; most: number }
   readonly #timeline: Timeline
   readonly #owner: number
   readonly #drift: number
@@ -27,6 +39,7 @@ export class SimClock {
     this.#owner = owner
     this.#drift = conditions.driftPartsPerMillion
     this.#skewMillis = conditions.skewMillis
+    this.errorMillis = { least: conditions.skewMillis, most: conditions.skewMillis }
     this.service = {
       [Clock.ClockTypeId]: Clock.ClockTypeId,
       unsafeCurrentTimeMillis: () => this.#wallMillis(),
@@ -48,7 +61,11 @@ export class SimClock {
   }
 
   #wallMillis(): number {
-    return EPOCH_MILLIS + this.#skewMillis + Math.floor(this.#monotonicMicros() / 1_000)
+    const millis = trueMillis(this.#monotonicMicros()) + this.#skewMillis
+    const error = millis - trueMillis(this.#timeline.nowMicros)
+    this.errorMillis.least = Math.min(this.errorMillis.least, error)
+    this.errorMillis.most = Math.max(this.errorMillis.most, error)
+    return millis
   }
 
   /** Sleeps until the node's own clock has advanced by at least `duration`. */

@@ -31,6 +31,13 @@ export interface Call {
    * applied the log. Defined only if the call is done.
    */
   index: number | undefined
+  /**
+   * When the call was made, by the slowest wall clock of the nodes, in milliseconds since 1970.
+   * Defined only if the call is done.
+   */
+  calledAtMillis?: number
+  /** For a stale read: the time by which its node has hidden expired keys. */
+  hiddenAtMillis?: number | undefined
 }
 
 /** A command, and its result on the first node that applied it. */

@@ -6,17 +6,23 @@
  *
  * A violation is reported even if another order would explain the answers, because Raft promises
  * the order of the log. For a stale read, only the answer is checked, against the state that its
- * replica had applied.
+ * replica had applied. No read may show a key or field that had expired when it was called.
  *
  * Takes O(n log n) time for n operations. Text is only created for a violation.
  */
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import { eventsOf } from "../Application.js"
-import type { Application } from "../Application.js"
+import type { Application, Model } from "../Application.js"
 import type { Applied, Call, History } from "./History.js"
 
 export interface Violation {
-  readonly oracle: "log-order" | "exactly-once" | "linearizable" | "right-answers" | "right-events"
+  readonly oracle:
+    | "log-order"
+    | "exactly-once"
+    | "linearizable"
+    | "right-answers"
+    | "right-events"
+    | "no-expired-read"
   readonly message: string
 }
 
@@ -267,12 +273,32 @@ const rightAnswers = (
     if (answer === undefined) continue
     // `right` is the model's answer to the last command that it applied. If `call` is a write, that
     // command is the write itself (`exactlyOnce` has checked this).
-    const expected = call.request.kind === "read" ? model.read(call.request.bytes) : right
+    const { bytes, kind } = call.request
+    const expected = kind === "read" ? model.read(bytes, call.hiddenAtMillis) : right
+    const expired = kind === "read" ? expiredRead(call, answer, model, application) : undefined
+    if (expired !== undefined) return expired
     if (!isEqual(answer, expected)) {
       return violation(name(call, application), index, answer, expected)
     }
   }
   return replay(Number.POSITIVE_INFINITY)
+}
+
+/** Finds an answer that is right by the log's clock, and wrong at the true time of its call. */
+const expiredRead = (
+  call: Call,
+  answer: Uint8Array,
+  model: Model,
+  application: Application
+): Violation | undefined => {
+  const { calledAtMillis, request: { bytes } } = call
+  if (!isEqual(answer, model.read(bytes))) return undefined
+  const right = model.read(bytes, calledAtMillis)
+  return isEqual(answer, right) ? undefined : {
+    oracle: "no-expired-read",
+    message: `${name(call, application)} was answered ${application.describeAnswer(answer)}, ` +
+      `but without what had expired before its call it is ${application.describeAnswer(right)}`
+  }
 }
 
 /** Says where two answers differ, because the descriptions of long ones may look the same. */

@@ -7,6 +7,7 @@ import * as State from "../../../src/raft/State.js"
 import { application } from "../../../src/sim/cache/CacheApplication.js"
 import { Clients } from "../../../src/sim/cluster/Clients.js"
 import type { Host } from "../../../src/sim/cluster/Host.js"
+import { SimClock } from "../../../src/sim/engine/SimClock.js"
 import type { World } from "../../../src/sim/engine/World.js"
 import type { Operation } from "../../../src/sim/faults/Scenario.js"
 import { nodeId } from "../../../src/sim/faults/Scenario.js"
@@ -54,6 +55,7 @@ class Stage {
       status: "Running",
       isPaused: false,
       pauses: 0,
+      clock: new SimClock(this.world.timeline, node, { skewMillis: 0, driftPartsPerMillion: 0 }),
       replica: this.replica,
       node: this.#node(node, answersAtOnce)
     }))

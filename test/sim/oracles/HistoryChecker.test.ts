@@ -85,6 +85,16 @@ describe("a history", () => {
     ], [applied(4, set("a"))]))
   })
 
+  it("is accepted only if no read shows a key that had expired when the read was called", () => {
+    const expiring = write("set", "k1", "a", "px", "100")
+    const oracleAt = (calledAtMillis: number) =>
+      check([
+        done(1, expiring, [1, 2], 1, EncodedReply.ok),
+        { ...done(2, get, [3, 4], 1, bulk("a")), calledAtMillis }
+      ], [applied(1, expiring)])?.oracle
+    assert.deepStrictEqual([oracleAt(99), oracleAt(100)], [undefined, "no-expired-read"])
+  })
+
   it("is accepted if concurrent operations take effect in either order", () => {
     const log = [applied(1, set("a")), applied(2, set("b"))]
     for (const [a, b] of [[1, 2], [2, 1]] as const) {

@@ -1,0 +1,100 @@
+/**
+ * Bugs by which a key expires early, a read shows what has expired, or a node counts too much time.
+ */
+import type { Mutant } from "./Mutant.js"
+
+const own = (id: string, title: string, file: string, find: string, replace: string): Mutant => ({
+  id,
+  title,
+  source: "analysis",
+  file,
+  find,
+  replace
+})
+
+export const mutants: ReadonlyArray<Mutant> = [
+  own(
+    "Z01",
+    "A write may see a time that is 10 ms old",
+    "kv/Machine.ts",
+    "grainMillis: 1,",
+    "grainMillis: 10,"
+  ),
+  own(
+    "Z02",
+    "The leader proposes no time while an earlier one is pending",
+    "kv/Machine.ts",
+    "isClock: true",
+    "isClock: false"
+  ),
+  own(
+    "Z03",
+    "The leader's time follows the commands of its batch",
+    "node/Loop.ts",
+    "own.concat(commands)",
+    "commands.concat(own)"
+  ),
+  own(
+    "Z04",
+    "The leader proposes a time that has not come yet",
+    "kv/Machine.ts",
+    "=> proposeTime(store, millis),",
+    "=> proposeTime(store, millis + 10),"
+  ),
+  own(
+    "Z05",
+    "A time that the Raft core has refused counts as proposed",
+    "node/LeaderChores.ts",
+    "if (isRefused) state.proposedAtMillis = -Infinity",
+    "void isRefused"
+  ),
+  own(
+    "Z06",
+    "A read goes by the log's clock alone",
+    "node/requests/Reads.ts",
+    ", nowMillis: this.#now() }",
+    " }"
+  ),
+  own(
+    "Z07",
+    "A timed read is confirmed like a linearizable one, without a new time",
+    "node/Loop.ts",
+    "this.#askForTime(ref)\n",
+    "this.#step({ _tag: \"Read\", ref, mode: \"linearizable\" })\n"
+  ),
+  own(
+    "Z08",
+    "A read shows hash fields that have expired by its node's clock",
+    "kv/store/Overdue.ts",
+    " || Expiry.hasExpiredFields(record, nowMillis)",
+    ""
+  ),
+  own(
+    "Z09",
+    "A long stale read shows keys that have expired by its node's clock",
+    "kv/store/Store.ts",
+    "    frozen.overdue.nowMillis = this.overdue.nowMillis\n",
+    ""
+  ),
+  own(
+    "Z10",
+    "A read without keys, such as SCAN, does not wait for the leader's time",
+    "kv/commands/OverdueKeys.ts",
+    "if (first === 0 || end - first >= WORDS_AT_ONCE) return true",
+    "if (first === 0 || end - first >= WORDS_AT_ONCE) return false"
+  ),
+  own(
+    "Z11",
+    "After a pause, every turn counts a tick until the alarm rings",
+    "node/Ticker.ts",
+    "now - Math.max(armedFor, countedTo)",
+    "now - armedFor"
+  ),
+  own(
+    "Z12",
+    "A part of each tick is counted again in the next turn",
+    "node/Ticker.ts",
+    "countedTo += ticks * TICK_MILLIS",
+    "countedTo += ticks * (TICK_MILLIS - 1)"
+  )
+]
