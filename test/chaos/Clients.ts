@@ -8,7 +8,7 @@ import type { Operation } from "../../src/sim/oracles/LinearizabilitySearch.js"
 import { Refusal, RespClient } from "../process/RespClient.js"
 import type { Reply } from "../process/RespClient.js"
 import type { Cluster } from "./Cluster.js"
-import type { Draw } from "./Faults.js"
+import type { Draw } from "./Draw.js"
 import type { Answer, Words } from "./RedisKey.js"
 
 export const CLIENTS = 16

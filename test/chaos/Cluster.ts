@@ -237,7 +237,7 @@ const mountSmall = (node: Node): Node | undefined => {
 const PATIENCE_MILLIS = 1_000
 
 /** Undefined if there is no reply within a short time. */
-const ask = async <A>(
+export const ask = async <A>(
   { address }: Node,
   question: (client: RespClient) => Promise<A>
 ): Promise<A | undefined> => {

@@ -6,15 +6,13 @@ import { closeSync, openSync, rmSync, writeSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
 import type { Cluster, Node } from "./Cluster.js"
-
-/** Draws a random integer from 0 to `arity - 1`. */
-export type Draw = (arity: number) => number
+import type { Draw } from "./Draw.js"
 
 /** Longer than the longest election timeout, which is twice the default of 300 ms. */
 const LONG_MILLIS = 1_200
 
 /** Resolves when the fault has ended. Resolves to a reason if this machine cannot cause it. */
-type Fault = (cluster: Cluster, draw: Draw) => Promise<string | undefined | void>
+export type Fault = (cluster: Cluster, draw: Draw) => Promise<string | undefined | void>
 
 const any = ({ nodes }: Cluster, draw: Draw): Node => nodes[draw(nodes.length)]!
 
@@ -27,22 +25,32 @@ const killed = async (nodes: ReadonlyArray<Node>): Promise<void> => {
   for (const node of nodes) node.start()
 }
 
-const paused = async (node: Node): Promise<void> => {
+export const paused = async (node: Node, millis = LONG_MILLIS): Promise<void> => {
   node.signal("SIGSTOP")
-  await setTimeout(LONG_MILLIS)
+  await setTimeout(millis)
   node.signal("SIGCONT")
 }
 
 type Link = readonly [from: Node, to: Node]
 
-const cut = async ({ network }: Cluster, links: ReadonlyArray<Link>): Promise<void> => {
+const cut = async (
+  { network }: Cluster,
+  links: ReadonlyArray<Link>,
+  meanwhile = () => setTimeout(LONG_MILLIS)
+): Promise<void> => {
   for (const [from, to] of links) network.cut(from.number, to.number)
-  await setTimeout(LONG_MILLIS)
+  await meanwhile()
   for (const [from, to] of links) network.mend(from.number, to.number)
 }
 
 const bothWays = (ones: ReadonlyArray<Node>, twos: ReadonlyArray<Node>): ReadonlyArray<Link> =>
   ones.flatMap((one) => twos.flatMap((two): ReadonlyArray<Link> => [[one, two], [two, one]]))
+
+export const isolated = (
+  cluster: Cluster,
+  node: Node,
+  meanwhile?: () => Promise<void>
+): Promise<void> => cut(cluster, bothWays([node], others(cluster, node)), meanwhile)
 
 const slowed = async ({ network }: Cluster, nodes: ReadonlyArray<Node>): Promise<void> => {
   for (const { number } of nodes) network.slow(number)
@@ -108,10 +116,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   "kill -9 of all nodes": ({ nodes }) => killed(nodes),
   "SIGSTOP of the leader": async (cluster) => paused(await cluster.leader()),
   "SIGSTOP of a node": (cluster, draw) => paused(any(cluster, draw)),
-  "leader cut off": async (cluster) => {
-    const leader = await cluster.leader()
-    await cut(cluster, bothWays([leader], others(cluster, leader)))
-  },
+  "leader cut off": async (cluster) => isolated(cluster, await cluster.leader()),
   "leader not heard": async (cluster) => {
     const leader = await cluster.leader()
     await cut(cluster, others(cluster, leader).map((other): Link => [leader, other]))

@@ -9,8 +9,9 @@ import * as Search from "../../src/sim/oracles/LinearizabilitySearch.js"
 import type { Operation } from "../../src/sim/oracles/LinearizabilitySearch.js"
 import { Clients } from "./Clients.js"
 import { Cluster } from "./Cluster.js"
+import { drawFrom, shuffled } from "./Draw.js"
+import type { Draw } from "./Draw.js"
 import { faults } from "./Faults.js"
-import type { Draw } from "./Faults.js"
 import { lie } from "./Lie.js"
 import { Namespaces } from "./Namespaces.js"
 import { Proxies } from "./Proxies.js"
@@ -57,25 +58,9 @@ const { values } = parseArgs({
 const kind = values.short ? SHORT : FULL
 const goal = { ...kind, operations: Number(values.operations ?? kind.operations) }
 
-/** Mulberry32. */
-const drawFrom = (seed: number): Draw => {
-  let state = seed
-  return (arity) => {
-    state = (state + 0x6d2b79f5) | 0
-    let mixed = Math.imul(state ^ state >>> 15, 1 | state)
-    mixed = (mixed + Math.imul(mixed ^ mixed >>> 7, 61 | mixed)) ^ mixed
-    return ((mixed ^ mixed >>> 14) >>> 0) % arity
-  }
-}
-
 const say = (line: string): void => values.json ? undefined : console.log(line)
 
 const pause = (millis: number) => new Promise((resolve) => setTimeout(resolve, millis))
-
-const shuffled = (names: ReadonlyArray<string>, draw: Draw): ReadonlyArray<string> => {
-  const rest = [...names]
-  return names.map(() => rest.splice(draw(rest.length), 1)[0]!)
-}
 
 /** Causes the faults `names` repeatedly until enough operations were acknowledged. */
 const torment = async (

@@ -3,9 +3,12 @@
  * under clients whose histories must be linearizable. Exits with 1 if one is not.
  *
  *   npm run chaos -- [--short] [--seed N] [--operations N] [--json] [--lie] [--proxies]
+ *   npm run chaos -- --judges [--judge NAME] [--short] [--seed N] [--json] [--controls] [--proxies]
  *
  * `--operations` are to be acknowledged by each of the two clusters. `--lie` falsifies one answer:
  * then it must fail. `--proxies` is how it runs where namespaces are not permitted: on the loopback.
+ * `--judges` tries the embedded API instead (judges/). With `--controls`, each judge gets a cache
+ * with a defect, and the run fails unless each finds it.
  *
  * It runs in namespaces of its own (unshare): a network that nobody else sees, mounts that nobody
  * else sees, and processes that the kernel ends with the first of them, however that ends. No
@@ -39,10 +42,17 @@ const run = (signalToEnd, program, words) =>
 
 const folder = mkdtempSync(join(tmpdir(), "raftcache-chaos-"))
 try {
-  const outfile = join(folder, "Main.mjs")
+  const hasJudges = process.argv.includes("--judges")
+  const modules = hasJudges ? ["judges/Main", "judges/Member"] : ["Main"]
+  const outfile = join(folder, `${modules[0]}.mjs`)
   await build({
-    entryPoints: [join(root, "test/chaos/Main.ts")],
-    outfile,
+    entryPoints: modules.map((name) => join(root, `test/chaos/${name}.ts`)),
+    outbase: import.meta.dirname,
+    outdir: folder,
+    outExtension: { ".js": ".mjs" },
+    // The members load the built package, as applications do.
+    alias: { "raftcache/promise": join(root, "dist/bundle/promise.cjs") },
+    external: ["*.cjs"],
     bundle: true,
     platform: "node",
     format: "esm",

@@ -1,0 +1,26 @@
+/** All judges, by the names that `--judge` takes. */
+import { bank } from "./Bank.js"
+import { changes } from "./Changes.js"
+import { getOrSet } from "./GetOrSet.js"
+import type { Judge } from "./Judge.js"
+import { leases } from "./Leases.js"
+
+export const judges = { leases, bank, changes, getOrSet } as unknown as Readonly<
+  Record<string, Judge<{ readonly _tag: string }>>
+>
+
+/** What the processes of a trial are told, as JSON in the environment variable `CHAOS_TRIAL`. */
+export interface Trial {
+  readonly judge: string
+  readonly hasDefect: boolean
+  readonly seed: number
+  readonly folder: string
+}
+
+/** The signals by which a trial directs its processes. SIGTERM closes the cache. */
+export const SIGNALS = { block: "SIGUSR2", calm: "SIGHUP", check: "SIGINT" } as const
+
+/** Longer than the TTL of a lease. */
+export const OUTAGE_MILLIS = 2_800
+
+export const EVENTS_FILE = "events-"
