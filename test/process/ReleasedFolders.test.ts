@@ -37,10 +37,25 @@ const firstFormats: Held = [
   ["HGET big f300", "v300"]
 ]
 
+/**
+ * The same keys, and TTLs of hash fields, a long string, bit fields and leases. The logs were synced
+ * once a second. n2 has no snapshot, and n3 was killed.
+ */
+const fifthLevel: Held = [
+  ["DBSIZE", 211],
+  ...firstFormats.filter(([request]) => request !== "DBSIZE"),
+  ["HPEXPIRETIME big FIELDS 4 f1 f2 f3 f301", [4_102_444_800_000, 4_102_444_800_002, -1, -2]],
+  ["HPEXPIRETIME user:1 FIELDS 1 age", [4_102_444_800_001]],
+  ["STRLEN long", 20_003],
+  ["BITFIELD_RO inverse GET u8 8", [55]],
+  ["GET page", "computed"]
+]
+
 afterEach(cleanUp)
 
 describe("the data folders of a released version", () => {
-  it.each([["fcb4abf", firstFormats]])("%s still contain all data", async (commit, held) => {
+  it.each([
+["fcb4abf", firstFormats], ["6a32a0df", fifthLevel]])("%s still contain all data", async (commit, held) => {
     const folders = fileURLToPath(new URL(`../folders/${commit}`, import.meta.url))
     const cluster = await Cluster.make()
     for (const { folder, id } of cluster.nodes) {

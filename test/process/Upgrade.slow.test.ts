@@ -1,5 +1,5 @@
 /**
- * A rolling upgrade under load from commit fcb4abf, the first released version. Requests of clients
+ * A rolling upgrade under load from each released version. Requests of clients
  * that retry must not fail, and no write may be lost. Features that the old version does not
  * support are refused until all members support them.
  */
@@ -11,7 +11,6 @@ import * as ReleasedProgram from "./ReleasedProgram.js"
 import { Refusal } from "./RespClient.js"
 import { Load } from "./RollingLoad.js"
 
-const RELEASED = "fcb4abf"
 const A_WHILE = 30
 
 /** The test starts eleven processes. */
