@@ -55,7 +55,9 @@ afterEach(cleanUp)
 
 describe("the data folders of a released version", () => {
   it.each([
-["fcb4abf", firstFormats], ["6a32a0df", fifthLevel]])("%s still contain all data", async (commit, held) => {
+    ["fcb4abf", firstFormats],
+    ["6a32a0df", fifthLevel]
+  ])("%s still contain all data", async (commit, held) => {
     const folders = fileURLToPath(new URL(`../folders/${commit}`, import.meta.url))
     const cluster = await Cluster.make()
     for (const { folder, id } of cluster.nodes) {

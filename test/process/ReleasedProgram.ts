@@ -34,7 +34,9 @@ export const build = (commit: string, folder: string): { main: string } | { why:
     splitting: true,
     platform: "node",
     format: "esm",
-    target: "node20"
+    target: "node20",
+    // The bundle lacks the trace page of the simulator, which only its own build makes.
+    logLevel: "error"
   })
   return { main: join(folder, "dist/main.js") }
 }

@@ -18,17 +18,23 @@ const LIMIT_MILLIS = 300_000
 
 afterEach(cleanUp)
 
-/** Sends a command that needs feature level 2. */
-const tryNewCommand = async (node: Node): Promise<string> => {
-  const client = await node.connect()
-  const reply = await client.send("BITOP", "NOT", "inverted", "counter")
-  client.close()
-  return reply instanceof Refusal ? reply.message : "carried out"
-}
+/** Each release, a command that it lacks, and why it refuses the folder of an upgraded cluster. */
+const releases = [
+  { commit: "fcb4abf", command: "BITOP NOT new counter", level: 2, refusal: /format 4/ },
+  { commit: "6a32a0df", command: "RATELIMIT new WINDOW 5 3600000 1", level: 6, refusal: /level 6/ }
+]
 
-describe(`a rolling upgrade from ${RELEASED}`, () => {
+describe.each(releases)("a rolling upgrade from $commit", ({ command, commit, level, refusal }) => {
+  const words = command.split(" ")
+  const tryNewCommand = async (node: Node): Promise<string> => {
+    const client = await node.connect()
+    const reply = await client.send(...words)
+    client.close()
+    return reply instanceof Refusal ? reply.message : "carried out"
+  }
+
   it("loses no writes under load, and raises the feature level automatically", async (context) => {
-    const built = ReleasedProgram.build(RELEASED, join(temporaryFolder(), RELEASED))
+    const built = ReleasedProgram.build(commit, join(temporaryFolder(), commit))
     if ("why" in built) return context.skip(built.why)
     const cluster = await Cluster.make()
     const [first, second, third] = cluster.nodes as [Node, Node, Node]
@@ -46,7 +52,10 @@ describe(`a rolling upgrade from ${RELEASED}`, () => {
     }
 
     await restart(first, undefined)
-    assert.match(await tryNewCommand(first), /^ERR BITOP needs feature level 2 .*n[23]/)
+    assert.match(
+      await tryNewCommand(first),
+      new RegExp(`^ERR ${words[0]} needs feature level ${level} .*n[23]`)
+    )
     // The old version can still read data that the new one has written.
     await restart(first, built.main)
     await restart(first, undefined)
@@ -58,18 +67,18 @@ describe(`a rolling upgrade from ${RELEASED}`, () => {
     await load.more(A_WHILE)
     await load.stop()
     await load.verify()
-    const inverted = await Promise.all(cluster.nodes.map(async (node) => {
+    const written = await Promise.all(cluster.nodes.map(async (node) => {
       const client = await node.connect()
-      return client.send("GET", "inverted")
+      return client.send("GET", "new")
     }))
-    assert.deepStrictEqual(inverted, [inverted[0], inverted[0], inverted[0]])
+    assert.deepStrictEqual(written, [written[0], written[0], written[0]])
 
     // From now on, the old version refuses the folder without changing it.
     await second.end("SIGTERM")
     second.script = built.main
     const older = second.launch()
     assert.deepStrictEqual(await older.ended, { code: 1, signal: null }, older.output)
-    assert.match(older.output, /format 4/)
+    assert.match(older.output, refusal)
     second.script = undefined
     await second.start()
     await cluster.leader(second)
