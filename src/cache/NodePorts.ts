@@ -3,6 +3,8 @@
  * over TCP.
  */
 import { Effect, Layer } from "effect"
+import * as Path from "node:path"
+import * as DiskThread from "../live/DiskThread.js"
 import type { Endpoints } from "../live/Endpoints.js"
 import * as FolderReader from "../live/FolderReader.js"
 import * as JoinCluster from "../live/JoinCluster.js"
@@ -35,12 +37,14 @@ const storageOf = (
   world: World
 ): Layer.Layer<Storage, StorageError | RedisClientError> =>
   Layer.unwrapEffect(Effect.gen(function*() {
-    const open = world.storage ?? ((folder) => NodeDisk.layerStorage(data, folder))
+    // The application may change its working directory while this node waits for the cluster.
+    const path = Path.resolve(data)
+    const open = world.storage ?? ((folder) => NodeDisk.layerStorage(path, folder, DiskThread.make))
     const members = Members.addressesOf(peers)
     if (join === undefined) {
       return open({ clusterId: NodeOptions.clusterIdOf(peers, machine), nodeId: self.id, members })
     }
-    const isNew = !(yield* FolderReader.holds(data, DataFolder.FILE))
+    const isNew = !(yield* FolderReader.holds(path, DataFolder.FILE))
     // Pass no cluster id for an existing folder, because it has its own.
     const clusterId = isNew ? yield* JoinCluster.introduce(self, join) : ""
     return open({ clusterId, nodeId: self.id, members })

@@ -15,6 +15,7 @@ import {
 import * as RaftCache from "../cache/RaftCache.js"
 import * as MemoryPolicy from "../kv/store/MemoryPolicy.js"
 import * as GarbageLimit from "../live/GarbageLimit.js"
+import * as NodeDisk from "../live/NodeDisk.js"
 import type { Credentials } from "../live/RedisClient.js"
 import * as Members from "../node/Members.js"
 import { Node, readModes } from "../node/Node.js"
@@ -201,7 +202,9 @@ export const run = (argv: ReadonlyArray<string>) =>
       maxMemoryPolicy
     }
     const valid = yield* Either.mapLeft(RaftCache.validate(settings), aboutFlag)
-    const served = Layer.provideMerge(RedisServer.layer(redis), RaftCache.layer(settings))
+    // No application competes for the thread pool here, so the log needs no thread of its own.
+    const world: RaftCache.World = { storage: (folder) => NodeDisk.layerStorage(data, folder) }
+    const served = Layer.provideMerge(RedisServer.layer(redis), RaftCache.layer(settings, world))
     yield* GarbageLimit.collectEarly
     return yield* Effect.gen(function*() {
       yield* NodeReports.starting(settings, valid)
