@@ -135,6 +135,13 @@ const WORLD = new RegExp(
   ].map((each) => each.source).join("|")
 )
 
+const FAKEABLE = new RegExp(
+  [
+    /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bprocess\.(hrtime|nextTick)\b/,
+    /\bMath\.random\b|(?<!\.)\b(setTimeout|setInterval|setImmediate|queueMicrotask)\b/
+  ].map((each) => each.source).join("|")
+)
+
 /**
  * Relies on the formatter: the last line of a function begins with `}` in the column of its first
  * line.
@@ -219,6 +226,15 @@ const rules: ReadonlyArray<readonly [string, Rule, path: string, breach: string]
     everyLine((each) => isWorldly(each) ? [] : each.code, mention(WORLD)),
     "node/Loop.ts",
     "const started = `${Date.now()}`"
+  ],
+  [
+    "takes time and timers from live/SystemTime.ts, because an application may fake the global ones",
+    everyLine(
+      ({ code, floor }) => floor === "live" || floor === "redis" ? code : [],
+      mention(FAKEABLE)
+    ),
+    "live/tcp/TcpLink.ts",
+    "setTimeout(connect, 100)"
   ],
   [
     "claims buffer space in a separate statement, because that may replace the buffer",

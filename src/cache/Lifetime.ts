@@ -6,6 +6,7 @@
 import { Cause, Effect, Exit, Fiber } from "effect"
 import type { Scope } from "effect"
 import * as AsyncContext from "../live/AsyncContext.js"
+import * as StorageFailure from "../node/log/StorageFailure.js"
 import type { Node } from "../node/Node.js"
 import * as CacheError from "./CacheError.js"
 import { Unavailable } from "./CacheError.js"
@@ -77,8 +78,7 @@ export const until = <A, E, R, E2>(
   ))
 
 const stoppedBy = (cause: Cause.Cause<unknown>): End => {
-  const error = Cause.squash(cause)
-  const why = error instanceof Error ? error.message : String(error)
+  const why = StorageFailure.describe(Cause.squash(cause))
   return Exit.fail(
     new Unavailable({ reason: "Stopping", message: `this node has stopped: ${why}` })
   )

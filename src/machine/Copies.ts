@@ -8,10 +8,18 @@
  */
 import { Either, Option } from "effect"
 
+const tagOf = (value: object): string => Object.prototype.toString.call(value).slice(8, -1)
+
+/** The number of prototypes: 1 for a plain object, 2 for a map, more for a subclass of it. */
+const depthOf = (value: object): number => {
+  const prototype: object | null = Object.getPrototypeOf(value)
+  return prototype === null ? 0 : 1 + depthOf(prototype)
+}
+
 /** Returns a copy that still has the items of `original`; undefined if that is immutable. */
 const shallow = (original: object): object | undefined => {
-  if (original instanceof Buffer) return Buffer.from(original)
-  if (original instanceof Uint8Array) return original.slice()
+  if (Buffer.isBuffer(original)) return Buffer.from(original)
+  if (tagOf(original) === "Uint8Array") return (original as Uint8Array).slice()
   if (Object.isFrozen(original)) return undefined
   if (Array.isArray(original)) return original.slice()
   if (Option.isOption(original)) {
@@ -20,16 +28,16 @@ const shallow = (original: object): object | undefined => {
   if (Either.isEither(original)) {
     return Either.isRight(original) ? Either.right(original.right) : Either.left(original.left)
   }
-  switch (Object.getPrototypeOf(original)) {
-    case Object.prototype:
-      return { ...original }
-    case null:
-      return Object.assign(Object.create(null), original)
-    case Map.prototype:
+  // Compare no prototypes: in a sandbox such as Jest's, each built-in class exists twice.
+  const depth = depthOf(original)
+  if (depth === 0) return Object.assign(Object.create(null), original)
+  if (depth === 1) return { ...original }
+  switch (depth === 2 && tagOf(original)) {
+    case "Map":
       return new Map(original as Map<unknown, unknown>)
-    case Set.prototype:
+    case "Set":
       return new Set(original as Set<unknown>)
-    case Date.prototype:
+    case "Date":
       return new Date(original as Date)
     default:
       return undefined
@@ -40,7 +48,7 @@ const shallow = (original: object): object | undefined => {
 const replaceItems = (copy: object, replace: (item: unknown) => unknown): void => {
   if (copy instanceof Map) { for (const [key, item] of copy) copy.set(key, replace(item)) }
   else if (Array.isArray(copy)) copy.forEach((item, at) => copy[at] = replace(item))
-  else if (!(copy instanceof Uint8Array)) {
+  else if (!ArrayBuffer.isView(copy)) {
     for (const [name, item] of Object.entries(copy)) Reflect.set(copy, name, replace(item))
   }
 }

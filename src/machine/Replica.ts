@@ -5,6 +5,7 @@
 import { Either, ParseResult, Schema } from "effect"
 import type { Invalid } from "../cache/CacheError.js"
 import * as StoredJson from "../cache/StoredJson.js"
+import * as StorageFailure from "../node/log/StorageFailure.js"
 import type { Chore, Restoring } from "../service/StateMachine.js"
 import { StorageError } from "../service/Storage.js"
 import * as Copies from "./Copies.js"
@@ -47,7 +48,7 @@ const noSnapshot = (name: string, cause: unknown): StorageError =>
   new StorageError({
     reason: "Failed",
     message: `No snapshot of the state machine ${name} was taken, because its state could not be ` +
-      `restored from it: ${cause instanceof Error ? cause.message : String(cause)}. Nothing is ` +
+      `restored from it: ${StorageFailure.describe(cause)}. Nothing is ` +
       "lost, but the log grows until `snapshot` returns parts that the schema `part` can store " +
       "as JSON.",
     cause

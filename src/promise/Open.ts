@@ -209,6 +209,9 @@ export const open = async (
   }
 }
 
+/** Looks `Date` up at each call, because a test may fake it after it has opened the cache. */
+const currentDate = (): number => Date.now()
+
 /**
  * Opens a single node without network or disk, for tests.
  *
@@ -218,7 +221,7 @@ export const open = async (
  * await cache.close()
  * ```
  */
-export const openMemory = ({ now = Date.now }: MemoryOptions = {}): Promise<RaftCache> =>
+export const openMemory = ({ now = currentDate }: MemoryOptions = {}): Promise<RaftCache> =>
   start(
     Layer.provideMerge(
       Effects.layerMemory,

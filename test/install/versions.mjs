@@ -17,7 +17,9 @@ const TESTS = [
   "test/live/DirectSockets.test.ts",
   "test/live/tcp/TcpNetwork.test.ts",
   "test/live/NodeDisk.test.ts",
+  "test/live/DiskThread.test.ts",
   "test/promise",
+  "test/process/Tools.test.ts",
   "test/process/Dev.test.ts"
 ]
 

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Either, HashMap, Option } from "effect"
+import { runInNewContext } from "node:vm"
 import { copy } from "../../src/machine/Copies.js"
 
 const make = () => ({
@@ -14,6 +15,15 @@ const make = () => ({
 })
 
 describe("a copy", () => {
+  it.each(["({})", "new Map()", "new Set()", "new Date(0)", "new Uint8Array(1)"])(
+    "is made of %s from another realm, too",
+    (code) => {
+      const original: unknown = runInNewContext(code)
+      assert.notStrictEqual(copy(original), original)
+      assert.deepStrictEqual(copy(original), original)
+    }
+  )
+
   it("equals its original, and shares no mutable container with it", () => {
     const original = make()
     const copied = copy(original)

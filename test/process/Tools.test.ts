@@ -68,4 +68,77 @@ describe("an application with raftcache/promise", () => {
       console.log("result:", await count(open), await count(open), await count(open))`)
     assert.strictEqual(await resultOf(sandboxed), "1 2 3")
   })
+
+  it.each([
+    ["before", "mock.timers.enable()", ""],
+    ["after", "", "mock.timers.enable()"]
+  ])("answers although all timers were faked %s the import", async (_, before, after) => {
+    const faked = await application(`
+      import { mock } from "node:test"
+      ${before}
+      const { open, openMemory } = await import("raftcache/promise")
+      const early = await openMemory()
+      ${after}
+      const found = []
+      for (const cache of [early, await openMemory(), await open(options)]) {
+        await cache.getOrSet("session", () => "ann", { ttl: "1 minute" })
+        await cache.lease.hold("desk", () => {})
+        mock.timers.setTime(Date.now() + 4e12)
+        found.push(await cache.get("session"))
+        await cache.close()
+      }
+      console.log("result:", JSON.stringify(found))`)
+    assert.strictEqual(await resultOf(faked), `[null,null,"ann"]`)
+  })
+
+  it("writes while the application keeps all threads of the pool busy", async () => {
+    // Opening a named pipe takes a thread until the other end is opened.
+    const busy = await application(`
+      import { execFileSync } from "node:child_process"
+      import fs from "node:fs"
+      import { open } from "raftcache/promise"
+      const cache = await open(options)
+      await cache.lease.hold("the newest feature level", () => {})
+      execFileSync("mkfifo", ["pipe"])
+      for (let thread = 0; thread < 4; thread++) fs.open("pipe", "r", () => {})
+      let hasPoolAnswered = false
+      fs.stat(".", () => (hasPoolAnswered = true))
+      await cache.set("short", "1")
+      await cache.set("long", "1".repeat(1_000_000))
+      console.log("result:", hasPoolAnswered)
+      fs.openSync("pipe", "w")
+      await cache.close()`)
+    assert.strictEqual(await resultOf(busy), "false")
+  })
+
+  it("keeps its folder when it changes its working directory", async () => {
+    const moving = await application(`
+      import fs from "node:fs"
+      import { open } from "raftcache/promise"
+      const cache = await open(options)
+      fs.mkdirSync("elsewhere")
+      process.chdir("elsewhere")
+      await cache.increment("starts")
+      await cache.close()
+      const files = fs.readdirSync(".")
+      process.chdir("..")
+      ${COUNT}
+      console.log("result:", files.length, await count(open))`)
+    assert.strictEqual(await resultOf(moving), "0 2")
+  })
+
+  it("is not reported as listening by node:cluster because of its node", async () => {
+    const clustered = await application(`
+      import cluster from "node:cluster"
+      import { open } from "raftcache/promise"
+      ${COUNT}
+      if (cluster.isPrimary) {
+        const listening = []
+        cluster.fork().on("listening", (address) => listening.push(address)).on("message", (count) => {
+          console.log("result:", count, JSON.stringify(listening))
+          cluster.disconnect()
+        })
+      } else process.send(await count(open))`)
+    assert.strictEqual(await resultOf(clustered), "1 []")
+  })
 })

@@ -268,7 +268,8 @@ const listen = (
       const server = Net.createServer({ noDelay: true, pauseOnConnect: true }, accept)
       const failed = (cause: Error): void => resume(Effect.fail(toNetworkError(host, port, cause)))
       server.once("error", failed)
-      server.listen({ host, port }, () => {
+      // In a worker of `node:cluster`, listen here and not through the primary process.
+      server.listen({ host, port, exclusive: true }, () => {
         server.off("error", failed)
         resume(Effect.succeed(server))
       })
