@@ -227,7 +227,7 @@ const LEVEL_POLL_MILLIS = 10
  * raises it when all members have connected. `clock` is the clock of the node.
  */
 const whenSupported = (
-  { features }: Node["Type"],
+  { features, status }: Node["Type"],
   timeoutMillis: number,
   clock: Clock.Clock
 ): Requests["whenSupported"] =>
@@ -235,6 +235,11 @@ const whenSupported = (
   Effect.gen(function*() {
     for (let waitedMillis = 0; features.level() < level; waitedMillis += LEVEL_POLL_MILLIS) {
       if (waitedMillis >= timeoutMillis) {
+        // A node that has not caught up since its start does not know the level of the cluster.
+        if (status().leader === undefined) {
+          return yield* CacheError.unavailable({ reason: "NoLeader" })
+        }
+        if (features.logged() >= level) return yield* CacheError.unavailable({ reason: "Behind" })
         const message = FeatureLevels.refusal(what, level, features)
         return yield* new Unavailable({ reason: "Behind", message })
       }

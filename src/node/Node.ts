@@ -218,6 +218,8 @@ export interface Status {
 export interface Features {
   /** The feature level at the last entry that this node has applied. */
   readonly level: () => number
+  /** The same, or the level that this node had in its log at its start, if that is higher. */
+  readonly logged: () => number
   /** Returns the members that keep the cluster from raising its feature level to `level`. */
   readonly membersBlocking: (level: number) => ReadonlyArray<BlockingMember>
 }

@@ -348,6 +348,7 @@ export const make = (
     const stopped = yield* Deferred.make<never, StorageError | Removed>()
     const shell = yield* makeShell(options)
     const offer = (input: Input): void => shell.inbox.offer(input)
+    const levelAtStart = Configurations.featureLevel(shell.loop.state.configuration)
 
     const disk = Effect.raceFirst(shell.writer.run, shell.snapshots.run)
     // Answer pending requests as soon as the loop ends, so that clients do not wait for a stalled
@@ -384,6 +385,7 @@ export const make = (
       drain: drain(shell),
       features: {
         level: () => shell.applier.featureLevel,
+        logged: () => Math.max(shell.applier.featureLevel, levelAtStart),
         membersBlocking: (level) => shell.featureLevels.membersBlocking(level, shell.loop.state)
       },
       historyId: () => storage.recovered.identity.clusterId + shell.applier.firstClient,

@@ -40,6 +40,7 @@ export class FakeNode {
   membersBlocking: ReadonlyArray<BlockingMember> = []
   readonly features: Features = {
     level: () => this.featureLevel,
+    logged: () => this.featureLevel,
     membersBlocking: () => this.membersBlocking
   }
   /** Every request that the node has received, in order. */

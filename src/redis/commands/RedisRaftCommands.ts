@@ -30,7 +30,7 @@ const status: Run = (_words, out, _client, server) => {
     ["snapshot_index", node.snapshotIndex],
     ["members_index", node.membership.index],
     ["members_joint", node.membership.isJoint ? 1 : 0],
-    ["feature_level", server.features.level()],
+    ["feature_level", server.features.logged()],
     ["pending_requests", node.pending],
     ["cluster_id", node.clusterId],
     ["version", VERSION]

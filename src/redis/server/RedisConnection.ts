@@ -23,7 +23,7 @@
  */
 import type { Socket } from "node:net"
 import * as SystemTime from "../../live/SystemTime.js"
-import type { ReadMode } from "../../node/Node.js"
+import type { ReadMode, ReadOutcome } from "../../node/Node.js"
 import * as Resp from "../../wire/Resp.js"
 import type { Client, Words } from "../commands/RedisCommand.js"
 import * as RedisCommands from "../commands/RedisCommands.js"
@@ -31,9 +31,10 @@ import * as RedisSubscribeCommands from "../commands/RedisSubscribeCommands.js"
 import * as ConnectedClient from "../state/ConnectedClient.js"
 import { IMMEDIATE, pendingReply, STOPPING } from "./PendingReply.js"
 import type { Outcome, PendingReply } from "./PendingReply.js"
+import { isAhead } from "./RedisFeatureLevel.js"
 import { RedisOutput } from "./RedisOutput.js"
 import { redirected } from "./RedisRedirection.js"
-import { NO_AUTHENTICATION } from "./RedisRefusals.js"
+import { NO_AUTHENTICATION, REFUSALS } from "./RedisRefusals.js"
 import * as RedisReply from "./RedisReply.js"
 import * as RedisRequest from "./RedisRequest.js"
 import type { Request } from "./RedisRequest.js"
@@ -41,6 +42,9 @@ import { RedisTransaction } from "./RedisTransaction.js"
 import { INPUT_LIMIT_BYTES, OUTPUT_LIMIT_BYTES } from "./ServerContext.js"
 import type { Shared } from "./ServerContext.js"
 import { UnansweredRequests } from "./UnansweredRequests.js"
+
+/** Takes the place of a request until the node knows the cluster's feature level (`awaitLevel`). */
+const AWAITS_LEVEL = RedisRequest.of({ kind: "Read" })
 
 export class RedisConnection {
   readonly client: Client
@@ -80,6 +84,8 @@ export class RedisConnection {
    * answered.
    */
   private draining = false
+  /** Whether the client is to close the connection, when it has read its replies (`dismiss`). */
+  private dismissed = false
   private paused = false
   private ended = false
   private closed = false
@@ -161,7 +167,10 @@ export class RedisConnection {
     }
     this.sharedRead = undefined
     if (!output.flush()) this.socket.destroy()
-    else if (!hasMore && this.isFinished()) this.socket.destroySoon()
+    else if (!hasMore && this.isFinished()) {
+      if (this.dismissed) this.socket.end()
+      else this.socket.destroySoon()
+    }
     return hasMore
   }
 
@@ -173,6 +182,18 @@ export class RedisConnection {
   /** Accepts no more requests, answers the accepted ones, then closes the connection. */
   drain(): void {
     this.draining = true
+    this.dismissed = false
+    this.turn()
+  }
+
+  /**
+   * Like `drain`, if the client will send its unanswered requests to another node. Closes only this
+   * side: a request that arrives at a closed socket resets the connection, which can destroy the
+   * reply to a write that the client would then repeat.
+   */
+  dismiss(): void {
+    if (this.draining || !ConnectedClient.resendsUnanswered(this.client)) return
+    this.draining = this.dismissed = true
     this.turn()
   }
 
@@ -207,7 +228,7 @@ export class RedisConnection {
       }
       const request = this.held ?? this.parse()
       if (request === undefined) break
-      if (!this.unanswered.mayStart(request)) {
+      if (request === AWAITS_LEVEL || !this.unanswered.mayStart(request)) {
         this.held = request
         this.stalled = true
         break
@@ -306,10 +327,27 @@ export class RedisConnection {
     }
   }
 
-  private toRequest(words: Words): Request | undefined {
+  /** Lets the node catch up with the cluster, and then looks at the request again. */
+  private awaitLevel(words: Words): Request {
+    this.shared.node.read((outcome) => {
+      if (this.closed || this.held !== AWAITS_LEVEL) return
+      this.held = this.toRequest(words, outcome)
+      this.shared.turns.schedule(this)
+    }, "linearizable")
+    return AWAITS_LEVEL
+  }
+
+  /** `caughtUp` is the outcome of `awaitLevel`, if the request has waited for it. */
+  private toRequest(words: Words, caughtUp?: ReadOutcome): Request | undefined {
     const { client, shared: { server } } = this
     const found = RedisSubscribeCommands.allowed(client, RedisCommands.find(words))
-    const command = redirected(found, words, client, server)
+    const isAuthenticated = client.user !== undefined
+    if (isAuthenticated && caughtUp === undefined && isAhead(found, server)) {
+      return this.awaitLevel(words)
+    }
+    const command = caughtUp?._tag === "Refused"
+      ? REFUSALS[caughtUp.reason]
+      : redirected(found, words, client, server)
     if (typeof command === "string" && RedisCommands.isHttp(words)) {
       // This is an HTTP request, perhaps sent by a web page to attack this server. Close at once,
       // without writing pending replies, so that the page cannot read them.
@@ -319,7 +357,6 @@ export class RedisConnection {
     }
     if (typeof command !== "string") server.totals.commands++
     // Until the client has authenticated, MULTI is refused and must not start a transaction.
-    const isAuthenticated = client.user !== undefined
     const taken = isAuthenticated ? this.transaction.intercept(command, words, server) : undefined
     if (taken !== undefined) return taken
     if (typeof command === "string") return RedisRequest.failed(command)

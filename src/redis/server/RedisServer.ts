@@ -386,7 +386,7 @@ const toError = ({ host, port }: Options, cause: Error): RedisServerError =>
  * `LINGER_MILLIS` more. New requests are refused in this time, which tells clients to use another
  * member. The remaining connections then have `CLOSE_GRACE_MILLIS` to receive pending replies.
  * After that, each pending request is answered with what is known of its outcome, and the
- * connection is closed.
+ * connection is closed. Clients that would not act on a refusal are dismissed first.
  */
 const close = (
   node: Node["Type"],
@@ -398,6 +398,7 @@ const close = (
     const closedWithin = (millis: number) =>
       Effect.timeoutOption(Effect.interruptible(Deferred.await(closed)), millis)
     listener.close(() => Deferred.unsafeDone(closed, Exit.void))
+    for (const connection of connections) connection.dismiss()
     yield* node.drain
     yield* closedWithin(LINGER_MILLIS)
     for (const connection of connections) connection.drain()

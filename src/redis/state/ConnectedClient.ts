@@ -75,6 +75,13 @@ export interface Client {
 }
 
 /**
+ * Whether the client's library sends unanswered commands again on a new connection. ioredis does,
+ * but as a client of Sentinel it passes `-CLUSTERDOWN` on to the application.
+ */
+export const resendsUnanswered = ({ libraryName }: Client): boolean =>
+  /^ioredis\b/.test(libraryName)
+
+/**
  * The state of a new connection. The fields are listed one by one: with `...`, V8 would give each
  * client its own object shape, which makes every request slower.
  */

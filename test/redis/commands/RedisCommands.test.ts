@@ -25,7 +25,7 @@ const connection = () => {
   const totals = { ...Totals.make(), connections: 7, rejectedConnections: 1, commands: 9 }
   const server: Server = {
     store: node.store,
-    features: { level: () => 1, membersBlocking: () => [] },
+    features: { level: () => 1, logged: () => 1, membersBlocking: () => [] },
     draw: () => 0,
     status: node.status,
     transfer: () => {},

@@ -6,6 +6,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import * as RedisServer from "../../../src/redis/server/RedisServer.js"
 import { FakeNode } from "../FakeNode.js"
+import { serve } from "../FakeServer.js"
 import { RawClient, request } from "../RawClient.js"
 
 const HOST = "127.0.0.1"
@@ -48,5 +49,37 @@ describe("a command that needs a higher feature level", () => {
       const converse = yield* at(1)
       const replies = yield* converse(request("MULTI"), BITOP, request("EXEC"))
       assert.match(replies, /^\+OK\r\n-ERR BITOP needs .*\r\n-EXECABORT .*\r\n$/)
+    }))
+})
+
+describe("such a command at a node that has not caught up since its start", () => {
+  /** Sends the requests, and returns when the node was asked for the state of the cluster. */
+  const restarted = (...requests: ReadonlyArray<string>) =>
+    Effect.gen(function*() {
+      const { connect, node } = yield* serve()
+      Object.assign(node, { featureLevel: 1, held: true })
+      const client = yield* connect
+      client.socket.end(request("RAFT", "READS", "stale") + requests.join(""), "latin1")
+      const [read] = yield* Effect.promise(() => node.called(1))
+      assert.deepStrictEqual(node.modes, ["linearizable"])
+      node.held = false
+      const replies = Effect.promise(async () => (await client.ended()).slice("+stale\r\n".length))
+      return { node, read: read!, replies }
+    })
+
+  it.scopedLive("waits for the level of the cluster, and later requests wait behind it", () =>
+    Effect.gen(function*() {
+      const { node, read, replies } = yield* restarted(BITOP, request("SET", "from", "a"), BITOP)
+      assert.lengthOf(node.calls, 1)
+      node.featureLevel = 2
+      read.answer()
+      assert.strictEqual(yield* replies, ":0\r\n+OK\r\n:1\r\n")
+    }))
+
+  it.scopedLive("is refused like other commands if there is no leader, and aborts a transaction", () =>
+    Effect.gen(function*() {
+      const { read, replies } = yield* restarted(request("MULTI"), BITOP, request("EXEC"))
+      read.answer({ _tag: "Refused", reason: "NoLeader" })
+      assert.match(yield* replies, /^\+OK\r\n-CLUSTERDOWN No Raft leader.*\r\n-EXECABORT .*\r\n$/)
     }))
 })

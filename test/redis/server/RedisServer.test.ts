@@ -479,6 +479,23 @@ describe("the Redis server", () => {
       yield* Fiber.join(closing)
     }))
 
+  it.effect("answers what it has begun for ioredis, and leaves the rest for it to send again", () =>
+    Effect.gen(function*() {
+      const scope = yield* Scope.make()
+      const { connect, node } = yield* Scope.extend(serve(), scope)
+      node.held = true
+      const client = yield* connect
+      client.send(request("CLIENT", "SETINFO", "LIB-NAME", "ioredis(app)") + request("INCR", "a"))
+      const [begun] = yield* called(node, 1)
+      const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
+      while (!node.hasLeft) yield* Effect.yieldNow()
+      client.send(request("INCR", "a"))
+      begun!.answer()
+      expect(yield* Effect.promise(() => client.ended())).toBe("+OK\r\n:1\r\n")
+      expect(node.calls).toHaveLength(1)
+      yield* Fiber.join(closing)
+    }))
+
   it.effect("closes at once when its clients have disconnected", () =>
     Effect.gen(function*() {
       const scope = yield* Scope.make()

@@ -91,7 +91,7 @@ class Stage {
         const term = this.leads[node]
         return term === undefined ? state : { ...state, role: "Leader", term }
       },
-      features: { level: () => 1, membersBlocking: () => [] },
+      features: { level: () => 1, logged: () => 1, membersBlocking: () => [] },
       status: () => {
         throw new Error("clients do not ask for it")
       },

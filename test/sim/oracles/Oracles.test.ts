@@ -136,7 +136,7 @@ class Stage {
       snapshot: unused,
       transfer: unused,
       changeMembers: unused,
-      features: { level: () => 1, membersBlocking: () => [] },
+      features: { level: () => 1, logged: () => 1, membersBlocking: () => [] },
       historyId: unused,
       status: unused,
       drain: Effect.die("not asked for"),
