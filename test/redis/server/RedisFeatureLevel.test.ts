@@ -63,7 +63,9 @@ describe("such a command at a node that has not caught up since its start", () =
       const [read] = yield* Effect.promise(() => node.called(1))
       assert.deepStrictEqual(node.modes, ["linearizable"])
       node.held = false
-      const replies = Effect.promise(async () => (await client.ended()).slice("+stale\r\n".length))
+      const replies = Effect.promise(async () =>
+        (await client.ended()).slice("$5\r\nstale\r\n".length)
+      )
       return { node, read: read!, replies }
     })
 
