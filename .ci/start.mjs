@@ -9,10 +9,10 @@ const shell = process.ppid
 await import("./build.mjs")
 if (process.exitCode === undefined) {
   const check = setInterval(() => {
-    if (process.ppid === shell) return
-    clearInterval(check)
-    process.kill(process.pid, "SIGTERM")
+    if (process.ppid !== shell) process.kill(process.pid, "SIGTERM")
   }, CHECK_MILLIS).unref()
   process.argv.splice(2, 0, "dev")
   await import("../dist/main.js")
+  // A second signal would end the cluster while it stops.
+  for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => clearInterval(check))
 }

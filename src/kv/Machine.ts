@@ -75,7 +75,7 @@ const end = ({ index, store, writer }: Entry, isAsked: boolean): Uint8Array => {
 /** Like `begin`, but runs all steps before it returns. */
 export const apply = (...given: Parameters<typeof begin>): Uint8Array => {
   const applied = begin(...given)
-  return applied instanceof Uint8Array ? applied : Steps.finish(applied)
+  return ArrayBuffer.isView(applied) ? applied : Steps.finish(applied)
 }
 
 const wordsOf = (query: Uint8Array): Command.Words => {

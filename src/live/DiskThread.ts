@@ -52,8 +52,8 @@ interface Failure {
 }
 
 /**
- * Makes the calls in a thread of their own, until the scope closes. If no thread can be started, as
- * under `node --permission`, it warns and uses the pool.
+ * Makes the calls in a thread of their own, until the scope closes. If no thread can be started, it
+ * warns and uses the pool.
  */
 export const make: Effect.Effect<Calls, never, Scope.Scope> = Effect.suspend(() =>
   Effect.acquireRelease(start, (thread) => Effect.promise(() => thread.terminate())).pipe(
@@ -63,7 +63,7 @@ export const make: Effect.Effect<Calls, never, Scope.Scope> = Effect.suspend(() 
         Effect.logWarning(
           `cannot start a thread for the log (${message}). Its syncs wait in the thread pool of ` +
             "Node.js, behind the application's work with crypto, zlib and files. If writes are " +
-            "slow, allow worker threads or raise UV_THREADPOOL_SIZE"
+            "slow, raise UV_THREADPOOL_SIZE"
         ),
         pool
       )

@@ -9,6 +9,7 @@ import {
   Clock,
   Context,
   DefaultServices,
+  Effect,
   FiberRef,
   FiberRefs,
   HashSet,
@@ -46,6 +47,8 @@ export const exceptClock = <A, E, R>(self: Layer.Layer<A, E, R>): Layer.Layer<A,
       (services) => Context.add(services, Random.Random, Random.make(randomUUID()))
     ),
     Layer.locallyWith(FiberRef.currentLoggers, HashSet.map(guarded)),
+    // Fibers inherit this from the builder. A node whose fibers cannot be interrupted never closes.
+    Layer.locallyEffect(Effect.interruptible),
     AsyncContext.detachLayer,
     Layer.locally(FiberRef.currentScheduler, Scheduler.defaultScheduler)
   )

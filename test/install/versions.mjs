@@ -19,7 +19,7 @@ const TESTS = [
   "test/live/NodeDisk.test.ts",
   "test/live/DiskThread.test.ts",
   "test/promise",
-  "test/process/Tools.test.ts",
+  "test/process/Tools.slow.test.ts",
   "test/process/Dev.test.ts"
 ]
 

@@ -52,16 +52,16 @@ describe("the thread of the log", () => {
       assert.match(String(yield* outcome((done) => thread.fsync(handle, done))), /has ended/)
     }))
 
-  it.scoped("is replaced by the thread pool, with a warning, where threads are forbidden", () =>
+  it.scoped("is replaced by the thread pool, with a warning, if it cannot be started", () =>
     Effect.gen(function*() {
       vi.spyOn(Threads, "Worker").mockImplementation(() => {
-        throw new Error("Access to this API has been restricted")
+        throw new Error("Worker initialization failure")
       })
       syncBuiltinESMExports()
       const logged: Array<unknown> = []
       const logger = Logger.make(({ message }) => logged.push(message))
       const calls = yield* Effect.provide(DiskThread.make, Logger.add(logger))
       assert.strictEqual(calls, DiskThread.pool)
-      assert.match(logged.join(), /has been restricted.*thread pool.*UV_THREADPOOL_SIZE/)
+      assert.match(logged.join(), /initialization failure.*thread pool.*UV_THREADPOOL_SIZE/)
     }))
 })

@@ -70,7 +70,7 @@ export const machineOf = (store: Store.Store): Machine => {
       const begun = takeSteps === undefined
         ? CacheMachine.apply(store, command, index, featureLevel)
         : CacheMachine.begin(store, command, index, featureLevel)
-      if (begun instanceof Uint8Array) return complete(begun, store.deferred)
+      if (ArrayBuffer.isView(begun)) return complete(begun, store.deferred)
       takeSteps!(completed(begun, store))
       return UNKNOWN_YET
     },

@@ -72,6 +72,9 @@ describe("the nodes of a cluster", () => {
       yield* assertCounts(yield* start((node) => Layer.provide(node, logs)))
     }))
 
+  it.scopedLive("close although they were started in an uninterruptible region", () =>
+    Effect.flatMap(Effect.uninterruptible(start()), assertCounts))
+
   it.scoped("elect a leader while TestClock stands still, and expire keys by it", () =>
     Effect.gen(function*() {
       const nodes = yield* start()
