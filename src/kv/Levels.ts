@@ -38,3 +38,9 @@ export const EDITS_END_BY_NAME = 5
 
 /** From this level on, one entry can end the claims of all keys with a prefix (`EndClaims`). */
 export const CLAIMS_END_BY_PREFIX = 6
+
+/**
+ * From this level on, snapshots record that a hash is ordered by the hash codes of its fields
+ * (values/Hash.ts). Below it, a hash that has shrunk forgets that when a snapshot is loaded.
+ */
+export const LASTING_ORDER = 6

@@ -6,6 +6,7 @@
  * data folder.
  */
 import * as FixedIntegers from "../kv/bytes/FixedIntegers.js"
+import * as Levels from "../kv/Levels.js"
 import type { Configuration } from "../raft/Configuration.js"
 import type { EntryId } from "../raft/EntryId.js"
 import * as EntryIds from "../raft/EntryId.js"
@@ -17,14 +18,15 @@ import * as LogFrame from "./LogFrame.js"
 
 /**
  * Format versions of the file. Version 2 is the oldest. Version 3 is written if the configuration
- * has a feature level above 1, and version 4 if it has a sync mode. A release rejects files with a
- * version that it does not support.
+ * has a feature level above 1, version 4 if it has a sync mode, and version 5 from feature level 6
+ * on. A release rejects files with a version that it does not support.
  */
 export const FORMAT_VERSION_MIN = 2
-export const FORMAT_VERSION_MAX = 4
+export const FORMAT_VERSION_MAX = 5
 
 const formatOf = ({ featureLevel, sync }: Configuration): number => {
-  if (sync !== undefined) return FORMAT_VERSION_MAX
+  if (featureLevel !== undefined && featureLevel >= Levels.LASTING_ORDER) return 5
+  if (sync !== undefined) return 4
   return featureLevel === undefined ? FORMAT_VERSION_MIN : 3
 }
 

@@ -18,3 +18,6 @@ export const LEASE = 4
  * such parts.
  */
 export const WITH_TTLS = 64
+
+/** Added to `HASH` if the hash orders its fields by their hash codes, however few they are. */
+export const BY_PLACE = 128

@@ -289,7 +289,7 @@ export class Store {
   change(key: Key, revision: number, write: (hash: Hash) => boolean | void): void {
     const before = this.get(key)
     const hash = this.#ownHash(before?.value)
-    if (write(hash) === false) return
+    if (!hash.change(write, this.featureLevel)) return
     if (hash.size > 0) this.put(key, hash, revision, before?.expiresAtMillis)
     else if (this.drop(key)) this.notify("generic", "del", key)
   }

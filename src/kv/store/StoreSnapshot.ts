@@ -25,7 +25,7 @@ import { joined, LongPart } from "./LongPart.js"
 import type { Part } from "./LongPart.js"
 import * as MemoryPolicy from "./MemoryPolicy.js"
 import type { Order } from "./MemoryPolicy.js"
-import { MORE_FIELDS, STRING, WITH_TTLS } from "./SnapshotKind.js"
+import { BY_PLACE, MORE_FIELDS, STRING, WITH_TTLS } from "./SnapshotKind.js"
 import type { Store } from "./Store.js"
 import * as Usage from "./Usage.js"
 
@@ -173,8 +173,8 @@ export class Loading {
     }
     if (LeaseSnapshot.load(this.leases, bytes, from, to)) return
     const view = this.#viewOf(bytes)
-    const kind = bytes[from]! & ~WITH_TTLS
-    const hasTtls = kind !== bytes[from]
+    const kind = bytes[from]! & ~(WITH_TTLS | BY_PLACE)
+    const hasTtls = (bytes[from]! & WITH_TTLS) !== 0
     const nameBytes = view.getUint32(from + LENGTH_AT, true)
     const state = {
       revision: FixedIntegers.integerAt(view, from + REVISION_AT),
@@ -188,6 +188,8 @@ export class Loading {
     if (kind === MORE_FIELDS) {
       const hash = this.keys.get(name)!.value as Hash
       this.keys.set(name, withFields(hash, value, hasTtls), state)
+    } else if ((bytes[from]! & BY_PLACE) !== 0) {
+      this.keys.set(name, withFields(Hash.byPlace(), value, hasTtls), state)
     } else {
       // Replace the key if it exists: snapshots of the first released version contain some keys
       // twice, with the same value.

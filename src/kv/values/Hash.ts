@@ -10,6 +10,7 @@
  * A field may have a TTL of its own. The store removes expired fields a limited number at a time
  * (store/Expiry.ts). `after` hides the expired fields that are not removed yet.
  */
+import * as Levels from "../Levels.js"
 import { inOrder, pageOf, placeOf } from "../store/HashOrderedMap.js"
 import type { Page, Placed } from "../store/HashOrderedMap.js"
 import { FieldList } from "./FieldList.js"
@@ -78,6 +79,15 @@ export class Hash {
   #fields: Fields
   /** Total length of all names and values. Only used if the fields are not in `PackedFields`. */
   #lengthBytes = 0
+  /** Whether the hash was written at feature level `Levels.LASTING_ORDER` or above. */
+  #isOrderLasting = false
+
+  /** An empty hash that orders its fields by their places, for a snapshot that says so. */
+  static byPlace(): Hash {
+    const hash = new Hash(0, new FieldTable())
+    hash.#isOrderLasting = true
+    return hash
+  }
 
   constructor(generation: number, fields: Fields = new PackedFields()) {
     this.generation = generation
@@ -96,6 +106,11 @@ export class Hash {
   /** All fields in one byte array; undefined if they are too many or too long for that. */
   get packed(): Uint8Array | undefined {
     return this.#fields instanceof PackedFields ? this.#fields.bytes : undefined
+  }
+
+  /** Whether a snapshot must say that the fields are ordered by their places. */
+  get staysByPlace(): boolean {
+    return this.#isOrderLasting && this.#fields instanceof FieldTable
   }
 
   get ttlCount(): number {
@@ -127,6 +142,22 @@ export class Hash {
     if (!(this.#fields instanceof PackedFields)) return this.#fields.expiryOf(field)
     const at = this.#fields.find(field)
     return at < 0 ? NEVER : this.#fields.expiryAt(at)
+  }
+
+  /** Calls `write`, and returns whether it has changed the hash (see `Store.change`). */
+  change(write: (hash: Hash) => boolean | void, featureLevel: number): boolean {
+    if (featureLevel < Levels.LASTING_ORDER) return write(this) !== false
+    if (!this.#isOrderLasting && this.#fields instanceof FieldTable && this.size <= ORDERED_LIMIT) {
+      // The hash has shrunk below that level. Become what a replica has loaded from a snapshot.
+      const fields = new FieldList()
+      for (const part of this.#fields.inOrder()) {
+        for (const { held, name } of part) fields.set(name, held)
+      }
+      this.#fields = fields
+    }
+    if (write(this) === false) return false
+    this.#isOrderLasting = true
+    return true
   }
 
   /** Sets a field. Without `expiresAtMillis`, the field has no TTL afterwards. */
@@ -207,6 +238,7 @@ export class Hash {
   copy(generation: number): Hash {
     const copy = new Hash(generation, this.#fields.copy())
     copy.#lengthBytes = this.#lengthBytes
+    copy.#isOrderLasting = this.#isOrderLasting
     return copy
   }
 

@@ -7,7 +7,7 @@ import * as FixedIntegers from "../bytes/FixedIntegers.js"
 import * as Latin1 from "../bytes/Latin1.js"
 import { LongPart } from "../store/LongPart.js"
 import type { Part } from "../store/LongPart.js"
-import { HASH, MORE_FIELDS, WITH_TTLS } from "../store/SnapshotKind.js"
+import { BY_PLACE, HASH, MORE_FIELDS, WITH_TTLS } from "../store/SnapshotKind.js"
 import { NEVER } from "./FieldValue.js"
 import type { Field, Hash } from "./Hash.js"
 import type { BeginPart } from "./Value.js"
@@ -39,7 +39,7 @@ export const whole = (hash: Hash, begin: BeginPart): Part => {
 
 export function* split(hash: Hash, begin: BeginPart): Generator<Uint8Array> {
   const hasTtls = hash.ttlCount > 0
-  let kind = HASH
+  let kind = hash.staysByPlace ? HASH | BY_PLACE : HASH
   for (const fields of groupsOf(hash)) {
     yield hasTtls
       ? encode(kind | WITH_TTLS, fields.map(withExpiry), begin)
