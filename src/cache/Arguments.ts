@@ -13,6 +13,7 @@ import { Invalid } from "./CacheError.js"
 import type { Revision, Value, WriteOptions } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"
 import { kindOf, typeOf } from "./CallOptions.js"
+import type { RequestOptions } from "./Requests.js"
 
 type Checked<A> = Either.Either<A, Invalid>
 
@@ -154,6 +155,15 @@ export const millis = (what: string, given: Duration.DurationInput): Checked<num
 /** Converts an optional TTL: 0 if the key is to be deleted, `Infinity` if it does not expire. */
 export const ttlMillis = (ttl: Duration.DurationInput | undefined): Checked<number> =>
   ttl === undefined ? Either.right(Infinity) : millis("ttl", ttl)
+
+export const requestOptions = (given: RequestOptions): Checked<RequestOptions> =>
+  Either.flatMap(CallOptions.check(given, CallOptions.request), (options) =>
+    Either.all({
+      reads: reads(options.reads),
+      timeout: options.timeout === undefined
+        ? Either.right(undefined)
+        : millis("timeout", options.timeout)
+    }))
 
 /** A write of one key. */
 export interface Write {

@@ -16,6 +16,7 @@ import * as CacheError from "./CacheError.js"
 import { Invalid } from "./CacheError.js"
 import type { Unavailable } from "./CacheError.js"
 import type { RaftCache, ReadError, Revision } from "./CacheService.js"
+import * as CallOptions from "./CallOptions.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Requests from "./Requests.js"
 
@@ -79,7 +80,9 @@ const format = ({ history, index }: ChangeReader.Position): Position => `${histo
 const parse = (position: string): Effect.Effect<ChangeReader.Position, Invalid> => {
   const [, history, index] = POSITION.exec(position) ?? []
   return history === undefined
-    ? new Invalid({ message: "the option `after` is not the position of a Synced element" })
+    ? new Invalid({
+      message: "the option `after` is neither 0 nor the position of a Synced element"
+    })
     : Effect.succeed({ history, index: Number(index) })
 }
 
@@ -123,11 +126,13 @@ const toChange = (change: ChangeReader.Change, history: string): Change => {
  */
 export const changes = (
   prefix: string,
-  { after }: ChangesOptions = {}
+  options?: ChangesOptions
 ): Stream.Stream<Change, ReadError, RaftCache> =>
   Stream.unwrap(Effect.gen(function*() {
     const checked = yield* Arguments.key(prefix)
-    const position = typeof after === "string" ? yield* parse(after) : undefined
+    const { after } = yield* CallOptions.check(options, CallOptions.changes)
+    // A position that was never stored may be `null`, which counts as 0.
+    const position = (after ?? 0) === 0 ? undefined : yield* parse(String(after))
     const requests = yield* Requests.ofService
     const { lifetime, node, read, store } = requests
     const { history } = store

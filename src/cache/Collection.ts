@@ -296,14 +296,12 @@ export const collection = <A, I>(
       Effect.gen(function*() {
         const name = yield* nameOf(key)
         const own = yield* CallOptions.check(given, CallOptions.getOrSet)
+        const codec = { encode, decode: (text: string) => Either.getRight(decode(key, text)) }
         return yield* GetOrSet.getOrSetWith(
           name,
           make,
           { ...own, ttl: own.ttl ?? ttl ?? Infinity },
-          {
-            encode: (value) => Either.map(encode(value), ({ text }) => text),
-            decode: (text) => Either.getRight(decode(key, text))
-          }
+          codec
         )
       }),
     in: inside(converter)

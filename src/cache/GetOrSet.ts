@@ -14,8 +14,10 @@ import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import type { Invalid } from "./CacheError.js"
 import type { RaftCache, WriteError } from "./CacheService.js"
+import * as CallOptions from "./CallOptions.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Requests from "./Requests.js"
+import type { Stored } from "./StoredJson.js"
 
 /**
  * Options of `getOrSet`.
@@ -47,11 +49,18 @@ export interface GetOrSetOptions<A> {
 const MAX_WAIT_MILLIS = 5_000
 
 /**
+ * A longer `staleFor`, also an infinite one, counts as these 1,000 years, because the remaining TTL
+ * of a key tells whether its value is fresh. With such a `staleFor`, every value is stored with a
+ * TTL, and a key without one has an unknown age.
+ */
+const LONGEST_STALE_MILLIS = 1_000 * 365 * 24 * 60 * 60 * 1_000
+
+/**
  * Converts values to the texts that are stored, and back. If a stored text cannot be decoded, the
  * value is computed anew, but the stored text is not overwritten.
  */
 export interface Codec<A> {
-  readonly encode: (value: A) => Either.Either<string, Invalid>
+  readonly encode: (value: A) => Either.Either<Stored<A>, Invalid>
   readonly decode: (text: string) => Option.Option<A>
 }
 
@@ -77,18 +86,43 @@ const fill = (
     )
   })
 
+const check = <A>(options: GetOrSetOptions<A>) =>
+  Either.gen(function*() {
+    const checked = yield* CallOptions.check(options, CallOptions.getOrSet)
+    const { maxWait = MAX_WAIT_MILLIS, staleFor = 0, ttl } = checked
+    if (typeof ttl !== "function") yield* Arguments.millis("ttl", ttl!)
+    const maxWaitMillis = yield* Arguments.millis("maxWait", maxWait)
+    const staleMillis = Math.min(
+      yield* Arguments.millis("staleFor", staleFor),
+      LONGEST_STALE_MILLIS
+    )
+    const isEndless = staleMillis === LONGEST_STALE_MILLIS
+    return {
+      maxWaitMillis,
+      /** The TTL of the key for a value; 0 if the value is not to be stored. */
+      ttlOf: (value: A) =>
+        Either.map(
+          Arguments.millis("ttl", typeof ttl === "function" ? ttl(value) : ttl!),
+          (fresh) => fresh && Math.min(fresh + staleMillis, isEndless ? Number.MAX_VALUE : Infinity)
+        ),
+      isFresh: (leftMillis: number) =>
+        leftMillis === Infinity ? !isEndless : leftMillis > staleMillis
+    }
+  })
+
+const NO_EFFECT = "the computation is not an effect. Pass one such as Effect.promise(() => load())"
+
 /** Like `getOrSet`, but for values of any type. The codec converts them to text and back. */
 export const getOrSetWith = <A, E, R>(
   name: string,
   make: Effect.Effect<A, E, R>,
-  { maxWait = MAX_WAIT_MILLIS, staleFor = 0, ttl }: GetOrSetOptions<A>,
+  options: GetOrSetOptions<A>,
   { decode, encode }: Codec<A>
 ): Effect.Effect<A, E | WriteError, Exclude<R, Scope.Scope> | RaftCache> =>
   Effect.gen(function*() {
     const key = yield* Arguments.key(name)
-    const staleMillis = yield* Arguments.ttlMillis(staleFor)
-    const maxWaitMillis = yield* Arguments.ttlMillis(maxWait)
-    if (typeof ttl !== "function") yield* Arguments.ttlMillis(ttl)
+    if (!Effect.isEffect(make)) return yield* Arguments.invalid(NO_EFFECT)
+    const { isFresh, maxWaitMillis, ttlOf } = yield* check(options)
     const requests = yield* Requests.ofService
     yield* requests.whenSupported(Levels.LEASES, "getOrSet")
     const clock = yield* Effect.clock
@@ -102,17 +136,17 @@ export const getOrSetWith = <A, E, R>(
         const stored = yield* requests.read(find, undefined, { isCurrent: isLater })
         return Option.map(yield* KeyRequests.entryOf(name, stored), (entry) => {
           const value = decode(KeyRequests.textOf(entry))
-          return { value, isFresh: Option.isNone(value) || stored!.leftMillis > staleMillis }
+          return { value, isFresh: Option.isNone(value) || isFresh(stored!.leftMillis) }
         })
       })
-    const made = requests.lifetime.bound(Effect.scoped(make))
+    // The caller that computes gets the value as it is read back, like all other callers.
+    const computed = Effect.flatMap(requests.lifetime.bound(Effect.scoped(make)), encode)
     const compute = (claim: number | undefined) =>
       Effect.gen(function*() {
-        const value = yield* made
-        const ttlMillis = yield* Arguments.ttlMillis(typeof ttl === "function" ? ttl(value) : ttl)
-        const text = yield* encode(value)
+        const { text, value } = yield* computed
+        const ttlMillis = yield* ttlOf(value)
         if (claim !== undefined && ttlMillis > 0) {
-          yield* fill(requests, key, name, text, ttlMillis + staleMillis, claim)
+          yield* fill(requests, key, name, text, ttlMillis, claim)
         }
         return { value: Option.some(value), text }
       })
@@ -121,10 +155,14 @@ export const getOrSetWith = <A, E, R>(
       E | WriteError,
       Exclude<R, Scope.Scope>
     >({ key, look, compute, decode, maxWaitMillis }).pipe(AsyncContext.keep)
-    return Option.isSome(found) ? found.value : yield* made
+    return Option.isSome(found) ? found.value : (yield* computed).value
   })
 
-const plain: Codec<string> = { encode: Either.right, decode: Option.some }
+const plain: Codec<string> = {
+  encode: (text) =>
+    Either.map(Arguments.text("the computed value", text), () => ({ text, value: text })),
+  decode: Option.some
+}
 
 /**
  * Returns the value of a key. If there is none, runs `make`, stores the result and returns it.

@@ -11,6 +11,7 @@ import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache, ReadError, WriteError } from "./CacheService.js"
+import * as KeyRequests from "./KeyRequests.js"
 import * as Requests from "./Requests.js"
 
 export { changes } from "./Changes.js"
@@ -18,6 +19,9 @@ export type { Change, ChangesOptions, Position } from "./Changes.js"
 
 /** Number of keys that are looked at in one step. */
 const PAGE = 500
+
+/** Maximum total length of the keys in one deletion. A page of long keys exceeds a log entry. */
+const DELETED_AT_ONCE_BYTES = 1024 * 1024
 
 interface Found {
   readonly key: Key.Key
@@ -68,9 +72,7 @@ const pages = (prefix: string): Stream.Stream<ReadonlyArray<Found>, ReadError, R
       ))
   }))
 
-const decoder = new TextDecoder()
-
-const textOf = ({ key }: Found): string => decoder.decode(Key.toBytes(key))
+const textOf = ({ key }: Found): string => KeyRequests.textOf({ value: Key.toBytes(key) })
 
 /**
  * Returns the keys that begin with `prefix`, in no order. A key that exists during the whole
@@ -133,7 +135,9 @@ export const deletePrefix = (prefix: string): Effect.Effect<number, WriteError, 
     for (let cursor: number | undefined = 0; cursor !== undefined;) {
       // A stale read would hide keys that have expired only by the clock of this node.
       const page: Page = yield* pageFrom(requests, checked, cursor, "linearizable")
-      const watched = page.found.filter(({ revision }) => revision <= latest)
+      const old = page.found.filter(({ revision }) => revision <= latest)
+      let bytes = 0
+      const watched = old.filter(({ key }) => (bytes += key.length) <= DELETED_AT_ONCE_BYTES)
       if (watched.length > 0) {
         const words = Command.words("del", ...watched.map(({ key }) => key))
         const { answer } = yield* write(Requests.transaction([words], watched))
@@ -142,7 +146,7 @@ export const deletePrefix = (prefix: string): Effect.Effect<number, WriteError, 
         if (answer._tag !== "List") continue
         deleted += watched.length
       }
-      cursor = page.next
+      if (watched.length === old.length) cursor = page.next
     }
     return deleted
   })

@@ -2,7 +2,7 @@
  * How the embedded API sends requests to the node of its process: with the options of the calling
  * effect, and with the errors of CacheError.ts.
  */
-import { Context, Duration, Effect } from "effect"
+import { Context, Duration, Effect, Either } from "effect"
 import type { Clock, Scope } from "effect"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
@@ -14,6 +14,7 @@ import * as FeatureLevels from "../node/FeatureLevels.js"
 import * as LeaseKeeper from "../node/leases/LeaseKeeper.js"
 import { SharedComputations } from "../node/leases/SharedComputations.js"
 import type { Done, Node, ReadMode, ReadOutcome } from "../node/Node.js"
+import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, Unavailable, UnknownOutcome } from "./CacheError.js"
 import * as CacheService from "./CacheService.js"
@@ -44,7 +45,7 @@ class CurrentOptions extends Context.Reference<CurrentOptions>()("raftcache/Requ
 
 /**
  * Sets options for all requests of an effect, including the requests of libraries that do not know
- * these options.
+ * these options. If they are invalid, the effect dies with `Invalid`.
  *
  * ```ts
  * const limited = RaftCache.withRequestOptions({ timeout: "200 millis" })(program)
@@ -52,11 +53,15 @@ class CurrentOptions extends Context.Reference<CurrentOptions>()("raftcache/Requ
  */
 export const withRequestOptions =
   (options: RequestOptions) => <A, E, R>(self: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-    Effect.flatMap(CurrentOptions, (outer) =>
-      Effect.provideService(self, CurrentOptions, {
-        reads: options.reads ?? outer.reads,
-        timeout: options.timeout ?? outer.timeout
-      }))
+    Either.match(Arguments.requestOptions(options), {
+      onLeft: Effect.die,
+      onRight: ({ reads, timeout }) =>
+        Effect.flatMap(CurrentOptions, (outer) =>
+          Effect.provideService(self, CurrentOptions, {
+            reads: reads ?? outer.reads,
+            timeout: timeout ?? outer.timeout
+          }))
+    })
 
 /** A command that the cluster has applied. */
 export interface Applied {

@@ -80,7 +80,8 @@ const stringify = (data: unknown): Either.Either<string, Invalid> => {
 /** The two directions of a schema: between values and the data that become JSON. */
 interface Directions<A, R> {
   readonly encode: (value: A) => Effect.Effect<unknown, Invalid, R>
-  readonly decode: (data: unknown) => Effect.Effect<A, Invalid, R>
+  /** `why` replaces the message of the schema. */
+  readonly decode: (data: unknown, why?: string) => Effect.Effect<A, Invalid, R>
 }
 
 function* roundTrip<A, R>({ decode, encode }: Directions<A, R>, value: A) {
@@ -95,22 +96,23 @@ function* roundTrip<A, R>({ decode, encode }: Directions<A, R>, value: A) {
   if (loss !== undefined) return yield* Arguments.invalid(describe(loss))
   const normalized = yield* stringify(readData)
   if (normalized === text) return { text, value: read }
-  const again = yield* decode(JSON.parse(normalized))
+  const again = yield* decode(JSON.parse(normalized), UNSTABLE)
   // The values are compared as well as the texts, because a schema that encrypts never repeats one.
   const isStable = isDeepStrictEqual(read, again) ||
     (yield* stringify(yield* encode(again))) === normalized
   return isStable ? { text: normalized, value: again } : yield* Arguments.invalid(UNSTABLE)
 }
 
-const refuse = ({ message }: ParseResult.ParseError) => Arguments.invalid(message)
+const refuse = (why?: string) => (error: ParseResult.ParseError) =>
+  Arguments.invalid(why ?? error.message)
 
 export const encode = <A, I, R>(
   schema: Schema.Schema<A, I, R>
 ): (value: A) => Effect.Effect<Stored<A>, Invalid, R> => {
   const [to, from] = [Schema.encode(schema), Schema.decodeUnknown(schema)]
   const directions: Directions<A, R> = {
-    encode: (value) => Effect.catchAll(to(value), refuse),
-    decode: (data) => Effect.catchAll(from(data), refuse)
+    encode: (value) => Effect.catchAll(to(value), refuse()),
+    decode: (data, why) => Effect.catchAll(from(data), refuse(why))
   }
   return (value) => Effect.gen(() => roundTrip(directions, value))
 }
@@ -121,8 +123,8 @@ export const encodeEither = <A, I>(
 ): (value: A) => Either.Either<Stored<A>, Invalid> => {
   const [to, from] = [Schema.encodeEither(schema), Schema.decodeUnknownEither(schema)]
   const directions: Directions<A, never> = {
-    encode: (value) => Either.orElse(to(value), refuse),
-    decode: (data) => Either.orElse(from(data), refuse)
+    encode: (value) => Either.orElse(to(value), refuse()),
+    decode: (data, why) => Either.orElse(from(data), refuse(why))
   }
   // With these directions, each effect that `roundTrip` yields is an `Either`.
   type Steps = Generator<Utils.YieldWrap<Either.Either<unknown, Invalid>>, Stored<A>, never>

@@ -44,6 +44,7 @@ const roundTrips: Cases = [
   [["getMany", ["\ufeffcsv"]], ["\ufeffname;price"]],
   [["getAndTouch", "\ufeffcsv", Infinity], "\ufeffname;price"],
   [["transaction", { steps: [["get", "\ufeffcsv"]] }], "\ufeffname;price"],
+  [["keys.withPrefix", "\ufeff"], ["\ufeffcsv"]],
   [["set", "\ufffd", "😀"], REVISION],
   ...refused(["set", "\ud83d", "other"], ["delete", "\ud83e"], ["set", "\ufffd", "😀".slice(1)]),
   [["get", "\ufffd"], "😀"]
@@ -82,6 +83,14 @@ const mistakes: Cases = [
     ["changeMembers", { add: [{ id: "n2", host: "127.0.0.1" }] }],
     ["changeMembers", { add: "n2=127.0.0.1:1" }],
     ["changeMembers", { delete: ["n2"] }],
+    ["getOrSet", "c", { computes: "2" }],
+    ["getOrSet", "c", { computes: "2" }, 60],
+    ["getOrSet", "c", { computes: "2" }, { staleFor: 60 }],
+    ["getOrSet", "c", { computes: "2" }, { ttl: () => undefined }],
+    ["getOrSet", "c", { computes: 2 }, { ttl: 0 }],
+    ["getOrSet", "a", "2", { ttl: 60 }],
+    ["keys.changes", "a", { after: 7 }],
+    ["keys.changes", "a", { since: 0 }],
     ["expire", "a"],
     ["getAndTouch", "a"],
     ["transaction", { steps: [["delete", "b"], ["set", "a", "2", 60]] }],
@@ -95,12 +104,21 @@ const mistakes: Cases = [
   [["delete", "b", { ttl: 1_000 }], true]
 ]
 
+const LONG_KEYS = Array.from({ length: 100 }, (_, at) => `long:${at}`.padEnd(64 * 1024))
 const MANY_KEYS = Array.from({ length: 150_000 }, (_, at) => `${at}`)
 
 /** Arguments at the ends of what the types and limits allow. */
 const extremes: Cases = [
   [["set", "7", "1"], REVISION],
   [["deleteMany", MANY_KEYS], 1],
+  [["setMany", LONG_KEYS.slice(0, 50).map((key) => [key, ""])], REVISION],
+  [["setMany", LONG_KEYS.slice(50).map((key) => [key, ""])], REVISION],
+  [["keys.deletePrefix", "long:"], LONG_KEYS.length],
+  [["getOrSet", "kept", { computes: "1" }, { ttl: 60_000, staleFor: Infinity }], "1"],
+  [["getOrSet", "kept", { computes: "2" }, { ttl: 60_000, staleFor: Infinity }], "1"],
+  [["getOrSet", "fixed", { computes: "1" }, { ttl: Infinity, maxWait: Infinity }], "1"],
+  [["getMany", ["kept", "fixed"]], ["1", "1"]],
+  [["ttl", "fixed"], Infinity],
   [["getMany", []], []],
   [["setMany", []], REVISION],
   [["deleteMany", []], 0],

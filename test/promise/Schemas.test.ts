@@ -48,6 +48,8 @@ describe("a value", () => {
     const values = collectionOf()
     await isRefused(values.set("a", value), text)
     await isRefused(values.setMany([["a", value]]), text)
+    await isRefused(cache.messages.channel("values", json()).publish(value), text)
+    if (!(value instanceof Promise)) await isRefused(values.getOrSet("a", () => value), text)
     assert.isUndefined(await values.get("a"))
   })
 
@@ -87,6 +89,8 @@ describe("a schema", () => {
     const ann = { id: 0, name: "ann" }
     assert.deepStrictEqual(await users.getMany(["a", "a"]), [ann, ann])
     assert.deepStrictEqual(await users.modify("a", () => ({ id: 0, name: "ann " })), ann)
+    const computed = await users.getOrSet("b", () => ({ name: " bob ", password: "secret" }))
+    assert.deepStrictEqual([computed, await users.get("b")], Array(2).fill({ id: 1, name: "bob" }))
   })
 })
 
