@@ -160,7 +160,7 @@ export const requestOptions = (given: RequestOptions): Checked<RequestOptions> =
   Either.flatMap(CallOptions.check(given, CallOptions.request), (options) =>
     Either.all({
       reads: reads(options.reads),
-      timeout: options.timeout === undefined
+      timeout: Predicate.isNullable(options.timeout)
         ? Either.right(undefined)
         : millis("timeout", options.timeout)
     }))
@@ -185,7 +185,8 @@ const wordsOf = ({ keepTtl, key, ttlMillis, value }: Omit<Write, "words">): Comm
 
 export const write = (name: string, given: Value, options?: WriteOptions): Checked<Write> =>
   Either.gen(function*() {
-    const { keepTtl = false, ttl } = yield* CallOptions.check(options, CallOptions.write)
+    const own = yield* CallOptions.check(options, CallOptions.write)
+    const [keepTtl, ttl] = [own.keepTtl || false, own.ttl]
     if (typeof keepTtl !== "boolean") {
       return yield* invalid(`keepTtl: ${show(keepTtl)} is neither true nor false`)
     }

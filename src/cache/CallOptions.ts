@@ -33,6 +33,7 @@ export const remove: Form = form("{ ifRevision: 7 }", "ifRevision", ...EXPIRY)
 /** Calls that have no options of their own. */
 export const plain: Form = { ...form(`{ timeout: "1 second" }`, ...EXPIRY), ignoresIndex: true }
 export const request: Form = form(`{ reads: "stale", timeout: "1 second" }`)
+export const modify: Form = form(`{ timeout: "1 second" }`, "keepTtl")
 export const transaction: Form = form("{ lease }", "lease")
 export const getOrSet: Form = form(`{ ttl: "60 seconds" }`, "ttl", "staleFor", "maxWait")
 export const lease: Form = form(`{ ttl: "10 seconds", permits: 1 }`, "ttl", "permits")

@@ -6,12 +6,12 @@
  * A schema may normalize a value once, for example trim a text or fill in a default. The normalized
  * value is then stored, so that all readers get the same, even if the default is a random id.
  */
-import { Effect, Either, Predicate, Schema } from "effect"
+import { Effect, Either, Equal, Predicate, Schema } from "effect"
 import type { ParseResult, Utils } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import * as Arguments from "./Arguments.js"
 import type { Invalid } from "./CacheError.js"
-import { kindOf, typeOf } from "./CallOptions.js"
+import { typeOf } from "./CallOptions.js"
 
 export interface Stored<A> {
   readonly text: string
@@ -23,7 +23,6 @@ export interface Stored<A> {
 interface Loss {
   readonly path: ReadonlyArray<string>
   readonly written: unknown
-  readonly read: unknown
 }
 
 /**
@@ -31,7 +30,7 @@ interface Loss {
  * `read`. All other differences are the schema's normalization.
  */
 const lossOf = (written: unknown, read: unknown): Loss | undefined => {
-  const unless = (isKept: boolean) => isKept ? undefined : { path: [], written, read }
+  const unless = (isKept: boolean) => isKept ? undefined : { path: [], written }
   if (typeof written === "string" || typeof written === "boolean" || written === null) return
   if (typeof written === "number") {
     return unless(Number.isFinite(written) || Object.is(written, read))
@@ -40,7 +39,9 @@ const lossOf = (written: unknown, read: unknown): Loss | undefined => {
   if ("toJSON" in written && typeof written.toJSON === "function" && !ArrayBuffer.isView(written)) {
     const json: unknown = written.toJSON()
     if (!Predicate.isObject(json)) return unless(json !== null && Predicate.isObject(read))
-    return Predicate.hasProperty(read, "toJSON") ? undefined : lossInFields(json, read)
+    if (Predicate.hasProperty(read, "toJSON")) return
+    // The `toJSON` of Effect's data types, such as `HashMap`, only describes them.
+    return Equal.isEqual(written) ? unless(false) : lossInFields(json, read)
   }
   return Array.isArray(written) || typeOf(written) === "Object"
     ? lossInFields(written, read)
@@ -61,9 +62,9 @@ const lossInFields = (written: object, read: unknown): Loss | undefined => {
   return undefined
 }
 
-const describe = ({ path, read, written }: Loss): string =>
+const describe = ({ path, written }: Loss): string =>
   `${path.length === 0 ? "the value" : `the field ${path.join(".")}`} is ` +
-  `${Arguments.show(written)}, but would be read from JSON as ${kindOf(read)}. Convert it to ` +
+  `${Arguments.show(written)}, which would not be read back from JSON as it is. Convert it to ` +
   "JSON data, or use a schema that restores it"
 
 const UNSTABLE = "the schema changes the value again at each reading, so the value would not be " +

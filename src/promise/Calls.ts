@@ -2,9 +2,11 @@
  * Runs the effects of the embedded API (cache/RaftCache.ts) as promises. Applies the options of a
  * call, such as `timeout`, and rejects with the errors of RaftCacheError.ts.
  */
-import { Cause, Duration, Effect, Exit, Option, Runtime, Scope, Stream } from "effect"
+import { Cause, Effect, Either, Exit, Option, Runtime, Scope, Stream } from "effect"
+import * as Arguments from "../cache/Arguments.js"
 import { Invalid } from "../cache/CacheError.js"
 import type { RaftCache } from "../cache/CacheService.js"
+import * as Forms from "../cache/CallOptions.js"
 import * as Changes from "../cache/Changes.js"
 import * as Requests from "../cache/Requests.js"
 import { RaftCacheError } from "./RaftCacheError.js"
@@ -27,17 +29,25 @@ export const toError = (failure: Failure): RaftCacheError =>
  */
 const errorOf = (cause: Cause.Cause<Failure>): unknown =>
   Option.match(Cause.failureOption(cause), {
-    onNone: () => Cause.squash(cause),
+    onNone: () => {
+      const defect = Cause.squash(cause)
+      // An effect whose type has no room for `Invalid` dies with it.
+      return defect instanceof Invalid ? toError(defect) : defect
+    },
     onSome: toError
   })
 
 /**
- * Runs a function of the application, and aborts its signal if the effect is interrupted. If the
+ * Makes an effect of a function of the application. An interruption aborts its signal. If the
  * function throws, the effect dies with that error, which `run` passes on unchanged.
  */
 export const compute = <A>(
   make: (signal: AbortSignal) => A | Promise<A>
-): Effect.Effect<A> => Effect.promise(async (signal) => make(signal))
+): Either.Either<Effect.Effect<A>, Invalid> =>
+  Either.map(
+    Arguments.callback("the computation", make),
+    () => Effect.promise(async (signal) => make(signal))
+  )
 
 /** Makes a scope. Every call of `close` resolves only when all finalizers have ended. */
 export const makeScope = (): {
@@ -50,29 +60,41 @@ export const makeScope = (): {
 }
 
 export interface Calls {
+  /** Checks that `options` have the `form`. Omit it if the effect checks them itself. */
   readonly run: <A>(
     effect: Effect.Effect<A, Failure, RaftCache>,
-    options?: ReadOptions
+    options?: ReadOptions,
+    form?: Forms.Form
   ) => Promise<A>
   /** Returns an iterator over a stream. The stream is read only while `next` waits for a value. */
   readonly iterate: <A>(
     stream: Stream.Stream<A, Failure, RaftCache>,
-    options?: ReadOptions
+    options?: ReadOptions,
+    form?: Forms.Form
   ) => AsyncIterableIterator<A>
   /** Like `iterate`, for a stream of changes: it begins at this call, not at the first `next`. */
   readonly follow: Calls["iterate"]
 }
 
+/** Returns the options that every call has. */
+export const common = (
+  given: ReadOptions | undefined,
+  form?: Forms.Form
+): Either.Either<ReadOptions, Invalid> =>
+  Either.flatMap(form === undefined ? Either.right(given) : Forms.check(given, form), (options) => {
+    const { reads, signal, timeout } = options || {}
+    return !signal || typeof signal.throwIfAborted === "function"
+      ? Either.right({ reads, signal: signal || undefined, timeout })
+      : Arguments.invalid("the option signal is not an AbortSignal. Pass controller.signal")
+  })
+
 const withOptions = <A, E, R>(
   effect: Effect.Effect<A, E, R>,
   { reads, timeout }: ReadOptions
-): Effect.Effect<A, E | Invalid, R> => {
-  if (reads === undefined && timeout === undefined) return effect
-  if (timeout !== undefined && Option.isNone(Duration.decodeUnknown(timeout))) {
-    return new Invalid({ message: `timeout: ${String(timeout)} is not a duration` })
-  }
-  return Requests.withRequestOptions({ reads, timeout })(effect)
-}
+): Effect.Effect<A, E, R> =>
+  reads === undefined && timeout === undefined
+    ? effect
+    : Requests.withRequestOptions({ reads, timeout })(effect)
 
 /** Runs an effect, and interrupts it when `signal` is aborted. */
 export const run = async <A, R>(
@@ -149,9 +171,19 @@ const iterate = <A>(
   return iterator
 }
 
-export const make = (runtime: Runtime.Runtime<RaftCache>): Calls => ({
-  run: (effect, options = {}) => run(runtime, withOptions(effect, options), options),
-  iterate: (stream, options) => iterate(runtime, stream, options),
-  follow: (stream, options) =>
-    iterate(runtime, Runtime.runSync(runtime)(Changes.beginNow(stream)), options)
-})
+export const make = (runtime: Runtime.Runtime<RaftCache>): Calls => {
+  const loop: Calls["iterate"] = (stream, given, form) =>
+    Either.match(common(given, form), {
+      onLeft: (error) => iterate(runtime, Stream.fail(error)),
+      onRight: (options) => iterate(runtime, stream, options)
+    })
+  return {
+    run: (effect, given, form) =>
+      Either.match(common(given, form), {
+        onLeft: (error) => run(runtime, error),
+        onRight: (options) => run(runtime, withOptions(effect, options), options)
+      }),
+    iterate: loop,
+    follow: (stream, options) => loop(Runtime.runSync(runtime)(Changes.beginNow(stream)), options)
+  }
+}

@@ -1,7 +1,8 @@
 /**
  * Channels for messages to all processes of the cluster (cache/Messages.ts), with promises.
  */
-import { Effect, Scope, Stream } from "effect"
+import { Effect, Either, Scope, Stream } from "effect"
+import * as Forms from "../cache/CallOptions.js"
 import * as Messages from "../cache/Messages.js"
 import * as Calls from "./Calls.js"
 import type { Channel, RaftCache, Subscription } from "./PromiseCache.js"
@@ -11,8 +12,9 @@ import * as StandardSchema from "./StandardSchema.js"
 const subscribe = async <A>(
   { iterate, run }: Calls.Calls,
   channel: Messages.Channel<A>,
-  options: Pick<CallOptions, "signal"> = {}
+  given: Pick<CallOptions, "signal"> | undefined
 ): Promise<Subscription<A>> => {
+  const options = Either.getOrThrowWith(Calls.common(given, Forms.plain), Calls.toError)
   const { signal } = options
   const { close: unsubscribe, scope } = Calls.makeScope()
   // The subscription collects messages even while no loop reads it, so it must notice an abort.
@@ -41,7 +43,7 @@ const subscribe = async <A>(
 }
 
 const make = <A>(calls: Calls.Calls, channel: Messages.Channel<A>): Channel<A> => ({
-  publish: (message, options) => calls.run(channel.publish(message), options),
+  publish: (message, options) => calls.run(channel.publish(message), options, Forms.plain),
   subscribe: (options) => subscribe(calls, channel, options)
 })
 

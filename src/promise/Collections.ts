@@ -3,6 +3,7 @@
  * libraries (StandardSchema.ts).
  */
 import { Effect, Either, Option } from "effect"
+import * as Forms from "../cache/CallOptions.js"
 import * as Collections from "../cache/Collection.js"
 import * as Calls from "./Calls.js"
 import type { Collection, RaftCache } from "./PromiseCache.js"
@@ -25,31 +26,38 @@ const inside = <A>(collection: Collections.Collection<A>): Collection<A>["in"] =
 }
 
 export const make =
-  ({ follow, iterate, run }: Calls.Calls): RaftCache["collection"] =>
-  (schema, { older = {}, ...options }) => {
-    const collection = Collections.collection(StandardSchema.toEffect(schema), {
-      ...options,
-      older: Object.fromEntries(
-        Object.entries(older).map(([version, schema]) => [version, StandardSchema.toEffect(schema)])
-      )
-    })
+  ({ follow, iterate, run }: Calls.Calls): RaftCache["collection"] => (schema, options) => {
+    const older = Object.entries(options?.older ?? {})
+      .map(([version, schema]) => [version, StandardSchema.toEffect(schema)] as const)
+    const collection = Collections.collection(
+      StandardSchema.toEffect(schema),
+      older.length === 0
+        ? options as Omit<typeof options, "older">
+        : { ...options, older: Object.fromEntries(older) }
+    )
     return {
-      get: (key, options) => run(optional(collection.get(key)), options),
+      get: (key, options) => run(optional(collection.get(key)), options, Forms.read),
       getMany: (keys, options) =>
         run(
           Effect.map(collection.getMany(keys), (values) => values.map(Option.getOrUndefined)),
-          options
+          options,
+          Forms.read
         ),
-      getAndTouch: (key, ttl, options) => run(optional(collection.getAndTouch(key, ttl)), options),
+      getAndTouch: (key, ttl, options) =>
+        run(optional(collection.getAndTouch(key, ttl)), options, Forms.plain),
       set: (key, value, options) => run(collection.set(key, value, options), options),
       setIfAbsent: (key, value, options) =>
         run(collection.setIfAbsent(key, value, options), options),
-      setMany: (entries, options) => run(collection.setMany(entries), options),
-      delete: (key, options) => run(collection.delete(key), options),
-      modify: (key, change, options) => run(optional(collection.modify(key, change)), options),
+      setMany: (entries, options) => run(collection.setMany(entries), options, Forms.setMany),
+      delete: (key, options) => run(collection.delete(key), options, Forms.plain),
+      modify: (key, change, options) =>
+        run(optional(collection.modify(key, change)), options, Forms.modify),
       getOrSet: (key, make, options) =>
-        run(collection.getOrSet(key, Calls.compute(make), options), options),
-      entries: (prefix, options) => iterate(collection.entries(prefix), options),
+        run(
+          Effect.flatMap(Calls.compute(make), (make) => collection.getOrSet(key, make, options)),
+          options
+        ),
+      entries: (prefix, options) => iterate(collection.entries(prefix), options, Forms.read),
       changes: (options) => follow(collection.changes(options), options),
       in: inside(collection)
     }

@@ -4,6 +4,7 @@
  * has ended.
  */
 import { Effect, Exit, Option, Scope } from "effect"
+import * as Forms from "../cache/CallOptions.js"
 import * as Effects from "../cache/Lease.js"
 import * as Requests from "../cache/Requests.js"
 import * as Calls from "./Calls.js"
@@ -80,5 +81,5 @@ export const make = (calls: Calls.Calls): Lease => ({
     calls.run(Effects.hold(name, effectOf(work, options?.signal), options), options),
   singleton: (name, job, options) =>
     calls.run(Effects.singleton(name, effectOf(job, options?.signal), options), options),
-  holders: (name, options) => calls.run(Effects.holders(name), options)
+  holders: (name, options) => calls.run(Effects.holders(name), options, Forms.read)
 })

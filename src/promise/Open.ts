@@ -14,6 +14,7 @@ import {
   Runtime,
   Scope
 } from "effect"
+import * as Forms from "../cache/CallOptions.js"
 import * as Keys from "../cache/Keys.js"
 import * as MemoryNode from "../cache/MemoryNode.js"
 import * as Effects from "../cache/RaftCache.js"
@@ -40,51 +41,53 @@ const optional = <A, E, R>(effect: Effect.Effect<Option.Option<A>, E, R>) =>
 const requestsOf = (cache: Effects.Service, calls: Calls.Calls): Requests => {
   const { follow, iterate, run } = calls
   return {
-    get: (key, options) => run(optional(cache.get(key)), options),
-    getEntry: (key, options) => run(optional(cache.getEntry(key)), options),
+    get: (key, options) => run(optional(cache.get(key)), options, Forms.read),
+    getEntry: (key, options) => run(optional(cache.getEntry(key)), options, Forms.read),
     getMany: (keys, options) =>
       run(
         Effect.map(Effects.getMany(keys), (values) => values.map(Option.getOrUndefined)),
-        options
+        options,
+        Forms.read
       ),
-    getAndTouch: (key, ttl, options) => run(optional(Effects.getAndTouch(key, ttl)), options),
+    getAndTouch: (key, ttl, options) =>
+      run(optional(Effects.getAndTouch(key, ttl)), options, Forms.plain),
     set: (key, value, options) => run(cache.set(key, value, options), options),
-    setMany: (entries, options) => run(Effects.setMany(entries), options),
+    setMany: (entries, options) => run(Effects.setMany(entries), options, Forms.setMany),
     setIfAbsent: (key, value, options) => run(Effects.setIfAbsent(key, value, options), options),
     compareAndSet: (key, expected, value, options) =>
       run(cache.compareAndSet(key, expected, value, options), options),
     increment: (key, by, options) => run(cache.increment(key, by, options), options),
     delete: (key, options) => run(cache.delete(key, options), options),
-    deleteMany: (keys, options) => run(Effects.deleteMany(keys), options),
-    expire: (key, ttl, options) => run(Effects.expire(key, ttl), options),
+    deleteMany: (keys, options) => run(Effects.deleteMany(keys), options, Forms.plain),
+    expire: (key, ttl, options) => run(Effects.expire(key, ttl), options, Forms.plain),
     ttl: (key, options) =>
-      run(optional(Effect.map(Effects.ttl(key), Option.map(Duration.toMillis))), options),
+      run(
+        optional(Effect.map(Effects.ttl(key), Option.map(Duration.toMillis))),
+        options,
+        Forms.read
+      ),
     transaction: Transactions.make(calls),
     getOrSet: (key, make, options) =>
-      run(Effects.getOrSet(key, Calls.compute(make), options), options),
+      run(
+        Effect.flatMap(Calls.compute(make), (make) => Effects.getOrSet(key, make, options)),
+        options
+      ),
     collection: Collections.make(calls),
     keys: {
-      withPrefix: (prefix, options) => iterate(Keys.withPrefix(prefix), options),
-      size: (prefix, options) => run(Keys.size(prefix), options),
-      deletePrefix: (prefix, options) => run(Keys.deletePrefix(prefix), options),
+      withPrefix: (prefix, options) => iterate(Keys.withPrefix(prefix), options, Forms.read),
+      size: (prefix, options) => run(Keys.size(prefix), options, Forms.read),
+      deletePrefix: (prefix, options) => run(Keys.deletePrefix(prefix), options, Forms.plain),
       changes: (prefix, options) => follow(Keys.changes(prefix, options), options)
     },
     messages: { channel: Channels.channelOf(calls) },
     lease: Leases.make(calls),
-    ready: (options) => run(Effects.ready, options),
+    ready: (options) => run(Effects.ready, options, Forms.read),
     status: () => run(cache.status),
     members: () => run(cache.members),
-    changeMembers: (change, options) => run(cache.changeMembers(defined(change)), options)
+    changeMembers: (change, options) =>
+      run(cache.changeMembers(change as Effects.MembersChange), options, Forms.plain)
   }
 }
-
-type Defined<A> = { [Key in keyof A]: Exclude<A[Key], undefined> }
-
-/** Omits the fields that are undefined, so that they have their defaults. */
-const defined = <A extends object>(options: A): Defined<A> =>
-  Object.fromEntries(
-    Object.entries(options).filter(([, value]) => value !== undefined)
-  ) as Defined<A>
 
 const consoleLog: NonNullable<Options["log"]> = (level, message) => {
   if (level === "warn" || level === "error") console[level](`raftcache: ${message}`)

@@ -29,6 +29,7 @@ describe("a value of an Effect schema", () => {
     assert.include(refusalOf(Schema.DateFromSelf, new Date(0)), "Expected DateFromSelf")
     assert.include(refusalOf(Schema.OptionFromNullOr(Schema.Number), Option.some(NaN)), "is NaN")
     assert.include(refusalOf(Schema.Unknown, { at: new Date(0) }), "the field at is a Date")
+    assert.include(refusalOf(Schema.Unknown, [Option.some(1)]), "the field 0 is an object")
     const growing = Schema.transform(Schema.Int, Schema.Int, {
       decode: (count) => count + 1,
       encode: (count) => count

@@ -1,4 +1,4 @@
-/** Mistakes that only the API for Effect 4 allows. test/entrances/Calls.ts has those of all APIs. */
+/** Mistakes that only Effect 4 allows. test/entrances/Calls.ts has those of all APIs. */
 import { Cause, Duration, Effect, Exit, Option, Schema } from "effect-4"
 import { assert, it } from "vitest"
 import { RaftCache } from "../../src/effect4/index.js"

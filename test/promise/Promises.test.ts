@@ -43,11 +43,58 @@ describe("a request", () => {
     [
       "a timeout",
       () => cache.get("a", { timeout: "soon" as unknown as number }),
-      "timeout: soon is not a duration"
+      `timeout: "soon" is not a duration. Pass a number of milliseconds, a text such as ` +
+      `"60 seconds", or Infinity`
     ]
   ])("refuses what is not %s", async (_, request, message) => {
     const error = await rejection(request())
     expect(error).toMatchObject({ code: "Invalid", message })
+  })
+})
+
+describe("the options of a call", () => {
+  const wrong = <A>(options: A) => options as never
+  const counts = () => cache.collection(json<number>(), { prefix: "" })
+
+  it.each<[string, () => Promise<unknown>]>([
+    [`reads: "Stale" is not a mode`, () => cache.get("kept", wrong({ reads: "Stale" }))],
+    ["the options are a string", () => cache.get("kept", wrong("stale"))],
+    ["no option read", () => cache.getMany(["kept"], wrong({ read: "stale" }))],
+    ["timeout: NaN", () => cache.delete("kept", { timeout: NaN })],
+    ["not an AbortSignal", () => cache.delete("kept", wrong({ signal: new AbortController() }))],
+    ["the TTL in each entry", () => cache.setMany([["kept", "2"]], wrong({ ttl: 60 }))],
+    ["the options are a string", () => cache.expire("kept", 0, wrong("NX"))],
+    ["no option ifRevision", () => counts().delete("kept", wrong({ ifRevision: 1 }))],
+    ["no option ttl", () => counts().modify("kept", () => 2, wrong({ ttl: 60 }))],
+    ["no option lease", () => cache.deleteMany(["kept"], wrong({ lease: {} }))],
+    ["not a lease", () => cache.transaction((tx) => tx.delete("kept"), wrong({ lease: "job" }))],
+    ["no option name", () => cache.transaction((tx) => tx.delete("kept"), wrong({ name: "job" }))],
+    [
+      "no option limit",
+      () => cache.keys.withPrefix("", wrong({ limit: 1 }))[Symbol.asyncIterator]().next()
+    ],
+    ["the channel is undefined", () => cache.messages.channel(wrong(undefined)).subscribe()],
+    ["the options are a function", () => cache.messages.channel("a").subscribe(wrong(() => {}))],
+    ["the options are a string", () => cache.collection(json(), wrong("user:")).get("kept")]
+  ])("are refused if they would be ignored: %s", async (text, request) => {
+    await cache.set("kept", "1")
+    const error = await rejection(request())
+    assert.instanceOf(error, RaftCacheError)
+    assert.strictEqual(error.code, "Invalid")
+    assert.include(error.message, text)
+    assert.strictEqual(await cache.get("kept"), "1")
+  })
+
+  it("may be shared by several calls, or be the index that `map` passes", async () => {
+    const options = { ttl: 60_000, timeout: Infinity, reads: "lease" } as const
+    await cache.set("shared", "1", options)
+    assert.isTrue(await cache.expire("shared", options.ttl, options))
+    assert.strictEqual(await cache.get("shared", options), "1")
+    assert.deepStrictEqual(await Promise.all(["shared", "shared"].map(wrong(cache.get))), [
+      "1",
+      "1"
+    ])
+    assert.isTrue(await cache.delete("shared", options))
   })
 })
 

@@ -32,7 +32,7 @@ class Row {
 
 describe("a value", () => {
   it.each<[unknown, string]>([
-    [{ at: new Date(0) }, "the field at is a Date, but would be read from JSON as a string"],
+    [{ at: new Date(0) }, "the field at is a Date, which would not be read back from JSON"],
     [{ rows: [{ least: Infinity }] }, "the field rows.0.least is Infinity"],
     [NaN, "the value is NaN"],
     [undefined, "the value is undefined"],
@@ -90,7 +90,8 @@ describe("a schema", () => {
     assert.deepStrictEqual(await users.getMany(["a", "a"]), [ann, ann])
     assert.deepStrictEqual(await users.modify("a", () => ({ id: 0, name: "ann " })), ann)
     const computed = await users.getOrSet("b", () => ({ name: " bob ", password: "secret" }))
-    assert.deepStrictEqual([computed, await users.get("b")], Array(2).fill({ id: 1, name: "bob" }))
+    assert.deepStrictEqual(computed, { id: 1, name: "bob" })
+    assert.deepStrictEqual(await users.get("b"), computed)
   })
 })
 
