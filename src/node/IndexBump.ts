@@ -2,7 +2,7 @@
  * Lets a cluster that was made from the data of another one (log/NewCluster.ts) continue at a much
  * higher log index. Revisions are log indexes, and no fencing token exceeds the index of the entry
  * that granted it. So the new cluster repeats no number that the old one has given, however many of
- * the old cluster's entries it lacks.
+ * the old cluster's entries it lacks (docs/adr/0025-folders-that-went-back.md).
  *
  * A log has no gaps, so the only way to a higher index is a snapshot. The node takes it when it
  * first starts, because only the node knows the state machine.

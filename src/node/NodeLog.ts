@@ -84,6 +84,13 @@ export class NodeLog {
           "a majority of the members lost power. The cluster continues with the most complete " +
           "log that is left, but writes of the last second before the power cut may be lost"
         ]]
+      case "FollowerWentBack":
+        return [[
+          LogLevel.Error,
+          `${event.peer} has acknowledged the entries up to ${event.acknowledged}, but no longer ` +
+          "has all of them: its data folder went back in time, and is refused from now on. Stop " +
+          `that node, and replace it: ${JoinCommand.replace(event.peer)}`
+        ]]
       case "UndecodableMessage":
         return [[
           LogLevel.Warning,

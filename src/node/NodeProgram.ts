@@ -148,6 +148,8 @@ interface Shell {
    * that fails, the node has to catch up again after its next start.
    */
   readonly hasRejoined: Effect.Effect<void>
+  /** Accepts no more messages from a peer whose data folder went back in time. */
+  readonly refuse: (peer: NodeId) => Effect.Effect<void>
   /** Completed when a stopping node has no pending requests and no leadership to transfer. */
   readonly drained: Deferred.Deferred<void>
   phase: "Running" | "Stopping" | "Stopped"
@@ -165,6 +167,7 @@ const turn = (self: Shell): Inbox.Turn<Removed | StorageError> => (inputs) => {
   }
   for (const observation of loop.takeObservations()) {
     if (observation._tag === "Rejoined") self.fork(self.hasRejoined)
+    if (observation._tag === "FollowerWentBack") self.fork(self.refuse(observation.peer))
     if (observation._tag === "Removed") return removed(loop.state.config.id, observation.index)
     if (observation._tag === "ConfigurationChanged") {
       // Stop if this node does not support the cluster's feature level. The check on connecting is
@@ -220,6 +223,10 @@ const higherLevel = (
   })
 }
 
+/** For a write that the node can do without. */
+const orWarn = (write: Effect.Effect<void, StorageError>): Effect.Effect<void> =>
+  Effect.catchAll(write, ({ message }) => Effect.logWarning(message))
+
 /**
  * Saves the node's promise to grant no vote for `millis` after each message from a leader
  * (`VotePromise` in service/Storage.ts). The promise must be durable before the first such message.
@@ -236,8 +243,7 @@ const promiseVote = (
     const boundMillis = earlier()
     if (millis > boundMillis) yield* save(millis)
     if (millis >= boundMillis) return millis
-    const forget = Effect.delay(save(millis), boundMillis)
-    yield* Effect.forkScoped(Effect.catchAll(forget, ({ message }) => Effect.logWarning(message)))
+    yield* Effect.forkScoped(orWarn(Effect.delay(save(millis), boundMillis)))
     return boundMillis
   })
 
@@ -281,10 +287,7 @@ const makeShell = (
     const requestTimeoutTicks = Ticker.toTicks(options.requestTimeoutMillis)
     const fork = yield* FiberSet.makeRuntime()
     const membersCommitted = (index: Index, members: ReadonlyArray<NodeId>): void =>
-      void fork(Effect.catchAll(
-        storage.knownPeers.membersCommitted(index, members),
-        ({ message }) => Effect.logWarning(message)
-      ))
+      void fork(orWarn(storage.knownPeers.membersCommitted(index, members)))
     const seed = yield* Random.nextIntBetween(0, SEEDS)
     const promisedMillis = yield* promiseVote(options.electionTimeoutMillis, storage)
     const booted = bootState(options, storage.recovered, promisedMillis, seed)
@@ -324,10 +327,9 @@ const makeShell = (
       log: new NodeLog.NodeLog(),
       writer,
       fork: Runtime.runFork(yield* Effect.runtime<never>()),
-      hasRejoined: Effect.catchAll(
-        storage.hasRejoined,
-        ({ message }) => Effect.logWarning(message)
-      ),
+      hasRejoined: orWarn(storage.hasRejoined),
+      refuse: (peer) =>
+        Effect.map(storage.knownPeers.wentBack(peer), () => network.disconnect(peer)),
       ticker: yield* Ticker.make(() => offer({ _tag: "Wake" }), options.alarm),
       drained: yield* Deferred.make<void>(),
       phase: "Running"

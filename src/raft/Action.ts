@@ -457,6 +457,11 @@ export type Observation =
    * the last second before the power cut may be lost.
    */
   | { readonly _tag: "MayHaveLostEntries"; readonly term: Term }
+  /**
+   * The follower lacks entries that it has acknowledged to this leader, so it runs on an old copy
+   * of its data. Accept no more messages from it (replication/LostEntries.ts).
+   */
+  | { readonly _tag: "FollowerWentBack"; readonly peer: NodeId; readonly acknowledged: Index }
   /** This node is no longer a member and will receive no more messages: it may shut down. */
   | { readonly _tag: "Removed"; readonly index: Index }
 

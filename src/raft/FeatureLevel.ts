@@ -19,11 +19,15 @@
  *   command names the key in between, the next edit counts as a copy of the whole string
  *   (kv/store/EditedStrings.ts).
  * - 6: protocol 7. An entry that ends the claims of all keys with a prefix (kv/leases/Leases.ts).
+ *   A leader reports a follower that lacks acknowledged entries (replication/LostEntries.ts).
  */
 export const FIRST = 1
 
 /** From this level on, logs can be synced once a second instead of at every write. */
 export const SYNC_MODES = 5
+
+/** From this level on, a leader reports a follower that lacks entries which it has acknowledged. */
+export const LOST_ENTRIES = 6
 
 /** The highest level that this version supports. */
 export const NEWEST = 6

@@ -185,10 +185,12 @@ const enterTerm = (current: Step, from: NodeId, message: Message): boolean => {
 
 /**
  * Answers a message of an older term with the current term. Ignoring such messages can deadlock
- * elections (etcd-io/etcd#8501).
+ * elections (etcd-io/etcd#8501). The answers do not repeat the heartbeat round: the sender may have
+ * restarted and lead the current term, in which that number stands for another round.
  */
 const refuseStale = (current: Step, from: NodeId, message: Message): void => {
   const { term } = current.next
+  const round = HeartbeatRounds.NO_ROUND
   switch (message._tag) {
     case "PreVoteRequest":
       return Election.preVoteRequested(current, from, message)
@@ -198,7 +200,7 @@ const refuseStale = (current: Step, from: NodeId, message: Message): void => {
       return Steps.sendWhenDurable(current, from, { _tag: "VoteResponse", term, granted: false }, 0)
     case "Append": {
       const hint = Log.lastPossibleMatch(current.next.log, message.prev)
-      const { round, prev: { index: rejected } } = message
+      const rejected = message.prev.index
       return Steps.sendWhenDurable(
         current,
         from,
@@ -210,11 +212,11 @@ const refuseStale = (current: Step, from: NodeId, message: Message): void => {
       return Steps.sendWhenDurable(
         current,
         from,
-        { _tag: "HeartbeatResponse", term, round: message.round, verifiedTo: 0 },
+        { _tag: "HeartbeatResponse", term, round, verifiedTo: 0 },
         0
       )
     case "SnapshotChunk": {
-      const { offset, round, snapshot: { id } } = message
+      const { offset, snapshot: { id } } = message
       return Steps.sendWhenDurable(
         current,
         from,

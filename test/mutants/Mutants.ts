@@ -12,6 +12,7 @@ import type { Mutant } from "./Mutant.js"
 import { mutants as reads } from "./ReadsMutants.js"
 import { mutants as rejoining } from "./RejoiningMutants.js"
 import { mutants as replication } from "./ReplicationMutants.js"
+import { mutants as restores } from "./RestoreMutants.js"
 import { mutants as slips } from "./SlipMutants.js"
 import { mutants as snapshots } from "./SnapshotsMutants.js"
 import { mutants as store } from "./StoreMutants.js"
@@ -27,6 +28,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...durability,
   ...reads,
   ...rejoining,
+  ...restores,
   ...featureLevels,
   ...leases,
   ...holders,

@@ -453,7 +453,7 @@ describe("a follower that receives a snapshot", () => {
   it("responds to a leader of an older term with its own term", () => {
     const state = follower({ term: 2, log: [1] })
     const [, actions] = run(state, receive("n3", chunk(of, 0, 4, 1)))
-    equal(actions, [send("n3", { ...progress(of, 0, 0, 2), round: 3 } as Message)])
+    equal(actions, [send("n3", { ...progress(of, 0, 0, 2), round: 0 } as Message)])
   })
 
   it("follows the leader that sends it", () => {

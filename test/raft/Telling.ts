@@ -163,6 +163,8 @@ const observation = (self: Observation): string => {
       return `has rejoined in term ${self.term}`
     case "MayHaveLostEntries":
       return `may have lost committed entries before term ${self.term}`
+    case "FollowerWentBack":
+      return `finds that ${self.peer} lacks entries up to ${self.acknowledged}`
     case "TransferBegun":
       return `begins to transfer leadership to ${self.to} in term ${self.term}`
     case "Transferred":

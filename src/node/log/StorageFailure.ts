@@ -39,7 +39,8 @@ const failures: Readonly<Record<DiskError["reason"], Explain>> = {
     reason: "Failed",
     message: `The data folder ${folder}, or a file in it, is gone (${attempt}): it was removed, ` +
       "moved or unmounted while the node used it. The node stops, because it cannot write its " +
-      "log. Restore the folder as it was, or start a new node in place of this one: " +
+      "log. Put the same folder back, never an older copy, or start a new node in place of this " +
+      "one: " +
       JoinCommand.replace("ID")
   }),
   NoSpace: ({ attempt, folder }) => ({

@@ -15,6 +15,9 @@ import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
 import * as LeaderLease from "./LeaderLease.js"
 
+/** The round in a reply that proves nothing about any round. The first round has the number 1. */
+export const NO_ROUND = 0
+
 /**
  * Begins a round: sends a heartbeat to every follower. A node that was removed from the cluster
  * gets heartbeats only for a limited time (`Followers.dismiss`).

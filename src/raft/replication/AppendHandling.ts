@@ -12,6 +12,7 @@ import type { NodeId } from "../Event.js"
 import * as Log from "../Log.js"
 import * as EffectiveConfiguration from "../membership/EffectiveConfiguration.js"
 import type { Append, Heartbeat } from "../Message.js"
+import * as HeartbeatRounds from "../reads/HeartbeatRounds.js"
 import type { Step } from "../Step.js"
 import * as Steps from "../Step.js"
 import * as StepDown from "./StepDown.js"
@@ -64,8 +65,10 @@ const appendNew = (step: Step, entries: ReadonlyArray<Entry>): void => {
   EffectiveConfiguration.appended(next, entries.slice(fresh))
 }
 
-const reject = (step: Step, from: NodeId, round: number, prev: EntryId): void => {
+const reject = (step: Step, from: NodeId, asked: number, prev: EntryId): void => {
   const { next } = step
+  // After a power cut, this node may rightly lack acknowledged entries (LostEntries.ts).
+  const round = next.rejoining === undefined ? asked : HeartbeatRounds.NO_ROUND
   const hint = Log.lastPossibleMatch(next.log, prev)
   Steps.sendWhenDurable(
     step,

@@ -15,6 +15,7 @@ import type { State } from "../State.js"
 import type { Draft, Step } from "../Step.js"
 import { setProgress } from "../Step.js"
 import * as Steps from "../Step.js"
+import * as LostEntries from "./LostEntries.js"
 import type { Progress } from "./Progress.js"
 import * as Progresses from "./Progress.js"
 
@@ -170,14 +171,15 @@ export const accepted = (step: Step, from: NodeId, { match }: AppendAccepted): v
  * Handles the rejection of an append: looks for an earlier position at which the logs match, and
  * skips a whole term at a time (thesis 3.5).
  */
-export const rejected = (
-  step: Step,
-  from: NodeId,
-  { hint, rejected: index }: AppendRejected
-): void => {
+export const rejected = (step: Step, from: NodeId, rejection: AppendRejected): void => {
   const { next } = step
+  const { hint, rejected: index } = rejection
   const progress = next.progress[from]
-  if (progress === undefined || isStale(progress, index)) return
+  if (progress === undefined) return
+  if (LostEntries.areProven(next, from, progress, rejection)) {
+    return LostEntries.report(step, from, progress)
+  }
+  if (isStale(progress, index)) return
   const candidate = Log.lastPossibleMatch(next.log, hint).index + 1
   setProgress(next, from, Progresses.probe(progress, Math.min(index, candidate)))
   replicateTo(step, from)

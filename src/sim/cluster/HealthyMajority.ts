@@ -3,6 +3,7 @@
  * checks liveness (Liveness.ts). Cuts these nodes off from all other nodes.
  */
 import type { World } from "../engine/World.js"
+import * as Damage from "../faults/Damage.js"
 import type { Link, Scenario } from "../faults/Scenario.js"
 
 /** The nodes that the healthy majority is chosen from. */
@@ -76,8 +77,5 @@ export const range = (nodes: number): Array<number> =>
   Array.from({ length: nodes }, (_, node) => node)
 
 /** Whether the scenario damages this node's disk permanently, at any time. */
-export const hasDamagedDisk = ({ faults }: Scenario, node: number): boolean =>
-  faults.some(({ trouble }) =>
-    (trouble._tag === "Rot" || trouble._tag === "Misdirect" || trouble._tag === "Wipe") &&
-    trouble.node === node
-  )
+export const hasDamagedDisk = (scenario: Scenario, node: number): boolean =>
+  Damage.nodesOf(scenario).has(node)

@@ -67,6 +67,6 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     heartbeatMillis,
     requestTimeoutMillis,
     limits,
-    step: new RetryOracle(world).watch(ShellContract.step)
+    step: new RetryOracle(world).watch(oracles.restores.watchSteps(ShellContract.step))
   }).pipe(Layer.provide(Layer.merge(ports, machine)))
 }

@@ -123,7 +123,7 @@ export class SimDisk {
     this.#stalledUntilMicros = Math.max(this.#stalledUntilMicros, instant)
   }
 
-  /** Whether the content differs from what was written, because the disk was damaged or wiped. */
+  /** Whether the content differs from what was written: the disk was damaged or replaced. */
   get isDamaged(): boolean {
     return this.#isDamaged
   }
@@ -167,9 +167,19 @@ export class SimDisk {
   }
 
   wipe(): void {
+    this.#replace(MemoryDisk.make())
+  }
+
+  /** Copies all files. Returns a function that replaces the content of the disk by the copy. */
+  copy(): () => void {
+    const copied = MemoryDisk.copy(this.#medium)
+    return () => this.#replace(copied)
+  }
+
+  #replace(medium: MemoryDisk.MemoryDisk): void {
     this.#power += 1
     this.#syncing = 0
-    this.#medium = MemoryDisk.make()
+    this.#medium = medium
     this.#isDamaged = true
     this.#before.clear()
     this.#synced.clear()

@@ -42,6 +42,8 @@ export const required = [
   "full disk stopped the node",
   "damaged log refused",
   "wiped disk refused",
+  "old copy refused",
+  "old copy recognised by the leader",
   "segment begun",
   "process paused",
   "node stopped gracefully",

@@ -14,6 +14,7 @@ import type { Oracles } from "../oracles/Oracles.js"
 import * as FaultText from "./FaultText.js"
 import type { CrashPoint, Fault, FaultKind, Link, Target, TargetRole } from "./Scenario.js"
 import { nodeId } from "./Scenario.js"
+import * as SwarmRestores from "./SwarmRestores.js"
 
 type Undo = () => void
 
@@ -277,7 +278,32 @@ export class FaultInjector {
           disk.wipe()
           this.#oracles.wiped(number)
         })
+      case "Restore":
+        return this.#copyFolder(host)
     }
+  }
+
+  /** Copies the data folder of the node. Returns the function that restores it when it may. */
+  #copyFolder(host: Host): Undo {
+    const { disk, number } = host
+    const { scenario, timeline } = this.#world
+    // The oracles do not know yet what a process that is starting has written.
+    const isStarting = host.process !== undefined && host.node === undefined
+    if (isStarting || scenario.sync !== undefined || !SwarmRestores.isRecognisable(scenario)) {
+      return nothing
+    }
+    const [restoreFiles, copy] = [disk.copy(), this.#oracles.restores.copy(number)]
+    const restore = (): void => {
+      if (this.#healed !== undefined) return
+      if (!this.#oracles.restores.mayRestore(number, copy)) {
+        return void timeline.after(1_000 * scenario.heartbeatMillis, NO_NODE, "restore", restore)
+      }
+      host.crash(false, "is killed, and its data folder is replaced by the copy")
+      restoreFiles()
+      this.#oracles.folderRestored(number, copy)
+      this.#restart(host)
+    }
+    return restore
   }
 
   /**

@@ -58,5 +58,7 @@ export const describe = (kind: FaultKind): string => {
       return `a sector of ${name}'s disk was written to a wrong place`
     case "Wipe":
       return `${name}'s disk is replaced by an empty one`
+    case "Restore":
+      return `${name}'s data folder is copied, to be restored later`
   }
 }

@@ -227,6 +227,11 @@ export type FaultKind =
   | { readonly _tag: "Misdirect"; readonly node: number }
   /** The machine loses power, and restarts with an empty disk. */
   | { readonly _tag: "Wipe"; readonly node: number }
+  /**
+   * The data folder is copied. When the fault ends, the process is killed and restarts from the
+   * copy. This waits while the others could not recognise the copy and might lose data through it.
+   */
+  | { readonly _tag: "Restore"; readonly node: number }
 
 /**
  * A fault, when it begins and how long it lasts.

@@ -30,6 +30,7 @@ import * as SwarmMembers from "./SwarmMembers.js"
 import * as SwarmMemory from "./SwarmMemory.js"
 import * as SwarmPipelines from "./SwarmPipelines.js"
 import * as SwarmReplays from "./SwarmReplays.js"
+import * as SwarmRestores from "./SwarmRestores.js"
 import * as SwarmShortRuns from "./SwarmShortRuns.js"
 import * as SwarmStarts from "./SwarmStarts.js"
 import * as SwarmSync from "./SwarmSync.js"
@@ -122,7 +123,8 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
       Dice.make(seed, "starts"),
       SwarmLeaseUsers.tune(Dice.make(seed, "lease users"), { ...scenario, limits })
     )
-  return SwarmSync.tune(Dice.make(seed, "sync"), started)
+  const restored = isLeaseTest ? started : SwarmRestores.tune(Dice.make(seed, "restores"), started)
+  return SwarmSync.tune(Dice.make(seed, "sync"), restored)
 }
 
 const drawBase = (seed: number, overrides: Overrides, application: Application): Scenario => {

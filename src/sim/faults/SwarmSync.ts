@@ -4,6 +4,7 @@
  * random generator, so that it does not change the other random choices for a seed.
  */
 import type { Dice } from "../engine/Dice.js"
+import * as Damage from "./Damage.js"
 import type { Fault, FaultKind, Scenario } from "./Scenario.js"
 import { range } from "./SwarmFamily.js"
 
@@ -12,15 +13,11 @@ const RUNS_PER_MILLE = 250
 /** Chance that an `everysec` run gets extra faults, in which nodes lose acknowledged entries. */
 const LOSSES_PER_MILLE = 700
 
-/**
- * Faults that destroy synced data. In runs with such faults every write is synced, because the
- * cluster would not survive if other nodes also lost unsynced data.
- */
-const DAMAGES: ReadonlyArray<string> = ["Rot", "Misdirect", "Wipe"]
-
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   const isChosen = dice.chance(RUNS_PER_MILLE)
-  const hasDamage = scenario.faults.some(({ trouble }) => DAMAGES.includes(trouble._tag))
+  // Sync every write in runs that destroy synced data: the cluster would not survive if other nodes
+  // also lost unsynced data.
+  const hasDamage = Damage.nodesOf(scenario).size > 0
   if (!isChosen || hasDamage) return scenario
   const losses = scenario.nodes > 2 && dice.chance(LOSSES_PER_MILLE)
     ? drawLosses(dice, scenario)

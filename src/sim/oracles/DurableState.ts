@@ -29,8 +29,8 @@ export class DurableState {
    */
   readonly #committed: (index: number) => Entry | undefined
   /**
-   * The entries on the disk before it was replaced by an empty one. The node never recovers them.
-   * But they still count when a check asks whether a majority has stored an entry (`hasHeld`).
+   * The entries on the disk before it was replaced by an empty one or by an old copy. They still
+   * count when a check asks whether a majority has stored an entry (`hasHeld`).
    */
   #beforeWipe: ReadonlyArray<Entry> | undefined
   /**
@@ -114,6 +114,27 @@ export class DurableState {
     this.base = EntryIds.zero
     this.snapshot = EntryIds.zero
     this.#inFlight = []
+  }
+
+  /** The durable state of a copy of the disk that is made now. */
+  copy(): DurableState {
+    const copy = new DurableState(this.#committed)
+    copy.#assign(this)
+    return copy
+  }
+
+  /** Like `wipe`, for a disk that was replaced by `copy`. */
+  restore(copy: DurableState): void {
+    this.wipe()
+    this.#assign(copy)
+  }
+
+  #assign(other: DurableState): void {
+    this.hardState = other.hardState
+    for (const entry of other.entries) this.entries.push(entry)
+    this.base = other.base
+    this.snapshot = other.snapshot
+    this.#inFlight = other.#inFlight
   }
 
   /**

@@ -46,7 +46,7 @@ export const checkProgress = (
     const known = isSameTerm && before.parting[peer] === undefined
       ? before.progress[peer]?.match ?? 0
       : 0
-    if (match < known && !durable.hasRejoined) {
+    if (match < known && !durable.hasRejoined && !durable.wasWiped) {
       world.violate(
         "progress",
         `${nodeId(node)} has lowered the match index of ${peer} from ${known} to ${match}`

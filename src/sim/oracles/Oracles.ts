@@ -26,6 +26,8 @@ import { MemberOracle } from "./MemberOracle.js"
 import * as OrderOracle from "./OrderOracle.js"
 import { PromiseOracle } from "./PromiseOracle.js"
 import { ReadIdOracle } from "./ReadIdOracle.js"
+import type { Copy } from "./RestoreOracle.js"
+import { RestoreOracle } from "./RestoreOracle.js"
 import { SessionModel } from "./SessionModel.js"
 import type { OnStep } from "./SnapshotOracle.js"
 import { SnapshotOracle } from "./SnapshotOracle.js"
@@ -73,6 +75,7 @@ export class Oracles {
   readonly #storage: StorageOracle
   readonly members: MemberOracle
   readonly snapshots: SnapshotOracle
+  readonly restores: RestoreOracle
   readonly #transfers: TransferOracle
   readonly #readIds: ReadIdOracle
   readonly #committed: Array<Committed> = []
@@ -93,6 +96,7 @@ export class Oracles {
     this.#durable = Array.from({ length: nodes }, () => new DurableState(committed))
     this.#watched = Array.from({ length: nodes }, fresh)
     this.#storage = new StorageOracle(world, this.#durable, this.snapshots)
+    this.restores = new RestoreOracle(world, this.#durable)
     this.#transfers = new TransferOracle(world, this.#durable)
     this.#readIds = new ReadIdOracle(world)
     this.#promises = new PromiseOracle(world, this.#durable, this.#logs)
@@ -161,13 +165,20 @@ export class Oracles {
     this.#readIds.wiped(node)
   }
 
+  /** Returns to an earlier durable state of a node, because its folder was replaced by `copy`. */
+  folderRestored(node: number, copy: Copy): void {
+    this.restores.restored(node, copy)
+    this.#readIds.wiped(node)
+  }
+
   /** Wraps the storage of a node, so that the oracles see what the node writes and recovers. */
   watchStorage(
     node: number,
     service: Storage["Type"],
     onStep: OnStep = () => {}
   ): Storage["Type"] {
-    return this.#storage.watch(node, service, onStep)
+    const knownPeers = this.restores.watchPeers(node, service)
+    return this.#storage.watch(node, { ...service, knownPeers }, onStep)
   }
 
   /** Checks the state of a node. Called after an event that may have changed it. */

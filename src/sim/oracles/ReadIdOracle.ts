@@ -24,7 +24,7 @@ export class ReadIdOracle {
     this.#earlier[node] = this.#highest[node]!
   }
 
-  /** The disk was replaced by an empty one, so the node cannot know which ids it has used. */
+  /** The disk was replaced, so the node cannot know which ids it has used. */
   wiped(node: number): void {
     this.#highest[node] = 0
   }

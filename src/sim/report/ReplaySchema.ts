@@ -139,7 +139,8 @@ const FaultKind = Schema.Union(
     isLast: Schema.optionalWith(Schema.Literal(true), { exact: true })
   }),
   Schema.TaggedStruct("Misdirect", { node: Count }),
-  Schema.TaggedStruct("Wipe", { node: Count })
+  Schema.TaggedStruct("Wipe", { node: Count }),
+  Schema.TaggedStruct("Restore", { node: Count })
 )
 
 const Fault = Schema.Struct({ atMicros: Micros, forMicros: Micros, trouble: FaultKind })

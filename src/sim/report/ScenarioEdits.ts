@@ -5,6 +5,7 @@
 import { Struct } from "effect"
 import * as SnapshotFiles from "../../node/log/SnapshotFiles.js"
 import * as State from "../../raft/State.js"
+import * as Damage from "../faults/Damage.js"
 import type { Fault, FaultKind, Operation, Scenario, Target } from "../faults/Scenario.js"
 import type { Violation } from "./Report.js"
 
@@ -203,18 +204,9 @@ const renumbered = (
  * Whether the cluster must survive the faults. It must if fewer than half of the members have disks
  * that lose synced data. Removing nodes can make a scenario unsurvivable.
  */
-export const isSurvivable = ({ faults, nodes, spares }: Scenario): boolean => {
-  const members = nodes - spares
-  const damaged = new Set<number>()
-  for (const { trouble } of faults) {
-    switch (trouble._tag) {
-      case "Rot":
-      case "Misdirect":
-      case "Wipe":
-        damaged.add(trouble.node)
-    }
-  }
-  return members > 0 && 2 * damaged.size < members
+export const isSurvivable = (scenario: Scenario): boolean => {
+  const members = scenario.nodes - scenario.spares
+  return members > 0 && 2 * Damage.nodesOf(scenario).size < members
 }
 
 export const changes = (before: Scenario, after: Scenario): boolean =>

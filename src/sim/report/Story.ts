@@ -193,6 +193,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "log-order": "commands are applied at growing indexes",
   "never-back": "a node's term, vote, commit index and applied index never go back",
   "no-defect": "no unexpected error stops a node",
+  "old-copy-refused": "a node that knows a later state of a peer's folder refuses an old copy",
   "one-change-at-a-time":
     "before it changes members, a leader commits any earlier change and an entry of its own term",
   "one-commit-per-index": "no two nodes commit different entries at one index",
@@ -220,6 +221,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "snapshot-members": "a snapshot contains the members as of its last entry",
   "snapshot-is-needed":
     "a snapshot replaces a log only if the log lacks the last entry of the snapshot",
+  "sound-folder-admitted": "no node takes the folder of a peer for an old copy unless it is one",
   "sound-disk-refused": "a node does not refuse to start from an undamaged disk",
   "same-answers": "every replica answers a command in the same way",
   "same-events": "every replica reports the same events for a command",

@@ -262,10 +262,10 @@ describe("a message of a leader", () => {
       start,
       receive("n2", append(2, id(1, 1), commands(2, 1), 2, 7))
     )
-    equal(actions, [send("n2", rejected(3, 1, id(1, 1), 7))])
+    equal(actions, [send("n2", rejected(3, 1, id(1, 1), 0))])
     equal([state.log.last, state.commit, state.leader], [2, 0, undefined])
     equal(actionsOf(start, receive("n2", heartbeat(2, 7, 2))), [
-      send("n2", heartbeatResponse(3, 7, 0))
+      send("n2", heartbeatResponse(3, 0, 0))
     ])
   })
 

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
+import * as FeatureLevel from "../../../src/raft/FeatureLevel.js"
 import type { TraceEvent } from "../../../src/sim/engine/Trace.js"
 import * as FaultText from "../../../src/sim/faults/FaultText.js"
 import type { Fault, FaultKind, Link, Scenario } from "../../../src/sim/faults/Scenario.js"
@@ -418,6 +419,37 @@ describe("a disk", () => {
   })
 })
 
+describe("a data folder that is restored from a copy", () => {
+  const start = { featureLevel: FeatureLevel.NEWEST, electionTimeoutMillis: 300 }
+  const restore = Scenarios.fault(1_000, 2_020, { _tag: "Restore", node: FOLLOWER })
+  const restart = Scenarios.fault(1_200, 1_300, { _tag: "Kill", node: FOLLOWER, while: "any" })
+  const run = (...faults: ReadonlyArray<Fault>): Report =>
+    withoutViolation(runWith([restore, ...faults], { starts: [[start], [start], [start]] }))
+  const isRestored = (report: Report): boolean =>
+    statuses(report, FOLLOWER).some(([why]) => why.includes("replaced by the copy"))
+
+  it("is refused by all nodes if they have met a later process", () => {
+    const report = run(restart)
+    assert.isTrue(isRestored(report))
+    for (const other of [LEADER, OTHER]) {
+      assert.deepStrictEqual(messages(report, "Delivered", [FOLLOWER, other], [2_050, 3_000]), [])
+    }
+    assert.isUndefined(report.marks["old copy recognised by the leader"])
+  })
+
+  it("is refused by the leader if it was copied while its last process ran", () => {
+    const report = run()
+    assert.strictEqual(report.marks["old copy recognised by the leader"], 1)
+    assert.deepStrictEqual(messages(report, "Delivered", [FOLLOWER, LEADER], [2_300, 3_000]), [])
+    assert.isAtLeast(report.marks["old copy refused"] ?? 0, 1)
+  })
+
+  it("is left alone while a node could not recognise the copy", () => {
+    const away = Scenarios.fault(1_100, 3_500, { _tag: "Kill", node: OTHER, while: "any" })
+    assert.isFalse(isRestored(run(restart, away)))
+  })
+})
+
 describe("a jump of the wall clock", () => {
   it("is recorded, and has no effect on a follower", () => {
     const [calm, jumped] = [runWith([]), during({ _tag: "Jump", node: FOLLOWER, millis: -60_000 })]
@@ -467,6 +499,7 @@ describe("the descriptions of faults", () => {
       { _tag: "Rot", node: 0 },
       { _tag: "Misdirect", node: 0 },
       { _tag: "Wipe", node: 0 },
+      { _tag: "Restore", node: 0 },
       { _tag: "Pause", node: "leader" }
     ]
     const words = all.map(FaultText.describe)

@@ -108,7 +108,8 @@ describe("a scenario with disk damage", () => {
   it("damages the disks of less than half of the nodes, each once", () => {
     always((scenario) => {
       const damaged = faultKinds(scenario).flatMap((trouble) =>
-        trouble._tag === "Rot" || trouble._tag === "Misdirect" || trouble._tag === "Wipe"
+        trouble._tag === "Rot" || trouble._tag === "Misdirect" || trouble._tag === "Wipe" ||
+          trouble._tag === "Restore"
           ? [trouble.node]
           : []
       )
@@ -177,7 +178,8 @@ describe("the swarm", () => {
       "Jump",
       "Rot",
       "Misdirect",
-      "Wipe"
+      "Wipe",
+      "Restore"
     ] as const
   )("draws the fault %s in some runs, but not in all", (tag) => {
     varies(tag, (scenario) => faultKinds(scenario).some(({ _tag }) => _tag === tag))

@@ -63,7 +63,8 @@ const faultKinds: ReadonlyArray<FaultKind> = [
   { _tag: "ChangeMembers", node: 0, add: 1, remove: 2, order: [2, 0, 1], isLeaderFirst: true },
   { _tag: "Rot", node: 0 },
   { _tag: "Misdirect", node: 1 },
-  { _tag: "Wipe", node: 2 }
+  { _tag: "Wipe", node: 2 },
+  { _tag: "Restore", node: 1 }
 ]
 
 describe("a replay file", () => {
