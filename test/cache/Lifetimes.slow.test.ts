@@ -1,7 +1,22 @@
-import { Cause, Effect, Exit, Layer, Logger, LogLevel, Runtime, Scope, Stream } from "effect"
+import {
+  Cause,
+  Context,
+  Effect,
+  Exit,
+  Layer,
+  Logger,
+  LogLevel,
+  Runtime,
+  Scope,
+  Stream
+} from "effect"
+import { assert, expect, it, onTestFinished } from "vitest"
 import { Keys, Lease, Messages, RaftCache, RedisServer } from "../../src/index.js"
-import { specify, TTL_MILLIS as ttl } from "../entrances/Lifetimes.js"
-import type { NodeOptions, Work } from "../entrances/Lifetimes.js"
+import * as EphemeralStorage from "../../src/node/log/EphemeralStorage.js"
+import { Storage, StorageError } from "../../src/service/Storage.js"
+import { AFTER_FAILURE, beginAll, specify, TTL_MILLIS as ttl } from "../entrances/Lifetimes.js"
+import type { Api, NodeOptions, Work } from "../entrances/Lifetimes.js"
+import { freePort } from "../live/tcp/RawPeer.js"
 
 /** An interruption tells the work to end, and waits for it. */
 const effectOf = (work: Work) =>
@@ -16,11 +31,8 @@ const layerOf = ({ redis, ...options }: NodeOptions) =>
     RaftCache.layer(options)
   ).pipe(Layer.provide(Logger.minimumLogLevel(LogLevel.None)), Layer.orDie)
 
-specify(async (options) => {
+const open = async (layer: Layer.Layer<RaftCache.RaftCache>): Promise<Api> => {
   const scope = Effect.runSync(Scope.make())
-  const layer: Layer.Layer<RaftCache.RaftCache> = options === undefined
-    ? RaftCache.layerMemory
-    : layerOf(options)
   const runtime = await Effect.runPromise(Scope.extend(Layer.toRuntime(layer), scope))
   const run = async <A, E>(
     effect: Effect.Effect<A, E, RaftCache.RaftCache | Scope.Scope>,
@@ -62,4 +74,32 @@ specify(async (options) => {
     getOrSet: (key, make, signal) =>
       run(RaftCache.getOrSet(key, effectOf(make), { ttl, maxWait: ttl }), signal)
   }
+}
+
+specify((options) => open(options === undefined ? RaftCache.layerMemory : layerOf(options)))
+
+it("when the disk of a node fails, everything that it has begun fails", async () => {
+  const failure = new StorageError({ reason: "Failed", message: "the disk is broken" })
+  let isBroken = false
+  const storage = Layer.map(EphemeralStorage.layer("n1"), (context) => {
+    const sound = Context.get(context, Storage)
+    return Context.make(Storage, {
+      ...sound,
+      persist: (writes, done) => isBroken ? done(Exit.fail(failure)) : sound.persist(writes, done)
+    })
+  })
+  const peers = `n1=127.0.0.1:${await Effect.runPromise(freePort)}`
+  const api = await open(
+    Layer.orDie(RaftCache.layer({ id: "n1", peers, data: "unused" }, { storage: () => storage }))
+  )
+  onTestFinished(api.close)
+  const outcomes = await beginAll(api)
+  let loop: Promise<unknown> | undefined
+  await new Promise((synced) => loop = api.changes(synced))
+  isBroken = true
+  await Promise.all([
+    expect(api.set("other", "")).rejects.toMatchObject({ _tag: "UnknownOutcome" }),
+    expect(loop).rejects.toThrow("this node has stopped: the disk is broken")
+  ])
+  assert.deepStrictEqual(await outcomes(), AFTER_FAILURE)
 })

@@ -71,7 +71,7 @@ const outcomeOf = (call: Promise<unknown>): Promise<string> =>
   )
 
 /** Begins everything that has no deadline. Returns a function that waits for all outcomes. */
-const beginAll = async (api: Api) => {
+export const beginAll = async (api: Api) => {
   const [synced, subscribed] = [latch(), latch()]
   const [job, work, make] = [endless(), endless(), endless()]
   const first = {
@@ -97,6 +97,18 @@ const beginAll = async (api: Api) => {
 }
 
 const STOPPING = "Unavailable Stopping"
+
+/** The outcomes of `beginAll` when the node has stopped by itself. */
+export const AFTER_FAILURE = {
+  changes: STOPPING,
+  messages: STOPPING,
+  singleton: STOPPING,
+  standby: STOPPING,
+  hold: "LeaseLost",
+  acquire: STOPPING,
+  getOrSet: STOPPING,
+  waiter: STOPPING
+}
 
 /** `open` opens a node in memory if it gets no options. */
 export const specify = (open: (options?: NodeOptions) => Promise<Api>): void => {
@@ -165,16 +177,7 @@ export const specify = (open: (options?: NodeOptions) => Promise<Api>): void => 
     const outcomes = await beginAll(api)
     await other.changeMembers({ remove: ["n1"] })
     assert.strictEqual(await outcomeOf(api.stopped()), "Removed")
-    assert.deepStrictEqual(await outcomes(), {
-      changes: STOPPING,
-      messages: STOPPING,
-      singleton: STOPPING,
-      standby: STOPPING,
-      hold: "LeaseLost",
-      acquire: STOPPING,
-      getOrSet: STOPPING,
-      waiter: STOPPING
-    })
+    assert.deepStrictEqual(await outcomes(), AFTER_FAILURE)
   })
 
   describe("a caller that gives up", () => {
