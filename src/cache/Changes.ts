@@ -11,6 +11,7 @@ import type { Place } from "../kv/store/ChangeHistory.js"
 import * as ChangeReader from "../kv/store/ChangeReader.js"
 import type { Removal } from "../kv/store/Events.js"
 import * as AsyncContext from "../live/AsyncContext.js"
+import * as Log from "../raft/Log.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid } from "./CacheError.js"
@@ -137,22 +138,26 @@ export const changes = (
     const { lifetime, node, read, store } = requests
     const { history } = store
     if (history === undefined) return yield* Effect.dieMessage("this node records no changes")
-    const start = (yield* CurrentStart) ?? (yield* startOfRun(requests))
-    const place = (): Place => {
-      if (after === undefined) return history.after(start)
+    const given = yield* CurrentStart
+    if (given === undefined) yield* lifetime.check
+    const place = (start: number | undefined): Place => {
+      if (start !== undefined) return history.after(start)
       if (position === undefined) return LOST
       const applied = { history: node.historyId(), index: node.status().appliedIndex }
       return ChangeReader.placeOf(history, position, applied)
     }
-    // Wait until this node has applied every acknowledged write, because the position may come from
-    // a node that was ahead of this one.
-    const opened = read(() => {
-      // The stream may begin with all keys, and those must not have expired.
-      OverdueKeys.meetAll(store)
-      return new ChangeReader.ChangeReader(store, history, checked, place())
-    }, "linearizable")
+    const opened = Effect.gen(function*() {
+      const start = after === undefined ? given ?? (yield* startOfRun(requests)) : undefined
+      // Wait until this node has applied every acknowledged write, because the position may come
+      // from a node that was ahead of this one.
+      return yield* read(() => {
+        // The stream may begin with all keys, and those must not have expired.
+        OverdueKeys.meetAll(store)
+        return new ChangeReader.ChangeReader(store, history, checked, place(start))
+      }, "linearizable")
+    })
     return Stream.unwrap(Effect.map(opened, (reader) => chunksOf(requests, reader))).pipe(
-      Stream.catchAll((error) => Stream.execute(lifetime.end ?? error))
+      Stream.catchAll((error) => Stream.execute<void, ReadError, never>(lifetime.end ?? error))
     )
   }))
 
@@ -187,20 +192,17 @@ class CurrentStart extends Context.Reference<CurrentStart>()("raftcache/ChangesS
 
 /**
  * The log index after which a stream begins that is run now. A write that begins later gets a
- * higher index than any that is committed. A node that knows no leader may not even know how much
- * of its own log is committed, so it marks the start with an empty entry.
+ * higher index than any that is committed. A node that has no committed entry of its term may not
+ * know how much of its own log is committed, so it marks the start with an empty entry.
  */
-const startOfRun = (
-  { lifetime, node, write }: Requests.Requests
-): Effect.Effect<number, ReadError> =>
-  Effect.gen(function*() {
-    yield* lifetime.check
-    const { commitIndex, leader } = node.status()
-    if (leader !== undefined) return commitIndex
-    const marked = Effect.catchTag(write(Requests.transaction([])), "UnknownOutcome", () =>
-      CacheError.unavailable({ reason: "NoLeader" }))
-    return (yield* marked).index
-  })
+const startOfRun = ({ node, write }: Requests.Requests): Effect.Effect<number, ReadError> => {
+  const { commit, leader, log, term } = node.state()
+  if (leader !== undefined && Log.termAt(log, commit) === term) return Effect.succeed(commit)
+  return write(Requests.transaction([])).pipe(
+    Effect.map(({ index }) => index),
+    Effect.catchTag("UnknownOutcome", () => CacheError.unavailable({ reason: "NoLeader" }))
+  )
+}
 
 /**
  * Makes a stream of changes begin now, although it is run later. The node must have caught up since

@@ -149,3 +149,20 @@ describe("a position", () => {
     30_000
   )
 })
+
+it.scopedLive("a stream has no old changes if it begins before a restarted leader commits", () =>
+  Effect.gen(function*() {
+    const options = {
+      id: "n1",
+      peers: `n1=127.0.0.1:${yield* freePort}`,
+      data: yield* temporaryFolder
+    }
+    yield* Effect.provide(RaftCache.setMany([["old", ""]]), RaftCache.layer(options))
+    yield* Effect.gen(function*() {
+      const { status } = yield* RaftCache.RaftCache
+      yield* Effect.repeat(Effect.zipRight(Effect.sleep(0), status), {
+        until: ({ role }) => role === "Leader"
+      })
+      assert.deepStrictEqual(yield* Effect.flatten(follow(Keys.changes(""))), ["Synced"])
+    }).pipe(Effect.provide(RaftCache.layer(options)))
+  }))
