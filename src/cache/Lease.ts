@@ -181,13 +181,17 @@ const request = (
     )
   })
 
+/** Releases before the timeout begins: its fiber may be interrupted before it has run. */
 const release = (leases: LeaseKeeper, lease: Lease): Effect.Effect<void> =>
-  Effect.async<void>((resume) => leases.release(lease, () => resume(Effect.void))).pipe(
-    Effect.interruptible,
-    Effect.timeoutOption(RELEASE_MILLIS),
-    Effect.asVoid,
-    AsyncContext.keep
-  )
+  Effect.flatMap(Deferred.make<void>(), (confirmed) => {
+    leases.release(lease, () => Deferred.unsafeDone(confirmed, Effect.void))
+    return Deferred.await(confirmed).pipe(
+      Effect.interruptible,
+      Effect.timeoutOption(RELEASE_MILLIS),
+      Effect.asVoid,
+      AsyncContext.keep
+    )
+  })
 
 const grantedOf = (
   name: string,

@@ -1,0 +1,43 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Fiber, FiberId, Scheduler } from "effect"
+import * as Lease from "../../src/cache/Lease.js"
+import * as RaftCache from "../../src/cache/RaftCache.js"
+
+/**
+ * Runs `self`, and interrupts it before the operation with this number, where a scheduler may
+ * always suspend it. Returns false if `self` has fewer operations.
+ */
+const interruptAt = <A, E, R>(operation: number, self: Effect.Effect<A, E, R>) =>
+  Effect.gen(function*() {
+    const { defaultScheduler } = Scheduler
+    let count = 0
+    const scheduler = Scheduler.make(
+      (task, priority) => defaultScheduler.scheduleTask(task, priority),
+      () => {
+        if (++count !== operation) return false
+        defaultScheduler.scheduleTask(() => fiber.unsafeInterruptAsFork(FiberId.none), 0)
+        return 0
+      }
+    )
+    const fiber: Fiber.RuntimeFiber<A, E> = yield* Effect.fork(
+      Effect.withScheduler(self, scheduler)
+    )
+    yield* Fiber.await(fiber)
+    return count >= operation
+  })
+
+describe("a fiber that takes a lease and releases it", () => {
+  it.live("leaves no lease behind, at whichever operation it is interrupted", () =>
+    Effect.gen(function*() {
+      const cache = yield* RaftCache.RaftCache
+      const brief = Effect.scoped(Lease.acquireIfFree("report"))
+      yield* brief
+      let operation = 1
+      while (yield* interruptAt(operation, brief)) {
+        // The writes of a node are applied in order, so the release precedes this one.
+        yield* cache.set("after", "")
+        assert.isEmpty(yield* Lease.holders("report"), `operation ${operation++}`)
+      }
+      assert.isAbove(operation, 100)
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
+})
