@@ -75,7 +75,7 @@ const below: Readonly<Record<string, ReadonlyArray<string>>> = {
   promise: ["raft", "kv", "wire", "service", "node", "live", "redis", "cache"],
   effect4: ["promise"],
   sim: ["raft", "kv", "wire", "service", "node"],
-  adapters: ["cache"],
+  adapters: ["live", "cache"],
   machine: ["raft", "kv", "wire", "service", "node", "live", "cache"],
   testing: ["raft", "kv", "wire", "service", "node", "live", "cache", "machine", "sim"]
 }

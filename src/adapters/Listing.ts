@@ -6,6 +6,7 @@ import { Effect, Stream } from "effect"
 import * as CacheError from "../cache/CacheError.js"
 import type { Change } from "../cache/Keys.js"
 import type * as RaftCache from "../cache/RaftCache.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 
 export type Request<A> = Effect.Effect<
   A,
@@ -44,7 +45,7 @@ export const follow = <V>(collection: RaftCache.Collection<V>, copy: Copy<V>): F
   )
   const update = Stream.runForEachWhile(changes, (change) => Effect.sync(() => apply(change)))
   return {
-    update: Effect.unsafeMakeSemaphore(1).withPermits(1)(update),
+    update: AsyncContext.keep(Effect.unsafeMakeSemaphore(1).withPermits(1)(update)),
     nextWrite: Stream.runForEachWhile(changes, ({ _tag }) => Effect.succeed(_tag !== "Set"))
   }
 }

@@ -9,6 +9,7 @@ import { Effect, Either, Layer, Option, Schema } from "effect"
 import * as Arguments from "../cache/Arguments.js"
 import * as Keys from "../cache/Keys.js"
 import * as RaftCache from "../cache/RaftCache.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import * as Options from "./Options.js"
 
 /**
@@ -101,7 +102,7 @@ const modifyWith = <A, I, R>(
     // Retry one call at a time, because concurrent retries would conflict again.
     const again = retrying.withPermits(1)(Effect.repeat(attempt, { until: ({ isDone }) => isDone }))
     return attempt.pipe(
-      Effect.filterOrElse(({ isDone }) => isDone, () => again),
+      Effect.filterOrElse(({ isDone }) => isDone, () => AsyncContext.keep(again)),
       Effect.map(({ value }) => value)
     )
   }

@@ -8,6 +8,7 @@ import { Effect, Either, Exit, Layer, Option, Runtime, Schema, Scope } from "eff
 import type { Duration } from "effect"
 import * as Lease from "../cache/Lease.js"
 import * as RaftCache from "../cache/RaftCache.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import * as Listing from "./Listing.js"
 import * as Names from "./Names.js"
 import * as Options from "./Options.js"
@@ -178,7 +179,7 @@ const makeTake = (keys: Keys) => {
         }
       })
       return Effect.zipRight(restore(turn.take(1)), Effect.ensuring(search, turn.release(1)))
-    })
+    }).pipe(AsyncContext.keep)
 }
 
 /**

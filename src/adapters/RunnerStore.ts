@@ -42,7 +42,7 @@ const makeLocks = (prefix: string, ttl: Duration.DurationInput) =>
       Effect.suspend(() => {
         const scope = held.get(shard)
         return scope === undefined ? Effect.void : Scope.close(scope, Exit.void)
-      })
+      }).pipe(Effect.uninterruptible)
     const releaseAll = Effect.suspend(() =>
       Effect.forEach([...held.keys()], release, { concurrency: "unbounded", discard: true })
     )

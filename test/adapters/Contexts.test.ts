@@ -1,0 +1,39 @@
+import { PersistedQueue } from "@effect/experimental"
+import { KeyValueStore } from "@effect/platform"
+import { describe, it } from "@effect/vitest"
+import { Effect, Layer, ManagedRuntime, Schema } from "effect"
+import { afterAll, beforeAll } from "vitest"
+import { layerPersistedQueueStore } from "../../src/adapters/Experimental.js"
+import { layerKeyValueStore } from "../../src/adapters/Platform.js"
+import * as RaftCache from "../../src/cache/RaftCache.js"
+import { check } from "../entrances/Contexts.js"
+
+const runtime = ManagedRuntime.make(
+  Layer.merge(
+    layerKeyValueStore({ prefix: "kv:" }),
+    Layer.provide(PersistedQueue.layer, layerPersistedQueueStore({ prefix: "q:" }))
+  ).pipe(Layer.provide(RaftCache.layerMemory))
+)
+
+beforeAll(() => runtime.runtime())
+afterAll(() => runtime.dispose())
+
+describe("a caller of an adapter keeps its AsyncLocalStorage context", () => {
+  it("while it waits for others that modify the same value", () =>
+    check(["change", "after"], (name, here) =>
+      runtime.runPromise(Effect.gen(function*() {
+        const texts = (yield* KeyValueStore.KeyValueStore).forSchema(Schema.String)
+        yield* texts.set("shared", "")
+        yield* texts.modify("shared", (text) => (here("change"), text + name))
+        here("after")
+      }))))
+
+  it("while it waits for others that take from the same queue", () =>
+    check(["work", "after"], (name, here) =>
+      runtime.runPromise(Effect.gen(function*() {
+        const queue = yield* PersistedQueue.make({ name: "mails", schema: Schema.String })
+        yield* queue.offer(name)
+        yield* queue.take(() => Effect.sync(() => here("work")))
+        here("after")
+      }))))
+})
