@@ -237,6 +237,15 @@ const rules: ReadonlyArray<readonly [string, Rule, path: string, breach: string]
     "setTimeout(connect, 100)"
   ],
   [
+    "tests for no built-in class with instanceof, which fails across realms, as in Jest's sandbox",
+    everyLine(
+      ({ code, floor }) => floor === "cli" ? [] : code,
+      mention(/\binstanceof (Error|Promise|Date|Array|ArrayBuffer|Uint8Array|Object)\b/)
+    ),
+    "live/SystemError.ts",
+    "const isError = cause instanceof Error"
+  ],
+  [
     "claims buffer space in a separate statement, because that may replace the buffer",
     everyLine(({ code }) => code, mention(/^(?!\s*(const \w+ = )?this\.claim\().*\.claim\(/)),
     "wire/Bytes.ts",
