@@ -31,26 +31,29 @@ export const show = (given: unknown): string => {
   return typeof given === "number" ? String(given) : kindOf(given)
 }
 
-/** Encodes text. Refuses half of a surrogate pair, for which UTF-8 has only U+FFFD. */
-const utf8 = (what: string, text: string): Checked<Uint8Array> =>
-  text.isWellFormed() ? Either.right(encoder.encode(text)) : invalid(
+/** UTF-8 has only U+FFFD for half of a surrogate pair, so different texts would become one. */
+const illFormed = (what: string): Checked<never> =>
+  invalid(
     `${what} has half of a surrogate pair, which UTF-8 cannot store. Cut text only between ` +
       "characters, or call toWellFormed()"
   )
+
+const utf8 = (what: string, text: string): Checked<Uint8Array> =>
+  text.isWellFormed() ? Either.right(encoder.encode(text)) : illFormed(what)
 
 export const text = (what: string, given: string): Checked<string> =>
   typeof given === "string"
     ? Either.right(given)
     : invalid(`${what} is ${kindOf(given)}, not a string`)
 
-export const key = (given: string): Checked<Key.Key> =>
-  Either.flatMap(
-    Either.flatMap(text("the key", given), () => utf8("the key", given)),
-    (bytes) =>
-      bytes.length > Key.LIMIT_BYTES
-        ? invalid(`the key has ${bytes.length} bytes, but the limit is ${Key.LIMIT_BYTES}`)
-        : Either.right(Key.fromBytes(bytes))
-  )
+export const key = (given: string): Checked<Key.Key> => {
+  if (typeof given !== "string") return invalid(`the key is ${kindOf(given)}, not a string`)
+  if (!given.isWellFormed()) return illFormed("the key")
+  const bytes = encoder.encode(given)
+  return bytes.length > Key.LIMIT_BYTES
+    ? invalid(`the key has ${bytes.length} bytes, but the limit is ${Key.LIMIT_BYTES}`)
+    : Either.right(Key.fromBytes(bytes))
+}
 
 /**
  * The text of a key of a collection, or of the name of a channel. Besides a string, it may be a
@@ -175,31 +178,27 @@ export interface Write {
   readonly words: Command.Words
 }
 
-const wordsOf = ({ keepTtl, key, ttlMillis, value }: Omit<Write, "words">): Command.Words => {
-  if (ttlMillis === 0) return Command.words("del", key)
-  if (keepTtl) return Command.words("set", key, value, "keepttl")
-  return ttlMillis === Infinity
-    ? Command.words("set", key, value)
-    : Command.words("set", key, value, "px", String(ttlMillis))
+const writeOf = (key: Key.Key, value: Uint8Array, ttlMillis: number, keepTtl: boolean): Write => {
+  const expiry = ttlMillis === Infinity ? [] : ["px", String(ttlMillis)]
+  const words = ttlMillis === 0
+    ? Command.words("del", key)
+    : Command.words("set", key, value, ...keepTtl ? ["keepttl"] : expiry)
+  return { key, value, ttlMillis, keepTtl, words }
 }
 
+/** Does without `Either.gen`, which would take longer than all of the checks. */
 export const write = (name: string, given: Value, options?: WriteOptions): Checked<Write> =>
-  Either.gen(function*() {
-    const own = yield* CallOptions.check(options, CallOptions.write)
-    const [keepTtl, ttl] = [own.keepTtl || false, own.ttl]
-    if (typeof keepTtl !== "boolean") {
-      return yield* invalid(`keepTtl: ${show(keepTtl)} is neither true nor false`)
+  Either.flatMap(CallOptions.check(options, CallOptions.write), ({ keepTtl, ttl }) => {
+    if (keepTtl && keepTtl !== true) {
+      return invalid(`keepTtl: ${show(keepTtl)} is neither true nor false`)
     }
     if (keepTtl && ttl !== undefined) {
-      return yield* invalid("the options ttl and keepTtl cannot be used together")
+      return invalid("the options ttl and keepTtl cannot be used together")
     }
-    const parts = {
-      key: yield* key(name),
-      value: yield* value(given),
-      ttlMillis: yield* ttlMillis(ttl),
-      keepTtl
-    }
-    return Object.assign(parts, { words: wordsOf(parts) })
+    return Either.map(
+      Either.all([key(name), value(given), ttlMillis(ttl)]),
+      (parts) => writeOf(...parts, keepTtl === true)
+    )
   })
 
 /** Makes the request that sets a key to a value, or deletes it if it would expire at once. */

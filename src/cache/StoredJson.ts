@@ -19,53 +19,55 @@ export interface Stored<A> {
   readonly value: A
 }
 
-/** A part of a value that was lost on its way through JSON. */
-interface Loss {
-  readonly path: ReadonlyArray<string>
-  readonly written: unknown
+const isJsonScalar = (given: unknown): boolean =>
+  typeof given === "string" || typeof given === "boolean" || given === null ||
+  Number.isFinite(given)
+
+/**
+ * Whether `written`, which is not a scalar of JSON, has survived as `read`. If that depends on its
+ * fields, returns the object that has them.
+ */
+const survival = (written: unknown, read: unknown): boolean | object => {
+  if (typeof written === "number") return Object.is(written, read)
+  if (typeof written !== "object" || written === null) return typeof read === typeof written
+  if ("toJSON" in written && typeof written.toJSON === "function" && !ArrayBuffer.isView(written)) {
+    const json: unknown = written.toJSON()
+    if (!Predicate.isObject(json)) return json !== null && Predicate.isObject(read)
+    if (Predicate.hasProperty(read, "toJSON")) return true
+    // The `toJSON` of Effect's data types, such as `HashMap`, only describes them.
+    return Equal.isEqual(written) ? false : json
+  }
+  const hasFields = Array.isArray(written) || typeOf(written) === "Object"
+  return hasFields ? written : isDeepStrictEqual(written, read)
 }
 
 /**
- * Finds a part of `written` that JSON cannot represent, and that the schema has not restored in
- * `read`. All other differences are the schema's normalization.
+ * Describes a part of `data` that JSON cannot represent, and that the schema has not restored in
+ * `readData`. All other differences are the schema's normalization.
  */
-const lossOf = (written: unknown, read: unknown): Loss | undefined => {
-  const unless = (isKept: boolean) => isKept ? undefined : { path: [], written }
-  if (typeof written === "string" || typeof written === "boolean" || written === null) return
-  if (typeof written === "number") {
-    return unless(Number.isFinite(written) || Object.is(written, read))
-  }
-  if (typeof written !== "object") return unless(typeof read === typeof written)
-  if ("toJSON" in written && typeof written.toJSON === "function" && !ArrayBuffer.isView(written)) {
-    const json: unknown = written.toJSON()
-    if (!Predicate.isObject(json)) return unless(json !== null && Predicate.isObject(read))
-    if (Predicate.hasProperty(read, "toJSON")) return
-    // The `toJSON` of Effect's data types, such as `HashMap`, only describes them.
-    return Equal.isEqual(written) ? unless(false) : lossInFields(json, read)
-  }
-  return Array.isArray(written) || typeOf(written) === "Object"
-    ? lossInFields(written, read)
-    : unless(isDeepStrictEqual(written, read))
-}
-
-const lossInFields = (written: object, read: unknown): Loss | undefined => {
-  if (!Predicate.isObject(read)) return undefined
-  const isList = Array.isArray(written)
-  for (const name of isList ? written.keys() : Object.keys(written)) {
-    const before: unknown = Reflect.get(written, name)
-    const after: unknown = Reflect.get(read, name)
-    // An undefined field counts as absent, and a schema may drop the fields that it does not know.
-    if (after === undefined || (before === undefined && !isList)) continue
-    const loss = lossOf(before, after)
-    if (loss !== undefined) return { ...loss, path: [String(name), ...loss.path] }
+const lossOf = (data: unknown, readData: unknown): string | undefined => {
+  // The loop also visits the parts that it adds, so no depth of nesting overflows the stack.
+  const parts = isJsonScalar(data) ? [] : [{ path: "", written: data, read: readData }]
+  for (const { path, read, written } of parts) {
+    const fields = survival(written, read)
+    if (fields === false) return describe(path, written)
+    if (fields === true || !Predicate.isObject(read)) continue
+    const isList = Array.isArray(fields)
+    for (const name of isList ? fields.keys() : Object.keys(fields)) {
+      const before: unknown = Reflect.get(fields, name)
+      const after: unknown = Reflect.get(read, name)
+      // An undefined field counts as absent, and a schema may drop fields that it does not know.
+      if (isJsonScalar(before) || after === undefined || (before === undefined && !isList)) continue
+      parts.push({ path: `${path}.${name}`, written: before, read: after })
+    }
   }
   return undefined
 }
 
-const describe = ({ path, written }: Loss): string =>
-  `${path.length === 0 ? "the value" : `the field ${path.join(".")}`} is ` +
-  `${Arguments.show(written)}, which would not be read back from JSON as it is. Convert it to ` +
-  "JSON data, or use a schema that restores it"
+const describe = (path: string, written: unknown): string =>
+  `${path === "" ? "the value" : `the field ${path.slice(1)}`} is ${Arguments.show(written)}, ` +
+  "which would not be read back from JSON as it is. Convert it to JSON data, or use a schema " +
+  "that restores it"
 
 const UNSTABLE = "the schema changes the value again at each reading, so the value would not be " +
   "read as it was written. Transform it before the write, and use a schema that only validates it"
@@ -94,7 +96,7 @@ function* roundTrip<A, R>({ decode, encode }: Directions<A, R>, value: A) {
   const read = yield* decode(JSON.parse(text))
   const readData = yield* encode(read)
   const loss = lossOf(data, readData)
-  if (loss !== undefined) return yield* Arguments.invalid(describe(loss))
+  if (loss !== undefined) return yield* Arguments.invalid(loss)
   const normalized = yield* stringify(readData)
   if (normalized === text) return { text, value: read }
   const again = yield* decode(JSON.parse(normalized), UNSTABLE)

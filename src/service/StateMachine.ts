@@ -93,7 +93,8 @@ export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMac
    * The node reads the parts one by one while `apply` and `restore` continue. The parts must not
    * show any later change. So this returns either a copy, which blocks the node while it is made,
    * or an iterator that preserves what is overwritten (kv/store/StoreSnapshot.ts). If the node
-   * stops early, it calls the iterator's `return`.
+   * stops early, it calls the iterator's `return`. If the iterator throws a `StorageError`, the
+   * node takes no snapshot and keeps its log.
    */
   readonly snapshot: (index: number, featureLevel: number) => Iterable<Part>
   /**

@@ -76,6 +76,10 @@ describe("a check of a state machine", () => {
   it.each<[string, Partial<typeof definition>]>([
     ["apply uses the clock of its node", { apply: (state) => [state, String(Date.now())] }],
     ["apply uses Math.random", { apply: (state) => [state, String(Math.random())] }],
+    ["No snapshot of the state machine", {
+      part: Schema.Tuple(Schema.String, Schema.Number),
+      snapshot: (state) => [...state, ["limit", Infinity]]
+    }],
     ["restore does not return the state", {
       restore: (parts) => HashMap.map(HashMap.fromIterable(parts), (balance) => balance + 1)
     }]
