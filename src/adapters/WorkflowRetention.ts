@@ -99,7 +99,11 @@ const follow = (table: Table, keepMillis: number) =>
     const check = (key: string) =>
       Effect.map(correct(table, key, keepMillis), (user) => {
         if (user !== undefined) used.set(user, (used.get(user) ?? new Set<string>()).add(key))
-      })
+      }).pipe(Effect.catchIf(
+        // Trying again would not help, and would hold up all other requests.
+        ({ _tag }) => _tag === "Undecodable" || _tag === "Invalid",
+        ({ message }) => Effect.logWarning(`Could not decide when ${key} expires: ${message}`)
+      ))
     return Stream.runForEachChunk(Keys.changes(table.idKey(WORKFLOW), { after: 0 }), (changes) => {
       const keys = new Set<string>()
       for (const change of changes) {
@@ -121,11 +125,6 @@ export const run = (
   follow(table, keepMillis).pipe(
     // The node has applied the change that causes a check, and the cluster validates each write.
     RaftCache.withRequestOptions({ reads: "stale" }),
-    Effect.tapError((error) =>
-      error._tag === "Unavailable" || error._tag === "UnknownOutcome"
-        ? Effect.void
-        : Effect.logWarning(`Could not check when workflows expire: ${error.message}`)
-    ),
     Effect.retry({
       schedule: Schedule.spaced(RETRY_MILLIS),
       until: (error) => error._tag === "Unavailable" && error.reason === "Stopping"
