@@ -23,7 +23,7 @@ import { SimNetwork } from "./network/SimNetwork.js"
 import { ChangesOracle } from "./oracles/ChangesOracle.js"
 import * as HistoryChecker from "./oracles/HistoryChecker.js"
 import { Oracles } from "./oracles/Oracles.js"
-import { TimeOracle } from "./oracles/TimeOracle.js"
+import { TtlOracle } from "./oracles/TtlOracle.js"
 import type { Report } from "./report/Report.js"
 
 export { EVENTS_LIMIT } from "./cluster/NextEvent.js"
@@ -139,7 +139,7 @@ export const run = (scenario: Scenario, options: RunOptions = {}): Report => {
   markSize(world)
 
   const changes = new ChangesOracle(world, hosts)
-  const time = new TimeOracle(world, hosts)
+  const ttls = new TtlOracle(world, hosts)
   const checkInvariants = invariantsOf(application, hosts, world)
   while (
     world.violation === undefined && !liveness.isOver && NextEvent.run(world, hosts, oracles)
@@ -149,13 +149,13 @@ export const run = (scenario: Scenario, options: RunOptions = {}): Report => {
     world.tasks.run(() => injector.injectAwaited())
     checkInvariants()
     changes.observe()
-    time.observe(oracles.commands)
+    ttls.observe(oracles.commands)
   }
   if (world.violation === undefined) {
     const history = { calls: clients.calls, applied: oracles.commands }
     const wrong = HistoryChecker.check(history, application)
     if (wrong !== undefined) world.violate(wrong.oracle, wrong.message)
-    time.checkWrites(clients.calls)
+    ttls.checkWrites(clients.calls)
     changes.checkEnd()
     changes.checkRecovery(application, oracles.commands)
   }

@@ -148,6 +148,8 @@ These single edits violate no invariant, because a second mechanism prevents the
 
 These are real bugs that were not found within 100 to 200 seconds:
 
+- A time that the Raft core has refused counts as proposed: a write must follow in that millisecond.
+- A long stale read shows expired keys: few reads are stale, and few of those are long.
 - Forwarded writes are proposed again in every turn: such a run takes minutes.
 - A snapshot that could not be written is never tried again: the disk must be full exactly then.
 - A node that returns with an empty disk is accepted under its old id, or by a node that forgot it

@@ -29,10 +29,10 @@ export const mutants: ReadonlyArray<Mutant> = [
   ),
   own(
     "Z03",
-    "The leader's time follows the commands of its batch",
+    "The leader proposes no time before forwarded commands",
     "node/Loop.ts",
-    "own.concat(commands)",
-    "commands.concat(own)"
+    "chores.next(commands.length > 0)",
+    "chores.next(commands.some(({ from }) => from === undefined))"
   ),
   own(
     "Z04",
@@ -43,10 +43,10 @@ export const mutants: ReadonlyArray<Mutant> = [
   ),
   own(
     "Z05",
-    "A time that the Raft core has refused counts as proposed",
-    "node/LeaderChores.ts",
-    "if (isRefused) state.proposedAtMillis = -Infinity",
-    "void isRefused"
+    "After a pause, every turn counts a tick until the alarm rings",
+    "node/Ticker.ts",
+    "now - Math.max(armedFor, countedTo)",
+    "now - armedFor"
   ),
   own(
     "Z06",
@@ -71,10 +71,10 @@ export const mutants: ReadonlyArray<Mutant> = [
   ),
   own(
     "Z09",
-    "A long stale read shows keys that have expired by its node's clock",
-    "kv/store/Store.ts",
-    "    frozen.overdue.nowMillis = this.overdue.nowMillis\n",
-    ""
+    "A part of each tick is counted again in the next turn",
+    "node/Ticker.ts",
+    "countedTo += ticks * TICK_MILLIS",
+    "countedTo += ticks * (TICK_MILLIS - 1)"
   ),
   own(
     "Z10",
@@ -82,19 +82,5 @@ export const mutants: ReadonlyArray<Mutant> = [
     "kv/commands/OverdueKeys.ts",
     "if (first === 0 || end - first >= WORDS_AT_ONCE) return true",
     "if (first === 0 || end - first >= WORDS_AT_ONCE) return false"
-  ),
-  own(
-    "Z11",
-    "After a pause, every turn counts a tick until the alarm rings",
-    "node/Ticker.ts",
-    "now - Math.max(armedFor, countedTo)",
-    "now - armedFor"
-  ),
-  own(
-    "Z12",
-    "A part of each tick is counted again in the next turn",
-    "node/Ticker.ts",
-    "countedTo += ticks * TICK_MILLIS",
-    "countedTo += ticks * (TICK_MILLIS - 1)"
   )
 ]

@@ -19,6 +19,7 @@ import type { SimNetwork } from "../network/SimNetwork.js"
 import type { Oracles } from "../oracles/Oracles.js"
 import { RetryOracle } from "../oracles/RetryOracle.js"
 import type { OnStep } from "../oracles/SnapshotOracle.js"
+import { TickOracle } from "../oracles/TickOracle.js"
 import type { Replica } from "./ReplicaWatch.js"
 import * as ReplicaWatch from "./ReplicaWatch.js"
 
@@ -61,12 +62,13 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     ReplicaWatch.make(number, replica, start.featureLevel, oracles, world.marks)
   )
   const { heartbeatMillis, limits, requestTimeoutMillis } = scenario
+  const ticks = new TickOracle(world, scenario.clocks[number]?.driftPartsPerMillion ?? 0)
   return NodeProgram.layer({
     ...start,
     ...(scenario.sync === undefined ? {} : { sync: scenario.sync }),
     heartbeatMillis,
     requestTimeoutMillis,
     limits,
-    step: new RetryOracle(world).watch(oracles.restores.watchSteps(ShellContract.step))
+    step: new RetryOracle(world).watch(oracles.restores.watchSteps(ticks.watch(ShellContract.step)))
   }).pipe(Layer.provide(Layer.merge(ports, machine)))
 }

@@ -15,15 +15,19 @@ const MILLION = 1_000_000
  */
 export const EPOCH_MILLIS = 1_767_225_600_000
 
-const trueMillis = (micros: number): number => EPOCH_MILLIS + Math.floor(micros / 1_000)
+/** What a monotonic clock with this drift shows at the true time `micros`. */
+export const drifted = (micros: number, driftPartsPerMillion: number): number =>
+  micros + Math.floor(micros * driftPartsPerMillion / MILLION)
+
+const dateOf = (micros: number): number => EPOCH_MILLIS + Math.floor(micros / 1_000)
 
 /** The true time `micros` by the slowest that any of these clocks has been so far. */
 export const earliestAt = (clocks: ReadonlyArray<SimClock>, micros: number): number =>
-  trueMillis(micros) + Math.min(...clocks.map(({ errorMillis }) => errorMillis.least))
+  dateOf(micros) + Math.min(...clocks.map(({ errorMillis }) => errorMillis.least))
 
 /** The true time `micros` by the fastest that any of these clocks has been so far. */
 export const latestAt = (clocks: ReadonlyArray<SimClock>, micros: number): number =>
-  trueMillis(micros) + Math.max(...clocks.map(({ errorMillis }) => errorMillis.most))
+  dateOf(micros) + Math.max(...clocks.map(({ errorMillis }) => errorMillis.most))
 
 export class SimClock {
   /** By how much the wall clock was ahead of the true time, in all its readings so far. */
@@ -56,13 +60,12 @@ export class SimClock {
   }
 
   #monotonicMicros(): number {
-    const { nowMicros } = this.#timeline
-    return nowMicros + Math.floor(nowMicros * this.#drift / MILLION)
+    return drifted(this.#timeline.nowMicros, this.#drift)
   }
 
   #wallMillis(): number {
-    const millis = trueMillis(this.#monotonicMicros()) + this.#skewMillis
-    const error = millis - trueMillis(this.#timeline.nowMicros)
+    const millis = dateOf(this.#monotonicMicros()) + this.#skewMillis
+    const error = millis - dateOf(this.#timeline.nowMicros)
     this.errorMillis.least = Math.min(this.errorMillis.least, error)
     this.errorMillis.most = Math.max(this.errorMillis.most, error)
     return millis

@@ -1,33 +1,17 @@
 /**
- * Compares what the nodes believe about time with the true time of the simulation:
- *
- * - `lives-its-ttl`: a write sees a time no earlier than that of its call, and the log's clock is
- *   never ahead. The model checks that keys expire by that clock, so each lives at least its TTL.
- * - `ticks-within-time`: a node counts no more ticks than time has passed on its monotonic clock.
- *
- * Wall clocks differ, so "earlier" and "ahead" are judged by the slowest and the fastest of them.
- * HistoryChecker.ts checks in the same way that no read shows what has expired.
+ * Checks that a key lives at least its TTL, by the true time of the simulation: a write sees no
+ * time from before its call, and the log's clock is never ahead. The model checks that keys expire
+ * by that clock. Wall clocks differ, so the slowest and the fastest of them set the tolerance.
  */
 import * as Command from "../../kv/Command.js"
-import type { Node } from "../../node/Node.js"
-import { monotonicMillis, TICK_MILLIS } from "../../node/Ticker.js"
 import type { Host } from "../cluster/Host.js"
 import * as SimClock from "../engine/SimClock.js"
 import type { World } from "../engine/World.js"
 import type { Applied, Call } from "./History.js"
 
-/** How a process has counted so far. */
-interface Counting {
-  readonly node: Node["Type"]
-  ticks: number
-  /** The most by which its ticks have lagged behind its clock at the end of a turn. */
-  lagMillis: number
-}
-
-export class TimeOracle {
+export class TtlOracle {
   readonly #world: World
   readonly #hosts: ReadonlyArray<Host>
-  readonly #counting: Array<Counting | undefined> = []
   /** The log's clock when each command was applied, by index. */
   readonly #logMillis = new Map<number, number>()
   #latestMillis = 0
@@ -39,7 +23,6 @@ export class TimeOracle {
 
   /** Call this after each event, with all commands that have been applied. */
   observe(commands: ReadonlyArray<Applied>): void {
-    for (const host of this.#hosts) this.#checkTicks(host)
     // Only the cache is known to keep its time in `Time` commands.
     if (!this.#hosts.some(({ replica }) => replica?.machine.cacheStore !== undefined)) return
     for (const each of commands.slice(this.#logMillis.size)) this.#follow(each)
@@ -72,25 +55,5 @@ export class TimeOracle {
       }
     }
     this.#logMillis.set(index, this.#latestMillis)
-  }
-
-  /** A turn may count up to one tick more than has passed, because it carries a remainder over. */
-  #checkTicks({ clock, id, node, number }: Host): void {
-    if (node === undefined) return
-    const ticks = node.state().now
-    let counting = this.#counting[number]
-    if (counting?.node !== node) {
-      counting = this.#counting[number] = { node, ticks, lagMillis: -Infinity }
-    }
-    if (ticks === counting.ticks) return
-    const lagMillis = monotonicMillis(clock.service) - ticks * TICK_MILLIS
-    const gainedMillis = counting.lagMillis - lagMillis
-    counting.ticks = ticks
-    counting.lagMillis = Math.max(counting.lagMillis, lagMillis)
-    if (gainedMillis < TICK_MILLIS) return
-    this.#world.violate(
-      "ticks-within-time",
-      `${id} has counted ${gainedMillis} ms more than have passed on its clock`
-    )
   }
 }
