@@ -1,6 +1,6 @@
 /** `raftcache/promise` as it is built, under the tools with which applications are run. */
 import { buildSync } from "esbuild"
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs"
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { afterEach, assert, describe, it } from "vitest"
@@ -125,6 +125,17 @@ describe("an application with raftcache/promise", () => {
       ${COUNT}
       console.log("result:", files.length, await count(open))`)
     assert.strictEqual(await resultOf(moving), "0 2")
+  })
+
+  it("needs no cluster during `next build`, with the documented cache.js", async () => {
+    const page = readFileSync(join(root, "docs/embedding.md"), "utf8")
+    const [, recipe] = /```js\n(\/\/ cache\.js[^]*?)```/.exec(page) ?? assert.fail("no cache.js")
+    const building = await application(`
+      process.env.NEXT_PHASE = "phase-production-build"
+      ${recipe}
+      console.log("result:", await cache.getOrSet("page", () => "built", { ttl: "1 minute" }))
+      await cache.close()`)
+    assert.strictEqual(await resultOf(building), "built")
   })
 
   it("is not reported as listening by node:cluster because of its node", async () => {
