@@ -1,5 +1,5 @@
 import { assert, it } from "@effect/vitest"
-import { Deferred, Effect, Exit, Logger, Schema } from "effect"
+import { Deferred, Effect, Exit, Layer, Logger, Schema } from "effect"
 import * as StateMachine from "../../src/machine/StateMachine.js"
 import { freePort } from "../live/tcp/RawPeer.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
@@ -21,6 +21,7 @@ it.scopedLive("a node whose state does not fit into a snapshot warns, and keeps 
   Effect.gen(function*() {
     const peers = `n1=127.0.0.1:${yield* freePort}`
     const options = { id: "n1", peers, data: yield* temporaryFolder, requestTimeout: 60_000 }
+    const node = StateMachine.layer(Lowest, options)
     const warning = yield* Deferred.make<string>()
     const logger = Logger.make(({ message }) => {
       const text = String(message)
@@ -32,9 +33,7 @@ it.scopedLive("a node whose state does not fit into a snapshot warns, and keeps 
       assert.strictEqual((yield* Lowest.status).snapshotIndex, 0)
       yield* Lowest.submit({ price: 5, note: "" })
     }).pipe(
-      Effect.provide(StateMachine.layer(Lowest, options)),
-      Effect.provide(Logger.replace(Logger.defaultLogger, logger))
+      Effect.provide(Layer.provide(node, Logger.replace(Logger.defaultLogger, logger)))
     )
-    const restarted = StateMachine.layer(Lowest, options)
-    assert.strictEqual(yield* Effect.provide(Lowest.read((lowest) => lowest), restarted), 5)
+    assert.strictEqual(yield* Effect.provide(Lowest.read((lowest) => lowest), node), 5)
   }))
