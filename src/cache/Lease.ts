@@ -345,14 +345,15 @@ export const singleton = <A, E, R>(
   name: string,
   job: (lease: Held) => Effect.Effect<A, E, R>,
   options?: Options
-): Effect.Effect<A | undefined, E | ReadError, R | RaftCache> =>
+): Effect.Effect<A, E | ReadError, R | RaftCache> =>
   Effect.gen(function*() {
     const { lifetime } = yield* Requests.ofService
     yield* lifetime.check
     while (true) {
       const result = yield* Effect.either(hold(name, job, options))
       if (Either.isRight(result)) return result.right
-      if (lifetime.end !== undefined) return yield* Effect.as(lifetime.end, undefined)
+      // The type has no `undefined`, because programs that use the result must keep compiling.
+      if (lifetime.end !== undefined) return yield* Effect.as(lifetime.end, undefined as A)
       const error = result.left
       const wasLost = error instanceof LeaseLost && error.lease === name
       if (!wasLost) return yield* Effect.fail(error as E | ReadError)

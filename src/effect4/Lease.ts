@@ -158,7 +158,7 @@ export const singleton = <A, E, R>(
   name: string,
   job: (lease: Held) => Effect.Effect<A, E, R>,
   options?: Options
-): Effect.Effect<A | undefined, E | ReadError, R | RaftCache> =>
+): Effect.Effect<A, E | ReadError, R | RaftCache> =>
   Calls.requestRunning<Reading, E, R>()((cache, { signal }, run) =>
     cache.lease.singleton(name, workOf(job, run), optionsOf(options, signal))
   )

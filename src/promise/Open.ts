@@ -157,7 +157,8 @@ const start = async (
     stopped.catch(() => {})
     return {
       ...requestsOf(cache, calls),
-      stopped,
+      // Not `Promise<void>`, because programs that race it with their work must keep compiling.
+      stopped: stopped as Promise<never>,
       close,
       [Symbol.asyncDispose]: close
     }

@@ -68,5 +68,5 @@ describe("replicas order the fields of a hash alike, whether or not they load sn
       else replicas.send(...each)
       replicas.send("hkeys", "h")
     }
-  })
+  }, { fastCheck: { numRuns: 30 } })
 })

@@ -34,7 +34,7 @@ export const operations = Effect.gen(function*() {
     "desk",
     (lease) => RaftCache.transaction((tx) => Either.right(tx.delete("a")), { lease })
   )
-  yield* Lease.singleton("desk", () => News.publish(7), { ttl: "5 seconds" })
+  yield* News.publish(yield* Lease.singleton("desk", () => Effect.succeed(7), { ttl: "5 seconds" }))
   assert.deepEqual(yield* Stream.runHead(news), Option.some(7))
   assert.equal(yield* Keys.deletePrefix("visits:"), 1)
 }).pipe(RaftCache.withRequestOptions({ reads: "linearizable" }), Effect.scoped)

@@ -20,7 +20,7 @@ export const program = Effect.gen(function*() {
     "desk",
     (lease) => RaftCache.transaction((tx) => Result.succeed(tx.delete("a")), { lease })
   )
-  yield* Lease.singleton("desk", () => News.publish(7))
+  yield* News.publish(yield* Lease.singleton("desk", () => Effect.succeed(7)))
   assert.deepEqual(yield* Stream.runHead(news), Option.some(7))
   assert.equal(yield* Keys.size(), 2)
   assert.equal(yield* Keys.deletePrefix("visits:"), 1)

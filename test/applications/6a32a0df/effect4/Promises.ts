@@ -54,7 +54,11 @@ const coordination = async (cache: RaftCache): Promise<void> => {
     assert.deepEqual(await cache.lease.holders("desk"), [{ node: "n1", token: lease.token }])
     await cache.transaction((tx) => tx.publish("news", "first"), { lease })
   }, { ttl: "5 seconds" })
-  await cache.lease.singleton("desk", () => news.publish("second"))
+  const text: string = await Promise.race([
+    cache.lease.singleton("desk", () => "second"),
+    cache.stopped
+  ])
+  await news.publish(text)
   await (await cache.lease.acquire("desk", { permits: 2 })).release()
   assert.equal((await subscription.next()).value, "first")
   assert.equal((await subscription.next()).value, "second")
