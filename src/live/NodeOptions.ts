@@ -12,6 +12,7 @@ import * as NodeProgram from "../node/NodeProgram.js"
 import type { SyncMode } from "../raft/Configuration.js"
 import * as EffectiveConfiguration from "../raft/membership/EffectiveConfiguration.js"
 import type { Recovered } from "../service/Storage.js"
+import * as Endpoints from "./Endpoints.js"
 import type * as JoinCluster from "./JoinCluster.js"
 import type { Entrance } from "./options/OptionCheck.js"
 import * as OptionTable from "./options/OptionTable.js"
@@ -172,10 +173,12 @@ const combine = (options: OptionTable.Checked): Either.Either<Omit<Valid, "warni
           "heartbeats"
       )
     }
+    const isDialable = port !== 0 && !Endpoints.isWildcard(host)
     const { maxMemoryBytes: limitBytes, maxMemoryPolicy: policy } = options
     return {
       ...cluster,
       bind,
+      ...(isDialable ? { address: Members.formatAddress(cluster.self) } : {}),
       featureLevel,
       ...(sync === undefined ? {} : { sync }),
       electionTimeoutMillis: electionTimeout,

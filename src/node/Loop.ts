@@ -20,6 +20,7 @@ import type { FeatureLevels } from "./FeatureLevels.js"
 import type { Input, NodeObservation } from "./Input.js"
 import type { LeaderChores } from "./LeaderChores.js"
 import type { Outbox } from "./Outbox.js"
+import type { OwnAddress } from "./OwnAddress.js"
 import type { Peers } from "./Peers.js"
 import type { ForwardedProposals } from "./requests/ForwardedProposals.js"
 import type { Memberships } from "./requests/Memberships.js"
@@ -43,6 +44,7 @@ export interface Parts {
   readonly transfers: Transfers
   readonly memberships: Memberships
   readonly peers: Peers
+  readonly ownAddress: OwnAddress
   readonly featureLevels: FeatureLevels
   /** The sync mode that this node sets for all members when it is the leader. */
   readonly sync: SyncMode | undefined
@@ -137,6 +139,7 @@ export class Loop {
     this.#parts.featureLevels.turn(this.#state, this.#core)
     this.#agreeOnSync()
     this.#serveReads()
+    this.#parts.ownAddress.turn(this.#state, this.#core, this.#parts.outbox)
     this.#parts.transfers.turn(this.#state, this.#core)
     this.#parts.memberships.turn(this.#state, this.#core)
     this.#parts.chores.turn(this.#state)
@@ -234,6 +237,8 @@ export class Loop {
         this.#parts.memberships.requested(from, message, this.#state, this.#core)
       } else if (message._tag === "MembershipResponse") {
         this.#parts.memberships.answered(message.id, message.outcome, this.#state.now)
+      } else if (message._tag === "Moved") {
+        this.#step({ _tag: "ChangeAddress", id: from, address: message.address })
       } else {
         this.#step({ _tag: "Receive", from, message })
       }

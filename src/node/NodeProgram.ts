@@ -36,6 +36,7 @@ import { Node, Removed } from "./Node.js"
 import type { Status } from "./Node.js"
 import * as NodeLog from "./NodeLog.js"
 import { Outbox } from "./Outbox.js"
+import { OwnAddress } from "./OwnAddress.js"
 import { Peers } from "./Peers.js"
 import { ForwardedProposals } from "./requests/ForwardedProposals.js"
 import { Memberships } from "./requests/Memberships.js"
@@ -62,6 +63,8 @@ export interface Options {
    * members. If omitted, the cluster keeps its mode. A new cluster starts with `always`.
    */
   readonly sync?: SyncMode
+  /** Where its peers reach this node. It replaces the node's address in the log. */
+  readonly address?: string
   /**
    * The function that steps the Raft core. Default `Raft.step`. Tests pass `ShellContract.step`,
    * which also checks the events.
@@ -307,6 +310,7 @@ const makeShell = (
       transfers: new Transfers(),
       memberships: new Memberships(Math.ceil(requestTimeoutTicks / 4)),
       peers: new Peers(network, membersCommitted),
+      ownAddress: new OwnAddress(options.address),
       featureLevels,
       sync: options.sync,
       outbox: new Outbox(network),

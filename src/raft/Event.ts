@@ -193,6 +193,21 @@ export interface ChangeSyncMode {
 }
 
 /**
+ * Reports that the member `id` is reached at `address`. If the log has another address for it, the
+ * leader appends this one. Other nodes ignore the event, and so does a leader during a membership
+ * change. There is no reply.
+ *
+ * ```ts
+ * const [next, actions] = Raft.step(state, { _tag: "ChangeAddress", id: "n2", address: "b:7001" })
+ * ```
+ */
+export interface ChangeAddress {
+  readonly _tag: "ChangeAddress"
+  readonly id: NodeId
+  readonly address: string
+}
+
+/**
  * `peer` has completed its handshake and has reported its election timeout. After `peer` has heard
  * from a leader, it grants no vote for that time. `electionTimeoutTicks` is undefined if `peer`
  * runs a version that does not report it.
@@ -364,6 +379,7 @@ export type Event =
   | ChangeMembership
   | RaiseFeatureLevel
   | ChangeSyncMode
+  | ChangeAddress
   | PeerIntroduced
   | Persisted
   | Applied

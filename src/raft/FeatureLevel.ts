@@ -20,6 +20,7 @@
  *   (kv/store/EditedStrings.ts).
  * - 6: protocol 7. An entry that ends the claims of all keys with a prefix (kv/leases/Leases.ts).
  *   A leader reports a follower that lacks acknowledged entries (replication/LostEntries.ts).
+ *   The new addresses of members that have moved (node/OwnAddress.ts).
  */
 export const FIRST = 1
 
@@ -29,8 +30,8 @@ export const SYNC_MODES = 5
 /** From this level on, a leader reports a follower that lacks entries which it has acknowledged. */
 export const LOST_ENTRIES = 6
 
+/** From this level on, a member that has moved brings its new address into the log. */
+export const MOVES = 6
+
 /** The highest level that this version supports. */
 export const NEWEST = 6
-
-export const isKnown = (level: number): boolean =>
-  Number.isInteger(level) && level >= FIRST && level <= NEWEST

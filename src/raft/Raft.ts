@@ -104,6 +104,8 @@ const dispatch = (current: Step, event: Event): void => {
       return MembershipChange.request(current, event)
     case "ChangeSyncMode":
       return MembershipChange.changeSyncMode(current, event.mode)
+    case "ChangeAddress":
+      return MembershipChange.changeAddress(current, event)
     case "RaiseFeatureLevel":
       return MembershipChange.raiseFeatureLevel(current, event.level)
     case "PeerIntroduced":

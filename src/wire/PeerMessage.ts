@@ -6,7 +6,13 @@
  */
 import { Slab } from "../kv/bytes/Slab.js"
 import * as EntryId from "../raft/EntryId.js"
-import type { Message, PreVoteRequest, VoteRequest, VoteResponse } from "../raft/Message.js"
+import type {
+  Message,
+  PreVoteRequest,
+  PreVoteResponse,
+  VoteRequest,
+  VoteResponse
+} from "../raft/Message.js"
 import * as AppendMessage from "./AppendMessage.js"
 import * as Bytes from "./Bytes.js"
 import * as MembershipMessage from "./MembershipMessage.js"
@@ -30,10 +36,20 @@ export interface ForwardRefused {
   readonly reason: "NotLeader" | "Overloaded" | "Gap"
 }
 
+/**
+ * Tells the leader that the sender is reached at `address`, not at its address in the log
+ * (node/OwnAddress.ts). Since protocol 7.
+ */
+export interface Moved {
+  readonly _tag: "Moved"
+  readonly address: string
+}
+
 export type PeerMessage =
   | Message
   | Forward
   | ForwardRefused
+  | Moved
   | OperatorMessage
 
 /** Requests of an operator that a node forwards to the leader, and the leader's answers. */
@@ -96,7 +112,8 @@ const tags = {
   MembershipRequest: 27,
   MembershipResponse: 28,
   RejoinRequest: 29,
-  RejoinResponse: 30
+  RejoinResponse: 30,
+  Moved: 31
 } as const satisfies Record<PeerMessage["_tag"], number>
 
 /**
@@ -186,6 +203,8 @@ const writeMessage = (writer: Bytes.Writer, message: PeerMessage): void => {
       return SnapshotMessage.writeProgress(writer, message)
     case "ForwardRefused":
       return writer.u8(reasons[message.reason])
+    case "Moved":
+      return writer.string(message.address)
     case "TimeoutNow":
       return writer.integer(message.term)
     case "Dismissed":
@@ -226,12 +245,7 @@ const readMessage = (reader: Bytes.Reader): PeerMessage => {
     case tags.PreVoteRequest:
       return readPreVoteRequest(reader)
     case tags.PreVoteResponse:
-      return {
-        _tag: "PreVoteResponse",
-        term: reader.integer(),
-        campaignTerm: reader.integer(),
-        ...readVote(reader)
-      }
+      return readPreVoteResponse(reader)
     case tags.VoteRequest:
       return readVoteRequest(reader)
     case VOTE_REQUEST_OF_TRANSFER:
@@ -277,6 +291,8 @@ const readMessage = (reader: Bytes.Reader): PeerMessage => {
       return SnapshotMessage.readProgress(reader)
     case tags.ForwardRefused:
       return { _tag: "ForwardRefused", reason: readReason(reader) }
+    case tags.Moved:
+      return { _tag: "Moved", address: reader.string() }
     case tags.TimeoutNow:
       return { _tag: "TimeoutNow", term: reader.integer() }
     case tags.Dismissed:
@@ -310,6 +326,13 @@ const readPreVoteRequest = (reader: Bytes.Reader): PreVoteRequest => ({
   term: reader.integer(),
   campaignTerm: reader.integer(),
   last: readEntryId(reader)
+})
+
+const readPreVoteResponse = (reader: Bytes.Reader): PreVoteResponse => ({
+  _tag: "PreVoteResponse",
+  term: reader.integer(),
+  campaignTerm: reader.integer(),
+  ...readVote(reader)
 })
 
 const readVoteRequest = (reader: Bytes.Reader): VoteRequest => ({

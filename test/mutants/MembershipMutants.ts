@@ -174,6 +174,30 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "  Configurations.isVoter"
   },
   {
+    id: "M21",
+    title: "A node that has moved tells the leader only once",
+    source: "analysis",
+    file: "node/OwnAddress.ts",
+    find: "this.#heldUntil = now + electionTimeoutTicks",
+    replace: "this.#heldUntil = Infinity"
+  },
+  {
+    id: "M22",
+    title: "The leader stores the new address of a follower as its own",
+    source: "analysis",
+    file: "node/Loop.ts",
+    find: `"ChangeAddress", id: from,`,
+    replace: `"ChangeAddress", id: this.#state.config.id,`
+  },
+  {
+    id: "M23",
+    title: "The leader stores a new address while another change is not committed",
+    source: "analysis",
+    file: "raft/membership/MembershipChange.ts",
+    find: "  if (!mayChangeSettings(step.next)) return\n",
+    replace: `  if (step.next.role !== "Leader") return\n`
+  },
+  {
     id: "S05",
     title: "A snapshot contains the current configuration instead of the one at its index",
     source: "etcd-io/etcd e515a67, scylladb/scylladb#9551",

@@ -72,6 +72,7 @@ const arbitraries: Arbitraries = {
   Forward: fc.record({ proposals: fc.array(bytes, { maxLength: 8 }) }),
   ForwardRefused: fc.record({ reason: fc.constantFrom("NotLeader", "Overloaded", "Gap") }),
   TimeoutNow: fc.record({ term }),
+  Moved: fc.record({ address: fc.string() }),
   Dismissed: fc.record({ term, index }),
   TransferRequest: fc.record({ id, to: fc.option(fc.string(), { nil: undefined }) }),
   MembershipRequest: fc.record({

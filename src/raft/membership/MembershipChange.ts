@@ -20,7 +20,7 @@ import * as Configurations from "../Configuration.js"
 import * as LeadershipTransfer from "../election/LeadershipTransfer.js"
 import * as Entries from "../Entry.js"
 import type { Index } from "../EntryId.js"
-import type { ChangeMembership, NodeId } from "../Event.js"
+import type { ChangeAddress, ChangeMembership, NodeId } from "../Event.js"
 import * as FeatureLevel from "../FeatureLevel.js"
 import * as HeartbeatRounds from "../reads/HeartbeatRounds.js"
 import * as ReadIndex from "../reads/ReadIndex.js"
@@ -69,6 +69,15 @@ export const changeSyncMode = (step: Step, mode: Configurations.SyncMode): void 
   if (mayChangeSettings(step.next)) append(step, Configurations.withSyncMode(configuration, mode))
 }
 
+/** Stores the new address of a member. Does nothing while the members are being changed. */
+export const changeAddress = (step: Step, { address, id }: ChangeAddress): void => {
+  const { configuration } = step.next
+  const { addresses } = configuration
+  if (!Configurations.isMember(configuration, id) || addresses[id] === address) return
+  if (!mayChangeSettings(step.next)) return
+  append(step, { ...configuration, addresses: { ...addresses, [id]: address } })
+}
+
 /**
  * Whether this node is the leader and may now append a configuration that changes only settings.
  */
@@ -107,14 +116,18 @@ const refusal = (next: Draft, event: ChangeMembership): MembershipRefusal | unde
 }
 
 /**
- * Whether the leader is changing only a setting, such as the feature level. If so, the members can
- * be changed as soon as the setting is committed.
+ * Whether the leader is changing only a setting, such as the feature level or an address. If so,
+ * the members can be changed as soon as the setting is committed.
  */
 const isChangingSettings = ({ change, configuration, earlierConfigurations }: Draft): boolean => {
   const previous = earlierConfigurations.at(-1)
   return change === undefined && previous !== undefined &&
-    Configurations.hasSameMembers(previous, configuration)
+    hasSameRoles(previous, configuration)
 }
+
+/** Whether both have the same members in the same roles, wherever these have moved. */
+const hasSameRoles = (one: Configuration, other: Configuration): boolean =>
+  Configurations.hasSameMembers({ ...one, addresses: other.addresses }, other)
 
 /**
  * Whether the members are still the same as in the configuration at index `expected`, without any
@@ -123,7 +136,7 @@ const isChangingSettings = ({ change, configuration, earlierConfigurations }: Dr
 const isExpected = ({ configuration, earlierConfigurations }: Draft, expected: Index): boolean => {
   const since = [...earlierConfigurations, configuration].filter(({ index }) => index >= expected)
   return since[0]?.index === expected &&
-    since.every((each) => Configurations.hasSameMembers(each, configuration))
+    since.every((each) => hasSameRoles(each, configuration))
 }
 
 const withLearners = (

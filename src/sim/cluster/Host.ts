@@ -119,6 +119,11 @@ export class Host {
     return this.#status
   }
 
+  /** The address to which the running process has moved; undefined if it has not. */
+  get address(): string | undefined {
+    return this.#nodeProcess?.start.address
+  }
+
   /**
    * Sets a function that is called once, to crash the node while it receives or installs a snapshot
    * from another node.
@@ -182,12 +187,9 @@ export class Host {
     if (this.#nodeProcess !== undefined || this.#status === "Lost") return
     const { scenario, tasks } = this.#world
     const memory = scenario.memory[this.number]
-    const { electionTimeoutMillis, featureLevel } = startOf(scenario, this.number, this.#starts)
+    const start = startOf(scenario, this.number, this.#starts)
     const nodeProcess: NodeProcess = {
-      start: {
-        electionTimeoutMillis,
-        featureLevel: this.#isUpgraded ? FeatureLevel.NEWEST : featureLevel
-      },
+      start: this.#isUpgraded ? { ...start, featureLevel: FeatureLevel.NEWEST } : start,
       scheduler: new SimScheduler(this.id, tasks),
       scope: Effect.runSync(Scope.make()),
       replica: { machine: this.#application.machine(memory), appliedIndex: 0, isChanging: false },

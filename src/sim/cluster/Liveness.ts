@@ -92,7 +92,7 @@ export class Liveness {
   readonly #terms: TermCount
   #messagesAtQuiet = 0
   #termAtQuiet = 0
-  #levelAtQuiet = 0
+  #settingsAtQuiet = ""
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -214,7 +214,7 @@ export class Liveness {
       }
       case "quiet":
         if (age < QUIET_TIMEOUTS * timeoutMicros) return
-        return this.#hasRaisedLevel() ? this.#enter("last requests") : this.#checkQuiet(age)
+        return this.#hasChangedSettings() ? this.#enter("last requests") : this.#checkQuiet(age)
       case "over":
         return
     }
@@ -296,23 +296,24 @@ export class Liveness {
     if (stage !== "quiet") return
     this.#messagesAtQuiet = this.#parts.network.sentMessages
     this.#termAtQuiet = this.#highestTerm()
-    this.#levelAtQuiet = this.#featureLevel()
+    this.#settingsAtQuiet = this.#settings()
   }
 
   /**
-   * Whether the leader has raised the feature level during the final idle period, without an
-   * election. It does so when the last member connects, which a faulty node may do at any time. The
-   * cluster must then become idle again.
+   * Whether the leader has raised the feature level or stored an address during the final idle
+   * period, without an election. It does so when a member connects, which a faulty node may do at
+   * any time. The cluster must then become idle again.
    */
-  #hasRaisedLevel(): boolean {
-    return this.#featureLevel() > this.#levelAtQuiet && this.#healthyTerm() <= this.#termAtQuiet
+  #hasChangedSettings(): boolean {
+    const hasChanged = this.#leader() !== undefined && this.#settings() !== this.#settingsAtQuiet
+    return hasChanged && this.#healthyTerm() <= this.#termAtQuiet
   }
 
-  /** The feature level in the leader's log, committed or not. */
-  #featureLevel(): number {
-    const leader = this.#leader()
-    if (leader === undefined) return FeatureLevel.FIRST
-    return Configurations.featureLevel(this.#parts.oracles.stateOf(leader)!.configuration)
+  /** The feature level and the addresses in the leader's log, committed or not. */
+  #settings(): string {
+    const { configuration } = this.#parts.oracles.stateOf(this.#leader()!)!
+    const moved = Object.values(configuration.addresses).filter((address) => address !== "")
+    return [Configurations.featureLevel(configuration), ...moved.sort()].join()
   }
 
   #fail(what: string): void {
@@ -348,12 +349,17 @@ export class Liveness {
     if (!isVoter || PossibleVoters.isChanging(configuration, names)) {
       return `a membership change has not ended: ${Configurations.describe(configuration)}`
     }
+    const storesAddresses = configuration.learners.length === 0 &&
+      Configurations.featureLevel(configuration) >= FeatureLevel.MOVES
     for (const node of this.#members()) {
-      const { id, node: service, status } = hosts[node]!
+      const { address, id, node: service, status } = hosts[node]!
       const state = oracles.stateOf(node)
       if (state === undefined) return `${id} is ${status.toLowerCase()}`
       if (state.term !== term || state.applied !== last || state.log.last !== last) {
         return `${id} has applied ${state.applied} of ${last} entries`
+      }
+      if (storesAddresses && address !== undefined && configuration.addresses[id] !== address) {
+        return `the log does not have the address of ${id}, ${address}`
       }
       if ((service?.status().pending ?? 0) > 0) return `${id} has not answered all requests`
       // While a node is rejoining, its vote counts only in a unanimous election

@@ -67,6 +67,7 @@ export const required = [
   "lease ended by a pause or a clock jump",
   "leader lease limited by a voter's shorter election timeout",
   "feature level raised",
+  "new address of a member committed",
   "older version refused the log",
   "stale read served",
   "read waited for the leader's time",

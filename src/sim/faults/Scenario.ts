@@ -358,6 +358,8 @@ export interface Start {
   /** The highest feature level that the version of the process supports (raft/FeatureLevel.ts). */
   readonly featureLevel: number
   readonly electionTimeoutMillis: number
+  /** The address to which the node has moved, if it has. */
+  readonly address?: string
 }
 
 /**

@@ -28,6 +28,7 @@ import * as SwarmLeases from "./SwarmLeases.js"
 import * as SwarmLeaseUsers from "./SwarmLeaseUsers.js"
 import * as SwarmMembers from "./SwarmMembers.js"
 import * as SwarmMemory from "./SwarmMemory.js"
+import * as SwarmMoves from "./SwarmMoves.js"
 import * as SwarmPipelines from "./SwarmPipelines.js"
 import * as SwarmReplays from "./SwarmReplays.js"
 import * as SwarmRestores from "./SwarmRestores.js"
@@ -124,7 +125,8 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
       SwarmLeaseUsers.tune(Dice.make(seed, "lease users"), { ...scenario, limits })
     )
   const restored = isLeaseTest ? started : SwarmRestores.tune(Dice.make(seed, "restores"), started)
-  return SwarmSync.tune(Dice.make(seed, "sync"), restored)
+  const moved = isLeaseTest ? restored : SwarmMoves.tune(Dice.make(seed, "moves"), restored)
+  return SwarmSync.tune(Dice.make(seed, "sync"), moved)
 }
 
 const drawBase = (seed: number, overrides: Overrides, application: Application): Scenario => {

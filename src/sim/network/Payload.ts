@@ -57,8 +57,7 @@ const describeMessage = (message: PeerMessage.PeerMessage): string => {
       return `stored: ${message.receivedBytes} bytes of the snapshot up to ${message.id.index}; ` +
         `term ${message.term}`
     case "Forward":
-      return `forward: ${message.proposals.length} ` +
-        (message.proposals.length === 1 ? "write" : "writes")
+      return `forward: ${countWrites(message.proposals.length)}`
     case "ForwardRefused":
       return `refused: writes, ${message.reason}`
     case "TimeoutNow":
@@ -72,12 +71,16 @@ const describeMessage = (message: PeerMessage.PeerMessage): string => {
     }
     case "MembershipResponse":
       return `answered about the members: ${message.outcome._tag}`
+    case "Moved":
+      return `moved: my address is ${message.address}`
     case "TransferRequest":
       return `asked: hand leadership over to ${message.to ?? "whom you choose"}`
     case "TransferResponse":
       return `answered: ${message.outcome._tag}`
   }
 }
+
+const countWrites = (count: number): string => `${count} ${count === 1 ? "write" : "writes"}`
 
 export const describe = (payload: Uint8Array): string =>
   PeerMessage.decode(payload)?.map(describeMessage).join(" | ") ??

@@ -76,7 +76,27 @@ export class MemberOracle {
 
   /** Records a committed entry. Called in the order of the log. */
   commit(entry: Entry): void {
-    if (entry.kind === "Configuration") this.#committed.push(entry.configuration)
+    if (entry.kind !== "Configuration") return
+    this.#checkAddresses(entry.configuration)
+    this.#committed.push(entry.configuration)
+  }
+
+  /** Checks that a member's address changes only to one at which it runs at some time. */
+  #checkAddresses(configuration: Configuration): void {
+    const { marks, scenario: { starts = [] } } = this.#world
+    for (const id of Configurations.members(configuration)) {
+      const [before = "", address = ""] = [this.last, configuration].map((each) =>
+        each.addresses[id]
+      )
+      if (address === before || !Configurations.isMember(this.last, id)) continue
+      marks.hit("new address of a member committed")
+      const own = starts.find((_, node) => nodeId(node) === id) ?? []
+      if (own.some((start) => start.address === address)) continue
+      this.#world.violate(
+        "own-address",
+        `entry ${configuration.index} moves ${id} to "${address}", which is not its address`
+      )
+    }
   }
 
   /**
@@ -194,8 +214,8 @@ export class MemberOracle {
   }
 
   /**
-   * Whether two configurations are the same. Ignores addresses, because a simulated network does
-   * not use them.
+   * Whether two configurations are the same. Ignores addresses, because the initial
+   * configuration of this check has none.
    */
   #isSame(one: Configuration, other: Configuration): boolean {
     return Configurations.equals({ ...one, addresses: {} }, { ...other, addresses: {} })

@@ -63,7 +63,8 @@ const Start = Schema.Struct({
   featureLevel: Schema.Int.pipe(Schema.between(FeatureLevel.FIRST, FeatureLevel.NEWEST)),
   electionTimeoutMillis: Schema.Int.pipe(
     Schema.between(ELECTION_TIMEOUT_LEAST_MILLIS, MILLIS_LIMIT)
-  )
+  ),
+  address: Schema.optionalWith(Schema.String, { exact: true })
 })
 
 const LeaseUser = Schema.Struct({

@@ -218,6 +218,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "transfer-up-to-date": "leadership is transferred only to a node with the leader's whole log",
   "retried-in-time": "a leader soon retries refused proposals and resends lost snapshot chunks",
   "removed-is-no-member": "only a node that is not a member is told that it was removed",
+  "own-address": "the log moves a member only to an address that it has had",
   "snapshot-members": "a snapshot contains the members as of its last entry",
   "snapshot-is-needed":
     "a snapshot replaces a log only if the log lacks the last entry of the snapshot",

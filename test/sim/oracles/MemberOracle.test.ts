@@ -154,6 +154,18 @@ describe("a node", () => {
     equal(violated(), "snapshot-members")
   })
 
+  it("is moved only to an address at which it runs", () => {
+    const start = { featureLevel: 6, electionTimeoutMillis: 300, address: "new:1" }
+    const world = Scenarios.world({ nodes: 3, starts: [[start]] })
+    const oracle = new MemberOracle(world)
+    oracle.commit(configured(of(2, ["n1", "n2", "n3"], { addresses: { n1: "new:1" } })))
+    equal(world.violation, undefined)
+    oracle.commit(
+      configured(of(3, ["n1", "n2", "n3"], { addresses: { n1: "new:1", n2: "new:1" } }))
+    )
+    equal(world.violation?.oracle, "own-address")
+  })
+
   it("reports its removal only if it is not a member", () => {
     const { oracle, violated } = stage()
     for (const each of [learning, joint, final]) oracle.commit(configured(each))
