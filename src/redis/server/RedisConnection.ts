@@ -84,7 +84,7 @@ export class RedisConnection {
    * answered.
    */
   private draining = false
-  /** Whether the client is to close the connection, when it has read its replies (`dismiss`). */
+  /** Whether new requests are left unanswered, for the client to send elsewhere (`dismiss`). */
   private dismissed = false
   private paused = false
   private ended = false
@@ -111,7 +111,7 @@ export class RedisConnection {
     })
     this.unanswered = new UnansweredRequests(this.client, shared.server, () => this.output.pushes)
     socket.on("data", (chunk: Uint8Array) => {
-      if (this.draining) return
+      if (this.draining || this.dismissed) return
       this.client.lastReceivedAtMillis = SystemTime.nowMillis()
       shared.server.totals.inputBytes += chunk.length
       shared.server.totals.inputs++
@@ -168,6 +168,8 @@ export class RedisConnection {
     this.sharedRead = undefined
     if (!output.flush()) this.socket.destroy()
     else if (!hasMore && this.isFinished()) {
+      // Close only this side for a dismissed client. A request that arrives at a closed socket
+      // resets the connection, which can destroy the reply to a write that the client then repeats.
       if (this.dismissed) this.socket.end()
       else this.socket.destroySoon()
     }
@@ -182,19 +184,16 @@ export class RedisConnection {
   /** Accepts no more requests, answers the accepted ones, then closes the connection. */
   drain(): void {
     this.draining = true
-    this.dismissed = false
     this.turn()
   }
 
   /**
-   * Like `drain`, if the client will send its unanswered requests to another node. Closes only this
-   * side: a request that arrives at a closed socket resets the connection, which can destroy the
-   * reply to a write that the client would then repeat.
+   * Leaves further requests unanswered, if the client will send them to another node. The
+   * connection stays open until `drain`, when the new leader has been published (SwitchMaster.ts):
+   * ioredis gives up for ever if that message arrives while it reconnects.
    */
   dismiss(): void {
-    if (this.draining || !ConnectedClient.resendsUnanswered(this.client)) return
-    this.draining = this.dismissed = true
-    this.turn()
+    this.dismissed = ConnectedClient.resendsUnanswered(this.client)
   }
 
   /**
@@ -218,7 +217,7 @@ export class RedisConnection {
   private startRequests(): boolean {
     let started = false
     this.stalled = false
-    while (!this.draining || this.held !== undefined) {
+    while (!(this.draining || this.dismissed) || this.held !== undefined) {
       // Wait for a pending AUTH or HELLO: the size limit of the next request depends on its
       // outcome.
       const isAuthenticating = this.client.user === undefined && this.unanswered.hasInFlight
