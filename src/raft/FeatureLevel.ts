@@ -21,6 +21,7 @@
  * - 6: protocol 7. An entry that ends the claims of all keys with a prefix (kv/leases/Leases.ts).
  *   A leader reports a follower that lacks acknowledged entries (replication/LostEntries.ts).
  *   The new addresses of members that have moved (node/OwnAddress.ts).
+ *   RATELIMIT (kv/commands/RateLimitCommand.ts).
  */
 export const FIRST = 1
 
