@@ -37,7 +37,7 @@ export const parseAddress = (
 ): Either.Either<{ readonly host: string; readonly port: number }, string> => {
   const text = given.trim().replace(/^(redis|tcp):\/\//i, "")
   const colon = text.lastIndexOf(":")
-  const host = text.slice(0, colon).trimEnd().replace(/^\[(.*)\]$/, "$1")
+  const host = text.slice(0, colon).replace(/ $/, "").replace(/^\[(.*)\]$/, "$1")
   const port = Number(text.slice(colon + 1))
   if (colon < 1 || host === "" || text.endsWith(":")) {
     return Either.left(`"${text}" is not host:port`)

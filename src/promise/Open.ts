@@ -57,7 +57,11 @@ const requestsOf = (cache: Effects.Service, calls: Calls.Calls): Requests => {
     compareAndSet: (key, expected, value, options) =>
       run(cache.compareAndSet(key, expected, value, options), options),
     increment: (key, by, options) => run(cache.increment(key, by, options), options),
-    delete: (key, options) => run(cache.delete(key, options), options),
+    delete: (key, given, list?: unknown) => {
+      // `keys.map(cache.delete)` passes an index and the list. Another number is refused.
+      const options = Array.isArray(list) ? undefined : given
+      return run(cache.delete(key, options), options)
+    },
     deleteMany: (keys, options) => run(Effects.deleteMany(keys), options, Forms.plain),
     expire: (key, ttl, options) => run(Effects.expire(key, ttl), options, Forms.plain),
     ttl: (key, options) =>

@@ -18,10 +18,10 @@
  *   transactions that edit a string (SETBIT, SETRANGE or BITFIELD) several times: if another
  *   command names the key in between, the next edit counts as a copy of the whole string
  *   (kv/store/EditedStrings.ts).
- * - 6: protocol 7. An entry that ends the claims of all keys with a prefix (kv/leases/Leases.ts).
- *   A leader reports a follower that lacks acknowledged entries (replication/LostEntries.ts).
- *   The new addresses of members that have moved (node/OwnAddress.ts).
- *   RATELIMIT (kv/commands/RateLimitCommand.ts).
+ * - 6: RATELIMIT. An entry that ends the claims of all keys with a prefix (kv/leases/Leases.ts).
+ *   Snapshots keep the order of a hash (kv/values/Hash.ts). A leader reports a follower that lacks
+ *   acknowledged entries (replication/LostEntries.ts). Members that have moved bring their new
+ *   addresses into the log (node/OwnAddress.ts).
  */
 export const FIRST = 1
 

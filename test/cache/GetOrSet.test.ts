@@ -151,6 +151,10 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("getOrSet", (it) => 
       const outdated = yield* call(third.make)
       yield* third.begun
       yield* (yield* RaftCache.RaftCache).delete("l")
+      // The claim is taken again, so the next two callers are overdue.
+      const holder = yield* controlled
+      yield* Effect.fork(getOrSet("l", holder.make, { ttl }))
+      yield* holder.begun
       yield* call(fourth.make)
       yield* fourth.begun
       const late = yield* call(second.make)

@@ -95,6 +95,7 @@ describe("the options of a call", () => {
       "1"
     ])
     assert.isTrue(await cache.delete("shared", options))
+    assert.deepStrictEqual(await Promise.all(["shared"].map(wrong(cache.delete))), [false])
   })
 })
 

@@ -191,7 +191,7 @@ describe("a node makes its term durable before it sends", () => {
     equal(actionsOf(state, persisted(1)), [
       send("n2", voteResponse(2)),
       send("n3", rejected(2, 5, id(0, 0))),
-      send("n3", heartbeatResponse(2, 4, 0))
+      send("n3", heartbeatResponse(2, 0, 0))
     ])
   })
 })

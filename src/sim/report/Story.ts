@@ -185,6 +185,9 @@ export const invariants: Readonly<Record<string, string>> = {
   "last-configuration": "a node uses the last configuration in its log",
   "leader-completeness": "a leader holds everything that was committed before its term",
   "linearizable": "every answer is the one that a single, unreplicated machine could have given",
+  "lives-its-ttl": "a key lives at least its TTL, counted from when its client sent the command",
+  "no-expired-read": "no read returns a key or a field that has expired",
+  "ticks-within-time": "a node never counts more time than has passed",
   "liveness": "a majority without faults elects a leader, answers all requests and becomes idle",
   "livelock":
     "events are processed in finite time, and messages are not exchanged for ever without progress",

@@ -1,8 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Logger, TestClock } from "effect"
+import { Effect, Logger } from "effect"
 import { createHash } from "node:crypto"
 import * as RedisClient from "../../../src/live/RedisClient.js"
-import * as SwitchMaster from "../../../src/redis/server/SwitchMaster.js"
 import { FakeNode } from "../FakeNode.js"
 import { HOST, serve } from "../FakeServer.js"
 import { request } from "../RawClient.js"
@@ -117,28 +116,24 @@ describe("SENTINEL", () => {
 })
 
 describe("a change of leader", () => {
-  it.scoped("is published as +switch-master, as Redis Sentinel does", () =>
+  it.scopedLive("is published as +switch-master, as Redis Sentinel does", () =>
     Effect.gen(function*() {
       const node = new FakeNode()
       node.served.set("n2", { host: "10.0.0.2", port: 6380 })
       const options = { announce: { host: "10.0.0.1", port: 6379 }, groupName: "group" }
       const { connect } = yield* serve(options, node)
       const client = yield* connect
-      // The test clock stands still, so the server would wait forever for its client to disconnect.
-      yield* Effect.addFinalizer(() => Effect.sync(() => client.socket.destroy()))
       client.send(request("HELLO", "3") + request("PSUBSCRIBE", "*switch-master"))
       const greeting = yield* Effect.promise(() =>
         client.until((received) => received.endsWith(":1\r\n"))
       )
-      const look = TestClock.adjust(SwitchMaster.CHECK_MILLIS)
-      yield* look
-      node.leader = undefined
-      yield* look
-      node.leader = "n1"
-      yield* look
-      node.leader = "n2"
-      yield* look
-      yield* look
+      // Go on to the next leader whenever the server has looked at the last one.
+      for (const leader of ["n1", undefined, "n1", "n2", "n2"]) {
+        yield* Effect.async<void>((resume) => {
+          const get = () => (resume(Effect.void), leader)
+          Object.defineProperty(node, "leader", { get })
+        })
+      }
       client.send(request("ECHO", "nothing else"))
       const heard = yield* Effect.promise(() =>
         client.until((received) => received.includes("nothing else"))
