@@ -87,7 +87,9 @@ const regressions: ReadonlyArray<readonly [what: string, seeds: ReadonlyArray<nu
   ["a leader that had stepped down was expected to begin its snapshot at once", [730_076]],
   ["each restart of a snapshot transfer queued all of its chunks again", [748_704]],
   ["a feature level that was raised in the final idle period counted as a failure", [777_703]],
-  ["the model refused no more reads after a SCAN with an invalid COUNT", [220_443_687]]
+  ["the model refused no more reads after a SCAN with an invalid COUNT", [220_443_687]],
+  ["the model rounded the reset of a rate limit whose key has no TTL", [900_646]],
+  ["a client acted on a refusal from a connection that had broken", [901_014]]
 ]
 
 /** Takes longer than all others together, because its nodes exchange very many messages. */

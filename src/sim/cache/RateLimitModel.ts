@@ -15,8 +15,11 @@ interface Limit {
 interface Counter {
   /** The tokens that may be taken. */
   readonly available: number
-  /** The value of the key, and the exact time of the reset, after `tokens` were taken. */
-  readonly after: (tokens: number) => readonly [value: string, resetAt: number]
+  /**
+   * The value of the key after `tokens` were taken. The limit is reset `millis` after `start`; for
+   * a key without a TTL, their sum is too large to be exact.
+   */
+  readonly after: (tokens: number) => readonly [value: string, start: number, millis: number]
 }
 
 type Algorithm = (entry: Entry | undefined, limit: Limit) => Counter | undefined
@@ -28,7 +31,7 @@ const window: Algorithm = (entry, { interval, limit, now }) => {
   const start = dueMillis - Math.ceil(count * interval)
   return {
     available: limit - count,
-    after: (tokens) => [String(count + tokens), start + (count + tokens) * interval]
+    after: (tokens) => [String(count + tokens), start, (count + tokens) * interval]
   }
 }
 
@@ -42,7 +45,8 @@ const bucket: Algorithm = (entry, { interval, limit, now }) => {
     available,
     after: (tokens) => [
       `{"tokens":${available - tokens},"refilledAt":${refilledAt}}`,
-      refilledAt + Math.ceil(limit - available + tokens) * interval
+      refilledAt,
+      Math.ceil(limit - available + tokens) * interval
     ]
   }
 }
@@ -61,8 +65,12 @@ export const rateLimit = ({ revision, state, words }: Call): Uint8Array => {
   if (counter === undefined) return notACounter
   const remaining = counter.available - Number(tokens)
   const isTaken = remaining >= 0 || overflow !== undefined
-  const [value, resetAt] = counter.after(isTaken ? Number(tokens) : 0)
-  if (isTaken && resetAt <= now) remove(state, key)
-  else if (isTaken) put(state, key, { value, revision, dueMillis: Math.ceil(resetAt) }, "ratelimit")
-  return bulks([String(remaining), String(Math.max(0, resetAt - now))])
+  const [value, start, millis] = counter.after(isTaken ? Number(tokens) : 0)
+  const dueMillis = Math.min(
+    Math.ceil(start % 1 + millis) + Math.trunc(start),
+    Number.MAX_SAFE_INTEGER
+  )
+  if (isTaken && dueMillis <= now) remove(state, key)
+  else if (isTaken) put(state, key, { value, revision, dueMillis }, "ratelimit")
+  return bulks([String(remaining), String(Math.max(0, start - now + millis))])
 }

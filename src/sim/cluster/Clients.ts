@@ -281,8 +281,9 @@ export class Clients {
         this.#world.violate("answered-once", `${this.#describe(call)} was answered ${when}`)
       }
       hasAnswered = true
-      this.#waiting.get(at)!.delete(call)
-      if (call.outcome === "open") answered()
+      // If the connection has broken, the client has moved on to another node.
+      const isConnected = this.#waiting.get(at)!.delete(call)
+      if (isConnected && call.outcome === "open") answered()
     }
   }
 
