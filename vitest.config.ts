@@ -6,7 +6,7 @@
  */
 import { availableParallelism } from "node:os"
 import { defineConfig } from "vitest/config"
-import { pageBundle } from "./.ci/page.mjs"
+import { pageBundle } from "./scripts/page.mjs"
 
 const PROCESS_TESTS = "test/process/**/*.test.ts"
 const SLOW_TESTS = "test/**/*.slow.test.ts"

@@ -113,9 +113,9 @@ describe("the package (built by npm run build)", () => {
   it.scoped("is built when npm installs it from a repository, which has no dist/", () =>
     Effect.gen(function*() {
       const clone = yield* temporaryFolder
-      mkdirSync(`${clone}/.ci`)
-      copyFileSync(`${root}.ci/preprepare.mjs`, `${clone}/.ci/preprepare.mjs`)
-      writeFileSync(`${clone}/.ci/build.mjs`, `console.log("built")`)
+      mkdirSync(`${clone}/scripts`)
+      copyFileSync(`${root}scripts/preprepare.mjs`, `${clone}/scripts/preprepare.mjs`)
+      writeFileSync(`${clone}/scripts/build.mjs`, `console.log("built")`)
       symlinkSync(`${root}node_modules`, `${clone}/node_modules`)
       const [program, script] = manifest.scripts.preprepare.split(" ")
       const install = Effect.promise(async () =>

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:catch-up`: measures how long a follower needs to catch up after its missing
+ * `npm run bench -- catch-up`: measures how long a follower needs to catch up after its missing
  * entries were compacted, and how much of its throughput the leader keeps meanwhile.
  *
  * In production, the follower has its own machine. Here it shares the processors and the disk with
@@ -8,7 +8,7 @@
  * possible. The leader then loses only the throughput that it needs to serve the follower. With
  * `--shared`, the follower competes for both normally.
  *
- *   npm run bench:catch-up -- [--entries N] [--keys N] [--bytes N] [--shared]
+ *   npm run bench -- catch-up [--entries N] [--keys N] [--bytes N] [--shared]
  */
 import { cpSync, existsSync, lstatSync, mkdtempSync, rmSync, symlinkSync } from "node:fs"
 import { tmpdir } from "node:os"

@@ -1,8 +1,8 @@
 /**
- * `npm run bench:connections`: measures how much memory idle clients need on the leader, and how
+ * `npm run bench -- connections`: measures how much memory idle clients need on the leader, and how
  * they affect the latency of another client.
  *
- *   npm run bench:connections -- [--connections N] [--requests N]
+ *   npm run bench -- connections [--connections N] [--requests N]
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { connect } from "node:net"

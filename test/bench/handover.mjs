@@ -1,6 +1,6 @@
 /**
- * `npm run bench:handover` measures how long writes are interrupted when the leader is stopped by
- * SIGTERM: the longest time between two acknowledged writes of clients of the other nodes.
+ * `npm run bench -- handover` measures how long writes are interrupted when the leader is stopped
+ * by SIGTERM: the longest time between two acknowledged writes of clients of the other nodes.
  */
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"

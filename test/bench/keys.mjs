@@ -1,9 +1,9 @@
 /**
- * `npm run bench:keys` compares the throughput of a cluster with many keys with that of one with
+ * `npm run bench -- keys` compares the throughput of a cluster with many keys with that of one with
  * few, and measures how long a node with many keys takes to restart. Both clusters run all the time
  * and are measured in turns.
  *
- *   npm run bench:keys -- [--keys N] [--few N] [--bytes N] [--rounds N]
+ *   npm run bench -- keys [--keys N] [--few N] [--bytes N] [--rounds N]
  */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"

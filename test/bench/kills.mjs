@@ -1,8 +1,8 @@
 /**
- * `npm run bench:failover`: measures how long writes are interrupted when the leader is killed
+ * `npm run bench -- failover`: measures how long writes are interrupted when the leader is killed
  * (kill -9), with the default timeouts and under load.
  *
- *   npm run bench:failover -- [--kills N]
+ *   npm run bench -- failover [--kills N]
  */
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"

@@ -1,11 +1,11 @@
 /**
- * `npm run bench:memory`: measures the memory and the disk space of three nodes while keys are
+ * `npm run bench -- memory`: measures the memory and the disk space of three nodes while keys are
  * overwritten for minutes, the longest time for which an event loop was blocked, and the number of
  * elections. The keys stay the same, so only the log or a leak can grow. The memory is read every
  * second, and the maximum of each sixth of the time is printed. If Redis is installed, its memory
  * with the same keys is measured, too. At the end all keys are deleted, and the memory is read again.
  *
- *   npm run bench:memory -- [--minutes N] [--keys N] [--bytes N]
+ *   npm run bench -- memory [--minutes N] [--keys N] [--bytes N]
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs"
 import { tmpdir } from "node:os"

@@ -1,8 +1,8 @@
 /**
- * `npm run bench:sim`: measures the speed of the simulator on one core, and checks that its runs
+ * `npm run bench -- sim`: measures the speed of the simulator on one core, and checks that its runs
  * are deterministic. Run it on an otherwise idle machine.
  *
- *   npm run bench:sim -- [--quick]
+ *   npm run bench -- sim [--quick]
  */
 import { spawnSync } from "node:child_process"
 import * as OperatingSystem from "node:os"

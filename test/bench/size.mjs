@@ -1,9 +1,9 @@
 /**
- * `npm run bench:size`: compares the measured memory of keys with the size that the store counts
+ * `npm run bench -- size`: compares the measured memory of keys with the size that the store counts
  * for them (src/kv/store/Size.ts), for several kinds of keys. Each kind is measured in its own
  * process, with commands that are decoded as from the log.
  *
- *   npm run bench:size -- [--keys N]
+ *   npm run bench -- size [--keys N]
  */
 import { build } from "esbuild"
 import { spawnSync } from "node:child_process"

@@ -1,10 +1,10 @@
 /**
- * `npm run bench:snapshot`: measures how long a snapshot blocks a node's event loop, and how long a
- * node needs to start from a snapshot. Uses one node on a real disk, and a new process for each
- * start. Each turn of the event loop is measured as the run time of its thread, with and without
- * garbage collection, and as wall time, which means little on a busy machine.
+ * `npm run bench -- snapshot`: measures how long a snapshot blocks a node's event loop, and how
+ * long a node needs to start from a snapshot. Uses one node on a real disk, and a new process for
+ * each start. Each turn of the event loop is measured as the run time of its thread, with and
+ * without garbage collection, and as wall time, which means little on a busy machine.
  *
- *   npm run bench:snapshot -- [--keys N] [--bytes N] [--later N]
+ *   npm run bench -- snapshot [--keys N] [--bytes N] [--later N]
  */
 import { Context, Effect, Exit, Layer, Logger, LogLevel, Scope } from "effect"
 import { spawn } from "node:child_process"

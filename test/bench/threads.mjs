@@ -1,5 +1,5 @@
 /**
- * `npm run bench:threads`: estimates what a second thread for the sockets of clients would give
+ * `npm run bench -- threads`: estimates what a second thread for the sockets of clients would give
  * (docs/adr/0024-one-thread.md). This process plays that thread for a single node: it serves the
  * clients' sockets, and passes their requests to the node in batches, on one connection. Linux only.
  */

@@ -1,10 +1,10 @@
 /**
- * `npm run bench:worst`: measures ordinary requests while other clients send the most expensive
+ * `npm run bench -- worst`: measures ordinary requests while other clients send the most expensive
  * ones. Three nodes with a small heap serve reads and writes at a constant rate, while two other
  * clients send long or large requests to all nodes in turn. Prints the latency and the failures of
  * the ordinary requests, crashed nodes, and the number of elections.
  *
- *   npm run bench:worst -- [--minutes N] [--keys N] [--heap MB] [--pace REQUESTS/S]
+ *   npm run bench -- worst [--minutes N] [--keys N] [--heap MB] [--pace REQUESTS/S]
  *     [--writes] [--only NAME]...
  *
  * With `--writes`, they also write and delete up to 100,000 keys and fields at once. This keeps

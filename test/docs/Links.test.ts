@@ -34,7 +34,7 @@ const anchorsOf = (page: string): ReadonlyArray<string> =>
 /** The files of this project that a page names, such as `src/raft/Raft.ts` or `raft/Raft.ts`. */
 const filesNamedIn = (page: string): ReadonlyArray<string> =>
   [...page.matchAll(/`([^`\n]+)`/g)].flatMap(([, code = ""]) => {
-    if (/^(src|test|docs|\.ci)\/[\w./-]*$/.test(code)) return [code]
+    if (/^(src|test|docs|scripts|\.ci)\/[\w./-]*$/.test(code)) return [code]
     return /^[a-z]+\/[\w./-]+\.ts$/.test(code) ? [`src/${code}`] : []
   })
 

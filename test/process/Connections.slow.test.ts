@@ -1,6 +1,6 @@
 /**
- * As many clients as a node accepts, almost all of them idle. `npm run bench:connections` measures
- * their cost.
+ * As many clients as a node accepts, almost all of them idle. `npm run bench -- connections`
+ * measures their cost.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { CONNECTIONS_LIMIT } from "../../src/redis/server/RedisServer.js"

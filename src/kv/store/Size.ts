@@ -34,7 +34,7 @@ export const ofObjects: Account = {
 
 /**
  * The estimate from feature level `Levels.RECORD_SIZES` on: the memory that the records of keys
- * take (KeyRecord.ts), as measured by `npm run bench:size`.
+ * take (KeyRecord.ts), as measured by `npm run bench -- size`.
  */
 export const ofRecords: Account = {
   keyBytes: 48,

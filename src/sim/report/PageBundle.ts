@@ -1,7 +1,7 @@
 /**
  * The script and the style sheet of the trace page (page/), each bundled into one string.
- * `.ci/page.mjs` creates the values. The build writes them to dist/, and vitest loads them in place
- * of this module.
+ * `scripts/page.mjs` creates the values. The build writes them to dist/, and vitest loads them in
+ * place of this module.
  */
 export declare const script: string
 export declare const style: string

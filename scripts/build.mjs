@@ -37,7 +37,7 @@ const previous = `${dist}.previous-${process.pid}`
 
 const compile = (name) => {
   const tsc = join(root, "node_modules/typescript/bin/tsc")
-  const project = join(root, ".ci", name)
+  const project = join(root, "scripts", name)
   const folders = ["--outDir", aside, "--declarationDir", join(aside, "types")]
   const { status } = spawnSync(process.execPath, [tsc, "-p", project, ...folders], {
     stdio: "inherit"

@@ -2,8 +2,9 @@
  * Formats the code with dprint and the settings of Effect's own repository. The plugin is
  * WebAssembly out of an npm package: no binary, no download, no install script.
  *
- *   node .ci/format.mjs [path...]           rewrites the files that need it
- *   node .ci/format.mjs --check [path...]   lists them instead, and exits with 1 if there are any
+ *   node scripts/format.mjs [path...]           rewrites the files that need it
+ *   node scripts/format.mjs --check [path...]   lists them instead, and exits with 1 if there are
+ *                                              any
  */
 import { createFromBuffer } from "@dprint/formatter"
 import { getPath } from "@dprint/typescript"
@@ -48,7 +49,7 @@ const isMisformatted = (file) => {
 
 const files = [
   filesIn(".", false),
-  filesIn(".ci", true),
+  filesIn("scripts", true),
   filesIn("docs", true),
   filesIn("src", true),
   filesIn("test", true)

@@ -1,0 +1,35 @@
+/**
+ * Builds, and runs one benchmark of test/bench with the remaining arguments. Without a name, it
+ * runs the comparison with etcd.
+ *
+ *   npm run bench -- [NAME] [flag...]
+ */
+import { spawnSync } from "node:child_process"
+import { join } from "node:path"
+
+const FILES = new Map([
+  ["catch-up", "catch-up.mjs"],
+  ["connections", "connections.mjs"],
+  ["failover", "kills.mjs"],
+  ["handover", "handover.mjs"],
+  ["keys", "keys.mjs"],
+  ["memory", "memory.mjs"],
+  ["sim", "sim.mjs"],
+  ["size", "size.mjs"],
+  ["snapshot", "snapshot.mjs"],
+  ["threads", "threads.mjs"],
+  ["worst", "worst.mjs"]
+])
+
+const isNamed = process.argv.length > 2 && !process.argv[2].startsWith("-")
+const [name] = isNamed ? process.argv.splice(2, 1) : []
+const file = isNamed ? FILES.get(name) : "bench.mjs"
+if (file === undefined) {
+  console.error(`There is no benchmark ${name}: choose from ${[...FILES.keys()].join(", ")}`)
+  process.exit(1)
+}
+
+// In a process of its own, because some benchmarks measure the memory and the pauses of this one.
+const build = join(import.meta.dirname, "build.mjs")
+if (spawnSync(process.execPath, [build], { stdio: "inherit" }).status !== 0) process.exit(1)
+await import(`../test/bench/${file}`)
