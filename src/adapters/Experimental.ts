@@ -15,16 +15,7 @@ import * as Options from "./Options.js"
 export { layerPersistedQueueStore } from "./QueueStore.js"
 export type { QueueStoreOptions } from "./QueueStore.js"
 
-/**
- * Options of a store that keeps its entries in the cache.
- *
- * ```ts
- * import type { StoreOptions } from "raftcache/experimental"
- *
- * const options: StoreOptions = { prefix: "results:" }
- * const PersistenceLive = layerPersistence(options)
- * ```
- */
+/** Options of a store that keeps its entries in the cache. */
 export interface StoreOptions {
   /** The prefix of the keys in the cache. Clearing the store deletes all such keys. */
   readonly prefix: string

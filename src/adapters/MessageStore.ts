@@ -12,14 +12,7 @@ import * as StoredRequest from "./StoredRequest.js"
 import type { Message, Request, Table } from "./StoredRequest.js"
 import * as WorkflowRetention from "./WorkflowRetention.js"
 
-/**
- * Options of the store for messages.
- *
- * ```ts
- * const options: MessageStoreOptions = { prefix: "messages:", keepFinished: "1 hour" }
- * const MessagesLive = layerMessageStorage(options)
- * ```
- */
+/** Options of the store for messages. */
 export interface MessageStoreOptions {
   /** The prefix of the keys in the cache. All runners of a cluster use the same prefix. */
   readonly prefix: string

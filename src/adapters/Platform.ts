@@ -12,16 +12,7 @@ import * as RaftCache from "../cache/RaftCache.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Options from "./Options.js"
 
-/**
- * Options of a store that keeps its entries in the cache.
- *
- * ```ts
- * import type { StoreOptions } from "raftcache/platform"
- *
- * const options: StoreOptions = { prefix: "kv:" }
- * const StoreLive = layerKeyValueStore(options)
- * ```
- */
+/** Options of a store that keeps its entries in the cache. */
 export interface StoreOptions {
   /** The prefix of the keys in the cache. Clearing the store deletes all such keys. */
   readonly prefix: string

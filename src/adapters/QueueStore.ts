@@ -13,14 +13,7 @@ import * as Listing from "./Listing.js"
 import * as Names from "./Names.js"
 import * as Options from "./Options.js"
 
-/**
- * Options of the store for queues.
- *
- * ```ts
- * const options: QueueStoreOptions = { prefix: "queue:", rememberIds: "1 hour" }
- * const QueuesLive = layerPersistedQueueStore(options)
- * ```
- */
+/** Options of the store for queues. */
 export interface QueueStoreOptions {
   /** The prefix of the keys in the cache. */
   readonly prefix: string

@@ -10,14 +10,7 @@ import * as RaftCache from "../cache/RaftCache.js"
 import * as Listing from "./Listing.js"
 import * as Options from "./Options.js"
 
-/**
- * Options of the store for runners.
- *
- * ```ts
- * const options: RunnerStoreOptions = { prefix: "runners:" }
- * const RunnersLive = layerRunnerStorage(options)
- * ```
- */
+/** Options of the store for runners. */
 export interface RunnerStoreOptions {
   /** The prefix of the keys in the cache. All runners of a cluster use the same prefix. */
   readonly prefix: string

@@ -9,63 +9,28 @@ import type { Membership, ReadMode, Removed, Status } from "../node/Node.js"
 import type { StorageError } from "../service/Storage.js"
 import type { Invalid, Unavailable, UnknownOutcome } from "./CacheError.js"
 
-/**
- * The errors of a write.
- *
- * ```ts
- * const isUnknown = (error: RaftCache.WriteError): boolean => error._tag === "UnknownOutcome"
- * ```
- */
+/** The errors of a write. */
 export type WriteError = Unavailable | UnknownOutcome | Invalid
 
-/**
- * The errors of a read.
- *
- * ```ts
- * const isTemporary = (error: RaftCache.ReadError): boolean => error._tag === "Unavailable"
- * ```
- */
+/** The errors of a read. */
 export type ReadError = Unavailable | Invalid
 
-/**
- * A value to store, of at most 8 MiB. Text is stored as UTF-8.
- *
- * ```ts
- * const picture: RaftCache.Value = new Uint8Array([0x89, 0x50, 0x4e, 0x47])
- * ```
- */
+/** A value to store, of at most 8 MiB. Text is stored as UTF-8. */
 export type Value = string | Uint8Array
 
 /**
  * The version of a key: the index of the log entry that last wrote it or its TTL. 0 stands for an
  * absent key.
- *
- * ```ts
- * const deleteUnchanged = (key: string, revision: RaftCache.Revision) =>
- *   cache.delete(key, { ifRevision: revision })
- * ```
  */
 export type Revision = number
 
-/**
- * The value of a key, with its revision.
- *
- * ```ts
- * const length = ({ value }: RaftCache.Entry): number => value.length
- * ```
- */
+/** The value of a key, with its revision. */
 export interface Entry {
   readonly value: Uint8Array
   readonly revision: Revision
 }
 
-/**
- * The result of `compareAndSet`.
- *
- * ```ts
- * const { succeeded }: RaftCache.CompareAndSet = yield* cache.compareAndSet("owner", 0, "ann")
- * ```
- */
+/** The result of `compareAndSet`. */
 export interface CompareAndSet {
   /** Whether the key had the expected revision and the value was written. */
   readonly succeeded: boolean
@@ -73,14 +38,7 @@ export interface CompareAndSet {
   readonly revision: Revision
 }
 
-/**
- * The options of writes that can set a TTL, but do not have the option `keepTtl`.
- *
- * ```ts
- * const options: RaftCache.TtlOption = { ttl: "1 minute" }
- * const requests = yield* cache.increment(`requests:${client}`, 1, options)
- * ```
- */
+/** The options of writes that can set a TTL, but do not have the option `keepTtl`. */
 export interface TtlOption {
   /**
    * Time to live, such as `"5 minutes"` or a number of milliseconds. Zero or less: the key is
@@ -90,30 +48,13 @@ export interface TtlOption {
   readonly ttl?: Duration.DurationInput | undefined
 }
 
-/**
- * Options of a write.
- *
- * ```ts
- * const options: RaftCache.WriteOptions = { keepTtl: true }
- * yield* cache.set("session:1", "bob", options)
- * ```
- */
+/** Options of a write. */
 export interface WriteOptions extends TtlOption {
   /** Keeps the TTL that the key has. By default, a write without `ttl` removes the TTL. */
   readonly keepTtl?: boolean | undefined
 }
 
-/**
- * Which members to add, with their addresses, and which to remove, by id.
- *
- * ```ts
- * const replacement: RaftCache.MembersChange = {
- *   add: [{ id: "n4", host: "10.0.0.4", port: 7001 }],
- *   remove: ["n1"]
- * }
- * const index = yield* cache.changeMembers(replacement)
- * ```
- */
+/** Which members to add, with their addresses, and which to remove, by id. */
 export interface MembersChange {
   readonly add?: ReadonlyArray<Members.Member>
   readonly remove?: ReadonlyArray<string>
@@ -130,13 +71,7 @@ export interface MembersChange {
  */
 export const node = "~raftcache/node"
 
-/**
- * What the service `RaftCache` offers.
- *
- * ```ts
- * const nameOf = (cache: RaftCache.Service, id: string) => cache.get(`user:${id}`)
- * ```
- */
+/** What the service `RaftCache` offers. */
 export interface Service {
   /**
    * Returns the value of a key as UTF-8 text, or `None` if the key does not exist. Fails with

@@ -24,20 +24,11 @@ import * as Requests from "./Requests.js"
 /**
  * Where a stream of changes continues: a text of at most 100 characters, to be stored as it is. It
  * means the same on all nodes of the cluster.
- *
- * ```ts
- * const changesSince = (position: Keys.Position) => Keys.changes("user:", { after: position })
- * ```
  */
 export type Position = string
 
 /**
  * A change of a key (`Set`, `Removed`), or a message about the stream itself (`Reset`, `Synced`).
- *
- * ```ts
- * const isLost = (change: Keys.Change): boolean =>
- *   change._tag === "Removed" && change.reason === "Evicted"
- * ```
  */
 export type Change<A = Uint8Array> =
   /**
@@ -58,14 +49,7 @@ export type Change<A = Uint8Array> =
    */
   | { readonly _tag: "Synced"; readonly revision: Revision; readonly position: Position }
 
-/**
- * Options of `changes`.
- *
- * ```ts
- * const options: Keys.ChangesOptions = { after: 0 }
- * const all = Keys.changes("user:", options)
- * ```
- */
+/** Options of `changes`. */
 export interface ChangesOptions {
   /**
    * The position of the last `Synced` that was received, to continue from there; 0 to begin with

@@ -18,24 +18,10 @@ import type { Transaction } from "./Transaction.js"
 import * as Transactions from "./Transaction.js"
 import * as Values from "./Values.js"
 
-/**
- * A schema that decodes values to `A` and needs no services.
- *
- * ```ts
- * const amount: RaftCache.SchemaOf<number> = Schema.NumberFromString
- * ```
- */
+/** A schema that decodes values to `A` and needs no services. */
 export type SchemaOf<A> = Schema.Schema.AnyNoContext & { readonly Type: A }
 
-/**
- * Options of `collection`.
- *
- * ```ts
- * const User = Schema.Struct({ name: Schema.String })
- * const options: RaftCache.CollectionOptions<typeof User.Type> = { prefix: "user:", ttl: "1 day" }
- * const users = RaftCache.collection(User, options)
- * ```
- */
+/** Options of `collection`. */
 export interface CollectionOptions<A> {
   /** The prefix of all keys of the collection in the cache, such as `"session:"`. */
   readonly prefix: string
@@ -54,11 +40,6 @@ export interface CollectionOptions<A> {
 
 /**
  * The requests for the values of a collection. Keys are given without the prefix of the collection.
- *
- * ```ts
- * const rename = (users: RaftCache.Collection<{ readonly name: string }>, id: string) =>
- *   users.modify(id, (user) => ({ ...user, name: "ann" }))
- * ```
  */
 export interface Collection<A> {
   readonly get: (

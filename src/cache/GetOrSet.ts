@@ -19,14 +19,7 @@ import * as KeyRequests from "./KeyRequests.js"
 import * as Requests from "./Requests.js"
 import type { Stored } from "./StoredJson.js"
 
-/**
- * Options of `getOrSet`.
- *
- * ```ts
- * const options: RaftCache.GetOrSetOptions<string> = { ttl: "1 minute", staleFor: "1 hour" }
- * const page = RaftCache.getOrSet("page:home", render, options)
- * ```
- */
+/** Options of `getOrSet`. */
 export interface GetOrSetOptions<A> {
   /**
    * For how long a computed value is fresh. Zero or less: the value is not stored, and the next

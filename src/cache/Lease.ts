@@ -17,44 +17,20 @@ import * as CallOptions from "./CallOptions.js"
 import * as Lifetime from "./Lifetime.js"
 import * as Requests from "./Requests.js"
 
-/**
- * Identifies a lease that this process holds.
- *
- * ```ts
- * const grant: Lease.Grant = yield* Lease.acquire("report")
- * const saved = RaftCache.transaction(
- *   (tx) => Either.right(tx.set("report", report)),
- *   { lease: grant }
- * )
- * ```
- */
+/** Identifies a lease that this process holds. */
 export interface Grant {
   readonly name: string
   /** The fencing token: higher than that of every lease that was granted before. */
   readonly token: number
 }
 
-/**
- * A lease that this process holds.
- *
- * ```ts
- * const guarded = (lease: Lease.Held) =>
- *   Effect.raceFirst(write(report, lease.token), lease.lost)
- * ```
- */
+/** A lease that this process holds. */
 export interface Held extends Grant {
   /** Never succeeds. Fails when the lease ends before it is released. */
   readonly lost: Effect.Effect<never, LeaseLost>
 }
 
-/**
- * Options of a request for a lease.
- *
- * ```ts
- * const options: Lease.Options = { ttl: "5 seconds", permits: 3 }
- * const oneOfThree = Lease.hold("import", ({ token }) => write(report, token), options)
- * ```
- */
+/** Options of a request for a lease. */
 export interface Options {
   /**
    * How long the lease lasts after its process has died or was cut off. Default 10 seconds, at
@@ -71,22 +47,10 @@ const encoder = new TextEncoder()
 
 const DEFAULT_TTL_MILLIS = 10_000
 
-/**
- * Minimum TTL of a lease: enough for a holder to renew it after a change of leader.
- *
- * ```ts
- * const lease = yield* Lease.acquire("report", { ttl: Lease.TTL_LEAST_MILLIS })
- * ```
- */
+/** Minimum TTL of a lease: enough for a holder to renew it after a change of leader. */
 export const TTL_LEAST_MILLIS = 2_000
 
-/**
- * Maximum length of the name of a lease, in bytes.
- *
- * ```ts
- * const isAllowed = Buffer.byteLength(report) <= Lease.NAME_LIMIT_BYTES
- * ```
- */
+/** Maximum length of the name of a lease, in bytes. */
 export const NAME_LIMIT_BYTES = 1_024
 
 /**
@@ -360,13 +324,7 @@ export const singleton = <A, E, R>(
     }
   })
 
-/**
- * The node that holds a lease, and its fencing token.
- *
- * ```ts
- * const show = ({ node, token }: Lease.Holder): string => `${node} holds lease ${token}`
- * ```
- */
+/** The node that holds a lease, and its fencing token. */
 export interface Holder {
   readonly node: string
   readonly token: number

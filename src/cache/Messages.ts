@@ -17,13 +17,7 @@ import * as KeyRequests from "./KeyRequests.js"
 import * as Requests from "./Requests.js"
 import * as StoredJson from "./StoredJson.js"
 
-/**
- * A named channel, for values of type `A`.
- *
- * ```ts
- * const close = (notices: Messages.Channel<string>) => notices.publish("closed on Monday")
- * ```
- */
+/** A named channel, for values of type `A`. */
 export interface Channel<A, R = never> {
   /** Sends a message to all subscribers, whichever process of the cluster they are in. */
   readonly publish: (message: A) => Effect.Effect<void, WriteError, R | RaftCache>

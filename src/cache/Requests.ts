@@ -21,14 +21,7 @@ import * as CacheService from "./CacheService.js"
 import type { WriteError } from "./CacheService.js"
 import * as Lifetime from "./Lifetime.js"
 
-/**
- * Options for all requests of an effect.
- *
- * ```ts
- * const options: RaftCache.RequestOptions = { reads: "lease", timeout: "200 millis" }
- * const limited = RaftCache.withRequestOptions(options)(program)
- * ```
- */
+/** Options for all requests of an effect. */
 export interface RequestOptions {
   /** The consistency mode of reads. The argument `reads` of a call overrides this option. */
   readonly reads?: ReadMode | undefined

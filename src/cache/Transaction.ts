@@ -24,11 +24,6 @@ import * as Requests from "./Requests.js"
  * The object through which the function of a transaction reads and writes keys. Reads show all keys
  * as they were at one moment, changed by the transaction's own writes. A call with an invalid
  * argument ends the transaction with `Invalid`.
- *
- * ```ts
- * const balanceOf = (tx: RaftCache.Transaction, account: string): number =>
- *   Number(Option.getOrElse(tx.get(account), () => "0"))
- * ```
  */
 export interface Transaction {
   /** The time by this node's clock, in milliseconds since 1970. */

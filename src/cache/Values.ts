@@ -190,12 +190,6 @@ export const getAndTouch = (
 /**
  * Succeeds when this node has applied every write that was acknowledged before, so that it can
  * serve requests. For the readiness check of an application:
- *
- * ```ts
- * const isReady = Effect.isSuccess(
- *   RaftCache.withRequestOptions({ timeout: "1 second" })(RaftCache.ready)
- * )
- * ```
  */
 export const ready: Effect.Effect<void, Unavailable, RaftCache> = Effect.flatMap(
   Requests.ofService,

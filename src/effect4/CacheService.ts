@@ -15,45 +15,19 @@ import type {
 } from "../promise/index.js"
 import type { Invalid, Removed, StorageError, Unavailable, UnknownOutcome } from "./CacheError.js"
 
-/**
- * The errors of a write.
- *
- * ```ts
- * const isUnknown = (error: RaftCache.WriteError): boolean => error._tag === "UnknownOutcome"
- * ```
- */
+/** The errors of a write. */
 export type WriteError = Unavailable | UnknownOutcome | Invalid
 
-/**
- * The errors of a read.
- *
- * ```ts
- * const isTemporary = (error: RaftCache.ReadError): boolean => error._tag === "Unavailable"
- * ```
- */
+/** The errors of a read. */
 export type ReadError = Unavailable | Invalid
 
-/**
- * The option `ttl`, for writes that have no option `keepTtl`.
- *
- * ```ts
- * const options: RaftCache.TtlOption = { ttl: "1 minute" }
- * const requests = yield* cache.increment(`requests:${client}`, 1, options)
- * ```
- */
+/** The option `ttl`, for writes that have no option `keepTtl`. */
 export interface TtlOption {
   /** Time to live. Zero or less: the key is deleted. Infinite: it does not expire. */
   readonly ttl?: Duration.Input | undefined
 }
 
-/**
- * Options of a write.
- *
- * ```ts
- * const options: RaftCache.WriteOptions = { keepTtl: true }
- * yield* cache.set("session:1", "bob", options)
- * ```
- */
+/** Options of a write. */
 export interface WriteOptions extends TtlOption {
   /** Keeps the TTL that the key has. By default, a write without `ttl` removes the TTL. */
   readonly keepTtl?: boolean | undefined
@@ -62,13 +36,7 @@ export interface WriteOptions extends TtlOption {
 /** The name of the field through which the functions of this package reach the node. */
 export const node = "~raftcache/node"
 
-/**
- * The requests that the service `RaftCache` offers. docs/embedding.md describes them.
- *
- * ```ts
- * const nameOf = (cache: RaftCache.Service, id: string) => cache.get(`user:${id}`)
- * ```
- */
+/** The requests that the service `RaftCache` offers. docs/embedding.md describes them. */
 export interface Service {
   readonly get: (key: string, reads?: ReadMode) => Effect.Effect<Option.Option<string>, ReadError>
   readonly getEntry: (

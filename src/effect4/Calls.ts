@@ -19,14 +19,7 @@ import type { WriteOptions } from "./CacheService.js"
 /** The codes of the errors of a write. */
 export type Writing = "Unavailable" | "Invalid" | "UnknownOutcome"
 
-/**
- * Options for all requests of an effect.
- *
- * ```ts
- * const options: RaftCache.RequestOptions = { reads: "lease", timeout: "200 millis" }
- * const limited = RaftCache.withRequestOptions(options)(program)
- * ```
- */
+/** Options for all requests of an effect. */
 export interface RequestOptions {
   /** How current the values of reads must be. The argument `reads` of a call overrides this. */
   readonly reads?: ReadMode | undefined

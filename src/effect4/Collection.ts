@@ -15,15 +15,7 @@ import type { SchemaOf } from "./StandardSchema.js"
 import * as Transactions from "./Transaction.js"
 import type { Transaction } from "./Transaction.js"
 
-/**
- * Options of `collection`.
- *
- * ```ts
- * const User = Schema.Struct({ name: Schema.String })
- * const options: RaftCache.CollectionOptions<typeof User.Type> = { prefix: "user:", ttl: "1 day" }
- * const users = RaftCache.collection(User, options)
- * ```
- */
+/** Options of `collection`. */
 export interface CollectionOptions<A> {
   /** The prefix of the keys in the cache, such as `"session:"`. */
   readonly prefix: string
@@ -37,14 +29,7 @@ export interface CollectionOptions<A> {
   readonly write?: number | undefined
 }
 
-/**
- * The methods of a collection. They take keys without the collection's prefix.
- *
- * ```ts
- * const rename = (users: RaftCache.Collection<{ readonly name: string }>, id: string) =>
- *   users.modify(id, (user) => ({ ...user, name: "ann" }))
- * ```
- */
+/** The methods of a collection. They take keys without the collection's prefix. */
 export interface Collection<A> {
   readonly get: (
     key: string,

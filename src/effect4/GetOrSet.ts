@@ -8,14 +8,7 @@ import { Invalid } from "./CacheError.js"
 import type { RaftCache, WriteError } from "./CacheService.js"
 import * as Calls from "./Calls.js"
 
-/**
- * Options of `getOrSet`.
- *
- * ```ts
- * const options: RaftCache.GetOrSetOptions<string> = { ttl: "1 minute", staleFor: "1 hour" }
- * const page = RaftCache.getOrSet("page:home", render, options)
- * ```
- */
+/** Options of `getOrSet`. */
 export interface GetOrSetOptions<A> {
   /**
    * For how long a computed value is fresh. Zero or less: the value is not stored, and the next

@@ -13,27 +13,13 @@ import * as Calls from "./Calls.js"
 
 export type { Grant } from "../promise/index.js"
 
-/**
- * A lease that this process holds.
- *
- * ```ts
- * const guarded = (lease: Lease.Held) =>
- *   Effect.raceFirst(write(report, lease.token), lease.lost)
- * ```
- */
+/** A lease that this process holds. */
 export interface Held extends Promised.Grant {
   /** Never succeeds. Fails when the lease ends before it is released. */
   readonly lost: Effect.Effect<never, LeaseLost>
 }
 
-/**
- * Options of a request for a lease.
- *
- * ```ts
- * const options: Lease.Options = { ttl: "5 seconds", permits: 3 }
- * const oneOfThree = Lease.hold("import", ({ token }) => write(report, token), options)
- * ```
- */
+/** Options of a request for a lease. */
 export interface Options {
   /**
    * How long the lease lasts after its process has died. Default 10 seconds, at least 2 seconds.

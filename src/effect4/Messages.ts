@@ -11,13 +11,7 @@ import * as Calls from "./Calls.js"
 import * as StandardSchema from "./StandardSchema.js"
 import type { SchemaOf } from "./StandardSchema.js"
 
-/**
- * A named channel, for values of type `A`.
- *
- * ```ts
- * const close = (notices: Messages.Channel<string>) => notices.publish("closed on Monday")
- * ```
- */
+/** A named channel, for values of type `A`. */
 export interface Channel<A> {
   /** Sends a message to all subscribers, whichever process of the cluster they are in. */
   readonly publish: (message: A) => Effect.Effect<void, WriteError, RaftCache>

@@ -192,26 +192,12 @@ export const getAndTouch = (
     Calls.request()((cache, options) => cache.getAndTouch(key, Calls.toMillis(ttl), options))
   )
 
-/**
- * Succeeds when this node has applied every write that was acknowledged before the call.
- *
- * ```ts
- * const isReady = Effect.isSuccess(
- *   RaftCache.withRequestOptions({ timeout: "1 second" })(RaftCache.ready)
- * )
- * ```
- */
+/** Succeeds when this node has applied every write that was acknowledged before the call. */
 export const ready: Effect.Effect<void, Unavailable, RaftCache> = Calls.request<"Unavailable">()(
   (cache, options) => cache.ready(options)
 )
 
-/**
- * The errors with which a node fails to start.
- *
- * ```ts
- * const explain = (error: RaftCache.StartError): string => `${error._tag}: ${error.message}`
- * ```
- */
+/** The errors with which a node fails to start. */
 export type StartError =
   | Invalid
   | StorageError
@@ -219,18 +205,7 @@ export type StartError =
   | RedisClientError
   | RedisServerError
 
-/**
- * The options of a node: those of `raftcache/promise`, with the durations of Effect.
- *
- * ```ts
- * const options: RaftCache.Options = {
- *   id: "n1",
- *   peers: "n1=10.0.0.1:7001,n2=10.0.0.2:7001,n3=10.0.0.3:7001",
- *   data: "/var/lib/shop",
- *   reads: "lease"
- * }
- * ```
- */
+/** The options of a node: those of `raftcache/promise`, with the durations of Effect. */
 export type Options =
   & Omit<Promised.Options, "electionTimeout" | "heartbeat" | "log" | "requestTimeout">
   & {
@@ -307,15 +282,6 @@ export const layerConfig = (
 /**
  * A single node without network or disk, for tests. Under `TestClock` it answers at once, and keys
  * expire by that clock.
- *
- * ```ts
- * it("a session ends after half an hour", () =>
- *   Effect.runPromise(Effect.gen(function*() {
- *     yield* signIn("ann")
- *     yield* TestClock.adjust("30 minutes")
- *     assert.isFalse(yield* isSignedIn("ann"))
- *   }).pipe(Effect.provide(RaftCache.layerMemory), Effect.provide(TestClock.layer()))))
- * ```
  */
 export const layerMemory: Layer.Layer<RaftCache> = Layer.effect(
   RaftCache,

@@ -4,13 +4,7 @@
 import { Result, Schema } from "effect-4"
 import type * as Promised from "../promise/index.js"
 
-/**
- * A schema that decodes values to `A` and needs no services.
- *
- * ```ts
- * const amount: RaftCache.SchemaOf<number> = Schema.NumberFromString
- * ```
- */
+/** A schema that decodes values to `A` and needs no services. */
 export type SchemaOf<A> = Schema.ConstraintCodec<A, unknown>
 
 export const toPromised = <A>(schema: SchemaOf<A>): Promised.Schema<A> => {

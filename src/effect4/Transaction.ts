@@ -15,11 +15,6 @@ import * as Calls from "./Calls.js"
 /**
  * The object through which the function of a transaction reads and writes keys. Reads show all keys
  * as they were at one moment, changed by the transaction's own writes.
- *
- * ```ts
- * const balanceOf = (tx: RaftCache.Transaction, account: string): number =>
- *   Number(Option.getOrElse(tx.get(account), () => "0"))
- * ```
  */
 export interface Transaction {
   /** The time by this node's clock, in milliseconds since 1970. */

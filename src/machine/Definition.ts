@@ -1,23 +1,10 @@
 /** What an application defines for a state machine of its own (StateMachine.ts). */
 import type { Schema } from "effect"
 
-/**
- * A schema that decodes to `A` and needs no services.
- *
- * ```ts
- * const amount: StateMachine.SchemaOf<number> = Schema.Int
- * ```
- */
+/** A schema that decodes to `A` and needs no services. */
 export type SchemaOf<A> = Schema.Schema.AnyNoContext & { readonly Type: A }
 
-/**
- * The log index, the time and the version at which a command is applied. The same on all nodes.
- *
- * ```ts
- * const at: StateMachine.Moment = { index: 1, now: Date.UTC(2026, 0), version: 1 }
- * const [accounts] = Bank.definition.apply({ ann: 1 }, { from: "ann", to: "bob", amount: 1 }, at)
- * ```
- */
+/** The log index, the time and the version at which a command is applied. The same on all nodes. */
 export interface Moment {
   /** The position of the command in the log. It grows from command to command. */
   readonly index: number
@@ -31,21 +18,7 @@ export interface Moment {
   readonly version: number
 }
 
-/**
- * The definition of a state machine, which is passed to `StateMachine.make`.
- *
- * ```ts
- * const sum: StateMachine.Definition<"sum", number, number, number, number> = {
- *   name: "sum",
- *   command: Schema.Int,
- *   initial: 0,
- *   apply: (state, added) => [state + added, state + added],
- *   part: Schema.Int,
- *   snapshot: (state) => [state],
- *   restore: ([state = 0]) => state
- * }
- * ```
- */
+/** The definition of a state machine, which is passed to `StateMachine.make`. */
 export interface Definition<Name extends string, State, Command, Answer, Part> {
   /**
    * The name of the state machine. A data folder can only be used with the name for which it was

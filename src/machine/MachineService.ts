@@ -17,11 +17,6 @@ import type { Outcome, Replica } from "./Replica.js"
 /**
  * Requests to the state machine `Name` require this service. `StateMachine.layer` provides it in
  * each process that has a replica.
- *
- * ```ts
- * const added: Effect.Effect<number, RaftCache.WriteError, StateMachine.Replicated<"counter">> =
- *   Counter.submit({ add: 1 })
- * ```
  */
 export interface Replicated<Name extends string> {
   readonly "~raftcache/machine": Name

@@ -29,13 +29,7 @@ import { Replica } from "./Replica.js"
 export type { Definition, Moment, SchemaOf } from "./Definition.js"
 export type { Replicated } from "./MachineService.js"
 
-/**
- * A state machine. Its functions require the layer that runs it (`StateMachine.layer`).
- *
- * ```ts
- * const count = Counter.read((state) => state, "lease")
- * ```
- */
+/** A state machine. Its functions require the layer that runs it (`StateMachine.layer`). */
 export interface StateMachine<Name extends string, State, Command, Answer> {
   readonly name: Name
   /**
@@ -111,11 +105,6 @@ export const make = <const Name extends string, State, Command, Answer, Part>(
 
 /**
  * Like the options of `RaftCache.layer`. The members of the cluster are always those in `peers`.
- *
- * ```ts
- * const options: StateMachine.Options = { id: "n1", peers: "n1=127.0.0.1:7301", data: "./data" }
- * const CounterLive = StateMachine.layer(Counter, options)
- * ```
  */
 export type Options =
   & Omit<

@@ -5,13 +5,7 @@
 import { Either } from "effect"
 import type { NewMember, NodeId } from "../raft/Event.js"
 
-/**
- * A member of the cluster, and the address at which the other members connect to it.
- *
- * ```ts
- * const added: RaftCache.Member = { id: "n4", host: "10.0.0.4", port: 7001 }
- * ```
- */
+/** A member of the cluster, and the address at which the other members connect to it. */
 export interface Member {
   readonly id: NodeId
   readonly host: string

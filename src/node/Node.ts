@@ -75,11 +75,6 @@ export interface Readable {
  * same guarantee while clock drift stays within the configured bound (`Limits.clockDriftPercent`),
  * and needs no heartbeat round if this node is the leader. `stale`: shows what this node has
  * applied so far, even if there is no leader.
- *
- * ```ts
- * const mode: RaftCache.ReadMode = "stale"
- * const name = yield* cache.get("user:1", mode)
- * ```
  */
 export type ReadMode = "linearizable" | "lease" | "stale"
 
@@ -129,10 +124,6 @@ export class Removed extends Data.TaggedError("Removed")<{
  * A member of the cluster and its role. `Learner`: receives the log but does not vote, and becomes
  * a voter automatically when it has caught up. `Leaving`: an old voter that loses its vote when the
  * membership change in progress is complete.
- *
- * ```ts
- * const isVoter = ({ role }: RaftCache.MemberStatus): boolean => role === "Voter"
- * ```
  */
 export interface MemberStatus {
   readonly id: NodeId
@@ -145,13 +136,7 @@ export interface MemberStatus {
   readonly behind: number | undefined
 }
 
-/**
- * The members of the cluster.
- *
- * ```ts
- * const { members }: RaftCache.Membership = yield* cache.members
- * ```
- */
+/** The members of the cluster. */
 export interface Membership {
   /**
    * Log index of this configuration. Pass it as `expected` with a membership change: the change is
@@ -166,13 +151,7 @@ export interface Membership {
   readonly members: ReadonlyArray<MemberStatus>
 }
 
-/**
- * The state of a node.
- *
- * ```ts
- * const { leader }: RaftCache.Status = yield* cache.status
- * ```
- */
+/** The state of a node. */
 export interface Status {
   readonly id: NodeId
   readonly clusterId: string

@@ -2,26 +2,14 @@
  * The members of the cluster and the state of a node, as `raftcache/promise` shows them.
  */
 
-/**
- * A member of the cluster, and the address at which the other members reach it.
- *
- * ```ts
- * const added: Member = { id: "n4", host: "10.0.0.4", port: 7001 }
- * ```
- */
+/** A member of the cluster, and the address at which the other members reach it. */
 export interface Member {
   readonly id: string
   readonly host: string
   readonly port: number
 }
 
-/**
- * The members of the cluster.
- *
- * ```ts
- * const { members }: Membership = await cache.members()
- * ```
- */
+/** The members of the cluster. */
 export interface Membership {
   /** Log index of the configuration. */
   readonly index: number
@@ -36,17 +24,7 @@ export interface Membership {
   }>
 }
 
-/**
- * Which members to add, and which to remove.
- *
- * ```ts
- * const replacement: MembersChange = {
- *   add: [{ id: "n4", host: "10.0.0.4", port: 7001 }],
- *   remove: ["n1"]
- * }
- * await cache.changeMembers(replacement)
- * ```
- */
+/** Which members to add, and which to remove. */
 export interface MembersChange {
   readonly add?: ReadonlyArray<Member> | undefined
   /** Ids of members. */
@@ -55,13 +33,7 @@ export interface MembersChange {
   readonly expected?: number | undefined
 }
 
-/**
- * The state of a node.
- *
- * ```ts
- * const { leader }: Status = await cache.status()
- * ```
- */
+/** The state of a node. */
 export interface Status {
   readonly id: string
   readonly clusterId: string

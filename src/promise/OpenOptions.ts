@@ -5,14 +5,7 @@
 import type { Member } from "./Members.js"
 import type { Duration, ReadMode } from "./Requests.js"
 
-/**
- * How a node joins a running cluster.
- *
- * ```ts
- * const join: JoinOptions = { at: "10.0.0.1:6379", listen: "10.0.0.4:7001" }
- * const cache = await open({ id: "n4", join, data: "/var/lib/shop" })
- * ```
- */
+/** How a node joins a running cluster. */
 export interface JoinOptions {
   /** `host:port` at which any member of the cluster serves Redis clients. */
   readonly at: string
@@ -24,14 +17,7 @@ export interface JoinOptions {
   readonly credentials?: { readonly user: string; readonly password: string } | undefined
 }
 
-/**
- * The server for Redis clients.
- *
- * ```ts
- * const redis: RedisOptions = { port: 6379, host: "0.0.0.0", password: "secret" }
- * const cache = await open({ ...options, redis })
- * ```
- */
+/** The server for Redis clients. */
 export interface RedisOptions {
   /** From 0 to 65535; 0 selects any free port. */
   readonly port: number
@@ -41,26 +27,10 @@ export interface RedisOptions {
   readonly password?: string | undefined
 }
 
-/**
- * The severity of a log message.
- *
- * ```ts
- * const isProblem = (level: LogLevel): boolean => level === "warn" || level === "error"
- * ```
- */
+/** The severity of a log message. */
 export type LogLevel = "debug" | "info" | "warn" | "error"
 
-/**
- * The options of a node. docs/configuration.md describes them.
- *
- * ```ts
- * const options: Options = {
- *   id: "n1",
- *   peers: "n1=10.0.0.1:7001,n2=10.0.0.2:7001,n3=10.0.0.3:7001",
- *   data: "/var/lib/shop"
- * }
- * ```
- */
+/** The options of a node. docs/configuration.md describes them. */
 export interface Options {
   readonly id: string
   /** The initial members, this node included: as text, `"n1=host:port,..."`, or as a list. */
@@ -105,14 +75,7 @@ export interface Options {
   readonly log?: ((level: LogLevel, message: string) => void) | undefined
 }
 
-/**
- * The eviction policies of Redis.
- *
- * ```ts
- * const maxMemoryPolicy: MaxMemoryPolicy = "allkeys-lru"
- * const cache = await open({ ...options, maxMemoryPolicy, maxMemoryBytes: 1_000_000_000 })
- * ```
- */
+/** The eviction policies of Redis. */
 export type MaxMemoryPolicy =
   | "volatile-lru"
   | "volatile-lfu"
@@ -123,14 +86,7 @@ export type MaxMemoryPolicy =
   | "allkeys-random"
   | "noeviction"
 
-/**
- * The options of `openMemory`.
- *
- * ```ts
- * const options: MemoryOptions = { now: () => Date.UTC(2026, 0) }
- * const cache = await openMemory(options)
- * ```
- */
+/** The options of `openMemory`. */
 export interface MemoryOptions {
   /**
    * Returns the current time, in milliseconds since 1970. It decides when keys expire. Default

@@ -20,10 +20,6 @@ import type {
 /**
  * The argument of the function that `transaction` runs. It shows all keys as they were at one
  * moment, changed by the transaction's own writes.
- *
- * ```ts
- * const stockOf = (tx: Transaction): number => Number(tx.get("stock") ?? 0)
- * ```
  */
 export interface Transaction {
   /** The time by this node's clock, in milliseconds since 1970. */
@@ -39,14 +35,7 @@ export interface Transaction {
   publish(channel: string, message: Value): void
 }
 
-/**
- * Options of `collection`.
- *
- * ```ts
- * const options: CollectionOptions<{ name: string }> = { prefix: "user:", ttl: "1 day" }
- * const users = cache.collection(z.object({ name: z.string() }), options)
- * ```
- */
+/** Options of `collection`. */
 export interface CollectionOptions<A> {
   /** The prefix of the collection's keys in the cache, such as `"session:"`. */
   readonly prefix: string
@@ -65,11 +54,6 @@ export interface CollectionOptions<A> {
 
 /**
  * A change of a key (`Set`, `Removed`), or a message about the stream itself (`Reset`, `Synced`).
- *
- * ```ts
- * const isLost = (change: Change): boolean =>
- *   change._tag === "Removed" && change.reason === "Evicted"
- * ```
  */
 export type Change<A = Uint8Array> =
   /**
@@ -89,14 +73,7 @@ export type Change<A = Uint8Array> =
    */
   | { readonly _tag: "Synced"; readonly revision: number; readonly position: string }
 
-/**
- * Options of `changes`.
- *
- * ```ts
- * const options: ChangesOptions = { after: 0, signal: AbortSignal.timeout(60_000) }
- * for await (const change of cache.keys.changes("user:", options)) console.log(change)
- * ```
- */
+/** Options of `changes`. */
 export interface ChangesOptions extends Pick<CallOptions, "signal"> {
   /**
    * Where to begin: at the `position` of the last `Synced`, or with all existing keys if 0.
@@ -108,11 +85,6 @@ export interface ChangesOptions extends Pick<CallOptions, "signal"> {
 /**
  * Options of `getOrSet`. `reads` and `timeout` apply to each of its requests to the cluster, but
  * not to the computation.
- *
- * ```ts
- * const options: GetOrSetOptions<string> = { ttl: "1 minute", staleFor: "1 hour" }
- * const page = await cache.getOrSet("page:home", render, options)
- * ```
  */
 export interface GetOrSetOptions<A> extends ReadOptions {
   /**
@@ -132,14 +104,7 @@ export interface GetOrSetOptions<A> extends ReadOptions {
   readonly maxWait?: Duration | undefined
 }
 
-/**
- * Reads and writes the values of a collection. Pass keys without the collection's prefix.
- *
- * ```ts
- * const rename = (users: Collection<{ name: string }>, id: string) =>
- *   users.modify(id, (user) => ({ ...user, name: "ann" }))
- * ```
- */
+/** Reads and writes the values of a collection. Pass keys without the collection's prefix. */
 export interface Collection<A> {
   get(key: string, options?: ReadOptions): Promise<A | undefined>
   /** Returns the values of several keys at one moment, in the order of `keys`. */
@@ -188,10 +153,6 @@ export interface Collection<A> {
 /**
  * Functions on all keys with a common prefix. `withPrefix`, `size` and `deletePrefix` visit every
  * key of the cache, so use them for housekeeping and not for each request.
- *
- * ```ts
- * for await (const key of cache.keys.withPrefix("session:")) console.log(key)
- * ```
  */
 export interface Keys {
   /** Returns the keys that begin with `prefix`, in no order. */
@@ -218,22 +179,12 @@ export interface Keys {
 /**
  * The messages that are published in a channel after `subscribe` has resolved. The subscription
  * ends when it or the cache is closed, or the loop over it is left.
- *
- * ```ts
- * const first = async (messages: Subscription<string>) => (await messages.next()).value
- * ```
  */
 export interface Subscription<A> extends AsyncIterableIterator<A>, AsyncDisposable {
   close(): Promise<void>
 }
 
-/**
- * A named channel, for values of type `A`.
- *
- * ```ts
- * const close = (notices: Channel<string>) => notices.publish("closed on Monday")
- * ```
- */
+/** A named channel, for values of type `A`. */
 export interface Channel<A> {
   /** Sends a message to all subscribers, whichever process of the cluster they are in. */
   publish(message: A, options?: CallOptions): Promise<void>
@@ -249,13 +200,7 @@ export interface Channel<A> {
   subscribe(options?: Pick<CallOptions, "signal">): Promise<Subscription<A>>
 }
 
-/**
- * Messages to all processes of the cluster.
- *
- * ```ts
- * await cache.messages.channel("notices").publish("closed on Monday")
- * ```
- */
+/** Messages to all processes of the cluster. */
 export interface Messages {
   /** A channel of text, which Redis clients see under the same name. */
   channel(name: string): Channel<string>
@@ -266,43 +211,21 @@ export interface Messages {
   channel<A>(name: string, schema: Schema<A>): Channel<A>
 }
 
-/**
- * A lease that this process holds: its name and its fencing token.
- *
- * ```ts
- * const lease: Grant = await cache.lease.acquire("report")
- * await cache.transaction((tx) => tx.set("report", "written"), { lease })
- * ```
- */
+/** A lease that this process holds: its name and its fencing token. */
 export interface Grant {
   readonly name: string
   /** The fencing token: higher than that of every lease that was granted before. */
   readonly token: number
 }
 
-/**
- * A lease that this process holds until `release` is called or the lease is lost.
- *
- * ```ts
- * const lease: Held = await cache.lease.acquire("report")
- * await writeReport({ token: lease.token, signal: lease.lost })
- * await lease.release()
- * ```
- */
+/** A lease that this process holds until `release` is called or the lease is lost. */
 export interface Held extends Grant, AsyncDisposable {
   /** Aborted with the error `LeaseLost` when the lease ends before it is released. */
   readonly lost: AbortSignal
   release(): Promise<void>
 }
 
-/**
- * Options of a request for a lease.
- *
- * ```ts
- * const options: LeaseOptions = { ttl: "5 seconds", signal: AbortSignal.timeout(60_000) }
- * await using lease = await cache.lease.acquire("report", options)
- * ```
- */
+/** Options of a request for a lease. */
 export interface LeaseOptions extends Pick<CallOptions, "signal"> {
   /**
    * How long the lease lasts after its process has died. Default 10 seconds, at least 2 seconds.
@@ -314,23 +237,10 @@ export interface LeaseOptions extends Pick<CallOptions, "signal"> {
   readonly permits?: number | undefined
 }
 
-/**
- * Work that a lease protects. It must end soon after `lost` is aborted.
- *
- * ```ts
- * const write: Work<void> = ({ lost, token }) => writeReport({ token, signal: lost })
- * await cache.lease.singleton("reports", write)
- * ```
- */
+/** Work that a lease protects. It must end soon after `lost` is aborted. */
 export type Work<A> = (lease: Grant & { readonly lost: AbortSignal }) => A | Promise<A>
 
-/**
- * Locks that end by themselves if their process dies or is cut off from the cluster.
- *
- * ```ts
- * const [holder] = await cache.lease.holders("reports") // { node: "n2", token: 17 }
- * ```
- */
+/** Locks that end by themselves if their process dies or is cut off from the cluster. */
 export interface Lease {
   /**
    * Waits for a lease, in the order of the requests. To wait for a limited time, pass
@@ -363,13 +273,7 @@ export interface Lease {
   ): Promise<ReadonlyArray<{ readonly node: string; readonly token: number }>>
 }
 
-/**
- * A cache that `open` or `openMemory` has opened.
- *
- * ```ts
- * const nameOf = (cache: RaftCache, id: string) => cache.get(`user:${id}`)
- * ```
- */
+/** A cache that `open` or `openMemory` has opened. */
 export interface RaftCache extends AsyncDisposable {
   /** Returns the value of a key as text, or undefined if the key does not exist. */
   get(key: string, options?: ReadOptions): Promise<string | undefined>

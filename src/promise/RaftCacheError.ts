@@ -15,10 +15,6 @@
  * - `StorageError`, `NetworkError`, `RedisClientError`, `RedisServerError`: the node cannot start,
  *   or its disk has failed.
  * - `Removed`: the cluster has removed this node.
- *
- * ```ts
- * const temporary: ReadonlyArray<Code> = ["Unavailable", "UnknownOutcome"]
- * ```
  */
 export type Code =
   | "Unavailable"
@@ -33,13 +29,7 @@ export type Code =
   | "RedisServerError"
   | "Removed"
 
-/**
- * Details that some errors have in addition to their message.
- *
- * ```ts
- * const isFull = ({ reason }: Details): boolean => reason === "OutOfMemory"
- * ```
- */
+/** Details that some errors have in addition to their message. */
 export interface Details {
   /**
    * For the code `Unavailable`, why the request was not carried out: `NoLeader`, `Overloaded`,

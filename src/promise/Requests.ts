@@ -4,55 +4,23 @@
 
 type Unit = "milli" | "second" | "minute" | "hour" | "day" | "week"
 
-/**
- * A number of milliseconds, or a text such as `"5 minutes"`.
- *
- * ```ts
- * const ttl: Duration = "5 minutes"
- * ```
- */
+/** A number of milliseconds, or a text such as `"5 minutes"`. */
 export type Duration = number | `${number} ${Unit | `${Unit}s`}`
 
-/**
- * A value to store, of at most 8 MiB. Text is stored as UTF-8.
- *
- * ```ts
- * const picture: Value = new Uint8Array([0x89, 0x50, 0x4e, 0x47])
- * ```
- */
+/** A value to store, of at most 8 MiB. Text is stored as UTF-8. */
 export type Value = string | Uint8Array
 
-/**
- * How current a value must be (docs/consistency.md).
- *
- * ```ts
- * const reads: ReadMode = "stale"
- * const name = await cache.get("user:1", { reads })
- * ```
- */
+/** How current a value must be (docs/consistency.md). */
 export type ReadMode = "linearizable" | "lease" | "stale"
 
-/**
- * The value of a key, with its revision.
- *
- * ```ts
- * const length = ({ value }: Entry): number => value.length
- * ```
- */
+/** The value of a key, with its revision. */
 export interface Entry {
   readonly value: Uint8Array
   /** The Raft log index of the last write to the key or to its TTL. */
   readonly revision: number
 }
 
-/**
- * Options of every call.
- *
- * ```ts
- * const options: CallOptions = { signal: AbortSignal.timeout(1_000), timeout: "200 millis" }
- * await cache.delete("user:1", options)
- * ```
- */
+/** Options of every call. */
 export interface CallOptions {
   /**
    * Aborting this signal ends the wait, and the call rejects with the signal's reason. A write may
@@ -66,27 +34,13 @@ export interface CallOptions {
   readonly timeout?: Duration | undefined
 }
 
-/**
- * Options of a read.
- *
- * ```ts
- * const options: ReadOptions = { reads: "lease", timeout: "200 millis" }
- * const name = await cache.get("user:1", options)
- * ```
- */
+/** Options of a read. */
 export interface ReadOptions extends CallOptions {
   /** Default: the option `reads` of the cache, which is `linearizable` unless set. */
   readonly reads?: ReadMode | undefined
 }
 
-/**
- * The option `ttl`, for writes such as `increment` that do not have the option `keepTtl`.
- *
- * ```ts
- * const options: TtlOption = { ttl: "1 minute" }
- * const requests = await cache.increment(`requests:${client}`, 1, options)
- * ```
- */
+/** The option `ttl`, for writes such as `increment` that do not have the option `keepTtl`. */
 export interface TtlOption {
   /**
    * Time to live, such as `"5 minutes"` or a number of milliseconds. Zero or less: the key is
@@ -95,36 +49,16 @@ export interface TtlOption {
   readonly ttl?: Duration | undefined
 }
 
-/**
- * How a write treats the TTL of its key.
- *
- * ```ts
- * const option: WriteOption = { keepTtl: true }
- * await cache.setMany([["session:1", "ann", option], ["session:2", "bob", option]])
- * ```
- */
+/** How a write treats the TTL of its key. */
 export interface WriteOption extends TtlOption {
   /** Keeps the TTL that the key has. By default, a write without `ttl` removes it. */
   readonly keepTtl?: boolean | undefined
 }
 
-/**
- * Options of a write.
- *
- * ```ts
- * const options: WriteOptions = { ttl: "30 minutes", timeout: "1 second" }
- * await cache.set("session:1", "ann", options)
- * ```
- */
+/** Options of a write. */
 export interface WriteOptions extends WriteOption, CallOptions {}
 
-/**
- * The result of `compareAndSet`.
- *
- * ```ts
- * const { succeeded }: CompareAndSet = await cache.compareAndSet("owner", 0, "ann")
- * ```
- */
+/** The result of `compareAndSet`. */
 export interface CompareAndSet {
   /** Whether the key had the expected revision and the value was written. */
   readonly succeeded: boolean
@@ -136,10 +70,6 @@ export interface CompareAndSet {
  * A schema of any library that implements https://standardschema.dev, such as zod, valibot or
  * arktype. It must validate synchronously. Values are stored as JSON. A write is refused if JSON
  * would lose a part of the value, or if the schema changes the value again at each reading.
- *
- * ```ts
- * const user: Schema<{ name: string }> = z.object({ name: z.string() })
- * ```
  */
 export interface Schema<A> {
   readonly "~standard": {

@@ -17,13 +17,7 @@ import type { NodeId, Ref } from "./Event.js"
 import type { Message } from "./Message.js"
 import type { Snapshot } from "./snapshots/Snapshot.js"
 
-/**
- * What a node must persist besides its log: its term, and its vote in that term (thesis 3.4).
- *
- * ```ts
- * const hardState: Action.HardState = { term: 3, vote: "n2" }
- * ```
- */
+/** What a node must persist besides its log: its term, and its vote in that term (thesis 3.4). */
 export interface HardState {
   readonly term: Term
   readonly vote: NodeId | undefined
@@ -33,15 +27,6 @@ export interface HardState {
  * Change the log on disk, in this order: remove all entries from index `truncateFrom` on, append
  * `append`, replace the hard state. After a crash, each `Persist` must be present completely or not
  * at all, and only together with all earlier ones.
- *
- * ```ts
- * if (action._tag === "Persist") {
- *   disk.truncate(action.truncateFrom)
- *   disk.append(action.append, action.hardState)
- *   disk.sync()
- *   dispatch({ _tag: "Persisted", seq: action.seq })
- * }
- * ```
  */
 export interface Persist {
   readonly _tag: "Persist"
@@ -59,13 +44,6 @@ export interface Persist {
 /**
  * Replace the log on disk with an empty log that starts after `snapshot`. The snapshot is already
  * durable. After a crash, either the whole old log or the new one must be present.
- *
- * ```ts
- * if (action._tag === "InstallSnapshot") {
- *   disk.beginLogAfter(action.snapshot)
- *   dispatch({ _tag: "Persisted", seq: action.seq })
- * }
- * ```
  */
 export interface InstallSnapshot {
   readonly _tag: "InstallSnapshot"
@@ -76,13 +54,6 @@ export interface InstallSnapshot {
 /**
  * Record durably that the node starts from `snapshot` after a restart. Then delete older snapshots,
  * and the log entries up to `upTo` inclusive, which `snapshot` covers.
- *
- * ```ts
- * if (action._tag === "Compact") {
- *   disk.removeUpTo(action.upTo)
- *   dispatch({ _tag: "Persisted", seq: action.seq })
- * }
- * ```
  */
 export interface Compact {
   readonly _tag: "Compact"
@@ -91,23 +62,10 @@ export interface Compact {
   readonly upTo: EntryId
 }
 
-/**
- * The actions that write to the log on disk. They are numbered by `seq`.
- *
- * ```ts
- * const [next, actions] = Raft.step(state, { _tag: "Tick", count: 1 })
- * const writes = actions.filter((each): each is Action.Write => "seq" in each)
- * ```
- */
+/** The actions that write to the log on disk. They are numbered by `seq`. */
 export type Write = Persist | InstallSnapshot | Compact
 
-/**
- * Send `message` to the node `to`.
- *
- * ```ts
- * if (action._tag === "Send") send(action.to, action.message)
- * ```
- */
+/** Send `message` to the node `to`. */
 export interface Send {
   readonly _tag: "Send"
   readonly to: NodeId
@@ -117,13 +75,6 @@ export interface Send {
 /**
  * Apply entries that are committed and durable on this node, and that directly follow those of the
  * previous `Apply`. Answer with `Applied`.
- *
- * ```ts
- * if (action._tag === "Apply") {
- *   for (const entry of action.entries) if (entry.kind === "Command") machine.apply(entry.bytes)
- *   dispatch({ _tag: "Applied", index: action.entries.at(-1)!.index })
- * }
- * ```
  */
 export interface Apply {
   readonly _tag: "Apply"
@@ -133,13 +84,6 @@ export interface Apply {
 /**
  * Write the current state, with all entries up to `id` applied and none after it, to a durable
  * snapshot, without blocking `Apply`. Answer with `SnapshotTaken` or `SnapshotNotTaken`.
- *
- * ```ts
- * if (action._tag === "TakeSnapshot") {
- *   const { configuration, id } = action
- *   dispatch({ _tag: "SnapshotTaken", snapshot: { id, configuration, ...machine.save() } })
- * }
- * ```
  */
 export interface TakeSnapshot {
   readonly _tag: "TakeSnapshot"
@@ -150,13 +94,6 @@ export interface TakeSnapshot {
 /**
  * Replace the state of the state machine with that of `snapshot`, which is already installed.
  * Answer with `Applied` for the index of the snapshot's last entry.
- *
- * ```ts
- * if (action._tag === "RestoreSnapshot") {
- *   machine.load(action.snapshot)
- *   dispatch({ _tag: "Applied", index: action.snapshot.id.index })
- * }
- * ```
  */
 export interface RestoreSnapshot {
   readonly _tag: "RestoreSnapshot"
@@ -165,14 +102,6 @@ export interface RestoreSnapshot {
 
 /**
  * Read this part of the snapshot and send it as a `SnapshotChunk`, or answer with `ChunkNotSent`.
- *
- * ```ts
- * if (action._tag === "SendChunk") {
- *   const { lengthBytes, offset, round, snapshot, term, to } = action
- *   const bytes = disk.readChunk(snapshot, offset, lengthBytes)
- *   send(to, { _tag: "SnapshotChunk", term, round, snapshot, offset, bytes })
- * }
- * ```
  */
 export interface SendChunk {
   readonly _tag: "SendChunk"
@@ -188,14 +117,6 @@ export interface SendChunk {
  * Write `bytes` at `offset` of the snapshot that is being received; offset 0 starts it anew. Answer
  * with `ChunkStored`; after the last chunk, with `SnapshotReceived`; after a failure, with
  * `SnapshotNotReceived`.
- *
- * ```ts
- * if (action._tag === "StoreChunk") {
- *   const { bytes, offset, snapshot } = action
- *   disk.writeChunk(snapshot, offset, bytes)
- *   dispatch({ _tag: "ChunkStored", snapshot, offset, upTo: offset + bytes.length })
- * }
- * ```
  */
 export interface StoreChunk {
   readonly _tag: "StoreChunk"
@@ -204,37 +125,19 @@ export interface StoreChunk {
   readonly bytes: Uint8Array
 }
 
-/**
- * The command is committed at `index` and applied on this node.
- *
- * ```ts
- * if (outcome._tag === "Committed") console.log(`written at index ${outcome.index}`)
- * ```
- */
+/** The command is committed at `index` and applied on this node. */
 export interface Committed {
   readonly _tag: "Committed"
   readonly index: Index
 }
 
-/**
- * The local state machine has reached a state that a linearizable read may return.
- *
- * ```ts
- * if (outcome._tag === "Readable") console.log(machine.read("user:1"))
- * ```
- */
+/** The local state machine has reached a state that a linearizable read may return. */
 export interface Readable {
   readonly _tag: "Readable"
   readonly index: Index
 }
 
-/**
- * `to` has become the leader, as requested.
- *
- * ```ts
- * if (outcome._tag === "Transferred") console.log(`${outcome.to} leads`)
- * ```
- */
+/** `to` has become the leader, as requested. */
 export interface Transferred {
   readonly _tag: "Transferred"
   readonly to: NodeId
@@ -251,10 +154,6 @@ export interface Transferred {
  * - `Unreachable`: the connection to the target was lost.
  * - `TimedOut`: the target did not catch up or was not elected in time.
  * - `OtherLeader`: another node was elected.
- *
- * ```ts
- * const why: Action.TransferFailure = "TimedOut"
- * ```
  */
 export type TransferFailure =
   | "UnderWay"
@@ -265,13 +164,7 @@ export type TransferFailure =
   | "TimedOut"
   | "OtherLeader"
 
-/**
- * The transfer failed, which is harmless: the leader continues, or another node is elected.
- *
- * ```ts
- * if (outcome._tag === "TransferFailed") console.log(`no transfer: ${outcome.why}`)
- * ```
- */
+/** The transfer failed, which is harmless: the leader continues, or another node is elected. */
 export interface TransferFailed {
   readonly _tag: "TransferFailed"
   readonly why: TransferFailure
@@ -281,10 +174,6 @@ export interface TransferFailed {
  * The membership change was accepted: the configuration at `index` is committed and applied on this
  * node. If the change adds nodes, they are learners now, and become voters later without a further
  * request. Otherwise the change is complete.
- *
- * ```ts
- * if (outcome._tag === "MembershipChanged") console.log("the change has started")
- * ```
  */
 export interface MembershipChanged {
   readonly _tag: "MembershipChanged"
@@ -301,10 +190,6 @@ export interface MembershipChanged {
  * - `AlreadyMember`: a node to add is a member already, or is given twice.
  * - `NotMember`: a node to remove is not a member.
  * - `NoVoterLeft`: no voter would remain.
- *
- * ```ts
- * const why: Action.MembershipRefusal = "UnderWay"
- * ```
  */
 export type MembershipRefusal =
   | "NotReady"
@@ -314,13 +199,7 @@ export type MembershipRefusal =
   | "NotMember"
   | "NoVoterLeft"
 
-/**
- * The membership change was refused and has no effect.
- *
- * ```ts
- * if (outcome._tag === "MembershipRefused") console.log(`no change: ${outcome.why}`)
- * ```
- */
+/** The membership change was refused and has no effect. */
 export interface MembershipRefused {
   readonly _tag: "MembershipRefused"
   readonly why: MembershipRefusal
@@ -329,10 +208,6 @@ export interface MembershipRefused {
 /**
  * The request was refused without any effect, because this node is not the leader or is
  * transferring leadership. `leader` is the current leader or the target of the transfer, if known.
- *
- * ```ts
- * if (outcome._tag === "NotLeader") console.log(`ask ${outcome.leader ?? "again later"}`)
- * ```
  */
 export interface NotLeader {
   readonly _tag: "NotLeader"
@@ -342,10 +217,6 @@ export interface NotLeader {
 /**
  * The command was refused without any effect, because too many bytes of entries are waiting to be
  * committed.
- *
- * ```ts
- * if (outcome._tag === "Overloaded") console.log("send less at a time")
- * ```
  */
 export interface Overloaded {
   readonly _tag: "Overloaded"
@@ -354,45 +225,23 @@ export interface Overloaded {
 /**
  * The request was appended to the log, then this node lost leadership. The entry may still be
  * committed, so the caller must not treat this as a failure.
- *
- * ```ts
- * if (outcome._tag === "Unknown") console.log("read the value before you write again")
- * ```
  */
 export interface Unknown {
   readonly _tag: "Unknown"
 }
 
-/**
- * A snapshot that covers all entries up to `index` is durable on this node.
- *
- * ```ts
- * if (outcome._tag === "SnapshotDurable") console.log(`saved up to ${outcome.index}`)
- * ```
- */
+/** A snapshot that covers all entries up to `index` is durable on this node. */
 export interface SnapshotDurable {
   readonly _tag: "SnapshotDurable"
   readonly index: Index
 }
 
-/**
- * No snapshot could be taken. If writing it failed, the node has logged the reason.
- *
- * ```ts
- * if (outcome._tag === "SnapshotFailed") console.log("no snapshot: see the log")
- * ```
- */
+/** No snapshot could be taken. If writing it failed, the node has logged the reason. */
 export interface SnapshotFailed {
   readonly _tag: "SnapshotFailed"
 }
 
-/**
- * All outcomes with which a request can be answered.
- *
- * ```ts
- * const isDone = (outcome: Action.Outcome) => outcome._tag === "Committed"
- * ```
- */
+/** All outcomes with which a request can be answered. */
 export type Outcome =
   | Committed
   | Readable
@@ -406,26 +255,14 @@ export type Outcome =
   | SnapshotDurable
   | SnapshotFailed
 
-/**
- * Answer the request `ref`, which was made on this node.
- *
- * ```ts
- * if (action._tag === "Reply") console.log(`request ${action.ref}: ${action.outcome._tag}`)
- * ```
- */
+/** Answer the request `ref`, which was made on this node. */
 export interface Reply {
   readonly _tag: "Reply"
   readonly ref: Ref
   readonly outcome: Outcome
 }
 
-/**
- * Events that the shell may log or trace. The algorithm does not depend on them.
- *
- * ```ts
- * const isElection = ({ _tag }: Action.Observation) => _tag === "BecameLeader"
- * ```
- */
+/** Events that the shell may log or trace. The algorithm does not depend on them. */
 export type Observation =
   | { readonly _tag: "BecameFollower"; readonly term: Term; readonly why: string }
   | { readonly _tag: "BecamePreCandidate"; readonly term: Term }
@@ -465,26 +302,13 @@ export type Observation =
   /** This node is no longer a member and will receive no more messages: it may shut down. */
   | { readonly _tag: "Removed"; readonly index: Index }
 
-/**
- * Log the observation, or ignore it.
- *
- * ```ts
- * if (action._tag === "Observe") console.log(action.observation)
- * ```
- */
+/** Log the observation, or ignore it. */
 export interface Observe {
   readonly _tag: "Observe"
   readonly observation: Observation
 }
 
-/**
- * Everything that the core may ask of its shell.
- *
- * ```ts
- * const [next, actions] = Raft.step(state, { _tag: "Tick", count: 1 })
- * const sent = actions.filter((action: Action.Action) => action._tag === "Send")
- * ```
- */
+/** Everything that the core may ask of its shell. */
 export type Action =
   | Write
   | Send

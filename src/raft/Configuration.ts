@@ -17,10 +17,6 @@ import * as FeatureLevel from "./FeatureLevel.js"
 /**
  * The members of the cluster and the settings that they share. A configuration applies from its log
  * entry until the next configuration entry.
- *
- * ```ts
- * const { voters }: Configuration.Configuration = state.configuration
- * ```
  */
 export interface Configuration {
   /**
@@ -57,20 +53,10 @@ export interface Configuration {
  * - `always`: before they count towards a majority.
  * - `everysec`: within a second. Entries count towards a majority as soon as they are written. So
  *   after a power cut a node may lack entries that it has acknowledged (election/Rejoining.ts).
- *
- * ```ts
- * const mode: Configuration.SyncMode = "everysec"
- * ```
  */
 export type SyncMode = (typeof syncModes)[number]
 
-/**
- * All sync modes.
- *
- * ```ts
- * const isMode = Configuration.syncModes.some((mode) => mode === "everysec")
- * ```
- */
+/** All sync modes. */
 export const syncModes = ["always", "everysec"] as const
 
 /**
@@ -118,10 +104,6 @@ export const withFeatureLevel = (self: Configuration, featureLevel: number): Con
 /**
  * The configuration of a node that has not joined the cluster yet. Such a node waits until a leader
  * contacts it.
- *
- * ```ts
- * const isNew = Configuration.equals(state.configuration, Configuration.none)
- * ```
  */
 export const none: Configuration = {
   index: 0,

@@ -13,57 +13,29 @@ interface Position {
   readonly index: Index
 }
 
-/**
- * An entry that does not change the configuration.
- *
- * ```ts
- * const entry: Entry.Plain = Entry.command(3, 120, new TextEncoder().encode("SET a 1"))
- * ```
- */
+/** An entry that does not change the configuration. */
 export interface Plain extends Position {
   readonly kind: "Noop" | "Command"
   /** Must not be modified after the entry is created. Empty for a `Noop`. */
   readonly bytes: Uint8Array
 }
 
-/**
- * An entry that changes the configuration.
- *
- * ```ts
- * const entry: Entry.Membership = Entry.configuration(3, 121, state.configuration)
- * ```
- */
+/** An entry that changes the configuration. */
 export interface Membership extends Position {
   readonly kind: "Configuration"
   /** The configuration's `index` equals the index of the entry. */
   readonly configuration: Configuration
 }
 
-/**
- * An entry of the log, at `index` and from the leader of `term`.
- *
- * ```ts
- * const entry: Entry.Entry | undefined = state.log.at(120)
- * ```
- */
+/** An entry of the log, at `index` and from the leader of `term`. */
 export type Entry = Plain | Membership
 
-/**
- * The kinds of entries.
- *
- * ```ts
- * const kind: Entry.Kind = "Command"
- * ```
- */
+/** The kinds of entries. */
 export type Kind = Entry["kind"]
 
 /**
  * Bytes counted for each entry in addition to its content, in memory, in messages and on disk. All
  * limits on the size of entries include this overhead (Limits.ts).
- *
- * ```ts
- * const emptyBytes = Entry.sizeBytes(Entry.noop(3, 120)) // Entry.OVERHEAD_BYTES
- * ```
  */
 export const OVERHEAD_BYTES = 32
 

@@ -5,29 +5,15 @@
 
 /**
  * A term of the Raft algorithm (thesis 3.3). Integer, 0 before the first election, never decreases.
- *
- * ```ts
- * const term: EntryId.Term = state.term
- * ```
  */
 export type Term = number
 
-/**
- * A position in the log. Integer; the first entry has index 1, and 0 is the position before it.
- *
- * ```ts
- * const index: EntryId.Index = state.commit
- * ```
- */
+/** A position in the log. Integer; the first entry has index 1, and 0 is the position before it. */
 export type Index = number
 
 /**
  * The term and the index of an entry. If two logs contain an entry with the same id, they are
  * identical up to that entry (thesis 3.5).
- *
- * ```ts
- * const last: EntryId.EntryId = Log.lastId(state.log)
- * ```
  */
 export interface EntryId {
   readonly term: Term
@@ -43,13 +29,7 @@ export interface EntryId {
  */
 export const make = (term: Term, index: Index): EntryId => ({ term, index })
 
-/**
- * The position before the first entry. All logs match there.
- *
- * ```ts
- * const isEmpty = EntryId.equals(Log.lastId(state.log), EntryId.zero)
- * ```
- */
+/** The position before the first entry. All logs match there. */
 export const zero: EntryId = make(0, 0)
 
 /**

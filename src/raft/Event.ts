@@ -4,23 +4,13 @@ import type { EntryId, Index } from "./EntryId.js"
 import type { Message } from "./Message.js"
 import type { Snapshot } from "./snapshots/Snapshot.js"
 
-/**
- * The name of a node, unique in its cluster.
- *
- * ```ts
- * const id: Event.NodeId = "n1"
- * ```
- */
+/** The name of a node, unique in its cluster. */
 export type NodeId = string
 
 /**
  * Identifies a request that was made on this node. The caller creates a new `Ref` for each request,
  * and receives exactly one reply. The caller must never reuse a `Ref`, not even after a restart:
  * otherwise a late reply to an old request could be taken for the reply to a new one.
- *
- * ```ts
- * const ref: Event.Ref = 42
- * ```
  */
 export type Ref = number
 
@@ -32,10 +22,6 @@ export type Ref = number
  * passed than `count` says. Election timeouts count only the reported ticks, so the node does not
  * mistake its own pause for silence of the leader. If the node holds a leader lease, the lease ends
  * at once (reads/LeaderLease.ts).
- *
- * ```ts
- * const [next, actions] = Raft.step(state, { _tag: "Tick", count: 1 })
- * ```
  */
 export interface Tick {
   readonly _tag: "Tick"
@@ -43,27 +29,14 @@ export interface Tick {
   readonly heldUp?: boolean
 }
 
-/**
- * A message from another node has arrived. Messages may be lost, repeated and reordered.
- *
- * ```ts
- * const message: Message.Message = { _tag: "Heartbeat", term: 3, round: 17, commit: 120 }
- * const [next, actions] = Raft.step(state, { _tag: "Receive", from: "n2", message })
- * ```
- */
+/** A message from another node has arrived. Messages may be lost, repeated and reordered. */
 export interface Receive {
   readonly _tag: "Receive"
   readonly from: NodeId
   readonly message: Message
 }
 
-/**
- * A command to propose. `bytes` must not be modified afterwards.
- *
- * ```ts
- * const item: Event.ProposeItem = { ref: 42, bytes: new TextEncoder().encode("SET a 1") }
- * ```
- */
+/** A command to propose. `bytes` must not be modified afterwards. */
 export interface ProposeItem {
   readonly ref: Ref
   readonly bytes: Uint8Array
@@ -77,11 +50,6 @@ export interface ProposeItem {
 /**
  * Proposes commands for the log, in order. Each is answered with `Committed`, `NotLeader`,
  * `Overloaded` or `Unknown`.
- *
- * ```ts
- * const items = [{ ref: 42, bytes: new TextEncoder().encode("SET a 1") }]
- * const [next, actions] = Raft.step(state, { _tag: "Propose", items })
- * ```
  */
 export interface Propose {
   readonly _tag: "Propose"
@@ -93,10 +61,6 @@ export interface Propose {
 /**
  * Requests a linearizable read. It is answered with `Readable` as soon as the local state machine
  * contains every write that was acknowledged before this event, or with `NotLeader`.
- *
- * ```ts
- * const [next, actions] = Raft.step(state, { _tag: "Read", ref: 43, mode: "linearizable" })
- * ```
  */
 export interface Read {
   readonly _tag: "Read"
@@ -112,10 +76,6 @@ export interface Read {
  * Transfers leadership to `to` (thesis 3.10). If `to` is undefined, the leader chooses a voter.
  * Answered with `Transferred`, `TransferFailed` or `NotLeader`, after at most three election
  * timeouts.
- *
- * ```ts
- * const [next, actions] = Raft.step(state, { _tag: "TransferLeadership", ref: 44, to: "n2" })
- * ```
  */
 export interface TransferLeadership {
   readonly _tag: "TransferLeadership"
@@ -123,13 +83,7 @@ export interface TransferLeadership {
   readonly to: NodeId | undefined
 }
 
-/**
- * A node to add to the cluster, and the network address at which the other nodes reach it.
- *
- * ```ts
- * const member: Event.NewMember = { id: "n4", address: "10.0.0.4:7000" }
- * ```
- */
+/** A node to add to the cluster, and the network address at which the other nodes reach it. */
 export interface NewMember {
   readonly id: NodeId
   readonly address: string
@@ -140,17 +94,6 @@ export interface NewMember {
  * voters when all of them have caught up. The nodes in `remove` are removed when those in `add`
  * become voters, or at once if `add` is empty. A change that removes only learners cancels their
  * addition. Answered with `MembershipChanged`, `MembershipRefused`, `NotLeader` or `Unknown`.
- *
- * ```ts
- * const change: Event.ChangeMembership = {
- *   _tag: "ChangeMembership",
- *   ref: 45,
- *   add: [{ id: "n4", address: "10.0.0.4:7000" }],
- *   remove: ["n1"],
- *   expected: state.configuration.index
- * }
- * const [next, actions] = Raft.step(state, change)
- * ```
  */
 export interface ChangeMembership {
   readonly _tag: "ChangeMembership"
@@ -168,10 +111,6 @@ export interface ChangeMembership {
  * Reports that every member supports feature level `level` (FeatureLevel.ts). The leader appends
  * the level to its log, unless the level is already in force or a membership change is in progress.
  * There is no reply.
- *
- * ```ts
- * const [next, actions] = Raft.step(state, { _tag: "RaiseFeatureLevel", level: 2 })
- * ```
  */
 export interface RaiseFeatureLevel {
   readonly _tag: "RaiseFeatureLevel"
@@ -182,10 +121,6 @@ export interface RaiseFeatureLevel {
  * Reports the sync mode that this node was configured with. If the cluster uses another mode, the
  * leader appends `mode` to its log, so that it applies to all members. Other nodes ignore the
  * event, and so does a leader during a membership change. There is no reply.
- *
- * ```ts
- * const [next, actions] = Raft.step(state, { _tag: "ChangeSyncMode", mode: "everysec" })
- * ```
  */
 export interface ChangeSyncMode {
   readonly _tag: "ChangeSyncMode"
@@ -196,10 +131,6 @@ export interface ChangeSyncMode {
  * Reports that the member `id` is reached at `address`. If the log has another address for it, the
  * leader appends this one. Other nodes ignore the event, and so does a leader during a membership
  * change. There is no reply.
- *
- * ```ts
- * const [next, actions] = Raft.step(state, { _tag: "ChangeAddress", id: "n2", address: "b:7001" })
- * ```
  */
 export interface ChangeAddress {
   readonly _tag: "ChangeAddress"
@@ -211,10 +142,6 @@ export interface ChangeAddress {
  * `peer` has completed its handshake and has reported its election timeout. After `peer` has heard
  * from a leader, it grants no vote for that time. `electionTimeoutTicks` is undefined if `peer`
  * runs a version that does not report it.
- *
- * ```ts
- * dispatch({ _tag: "PeerIntroduced", peer: "n2", electionTimeoutTicks: 100 })
- * ```
  */
 export interface PeerIntroduced {
   readonly _tag: "PeerIntroduced"
@@ -222,91 +149,43 @@ export interface PeerIntroduced {
   readonly electionTimeoutTicks: number | undefined
 }
 
-/**
- * All writes up to the one numbered `seq`, inclusive, are durable.
- *
- * ```ts
- * dispatch({ _tag: "Persisted", seq: 7 })
- * ```
- */
+/** All writes up to the one numbered `seq`, inclusive, are durable. */
 export interface Persisted {
   readonly _tag: "Persisted"
   readonly seq: number
 }
 
-/**
- * The state machine has applied all entries up to `index`, inclusive.
- *
- * ```ts
- * dispatch({ _tag: "Applied", index: 120 })
- * ```
- */
+/** The state machine has applied all entries up to `index`, inclusive. */
 export interface Applied {
   readonly _tag: "Applied"
   readonly index: Index
 }
 
-/**
- * The connection to `peer` was lost. Messages that were not answered may be lost, too.
- *
- * ```ts
- * dispatch({ _tag: "PeerUnreachable", peer: "n2" })
- * ```
- */
+/** The connection to `peer` was lost. Messages that were not answered may be lost, too. */
 export interface PeerUnreachable {
   readonly _tag: "PeerUnreachable"
   readonly peer: NodeId
 }
 
-/**
- * Requests a snapshot now. Answered with `SnapshotDurable` or `SnapshotFailed`.
- *
- * ```ts
- * dispatch({ _tag: "WantSnapshot", ref: 46 })
- * ```
- */
+/** Requests a snapshot now. Answered with `SnapshotDurable` or `SnapshotFailed`. */
 export interface WantSnapshot {
   readonly _tag: "WantSnapshot"
   readonly ref: Ref
 }
 
-/**
- * The snapshot requested by `TakeSnapshot` is durable: it survives a power failure.
- *
- * ```ts
- * if (action._tag === "TakeSnapshot") {
- *   const { configuration, id } = action
- *   dispatch({ _tag: "SnapshotTaken", snapshot: { id, configuration, ...machine.save() } })
- * }
- * ```
- */
+/** The snapshot requested by `TakeSnapshot` is durable: it survives a power failure. */
 export interface SnapshotTaken {
   readonly _tag: "SnapshotTaken"
   readonly snapshot: Snapshot
 }
 
-/**
- * The snapshot requested by `TakeSnapshot` could not be taken. No part of it is left.
- *
- * ```ts
- * if (action._tag === "TakeSnapshot") dispatch({ _tag: "SnapshotNotTaken", id: action.id })
- * ```
- */
+/** The snapshot requested by `TakeSnapshot` could not be taken. No part of it is left. */
 export interface SnapshotNotTaken {
   readonly _tag: "SnapshotNotTaken"
   readonly id: EntryId
 }
 
-/**
- * The snapshot chunk is written, but not yet durable.
- *
- * ```ts
- * if (action._tag === "StoreChunk") {
- *   const { bytes, offset, snapshot } = action
- *   dispatch({ _tag: "ChunkStored", snapshot, offset, upTo: offset + bytes.length })
- * }
- * ```
- */
+/** The snapshot chunk is written, but not yet durable. */
 export interface ChunkStored {
   readonly _tag: "ChunkStored"
   readonly snapshot: Snapshot
@@ -318,58 +197,26 @@ export interface ChunkStored {
 /**
  * The last chunk is written, and the whole snapshot has been verified and is durable. The log is
  * still unchanged.
- *
- * ```ts
- * if (action._tag === "StoreChunk") {
- *   dispatch({ _tag: "SnapshotReceived", snapshot: action.snapshot })
- * }
- * ```
  */
 export interface SnapshotReceived {
   readonly _tag: "SnapshotReceived"
   readonly snapshot: Snapshot
 }
 
-/**
- * The received snapshot could not be stored, or its verification failed. No part of it is left.
- *
- * ```ts
- * if (action._tag === "StoreChunk") {
- *   dispatch({ _tag: "SnapshotNotReceived", snapshot: action.snapshot })
- * }
- * ```
- */
+/** The received snapshot could not be stored, or its verification failed. No part of it is left. */
 export interface SnapshotNotReceived {
   readonly _tag: "SnapshotNotReceived"
   readonly snapshot: Snapshot
 }
 
-/**
- * The part of the snapshot requested by `SendChunk` could not be read.
- *
- * ```ts
- * if (action._tag === "SendChunk") {
- *   const { snapshot, to } = action
- *   dispatch({ _tag: "ChunkNotSent", to, snapshot })
- * }
- * ```
- */
+/** The part of the snapshot requested by `SendChunk` could not be read. */
 export interface ChunkNotSent {
   readonly _tag: "ChunkNotSent"
   readonly to: NodeId
   readonly snapshot: Snapshot
 }
 
-/**
- * Everything that a node can process.
- *
- * ```ts
- * const events: ReadonlyArray<Event.Event> = [
- *   { _tag: "Tick", count: 1 },
- *   { _tag: "Read", ref: 43, mode: "linearizable" }
- * ]
- * ```
- */
+/** Everything that a node can process. */
 export type Event =
   | Tick
   | Receive

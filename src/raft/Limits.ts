@@ -1,10 +1,6 @@
 /**
  * Limits on what a node accepts, sends and keeps at a time, so that its use of memory, network and
  * disk is bounded.
- *
- * ```ts
- * const limits: State.Limits = { ...State.defaultLimits, snapshotEntries: 10_000 }
- * ```
  */
 export interface Limits {
   /**
@@ -54,13 +50,7 @@ export interface Limits {
   readonly clockDriftPercent: number
 }
 
-/**
- * The default limits.
- *
- * ```ts
- * const { uncommittedBytes } = State.defaultLimits // 64 MB
- * ```
- */
+/** The default limits. */
 export const defaultLimits: Limits = {
   // Small, so that encoding entries for one slow follower does not delay other writes for long.
   appendBytes: 128 << 10,

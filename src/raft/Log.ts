@@ -124,13 +124,7 @@ export class Log {
   }
 }
 
-/**
- * A log without entries.
- *
- * ```ts
- * const log = Log.empty.append([Entry.noop(1, 1)])
- * ```
- */
+/** A log without entries. */
 export const empty: Log = Log.empty
 
 /**

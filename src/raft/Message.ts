@@ -10,11 +10,6 @@ import type { Snapshot } from "./snapshots/Snapshot.js"
 /**
  * Asks whether the receiver would vote for the sender in `campaignTerm`. Changes neither the term
  * nor the vote of the receiver (thesis 9.6).
- *
- * ```ts
- * const last = Log.lastId(state.log)
- * send("n2", { _tag: "PreVoteRequest", term: 3, campaignTerm: 4, last })
- * ```
  */
 export interface PreVoteRequest {
   readonly _tag: "PreVoteRequest"
@@ -27,10 +22,6 @@ export interface PreVoteRequest {
 /**
  * The reply to a `PreVoteRequest`. `term` is the voter's current term, so that a candidate with an
  * older term can update its own.
- *
- * ```ts
- * send("n1", { _tag: "PreVoteResponse", term: 3, campaignTerm: 4, granted: true })
- * ```
  */
 export interface PreVoteResponse {
   readonly _tag: "PreVoteResponse"
@@ -41,13 +32,7 @@ export interface PreVoteResponse {
   readonly isConditional?: true
 }
 
-/**
- * RequestVote (thesis 3.4). Sent only when the sender's own vote and its whole log are durable.
- *
- * ```ts
- * send("n2", { _tag: "VoteRequest", term: 4, last: Log.lastId(state.log) })
- * ```
- */
+/** RequestVote (thesis 3.4). Sent only when the sender's own vote and its whole log are durable. */
 export interface VoteRequest {
   readonly _tag: "VoteRequest"
   readonly term: Term
@@ -59,13 +44,7 @@ export interface VoteRequest {
   readonly transfer?: true
 }
 
-/**
- * The reply to a `VoteRequest`. Sent when the vote is durable.
- *
- * ```ts
- * send("n1", { _tag: "VoteResponse", term: 4, granted: true })
- * ```
- */
+/** The reply to a `VoteRequest`. Sent when the vote is durable. */
 export interface VoteResponse {
   readonly _tag: "VoteResponse"
   readonly term: Term
@@ -80,12 +59,6 @@ export interface VoteResponse {
 /**
  * AppendEntries (thesis 3.5). `entries` follow `prev` without a gap. They may be empty, to probe
  * the follower's log or to send only the commit index.
- *
- * ```ts
- * const prev = EntryId.make(3, 120)
- * const entries = [Entry.noop(4, 121)]
- * send("n2", { _tag: "Append", term: 4, round: 17, prev, entries, commit: 118 })
- * ```
  */
 export interface Append {
   readonly _tag: "Append"
@@ -100,13 +73,7 @@ export interface Append {
   readonly commit: Index
 }
 
-/**
- * The sender's log matches the leader's up to `match` inclusive, and is durable up to there.
- *
- * ```ts
- * send("n1", { _tag: "AppendAccepted", term: 4, round: 17, match: 121 })
- * ```
- */
+/** The sender's log matches the leader's up to `match` inclusive, and is durable up to there. */
 export interface AppendAccepted {
   readonly _tag: "AppendAccepted"
   readonly term: Term
@@ -118,11 +85,6 @@ export interface AppendAccepted {
  * Rejects an `Append`, because its term is outdated or the follower's log lacks its `prev` entry.
  * `rejected` is `prev.index`. `hint` is the last entry at which the logs may still match: the
  * follower's last entry with index <= `prev.index` and term <= `prev.term`.
- *
- * ```ts
- * const hint = EntryId.make(2, 97)
- * send("n1", { _tag: "AppendRejected", term: 4, round: 17, rejected: 120, hint })
- * ```
  */
 export interface AppendRejected {
   readonly _tag: "AppendRejected"
@@ -135,10 +97,6 @@ export interface AppendRejected {
 /**
  * Asserts that the sender is still the leader. `round` numbers its heartbeats
  * (reads/HeartbeatRounds.ts).
- *
- * ```ts
- * send("n2", { _tag: "Heartbeat", term: 4, round: 18, commit: 121 })
- * ```
  */
 export interface Heartbeat {
   readonly _tag: "Heartbeat"
@@ -148,13 +106,7 @@ export interface Heartbeat {
   readonly commit: Index
 }
 
-/**
- * The reply to a `Heartbeat`. It repeats `round`.
- *
- * ```ts
- * send("n1", { _tag: "HeartbeatResponse", term: 4, round: 18, verifiedTo: 121 })
- * ```
- */
+/** The reply to a `Heartbeat`. It repeats `round`. */
 export interface HeartbeatResponse {
   readonly _tag: "HeartbeatResponse"
   readonly term: Term
@@ -169,10 +121,6 @@ export interface HeartbeatResponse {
 /**
  * Requests an index at which the sender, a follower, may serve the read identified by `id` (thesis
  * 6.4).
- *
- * ```ts
- * send("n1", { _tag: "ReadIndexRequest", term: 4, id: 5 })
- * ```
  */
 export interface ReadIndexRequest {
   readonly _tag: "ReadIndexRequest"
@@ -183,10 +131,6 @@ export interface ReadIndexRequest {
 /**
  * The leader's reply to a `ReadIndexRequest`: the receiver may serve the read `id` as soon as it
  * has applied the entry at `index`.
- *
- * ```ts
- * send("n2", { _tag: "ReadIndexGranted", term: 4, id: 5, index: 121 })
- * ```
  */
 export interface ReadIndexGranted {
   readonly _tag: "ReadIndexGranted"
@@ -198,10 +142,6 @@ export interface ReadIndexGranted {
 /**
  * The negative reply to a `ReadIndexRequest`: the sender is not the leader, or lost leadership
  * before a majority answered its heartbeat round.
- *
- * ```ts
- * send("n2", { _tag: "ReadIndexRefused", term: 4, id: 5 })
- * ```
  */
 export interface ReadIndexRefused {
   readonly _tag: "ReadIndexRefused"
@@ -213,10 +153,6 @@ export interface ReadIndexRefused {
  * The sender may have lost the end of its log in a power cut, so its votes are conditional
  * (`VoteResponse`). It asks the leader which index its log must reach before it grants full votes
  * again (election/Rejoining.ts).
- *
- * ```ts
- * send("n1", { _tag: "RejoinRequest", term: 4, process: 2, last: Log.lastId(state.log) })
- * ```
  */
 export interface RejoinRequest {
   readonly _tag: "RejoinRequest"
@@ -233,10 +169,6 @@ export interface RejoinRequest {
 /**
  * The leader's reply to a `RejoinRequest`: the leader's log ended at `last` when the request
  * arrived.
- *
- * ```ts
- * send("n2", { _tag: "RejoinResponse", term: 4, process: 2, last: 121 })
- * ```
  */
 export interface RejoinResponse {
   readonly _tag: "RejoinResponse"
@@ -249,12 +181,6 @@ export interface RejoinResponse {
  * A part of InstallSnapshot (thesis 5.1). Like every message from a leader, it restarts the
  * receiver's election timer. The receiver stores the chunk and answers with `SnapshotProgress`.
  * A receiver that already holds everything that the snapshot covers answers with `AppendAccepted`.
- *
- * ```ts
- * const { snapshots: { latest: snapshot } } = state
- * const bytes = disk.readChunk(snapshot, 0, 64 << 10)
- * send("n2", { _tag: "SnapshotChunk", term: 4, round: 19, snapshot, offset: 0, bytes })
- * ```
  */
 export interface SnapshotChunk {
   readonly _tag: "SnapshotChunk"
@@ -268,12 +194,6 @@ export interface SnapshotChunk {
 
 /**
  * A follower's reply to the snapshot chunk at `offset`: how much of the snapshot it has received.
- *
- * ```ts
- * const id = EntryId.make(3, 100)
- * const receivedBytes = 64 << 10
- * send("n1", { _tag: "SnapshotProgress", term: 4, round: 19, id, offset: 0, receivedBytes })
- * ```
  */
 export interface SnapshotProgress {
   readonly _tag: "SnapshotProgress"
@@ -291,10 +211,6 @@ export interface SnapshotProgress {
 /**
  * Tells the receiver to start an election at once, because the leader transfers leadership to it
  * (thesis 3.10). The receiver already holds the leader's whole log.
- *
- * ```ts
- * send("n2", { _tag: "TimeoutNow", term: 4 })
- * ```
  */
 export interface TimeoutNow {
   readonly _tag: "TimeoutNow"
@@ -304,10 +220,6 @@ export interface TimeoutNow {
 /**
  * Tells a node that it is no longer a member and will receive no more messages. The committed
  * configuration at `index`, which the node already holds, has removed it.
- *
- * ```ts
- * send("n4", { _tag: "Dismissed", term: 4, index: 121 })
- * ```
  */
 export interface Dismissed {
   readonly _tag: "Dismissed"
@@ -315,13 +227,7 @@ export interface Dismissed {
   readonly index: Index
 }
 
-/**
- * Everything that nodes send each other.
- *
- * ```ts
- * const heartbeat: Message.Message = { _tag: "Heartbeat", term: 4, round: 18, commit: 121 }
- * ```
- */
+/** Everything that nodes send each other. */
 export type Message =
   | PreVoteRequest
   | PreVoteResponse

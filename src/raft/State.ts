@@ -28,28 +28,11 @@ export type { Incoming, Snapshotting } from "./snapshots/SnapshotState.js"
 export { defaultLimits } from "./Limits.js"
 export type { Limits } from "./Limits.js"
 
-/**
- * The role of a node in its term (thesis 3.3, 9.6).
- *
- * ```ts
- * const isLeader = (role: State.Role) => role === "Leader"
- * ```
- */
+/** The role of a node in its term (thesis 3.3, 9.6). */
 export type Role = "Follower" | "PreCandidate" | "Candidate" | "Leader"
 
 /**
  * The settings of a node, which never change while it runs. The caller decides how long a tick is.
- *
- * ```ts
- * const config: State.Config = {
- *   id: "n1",
- *   bootstrap: Configuration.bootstrap(["n1", "n2", "n3"]),
- *   electionTimeoutTicks: 100,
- *   heartbeatTicks: 10,
- *   seed: 1,
- *   limits: State.defaultLimits
- * }
- * ```
  */
 export interface Config {
   readonly id: NodeId
@@ -84,13 +67,7 @@ export interface Config {
   readonly limits: Limits
 }
 
-/**
- * A write that was requested and is not yet known to be durable.
- *
- * ```ts
- * const oldest: State.PendingWrite | undefined = state.writes[0]
- * ```
- */
+/** A write that was requested and is not yet known to be durable. */
 export interface PendingWrite {
   readonly seq: number
   /** Index of the last entry that this write makes durable. A later truncation lowers it. */
@@ -99,13 +76,7 @@ export interface PendingWrite {
   readonly since: number
 }
 
-/**
- * An action that is withheld until the write numbered `afterSeq` is durable.
- *
- * ```ts
- * const first: State.Deferred | undefined = state.deferred[0]
- * ```
- */
+/** An action that is withheld until the write numbered `afterSeq` is durable. */
 export interface Deferred {
   readonly afterSeq: number
   readonly action: Action
@@ -114,10 +85,6 @@ export interface Deferred {
 /**
  * A batch of requests (`Event.Ref`) that this leader has appended in this term. Their commands are
  * consecutive entries, from index `first` on.
- *
- * ```ts
- * const waiting: ReadonlyArray<State.Proposals> = state.proposals
- * ```
  */
 export interface Proposals {
   readonly first: Index
@@ -126,10 +93,6 @@ export interface Proposals {
 
 /**
  * Where a read was requested: on this node, or on a follower, which identifies the read by `id`.
- *
- * ```ts
- * const origin: State.ReadOrigin = { _tag: "Remote", from: "n2", id: 5 }
- * ```
  */
 export type ReadOrigin =
   | { readonly _tag: "Local"; readonly ref: Ref }
@@ -138,10 +101,6 @@ export type ReadOrigin =
 /**
  * On the leader: a read that may be served from the state at `index` as soon as a majority has
  * answered heartbeat round `round`.
- *
- * ```ts
- * const waiting: ReadonlyArray<State.PendingRead> = state.reads
- * ```
  */
 export interface PendingRead {
   readonly origin: ReadOrigin
@@ -152,48 +111,26 @@ export interface PendingRead {
 /**
  * On a follower: a read for which it has asked the leader for a read index (thesis 6.4), at tick
  * `since`.
- *
- * ```ts
- * const waiting: ReadonlyArray<State.ForwardedRead> = state.forwardedReads
- * ```
  */
 export interface ForwardedRead {
   readonly ref: Ref
   readonly since: number
 }
 
-/**
- * A read that is served when this node has applied `index`.
- *
- * ```ts
- * const waiting: ReadonlyArray<State.ConfirmedRead> = state.confirmedReads
- * ```
- */
+/** A read that is served when this node has applied `index`. */
 export interface ConfirmedRead {
   readonly ref: Ref
   readonly index: Index
 }
 
-/**
- * On the leader: a heartbeat round that a majority has not answered yet.
- *
- * ```ts
- * const oldest: State.SentRound | undefined = state.rounds[0]
- * ```
- */
+/** On the leader: a heartbeat round that a majority has not answered yet. */
 export interface SentRound {
   readonly round: number
   /** When the heartbeats of this round were sent, in ticks. */
   readonly sentAt: number
 }
 
-/**
- * A leadership transfer in progress.
- *
- * ```ts
- * const target = (transfer: State.Transfer) => transfer.to
- * ```
- */
+/** A leadership transfer in progress. */
 export interface Transfer {
   /**
    * The request to answer. Undefined if nobody requested the transfer: a leader that is not a
@@ -207,13 +144,7 @@ export interface Transfer {
   readonly deadlineAt: number
 }
 
-/**
- * A membership change that this leader has started, and whose request it has not answered yet.
- *
- * ```ts
- * const change: State.PendingChange | undefined = state.change
- * ```
- */
+/** A membership change that this leader has started, and whose request it has not answered yet. */
 export interface PendingChange {
   readonly ref: Ref
   /**
@@ -227,10 +158,6 @@ export interface PendingChange {
  * A period in which the leader checks whether the learners have caught up (thesis 4.2.1). A learner
  * has caught up if, within the period, it holds the entry at `last` and answers a heartbeat round
  * after `round`. Both fields are the leader's values at the start of the period.
- *
- * ```ts
- * const period: State.CatchingUp | undefined = state.catchingUp
- * ```
  */
 export interface CatchingUp {
   /** When the period began, in ticks. */
@@ -242,10 +169,6 @@ export interface CatchingUp {
 /**
  * A node that was removed by the configuration at `index`. It still receives the log for some time,
  * to learn of its removal (membership/Followers.ts).
- *
- * ```ts
- * const removed: State.Parting | undefined = state.parting["n4"]
- * ```
  */
 export interface Parting {
   readonly index: Index
@@ -256,10 +179,6 @@ export interface Parting {
 /**
  * The state of a node that may have lost acknowledged entries in a power cut. Until it has
  * recovered, its vote counts only if all voters grant theirs (election/Rejoining.ts).
- *
- * ```ts
- * const hasFullVote = (rejoining?: State.Rejoining) => rejoining === undefined
- * ```
  */
 export interface Rejoining {
   /**
@@ -269,13 +188,7 @@ export interface Rejoining {
   readonly goal: EntryId | undefined
 }
 
-/**
- * The state of a node. Read it as you like, and change it only with `Raft.step`.
- *
- * ```ts
- * const lag = ({ applied, commit }: State.State) => commit - applied
- * ```
- */
+/** The state of a node. Read it as you like, and change it only with `Raft.step`. */
 export interface State {
   readonly config: Config
   /** Ticks since boot. */
@@ -386,16 +299,7 @@ export interface State {
   readonly confirmedReads: ReadonlyArray<ConfirmedRead>
 }
 
-/**
- * State recovered from disk. Empty for a new node.
- *
- * ```ts
- * const recovered: State.Recovered = {
- *   hardState: { term: 3, vote: "n2" },
- *   entries: [Entry.noop(1, 1), Entry.noop(3, 2)]
- * }
- * ```
- */
+/** State recovered from disk. Empty for a new node. */
 export interface Recovered {
   readonly hardState: HardState
   /** The snapshot from which the state machine has already been restored. Default none. */
@@ -414,13 +318,7 @@ export interface Recovered {
   readonly mayLackEntries?: boolean
 }
 
-/**
- * The recovered state of a new node, which has stored nothing yet.
- *
- * ```ts
- * const first = Raft.boot(config, State.nothing)
- * ```
- */
+/** The recovered state of a new node, which has stored nothing yet. */
 export const nothing: Recovered = { hardState: { term: 0, vote: undefined }, entries: [] }
 
 /**

@@ -12,20 +12,7 @@ import type { Store } from "../kv/store/Store.js"
 import type { Chore, Restoring } from "../service/StateMachine.js"
 import type { Mark } from "./engine/Marks.js"
 
-/**
- * A state machine that applies commands and answers queries.
- *
- * ```ts
- * const counter = (): Application.Model => {
- *   let count = 0
- *   return {
- *     apply: () => Uint8Array.of(++count),
- *     read: () => Uint8Array.of(count),
- *     digest: () => String(count)
- *   }
- * }
- * ```
- */
+/** A state machine that applies commands and answers queries. */
 export interface Model {
   /**
    * Applies a command and returns its answer. Must be synchronous and deterministic, and must not
@@ -61,25 +48,7 @@ export interface Model {
 export const eventsOf = (model: Model): string | undefined =>
   model.events === undefined ? model.told?.() : model.events()
 
-/**
- * The state machine of one replica. A node gets a new state machine at every start.
- *
- * ```ts
- * const replica = (): Application.Machine => {
- *   let [count, loaded] = [0, 0]
- *   return {
- *     apply: () => Uint8Array.of(++count),
- *     read: () => Uint8Array.of(count),
- *     digest: () => String(count),
- *     snapshot: () => [Uint8Array.of(count)],
- *     restore: () => ({
- *       add: ([saved = 0]) => void (loaded = saved),
- *       done: () => void (count = loaded)
- *     })
- *   }
- * }
- * ```
- */
+/** The state machine of one replica. A node gets a new state machine at every start. */
 export interface Machine extends Model {
   /**
    * Like `Model.apply`. For a slow command, `apply` may call `takeSteps` with the remaining work.
@@ -141,42 +110,16 @@ export const choresOf = ({ chores = [] }: Machine): ReadonlyArray<Chore> =>
     }
   )
 
-/**
- * A request of a client: a command that is written to the log, or a query.
- *
- * ```ts
- * const request: Application.Request = { kind: "write", bytes: Uint8Array.of(1) }
- * ```
- */
+/** A request of a client: a command that is written to the log, or a query. */
 export interface Request {
   readonly kind: "write" | "read"
   readonly bytes: Uint8Array
 }
 
-/**
- * Returns a random whole number from 0 to `arity - 1`.
- *
- * ```ts
- * const keyOf = (draw: Application.Draw) => `key:${draw(10)}`
- * ```
- */
+/** Returns a random whole number from 0 to `arity - 1`. */
 export type Draw = (arity: number) => number
 
-/**
- * A condition that must hold after every event.
- *
- * ```ts
- * const invariant: Application.Invariant = {
- *   name: "counts-below-100",
- *   check: (machines) => {
- *     for (const [id, machine] of machines) {
- *       if (Number(machine.digest()) >= 100) return `${id} has counted to ${machine.digest()}`
- *     }
- *     return undefined
- *   }
- * }
- * ```
- */
+/** A condition that must hold after every event. */
 export interface Invariant {
   readonly name: string
   /**
@@ -186,21 +129,7 @@ export interface Invariant {
   readonly check: (machines: ReadonlyMap<string, Machine>) => string | undefined
 }
 
-/**
- * A state machine with everything that the simulator needs to test it.
- *
- * ```ts
- * const application: Application.Application = {
- *   name: "counter",
- *   machine: counter.machine,
- *   model: counter.model,
- *   request: (id, draw) => ({ kind: draw(2) === 0 ? "read" : "write", bytes: Uint8Array.of(id) }),
- *   describe: ({ kind }) => kind === "read" ? "get the count" : "count",
- *   describeAnswer: ([count]) => String(count)
- * }
- * Check.check({ seeds: 100, application })
- * ```
- */
+/** A state machine with everything that the simulator needs to test it. */
 export interface Application {
   readonly name: string
   /**

@@ -10,13 +10,7 @@ import * as Shrink from "./report/Shrink.js"
 import * as Story from "./report/Story.js"
 import * as Simulation from "./Simulation.js"
 
-/**
- * What to run.
- *
- * ```ts
- * const options: Check.Options = { seeds: [1, 100], nodes: 5, shrinkRuns: 0 }
- * ```
- */
+/** What to run. */
 export interface Options {
   /** The seeds to run: `100` means 1 to 100, and `[5, 9]` means 5 to 9. */
   readonly seeds: number | readonly [from: number, to: number]
@@ -36,13 +30,7 @@ export interface Options {
   readonly shrinkRuns?: number
 }
 
-/**
- * The totals of all runs.
- *
- * ```ts
- * const { ackedWrites }: Check.Summary = Check.check({ seeds: 100 })
- * ```
- */
+/** The totals of all runs. */
 export interface Summary {
   readonly seeds: number
   readonly events: number

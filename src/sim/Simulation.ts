@@ -28,14 +28,7 @@ import type { Report } from "./report/Report.js"
 
 export { EVENTS_LIMIT } from "./cluster/NextEvent.js"
 
-/**
- * How to run a scenario.
- *
- * ```ts
- * const options: Simulation.RunOptions = { record: { from: 1_000, to: 2_000 } }
- * const { trace } = Simulation.run(Swarm.draw(7), options)
- * ```
- */
+/** How to run a scenario. */
 export interface RunOptions {
   /** The state machine that the cluster replicates. Default the cache. */
   readonly application?: Application
@@ -50,13 +43,7 @@ export interface RunOptions {
 
 const EVERYTHING: Range = { from: 0, to: Infinity }
 
-/**
- * What to simulate.
- *
- * ```ts
- * const options: Simulation.Options = { seed: 7, nodes: 5 }
- * ```
- */
+/** What to simulate. */
 export interface Options extends RunOptions {
   /** The seed from which the scenario is drawn: any whole number. Default 1. */
   readonly seed?: number

@@ -19,27 +19,13 @@ import { TestCluster } from "./TestCluster.js"
 export { checkMachine } from "./CheckMachine.js"
 export { failing } from "./Failing.js"
 
-/**
- * A state machine that `StateMachine.make` has returned.
- *
- * ```ts
- * const machine: ClusterTest.AnyMachine = Bank
- * const BankCluster = ClusterTest.layer({ machine })
- * ```
- */
+/** A state machine that `StateMachine.make` has returned. */
 export interface AnyMachine {
   readonly name: string
   readonly definition: object
 }
 
-/**
- * The options of a cluster.
- *
- * ```ts
- * const options: ClusterTest.Options = { nodes: 5, faults: true, timeLimit: "1 hour" }
- * const FiveNodes = ClusterTest.layer(options)
- * ```
- */
+/** The options of a cluster. */
 export interface Options {
   /** Number of nodes, 1 to 9. They are named `n1`, `n2` and so on. Default 3. */
   readonly nodes?: number | undefined
@@ -67,14 +53,7 @@ export interface Options {
   readonly timeLimit?: Duration.DurationInput | undefined
 }
 
-/**
- * The options of `run`.
- *
- * ```ts
- * const options: ClusterTest.RunOptions = { seeds: [1, 100], faults: true }
- * const passed = ClusterTest.run(options, ClusterTest.on("n1", placeOrder("1")))
- * ```
- */
+/** The options of `run`. */
 export interface RunOptions extends Options {
   /**
    * The seeds to run the test with. `100` means seeds 1 to 100, and `[5, 9]` means seeds 5 to 9. If
@@ -83,14 +62,7 @@ export interface RunOptions extends Options {
   readonly seeds?: number | readonly [from: number, to: number] | undefined
 }
 
-/**
- * The cluster of a test.
- *
- * ```ts
- * const { nodes }: ClusterTest.Service = yield* ClusterTest.ClusterTest
- * yield* Effect.forEach(nodes, (node) => ClusterTest.on(node, placeOrder(node)))
- * ```
- */
+/** The cluster of a test. */
 export interface Service {
   /** The seed of this run. */
   readonly seed: number
@@ -348,13 +320,7 @@ export const launch = <A, E, R>(
     (error) => error instanceof ProcessEnded ? launch(node, application) : Effect.fail(error)
   )
 
-/**
- * Waits until there is a leader that can reach a majority, and returns its name.
- *
- * ```ts
- * const leader = yield* ClusterTest.leader
- * ```
- */
+/** Waits until there is a leader that can reach a majority, and returns its name. */
 export const leader: Effect.Effect<string, never, ClusterTest> = Effect.flatMap(
   clusterOf,
   (cluster) => cluster.until("a leader", () => cluster.faults.leader()?.id)
@@ -384,12 +350,6 @@ export const partition = (
 /**
  * Ends all partitions and, for the rest of the test, the random faults of the option `faults`.
  * Nodes that the test has crashed or stopped stay down.
- *
- * ```ts
- * yield* ClusterTest.partition("n1")
- * yield* Effect.sleep("10 seconds")
- * yield* ClusterTest.heal
- * ```
  */
 export const heal: Effect.Effect<void, never, ClusterTest> = act([], ({ faults }) => faults.heal())
 

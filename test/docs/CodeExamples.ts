@@ -5,7 +5,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { compileIn, withApplication } from "../applications/ApplicationFolder.js"
-import { exportsOf, namespacesOf } from "./PublicExports.js"
+import { exportsOf } from "./PublicExports.js"
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url))
 
@@ -41,18 +41,12 @@ const APPLICATIONS = {
         "layerBackingPersistence",
         "layerPersistedQueueStore",
         "layerPersistence",
-        "layerRateLimiterStore",
-        "QueueStoreOptions"
+        "layerRateLimiterStore"
       ],
-      "raftcache/cluster": [
-        "layerMessageStorage",
-        "layerRunnerStorage",
-        "MessageStoreOptions",
-        "RunnerStoreOptions"
-      ],
+      "raftcache/cluster": ["layerMessageStorage", "layerRunnerStorage"],
       "raftcache/testing": ["ClusterTest"],
-      "raftcache/raft": namespacesOf("raft/index"),
-      "raftcache/sim": namespacesOf("sim/index"),
+      "raftcache/raft": exportsOf("raft/index"),
+      "raftcache/sim": exportsOf("sim/index"),
       "node:fs": ["readFileSync", "writeFileSync"],
       "@effect/experimental": ["PersistedQueue", "RateLimiter"],
       "@effect/platform-node": ["NodeRuntime"],
@@ -80,7 +74,7 @@ const APPLICATIONS = {
     packages: ["@types/node", "effect-4", "vitest"]
   },
   promise: {
-    modules: { "raftcache/promise": exportsOf("promise/index").map(({ name }) => name) },
+    modules: { "raftcache/promise": exportsOf("promise/index") },
     packages: ["@types/node"]
   }
 } satisfies Record<string, Application>

@@ -8,13 +8,7 @@ import * as Configurations from "../Configuration.js"
 import type { EntryId } from "../EntryId.js"
 import * as EntryIds from "../EntryId.js"
 
-/**
- * The description of a snapshot.
- *
- * ```ts
- * const { checksum, sizeBytes }: Snapshot.Snapshot = state.snapshots.latest
- * ```
- */
+/** The description of a snapshot. */
 export interface Snapshot {
   /** The last entry that the snapshot covers. */
   readonly id: EntryId
@@ -28,13 +22,7 @@ export interface Snapshot {
   readonly checksum: number
 }
 
-/**
- * Stands for "no snapshot": the value before a node has its first one.
- *
- * ```ts
- * const hasSnapshot = !Snapshot.equals(state.snapshots.latest, Snapshot.none)
- * ```
- */
+/** Stands for "no snapshot": the value before a node has its first one. */
 export const none: Snapshot = {
   id: EntryIds.zero,
   configuration: Configurations.none,

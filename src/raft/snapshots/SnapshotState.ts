@@ -6,13 +6,7 @@ import type { EntryId, Term } from "../EntryId.js"
 import type { Ref } from "../Event.js"
 import type { Snapshot } from "./Snapshot.js"
 
-/**
- * A snapshot that is being received from a leader.
- *
- * ```ts
- * const incoming: State.Incoming | undefined = state.snapshots.incoming
- * ```
- */
+/** A snapshot that is being received from a leader. */
 export interface Incoming {
   readonly snapshot: Snapshot
   /** The term and the leader's heartbeat number (`round`) in the last received chunk. */
@@ -25,13 +19,7 @@ export interface Incoming {
   readonly received: number
 }
 
-/**
- * The state of a node's snapshots.
- *
- * ```ts
- * const { latest }: State.Snapshotting = state.snapshots
- * ```
- */
+/** The state of a node's snapshots. */
 export interface Snapshotting {
   /**
    * The snapshot that a restart begins with. It covers at least the compacted prefix of the log. A

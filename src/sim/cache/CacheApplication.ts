@@ -221,10 +221,6 @@ const isOwn = (bytes: Uint8Array): boolean => {
 /**
  * The cache as the application of a simulated cluster. Every run uses it unless another application
  * is given.
- *
- * ```ts
- * const { violation } = Simulation.simulate({ seed: 7, application: CacheApplication.application })
- * ```
  */
 export const application: Application = {
   name: "cache",

@@ -8,13 +8,7 @@ import { nodeId } from "../faults/Scenario.js"
 import type { Oracles } from "../oracles/Oracles.js"
 import type { Host } from "./Host.js"
 
-/**
- * Maximum number of events in a run. A run that reaches it is reported as a livelock.
- *
- * ```ts
- * const isEndless = Simulation.simulate({ seed: 7 }).events >= Simulation.EVENTS_LIMIT
- * ```
- */
+/** Maximum number of events in a run. A run that reaches it is reported as a livelock. */
 export const EVENTS_LIMIT = 20_000_000
 
 /** Processes the next event. Returns false if there is none. */

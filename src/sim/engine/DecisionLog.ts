@@ -9,30 +9,13 @@ import * as Latin1 from "../../kv/bytes/Latin1.js"
 /**
  * The kinds of random choices. A replay reads the choices of each kind separately, so that an
  * additional or missing message does not change what the disks do.
- *
- * ```ts
- * const { decisions } = Simulation.simulate({ seed: 7 })
- * const counts = DecisionLog.streams.map((each) => DecisionLog.picksOf(decisions, each).length)
- * ```
  */
 export const streams = ["event", "fiber", "network", "disk", "process", "clock"] as const
 
-/**
- * A kind of random choice: one of `streams`.
- *
- * ```ts
- * const stream: DecisionLog.Stream = "network"
- * ```
- */
+/** A kind of random choice: one of `streams`. */
 export type Stream = (typeof streams)[number]
 
-/**
- * The choices of a run, encoded. The function `decisions` of this module decodes them.
- *
- * ```ts
- * const log: DecisionLog.DecisionLog = Simulation.simulate({ seed: 7 }).decisions
- * ```
- */
+/** The choices of a run, encoded. The function `decisions` of this module decodes them. */
 export interface DecisionLog {
   bytes: Uint8Array
   /** Length of the used part of `bytes`. */
@@ -44,10 +27,6 @@ export interface DecisionLog {
 /**
  * One choice: `index` is the number of the option that was taken. 0 is the default, such as no
  * fault or no delay.
- *
- * ```ts
- * const decision: DecisionLog.Decision = { stream: "network", index: 1 }
- * ```
  */
 export interface Decision {
   readonly stream: Stream

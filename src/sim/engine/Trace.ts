@@ -11,13 +11,7 @@ interface Base {
   readonly atMicros: number
 }
 
-/**
- * The state of a node after an event.
- *
- * ```ts
- * const isLeader = ({ role }: Trace.NodeState) => role === "Leader"
- * ```
- */
+/** The state of a node after an event. */
 export interface NodeState {
   readonly role: Role
   readonly term: number
@@ -33,16 +27,7 @@ export interface NodeState {
   readonly snapshot: number
 }
 
-/**
- * One event of a recorded run.
- *
- * ```ts
- * const { trace } = Simulation.simulate({ seed: 7, record: "everything" })
- * const crashes = trace.filter((event: Trace.TraceEvent) =>
- *   event._tag === "Process" && event.status === "Down"
- * )
- * ```
- */
+/** One event of a recorded run. */
 export type TraceEvent =
   /**
    * A message was sent. `text` describes it. The later `Delivered` or `Lost` event of the message

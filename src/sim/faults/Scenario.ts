@@ -14,27 +14,13 @@ import type { Request } from "../Application.js"
 
 /**
  * A duration: `leastMicros` plus a random extra time with a long tail and the mean `meanMicros`.
- *
- * ```ts
- * const delay: Scenario.Delay = { leastMicros: 200, meanMicros: 1_000 } // 1.2 ms on average
- * ```
  */
 export interface Delay {
   readonly leastMicros: number
   readonly meanMicros: number
 }
 
-/**
- * How the network behaves while no fault affects it.
- *
- * ```ts
- * const adjust = (drawn: Scenario.Scenario) => {
- *   const network: Scenario.NetworkConditions = { ...drawn.network, dropPerMille: 100 }
- *   return { ...drawn, network }
- * }
- * Check.check({ seeds: 100, adjust })
- * ```
- */
+/** How the network behaves while no fault affects it. */
 export interface NetworkConditions {
   readonly delay: Delay
   /** Share of messages that are lost, each independently. */
@@ -54,17 +40,7 @@ export interface NetworkConditions {
   readonly silence?: Delay
 }
 
-/**
- * How the disks behave.
- *
- * ```ts
- * const adjust = (drawn: Scenario.Scenario) => {
- *   const disk: Scenario.DiskConditions = { ...drawn.disk, survival: "none" }
- *   return { ...drawn, disk }
- * }
- * Check.check({ seeds: 100, adjust })
- * ```
- */
+/** How the disks behave. */
 export interface DiskConditions {
   /**
    * Time to read from a file or to list the files. Undefined in replay files before version 4: then
@@ -83,13 +59,7 @@ export interface DiskConditions {
   readonly survival: "none" | "prefix" | "sectors"
 }
 
-/**
- * The errors of the clock of one node.
- *
- * ```ts
- * const clock: Scenario.ClockConditions = { skewMillis: -500, driftPartsPerMillion: 50 }
- * ```
- */
+/** The errors of the clock of one node. */
 export interface ClockConditions {
   /** The error of the wall clock at the start. */
   readonly skewMillis: number
@@ -100,10 +70,6 @@ export interface ClockConditions {
 /**
  * The node that a fault affects, given by its number or by its role. `leader` is the node that
  * leads when the fault begins.
- *
- * ```ts
- * const target: Scenario.Target = "leader"
- * ```
  */
 export type Target = number | "leader" | TargetRole
 
@@ -116,10 +82,6 @@ export type Target = number | "leader" | TargetRole
  * - `leaver`: a leader that has begun to remove itself from the voters.
  * - `outsider`: a leader that is not a voter in its latest configuration. It leads until that
  *   configuration is committed.
- *
- * ```ts
- * const role: Scenario.TargetRole = "candidate"
- * ```
  */
 export type TargetRole = "candidate" | "newcomer" | "leaver" | "outsider"
 
@@ -127,29 +89,15 @@ export type TargetRole = "candidate" | "newcomer" | "leaver" | "outsider"
  * When a process dies. `any`: at once. `writing`: in the middle of its next sync. `synced`: at the
  * end of its next sync, when the data is durable and no other node has been notified. `installing`:
  * while it receives or installs a snapshot from another node.
- *
- * ```ts
- * const point: Scenario.CrashPoint = "writing"
- * ```
  */
 export type CrashPoint = "any" | "writing" | "synced" | "installing"
 
-/**
- * A link in one direction.
- *
- * ```ts
- * const link: Scenario.Link = [0, 1] // from node 0 (n1) to node 1 (n2)
- * ```
- */
+/** A link in one direction. */
 export type Link = readonly [from: number, to: number]
 
 /**
  * A kind of fault, and what it affects. A fault that lasts for some time ends after `forMicros`
  * (`Fault`).
- *
- * ```ts
- * const crash: Scenario.FaultKind = { _tag: "Crash", node: "leader", while: "writing" }
- * ```
  */
 export type FaultKind =
   /** Messages on these links are lost. */
@@ -233,18 +181,7 @@ export type FaultKind =
    */
   | { readonly _tag: "Restore"; readonly node: number }
 
-/**
- * A fault, when it begins and how long it lasts.
- *
- * ```ts
- * const fault: Scenario.Fault = {
- *   atMicros: 2_000_000,
- *   forMicros: 500_000,
- *   trouble: { _tag: "Isolate", node: "leader", direction: "both" }
- * }
- * const report = Simulation.run({ ...Swarm.draw(7), faults: [fault] })
- * ```
- */
+/** A fault, when it begins and how long it lasts. */
 export interface Fault {
   readonly atMicros: number
   readonly forMicros: number
@@ -254,17 +191,6 @@ export interface Fault {
 
 /**
  * One request of a client. A client sends one request at a time, or several at once (`isBehind`).
- *
- * ```ts
- * const operation: Scenario.Operation = {
- *   id: 1,
- *   client: 0,
- *   atMicros: 1_000_000,
- *   node: "leader",
- *   request: { kind: "write", bytes: Uint8Array.of(1) },
- *   patienceMicros: undefined
- * }
- * ```
  */
 export interface Operation {
   /** Unique in the scenario. */
@@ -303,10 +229,6 @@ export interface Operation {
  * The order of events that are due at about the same time. `Fifo`: as they were scheduled.
  * `Random`: shuffled. `Pct`: by random priorities, with `depth - 1` changes of priority within
  * `steps` events (Chooser.ts).
- *
- * ```ts
- * const report = Simulation.run({ ...Swarm.draw(7), schedule: { _tag: "Fifo" } })
- * ```
  */
 export type Schedule =
   | { readonly _tag: "Fifo" }
@@ -318,19 +240,6 @@ export type Schedule =
  * (cluster/LeaseUsers.ts). It does the same `work` again and again, with pauses. `hold`: it waits
  * for a lease and holds it. `compute`: it asks for a value, and computes the value if there is
  * none. `invalidate`: it invalidates such a value.
- *
- * ```ts
- * const user: Scenario.LeaseUser = {
- *   node: 0,
- *   work: "hold",
- *   name: "reports",
- *   permits: 1,
- *   ttlMillis: 2_000,
- *   forMillis: 100,
- *   pauseMillis: 50,
- *   maxWaitMillis: 1_000
- * }
- * ```
  */
 export interface LeaseUser {
   readonly node: number
@@ -347,13 +256,7 @@ export interface LeaseUser {
   readonly maxWaitMillis: number
 }
 
-/**
- * The settings of one process.
- *
- * ```ts
- * const start: Scenario.Start = { featureLevel: 1, electionTimeoutMillis: 1_000 }
- * ```
- */
+/** The settings of one process. */
 export interface Start {
   /** The highest feature level that the version of the process supports (raft/FeatureLevel.ts). */
   readonly featureLevel: number
@@ -362,14 +265,7 @@ export interface Start {
   readonly address?: string
 }
 
-/**
- * Everything about a run that is decided before it begins.
- *
- * ```ts
- * const scenario: Scenario.Scenario = { ...Swarm.draw(7), faults: [] }
- * const report = Simulation.run(scenario)
- * ```
- */
+/** Everything about a run that is decided before it begins. */
 export interface Scenario {
   readonly seed: number
   readonly nodes: number

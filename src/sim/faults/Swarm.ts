@@ -37,13 +37,7 @@ import * as SwarmStarts from "./SwarmStarts.js"
 import * as SwarmSync from "./SwarmSync.js"
 import * as SwarmTransfers from "./SwarmTransfers.js"
 
-/**
- * Settings that replace those drawn from the seed.
- *
- * ```ts
- * const { nodes } = Swarm.draw(7, { nodes: 5 })
- * ```
- */
+/** Settings that replace those drawn from the seed. */
 export interface Overrides {
   readonly nodes?: number
   /** The state machine that the cluster replicates. Default the cache. */

@@ -21,19 +21,7 @@ const CONFIGURATIONS_LIMIT = 50_000
  */
 const HALVINGS = 50
 
-/**
- * Operations that contradict each other.
- *
- * ```ts
- * const verdict = LinearizabilitySearch.check(operations, specification)
- * if (verdict._tag === "Violation") {
- *   const found: Contradiction.Contradiction<"increment", number> = Contradiction.smallest(
- *     verdict.operations,
- *     specification
- *   )
- * }
- * ```
- */
+/** Operations that contradict each other. */
 export interface Contradiction<Request, Answer> {
   /** The operations that contradict each other, in the order of their calls. */
   readonly operations: ReadonlyArray<Operation<Request, Answer>>
@@ -109,17 +97,7 @@ const until = <Request, Answer>(
         : { ...each, returnedAt: undefined, answer: undefined }
     )
 
-/**
- * Functions that convert the parts of an operation to text.
- *
- * ```ts
- * const words: Contradiction.Words<"increment", number> = {
- *   request: (request) => request,
- *   answer: (count) => String(count),
- *   instant: (millis) => `${millis} ms`
- * }
- * ```
- */
+/** Functions that convert the parts of an operation to text. */
 export interface Words<Request, Answer> {
   readonly request: (request: Request) => string
   readonly answer: (answer: Answer) => string

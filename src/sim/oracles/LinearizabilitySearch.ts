@@ -21,14 +21,7 @@ import type { Operation, Problem, Specification } from "./Linearization.js"
 
 export type { Operation, Problem, Specification, State } from "./Linearization.js"
 
-/**
- * The result of a search.
- *
- * ```ts
- * const isFine = ({ _tag }: LinearizabilitySearch.Verdict<"increment", number>) =>
- *   _tag === "Linearizable"
- * ```
- */
+/** The result of a search. */
 export type Verdict<Request, Answer> =
   | { readonly _tag: "Linearizable" }
   | {
@@ -45,11 +38,6 @@ export type Verdict<Request, Answer> =
 /**
  * Maximum number of search states that are remembered for one key. This many take a few hundred
  * megabytes.
- *
- * ```ts
- * const limit = LinearizabilitySearch.CONFIGURATIONS_LIMIT / 10
- * const verdict = LinearizabilitySearch.check(operations, specification, limit)
- * ```
  */
 export const CONFIGURATIONS_LIMIT = 2_000_000
 

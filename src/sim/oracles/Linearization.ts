@@ -4,29 +4,10 @@
  * the operations that may take effect next.
  */
 
-/**
- * The state of a key. States are compared by `===`, so they must not be objects.
- *
- * ```ts
- * const state: LinearizabilitySearch.State = 0
- * ```
- */
+/** The state of a key. States are compared by `===`, so they must not be objects. */
 export type State = string | number | null
 
-/**
- * A call of a client, and what it returned. Times are numbers in any unit.
- *
- * ```ts
- * const operation: LinearizabilitySearch.Operation<"increment", number> = {
- *   id: 1,
- *   client: 0,
- *   request: "increment",
- *   calledAt: 10,
- *   returnedAt: 12,
- *   answer: 1
- * }
- * ```
- */
+/** A call of a client, and what it returned. Times are numbers in any unit. */
 export interface Operation<Request, Answer> {
   readonly id: number
   readonly client: number
@@ -44,18 +25,6 @@ export interface Operation<Request, Answer> {
 /**
  * The sequential specification of a key: what each request does and answers if requests are
  * executed one after another.
- *
- * ```ts
- * const counter: LinearizabilitySearch.Specification<"increment", number> = {
- *   initial: 0,
- *   keyOf: () => "counter",
- *   step: (count, _, answer) => {
- *     const next = Number(count) + 1
- *     return answer === undefined || answer === next ? next : undefined
- *   },
- *   changesNothing: () => false
- * }
- * ```
  */
 export interface Specification<Request, Answer> {
   readonly initial: State
@@ -70,16 +39,7 @@ export interface Specification<Request, Answer> {
   readonly changesNothing: (request: Request, answer: Answer | undefined) => boolean
 }
 
-/**
- * The operations on one key for which an order is searched.
- *
- * ```ts
- * const problem: LinearizabilitySearch.Problem<"increment", number> = {
- *   certain: operations,
- *   possible: []
- * }
- * ```
- */
+/** The operations on one key for which an order is searched. */
 export interface Problem<Request, Answer> {
   /**
    * Operations whose answers the order must explain. An operation in this list that never returned

@@ -11,14 +11,7 @@ import type { Scenario } from "../faults/Scenario.js"
 import * as ReplaySchema from "./ReplaySchema.js"
 import type { Report } from "./Report.js"
 
-/**
- * The content of a replay file.
- *
- * ```ts
- * const text = readFileSync("replay.json", "utf8")
- * const replay: Replay.Replay = Either.getOrThrow(Replay.decode(text))
- * ```
- */
+/** The content of a replay file. */
 export interface Replay {
   readonly scenario: Scenario
   readonly decisions: DecisionLog
@@ -28,13 +21,7 @@ export interface Replay {
   readonly message: string
 }
 
-/**
- * The name of the format, which every replay file begins with.
- *
- * ```ts
- * const isReplay = readFileSync("replay.json", "utf8").includes(Replay.FORMAT)
- * ```
- */
+/** The name of the format, which every replay file begins with. */
 export const FORMAT = "raftcache replay"
 
 /**
@@ -50,10 +37,6 @@ export const FORMAT = "raftcache replay"
  *
  * A file has the lowest version that covers its contents. A release rejects files with a newer
  * version than it supports, because it would ignore the additions.
- *
- * ```ts
- * console.log(`reads replay files up to version ${Replay.VERSION}`)
- * ```
  */
 export const VERSION = 7
 

@@ -3,14 +3,7 @@ import type { DecisionLog } from "../engine/DecisionLog.js"
 import type { TraceEvent } from "../engine/Trace.js"
 import type { Scenario } from "../faults/Scenario.js"
 
-/**
- * A violation of an invariant.
- *
- * ```ts
- * const { violation } = Simulation.simulate({ seed: 7 })
- * if (violation !== undefined) console.log(`${violation.oracle}: ${violation.message}`)
- * ```
- */
+/** A violation of an invariant. */
 export interface Violation {
   /**
    * The name of the invariant, such as `one-leader-per-term`. It does not change between versions.
@@ -27,24 +20,13 @@ export interface Violation {
 /**
  * The trace hash after the first `event` events. Comparing the checkpoints of two runs shows where
  * they begin to differ.
- *
- * ```ts
- * const [first, second] = [1, 2].map(() => Simulation.simulate({ seed: 7 }).checkpoints)
- * const isSame = (at: number) => first?.[at]?.hash === second?.[at]?.hash
- * ```
  */
 export interface Checkpoint {
   readonly event: number
   readonly hash: string
 }
 
-/**
- * The result of a run.
- *
- * ```ts
- * const { ackedWrites, events }: Report.Report = Simulation.simulate({ seed: 7 })
- * ```
- */
+/** The result of a run. */
 export interface Report {
   readonly scenario: Scenario
   readonly decisions: DecisionLog

@@ -20,14 +20,7 @@ import { ddmin } from "./Ddmin.js"
 import type { Report, Violation } from "./Report.js"
 import * as ScenarioEdits from "./ScenarioEdits.js"
 
-/**
- * The size of the smallest failing run so far.
- *
- * ```ts
- * const onProgress = ({ nodes, runs }: Shrink.Progress) =>
- *   console.log(`${runs} runs, ${nodes} nodes`)
- * ```
- */
+/** The size of the smallest failing run so far. */
 export interface Progress {
   /** Number of runs so far. */
   readonly runs: number
@@ -38,13 +31,7 @@ export interface Progress {
   readonly choices: number
 }
 
-/**
- * How much work shrinking may do, and which application to run.
- *
- * ```ts
- * const options: Shrink.Options = { runsLimit: 100 }
- * ```
- */
+/** How much work shrinking may do, and which application to run. */
 export interface Options {
   /** The application of the report's run. Default: the cache. */
   readonly application?: Application
@@ -55,13 +42,7 @@ export interface Options {
   readonly onProgress?: (progress: Progress) => void
 }
 
-/**
- * A smaller run that fails in the same way.
- *
- * ```ts
- * const { runs }: Shrink.Shrunk = Shrink.shrink(Simulation.simulate({ seed: 7 }))
- * ```
- */
+/** A smaller run that fails in the same way. */
 export interface Shrunk {
   /**
    * The report of the smaller run. Running its scenario with its decisions repeats the run event by
@@ -72,24 +53,10 @@ export interface Shrunk {
   readonly runs: number
 }
 
-/**
- * Default maximum number of runs.
- *
- * ```ts
- * const report = Simulation.simulate({ seed: 7 })
- * const shrunk = Shrink.shrink(report, { runsLimit: 2 * Shrink.RUNS_LIMIT })
- * ```
- */
+/** Default maximum number of runs. */
 export const RUNS_LIMIT = 800
 
-/**
- * Default maximum number of events in all runs together.
- *
- * ```ts
- * const report = Simulation.simulate({ seed: 7 })
- * const shrunk = Shrink.shrink(report, { eventsLimit: 2 * Shrink.EVENTS_LIMIT })
- * ```
- */
+/** Default maximum number of events in all runs together. */
 export const EVENTS_LIMIT = 4_000_000
 
 /**

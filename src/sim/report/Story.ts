@@ -14,23 +14,10 @@ import type { Report, Violation } from "./Report.js"
 import type { StoryEvent } from "./StoryEvents.js"
 import * as StoryEvents from "./StoryEvents.js"
 
-/**
- * Maximum number of lines that `describe` returns.
- *
- * ```ts
- * const lines = Story.describe(Simulation.simulate({ seed: 7 })).split("\n")
- * const isWhole = lines.length < Story.LINES_LIMIT
- * ```
- */
+/** Maximum number of lines that `describe` returns. */
 export const LINES_LIMIT = 60
 
-/**
- * Maximum number of characters in each line that `describe` returns.
- *
- * ```ts
- * const rule = "-".repeat(Story.COLUMNS_LIMIT)
- * ```
- */
+/** Maximum number of characters in each line that `describe` returns. */
 export const COLUMNS_LIMIT = 100
 
 /** Maximum length of a violation's message, in characters. Cuts off long stack traces. */
@@ -158,10 +145,6 @@ const wrap = (text: string, first: string, indent: string): ReadonlyArray<string
 /**
  * What each invariant of the simulator means, by its name. Invariants of an application are not
  * listed, because their messages explain them.
- *
- * ```ts
- * console.log(Story.invariants["one-leader-per-term"])
- * ```
  */
 export const invariants: Readonly<Record<string, string>> = {
   "abdication": "a leader soon steps down if it cannot reach a majority or write to its disk",

@@ -3,7 +3,7 @@ import type { Effect, Layer } from "effect"
 import { Data, Schema } from "effect"
 import type { RaftCache } from "raftcache"
 import { StateMachine } from "raftcache"
-import type { Action, Entry, EntryId, Event, Message, Snapshot, State } from "raftcache/raft"
+import type { Action, Event, Message, State } from "raftcache/raft"
 import type { Application, LinearizabilitySearch } from "raftcache/sim"
 
 type Program<A, E = RaftCache.WriteError> = Effect.Effect<A, E, RaftCache.RaftCache>
@@ -30,30 +30,10 @@ export declare const allOrders: Program<ReadonlyArray<string>>
 export declare const state: State.State
 export declare const send: (to: string, message: Message.Message) => void
 export declare const action: Action.Action
-export declare const outcome: Action.Outcome
 export declare const config: State.Config
 export declare const tickMillis: number
 /** Gives an event to the core, and carries out the actions that it returns. */
 export declare const dispatch: (event: Event.Event) => void
-export declare const disk: {
-  readonly truncate: (from: EntryId.Index | undefined) => void
-  readonly append: (entries: ReadonlyArray<Entry.Entry>, hardState?: Action.HardState) => void
-  readonly sync: () => void
-  readonly beginLogAfter: (snapshot: Snapshot.Snapshot) => void
-  readonly removeUpTo: (id: EntryId.EntryId) => void
-  readonly readChunk: (
-    snapshot: Snapshot.Snapshot,
-    offset: number,
-    lengthBytes: number
-  ) => Uint8Array
-  readonly writeChunk: (snapshot: Snapshot.Snapshot, offset: number, bytes: Uint8Array) => void
-}
-export declare const machine: {
-  readonly apply: (command: Uint8Array) => void
-  readonly read: (key: string) => string
-  readonly save: () => Pick<Snapshot.Snapshot, "sizeBytes" | "checksum">
-  readonly load: (snapshot: Snapshot.Snapshot) => void
-}
 
 export declare const operations: ReadonlyArray<LinearizabilitySearch.Operation<"increment", number>>
 export declare const specification: LinearizabilitySearch.Specification<"increment", number>

@@ -11,12 +11,9 @@ export declare const cache: RaftCache.Service
 export declare const users: RaftCache.Collection<{ readonly name: string }>
 export declare const program: Program<void>
 export declare const id: string
-export declare const client: string
 export declare const report: string
 export declare const render: Effect.Effect<string>
 export declare const write: (report: string, token: number) => Effect.Effect<void>
 export declare const sendReminders: Effect.Effect<void>
-export declare const signIn: (name: string) => Program<void>
-export declare const isSignedIn: (name: string) => Program<boolean>
 
 export class SoldOut extends Data.TaggedError("SoldOut") {}
