@@ -179,6 +179,12 @@ const rules: ReadonlyArray<readonly [string, Rule, path: string, breach: string]
     ""
   ],
   [
+    "does not repeat the name of the folder redis in its own name",
+    ({ path }) => /^redis\/(.+\/)?Redis/.test(path) ? [`src/${path}`] : [],
+    "redis/server/RedisConnection.ts",
+    ""
+  ],
+  [
     `has at most ${FILE_LINES} lines`,
     ({ lines, path }) =>
       lines.length - 1 <= FILE_LINES ? [] : [`src/${path}: ${lines.length - 1} lines`],

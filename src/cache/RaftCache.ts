@@ -3,7 +3,7 @@
  * cluster; there is no separate server. Requests may be sent to any node: it finds the leader, also
  * after a change of leader, and by default all reads are linearizable.
  *
- * The Redis server is a further layer on top (redis/server/RedisServer.ts). The `raftcache` program
+ * The Redis server is a further layer on top (redis/server/Server.ts). The `raftcache` program
  * consists of both.
  */
 import { Config, Effect, Either, Layer } from "effect"

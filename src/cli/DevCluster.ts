@@ -9,7 +9,7 @@ import * as RaftCache from "../cache/RaftCache.js"
 import * as WriteAheadLog from "../node/log/WriteAheadLog.js"
 import * as Members from "../node/Members.js"
 import type { Status } from "../node/Node.js"
-import * as RedisServer from "../redis/server/RedisServer.js"
+import * as RedisServer from "../redis/server/Server.js"
 import * as MemoryDisk from "../sim/disk/MemoryDisk.js"
 import * as Logs from "./Logs.js"
 

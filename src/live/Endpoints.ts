@@ -15,7 +15,7 @@ export interface Endpoint {
 
 /**
  * The addresses at which the other nodes serve Redis clients. The Redis server of this node
- * (redis/server/RedisServer.ts) reports them to its clients.
+ * (redis/server/Server.ts) reports them to its clients.
  *
  * ```ts
  * const endpoints = yield* RaftCache.Endpoints

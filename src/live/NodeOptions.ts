@@ -19,7 +19,7 @@ import * as OptionTable from "./options/OptionTable.js"
 import type { Credentials } from "./RedisClient.js"
 
 export interface Join {
-  /** `host:port` where any member serves Redis clients (redis/server/RedisServer.ts). */
+  /** `host:port` where any member serves Redis clients (redis/server/Server.ts). */
   readonly at: string
   /** `host:port` where the other members reach this node. */
   readonly listen: string

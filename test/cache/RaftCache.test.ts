@@ -19,7 +19,7 @@ import { join } from "node:path"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as Command from "../../src/kv/Command.js"
 import * as Key from "../../src/kv/Key.js"
-import * as RedisServer from "../../src/redis/server/RedisServer.js"
+import * as RedisServer from "../../src/redis/server/Server.js"
 
 layer(RaftCache.layerMemory, { excludeTestServices: true })("the cache in memory", (it) => {
   it.effect("returns values as text, and as bytes with their revision", () =>

@@ -11,8 +11,8 @@ import { REQUEST_BYTES } from "../../src/kv/leases/Leases.js"
 import * as Limits from "../../src/kv/Limits.js"
 import * as Layout from "../../src/kv/memory/Layout.js"
 import { MEMBERS_LIMIT } from "../../src/node/Members.js"
-import { PREFIXES_LIMIT } from "../../src/redis/commands/RedisTrackingCommands.js"
-import { CONNECTIONS_LIMIT } from "../../src/redis/server/RedisServer.js"
+import { PREFIXES_LIMIT } from "../../src/redis/commands/TrackingCommands.js"
+import { CONNECTIONS_LIMIT } from "../../src/redis/server/Server.js"
 import * as ServerContext from "../../src/redis/server/ServerContext.js"
 import {
   UNANSWERED_LIMIT,

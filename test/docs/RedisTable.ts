@@ -2,9 +2,9 @@
  * The tables of docs/redis-commands.md: every command, and those of Redis that are not supported.
  */
 import type { Group } from "../../src/kv/commands/Description.js"
-import type { RedisCommand } from "../../src/redis/commands/RedisCommand.js"
-import * as RedisCommands from "../../src/redis/commands/RedisCommands.js"
-import * as RedisUnsupported from "../../src/redis/commands/RedisUnsupported.js"
+import type { RedisCommand } from "../../src/redis/commands/Command.js"
+import * as Commands from "../../src/redis/commands/Commands.js"
+import * as Unsupported from "../../src/redis/commands/Unsupported.js"
 
 /** In the order of the table. */
 const TITLES: Readonly<Record<Group, string>> = {
@@ -23,7 +23,7 @@ const TITLES: Readonly<Record<Group, string>> = {
 }
 
 /** Commands that can be called, without the common names of subcommands and their `HELP`. */
-const asked: ReadonlyArray<RedisCommand> = RedisCommands.all
+const asked: ReadonlyArray<RedisCommand> = Commands.all
   .flatMap((one) => [one, ...(one.subcommands ?? [])])
   .filter(({ kind, name }) => kind !== "Container" && !name.endsWith("|help"))
 
@@ -47,6 +47,6 @@ export const commands = (): string =>
 const capitalized = (text: string): string => text.slice(0, 1).toUpperCase() + text.slice(1)
 
 export const missing = (): string =>
-  RedisUnsupported.families.map(({ names, why }) =>
+  Unsupported.families.map(({ names, why }) =>
     `- ${capitalized(why)}: ${names.map(nameOf).join(", ")}.`
   ).join("\n")

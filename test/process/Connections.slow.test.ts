@@ -3,7 +3,7 @@
  * measures their cost.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { CONNECTIONS_LIMIT } from "../../src/redis/server/RedisServer.js"
+import { CONNECTIONS_LIMIT } from "../../src/redis/server/Server.js"
 import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
 import { Refusal } from "./RespClient.js"

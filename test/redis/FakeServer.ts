@@ -1,7 +1,7 @@
 /** A Redis server over a fake node, for as long as the scope is open. */
 import { Effect, Layer } from "effect"
 import * as RedisClient from "../../src/live/RedisClient.js"
-import * as RedisServer from "../../src/redis/server/RedisServer.js"
+import * as RedisServer from "../../src/redis/server/Server.js"
 import { FakeNode } from "./FakeNode.js"
 import { RawClient } from "./RawClient.js"
 

@@ -3,7 +3,7 @@
  * through the log, so that the subscribers of all nodes receive the same messages in the same
  * order, also relative to changes of keys. The number of receivers differs between nodes, so the
  * reply from the log is 0, and the connection replaces the 0 with the number of receivers on its
- * own node (redis/server/RedisRequest.ts).
+ * own node (redis/server/Request.ts).
  */
 import type { Reach } from "../store/Events.js"
 import { entriesOf } from "./DataCommand.js"

@@ -1,7 +1,7 @@
 /**
  * A command that may take long returns a generator, which does the work in steps. A step of a read
  * takes a fraction of a millisecond. Between two steps, a connection yields to other work
- * (redis/server/RedisConnection.ts). The connection executes the long reads of a transaction only
+ * (redis/server/Connection.ts). The connection executes the long reads of a transaction only
  * after the log entry was applied, so that they do not delay the log (DeferredReply.ts).
  *
  * The reply of a command shows the state at the time of the call, even if other commands write

@@ -4,8 +4,8 @@
 import * as Syntax from "../../kv/commands/Syntax.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
 import type { Writer } from "../../wire/RespReply.js"
+import type { RedisCommand } from "./Command.js"
 import { keySpecificationsOf } from "./CommandInfo.js"
-import type { RedisCommand } from "./RedisCommand.js"
 
 /**
  * Counter for the `key_spec_index` of a command's key arguments. The arguments get 0, 1, 2 and so

@@ -1,12 +1,12 @@
 /**
  * Writes the description of a command for `COMMAND INFO`. Flags, ACL categories and key
  * specifications repeat the same information, because old and new clients read different ones. All
- * are derived from the definition of the command (RedisCommand.ts).
+ * are derived from the definition of the command (Command.ts).
  */
 import { NO_KEYS } from "../../kv/commands/DataCommand.js"
 import type { Description } from "../../kv/commands/Description.js"
 import type { Writer } from "../../wire/RespReply.js"
-import type { RedisCommand } from "./RedisCommand.js"
+import type { RedisCommand } from "./Command.js"
 
 /** All ACL categories, in Redis's order. */
 const CATEGORIES: ReadonlyArray<string> = [

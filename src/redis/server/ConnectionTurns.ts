@@ -6,12 +6,14 @@
  */
 import type { Store } from "../../kv/store/Store.js"
 import * as SystemTime from "../../live/SystemTime.js"
-import type { RedisConnection } from "./RedisConnection.js"
 
 /** Time limit for all connections together in one iteration of the event loop. */
 const LIMIT_MILLIS = 8
 
-type Connection = Pick<RedisConnection, "scheduled" | "turn">
+interface Connection {
+  scheduled: boolean
+  turn(nowMillis: number): void
+}
 
 export class ConnectionTurns {
   readonly #store: Pick<Store, "isChanging">

@@ -1,6 +1,6 @@
 /**
  * What requests of a client connection wait for before they are answered: the outcome of a write,
- * the result of a task (RedisCommand.ts), or the node's confirmation that its state is current
+ * the result of a task (Command.ts), or the node's confirmation that its state is current
  * enough for a read. Reads that wait for the same confirmation share one pending reply.
  */
 import type { DeferredReply } from "../../kv/replies/DeferredReply.js"
@@ -28,7 +28,7 @@ export interface PendingReply {
 }
 
 /**
- * The result of a task (RedisCommand.ts), or of a read that was executed early. A read runs early
+ * The result of a task (Command.ts), or of a read that was executed early. A read runs early
  * so that it does not show a later write of the same client (UnansweredRequests.ts).
  */
 export interface Computed {

@@ -3,7 +3,7 @@
  * say how many of them must be written before it.
  */
 import type { Writer } from "../../wire/RespReply.js"
-import type { WriteReply } from "../commands/RedisCommand.js"
+import type { WriteReply } from "../commands/Command.js"
 
 export class PushQueue {
   /**

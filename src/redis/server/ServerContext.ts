@@ -4,9 +4,9 @@
  */
 import type { Node, ReadMode } from "../../node/Node.js"
 import type { Writer } from "../../wire/RespReply.js"
-import type { Server } from "../commands/RedisCommand.js"
+import type { Server } from "../commands/Command.js"
+import type { Connection } from "./Connection.js"
 import type { ConnectionTurns } from "./ConnectionTurns.js"
-import type { RedisConnection } from "./RedisConnection.js"
 import type { TimeSlices } from "./TimeSlices.js"
 
 /**
@@ -39,12 +39,12 @@ export interface Shared {
   /** Read mode of a new connection. */
   readonly reads: ReadMode
   /**
-   * The buffer for replies. One connection at a time uses it, in `RedisConnection.turn`, and leaves
+   * The buffer for replies. One connection at a time uses it, in `Connection.turn`, and leaves
    * it empty.
    */
   readonly out: Writer
   readonly turns: ConnectionTurns
   /** Limits how long slow requests, such as KEYS, run in each event loop iteration. */
   readonly slices: TimeSlices
-  readonly closed: (connection: RedisConnection) => void
+  readonly closed: (connection: Connection) => void
 }

@@ -4,7 +4,7 @@
  */
 import * as Latin1 from "../../kv/bytes/Latin1.js"
 import type { Endpoint } from "../../live/Endpoints.js"
-import type { Server } from "../commands/RedisCommand.js"
+import type { Server } from "../commands/Command.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 
 export const CHANNEL = "+switch-master"

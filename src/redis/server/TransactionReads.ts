@@ -5,7 +5,7 @@
 import type { Words } from "../../kv/Command.js"
 import * as CommandTable from "../../kv/commands/CommandTable.js"
 import type { Key } from "../../kv/Key.js"
-import { keysOf } from "../commands/RedisDataCommands.js"
+import { keysOf } from "../commands/DataCommands.js"
 import type { ClientCaching } from "../state/ClientCaching.js"
 
 export class TransactionReads {

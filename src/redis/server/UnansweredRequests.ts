@@ -5,10 +5,10 @@
  */
 import type { Before } from "../../node/Node.js"
 import { Pipeline } from "../../node/requests/Pipeline.js"
-import type { Client, Server } from "../commands/RedisCommand.js"
+import type { Client, Server } from "../commands/Command.js"
 import { pendingReply } from "./PendingReply.js"
 import type { PendingReply } from "./PendingReply.js"
-import type { Request } from "./RedisRequest.js"
+import type { Request } from "./Request.js"
 
 /**
  * Maximum number of unanswered requests of one connection. Further requests are not parsed until

@@ -8,7 +8,7 @@ import * as Endpoints from "../../live/Endpoints.js"
 import type { Endpoint } from "../../live/Endpoints.js"
 import type { Status } from "../../node/Node.js"
 import type { NodeId } from "../../raft/Event.js"
-import type { Client, Server } from "../commands/RedisCommand.js"
+import type { Client, Server } from "../commands/Command.js"
 
 export interface ClusterNode {
   readonly id: NodeId

@@ -1,8 +1,8 @@
 /**
  * The settings of a node, which `CONFIG` reads and changes under their Redis names. Each component
- * creates its settings with the functions here and stores their values itself; RedisSettings.ts has
- * the complete list. Each node has its own values. Decisions on which all nodes must agree, such as
- * evictions, are in the log: the leader makes them by its own settings (MemorySettings.ts).
+ * creates its settings with the functions here and stores their values itself; ServerSettings.ts
+ * has the complete list. Each node has its own values. Decisions on which all nodes must agree,
+ * such as evictions, are in the log: the leader makes them by its own settings (MemorySettings.ts).
  */
 import * as Integer from "../../kv/bytes/Integer.js"
 import * as Latin1 from "../../kv/bytes/Latin1.js"

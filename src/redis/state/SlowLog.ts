@@ -1,15 +1,15 @@
 /**
  * The slowest requests of this node, as `SLOWLOG` returns them. The duration of a request runs from
  * when it was parsed to when its reply was written. It includes replication through the log,
- * because the client waited for that, too. RedisConnection.ts reads the time only once per batch of
+ * because the client waited for that, too. Connection.ts reads the time only once per batch of
  * requests and after each operation that may be slow, so that a fast request costs only a
  * subtraction.
  */
 import * as Latin1 from "../../kv/bytes/Latin1.js"
 import * as Command from "../../kv/Command.js"
 import * as SystemTime from "../../live/SystemTime.js"
-import type { Client, Words } from "../commands/RedisCommand.js"
-import type { Request } from "../server/RedisRequest.js"
+import type { Client, Words } from "../commands/Command.js"
+import type { Request } from "../server/Request.js"
 import * as Settings from "./Settings.js"
 import type { Setting } from "./Settings.js"
 

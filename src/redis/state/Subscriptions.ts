@@ -7,7 +7,7 @@
  *
  * A subscriber receives messages in the order of the log. It receives each message before the reply
  * to any of its commands that come later in the log. Delivery is at most once: if a subscriber
- * reads too slowly, its connection is closed (RedisOutput.ts), and the messages that it misses are
+ * reads too slowly, its connection is closed (Output.ts), and the messages that it misses are
  * not sent again.
  */
 import * as Latin1 from "../../kv/bytes/Latin1.js"

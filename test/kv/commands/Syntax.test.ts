@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import * as Syntax from "../../../src/kv/commands/Syntax.js"
 import type { Argument } from "../../../src/kv/commands/Syntax.js"
-import * as RedisCommands from "../../../src/redis/commands/RedisCommands.js"
+import * as Commands from "../../../src/redis/commands/Commands.js"
 
 /** One word for each argument: optional ones in brackets, repeatable ones with a star. */
 const shown = (argument: Argument): string => {
@@ -44,7 +44,7 @@ describe("the syntax of a command", () => {
     expect(read("key", false)).toBe("key:string")
   })
 
-  const all = RedisCommands.all.flatMap((one) => [one, ...(one.subcommands ?? [])])
+  const all = Commands.all.flatMap((one) => [one, ...(one.subcommands ?? [])])
 
   /** QUIT accepts any arguments, and CLIENT KILL needs at least one filter of any kind. */
   const lenient = ["quit", "client|kill"]

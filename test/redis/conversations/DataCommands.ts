@@ -8,7 +8,7 @@ import * as CommandTable from "../../../src/kv/commands/CommandTable.js"
 import type { DataCommand } from "../../../src/kv/commands/DataCommand.js"
 import * as Syntax from "../../../src/kv/commands/Syntax.js"
 import type { Argument } from "../../../src/kv/commands/Syntax.js"
-import { REDIS_VERSION } from "../../../src/redis/commands/RedisInfo.js"
+import { REDIS_VERSION } from "../../../src/redis/commands/Info.js"
 import * as Expiry from "./ExpiryTimes.js"
 import {
   anyKey,

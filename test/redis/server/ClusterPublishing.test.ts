@@ -9,7 +9,7 @@ import { Redis } from "ioredis"
 import { setTimeout } from "node:timers/promises"
 import { createClient } from "redis"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
-import * as RedisServer from "../../../src/redis/server/RedisServer.js"
+import * as RedisServer from "../../../src/redis/server/Server.js"
 import * as RawPeer from "../../live/tcp/RawPeer.js"
 import { temporaryFolder } from "../../live/TemporaryFolder.js"
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import * as Command from "../../../src/kv/Command.js"
-import * as RedisServer from "../../../src/redis/server/RedisServer.js"
+import * as RedisServer from "../../../src/redis/server/Server.js"
 import { FakeNode } from "../FakeNode.js"
 import { RawClient, request } from "../RawClient.js"
 

@@ -7,7 +7,7 @@ import { Redis } from "ioredis"
 import { Redis as Redis6 } from "ioredis-6"
 import { createClient } from "redis"
 import { createClient as createClient6 } from "redis-6"
-import * as RedisCommands from "../../../src/redis/commands/RedisCommands.js"
+import * as Commands from "../../../src/redis/commands/Commands.js"
 import { serve } from "../FakeServer.js"
 
 /** The library by version. The tests use only what all versions have. */
@@ -17,7 +17,7 @@ const nodeRedis = [
 ] as const
 const ioredis = [["5", Redis], ["6", Redis6 as unknown as typeof Redis]] as const
 
-const names = RedisCommands.all.map(({ name }) => name).toSorted()
+const names = Commands.all.map(({ name }) => name).toSorted()
 
 describe("COMMAND", () => {
   it.scopedLive.each(nodeRedis)(

@@ -4,13 +4,13 @@
  */
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
-import * as RedisCommands from "../../../src/redis/commands/RedisCommands.js"
-import * as RedisUnsupported from "../../../src/redis/commands/RedisUnsupported.js"
+import * as Commands from "../../../src/redis/commands/Commands.js"
+import * as Unsupported from "../../../src/redis/commands/Unsupported.js"
 import * as Conversations from "../conversations/Conversation.js"
 import * as RedisPair from "../conversations/RedisPair.js"
 import type { Reply } from "../conversations/Reply.js"
 
-const commands = RedisCommands.all.flatMap((one) => [one, ...(one.subcommands ?? [])])
+const commands = Commands.all.flatMap((one) => [one, ...(one.subcommands ?? [])])
 const names = commands.map(({ name }) => name)
 
 /**
@@ -144,9 +144,9 @@ describe.skipIf(!RedisPair.isInstalled)("the list of commands, compared with tha
     const nameIn = ({ items }: Reply): string => items[0]!.text
     const missing = theirs.items.flatMap((command) => {
       const name = nameIn(command)
-      if (RedisUnsupported.has(name)) return []
+      if (Unsupported.has(name)) return []
       return [name, ...command.items[SUBCOMMANDS]!.items.map(nameIn)]
-    }).filter((name) => !names.includes(name) && !RedisUnsupported.has(name))
+    }).filter((name) => !names.includes(name) && !Unsupported.has(name))
     assert.deepStrictEqual(missing, [])
   })
 })

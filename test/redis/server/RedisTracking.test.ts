@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { PREFIXES_LIMIT } from "../../../src/redis/commands/RedisTrackingCommands.js"
+import { PREFIXES_LIMIT } from "../../../src/redis/commands/TrackingCommands.js"
 import { READ_AT_ONCE_LIMIT } from "../../../src/redis/state/Tracking.js"
 import { serve } from "../FakeServer.js"
 import type { RawClient } from "../RawClient.js"

@@ -2,10 +2,10 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Command from "../../../src/kv/Command.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import * as Store from "../../../src/kv/store/Store.js"
-import type { Client, Runnable, Server } from "../../../src/redis/commands/RedisCommand.js"
-import * as RedisCommands from "../../../src/redis/commands/RedisCommands.js"
+import type { Client, Runnable, Server } from "../../../src/redis/commands/Command.js"
+import * as Commands from "../../../src/redis/commands/Commands.js"
 import { pendingReply } from "../../../src/redis/server/PendingReply.js"
-import * as RedisRequest from "../../../src/redis/server/RedisRequest.js"
+import * as Requests from "../../../src/redis/server/Request.js"
 import {
   KEPT_LIMIT_BYTES,
   UnansweredRequests
@@ -15,7 +15,7 @@ import * as RespReply from "../../../src/wire/RespReply.js"
 
 const requestOf = (line: string) => {
   const words = Command.words(...line.split(" "))
-  return RedisRequest.make(RedisCommands.find(words) as Runnable, words)
+  return Requests.make(Commands.find(words) as Runnable, words)
 }
 
 const waitingFor = (line: string): Waiting => {
@@ -25,7 +25,7 @@ const waitingFor = (line: string): Waiting => {
     pending: pendingReply(undefined),
     sinceMillis: 0,
     isRead: request.kind === "Read",
-    heldBytes: RedisRequest.heldBytes(request),
+    heldBytes: Requests.heldBytes(request),
     isStarted: false
   }
 }

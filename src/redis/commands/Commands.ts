@@ -1,0 +1,100 @@
+/**
+ * All commands of this server, and the lookup of the command for a request. To add a command, add
+ * an entry to one of the lists; dispatch, the arity check and `COMMAND` follow from the entry.
+ */
+import * as CommandTable from "../../kv/commands/CommandTable.js"
+import * as AclCommands from "./AclCommands.js"
+import * as Authentication from "./Authentication.js"
+import * as ClientCommands from "./ClientCommands.js"
+import * as ClusterCommands from "./ClusterCommands.js"
+import { fits, matches, quotable, wrongArity } from "./Command.js"
+import type { RedisCommand, Runnable, Words } from "./Command.js"
+import * as ConfigCommands from "./ConfigCommands.js"
+import * as ConnectionCommands from "./ConnectionCommands.js"
+import * as DataCommands from "./DataCommands.js"
+import * as MemoryCommands from "./MemoryCommands.js"
+import * as RaftCommands from "./RaftCommands.js"
+import * as RegistryCommands from "./RegistryCommands.js"
+import * as SentinelCommands from "./SentinelCommands.js"
+import * as ServerCommands from "./ServerCommands.js"
+import * as SlowLogCommands from "./SlowLogCommands.js"
+import * as SubscribeCommands from "./SubscribeCommands.js"
+import * as ToolCommands from "./ToolCommands.js"
+import * as TransactionCommands from "./TransactionCommands.js"
+import * as Unsupported from "./Unsupported.js"
+
+/**
+ * Maximum number of characters that an error quotes from the name, and from all arguments together,
+ * as in Redis.
+ */
+const QUOTED_CHARACTERS = 128
+
+export const all: ReadonlyArray<RedisCommand> = [
+  ...DataCommands.commands,
+  ...Authentication.commands,
+  ...AclCommands.commands,
+  ...ConnectionCommands.commands,
+  ...ClientCommands.commands,
+  ...ClusterCommands.commands,
+  ...SentinelCommands.commands,
+  ...RaftCommands.commands,
+  ...TransactionCommands.commands,
+  ...SubscribeCommands.commands,
+  ...ConfigCommands.commands,
+  ...ServerCommands.commands,
+  ...RegistryCommands.commands(() => all),
+  ...SlowLogCommands.commands,
+  ...MemoryCommands.commands,
+  ...ToolCommands.commands
+]
+
+const NAME_LIMIT = Math.max(...all.map(({ name }) => name.length))
+
+const byHash = CommandTable.indexOf(all)
+
+/** Returns the command for a request, or the error to reply. `words` holds at least the name. */
+export const find = (words: Words): Runnable | string => {
+  const name = words[0]!
+  const command = name.length <= NAME_LIMIT ? byHash.get(CommandTable.hashOf(name)) : undefined
+  if (command === undefined || !matches(name, command.name)) return unknown(words)
+  if (command.subcommands !== undefined && words.length > 1) {
+    return findSubcommand(command.name, command.subcommands, words)
+  }
+  return fits(command.arity, words) && command.kind !== "Container"
+    ? command
+    : wrongArity(command.name)
+}
+
+const findSubcommand = (
+  container: string,
+  subcommands: ReadonlyArray<RedisCommand>,
+  words: Words
+): Runnable | string => {
+  const name = words[1]!
+  const command = subcommands.find((one) => matches(name, one.name.slice(container.length + 1)))
+  if (command === undefined || command.kind === "Container") {
+    const refusal = Unsupported.refusalOf(name, container)
+    if (refusal !== undefined) return refusal
+    const shown = quotable(name, QUOTED_CHARACTERS)
+    return `ERR unknown subcommand '${shown}'. Try ${container.toUpperCase()} HELP.`
+  }
+  return fits(command.arity, words) ? command : wrongArity(command.name)
+}
+
+const unknown = (words: Words): string => {
+  const refusal = Unsupported.refusalOf(words[0]!)
+  if (refusal !== undefined) return refusal
+  let quoted = ""
+  for (let index = 1; index < words.length && quoted.length < QUOTED_CHARACTERS; index++) {
+    quoted += `'${quotable(words[index]!, QUOTED_CHARACTERS - quoted.length)}' `
+  }
+  const name = quotable(words[0]!, QUOTED_CHARACTERS)
+  return `ERR unknown command '${name}', with args beginning with: ${quoted}`
+}
+
+/**
+ * Whether this is a line of an HTTP request. As in Redis, this protects against web pages that make
+ * a browser send commands.
+ */
+export const isHttp = (words: Words): boolean =>
+  matches(words[0]!, "post") || matches(words[0]!, "host:")

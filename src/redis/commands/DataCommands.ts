@@ -1,0 +1,108 @@
+/**
+ * Runs the commands on keys for the connection of a client. Each entry of the command table
+ * (kv/commands/CommandTable.ts) becomes a read of this node's store, or a write that goes through
+ * the log with the client's arguments.
+ */
+import * as Command from "../../kv/Command.js"
+import * as CommandTable from "../../kv/commands/CommandTable.js"
+import type { Context, DataCommand } from "../../kv/commands/DataCommand.js"
+import * as Key from "../../kv/Key.js"
+import { keep } from "../../kv/replies/BufferedReply.js"
+import type { Reply } from "../../kv/replies/Reply.js"
+import { container } from "./Command.js"
+import type { Client, RedisCommand, Runnable, Server, Words } from "./Command.js"
+
+const KEY_TOO_LONG = `ERR the key is longer than ${Key.LIMIT_BYTES} bytes. Use a shorter one`
+
+const COMMAND_TOO_LONG = `ERR the command is longer than ${Command.LIMIT_BYTES} bytes. ` +
+  "Write fewer keys at once"
+
+/** Indexes of the keys among the arguments. */
+export const keyIndexes = (
+  [first, last, step]: DataCommand["keys"],
+  { length }: Words
+): ReadonlyArray<number> => {
+  const indexes: Array<number> = []
+  if (first === 0) return indexes
+  const end = last < 0 ? length + last : last
+  for (let at = first; at <= end && at < length; at += step) indexes.push(at)
+  return indexes
+}
+
+export const keysOf = (
+  { keys }: Pick<DataCommand, "keys">,
+  words: Words
+): ReadonlyArray<Key.Key> => keyIndexes(keys, words).map((at) => Key.fromBytes(words[at]!))
+
+type Encoded = Pick<DataCommand, "keys" | "reword">
+
+const encode = ({ keys, reword }: Encoded) => (words: Words): Uint8Array | string => {
+  for (const at of keyIndexes(keys, words)) {
+    if (words[at]!.length > Key.LIMIT_BYTES) return KEY_TOO_LONG
+  }
+  const bytes = Command.encodeCall(reword === undefined ? words : reword(words))
+  return bytes.length > Command.LIMIT_BYTES ? COMMAND_TOO_LONG : bytes
+}
+
+/**
+ * Creates the context of a read. Reads bypass the Raft log, so `index` and `featureLevel` are
+ * placeholders. This runs for every read, so it avoids the slower spread syntax (`...`).
+ */
+const contextOf = (reply: Reply, { countsAccess }: Client, { draw, store }: Server): Context => ({
+  store,
+  index: 0,
+  featureLevel: Infinity,
+  reply,
+  draw: draw(),
+  countsAccess
+})
+
+const toRunnable = (command: DataCommand): Runnable => {
+  const { kind, run, ...described } = command
+  switch (kind) {
+    case "Write": {
+      const write: Runnable = { ...described, kind: "Write", encode: encode(described) }
+      return described.group === "pubsub" ? { ...write, countsReceivers: true } : write
+    }
+    case "Timed":
+      return {
+        ...described,
+        kind: "Write",
+        encode: encode(described),
+        replied: (words, { index }, client, { tracking }) =>
+          tracking.readAt(client, keysOf(described, words), index)
+      }
+    case "Read":
+      return {
+        ...described,
+        kind: "Read",
+        isLoggable: true,
+        runEarly: (words, client, server) =>
+          keep(command, words, (reply) => contextOf(reply, client, server)),
+        run: (words, reply, client, server) => {
+          const steps = run(words, contextOf(reply, client, server))
+          if (client.caching !== undefined) {
+            server.tracking.read(client, keysOf(described, words))
+          }
+          return steps
+        }
+      }
+  }
+}
+
+/** Returns the data commands that are subcommands of `container`, such as OBJECT ENCODING. */
+export const subcommandsOf = (container: string): ReadonlyArray<RedisCommand> =>
+  CommandTable.all.filter(({ name }) => name.startsWith(`${container}|`)).map(toRunnable)
+
+const OBJECT = {
+  name: "object",
+  group: "generic",
+  since: "2.2.3",
+  helpSince: "6.2.0",
+  summary: "Shows how the value of a key is stored."
+} as const
+
+export const commands: ReadonlyArray<RedisCommand> = [
+  ...CommandTable.all.filter(({ name }) => !name.includes("|")).map(toRunnable),
+  container(OBJECT, subcommandsOf("object"))
+]

@@ -1,0 +1,436 @@
+/**
+ * One client connection of the Redis server. It parses requests and writes replies in order. It
+ * uses only callbacks: no Effect runs for a request.
+ *
+ * Three rules keep the order:
+ *
+ * - Replies are written in the order of the requests, even if a later request is done first.
+ * - A push message is written before the reply to any command that is executed after the message
+ *   was queued.
+ * - The commands of a connection take effect one after the other, although many are in flight.
+ *   Writes are sent together, because the node keeps their order. Reads that arrive together share
+ *   one read request to the node. node/requests/Pipeline.ts explains how reads and writes keep
+ *   their order without waiting for each other.
+ *
+ * A read is executed when its reply is written. This may be some time after the node has confirmed
+ * that its state is current enough for the read. The delay is safe, because the store only advances
+ * along the log: it never returns to an older state.
+ *
+ * Backpressure limits the memory of a connection: requests are not parsed while too many are
+ * unanswered, replies are not written while the client does not read earlier ones, and the socket
+ * is not read while requests wait. If a client never reads, only the replies that were already
+ * written take up memory.
+ */
+import type { Socket } from "node:net"
+import * as SystemTime from "../../live/SystemTime.js"
+import type { ReadMode, ReadOutcome } from "../../node/Node.js"
+import * as Resp from "../../wire/Resp.js"
+import type { Client, Words } from "../commands/Command.js"
+import * as Commands from "../commands/Commands.js"
+import * as SubscribeCommands from "../commands/SubscribeCommands.js"
+import * as ConnectedClient from "../state/ConnectedClient.js"
+import { isAhead } from "./FeatureLevel.js"
+import { Output } from "./Output.js"
+import { IMMEDIATE, pendingReply, STOPPING } from "./PendingReply.js"
+import type { Outcome, PendingReply } from "./PendingReply.js"
+import { redirected } from "./Redirection.js"
+import { NO_AUTHENTICATION, REFUSALS } from "./Refusals.js"
+import * as Reply from "./Reply.js"
+import * as Requests from "./Request.js"
+import type { Request } from "./Request.js"
+import { INPUT_LIMIT_BYTES, OUTPUT_LIMIT_BYTES } from "./ServerContext.js"
+import type { Shared } from "./ServerContext.js"
+import { Transaction } from "./Transaction.js"
+import { UnansweredRequests } from "./UnansweredRequests.js"
+
+/** Takes the place of a request until the node knows the cluster's feature level (`awaitLevel`). */
+const AWAITS_LEVEL = Requests.of({ kind: "Read" })
+
+export class Connection {
+  readonly client: Client
+  /** Whether the connection is queued for a call of `turn`. Used by `ConnectionTurns`. */
+  scheduled = false
+
+  private readonly socket: Socket
+  private readonly shared: Shared
+  private readonly parser = new Resp.Parser(() => this.client.user === undefined)
+  private readonly transaction = new Transaction()
+  private readonly unanswered: UnansweredRequests
+  /** A parsed request that must wait until earlier ones are answered. */
+  private held: Request | undefined
+  private readonly output: Output
+  /**
+   * The last read request to the node in this `turn` call. Further reads wait for the same request
+   * if they have its read mode, `sharedMode`.
+   */
+  private sharedRead: PendingReply | undefined
+  private sharedMode: ReadMode = "linearizable"
+  /** Cached `SystemTime.monotonicMillis`, updated in each turn and after possibly slow commands. */
+  private nowMillis = 0
+  /**
+   * An unanswered request, such as HELLO, that changes how later requests are handled. Parsing
+   * pauses until this request is answered.
+   */
+  private barrier: Request | undefined
+  /** Whether the next reply waits for a time slice (TimeSlices.ts), because it may take long. */
+  private delayed = false
+  /**
+   * Whether requests stay in the input buffer for now, because earlier ones must be answered first
+   * or the time limit (ConnectionTurns.ts) is reached.
+   */
+  private stalled = false
+  /**
+   * Whether no more requests are accepted. The connection closes once all accepted ones are
+   * answered.
+   */
+  private draining = false
+  /** Whether new requests are left unanswered, for the client to send elsewhere (`dismiss`). */
+  private dismissed = false
+  private paused = false
+  private ended = false
+  private closed = false
+
+  constructor(socket: Socket, id: number, shared: Shared) {
+    this.socket = socket
+    this.shared = shared
+    this.output = new Output(socket, shared)
+    this.client = ConnectedClient.make(socket, {
+      id,
+      kill: (requester) => {
+        if (requester === this.client) this.draining = true
+        else socket.destroy()
+      },
+      usage: () => this.usage(),
+      push: (message) => {
+        if (this.closed) return
+        this.output.push(message)
+        shared.turns.schedule(this)
+      },
+      reads: shared.reads,
+      user: shared.server.users.initial
+    })
+    this.unanswered = new UnansweredRequests(this.client, shared.server, () => this.output.pushes)
+    socket.on("data", (chunk: Uint8Array) => {
+      if (this.draining || this.dismissed) return
+      this.client.lastReceivedAtMillis = SystemTime.nowMillis()
+      shared.server.totals.inputBytes += chunk.length
+      shared.server.totals.inputs++
+      this.parser.push(chunk)
+      this.turn()
+    })
+    socket.on("drain", () => this.turn())
+    socket.on("end", () => {
+      this.ended = true
+      this.turn()
+    })
+    // An error, such as a connection reset, needs no handling: the event `close` follows.
+    socket.on("error", () => {})
+    socket.on("close", () => {
+      this.closed = true
+      this.unanswered.clear()
+      this.output.close()
+      shared.server.tracking.disconnected(this.client)
+      this.transaction.unwatchAll()
+      shared.closed(this)
+    })
+  }
+
+  /** Processes requests as far as possible, and schedules another turn for the rest. */
+  turn(nowMillis = SystemTime.monotonicMillis()): void {
+    if (this.closed) return
+    const { turns } = this.shared
+    if (turns.isOver(nowMillis) || this.process(nowMillis)) {
+      this.stalled = true
+      turns.schedule(this)
+    }
+    this.updateReading()
+  }
+
+  /**
+   * Starts requests and writes replies until there is nothing more to do, or until the time is up.
+   * Returns true if the time ran out and work remains.
+   */
+  private process(nowMillis: number): boolean {
+    const { client, output, shared: { out, turns } } = this
+    this.nowMillis = nowMillis
+    out.protocol = client.protocol
+    let mayContinue = true
+    let hasMore = false
+    while (mayContinue && !hasMore) {
+      const started = this.startRequests()
+      const answered = this.writeReplies()
+      const isFull = !output.hasRoom
+      if (out.length >= OUTPUT_LIMIT_BYTES) output.send()
+      // Another pass can do more only if requests or replies had to wait in this one.
+      mayContinue = (started || answered) && (this.stalled || isFull)
+      hasMore = mayContinue && turns.isOver(SystemTime.monotonicMillis())
+    }
+    this.sharedRead = undefined
+    if (!output.flush()) this.socket.destroy()
+    else if (!hasMore && this.isFinished()) {
+      // Close only this side for a dismissed client. A request that arrives at a closed socket
+      // resets the connection, which can destroy the reply to a write that the client then repeats.
+      if (this.dismissed) this.socket.end()
+      else this.socket.destroySoon()
+    }
+    return hasMore
+  }
+
+  private usage(): ConnectedClient.Usage {
+    const requests = Requests.usageOf(this.unanswered.all(), this.parser)
+    return { ...requests, ...this.transaction.usage(), replyBytes: this.socket.writableLength }
+  }
+
+  /** Accepts no more requests, answers the accepted ones, then closes the connection. */
+  drain(): void {
+    this.draining = true
+    this.turn()
+  }
+
+  /**
+   * Leaves further requests unanswered, if the client will send them to another node. The
+   * connection stays open until `drain`, when the new leader has been published (SwitchMaster.ts):
+   * ioredis gives up for ever if that message arrives while it reconnects.
+   */
+  dismiss(): void {
+    this.dismissed = ConnectedClient.resendsUnanswered(this.client)
+  }
+
+  /**
+   * Closes the connection now. Before that, each unanswered request is answered with what is known
+   * of its outcome, if these replies can be sent at once.
+   */
+  abort(): void {
+    this.draining = true
+    if (this.held !== undefined) this.wait(this.held, STOPPING)
+    this.held = undefined
+    for (const { pending, request } of this.unanswered.all()) {
+      const isUnknown = request.kind === "Write" || request.kind === "Task"
+      pending.outcome ??= isUnknown ? { _tag: "UnknownOutcome" } : STOPPING.outcome
+    }
+    if (!this.shared.server.store.isChanging) this.process(SystemTime.monotonicMillis())
+    if (this.isFinished() && this.socket.writableLength === 0) this.socket.destroySoon()
+    else this.socket.destroy()
+  }
+
+  /** Starts requests in order until one must wait. Returns whether it started any. */
+  private startRequests(): boolean {
+    let started = false
+    this.stalled = false
+    while (!(this.draining || this.dismissed) || this.held !== undefined) {
+      // Wait for a pending AUTH or HELLO: the size limit of the next request depends on its
+      // outcome.
+      const isAuthenticating = this.client.user === undefined && this.unanswered.hasInFlight
+      if (isAuthenticating || this.unanswered.isFull || this.barrier !== undefined) {
+        this.stalled = true
+        break
+      }
+      const request = this.held ?? this.parse()
+      if (request === undefined) break
+      if (request === AWAITS_LEVEL || !this.unanswered.mayStart(request)) {
+        this.held = request
+        this.stalled = true
+        break
+      }
+      this.held = undefined
+      if (request.kind === "Local" || Reply.isAuthorized(request, this.client)) {
+        this.begin(request)
+      } else this.begin(Requests.failed(NO_AUTHENTICATION))
+      started = true
+    }
+    return started
+  }
+
+  private begin(request: Request): void {
+    if (request.isBarrier === true) this.barrier = request
+    this.wait(request, request.kind === "Local" ? this.immediate() : this.start(request))
+  }
+
+  /**
+   * Returns a `PendingReply` that is ready at once. The push messages that are already queued are
+   * written before the reply.
+   */
+  private immediate(): PendingReply {
+    const { pushes } = this.output
+    return pushes === 0 ? IMMEDIATE : pendingReply(IMMEDIATE.outcome, pushes)
+  }
+
+  private wait(request: Request, pending: PendingReply): void {
+    this.unanswered.add({
+      request,
+      pending,
+      sinceMillis: this.nowMillis,
+      isRead: request.kind === "Read",
+      heldBytes: Requests.heldBytes(request),
+      isStarted: false
+    })
+  }
+
+  private start(request: Request): PendingReply {
+    const { command, kind, prepare, words } = request
+    const reads = request.reads ?? this.client.reads
+    const encoded = request.encoded ?? request.encode?.()
+    const { node, server } = this.shared
+    const shared = kind === "Read" && reads === this.sharedMode ? this.sharedRead : undefined
+    if (shared !== undefined) return shared
+    const pending = pendingReply(undefined)
+    const resolve = (outcome: Outcome) => this.resolve(pending, outcome)
+    if (command?.kind === "Task") {
+      command.begin(words, this.client, server, (write) => resolve({ _tag: "Computed", write }))
+    } else if (encoded === undefined) {
+      this.sharedRead = pending
+      this.sharedMode = reads
+      pending.isStale = reads === "stale"
+      node.read(resolve, reads)
+    } else {
+      const before = this.unanswered.beforeNext()
+      const write = () =>
+        node.write(encoded, (outcome) => {
+          if (outcome._tag === "Done") {
+            pending.receivers = server.subscriptions.receiversOf(outcome.index)
+            pending.deferred = server.store.deferred
+            server.store.lookups.own(outcome.index)
+            server.tracking.wrote(this.client, outcome.index)
+          }
+          resolve(outcome)
+        }, before)
+      if (prepare === undefined) write()
+      else prepare(this.client, server, write)
+    }
+    return pending
+  }
+
+  private resolve(pending: PendingReply, outcome: Outcome): void {
+    pending.outcome = outcome
+    pending.pushes = this.output.pushes
+    this.shared.turns.schedule(this)
+  }
+
+  /** Makes the granted reads that share `pending` wait for the leader's current time. */
+  private awaitTime(pending: PendingReply): void {
+    pending.outcome = undefined
+    this.shared.node.read((outcome) => this.resolve(pending, outcome), "timed")
+  }
+
+  private parse(): Request | undefined {
+    switch (this.parser.next()) {
+      case "Incomplete":
+        return undefined
+      case "Refused":
+        return Requests.failed(this.parser.message)
+      case "Broken":
+        this.draining = true
+        return Requests.failed(this.parser.message)
+      case "Request":
+        return this.toRequest(this.parser.request)
+    }
+  }
+
+  /** Lets the node catch up with the cluster, and then looks at the request again. */
+  private awaitLevel(words: Words): Request {
+    this.shared.node.read((outcome) => {
+      if (this.closed || this.held !== AWAITS_LEVEL) return
+      this.held = this.toRequest(words, outcome)
+      this.shared.turns.schedule(this)
+    }, "linearizable")
+    return AWAITS_LEVEL
+  }
+
+  /** `caughtUp` is the outcome of `awaitLevel`, if the request has waited for it. */
+  private toRequest(words: Words, caughtUp?: ReadOutcome): Request | undefined {
+    const { client, shared: { server } } = this
+    const found = SubscribeCommands.allowed(client, Commands.find(words))
+    const isAuthenticated = client.user !== undefined
+    if (isAuthenticated && caughtUp === undefined && isAhead(found, server)) {
+      return this.awaitLevel(words)
+    }
+    const command = caughtUp?._tag === "Refused"
+      ? REFUSALS[caughtUp.reason]
+      : redirected(found, words, client, server)
+    if (typeof command === "string" && Commands.isHttp(words)) {
+      // This is an HTTP request, perhaps sent by a web page to attack this server. Close at once,
+      // without writing pending replies, so that the page cannot read them.
+      this.draining = true
+      this.socket.destroy()
+      return undefined
+    }
+    if (typeof command !== "string") server.totals.commands++
+    // Until the client has authenticated, MULTI is refused and must not start a transaction.
+    const taken = isAuthenticated ? this.transaction.intercept(command, words, server) : undefined
+    if (taken !== undefined) return taken
+    if (typeof command === "string") return Requests.failed(command)
+    client.command = command.name
+    if (command.kind === "Local" && command.closesConnection === true) this.draining = true
+    return Requests.make(command, words)
+  }
+
+  /**
+   * Writes replies in order. Stops at a reply that is still pending or must wait for a time slice,
+   * and when too much output is unsent. Returns whether it wrote anything.
+   */
+  private writeReplies(): boolean {
+    const { client, output, shared: { server, slices } } = this
+    let answered = false
+    while (!this.delayed && this.unanswered.length > 0 && output.hasRoom) {
+      const first = this.unanswered.first!
+      const { pending, request, sinceMillis } = first
+      const isSlow = Requests.isSlow(request)
+      if (!output.isWithinReply) {
+        if (Reply.needsTime(request, pending, server)) this.awaitTime(pending)
+        if (pending.outcome === undefined) break
+        if (isSlow && slices.isOver(this.nowMillis)) {
+          this.delay()
+          break
+        }
+        first.isStarted = true
+        this.reply(request, pending)
+      }
+      answered = true
+      const takesSteps = output.isWithinReply
+      if (takesSteps && !output.resume()) {
+        if (output.hasRoom) this.delay()
+        break
+      }
+      if (request === this.barrier) this.barrier = undefined
+      if (isSlow || takesSteps) this.nowMillis = SystemTime.monotonicMillis()
+      const tookMillis = this.nowMillis - sinceMillis
+      if (tookMillis >= server.slowLog.limitMillis) server.slowLog.add(request, client, tookMillis)
+      this.unanswered.shift()
+    }
+    return answered
+  }
+
+  private reply(request: Request, pending: PendingReply): void {
+    const { client, output, shared: { out, server } } = this
+    // A read is normally executed here. A `Computed` read was executed earlier, so that it does not
+    // see a later write of this connection.
+    const isRead = request.kind === "Read" && pending.outcome?._tag !== "Computed"
+    const isNow = isRead || request.isBarrier === true
+    output.writePushes(isNow ? Infinity : pending.pushes)
+    output.begin(Reply.write(request, pending, out, client, server))
+  }
+
+  private delay(): void {
+    this.delayed = true
+    this.shared.slices.wait(() => {
+      this.delayed = false
+      this.turn()
+    })
+  }
+
+  /**
+   * Whether the connection can be closed. A client that has only closed its sending side still gets
+   * every reply (`printf ... | nc`).
+   */
+  private isFinished(): boolean {
+    return (this.draining || this.ended) && this.held === undefined && this.unanswered.length === 0
+  }
+
+  private updateReading(): void {
+    const full = this.stalled && this.parser.bufferedBytes > INPUT_LIMIT_BYTES
+    if (full === this.paused) return
+    this.paused = full
+    if (full) this.socket.pause()
+    else this.socket.resume()
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * The output of one connection: replies in order, with push messages between them.
+ *
+ * A reply that may take long is written in steps (kv/replies/Steps.ts), as fast as the client
+ * reads, and in time slices that leave time for other connections (TimeSlices.ts). Push messages
+ * that arrive meanwhile are written after that reply.
+ */
+import type { Socket } from "node:net"
+import type { Steps } from "../../kv/replies/Steps.js"
+import * as DirectSockets from "../../live/DirectSockets.js"
+import * as SystemTime from "../../live/SystemTime.js"
+import * as RespReply from "../../wire/RespReply.js"
+import type { WriteReply } from "../commands/Command.js"
+import { PushQueue } from "./PushQueue.js"
+import { OUTPUT_LIMIT_BYTES, PUSHED_LIMIT_BYTES } from "./ServerContext.js"
+import type { Shared } from "./ServerContext.js"
+
+export class Output {
+  readonly #socket: Socket
+  readonly #writeBytes: (bytes: Uint8Array) => void
+  readonly #shared: Shared
+  readonly #pushes = new PushQueue()
+  /** The remaining steps of the reply that is being written; undefined between two replies. */
+  #steps: Steps | undefined
+  /** Push messages to be written after the current reply. */
+  #afterReply: RespReply.Writer | undefined
+  /** Number of push messages that had been written when `flush` last returned. */
+  #writtenBefore = 0
+
+  constructor(socket: Socket, shared: Shared) {
+    this.#socket = socket
+    this.#writeBytes = DirectSockets.writerOf(socket)
+    this.#shared = shared
+  }
+
+  /** Whether more may be written: the unsent output is below `OUTPUT_LIMIT_BYTES`. */
+  get hasRoom(): boolean {
+    return this.#shared.out.length + this.#socket.writableLength < OUTPUT_LIMIT_BYTES
+  }
+
+  get isWithinReply(): boolean {
+    return this.#steps !== undefined
+  }
+
+  /** Number of push messages ever queued, written or not. */
+  get pushes(): number {
+    return this.#pushes.count
+  }
+
+  push(message: WriteReply): void {
+    this.#pushes.add(message)
+  }
+
+  /** Writes the push messages that are not written yet, up to message number `upTo`. */
+  writePushes(upTo: number): void {
+    const { out } = this.#shared
+    if (this.#steps === undefined) return this.#pushes.write(upTo, out)
+    if (this.#pushes.written === this.#pushes.count) return
+    this.#afterReply ??= new RespReply.Writer()
+    this.#afterReply.protocol = out.protocol
+    this.#pushes.write(upTo, this.#afterReply)
+  }
+
+  /** Sets the remaining steps of the reply that was just started, if there are any. */
+  begin(steps: Steps | void): void {
+    if (steps !== undefined) this.#steps = steps
+  }
+
+  /** Continues the current reply as far as possible. Returns whether it is complete. */
+  resume(): boolean {
+    const { out, server, slices } = this.#shared
+    const errorsBefore = out.errors
+    while (this.#steps !== undefined && this.hasRoom) {
+      if (this.#steps.next().done === true) this.#end()
+      else if (slices.isOver(SystemTime.monotonicMillis())) break
+    }
+    server.totals.errors += out.errors - errorsBefore
+    return this.#steps === undefined
+  }
+
+  send(): void {
+    const { out } = this.#shared
+    if (out.length === 0) return
+    this.#write(out)
+    // Reuse the buffer only if the operating system has taken all output. Otherwise the socket
+    // still needs the buffer.
+    out.clear(this.#socket.writableLength > 0)
+  }
+
+  /**
+   * Called at the end of `Connection.turn`. Writes all push messages, whether or not replies
+   * are pending, and sends the output. Returns false if the client reads push messages so slowly
+   * that its connection must be closed.
+   */
+  flush(): boolean {
+    this.writePushes(Infinity)
+    this.send()
+    const { written } = this.#pushes
+    if (written === this.#writtenBefore) return true
+    this.#writtenBefore = written
+    return this.#socket.writableLength + (this.#afterReply?.length ?? 0) <= PUSHED_LIMIT_BYTES
+  }
+
+  /** Discards all output, because the connection is closed. */
+  close(): void {
+    this.#pushes.clear()
+    this.#steps = undefined
+    this.#afterReply = undefined
+  }
+
+  #end(): void {
+    this.#steps = undefined
+    if (this.#afterReply === undefined) return
+    this.send()
+    this.#write(this.#afterReply)
+    this.#afterReply = undefined
+  }
+
+  #write(writer: RespReply.Writer): void {
+    const { totals } = this.#shared.server
+    totals.outputBytes += writer.length
+    totals.outputs++
+    const parts = writer.written()
+    if (parts.length === 1) return this.#writeBytes(parts[0]!)
+    this.#socket.cork()
+    for (const part of parts) this.#socket.write(part)
+    this.#socket.uncork()
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * Writes the reply to a request once its outcome is known. The reply is the result of an applied
+ * write, the output of a command that is executed here, or an error. A client that has disabled
+ * replies (CLIENT REPLY) gets nothing.
+ */
+import { NO_KEYS } from "../../kv/commands/DataCommand.js"
+import type { Keys } from "../../kv/commands/Description.js"
+import * as OverdueKeys from "../../kv/commands/OverdueKeys.js"
+import type { Steps } from "../../kv/replies/Steps.js"
+import type { Writer } from "../../wire/RespReply.js"
+import type { Client, Server } from "../commands/Command.js"
+import type { ClientCaching } from "../state/ClientCaching.js"
+import type { PendingReply } from "./PendingReply.js"
+import { NO_AUTHENTICATION, REFUSALS, UNKNOWN_OUTCOME } from "./Refusals.js"
+import type { Request } from "./Request.js"
+
+/**
+ * Whether the client may send this request. Checked as late as possible, because the previous
+ * request may authenticate the client.
+ */
+export const isAuthorized = ({ isNoAuth }: Request, { user }: Client): boolean =>
+  isNoAuth || user !== undefined
+
+/** The positions of the keys of WATCH, the only read without a `command`. */
+const WATCHED: Keys = [1, -1, 1]
+
+/**
+ * Whether a granted read must wait for the log's clock to catch up, because it would meet a key
+ * that has expired only by this node's clock (kv/store/Overdue.ts).
+ */
+export const needsTime = (
+  request: Request,
+  { isStale, outcome }: PendingReply,
+  { store }: Server
+): boolean => {
+  const { command, kind, words } = request
+  if (kind !== "Read" || isStale || outcome?._tag !== "Readable") return false
+  const keys = command === undefined ? WATCHED : command.keys ?? NO_KEYS
+  return !isNeverRefused(request) && OverdueKeys.areMet(store, keys, words, outcome.nowMillis)
+}
+
+/**
+ * Writes the reply, and removes it again if the client has disabled replies. Returns the remaining
+ * steps if the reply takes long.
+ */
+export const write = (
+  request: Request,
+  pending: PendingReply,
+  out: Writer,
+  client: Client,
+  server: Server
+): Steps | void => {
+  const before = out.length
+  const errorsBefore = out.errors
+  if (client.replies === "skip") client.replies = "skipping"
+  const steps = writeAll(request, pending, out, client, server)
+  server.totals.errors += out.errors - errorsBefore
+  const isSilent = client.replies === "skipping" || client.replies === "off"
+  const isDiscarded = isSilent && request.command?.pushes !== true
+  if (isDiscarded) out.truncate(before)
+  if (client.replies === "skipping") client.replies = "on"
+  const rest = isDiscarded && steps !== undefined ? discardOutput(steps, out) : steps
+  const { caching } = client
+  if (caching === undefined) return rest
+  if (rest !== undefined) return andThen(rest, () => track(caching, request, pending, out))
+  track(caching, request, pending, out)
+}
+
+/** Runs the steps for their side effects and discards their output. */
+function* discardOutput(steps: Steps, out: Writer): Steps {
+  for (let isDone = false; !isDone;) {
+    const before = out.length
+    isDone = steps.next().done === true
+    out.truncate(before)
+    if (!isDone) yield
+  }
+}
+
+function* andThen(steps: Steps, act: () => void): Steps {
+  yield* steps
+  act()
+}
+
+/** Writes the notifications of client-side caching that follow the reply. */
+const track = (
+  caching: ClientCaching,
+  request: Request,
+  { outcome }: PendingReply,
+  out: Writer
+): void => {
+  if (request.keepsCaching !== true) caching.isCachingSet = false
+  if (outcome?._tag === "Done") caching.replied(outcome.index, out)
+}
+
+const writeAll = (
+  request: Request,
+  pending: PendingReply,
+  out: Writer,
+  client: Client,
+  server: Server
+): Steps | void => {
+  const { outcome } = pending
+  switch (outcome?._tag) {
+    case "Done":
+      return request.writeReply === undefined
+        ? out.answer(outcome.answer)
+        : request.writeReply(outcome, pending, out, client, server)
+    case "Refused":
+      return isNeverRefused(request)
+        ? run(request, out, client, server)
+        : out.error(REFUSALS[outcome.reason])
+    case "Readable":
+      return OverdueKeys.exist(server.store, outcome.nowMillis)
+        ? server.store.overdue.hide(outcome.nowMillis, () => run(request, out, client, server))
+        : run(request, out, client, server)
+    case "UnknownOutcome":
+      return out.error(UNKNOWN_OUTCOME)
+    case "Computed":
+      return outcome.write(out)
+    case undefined:
+      throw new Error("tried to write a reply before the outcome of its request was known")
+  }
+}
+
+const isNeverRefused = ({ command }: Request): boolean =>
+  command?.kind === "Read" && command.isNeverRefused === true
+
+const run = (request: Request, out: Writer, client: Client, server: Server): Steps | void =>
+  isAuthorized(request, client)
+    ? request.run?.(request.words, out, client, server)
+    : out.error(NO_AUTHENTICATION)

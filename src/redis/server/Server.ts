@@ -1,0 +1,407 @@
+/**
+ * The Redis protocol server of a node. Redis clients in any language can use the cluster through
+ * any of its nodes.
+ */
+import { Context, Data, Deferred, Effect, Exit, Layer, Option, Runtime } from "effect"
+import type { Scope } from "effect"
+import { randomInt } from "node:crypto"
+import * as Net from "node:net"
+import type { Listener } from "../../kv/store/Events.js"
+import * as HashOrderedMap from "../../kv/store/HashOrderedMap.js"
+import type { Store } from "../../kv/store/Store.js"
+import * as DirectSockets from "../../live/DirectSockets.js"
+import { Endpoints } from "../../live/Endpoints.js"
+import type { Endpoint } from "../../live/Endpoints.js"
+import * as Isolation from "../../live/Isolation.js"
+import { codeOf } from "../../live/SystemError.js"
+import * as SystemTime from "../../live/SystemTime.js"
+import * as Warnings from "../../live/Warnings.js"
+import { Cache } from "../../node/Cache.js"
+import { Node } from "../../node/Node.js"
+import type { ReadMode } from "../../node/Node.js"
+import * as RespReply from "../../wire/RespReply.js"
+import type { Server } from "../commands/Command.js"
+import { Notifications } from "../state/Notifications.js"
+import { SlowLog } from "../state/SlowLog.js"
+import { Subscriptions } from "../state/Subscriptions.js"
+import * as Totals from "../state/Totals.js"
+import { Tracking } from "../state/Tracking.js"
+import * as Users from "../state/Users.js"
+import { Watches } from "../state/Watches.js"
+import { Connection } from "./Connection.js"
+import { ConnectionTurns } from "./ConnectionTurns.js"
+import * as OpenFiles from "./OpenFiles.js"
+import { KEEP_ALIVE_MILLIS } from "./ServerContext.js"
+import type { Shared } from "./ServerContext.js"
+import * as SwitchMaster from "./SwitchMaster.js"
+import { TimeSlices } from "./TimeSlices.js"
+
+export { KEEP_ALIVE_MILLIS } from "./ServerContext.js"
+
+/**
+ * Default maximum number of open connections.
+ *
+ * ```ts
+ * const RedisLive = RedisServer.layer({
+ *   host: "127.0.0.1",
+ *   port: 6379,
+ *   connectionsLimit: RedisServer.CONNECTIONS_LIMIT / 10
+ * })
+ * ```
+ */
+export const CONNECTIONS_LIMIT = 10_000
+
+/**
+ * How long a closing server keeps its connections open and refuses new requests with an error. This
+ * lets clients close the connections first. If the server closes first, a request in transit is
+ * lost, and its client cannot know whether the request was executed.
+ *
+ * ```ts
+ * const closesWithinMillis = RedisServer.CLOSE_GRACE_MILLIS + RedisServer.LINGER_MILLIS
+ * ```
+ */
+export const LINGER_MILLIS = 250
+
+/**
+ * How long a closing server waits for pending replies.
+ *
+ * ```ts
+ * const closesWithinMillis = RedisServer.CLOSE_GRACE_MILLIS + RedisServer.LINGER_MILLIS
+ * ```
+ */
+export const CLOSE_GRACE_MILLIS = 2_000
+
+/**
+ * Default master name of the cluster for Sentinel clients.
+ *
+ * ```ts
+ * // For a client that asks Redis Sentinel, such as ioredis:
+ * const options = { name: RedisServer.GROUP_NAME, sentinels: [{ host: "10.0.0.1", port: 6379 }] }
+ * ```
+ */
+export const GROUP_NAME = "raftcache"
+
+/**
+ * The server cannot start. `message` says what happened, why, and what to do.
+ *
+ * ```ts
+ * const RedisOrWarning = RedisServer.layer({ host: "127.0.0.1", port: 6379 }).pipe(
+ *   Layer.catchAll(({ message }) => Layer.effectDiscard(Effect.logWarning(message)))
+ * )
+ * ```
+ */
+export class RedisServerError extends Data.TaggedError("RedisServerError")<{
+  readonly reason: "AddressInUse" | "Listen" | "Unprotected"
+  readonly message: string
+  readonly cause: unknown
+}> {}
+
+/**
+ * Where the server listens. If port 0 was requested, `port` is the port that was bound.
+ *
+ * ```ts
+ * const { host, port } = yield* RedisServer.RedisServer
+ * ```
+ */
+export class RedisServer extends Context.Tag("raftcache/RedisServer")<RedisServer, {
+  readonly host: string
+  readonly port: number
+}>() {}
+
+/**
+ * The options of the server.
+ *
+ * ```ts
+ * const options: RedisServer.Options = { host: "127.0.0.1", port: 6379, reads: "lease" }
+ * const RedisLive = RedisServer.layer(options)
+ * ```
+ */
+export interface Options {
+  readonly host: string
+  /** From 0 to 65535; 0 selects any free port. */
+  readonly port: number
+  /**
+   * Maximum number of connections, by default `CONNECTIONS_LIMIT`. Lowered if the system permits
+   * too few open files. Further connections receive an error and are closed.
+   */
+  readonly connectionsLimit?: number
+  /** The address of this server that all members give to clients. Default: `host` and `port`. */
+  readonly announce?: Endpoint
+  /** The users and their passwords. By default, clients need no password. */
+  readonly users?: Users.Users
+  /**
+   * Whether the server refuses to start if clients need no password and `host` is not a loopback
+   * address. Default true.
+   */
+  readonly protectedMode?: boolean
+  /**
+   * Whether cluster commands describe the members as a Redis Cluster of one shard. If false, these
+   * commands are refused, as by a Redis without cluster support. Default true.
+   */
+  readonly clusterMode?: boolean
+  /**
+   * The master name of the cluster in `SENTINEL MASTERS` and in the messages to Sentinel clients.
+   * Default `GROUP_NAME`.
+   */
+  readonly groupName?: string
+  /** Initial value of `notify-keyspace-events`, in Redis's letters. Default none. */
+  readonly notifyKeyspaceEvents?: string
+  /** Read mode of a new connection. Default `linearizable`. */
+  readonly reads?: ReadMode
+}
+
+type Needs = Node | Cache | Endpoints
+
+/**
+ * Serves Redis clients until its scope closes. Then the node hands over its leadership and refuses
+ * new requests, and the server answers all accepted requests before it closes.
+ *
+ * ```ts
+ * const RedisLive = Layer.provide(RedisServer.layer({ host: "127.0.0.1", port: 6379 }), CacheLive)
+ * ```
+ */
+export const layer = (
+  options: Options
+): Layer.Layer<RedisServer, RedisServerError, Needs> =>
+  Isolation.layer(Layer.scoped(RedisServer, make(options)))
+
+const make = (
+  options: Options
+): Effect.Effect<RedisServer["Type"], RedisServerError, Needs | Scope.Scope> =>
+  Effect.gen(function*() {
+    const users = options.users ?? Users.noAuthentication
+    if (!isSafe(options, users)) return yield* unprotected(options)
+    const node = yield* Node
+    const store = yield* Cache
+    const endpoints = yield* Endpoints
+    const warn = Warnings.make()
+    const fork = Runtime.runFork(yield* Effect.runtime())
+    const warning = (reason: string, message: string) =>
+      void fork(warn({ reason, peer: "redis", message }))
+
+    const wanted = options.connectionsLimit ?? CONNECTIONS_LIMIT
+    const connectionsLimit = yield* OpenFiles.limitClients(wanted)
+    const connections = new Set<Connection>()
+    let lastId = 0
+    const totals = Totals.make()
+    const { notifications, subscriptions } = yield* listenTo(store, endpoints, totals, options)
+    const server: Server = {
+      store,
+      draw: () => randomInt(HashOrderedMap.PLACES),
+      status: node.status,
+      features: node.features,
+      transfer: node.transfer,
+      snapshot: node.snapshot,
+      changeMembers: node.changeMembers,
+      ...settingsOf(options),
+      port: () => portOf(listener),
+      endpoint: () => options.announce ?? { host: options.host, port: portOf(listener) },
+      endpoints,
+      users,
+      tracking: new Tracking(store),
+      watches: new Watches(store),
+      subscriptions,
+      notifications,
+      startedAtMillis: SystemTime.nowMillis(),
+      connections,
+      connectionsLimit,
+      totals,
+      rates: new Totals.Rates(totals, SystemTime.monotonicMillis()),
+      slowLog: new SlowLog(),
+      advise: adviseOnce((message) => void fork(Effect.logInfo(message)))
+    }
+    const shared = makeShared(connections, node, server, options)
+    const observe = observerOf(server, fork)
+    const listener = Net.createServer({
+      allowHalfOpen: true,
+      pauseOnConnect: true,
+      noDelay: true,
+      keepAlive: true,
+      keepAliveInitialDelay: KEEP_ALIVE_MILLIS
+    }, (accepted) => {
+      const socket = DirectSockets.adopt(accepted)
+      if (connections.size >= connectionsLimit) {
+        totals.rejectedConnections++
+        reject(socket)
+        warning("connections", `${connectionsLimit} Redis clients are connected: more are refused`)
+        return
+      }
+      totals.connections++
+      connections.add(new Connection(socket, ++lastId, shared))
+      observe()
+    })
+    yield* Effect.acquireRelease(
+      listen(listener, options),
+      () => close(node, listener, connections)
+    )
+    listener.on("error", (error) => warning("accept", notAccepted(error)))
+    endpoints.announce(server.endpoint())
+    return { host: options.host, port: portOf(listener) }
+  })
+
+const notAccepted = (error: Error): string =>
+  `a Redis client could not be accepted: ${error.message}` + (codeOf(error) === "EMFILE"
+    ? ". To accept clients, raise the limit of open files (ulimit -n) or lower --max-clients"
+    : "")
+
+/** The options that are passed to the commands unchanged, or their defaults. */
+const settingsOf = (
+  { clusterMode = true, groupName = GROUP_NAME, host, protectedMode = true }: Options
+): Pick<Server, "groupName" | "host" | "isCluster" | "isProtected"> => ({
+  groupName,
+  host,
+  isCluster: clusterMode,
+  isProtected: protectedMode
+})
+
+const adviseOnce = (log: (message: string) => void): Server["advise"] => {
+  const logged = new Set<string>()
+  return (message) => {
+    if (logged.has(message)) return
+    logged.add(message)
+    log(message)
+  }
+}
+
+/**
+ * Returns a function to call for each new connection. While any client is connected, the server
+ * checks ten times a second for a new leader, and samples the counters from which INFO computes
+ * rates. Effect's `Schedule` is not used: on an idle node, it would cost more CPU time than these
+ * two jobs.
+ */
+const observerOf = (server: Server, fork: (effect: Effect.Effect<void>) => void): () => void => {
+  const checkMaster = SwitchMaster.make(server)
+  let isObserving = false
+  const look: Effect.Effect<void> = Effect.suspend(() => {
+    checkMaster()
+    server.rates.sample(SystemTime.monotonicMillis())
+    isObserving = server.connections.size > 0
+    return isObserving ? Effect.delay(look, SwitchMaster.CHECK_MILLIS) : Effect.void
+  })
+  return () => {
+    if (!isObserving) fork(look)
+  }
+}
+
+const makeShared = (
+  connections: Set<Connection>,
+  node: Node["Type"],
+  server: Server,
+  { reads = "linearizable" }: Options
+): Shared => ({
+  node,
+  server,
+  reads,
+  out: new RespReply.Writer(),
+  turns: new ConnectionTurns(server.store),
+  slices: new TimeSlices(),
+  closed: (connection) => {
+    connections.delete(connection)
+    server.subscriptions.removeAll(connection.client)
+  }
+})
+
+/** Subscribes to events of the store until the scope closes. */
+const listenTo = (
+  { listeners }: Store,
+  endpoints: Endpoints["Type"],
+  totals: Totals.Totals,
+  { notifyKeyspaceEvents }: Options
+) =>
+  Effect.gen(function*() {
+    const subscriptions = new Subscriptions(endpoints.subscriptions)
+    const notifications = new Notifications(subscriptions, notifyKeyspaceEvents)
+    const listener: Listener = {
+      published: subscriptions.published,
+      notified: (kind, event, key) => {
+        if (kind === "expired") totals.expiredKeys++
+        notifications.notified(kind, event, key)
+      }
+    }
+    yield* Effect.acquireRelease(
+      Effect.sync(() => listeners.add(listener)),
+      () => Effect.sync(() => listeners.delete(listener))
+    )
+    return { subscriptions, notifications }
+  })
+
+const isLoopback = (host: string): boolean =>
+  host === "localhost" || host === "::1" || /^127(\.\d+){3}$/.test(host)
+
+/** Whether only local or authenticated clients can connect, or protected mode is off. */
+const isSafe = ({ host, protectedMode = true }: Options, users: Users.Users): boolean =>
+  !protectedMode || users.initial === undefined || isLoopback(host)
+
+const unprotected = ({ host, port }: Options): RedisServerError =>
+  new RedisServerError({
+    reason: "Unprotected",
+    message: `other machines could connect to ${host} port ${port} without a password. Set one ` +
+      "(--requirepass-file, --users), listen on 127.0.0.1 only, or turn off protected mode if " +
+      "the network is trusted (--protected-mode no)",
+    cause: undefined
+  })
+
+const reject = (socket: Net.Socket): void => {
+  socket.on("error", () => {})
+  socket.write("-ERR max number of clients reached\r\n")
+  socket.destroySoon()
+}
+
+const portOf = (listener: Net.Server): number => {
+  const address = listener.address()
+  return address !== null && typeof address === "object" ? address.port : 0
+}
+
+const listen = (
+  listener: Net.Server,
+  { host, port }: Options
+): Effect.Effect<void, RedisServerError> =>
+  Effect.async((resume) => {
+    const failed = (cause: Error) => resume(Effect.fail(toError({ host, port }, cause)))
+    listener.once("error", failed)
+    listener.listen({ host, port }, () => {
+      listener.off("error", failed)
+      resume(Effect.void)
+    })
+  })
+
+const toError = ({ host, port }: Options, cause: Error): RedisServerError =>
+  codeOf(cause) === "EADDRINUSE"
+    ? new RedisServerError({
+      reason: "AddressInUse",
+      message: `port ${port} of ${host} is taken by another process. Stop it, or choose another ` +
+        "port for Redis clients (0 takes any free one)",
+      cause
+    })
+    : new RedisServerError({
+      reason: "Listen",
+      message:
+        `cannot listen for Redis clients on ${host} port ${port} (${cause.message}). Choose ` +
+        "an address of this machine and a port that this user may open",
+      cause
+    })
+
+/**
+ * Closes the server. Connections stay open while the node hands over its leadership, and for
+ * `LINGER_MILLIS` more. New requests are refused in this time, which tells clients to use another
+ * member. The remaining connections then have `CLOSE_GRACE_MILLIS` to receive pending replies.
+ * After that, each pending request is answered with what is known of its outcome, and the
+ * connection is closed. Clients that would not act on a refusal are dismissed first.
+ */
+const close = (
+  node: Node["Type"],
+  listener: Net.Server,
+  connections: ReadonlySet<Connection>
+): Effect.Effect<void> =>
+  Effect.gen(function*() {
+    const closed = yield* Deferred.make<void>()
+    const closedWithin = (millis: number) =>
+      Effect.timeoutOption(Effect.interruptible(Deferred.await(closed)), millis)
+    listener.close(() => Deferred.unsafeDone(closed, Exit.void))
+    for (const connection of connections) connection.dismiss()
+    yield* node.drain
+    yield* closedWithin(LINGER_MILLIS)
+    for (const connection of connections) connection.drain()
+    if (Option.isSome(yield* closedWithin(CLOSE_GRACE_MILLIS))) return
+    for (const connection of connections) connection.abort()
+  })

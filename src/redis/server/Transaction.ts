@@ -1,0 +1,369 @@
+/**
+ * MULTI, EXEC and WATCH for one connection (https://redis.io/docs/latest/commands/multi/). The
+ * queued commands become one log entry, so that no other command runs between them, even if the
+ * leader changes. The entry contains the revisions of the watched keys, that is, the log indexes of
+ * their last writes. If a revision has changed when the entry is applied, the transaction has no
+ * effect. An absent key has no revision, so Watches.ts records whether it has been created.
+ */
+import * as Command from "../../kv/Command.js"
+import { VISIT_BYTES } from "../../kv/commands/CommandCost.js"
+import { OUT_OF_MEMORY } from "../../kv/commands/DataCommand.js"
+import * as Key from "../../kv/Key.js"
+import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import { ReplyDecoder } from "../../kv/replies/ReplyDecoder.js"
+import { over, STEP_BYTES } from "../../kv/replies/Steps.js"
+import type { Steps } from "../../kv/replies/Steps.js"
+import * as Eviction from "../../kv/store/Eviction.js"
+import type { Done } from "../../node/Node.js"
+import type { Writer } from "../../wire/RespReply.js"
+import { matches, ok } from "../commands/Command.js"
+import type {
+  Client,
+  Local,
+  Read,
+  Run,
+  Runnable,
+  Server,
+  Task,
+  Words,
+  WriteReply
+} from "../commands/Command.js"
+import type { Usage } from "../state/ConnectedClient.js"
+import type { Watched, Watches } from "../state/Watches.js"
+import type { PendingReply } from "./PendingReply.js"
+import * as Requests from "./Request.js"
+import type { Request } from "./Request.js"
+import { TransactionReads } from "./TransactionReads.js"
+
+const NOT_ALLOWED = "ERR Command not allowed inside a transaction"
+const NESTED = "ERR MULTI calls can not be nested"
+const WATCH_INSIDE = "ERR WATCH inside MULTI is not allowed"
+const ABORTED = "EXECABORT Transaction discarded because of previous errors."
+const TOO_LONG = `ERR the transaction is longer than ${Command.LIMIT_BYTES} bytes. ` +
+  "Split it into several"
+
+/**
+ * A queued command. `Logged`: enters the Raft log as part of the transaction. `Local`: runs when
+ * the reply to EXEC is written. `StartedTask`: a task (Command.ts) that runs before the
+ * transaction enters the log. The task's result is part of the reply to EXEC.
+ */
+type Queued =
+  | { readonly _tag: "Logged"; readonly words: Words; readonly countsReceivers: boolean }
+  | {
+    readonly _tag: "Local"
+    readonly words: Words
+    readonly run: Run
+    readonly isBarrier: boolean
+  }
+  | StartedTask
+
+interface StartedTask {
+  readonly _tag: "StartedTask"
+  readonly words: Words
+  readonly begin: Task["begin"]
+  readonly isBarrier: boolean
+  /** Writes the result. Does nothing until the task has finished. */
+  write: WriteReply
+}
+
+/** Commands of a transaction that were refused when they were queued, because memory was full. */
+interface Refusals {
+  count: number
+  /**
+   * Whether EXEC was sent to the Raft log without waiting for the replies to the queued commands.
+   * If so, these commands can no longer be refused: each remaining reply is QUEUED. Memory is
+   * checked when the transaction is applied.
+   */
+  isDecided: boolean
+}
+
+/** Estimated memory overhead. Counted once per request, and once per argument. */
+const OVERHEAD_BYTES = 16
+
+const sizeOf = (words: Words): number =>
+  words.reduce((sum, { length }) => sum + OVERHEAD_BYTES + length, OVERHEAD_BYTES)
+
+/**
+ * Whether writes are refused because memory is full. The leader decides by its own `maxmemory`,
+ * which may not be in the log yet. All other nodes decide by the value in the log.
+ */
+const isFull = ({ status, store }: Server): boolean => {
+  const isRefusing = Eviction.isRefusing(store)
+  return isRefusing !== store.isFull && status().role === "Leader" ? isRefusing : store.isFull
+}
+
+export class Transaction {
+  /** The commands queued since MULTI; undefined outside of a transaction. */
+  #queue: Array<Queued> | undefined
+  #queueBytes = 0
+  #isFailed = false
+  /** Refusals since MULTI. Whether a command is refused is decided when its reply is written. */
+  #refusals: Refusals = { count: 0, isDecided: false }
+  /**
+   * Whether the next transaction may depend on watched keys. Set as soon as WATCH is received. The
+   * keys are added to `#watched` later, when the reply to WATCH is written.
+   */
+  #isWatching = false
+  readonly #watched = new Map<Key.Key, Watched>()
+  /** Where `#watched` is registered; undefined until the first WATCH. */
+  #watches: Watches | undefined
+
+  unwatchAll(): void {
+    for (const watched of this.#watched.values()) this.#watches?.unwatch(watched)
+    this.#watched.clear()
+  }
+
+  usage(): Pick<Usage, "queuedBytes" | "queuedCommands"> {
+    return { queuedBytes: this.#queueBytes, queuedCommands: this.#queue?.length }
+  }
+
+  /**
+   * Handles transaction commands, and queues other commands after MULTI. Returns undefined for a
+   * command that the caller must handle.
+   */
+  intercept(command: Runnable | string, words: Words, server: Server): Request | undefined {
+    const request = this.#intercept(command, words, server)
+    if (request !== undefined && this.#queue !== undefined) request.keepsCaching = true
+    return request
+  }
+
+  #intercept(command: Runnable | string, words: Words, server: Server): Request | undefined {
+    if (typeof command === "string" && matches(words[0]!, "exec")) return this.#abort(command)
+    const name = typeof command === "string" ? "" : command.name
+    if (name === "quit") return undefined
+    if (name === "reset") return this.#reset(command, words)
+    if (name === "multi") return this.#multi()
+    if (name === "exec") return this.#exec(server)
+    if (name === "discard") return this.#discard()
+    if (this.#queue !== undefined) {
+      return name === "watch" ? Requests.failed(WATCH_INSIDE, false) : this.#add(command, words)
+    }
+    if (name === "watch") return this.#watch(words)
+    return name === "unwatch" ? this.#unwatch() : undefined
+  }
+
+  #multi(): Request {
+    if (this.#queue !== undefined) return Requests.failed(NESTED, false)
+    this.#queue = []
+    this.#refusals = { count: 0, isDecided: false }
+    return this.#local(() => {})
+  }
+
+  #add(command: Runnable | string, words: Words): Request {
+    const queued = typeof command === "string" ? command : queue(command, words)
+    if (typeof queued === "string") {
+      this.#isFailed = true
+      return Requests.failed(queued, false)
+    }
+    this.#queueBytes += sizeOf(words)
+    if (this.#queueBytes > Command.LIMIT_BYTES) {
+      this.#isFailed = true
+      this.#queue = []
+      return Requests.failed(TOO_LONG, false)
+    }
+    this.#queue?.push(queued)
+    const refusals = this.#refusals
+    // Refuse every command while memory is full, not only writes, as Redis does.
+    const run: Run = (_, out, _client, server) => {
+      if (refusals.isDecided || !isFull(server)) return out.simple("QUEUED")
+      refusals.count++
+      out.error(OUT_OF_MEMORY)
+    }
+    return Requests.of({ kind: "Local", words, run })
+  }
+
+  #exec(server: Server): Request {
+    const queue = this.#queue
+    const isFailed = this.#isFailed
+    const refusals = this.#refusals
+    this.#end()
+    if (queue === undefined) return Requests.failed("ERR EXEC without MULTI", false)
+    if (isFailed) return this.#unwatch((_, out) => out.error(ABORTED))
+    const tasks: Array<StartedTask> = []
+    const calls: Array<Words> = []
+    let isBarrier = false
+    for (const each of queue) {
+      if (each._tag === "Logged") calls.push(each.words)
+      else isBarrier ||= each.isBarrier
+      if (each._tag === "StartedTask") tasks.push(each)
+    }
+    // Do not wait for earlier requests if the transaction does not depend on them.
+    const isIndependent = !this.#isWatching && tasks.length === 0 && refusals.count === 0 &&
+      !isFull(server)
+    this.#isWatching = false
+    refusals.isDecided = isIndependent
+    const encode = () => {
+      const watched = [...this.#watched.values()]
+      this.unwatchAll()
+      if (refusals.count > 0 || watched.some(({ wasCreated }) => wasCreated)) return undefined
+      return Command.encode({ _tag: "Transaction", watched, calls })
+    }
+    return Requests.of({
+      kind: "Write",
+      run: (_, out) => refusals.count > 0 ? out.error(ABORTED) : out.nilArray(),
+      encoded: isIndependent
+        ? Command.encode({ _tag: "Transaction", watched: [], calls })
+        : undefined,
+      encode: isIndependent ? undefined : encode,
+      prepare: tasks.length === 0 ? undefined : prepare(tasks),
+      isBarrier,
+      writeReply: (done, ...others) =>
+        EncodedReply.isList(done.answer)
+          ? writeReplies(queue, done, ...others)
+          : EncodedReply.writeTo(done.answer, others[1])
+    })
+  }
+
+  #reset(command: Runnable | string, words: Words): Request | undefined {
+    this.#end()
+    this.#isWatching = false
+    if (typeof command === "string" || command.kind !== "Local") return undefined
+    const run: Run = (...given) => {
+      this.unwatchAll()
+      command.run(...given)
+    }
+    return Requests.of({ ...Requests.make(command, words), run })
+  }
+
+  /**
+   * Ends the transaction with an error, because EXEC itself is invalid, for example because it has
+   * arguments.
+   */
+  #abort(error: string): Request {
+    this.#end()
+    const why = error.replace(/^ERR /, "")
+    return this.#unwatch((_, out) => {
+      out.error(`EXECABORT Transaction discarded because of: ${why}`)
+    })
+  }
+
+  #discard(): Request {
+    if (this.#queue === undefined) return Requests.failed("ERR DISCARD without MULTI", false)
+    this.#end()
+    return this.#unwatch()
+  }
+
+  #unwatch(reply?: Run): Request {
+    this.#isWatching = false
+    return this.#local(() => this.unwatchAll(), reply)
+  }
+
+  /**
+   * Starts to watch keys. WATCH is handled as a read, so that it waits until this node is up to
+   * date, and then records the revisions of the keys when its reply is written.
+   */
+  #watch(words: Words): Request {
+    this.#isWatching = true
+    const run: Run = (_, out, _client, { watches }) => {
+      this.#watches = watches
+      return this.#watchAll(words.slice(1), watches, out)
+    }
+    return Requests.of({ kind: "Read", words, run, reads: "linearizable" })
+  }
+
+  *#watchAll(words: Words, watches: Watches, out: Writer): Steps {
+    yield* over([words], (word) => {
+      const key = Key.fromBytes(word)
+      if (!this.#watched.has(key)) this.#watched.set(key, watches.watch(key))
+      return word.length
+    })
+    out.simple("OK")
+  }
+
+  /**
+   * Returns a request that calls `change` when its reply is written, and thus in the order of the
+   * requests.
+   */
+  #local(change: () => void, reply: Run = ok): Request {
+    const run: Run = (words, out, client, server) => {
+      change()
+      reply(words, out, client, server)
+    }
+    return Requests.of({ kind: "Local", run })
+  }
+
+  #end(): void {
+    this.#queue = undefined
+    this.#queueBytes = 0
+    this.#isFailed = false
+  }
+}
+
+const local = ({ isBarrier, run }: Local | Read, words: Words): Queued => ({
+  _tag: "Local",
+  words,
+  run,
+  isBarrier: isBarrier === true
+})
+
+const queue = (command: Runnable, words: Words): Queued | string => {
+  switch (command.kind) {
+    case "Read":
+      // A read that can enter the log is executed as part of the transaction. Any other read is
+      // executed when the reply to EXEC is written, and shows the store after the transaction.
+      if (command.isLoggable === true) return { _tag: "Logged", words, countsReceivers: false }
+      return local(command, words)
+    case "Write": {
+      const encoded = command.encode(words)
+      if (typeof encoded === "string") return encoded
+      const logged = command.reword?.(words) ?? words
+      return { _tag: "Logged", words: logged, countsReceivers: command.countsReceivers === true }
+    }
+    case "Local":
+      return local(command, words)
+    case "Task": {
+      const { begin, isBarrier, mayQueue } = command
+      return mayQueue === true
+        ? { _tag: "StartedTask", words, begin, isBarrier: isBarrier === true, write: () => {} }
+        : NOT_ALLOWED
+    }
+    case "Prefix":
+      return NOT_ALLOWED
+  }
+}
+
+/**
+ * Starts all tasks. They may run at the same time, because what they change takes effect only when
+ * their results are written.
+ */
+const prepare = (tasks: ReadonlyArray<StartedTask>): Requests.Prepare => (client, server, done) => {
+  let unfinished = tasks.length
+  for (const task of tasks) {
+    task.begin(task.words, client, server, (write) => {
+      task.write = write
+      if (--unfinished === 0) done()
+    })
+  }
+}
+
+/** Writes the replies to all queued commands in order, including the answers from the log. */
+function* writeReplies(
+  queue: ReadonlyArray<Queued>,
+  { answer, index }: Done,
+  { deferred, receivers }: Pick<PendingReply, "receivers" | "deferred">,
+  out: Writer,
+  client: Client,
+  server: Server
+): Steps {
+  const answers = new ReplyDecoder(answer, deferred)
+  const reads = new TransactionReads()
+  let message = 0
+  out.array(queue.length)
+  let bytes = 0
+  for (const each of queue) {
+    if (each._tag === "StartedTask") each.write(out)
+    else if (each._tag === "Local") yield* each.run(each.words, out, client, server) ?? []
+    else {
+      const item = answers.take()
+      if (item === undefined) yield* answers.rest(out)
+      else if (each.countsReceivers) Requests.writeCount(item, receivers?.[message++], out)
+      else out.answer(item)
+      if (client.caching !== undefined) reads.call(each.words, client.caching)
+      bytes += VISIT_BYTES + (item?.length ?? 0)
+    }
+    if (bytes < STEP_BYTES) continue
+    yield
+    bytes = 0
+  }
+  server.tracking.readIn(client, reads, index)
+}

@@ -1,0 +1,70 @@
+/**
+ * The settings that `CONFIG GET` returns for a node, under their Redis names. Some can be changed.
+ * Others are fixed by the options of the node or by the design of this server, and are listed
+ * because tools read them. Redis settings that do not apply to this server are omitted.
+ */
+import * as Command from "../../kv/Command.js"
+import { LISTPACK_LIMIT_BYTES, LISTPACK_LIMIT_FIELDS } from "../../kv/values/Hashes.js"
+import type { Server } from "../commands/Command.js"
+import { KEEP_ALIVE_MILLIS, PUSHED_LIMIT_BYTES } from "../server/ServerContext.js"
+import * as MemorySettings from "./MemorySettings.js"
+import * as Settings from "./Settings.js"
+import type { Setting } from "./Settings.js"
+
+const { fixed } = Settings
+
+const yesOrNo = (isEnabled: boolean): string => isEnabled ? "yes" : "no"
+
+/** Returned in place of a password: the node only knows its hash. */
+const HIDDEN = "(hidden)"
+
+const PASSWORDS_ARE_GIVEN = "passwords can only be set when a node starts. Restart it with " +
+  "--requirepass-file or --users"
+
+/**
+ * The setting `requirepass`, by which tools check whether a password is set. The password can
+ * neither be read nor changed.
+ */
+const password = ({ users }: Server): Setting => {
+  const isNeeded = users.initial === undefined
+  return {
+    name: "requirepass",
+    get: () => isNeeded ? HIDDEN : "",
+    prepare: ({ length }) => length === 0 && !isNeeded ? () => {} : PASSWORDS_ARE_GIVEN
+  }
+}
+
+export const make = (server: Server): ReadonlyArray<Setting> => [
+  // There is neither an RDB file nor an AOF: the Raft log provides durability.
+  fixed("save", () => ""),
+  fixed("appendonly", () => "no"),
+  fixed("databases", () => 1),
+  // The same as `cluster_enabled` in INFO (Info.ts).
+  fixed("cluster-enabled", () => yesOrNo(server.isCluster)),
+  // Without a majority of the members, no slot is served.
+  fixed("cluster-require-full-coverage", () => "yes"),
+  // Every node accepts writes and forwards them to the leader.
+  fixed("replica-read-only", () => "no"),
+  fixed("slave-read-only", () => "no"),
+  fixed("latency-monitor-threshold", () => 0),
+  fixed("maxclients", () => server.connectionsLimit),
+  ...MemorySettings.make(server.store),
+  fixed("hash-max-listpack-entries", () => LISTPACK_LIMIT_FIELDS),
+  fixed("hash-max-listpack-value", () => LISTPACK_LIMIT_BYTES),
+  fixed("hash-max-ziplist-entries", () => LISTPACK_LIMIT_FIELDS),
+  fixed("hash-max-ziplist-value", () => LISTPACK_LIMIT_BYTES),
+  server.notifications.setting,
+  fixed("bind", () => server.host),
+  fixed("port", server.port),
+  fixed("protected-mode", () => yesOrNo(server.isProtected)),
+  password(server),
+  fixed("proto-max-bulk-len", () => Command.VALUE_LIMIT_BYTES),
+  fixed(
+    "client-output-buffer-limit",
+    () => `normal 0 0 0 slave 0 0 0 pubsub ${PUSHED_LIMIT_BYTES} 0 0`
+  ),
+  fixed("tcp-keepalive", () => KEEP_ALIVE_MILLIS / 1_000),
+  fixed("timeout", () => 0),
+  server.tracking.setting,
+  ...server.slowLog.settings
+]
