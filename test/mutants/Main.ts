@@ -5,11 +5,18 @@ import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { parseArgs } from "node:util"
 import { hunt } from "./Hunt.js"
-import type { Options } from "./Hunt.js"
-import * as Matrix from "./Matrix.js"
-import type { Row } from "./Matrix.js"
+import type { Options, Outcome } from "./Hunt.js"
 import type { Mutant } from "./Mutant.js"
 import { mutants } from "./Mutants.js"
+import { seedOf, tell } from "./Outcome.js"
+
+interface Row {
+  readonly mutant: Mutant
+  readonly outcome: Outcome
+}
+
+/** A seed that finds each mutant, by its id. */
+type Seeds = Readonly<Record<string, number | undefined>>
 
 /** Only a mutant that is not found takes so long. */
 const BOUND_SECONDS = 600
@@ -33,22 +40,23 @@ export const main = async (root: string, args: ReadonlyArray<string>): Promise<n
       write: { type: "boolean", default: false }
     }
   }).values
-  if (write && again) {
-    throw new Error("--write needs the first seed that finds each mutant: leave out --again")
-  }
-  const page = join(root, "docs/mutants.md")
-  const seedsBefore = again ? Matrix.seedsIn(readFileSync(page, "utf8")) : new Map()
+  const file = join(root, "test/mutants/seeds.json")
+  const recorded: Seeds = JSON.parse(readFileSync(file, "utf8"))
   const options: Options = {
     root,
     boundSeconds: Number(bound),
     seeds: Number(seeds),
     shrinks: shrink
   }
-  const rows = await huntAll(chosen(only), seedsBefore, options, Number(workers))
+  const rows = await huntAll(chosen(only), again ? recorded : {}, options, Number(workers))
   const isSound = await control(rows, root, again)
   const dead = rows.filter(({ outcome: { result } }) => result._tag === "Found").length
   console.log(`${dead} of ${rows.length} mutants were found`)
-  if (write) writeFileSync(page, Matrix.render(rows, readFileSync(page, "utf8"), mutants))
+  if (write) {
+    const found = new Map(rows.map(({ mutant, outcome }) => [mutant.id, seedOf(outcome)]))
+    const all = mutants.map(({ id }) => id).sort().map((id) => [id, found.get(id) ?? recorded[id]])
+    writeFileSync(file, `${JSON.stringify(Object.fromEntries(all), undefined, 2)}\n`)
+  }
   return isSound && dead === rows.length ? 0 : 1
 }
 
@@ -62,7 +70,7 @@ const chosen = (only: string | undefined): ReadonlyArray<Mutant> => {
 
 const huntAll = async (
   chosen: ReadonlyArray<Mutant>,
-  seedsBefore: ReadonlyMap<string, number>,
+  seedsBefore: Seeds,
   options: Options,
   workers: number
 ): Promise<ReadonlyArray<Row>> => {
@@ -70,15 +78,15 @@ const huntAll = async (
   const rest = [...chosen]
   const work = async (): Promise<void> => {
     for (let mutant = rest.shift(); mutant !== undefined; mutant = rest.shift()) {
-      const before = seedsBefore.get(mutant.id)
+      const before = seedsBefore[mutant.id]
       const first = before === undefined ? [] : [before]
       const row = { mutant, outcome: await hunt(mutant, { ...options, first }) }
-      console.log(Matrix.line(row))
+      console.log(`${mutant.id}  ${tell(row.outcome)}`)
       rows.push(row)
     }
   }
   await Promise.all(Array.from({ length: workers }, work))
-  return rows.sort((one, other) => (one.mutant.id < other.mutant.id ? -1 : 1))
+  return rows
 }
 
 /** Runs the program without an edit. An invariant that it violates proves nothing about mutants. */
@@ -87,7 +95,7 @@ const control = async (
   root: string,
   again: boolean
 ): Promise<boolean> => {
-  const found = rows.flatMap(({ outcome }) => Matrix.seedOf(outcome) ?? [])
+  const found = rows.flatMap(({ outcome }) => seedOf(outcome) ?? [])
   // With --again, run only the seeds that found a mutant, and the first few.
   const first = again ? [...new Set(found)] : []
   const seeds = again ? CONTROL_SEEDS : Math.max(CONTROL_SEEDS, ...found)
@@ -99,7 +107,7 @@ const control = async (
       ? `the program without an edit passes seeds 1 to ${seeds}${
         again ? " and those that found the mutants" : ""
       }`
-      : `the program without an edit fails: ${Matrix.tell(outcome)}`
+      : `the program without an edit fails: ${tell(outcome)}`
   )
   return isClean
 }

@@ -1,5 +1,5 @@
 /**
- * Bugs in membership changes. Matrix.ts lists single edits that violate no invariant.
+ * Bugs in membership changes. not-found.md lists single edits that violate no invariant.
  */
 import type { Mutant } from "./Mutant.js"
 

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { transformSync } from "esbuild"
+import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import * as Mutant from "./Mutant.js"
 import { mutants } from "./Mutants.js"
@@ -13,6 +14,11 @@ describe("the table of mutants", () => {
   it(`has at least ${LEAST} mutants with unique ids`, () => {
     assert.isAtLeast(mutants.length, LEAST)
     assert.strictEqual(new Set(mutants.map(({ id }) => id)).size, mutants.length)
+  })
+
+  it("has a recorded seed for each mutant", () => {
+    const seeds: object = JSON.parse(readFileSync(join(root, "test/mutants/seeds.json"), "utf8"))
+    assert.sameMembers(Object.keys(seeds), mutants.map(({ id }) => id))
   })
 
   it.each(mutants.map((mutant) => [mutant.id, mutant] as const))(

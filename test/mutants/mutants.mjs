@@ -3,7 +3,7 @@
  * lets the simulator find it. Exits with 1 if one survives.
  *
  *   npm run mutants -- [--only ID,ID] [--bound SECONDS] [--seeds N] [--workers N] [--shrink]
- *                      [--write | --again]
+ *                      [--again] [--write]
  *
  * The rest of it is TypeScript, which Node 20 does not run: it is bundled first.
  */
