@@ -295,18 +295,20 @@ describe("every file of src", () => {
   })
 })
 
-/** The files that are loaded with this one. Imports of types load nothing. */
-const loadedBy = ({ lines, path }: Source): ReadonlyArray<string> =>
-  [
-    ...lines.join("\n").matchAll(
-      /^(?:import|export) (?!type\b)(?:[\w\s*,{}]+ from )?"(\..+)\.js"/gm
-    )
-  ]
+/** The imports that load a file. Imports of types load nothing. */
+const LOADING_IMPORTS = /^(?:import|export) (?!type\b)(?:[\w\s*,{}]+ from )?"(\..+)\.js"/gm
+const ALL_IMPORTS = /(?:\bfrom |\bimport[ (])"(\..+)\.js"/g
+
+const importedBy = ({ lines, path }: Source, imports: RegExp): ReadonlyArray<string> =>
+  [...lines.join("\n").matchAll(imports)]
     .map(([, specifier]) => posix.join(posix.dirname(path), `${specifier!}.ts`))
 
 /** Cycles of imports, each as the list of its files. */
-const importCycles = (all: ReadonlyArray<Source>): ReadonlyArray<ReadonlyArray<string>> => {
-  const unvisited = new Map(all.map((each) => [each.path, loadedBy(each)]))
+const importCycles = (
+  all: ReadonlyArray<Source>,
+  imports = LOADING_IMPORTS
+): ReadonlyArray<ReadonlyArray<string>> => {
+  const unvisited = new Map(all.map((each) => [each.path, importedBy(each, imports)]))
   const visit = (path: string, trail: ReadonlyArray<string>): Array<ReadonlyArray<string>> => {
     if (trail.includes(path)) return [trail.slice(trail.indexOf(path))]
     const loaded = unvisited.get(path) ?? []
@@ -325,6 +327,15 @@ describe("the imports of src", () => {
     ])
     assert.deepStrictEqual(importCycles([log, vote("import type { Log }")]), [])
     assert.deepStrictEqual(importCycles(sources), [])
+  })
+
+  it("form no cycle in redis, not even through types", () => {
+    const output = source("redis/Output.ts", `import type { Reply } from "./Reply.js"`)
+    const reply = source("redis/Reply.ts", `export type {\n  Output\n} from "./Output.js"`)
+    assert.deepStrictEqual(importCycles([output, reply], ALL_IMPORTS), [[output.path, reply.path]])
+    const redis = sources.filter(({ floor }) => floor === "redis")
+    assert.isNotEmpty(redis)
+    assert.deepStrictEqual(importCycles(redis, ALL_IMPORTS), [])
   })
 })
 

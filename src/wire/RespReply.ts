@@ -10,6 +10,9 @@ import type { Reply } from "../kv/replies/Reply.js"
 
 export type Protocol = 2 | 3
 
+/** Writes one reply or one push message. */
+export type WriteReply = (out: Writer) => void
+
 /** A buffer that has grown beyond this size is released when it is cleared. */
 export const KEPT_BYTES = 256 * 1024
 

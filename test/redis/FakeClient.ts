@@ -1,8 +1,9 @@
 /** A client without a connection: messages wait until the test reads them. */
 import * as Net from "node:net"
 import * as ConnectedClient from "../../src/redis/state/ConnectedClient.js"
-import type { Client, WriteReply } from "../../src/redis/state/ConnectedClient.js"
+import type { Client } from "../../src/redis/state/ConnectedClient.js"
 import { Writer } from "../../src/wire/RespReply.js"
+import type { WriteReply } from "../../src/wire/RespReply.js"
 import { textOf } from "../wire/ReplyText.js"
 import * as Invalidations from "./Invalidations.js"
 import type { Told } from "./Invalidations.js"

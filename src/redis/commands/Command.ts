@@ -13,8 +13,8 @@ import type { Steps } from "../../kv/replies/Steps.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { Endpoint, Endpoints } from "../../live/Endpoints.js"
 import type { Done, Features, Node, ReadMode, Status } from "../../node/Node.js"
-import type { Writer } from "../../wire/RespReply.js"
-import type { Client, WriteReply } from "../state/ConnectedClient.js"
+import type { Writer, WriteReply } from "../../wire/RespReply.js"
+import type { Client } from "../state/ConnectedClient.js"
 import type { Notifications } from "../state/Notifications.js"
 import type { SlowLog } from "../state/SlowLog.js"
 import type { Subscriptions } from "../state/Subscriptions.js"
@@ -33,7 +33,8 @@ export {
   wrongArity
 } from "../../kv/commands/DataCommand.js"
 export type { Description, Group } from "../../kv/commands/Description.js"
-export type { Client, WriteReply } from "../state/ConnectedClient.js"
+export type { WriteReply } from "../../wire/RespReply.js"
+export type { Client } from "../state/ConnectedClient.js"
 
 /** The parts of the server that commands use. */
 export interface Server {

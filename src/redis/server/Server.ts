@@ -284,7 +284,7 @@ const observerOf = (server: Server, fork: (effect: Effect.Effect<void>) => void)
 }
 
 const makeShared = (
-  connections: Set<Connection>,
+  connections: Set<Pick<Connection, "client">>,
   node: Node["Type"],
   server: Server,
   { reads = "linearizable" }: Options

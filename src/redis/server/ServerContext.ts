@@ -4,8 +4,7 @@
  */
 import type { Node, ReadMode } from "../../node/Node.js"
 import type { Writer } from "../../wire/RespReply.js"
-import type { Server } from "../commands/Command.js"
-import type { Connection } from "./Connection.js"
+import type { Client, Server } from "../commands/Command.js"
 import type { ConnectionTurns } from "./ConnectionTurns.js"
 import type { TimeSlices } from "./TimeSlices.js"
 
@@ -46,5 +45,5 @@ export interface Shared {
   readonly turns: ConnectionTurns
   /** Limits how long slow requests, such as KEYS, run in each event loop iteration. */
   readonly slices: TimeSlices
-  readonly closed: (connection: Connection) => void
+  readonly closed: (connection: { readonly client: Client }) => void
 }

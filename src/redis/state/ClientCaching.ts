@@ -7,13 +7,18 @@
  * If another client changes a key, the notification precedes any reply that could show the change.
  */
 import type { Key } from "../../kv/Key.js"
-import type { Writer } from "../../wire/RespReply.js"
-import type { Client, WriteReply } from "./ConnectedClient.js"
+import type { Writer, WriteReply } from "../../wire/RespReply.js"
 import * as Subscriptions from "./Subscriptions.js"
+
+/** The part of a client (ConnectedClient.ts) that receives notifications. */
+interface Receiver extends Subscriptions.Subscriber {
+  readonly id: number
+  readonly isClosed: () => boolean
+}
 
 export interface Mode {
   /** The client that receives the notifications instead (REDIRECT). */
-  readonly redirect: Client | undefined
+  readonly redirect: Receiver | undefined
   /**
    * In broadcasting mode (BCAST): the prefixes. The client is notified of all keys that begin with
    * one of them, whether it has read them or not. Undefined in the default mode, in which the
@@ -58,7 +63,7 @@ export const single = (notice: Notice): Batch => ({ notices: [notice], isClosed:
 const CHANNEL = "__redis__:invalidate"
 
 export class ClientCaching {
-  readonly client: Client
+  readonly client: Receiver
   /** Undefined while tracking is off. */
   mode: Mode | undefined
   /** Whether the client has sent CLIENT CACHING for its next command. */
@@ -71,7 +76,7 @@ export class ClientCaching {
   /** Log index of the last command that this client was sent a reply to. */
   #repliedIndex = 0
 
-  constructor(client: Client) {
+  constructor(client: Receiver) {
     this.client = client
   }
 
@@ -164,7 +169,7 @@ const push = (notices: ReadonlyArray<Notice>, out: Writer): void => {
 const message = (notices: ReadonlyArray<Notice>): WriteReply =>
   Subscriptions.pushMessage("message", CHANNEL, (out) => writeKeys(notices, out))
 
-const pushBroken = ({ id }: Client, out: Writer): void => {
+const pushBroken = ({ id }: Receiver, out: Writer): void => {
   out.push(2)
   out.text("tracking-redir-broken")
   out.integer(id)

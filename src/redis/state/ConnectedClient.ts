@@ -6,12 +6,9 @@ import type { Socket } from "node:net"
 import { descriptorOf } from "../../live/DirectSockets.js"
 import * as SystemTime from "../../live/SystemTime.js"
 import type { ReadMode } from "../../node/Node.js"
-import type { Protocol, Writer } from "../../wire/RespReply.js"
+import type { Protocol } from "../../wire/RespReply.js"
 import type { ClientCaching } from "./ClientCaching.js"
 import * as Subscriptions from "./Subscriptions.js"
-
-/** Writes one reply or one push message. */
-export type WriteReply = (out: Writer) => void
 
 /** What the server keeps in memory for a connection, as CLIENT LIST reports it. */
 export interface Usage {
@@ -28,7 +25,7 @@ export interface Usage {
   readonly replyBytes: number
 }
 
-export interface Client {
+export interface Client extends Subscriptions.Subscriber {
   readonly id: number
   readonly usage: () => Usage
   /** The file descriptor of the client's socket; -1 if it has none. */
@@ -45,10 +42,6 @@ export interface Client {
   replies: "on" | "off" | "skip" | "skipping"
   /** Closes the connection. A client that kills its own connection receives the reply first. */
   readonly kill: (requester: Client) => void
-  /** Queues a push message behind those queued earlier. */
-  readonly push: (message: WriteReply) => void
-  /** The channels and patterns to which the client subscribes. Changed only by Subscriptions.ts. */
-  readonly subscribed: Subscriptions.Subscribed
   protocol: Protocol
   /**
    * Whether the client's reads count as accesses to the keys. Eviction selects keys by their

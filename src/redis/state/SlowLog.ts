@@ -7,9 +7,10 @@
  */
 import * as Latin1 from "../../kv/bytes/Latin1.js"
 import * as Command from "../../kv/Command.js"
+import type { Words } from "../../kv/Command.js"
+import type { Description } from "../../kv/commands/Description.js"
 import * as SystemTime from "../../live/SystemTime.js"
-import type { Client, Words } from "../commands/Command.js"
-import type { Request } from "../server/Request.js"
+import type { Client } from "./ConnectedClient.js"
 import * as Settings from "./Settings.js"
 import type { Setting } from "./Settings.js"
 
@@ -45,6 +46,13 @@ export interface Entry {
 interface Kept extends Omit<Entry, "words"> {
   /** The arguments, or the encoded command that contains them. */
   readonly words: Words | Uint8Array
+}
+
+/** The part of a request (server/Request.ts) that an entry shows. */
+interface Request {
+  readonly command: Description & { readonly conceal?: (words: Words) => Words } | undefined
+  readonly words: Words
+  readonly encoded: Uint8Array | undefined
 }
 
 export class SlowLog {

@@ -14,7 +14,7 @@ import * as Latin1 from "../../kv/bytes/Latin1.js"
 import * as Pattern from "../../kv/bytes/Pattern.js"
 import type { Message, Reach } from "../../kv/store/Events.js"
 import type { ClusterSubscriptions } from "../../live/ClusterSubscriptions.js"
-import type { Client, WriteReply } from "./ConnectedClient.js"
+import type { WriteReply } from "../../wire/RespReply.js"
 
 /** What a subscription names: a channel, a pattern or a shard channel. */
 export type Kind = Reach | "pattern"
@@ -22,20 +22,28 @@ export type Kind = Reach | "pattern"
 /** The subscriptions of one client, in the order in which they were made. */
 export type Subscribed = Readonly<Record<Kind, Set<string>>>
 
+/** The part of a client (ConnectedClient.ts) that receives messages. */
+export interface Subscriber {
+  /** Queues a push message behind those queued earlier. */
+  readonly push: (message: WriteReply) => void
+  /** The channels and patterns to which the client subscribes. Changed only by Subscriptions.ts. */
+  readonly subscribed: Subscribed
+}
+
 export const nothing = (): Subscribed => ({
   channel: new Set(),
   pattern: new Set(),
   shard: new Set()
 })
 
-export const isSubscribed = ({ subscribed: { channel, pattern, shard } }: Client): boolean =>
+export const isSubscribed = ({ subscribed: { channel, pattern, shard } }: Subscriber): boolean =>
   channel.size > 0 || pattern.size > 0 || shard.size > 0
 
 /**
  * The count in the confirmation of a subscription, as in Redis: channels and patterns together,
  * shard channels separately.
  */
-export const countOf = ({ subscribed }: Client, kind: Kind): number =>
+export const countOf = ({ subscribed }: Subscriber, kind: Kind): number =>
   kind === "shard" ? subscribed.shard.size : subscribed.channel.size + subscribed.pattern.size
 
 const NO_RECEIVERS: ReadonlyArray<number> = []
@@ -65,7 +73,7 @@ export class Subscriptions {
    * The subscribers of each channel, pattern and shard channel. Names without subscribers are
    * removed.
    */
-  readonly #clients: Readonly<Record<Kind, Map<string, Set<Client>>>> = {
+  readonly #clients: Readonly<Record<Kind, Map<string, Set<Subscriber>>>> = {
     channel: new Map(),
     pattern: new Map(),
     shard: new Map()
@@ -79,14 +87,14 @@ export class Subscriptions {
     this.#others = others
   }
 
-  add(client: Client, kind: Kind, name: string): void {
+  add(client: Subscriber, kind: Kind, name: string): void {
     client.subscribed[kind].add(name)
     const clients = this.#clients[kind].get(name) ?? new Set()
     this.#clients[kind].set(name, clients.add(client))
     this.#others.set(kind, name, clients.size)
   }
 
-  remove(client: Client, kind: Kind, name: string): void {
+  remove(client: Subscriber, kind: Kind, name: string): void {
     client.subscribed[kind].delete(name)
     const clients = this.#clients[kind].get(name)
     if (clients?.delete(client) !== true) return
@@ -94,7 +102,7 @@ export class Subscriptions {
     this.#others.set(kind, name, clients.size)
   }
 
-  removeAll(client: Client): void {
+  removeAll(client: Subscriber): void {
     for (const kind of ["channel", "pattern", "shard"] as const) {
       for (const name of client.subscribed[kind]) this.remove(client, kind, name)
     }

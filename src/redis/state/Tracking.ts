@@ -17,7 +17,6 @@ import type { Key } from "../../kv/Key.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
 import * as SystemTime from "../../live/SystemTime.js"
-import type { TransactionReads } from "../server/TransactionReads.js"
 import { Broadcasts } from "./Broadcasts.js"
 import { ClientCaching, single } from "./ClientCaching.js"
 import type { Change, Mode } from "./ClientCaching.js"
@@ -149,7 +148,11 @@ export class Tracking implements Observer {
    * Records the keys that the client's transaction has read. `index` is the transaction's log
    * index. Called right after the transaction's reply is written.
    */
-  readIn({ caching }: Client, { overwritten, read }: TransactionReads, index: number): void {
+  readIn(
+    { caching }: Client,
+    { overwritten, read }: Record<"overwritten" | "read", ReadonlySet<Key>>,
+    index: number
+  ): void {
     if (caching === undefined || hasReadTooMuch(caching, read.size + overwritten.size)) return
     for (const key of read) this.#rememberAt(caching, key, index)
     for (const key of overwritten) {

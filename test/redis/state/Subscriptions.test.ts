@@ -2,9 +2,9 @@ import { describe, expect, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
 import * as Latin1 from "../../../src/kv/bytes/Latin1.js"
 import { ClusterSubscriptions } from "../../../src/live/ClusterSubscriptions.js"
-import type { Client, WriteReply } from "../../../src/redis/state/ConnectedClient.js"
 import * as Subscriptions from "../../../src/redis/state/Subscriptions.js"
 import * as RespReply from "../../../src/wire/RespReply.js"
+import type { WriteReply } from "../../../src/wire/RespReply.js"
 import { textOf } from "../../wire/ReplyText.js"
 
 /** A client that has only subscriptions and received messages. */
@@ -15,7 +15,7 @@ const listener = (id: number) => {
     tell(out)
     heard.push(textOf(out).split("\r\n").slice(2).join(" "))
   }
-  const client = { id, push, subscribed: Subscriptions.nothing() } as unknown as Client
+  const client = { id, push, subscribed: Subscriptions.nothing() }
   return { client, heard }
 }
 
