@@ -164,7 +164,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "ratelimit",
     "key <WINDOW | BUCKET> limit:double interval:double tokens:double [OVERFLOW]",
     "array",
-    "0.1.0",
+    "0.2.0",
     rateLimit,
     "Takes tokens from a rate limit, and returns the tokens left and the time until its reset.",
     {
