@@ -2,8 +2,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { execFile } from "node:child_process"
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
+import { posix } from "node:path"
 import { fileURLToPath } from "node:url"
 import { promisify } from "node:util"
+import { linksOf } from "./docs/Markdown.js"
 import { temporaryFolder } from "./live/TemporaryFolder.js"
 
 const root = fileURLToPath(new URL("..", import.meta.url))
@@ -43,6 +45,19 @@ describe("the package (built by npm run build)", () => {
       ["CHANGELOG.md", "LICENSE", "README.md", "package.json"]
     )
     assert.isAtMost(unpackedSize, LIMIT_BYTES)
+  })
+
+  it("contains every file and folder that its pages link to", async () => {
+    const { paths } = await packed
+    const targets = paths.filter((path) => path.endsWith(".md")).flatMap((page) =>
+      linksOf(readFileSync(`${root}${page}`, "utf8"))
+        .filter((link) => !/^(https?:|#)/.test(link))
+        .map((link) => posix.join(posix.dirname(page), link.replace(/\/?(#.*)?$/, "")))
+    )
+    const isPacked = (target: string) =>
+      paths.some((path) => path === target || path.startsWith(`${target}/`))
+    assert.isNotEmpty(targets)
+    assert.deepStrictEqual(targets.filter((target) => !isPacked(target)), [])
   })
 
   it("needs no other package, and works beside Effect 3 and 4", () => {

@@ -6,6 +6,7 @@
 import { assert, it } from "@effect/vitest"
 import { existsSync, readdirSync, readFileSync } from "node:fs"
 import { dirname, join, normalize, sep } from "node:path"
+import { linksOf, textOf } from "./Markdown.js"
 
 const root = join(import.meta.dirname, "../..")
 
@@ -17,13 +18,6 @@ const filesIn = (folder: string, ending: string): ReadonlyArray<string> =>
     .map((path) => `${folder}/${path.split(sep).join("/")}`)
 
 const pages = ["README.md", "CHANGELOG.md", ...filesIn("docs", ".md")]
-
-/** Removes code, which may contain text that looks like links and headings. */
-const textOf = (page: string): string =>
-  page.replace(/^( *)```[^]*?^\1```/gm, "").replace(
-    /`[^`\n]*`/g,
-    (code) => code.replace(/[[\]]/g, "")
-  )
 
 /** The anchors that GitHub creates for headings. */
 const anchorsOf = (page: string): ReadonlyArray<string> =>
@@ -50,9 +44,7 @@ const problemOf = (from: string, target: string): string | undefined => {
 
 it("every link in the documentation leads to a page and a heading", () => {
   const links = pages.flatMap((page) =>
-    [...textOf(read(page)).matchAll(/\]\(([^)\s]+)\)/g)].map(([, target]) =>
-      [page, target!] as const
-    )
+    linksOf(read(page)).map((target) => [page, target] as const)
   )
   assert.isNotEmpty(links)
   assert.deepStrictEqual(links.flatMap(([page, target]) => problemOf(page, target) ?? []), [])

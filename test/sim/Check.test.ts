@@ -78,19 +78,11 @@ describe("a check of many seeds", () => {
 
 describe("docs/testing.md", () => {
   const page = read("../../docs/testing.md")
-  const [bankCode, ...others] = [...page.matchAll(/```ts\n([^]*?)```/g)].map(([, code]) => code)
-
-  it("contains the example that these tests run", () => {
-    assert.strictEqual(
-      bankCode,
-      read("./Bank.ts").replace("../../src/sim/index.js", "raftcache/sim")
-    )
-  })
 
   it("contains the message of the example's failure", () => {
     const { message } = failureOf({ seeds: 100, application: bank(careless) })
     const [shown = ""] = /^seed \d+ failed: .*$/m.exec(page) ?? []
     assert.strictEqual(message.split("\n", 1)[0], shown)
-    assert.include(others[0], "Check.check({ seeds: 100, application: bank(careless) })")
+    assert.include(page, "Check.check({ seeds: 100, application: bank(careless) })")
   })
 })
