@@ -4,9 +4,11 @@
  * by plain callbacks. Everything here is synchronous. NodeProgram.ts runs a turn whenever an input
  * has arrived, in production and in simulation alike.
  */
+import type { StepsTo } from "../kv/replies/Steps.js"
 import type { Action, Outcome, Write } from "../raft/Action.js"
 import type { SyncMode } from "../raft/Configuration.js"
 import * as Configurations from "../raft/Configuration.js"
+import type { Index } from "../raft/EntryId.js"
 import type { Event, NodeId, ProposeItem, Ref, Tick } from "../raft/Event.js"
 import * as FeatureLevel from "../raft/FeatureLevel.js"
 import * as Raft from "../raft/Raft.js"
@@ -14,7 +16,6 @@ import * as SnapshotSending from "../raft/snapshots/SnapshotSending.js"
 import type { State } from "../raft/State.js"
 import * as PeerMessage from "../wire/PeerMessage.js"
 import type { Applier } from "./Applier.js"
-import { Applying } from "./Applying.js"
 import type { CorePort } from "./CorePort.js"
 import type { FeatureLevels } from "./FeatureLevels.js"
 import type { Input, NodeObservation } from "./Input.js"
@@ -35,7 +36,7 @@ import type { Elapsed } from "./Ticker.js"
 /** Approximate maximum size of the commands that are sent in one batch. The rest waits. */
 export const BATCH_BYTES = 8 << 20
 
-export interface Parts {
+interface Parts {
   readonly applier: Applier
   readonly writes: Writes
   readonly reads: Reads
@@ -66,7 +67,7 @@ export interface Parts {
 export class Loop {
   readonly #parts: Parts
   #state: State
-  readonly #applying: Applying
+  #applying: StepsTo<Index> | undefined
   #persists: Array<Write> = []
   #observations: Array<NodeObservation> = []
   /** Peers whose messages cannot be decoded. Each is reported once. */
@@ -93,7 +94,6 @@ export class Loop {
 
   constructor(state: State, parts: Parts) {
     this.#parts = parts
-    this.#applying = new Applying(parts)
     this.#state = state
     this.#nextRef = parts.firstRef
   }
@@ -134,7 +134,7 @@ export class Loop {
   turn(inputs: Iterable<Input>, { heldUp, ticks }: Elapsed): void {
     if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp })
     else if (ticks > 0) this.#advance({ _tag: "Tick", count: ticks })
-    this.#applying.resume()
+    this.#applyStep()
     for (const input of inputs) this.#take(input)
     this.#parts.featureLevels.turn(this.#state, this.#core)
     this.#agreeOnSync()
@@ -288,12 +288,33 @@ export class Loop {
       case "Send":
         return this.#parts.outbox.add(action.to, action.message)
       case "Apply":
-        return this.#applying.begin(action.entries)
+        this.#applying = this.#parts.applier.apply(action.entries)
+        return this.#applyStep()
       case "Reply":
         return this.#reply(action.ref, action.outcome)
       case "Observe":
         this.#observations.push(action.observation)
         return
+    }
+  }
+
+  /**
+   * Applies committed entries in steps. Between two steps the node processes other inputs, so that
+   * a long entry or a large backlog does not block it. The Raft core passes on further entries only
+   * when an `Applied` input reports that the previous ones are applied.
+   */
+  #applyStep(): void {
+    const { offer, reads } = this.#parts
+    const step = this.#applying?.next()
+    if (step === undefined) return
+    if (step.done === true) {
+      this.#applying = undefined
+      reads.release()
+      offer({ _tag: "Applied", index: step.value })
+    } else {
+      // Hold reads until the entry is done, because they must not see a partly applied entry.
+      reads.hold()
+      offer({ _tag: "Wake" })
     }
   }
 

@@ -52,13 +52,13 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/Loop.ts",
     find: `    if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp })
     else if (ticks > 0) this.#advance({ _tag: "Tick", count: ticks })
-    this.#applying.resume()
+    this.#applyStep()
     for (const input of inputs) this.#take(input)
     this.#parts.featureLevels.turn(this.#state, this.#core)
     this.#agreeOnSync()
     this.#serveReads()
 `,
-    replace: `    this.#applying.resume()
+    replace: `    this.#applyStep()
     for (const input of inputs) this.#take(input)
     this.#serveReads()
     if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp })
