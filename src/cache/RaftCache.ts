@@ -70,37 +70,12 @@ export type { Membership, MemberStatus, ReadMode, Status } from "../node/Node.js
 export { NetworkError } from "../service/Network.js"
 export { StorageError } from "../service/Storage.js"
 
-/**
- * The options of a node.
- *
- * ```ts
- * const options: RaftCache.Options = {
- *   id: "n1",
- *   peers: "n1=10.0.0.1:7001,n2=10.0.0.2:7001,n3=10.0.0.3:7001",
- *   data: "/var/lib/shop",
- *   reads: "lease"
- * }
- * ```
- */
+/** The options of a node. */
 export type Options = NodeOptions.Options
-/**
- * Hooks for tests and demonstrations.
- *
- * ```ts
- * const cutOff: RaftCache.World = { gate: { isOpen: () => false } }
- * const CacheLive = RaftCache.layer({ id, peers: "n1=127.0.0.1:7001", data: "./data" }, cutOff)
- * ```
- */
+/** Hooks for tests and demonstrations. */
 export type World = NodePorts.World
 
-/**
- * The services that a node provides, for example to the Redis server.
- *
- * ```ts
- * const serve = (cache: Layer.Layer<RaftCache.Services, RaftCache.StartError>) =>
- *   Layer.provide(RedisServer.layer({ host: "127.0.0.1", port: 6379 }), cache)
- * ```
- */
+/** The services that a node provides, for example to the Redis server. */
 export type Services = RaftCache | Node | Cache.Cache | Endpoints.Endpoints
 
 const assemble = <E>(
@@ -147,13 +122,7 @@ export const validate = (options: Options): Either.Either<NodeOptions.Valid, Inv
     (message) => new Invalid({ message })
   )
 
-/**
- * The errors with which a node fails to start.
- *
- * ```ts
- * const explain = (error: RaftCache.StartError): string => `${error._tag}: ${error.message}`
- * ```
- */
+/** The errors with which a node fails to start. */
 export type StartError = Invalid | StorageError | NetworkError | RedisClientError
 
 /**
@@ -217,15 +186,6 @@ export const launch = <A, E, R>(
 /**
  * A single node without network or disk, for tests and experiments. It keeps its data in memory
  * only. Under `TestClock` it answers at once, and keys expire by that clock:
- *
- * ```ts
- * it.effect("a session ends after half an hour", () =>
- *   Effect.gen(function*() {
- *     yield* signIn("ann")
- *     yield* TestClock.adjust("30 minutes")
- *     assert.isFalse(yield* isSignedIn("ann"))
- *   }).pipe(Effect.provide(RaftCache.layerMemory)))
- * ```
  */
 export const layerMemory: Layer.Layer<Services> = Layer.suspend(() =>
   // Leave out `LeaderWatch`, which checks several times a second whether there is a leader. A test

@@ -38,47 +38,20 @@ import { TimeSlices } from "./TimeSlices.js"
 
 export { KEEP_ALIVE_MILLIS } from "./ServerContext.js"
 
-/**
- * Default maximum number of open connections.
- *
- * ```ts
- * const RedisLive = RedisServer.layer({
- *   host: "127.0.0.1",
- *   port: 6379,
- *   connectionsLimit: RedisServer.CONNECTIONS_LIMIT / 10
- * })
- * ```
- */
+/** Default maximum number of open connections. */
 export const CONNECTIONS_LIMIT = 10_000
 
 /**
  * How long a closing server keeps its connections open and refuses new requests with an error. This
  * lets clients close the connections first. If the server closes first, a request in transit is
  * lost, and its client cannot know whether the request was executed.
- *
- * ```ts
- * const closesWithinMillis = RedisServer.CLOSE_GRACE_MILLIS + RedisServer.LINGER_MILLIS
- * ```
  */
 export const LINGER_MILLIS = 250
 
-/**
- * How long a closing server waits for pending replies.
- *
- * ```ts
- * const closesWithinMillis = RedisServer.CLOSE_GRACE_MILLIS + RedisServer.LINGER_MILLIS
- * ```
- */
+/** How long a closing server waits for pending replies. */
 export const CLOSE_GRACE_MILLIS = 2_000
 
-/**
- * Default master name of the cluster for Sentinel clients.
- *
- * ```ts
- * // For a client that asks Redis Sentinel, such as ioredis:
- * const options = { name: RedisServer.GROUP_NAME, sentinels: [{ host: "10.0.0.1", port: 6379 }] }
- * ```
- */
+/** Default master name of the cluster for Sentinel clients. */
 export const GROUP_NAME = "raftcache"
 
 /**
@@ -108,14 +81,7 @@ export class RedisServer extends Context.Tag("raftcache/RedisServer")<RedisServe
   readonly port: number
 }>() {}
 
-/**
- * The options of the server.
- *
- * ```ts
- * const options: RedisServer.Options = { host: "127.0.0.1", port: 6379, reads: "lease" }
- * const RedisLive = RedisServer.layer(options)
- * ```
- */
+/** The options of the server. */
 export interface Options {
   readonly host: string
   /** From 0 to 65535; 0 selects any free port. */

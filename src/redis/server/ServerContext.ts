@@ -23,13 +23,7 @@ export const INPUT_LIMIT_BYTES = 64 * 1024
  */
 export const PUSHED_LIMIT_BYTES = 32 * 1024 * 1024
 
-/**
- * Time without traffic after which TCP keepalive checks whether the client is still there.
- *
- * ```ts
- * const minutes = RedisServer.KEEP_ALIVE_MILLIS / 60_000
- * ```
- */
+/** Time without traffic after which TCP keepalive checks whether the client is still there. */
 export const KEEP_ALIVE_MILLIS = 300_000
 
 export interface Shared {
