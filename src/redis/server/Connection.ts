@@ -44,7 +44,7 @@ import { Transaction } from "./Transaction.js"
 import { UnansweredRequests } from "./UnansweredRequests.js"
 
 /** Takes the place of a request until the node knows the cluster's feature level (`awaitLevel`). */
-const AWAITS_LEVEL = Requests.of({ kind: "Read" })
+const AWAITS_LEVEL = Requests.of("Read", { run: () => {}, reads: undefined })
 
 export class Connection {
   readonly client: Client
@@ -205,7 +205,7 @@ export class Connection {
     if (this.held !== undefined) this.wait(this.held, STOPPING)
     this.held = undefined
     for (const { pending, request } of this.unanswered.all()) {
-      const isUnknown = request.kind === "Write" || request.kind === "Task"
+      const isUnknown = request.kind !== "Local" && request.kind !== "Read"
       pending.outcome ??= isUnknown ? { _tag: "UnknownOutcome" } : STOPPING.outcome
     }
     if (!this.shared.server.store.isChanging) this.process(SystemTime.monotonicMillis())
@@ -243,7 +243,7 @@ export class Connection {
 
   private begin(request: Request): void {
     if (request.isBarrier === true) this.barrier = request
-    this.wait(request, request.kind === "Local" ? this.immediate() : this.start(request))
+    this.wait(request, this.start(request))
   }
 
   /**
@@ -266,37 +266,56 @@ export class Connection {
     })
   }
 
-  private start(request: Request): PendingReply {
-    const { command, kind, prepare, words } = request
-    const reads = request.reads ?? this.client.reads
-    const encoded = request.encoded ?? request.encode?.()
-    const { node, server } = this.shared
-    const shared = kind === "Read" && reads === this.sharedMode ? this.sharedRead : undefined
-    if (shared !== undefined) return shared
-    const pending = pendingReply(undefined)
-    const resolve = (outcome: Outcome) => this.resolve(pending, outcome)
-    if (command?.kind === "Task") {
-      command.begin(words, this.client, server, (write) => resolve({ _tag: "Computed", write }))
-    } else if (encoded === undefined) {
-      this.sharedRead = pending
-      this.sharedMode = reads
-      pending.isStale = reads === "stale"
-      node.read(resolve, reads)
-    } else {
-      const before = this.unanswered.beforeNext()
-      const write = () =>
-        node.write(encoded, (outcome) => {
-          if (outcome._tag === "Done") {
-            pending.receivers = server.subscriptions.receiversOf(outcome.index)
-            pending.deferred = server.store.deferred
-            server.store.lookups.own(outcome.index)
-            server.tracking.wrote(this.client, outcome.index)
-          }
-          resolve(outcome)
-        }, before)
-      if (prepare === undefined) write()
-      else prepare(this.client, server, write)
+  private start({ kind, plan, words }: Request): PendingReply {
+    switch (kind) {
+      case "Read": {
+        const reads = plan.reads ?? this.client.reads
+        return (reads === this.sharedMode ? this.sharedRead : undefined) ?? this.read(reads)
+      }
+      case "Write":
+        return this.write(plan.encoded, undefined)
+      case "Local":
+        return this.immediate()
+      case "Exec": {
+        const encoded = plan.encode()
+        if (encoded === undefined) return this.read(this.client.reads)
+        return this.write(encoded, plan.prepare)
+      }
+      case "Task": {
+        const pending = pendingReply(undefined)
+        plan.begin(words, this.client, this.shared.server, (write) => {
+          this.resolve(pending, { _tag: "Computed", write })
+        })
+        return pending
+      }
     }
+  }
+
+  private read(reads: ReadMode): PendingReply {
+    const pending = pendingReply(undefined)
+    this.sharedRead = pending
+    this.sharedMode = reads
+    pending.isStale = reads === "stale"
+    this.shared.node.read((outcome) => this.resolve(pending, outcome), reads)
+    return pending
+  }
+
+  private write(encoded: Uint8Array, prepare: Requests.Prepare | undefined): PendingReply {
+    const { node, server } = this.shared
+    const pending = pendingReply(undefined)
+    const before = this.unanswered.beforeNext()
+    const write = () =>
+      node.write(encoded, (outcome) => {
+        if (outcome._tag === "Done") {
+          pending.receivers = server.subscriptions.receiversOf(outcome.index)
+          pending.deferred = server.store.deferred
+          server.store.lookups.own(outcome.index)
+          server.tracking.wrote(this.client, outcome.index)
+        }
+        this.resolve(pending, outcome)
+      }, before)
+    if (prepare === undefined) write()
+    else prepare(this.client, server, write)
     return pending
   }
 
@@ -394,7 +413,9 @@ export class Connection {
       if (request === this.barrier) this.barrier = undefined
       if (isSlow || takesSteps) this.nowMillis = SystemTime.monotonicMillis()
       const tookMillis = this.nowMillis - sinceMillis
-      if (tookMillis >= server.slowLog.limitMillis) server.slowLog.add(request, client, tookMillis)
+      if (tookMillis >= server.slowLog.limitMillis) {
+        server.slowLog.add(request, Requests.encodedOf(request), client, tookMillis)
+      }
       this.unanswered.shift()
     }
     return answered

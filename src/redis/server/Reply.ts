@@ -102,9 +102,10 @@ const writeAll = (
   const { outcome } = pending
   switch (outcome?._tag) {
     case "Done":
-      return request.writeReply === undefined
-        ? out.answer(outcome.answer)
-        : request.writeReply(outcome, pending, out, client, server)
+      if (request.kind !== "Write" && request.kind !== "Exec") {
+        throw new Error("a request that does not write has the outcome of a write")
+      }
+      return request.plan.writeReply(outcome, pending, out, client, server)
     case "Refused":
       return isNeverRefused(request)
         ? run(request, out, client, server)
@@ -125,7 +126,8 @@ const writeAll = (
 const isNeverRefused = ({ command }: Request): boolean =>
   command?.kind === "Read" && command.isNeverRefused === true
 
-const run = (request: Request, out: Writer, client: Client, server: Server): Steps | void =>
-  isAuthorized(request, client)
-    ? request.run?.(request.words, out, client, server)
-    : out.error(NO_AUTHENTICATION)
+const run = (request: Request, out: Writer, client: Client, server: Server): Steps | void => {
+  if (!isAuthorized(request, client)) return out.error(NO_AUTHENTICATION)
+  const { kind, plan, words } = request
+  if (kind !== "Write" && kind !== "Task") return plan.run(words, out, client, server)
+}

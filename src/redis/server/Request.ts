@@ -7,42 +7,65 @@ import type { Steps } from "../../kv/replies/Steps.js"
 import type { Done, ReadMode } from "../../node/Node.js"
 import type * as Resp from "../../wire/Resp.js"
 import type { Writer } from "../../wire/RespReply.js"
-import type { Client, Prefixed, Run, Runnable, Server, Words, Write } from "../commands/Command.js"
+import type {
+  Client,
+  Prefixed,
+  Run,
+  Runnable,
+  Server,
+  Task,
+  Words,
+  Write
+} from "../commands/Command.js"
 import * as Commands from "../commands/Commands.js"
 import type { Usage } from "../state/ConnectedClient.js"
 import type { PendingReply } from "./PendingReply.js"
 
-export interface Request {
-  readonly kind: Runnable["kind"]
+/** For each kind of request, what its connection needs to start it and to write its reply. */
+interface Plans {
+  readonly Local: { readonly run: Run }
+  readonly Read: {
+    /** Writes the reply once the outcome is known. */
+    readonly run: Run
+    /** Its read mode, if it differs from that of the connection. */
+    readonly reads: ReadMode | undefined
+  }
+  readonly Write: {
+    /** The encoded command for the log. */
+    readonly encoded: Uint8Array
+    readonly writeReply: WriteLoggedReply
+  }
+  /** An EXEC that depends on earlier requests, as after WATCH. Any other EXEC is a `Write`. */
+  readonly Exec: {
+    /**
+     * Encodes the transaction late, once all earlier requests are answered. Returns undefined if
+     * nothing has to enter the Raft log. Then `run` writes the reply.
+     */
+    readonly encode: () => Uint8Array | undefined
+    readonly run: Run
+    /**
+     * Runs the queued commands of kind `Task` (Command.ts) before the transaction enters the Raft
+     * log. Must call `done` once, synchronously or later.
+     */
+    readonly prepare: Prepare | undefined
+    readonly writeReply: WriteLoggedReply
+  }
+  readonly Task: Pick<Task, "begin">
+}
+
+type Kind = keyof Plans
+
+interface RequestOf<K extends Kind> {
+  readonly kind: K
+  readonly plan: Plans[K]
   /**
    * The command. Undefined for invalid requests, which are answered with an error, and for requests
    * that Transaction.ts handles.
    */
   readonly command: Runnable | undefined
   readonly words: Words
-  /**
-   * Writes the reply once the outcome is known. Not called for a `Write` that has entered the Raft
-   * log: its reply is the result of applying the log entry.
-   */
-  readonly run: Run | undefined
   /** Whether clients may send the request before they authenticate. */
   readonly isNoAuth: boolean
-  /** For a `Write`: the encoded command for the log. */
-  readonly encoded: Uint8Array | undefined
-  /**
-   * Encodes a `Write` late, once all earlier requests are answered. EXEC after WATCH needs this.
-   * Returns undefined if nothing has to enter the Raft log.
-   */
-  readonly encode: (() => Uint8Array | undefined) | undefined
-  /**
-   * Runs before a `Write` enters the Raft log. EXEC uses it to run its queued commands of kind
-   * `Task` (Command.ts). Must call `done` once, synchronously or later.
-   */
-  readonly prepare: Prepare | undefined
-  /** Writes the reply to a `Write` such as PUBLISH, for which the entry's result is not enough. */
-  readonly writeReply: WriteLoggedReply | undefined
-  /** For a `Read`: its read mode, if it differs from that of the connection. */
-  readonly reads: ReadMode | undefined
   /**
    * Whether a preceding CLIENT CACHING stays in effect after this request. True for CLIENT
    * commands, for MULTI, and for the commands queued after MULTI.
@@ -55,9 +78,11 @@ export interface Request {
   readonly isBarrier: boolean
 }
 
+export type Request = { [K in Kind]: RequestOf<K> }[Kind]
+
 export type Prepare = (client: Client, server: Server, done: () => void) => void
 
-type WriteLoggedReply = (
+export type WriteLoggedReply = (
   done: Done,
   pending: Pick<PendingReply, "receivers" | "deferred">,
   out: Writer,
@@ -71,23 +96,37 @@ const ONLY_READS = "ERR RAFT READ takes a command that only reads"
  * Creates a request. All requests have the same object shape, because the same code reads all of
  * them, and V8 reads objects of many shapes more slowly.
  */
-export const of = (given: Pick<Request, "kind"> & Partial<Request>): Request => ({
-  kind: given.kind,
-  command: given.command,
+export const of = <K extends Kind>(
+  kind: K,
+  plan: Plans[K],
+  given: Partial<Pick<Request, "isBarrier" | "isNoAuth" | "words">> = {}
+): RequestOf<K> => ({
+  kind,
+  plan,
+  command: undefined,
   words: given.words ?? [],
-  run: given.run,
   isNoAuth: given.isNoAuth ?? false,
-  encoded: given.encoded,
-  encode: given.encode,
-  prepare: given.prepare,
-  writeReply: given.writeReply,
-  reads: given.reads,
-  keepsCaching: given.keepsCaching ?? false,
+  keepsCaching: false,
   isBarrier: given.isBarrier ?? false
 })
 
+export const ofCommand = <K extends Kind>(
+  kind: K,
+  plan: Plans[K],
+  command: Runnable,
+  words: Words
+): RequestOf<K> => ({
+  kind,
+  plan,
+  command,
+  words,
+  isNoAuth: command.flags.includes("no_auth"),
+  keepsCaching: kind === "Local" && command.name.startsWith("client|"),
+  isBarrier: command.isBarrier === true
+})
+
 export const failed = (message: string, isNoAuth = true): Request =>
-  of({ kind: "Local", isNoAuth, run: (_, out) => out.error(message) })
+  of("Local", { run: (_, out) => out.error(message) }, { isNoAuth })
 
 /**
  * Writes the reply to a command such as PUBLISH: the number of receivers. The result of the log
@@ -99,36 +138,30 @@ export const writeCount = (answer: Uint8Array, count: number | undefined, out: W
 const writeReceivers: WriteLoggedReply = ({ answer }, { receivers }, out) =>
   writeCount(answer, receivers?.[0], out)
 
+const writeAnswer: WriteLoggedReply = ({ answer }, _, out) => out.answer(answer)
+
 export const make = (command: Runnable, words: Words): Request => {
-  const { kind } = command
-  const isNoAuth = command.flags.includes("no_auth")
-  if (kind === "Prefix") return unwrap(command.unwrap(words))
-  const encoded = kind === "Write" ? command.encode(words) : undefined
-  if (typeof encoded === "string") return failed(encoded, isNoAuth)
-  return {
-    kind,
-    command,
-    // Do not keep the arguments of a write: `encoded` contains them.
-    words: kind === "Write" ? [] : words,
-    run: kind === "Local" || kind === "Read" ? command.run : undefined,
-    isNoAuth,
-    encoded,
-    encode: undefined,
-    prepare: undefined,
-    writeReply: kind === "Write" ? writeReplyOf(command, words) : undefined,
-    reads: undefined,
-    keepsCaching: kind === "Local" && command.name.startsWith("client|"),
-    isBarrier: command.isBarrier === true
+  switch (command.kind) {
+    case "Read":
+      return ofCommand("Read", { run: command.run, reads: undefined }, command, words)
+    case "Write": {
+      const encoded = command.encode(words)
+      if (typeof encoded === "string") return failed(encoded, command.flags.includes("no_auth"))
+      // Do not keep the arguments of a write: `encoded` contains them.
+      return ofCommand("Write", { encoded, writeReply: writeReplyOf(command, words) }, command, [])
+    }
+    case "Local":
+      return ofCommand("Local", { run: command.run }, command, words)
+    case "Task":
+      return ofCommand("Task", command, command, words)
+    case "Prefix":
+      return unwrap(command.unwrap(words))
   }
 }
 
-/** Returns `Request.writeReply`. Undefined if the log entry's result is the whole reply. */
-const writeReplyOf = (
-  { countsReceivers, replied }: Write,
-  words: Words
-): WriteLoggedReply | undefined => {
+const writeReplyOf = ({ countsReceivers, replied }: Write, words: Words): WriteLoggedReply => {
   if (countsReceivers === true) return writeReceivers
-  if (replied === undefined) return undefined
+  if (replied === undefined) return writeAnswer
   return (done, _, out, client, server) => {
     out.answer(done.answer)
     replied(words, done, client, server)
@@ -141,13 +174,16 @@ const unwrap = (prefixed: Prefixed | string): Request => {
   const command = Commands.find(words)
   if (typeof command === "string") return failed(command)
   if (command.kind !== "Read") return failed(ONLY_READS, false)
-  return of({ ...make(command, words), reads })
+  return ofCommand("Read", { run: command.run, reads }, command, words)
 }
 
+export const encodedOf = ({ kind, plan }: Request): Uint8Array | undefined =>
+  kind === "Write" ? plan.encoded : undefined
+
 /** Bytes that the request keeps in memory until it is answered. */
-export const heldBytes = ({ encoded, words }: Request): number => {
-  let bytes = encoded?.length ?? 0
-  for (const { length } of words) bytes += length
+export const heldBytes = (request: Request): number => {
+  let bytes = encodedOf(request)?.length ?? 0
+  for (const { length } of request.words) bytes += length
   return bytes
 }
 
@@ -162,9 +198,9 @@ export const usageOf = (
   let argumentBytes = 0
   let queryBytes = bufferedBytes
   for (const { request } of waiting) {
-    const { encoded, words } = request
+    const { words } = request
     argumentBytes += heldBytes(request)
-    queryBytes += encoded?.length ?? frameBytes(words.length)
+    queryBytes += encodedOf(request)?.length ?? frameBytes(words.length)
     for (const { length } of words) {
       queryBytes += frameBytes(length) + length + 2
     }
@@ -173,5 +209,5 @@ export const usageOf = (
 }
 
 /** Whether the reply may take long: it has to run a command that lacks the flag `fast`. */
-export const isSlow = ({ command, run }: Request): boolean =>
-  run !== undefined && command?.flags.includes("fast") === false
+export const isSlow = ({ command, kind }: Request): boolean =>
+  (kind === "Read" || kind === "Local") && command?.flags.includes("fast") === false

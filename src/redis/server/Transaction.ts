@@ -169,7 +169,7 @@ export class Transaction {
       refusals.count++
       out.error(OUT_OF_MEMORY)
     }
-    return Requests.of({ kind: "Local", words, run })
+    return Requests.of("Local", { run }, { words })
   }
 
   #exec(server: Server): Request {
@@ -192,26 +192,26 @@ export class Transaction {
       !isFull(server)
     this.#isWatching = false
     refusals.isDecided = isIndependent
+    const writeReply: Requests.WriteLoggedReply = (done, ...others) =>
+      EncodedReply.isList(done.answer)
+        ? writeReplies(queue, done, ...others)
+        : EncodedReply.writeTo(done.answer, others[1])
+    if (isIndependent) {
+      const encoded = Command.encode({ _tag: "Transaction", watched: [], calls })
+      return Requests.of("Write", { encoded, writeReply }, { isBarrier })
+    }
     const encode = () => {
       const watched = [...this.#watched.values()]
       this.unwatchAll()
       if (refusals.count > 0 || watched.some(({ wasCreated }) => wasCreated)) return undefined
       return Command.encode({ _tag: "Transaction", watched, calls })
     }
-    return Requests.of({
-      kind: "Write",
+    return Requests.of("Exec", {
+      encode,
       run: (_, out) => refusals.count > 0 ? out.error(ABORTED) : out.nilArray(),
-      encoded: isIndependent
-        ? Command.encode({ _tag: "Transaction", watched: [], calls })
-        : undefined,
-      encode: isIndependent ? undefined : encode,
       prepare: tasks.length === 0 ? undefined : prepare(tasks),
-      isBarrier,
-      writeReply: (done, ...others) =>
-        EncodedReply.isList(done.answer)
-          ? writeReplies(queue, done, ...others)
-          : EncodedReply.writeTo(done.answer, others[1])
-    })
+      writeReply
+    }, { isBarrier })
   }
 
   #reset(command: Runnable | string, words: Words): Request | undefined {
@@ -222,7 +222,7 @@ export class Transaction {
       this.unwatchAll()
       command.run(...given)
     }
-    return Requests.of({ ...Requests.make(command, words), run })
+    return Requests.ofCommand("Local", { run }, command, words)
   }
 
   /**
@@ -258,7 +258,7 @@ export class Transaction {
       this.#watches = watches
       return this.#watchAll(words.slice(1), watches, out)
     }
-    return Requests.of({ kind: "Read", words, run, reads: "linearizable" })
+    return Requests.of("Read", { run, reads: "linearizable" }, { words })
   }
 
   *#watchAll(words: Words, watches: Watches, out: Writer): Steps {
@@ -279,7 +279,7 @@ export class Transaction {
       change()
       reply(words, out, client, server)
     }
-    return Requests.of({ kind: "Local", run })
+    return Requests.of("Local", { run })
   }
 
   #end(): void {

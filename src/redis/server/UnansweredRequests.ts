@@ -55,7 +55,7 @@ export class UnansweredRequests extends Pipeline<Waiting> {
   #heldBytes = 0
   /**
    * Whether a request is in flight that must run alone: a `Task` command, or an EXEC with
-   * `Request.prepare`. Until it is answered, only `Local` requests may start.
+   * `prepare`. Until it is answered, only `Local` requests may start.
    */
   #isExclusive = false
   /** Number of unanswered reads that lack `runEarly`. Later writes wait for these reads. */
@@ -77,26 +77,26 @@ export class UnansweredRequests extends Pipeline<Waiting> {
     return this.length >= UNANSWERED_LIMIT || this.#heldBytes >= UNANSWERED_LIMIT_BYTES
   }
 
-  mayStart({ encode, kind, prepare }: Request): boolean {
+  mayStart({ kind }: Request): boolean {
     // Wait for all earlier requests: the command can only be encoded when their outcomes are known.
-    if (encode !== undefined && this.length > 0) return false
+    if (kind === "Exec") return this.length === 0
     if (kind === "Local" || this.#inFlight === 0) return true
     if (this.#isExclusive || kind === "Task") return false
     if (kind === "Read" || this.reads === 0) return true
     // With client-side caching, writes wait for earlier reads. Otherwise the client could receive
     // the invalidation first, and then receive and cache the old value.
-    return prepare === undefined && this.#inTurn === 0 && this.#keptBytes < KEPT_LIMIT_BYTES &&
+    return this.#inTurn === 0 && this.#keptBytes < KEPT_LIMIT_BYTES &&
       this.#client.caching === undefined
   }
 
   override add(waiting: Waiting): void {
     super.add(waiting)
-    const { request: { kind, prepare } } = waiting
+    const { request: { kind, plan } } = waiting
     this.#heldBytes += waiting.heldBytes
     if (kind === "Local") return
     this.#inFlight++
     // While `prepare` runs, a later write must wait, or it would enter the Raft log first.
-    this.#isExclusive = kind === "Task" || prepare !== undefined
+    this.#isExclusive = kind === "Task" || (kind === "Exec" && plan.prepare !== undefined)
     if (isInTurn(waiting)) this.#inTurn++
   }
 

@@ -52,7 +52,6 @@ interface Kept extends Omit<Entry, "words"> {
 interface Request {
   readonly command: Description & { readonly conceal?: (words: Words) => Words } | undefined
   readonly words: Words
-  readonly encoded: Uint8Array | undefined
 }
 
 export class SlowLog {
@@ -81,8 +80,8 @@ export class SlowLog {
   }
 
   /** Records a request, if it executed a command without the flag `skip_slowlog`. */
-  add(request: Request, client: Client, millis: number): void {
-    const words = wordsOf(request)
+  add(request: Request, encoded: Uint8Array | undefined, client: Client, millis: number): void {
+    const words = wordsOf(request, encoded)
     if (words === undefined) return
     this.#entries.push({
       id: ++this.#lastId,
@@ -113,7 +112,10 @@ export class SlowLog {
 }
 
 /** Returns what to store of a request. The arguments of a write are only in its encoded command. */
-const wordsOf = ({ command, encoded, words }: Request): Kept["words"] | undefined => {
+const wordsOf = (
+  { command, words }: Request,
+  encoded: Uint8Array | undefined
+): Kept["words"] | undefined => {
   if (command === undefined || command.flags.includes("skip_slowlog")) return undefined
   // Hide passwords.
   if (encoded === undefined) return shorten(command.conceal?.(words) ?? words)
