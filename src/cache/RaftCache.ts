@@ -185,7 +185,7 @@ export const launch = <A, E, R>(
 
 /**
  * A single node without network or disk, for tests and experiments. It keeps its data in memory
- * only. Under `TestClock` it answers at once, and keys expire by that clock:
+ * only. Under `TestClock` it answers at once, and keys expire by that clock.
  */
 export const layerMemory: Layer.Layer<Services> = Layer.suspend(() =>
   // Leave out `LeaderWatch`, which checks several times a second whether there is a leader. A test

@@ -189,7 +189,7 @@ export const getAndTouch = (
 
 /**
  * Succeeds when this node has applied every write that was acknowledged before, so that it can
- * serve requests. For the readiness check of an application:
+ * serve requests. For the readiness check of an application.
  */
 export const ready: Effect.Effect<void, Unavailable, RaftCache> = Effect.flatMap(
   Requests.ofService,
