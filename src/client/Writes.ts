@@ -5,6 +5,10 @@
  *
  * A number cannot be skipped. So a write whose deadline passes is from then on sent without its
  * command.
+ *
+ * Each copy is an entry of the log, and a slow node looks like a broken one. If clients sent their
+ * whole windows again and again, a backlog would never clear. So, like TCP, a client halves what it
+ * has under way whenever it must send again, and adds one for each answer.
  */
 import * as ClientCommand from "../kv/clients/ClientCommand.js"
 import * as Outcome from "../kv/clients/Outcome.js"
@@ -50,6 +54,8 @@ export class Writes {
   #settled = 0
   /** How many of the window's writes the current connection has got. */
   #sent = 0
+  /** The most that `#sent` may reach. */
+  #congestionWindow = ClientCommand.UNANSWERED_LIMIT
   #inFlight = 0
   /** What to do before more is sent, once the replies that are due have come. */
   #repair: "Resend" | "Register" | undefined
@@ -97,7 +103,8 @@ export class Writes {
     if (!connection.hasLeader || this.#window.length + this.#waiting.size === this.#sent) return
     const row = this.#registration.prepare(connection)
     if (row === undefined) return
-    while (this.#sent < this.#window.length || this.#admit()) {
+    while (this.#sent < this.#congestionWindow) {
+      if (this.#sent === this.#window.length && !this.#admit()) return
       const write = this.#window[this.#sent++]!
       if (write.isSettled) continue
       const isCopy = write.command !== NO_COMMAND
@@ -159,9 +166,7 @@ export class Writes {
 
   /** Gives the oldest waiting write the next sequence number, if the window has room. */
   #admit(): boolean {
-    const hasRoom = this.#window.length < ClientCommand.UNANSWERED_LIMIT &&
-      this.#windowBytes < WINDOW_BYTES
-    const write = hasRoom ? this.#takeWaiting() : undefined
+    const write = this.#windowBytes < WINDOW_BYTES ? this.#takeWaiting() : undefined
     if (write !== undefined) this.#window.push(write)
     return write !== undefined
   }
@@ -212,8 +217,10 @@ export class Writes {
     while (this.#window[0]?.isSettled === true) {
       this.#window.shift()
       this.#settled++
-      this.#sent--
+      // An earlier connection may have settled a write that this one has not reached.
+      if (this.#sent > 0) this.#sent--
     }
+    if (this.#congestionWindow < ClientCommand.UNANSWERED_LIMIT) this.#congestionWindow++
     this.#answer(write, outcome)
   }
 
@@ -226,6 +233,7 @@ export class Writes {
   #rewind(): void {
     const isNewRow = this.#repair === "Register"
     this.#repair = undefined
+    if (this.#sent > 0) this.#congestionWindow = Math.ceil(this.#sent / 2)
     this.#sent = 0
     if (!isNewRow) return
     // Only a write that the old row surely has not applied may be sent to the new one.

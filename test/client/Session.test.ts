@@ -104,6 +104,55 @@ describe("the writes of a client", () => {
     assert.strictEqual(stage.increment().run(TIMEOUT_MILLIS).outcomes.at(-1), "3")
   })
 
+  it.each([
+    ["says nothing", Infinity],
+    ["gives them up", 1_000]
+  ])("let a congested cluster catch up, whose node %s", (_, nodeTimeoutMillis) => {
+    const stage = registered()
+    // The log commits ten entries a second. It has a backlog, and keeps what a client has left.
+    const log = Array.from({ length: 200 }, () => ({ commit: () => {}, check: () => {} }))
+    stage.script = (asked, usual, visit) => {
+      if (asked._tag !== "Submit") return usual()
+      const dueAtMillis = stage.nowMillis + nodeTimeoutMillis
+      let id = visit.asked.at(-1)?.id
+      const tell = (told: Told): void => {
+        if (id !== undefined) visit.tell(id, told)
+        id = undefined
+      }
+      const check = () => void (stage.nowMillis >= dueAtMillis && tell({ _tag: "UnknownOutcome" }))
+      log.push({ commit: () => tell(usual()!), check })
+    }
+    for (let step = 0; step < 1_000; step++) {
+      if (step % 5 === 0) stage.increment()
+      stage.run(100)
+      log.shift()?.commit()
+      for (const { check } of log) check()
+    }
+    assert.isEmpty(log)
+    assert.include(stage.run().outcomes, "UnknownOutcome")
+    assert.match(stage.outcomes.at(-1)!, /^\d+$/)
+  })
+
+  it("go to the next node by halves at first, and in full when it has answered", () => {
+    const stage = registered()
+    stage.script = losesReplies
+    stage.increment(8).run().visit.cut()
+    assert.lengthOf(askedOf(stage.run(), "Submit"), 4)
+    stage.script = working
+    stage.visit.cut()
+    same(stage.run(1_000).outcomes, upTo(9))
+    stage.script = losesReplies
+    assert.lengthOf(askedOf(stage.increment(8).run(), "Submit"), 16)
+  })
+
+  it("keep their numbers when a later one is settled before an earlier one is sent again", () => {
+    const stage = registered()
+    let submitted = 0
+    stage.script = (asked, usual) =>
+      asked._tag === "Submit" && ++submitted === 1 ? usual() && { _tag: "UnknownOutcome" } : usual()
+    same(stage.increment(2).run().increment().run().outcomes, ["1", "3", "2", "4"])
+  })
+
   it("get a new row when theirs has expired", () => {
     const stage = registered()
     expireRows(stage)

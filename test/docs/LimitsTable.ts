@@ -218,7 +218,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "writes of one client that are under way",
-      number(ClientCommand.UNANSWERED_LIMIT),
+      `${number(ClientCommand.UNANSWERED_LIMIT)}; fewer just after a failover`,
       "the next ones wait in the client"
     ],
     [

@@ -67,5 +67,12 @@ export const mutants: ReadonlyArray<Mutant> = [
     "client/Session.ts",
     "this.#failover.welcome?.clockDriftPercent ?? 0",
     "-75"
+  ),
+  own(
+    "E09",
+    "A client sends all its unanswered writes to each new node",
+    "client/Writes.ts",
+    "this.#congestionWindow = Math.ceil(this.#sent / 2)",
+    "this.#congestionWindow = ClientCommand.UNANSWERED_LIMIT"
   )
 ]

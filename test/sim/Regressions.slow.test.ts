@@ -104,9 +104,14 @@ describe("a bug that the simulator has found does not return:", () => {
     }
   })
 
-  it("a waiter's timeout was judged by the store of a node that was behind", () => {
-    const application = Applications.byName.types
-    const { violation } = Simulation.run(Swarm.draw(920_107, { application }))
+  it.each(
+    [
+      ["a waiter's timeout was judged by the store of a node that was behind", "types", 920_107],
+      ["clients sent their writes again faster than the log took them", "clients", 225_610_955]
+    ] as const
+  )("%s", (_, name, seed) => {
+    const application = Applications.byName[name]
+    const { violation } = Simulation.run(Swarm.draw(seed, { application }))
     assert.strictEqual(violation?.message, undefined)
   })
 })
