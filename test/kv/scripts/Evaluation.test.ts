@@ -85,6 +85,22 @@ describe("the limit of work", () => {
     expect(replica.eval(script, `*${"a".repeat(100)}b`)).toMatch(STOPPED)
   })
 
+  it.each(["'hvals', 'k'", "'hscan', 'k', 0, 'match', 'x'", "'hrandfield', 'k', 0"])(
+    "counts the long names of a hash in %s, once each and while they exist",
+    (read) => {
+      const replica = limited()
+      const name = "a".repeat(WORK_BYTES / 8)
+      const script = `for i = 1, ARGV[1] do redis.call(${read}) end return 1`
+      replica.send("HSET", "k", name, "1", name, "2", "short", "3")
+      for (const each of [replica, Object.assign(replica.reloaded(), { terms: replica.terms })]) {
+        expect(each.eval(script, "7")).toBe(1)
+        expect(each.eval(script, "8")).toMatch(STOPPED)
+      }
+      replica.send("HDEL", "k", name)
+      expect(replica.eval(script, "8")).toBe(1)
+    }
+  )
+
   it("is reached alike whether or not a replica has compiled the script", () => {
     const warm = limited()
     const script = "while true do redis.call('incr', 'a') end"

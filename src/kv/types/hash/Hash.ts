@@ -42,6 +42,8 @@ const fieldOf = (name: string, value: FieldValue.FieldValue): Field =>
     ? [name, value.bytes, value.expiresAtMillis]
     : [name, value]
 
+const longBytesOf = ({ length }: string): number => length > PACKED_LIMIT_BYTES ? length : 0
+
 const ofPlaced = ({ held, name }: Placed<string, FieldValue.FieldValue>): Field =>
   fieldOf(name, held)
 
@@ -78,6 +80,9 @@ export class Hash implements Collection {
   #lengthBytes = 0
   /** Whether the hash was written at feature level `Levels.LASTING_ORDER` or above. */
   #isOrderLasting = false
+  /** Whether this is a view that `inScanOrder` has made. */
+  #isSorted = false
+  #longNameBytes = 0
 
   /** An empty hash that orders its fields by their places, for a snapshot that says so. */
   static byPlace(): Hash {
@@ -93,6 +98,11 @@ export class Hash implements Collection {
   /** Total length of all names and values. */
   get lengthBytes(): number {
     return this.#fields instanceof PackedFields ? this.#fields.lengthBytes : this.#lengthBytes
+  }
+
+  /** Total length of the names that are too long to be packed, including expired ones. */
+  get longNameBytes(): number {
+    return this.#longNameBytes
   }
 
   get size(): number {
@@ -166,7 +176,9 @@ export class Hash implements Collection {
       this.#lengthBytes = this.#fields.lengthBytes
       this.#fields = new FieldList(this.#fields)
     }
-    this.#lengthBytes += field.length + value.length - this.#fields.lengthOf(field)
+    const replacedBytes = this.#fields.lengthOf(field)
+    this.#lengthBytes += field.length + value.length - replacedBytes
+    if (replacedBytes === 0) this.#longNameBytes += longBytesOf(field)
     this.#fields.set(field, held)
     if (this.#fields instanceof FieldList && this.#fields.size > ORDERED_LIMIT) {
       const fields = new FieldTable()
@@ -184,6 +196,7 @@ export class Hash implements Collection {
     const lengthBytes = this.#fields.lengthOf(field)
     if (!this.#fields.delete(field)) return false
     this.#lengthBytes -= lengthBytes
+    this.#longNameBytes -= longBytesOf(field)
     if (this.#fields instanceof FieldList) this.#packAgain(this.#fields)
     return true
   }
@@ -217,13 +230,11 @@ export class Hash implements Collection {
    */
   after(millis: number): Hash {
     if (this.firstExpiryMillis > millis) return this
-    if (this.#fields instanceof FieldTable) {
-      const view = new Hash(this.#fields.after(millis))
-      view.#lengthBytes = this.#lengthBytes
-      return view
-    }
+    if (this.#fields instanceof FieldTable) return this.#with(this.#fields.after(millis))
     const left = this.copy()
     left.expire(millis, Infinity)
+    // Scripts pay for it, so it must not depend on how a replica stores the fields.
+    left.#longNameBytes = this.#longNameBytes
     return left
   }
 
@@ -232,33 +243,35 @@ export class Hash implements Collection {
    * copied when it is modified.
    */
   copy(): Hash {
-    const copy = new Hash(this.#fields.copy())
-    copy.#lengthBytes = this.#lengthBytes
+    const copy = this.#with(this.#fields.copy())
     copy.#isOrderLasting = this.#isOrderLasting
+    copy.#isSorted = this.#isSorted
     return copy
   }
 
   /**
-   * Returns the hash with its fields in the order of `scan`, only for reading. Replicas that once
-   * ran below `Levels.LASTING_ORDER` may disagree on any other order.
+   * Returns the hash with its fields in the order of `scan`, for reading until the next write.
+   * Replicas that once ran below `Levels.LASTING_ORDER` may disagree on any other order.
    */
   inScanOrder(): Hash {
-    if (this.#fields instanceof FieldTable || this.size < 2) return this
-    const ordered = new Hash()
-    for (const { held, name } of inOrder(this.#fields)) ordered.set(name, FieldValue.bytesOf(held))
-    return ordered
+    const view = this.#with(this.#fields)
+    view.#isSorted = true
+    return view
   }
 
   [Symbol.iterator](): IterableIterator<Field> {
-    if (this.#fields instanceof FieldTable || this.ttlCount > 0) return flat(this.parts())
+    if (this.#fields instanceof FieldTable || this.#isSorted || this.ttlCount > 0) {
+      return flat(this.parts())
+    }
     // Fields without TTLs are stored in the form in which they are returned.
     return this.#fields[Symbol.iterator]() as IterableIterator<Field>
   }
 
   /** Returns all current fields, in parts. Later writes do not change the result. */
   parts(): Iterable<ReadonlyArray<Field>> {
-    return this.#fields instanceof FieldTable
-      ? partsOf(this.#fields.inOrder())
+    if (this.#fields instanceof FieldTable) return partsOf(this.#fields.inOrder())
+    return this.#isSorted
+      ? [inOrder(this.#fields).map(ofPlaced)]
       : [Array.from(this.#fields, ([name, value]) => fieldOf(name, value))]
   }
 
@@ -287,6 +300,14 @@ export class Hash implements Collection {
       found: found.map(({ held, ...placed }) => ({ ...placed, held: FieldValue.bytesOf(held) })),
       next
     }
+  }
+
+  /** A hash with other `fields`, and the total lengths of this one. */
+  #with(fields: Fields): Hash {
+    const other = new Hash(fields)
+    other.#lengthBytes = this.#lengthBytes
+    other.#longNameBytes = this.#longNameBytes
+    return other
   }
 
   /** Packs the fields into one byte array again, in the same order, if they are short enough. */

@@ -41,11 +41,16 @@ export const ofHash =
       : run(hash ?? NO_FIELDS, words, context)
   }
 
-/** Like `ofHash`, for a reply that shows the order of fields. A script may write what it sees. */
+/**
+ * Like `ofHash`, for a reply that shows the order of fields. A script may write what it sees. It
+ * pays for all long names, because replicas differ in which of them they read to find the order.
+ */
 const ofOrdered: typeof ofHash = (run) =>
-  ofHash((hash, words, context) =>
-    run(context.isScripted === true ? hash.inScanOrder() : hash, words, context)
-  )
+  ofHash((hash, words, context) => {
+    if (context.isScripted !== true || hash === NO_FIELDS) return run(hash, words, context)
+    context.charge?.(hash.longNameBytes)
+    return run(hash.inScanOrder(), words, context)
+  })
 
 export const getMany = ofHash((hash, words, context) => {
   if (words.length > Steps.WORDS_AT_ONCE) {
@@ -167,7 +172,7 @@ const scanOptions = (words: Words, featureLevel: number): Scanning.Options | str
 export const scan: Run = (words, context) => {
   const cursor = Scanning.cursorOf(words[2]!)
   if (cursor === undefined) return context.reply.error(Scanning.INVALID_CURSOR)
-  return ofHash((hash, _, { reply }) => {
+  return ofOrdered((hash, _, { reply }) => {
     if (hash === NO_FIELDS) return Scanning.reply(reply, 0, [])
     const options = scanOptions(words, context.featureLevel)
     if (typeof options === "string") return reply.error(options)
