@@ -11,6 +11,7 @@ const FILES = new Map([
   ["catch-up", "catch-up.mjs"],
   ["connect", "connect.mjs"],
   ["connections", "connections.mjs"],
+  ["counts", "counts.mjs"],
   ["encryption", "encryption.mjs"],
   ["failover", "kills.mjs"],
   ["handover", "handover.mjs"],

@@ -127,7 +127,7 @@ const kvFloors: ReadonlyArray<RegExp> = [
   /^kv\/(Key|Levels|Limits|PseudoRandom|Command|\w+\/(Lease|Client)Command)\.ts$/,
   /^kv\/values\//,
   /^kv\/(memory|leases|replies|lua)\//,
-  /^kv\/clients\/(ClientTable|Outcome)\.ts$/,
+  /^kv\/(clients\/(ClientTable|Outcome)|scripts\/Trial)\.ts$/,
   /^kv\/types\/\w+\/\w+\.ts$/,
   /^kv\/types\/Types\.ts$/,
   /^kv\/store\//,

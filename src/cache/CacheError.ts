@@ -4,6 +4,7 @@ import { OUT_OF_MEMORY } from "../kv/commands/DataCommand.js"
 import { LEASE_LOST } from "../kv/Entry.js"
 import type { Failure, Unserved } from "../node/access/Access.js"
 import type { Refused } from "../node/Node.js"
+import { explain } from "../node/requests/Refusal.js"
 
 /**
  * The request was not carried out: there is no leader, too many requests are waiting, the node is
@@ -106,8 +107,8 @@ const why: Record<Unavailable["reason"], string> = {
 }
 
 export const unavailable = (
-  { message, reason }: Pick<Unavailable, "reason"> & Pick<Unserved, "message">
-): Unavailable => new Unavailable({ reason, message: message ?? why[reason] })
+  { busy, message, reason }: Pick<Unavailable, "reason"> & Pick<Unserved, "busy" | "message">
+): Unavailable => new Unavailable({ reason, message: explain(message ?? why[reason], { busy }) })
 
 const withoutCode = (message: string): string => message.replace(/^ERR /, "")
 

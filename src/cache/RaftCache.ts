@@ -115,7 +115,7 @@ const assemble = <E>(
   ).pipe(
     Layer.provideMerge(Monitor.layer({ folder, electionTimeoutMillis, heartbeatMillis })),
     Layer.provideMerge(Layer.provide(Layer.merge(node, endpoints), ports)),
-    Layer.provideMerge(Cache.layer(options.memory))
+    Layer.provideMerge(Cache.layer(options.memory, options.scriptTimeLimitMillis))
   )
 }
 

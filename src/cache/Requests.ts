@@ -217,8 +217,11 @@ export const ask =
         return cancel === undefined ? undefined : Effect.sync(cancel)
       })
       return within(answered, options, () => {
-        const reason = node?.status().leader === undefined ? "NoLeader" : "Behind"
-        return CacheError.unavailable({ reason })
+        const { busy, leader } = node?.status() ?? {}
+        return CacheError.unavailable({
+          reason: leader === undefined ? "NoLeader" : "Behind",
+          busy
+        })
       })
     })
 

@@ -5,6 +5,7 @@
 import * as Protocol from "../node/clients/Protocol.js"
 import type { Asked, Told, Welcome } from "../node/clients/Protocol.js"
 import type { Refused } from "../node/Node.js"
+import { explain } from "../node/requests/Refusal.js"
 import { SequenceMap } from "../node/requests/SequenceMap.js"
 import type { ClientNetwork, Link, LinkFailure } from "../service/ClientNetwork.js"
 
@@ -55,6 +56,9 @@ export class Connection {
   #hasLeader = false
   #hadLeader = false
   #hellos = 0
+  /** `Status.busy`, from the notice before the next `Welcome`, and from that before the last. */
+  #nextBusy: string | undefined
+  #busy: string | undefined
   /** Whether a reply has come since the last check, and the oldest request at that check. */
   #wasHeard = false
   #oldestId: number | undefined
@@ -81,6 +85,11 @@ export class Connection {
 
   get hasLeader(): boolean {
     return this.#hasLeader
+  }
+
+  /** Whether requests wait only for a long command at the node, such as a script. */
+  get isBusy(): boolean {
+    return this.#busy !== undefined && this.#hasLeader
   }
 
   /** For how long the node has had a leader and has answered. */
@@ -121,6 +130,8 @@ export class Connection {
       if (told._tag !== "Welcome") return
       this.#hasLeader = told.hasLeader
       this.#hadLeader ||= told.hasLeader
+      this.#busy = this.#nextBusy
+      this.#nextBusy = undefined
       this.#events.welcomed(told)
       then?.(told)
     })
@@ -135,6 +146,7 @@ export class Connection {
     if (this.#trouble !== undefined) return this.end(this.#trouble)
     const lasted = this.#lasted
     const isStalled = this.#oldestId !== undefined && this.#oldest() === this.#oldestId
+    // A busy node is left, too: it may be the only one that lacks the verdict on its script.
     lasted.stalled = isStalled ? lasted.stalled + millis : 0
     lasted.silent = isStalled && !this.#wasHeard ? lasted.silent + millis : 0
     if (this.#hasLeader) lasted.leaderless = 0
@@ -178,7 +190,8 @@ export class Connection {
   }
 
   #troubleOf(reason: keyof typeof TROUBLES): Trouble {
-    return { reason, message: `the node at ${this.address} ${TROUBLES[reason]}` }
+    const message = `the node at ${this.address} ${TROUBLES[reason]}`
+    return { reason, message: explain(message, { busy: this.#busy }) }
   }
 
   #received(message: Uint8Array): void {
@@ -196,6 +209,7 @@ export class Connection {
     if (told._tag === "Refused") this.leave(told.reason)
     else if (told._tag === "UnknownOutcome") this.leave("NoLeader")
     else if (told._tag === "Leaving") this.leave("Stopping")
+    else if (told._tag === "Rejected" && id === Protocol.NOTICE) this.#nextBusy = told.message
     const handler = this.#awaited.take(id)?.handler ?? this.#streams.get(id)
     handler?.(told, index)
     if (this.#trouble !== undefined && this.#awaited.size === 0) this.end(this.#trouble)

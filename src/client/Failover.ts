@@ -60,6 +60,7 @@ export class Failover {
   /** When the next check or the end of the pause is due, and how long after the last check. */
   #dueAtMillis = 0
   #intervalMillis = 0
+  #busyMillis = 0
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -81,6 +82,11 @@ export class Failover {
     return this.#seen
   }
 
+  /** For how long nodes have been busy in all. That time does not count towards deadlines. */
+  get busyMillis(): number {
+    return this.#busyMillis
+  }
+
   /** Why a request that had no effect has got no answer in time. */
   get refusal(): Unserved {
     const { message, reason } = this.#left?.trouble ?? {}
@@ -98,6 +104,7 @@ export class Failover {
     if (nowMillis() < this.#dueAtMillis) return wakeAt(this.#dueAtMillis)
     const current = this.#current
     if (current === undefined) return this.#open()
+    if (current.isBusy) this.#busyMillis += this.#intervalMillis
     current.check(this.#intervalMillis, this.#patienceMillis())
     if (current !== this.#current) return
     if (current.soundMillis >= this.#patienceMillis()) {

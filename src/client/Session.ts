@@ -96,7 +96,7 @@ export class Session implements Access {
     this.#writes = new Writes(failover, this.#registration)
     this.#reads = new Reads(failover)
     this.#streams = new Streams(failover)
-    this.#connectByMillis = this.#deadline()
+    this.#connectByMillis = parts.nowMillis() + parts.timeoutMillis
     this.#rowMillis = parts.idleMillis
   }
 
@@ -112,7 +112,7 @@ export class Session implements Access {
       this.#failover.mind(forLeases.ttlMillis)
       this.#rowMillis = Math.max(this.#rowMillis, forLeases.ttlMillis)
     }
-    this.#writes.add(command, answer, now + this.#parts.timeoutMillis)
+    this.#writes.add(command, answer, this.#deadline())
   }
 
   readonly read: Access["read"] = (query, { isCurrent, mode }, answer) =>
@@ -162,13 +162,13 @@ export class Session implements Access {
     const { nowMillis, timeoutMillis, wakeAt } = this.#parts
     this.#failover.tick()
     const now = nowMillis()
-    const { refusal } = this.#failover
+    const { busyMillis, refusal } = this.#failover
     if (now >= this.#connectByMillis) {
       const message = refusal.message ?? "no node has answered in time. Check the addresses"
       this.#connected({ reason: "NoAnswer", message })
     }
     const parts = [this.#writes, this.#reads, this.#streams]
-    const deadlines = parts.map((part) => part.expire(now, refusal))
+    const deadlines = parts.map((part) => part.expire(now - busyMillis, refusal) + busyMillis)
     // A request that is made from now on has no earlier deadline, so it need not set the timer.
     wakeAt(Math.min(now + timeoutMillis, this.#connectByMillis, ...deadlines))
     if (this.#drained === undefined) return
@@ -196,8 +196,9 @@ export class Session implements Access {
       this.#registration.forget()
       if (row === undefined) return finish()
       const command = ClientCommand.encode({ _tag: "CloseClient", ...row })
-      const deadlineAtMillis = nowMillis() + Math.min(timeoutMillis, FAREWELL_MILLIS)
-      wakeAt(deadlineAtMillis)
+      const farewellMillis = Math.min(timeoutMillis, FAREWELL_MILLIS)
+      const deadlineAtMillis = this.#deadline(farewellMillis)
+      wakeAt(nowMillis() + farewellMillis)
       // It does no harm to send this twice, so it is repeated like a read.
       const asked = () => ({ _tag: "Submit", command } as const)
       this.#reads.add({ asked, answer: finish, deadlineAtMillis })
@@ -205,8 +206,9 @@ export class Session implements Access {
     wakeAt(nowMillis())
   }
 
-  #deadline(): number {
-    return this.#parts.nowMillis() + this.#parts.timeoutMillis
+  /** By a clock that stands still while the node is busy. */
+  #deadline(millis = this.#parts.timeoutMillis): number {
+    return this.#parts.nowMillis() - this.#failover.busyMillis + millis
   }
 
   #connected(failure?: LinkFailure): void {

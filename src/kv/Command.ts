@@ -1,10 +1,10 @@
 /**
  * The commands in the Raft log and their encoding. A command is a client's request, a transaction,
- * the leader's time, a memory limit with keys to evict, or a command for leases
- * (leases/LeaseCommand.ts) or for the table of clients (clients/ClientCommand.ts). Each command has
- * exactly one encoding: a byte for the kind, then its fields, with lengths as base-128 varints. The
- * numbers of the kinds are stored in logs, so they must never get another meaning. The numbers 1 to
- * 6 are not used, because they belong to a format that was never released.
+ * the leader's time, a memory limit with keys to evict, the verdict on a long script, or a command
+ * for leases (leases/LeaseCommand.ts) or for the table of clients (clients/ClientCommand.ts). Each
+ * command has exactly one encoding: a byte for the kind, then its fields, with lengths as base-128
+ * varints. The numbers of the kinds are stored in logs, so they must never get another meaning. The
+ * numbers 1 to 6 are not used, because they belong to a format that was never released.
  */
 import * as Fields from "../base/bytes/Fields.js"
 import * as Latin1 from "../base/bytes/Latin1.js"
@@ -92,11 +92,30 @@ export interface Memory {
   readonly evicted: ReadonlyArray<Watched>
 }
 
+/**
+ * What a leader can decide about a long script: that its writes stay, or the limit at which it is
+ * stopped. Logs store the position in this list.
+ */
+const RULINGS = ["Keep", "Time", "Memory", "Work"] as const
+
+export type Ruling = typeof RULINGS[number]
+
+/** The leader's decision about a script in an earlier entry (scripts/Trial.ts). */
+export interface Verdict {
+  readonly _tag: "Verdict"
+  readonly ruling: Ruling
+  /** The entry of the script, and how many of its scripts were on trial before this one. */
+  readonly index: number
+  readonly ordinal: number
+  readonly sha: string
+}
+
 export type Command =
   | Call
   | Transaction
   | Time
   | Memory
+  | Verdict
   | LeaseCommand.LeaseCommand
   | ClientCommand.ClientCommand
 
@@ -109,6 +128,7 @@ const MEMORY = 10
  * those for clients.
  */
 const WITH_TERMS = 16
+const VERDICT = 21
 
 /**
  * Size of a buffer that several encoded requests share. A buffer for each request would cost more.
@@ -133,6 +153,10 @@ export const encode = (command: Command): Uint8Array => {
     }
     case "Memory":
       return encodeMemory(command)
+    case "Verdict": {
+      const { index, ordinal, ruling, sha } = command
+      return Fields.encode(VERDICT, [RULINGS.indexOf(ruling), index, ordinal, sha])
+    }
     case "OpenClient":
     case "Once":
     case "CloseClient":
@@ -243,6 +267,8 @@ export const decode = (bytes: Uint8Array): Command | undefined => {
       return decodeMemory(cursor)
     case WITH_TERMS:
       return decodeWithTerms(bytes)
+    case VERDICT:
+      return decodeVerdict(bytes)
     default:
       return ClientCommand.isOne(bytes)
         ? ClientCommand.decode(bytes)
@@ -284,6 +310,13 @@ const decodeWithTerms = (bytes: Uint8Array): Command | undefined => {
   const request = reader.bytes()
   const decoded = reader.isComplete && isRequest(request) ? decode(request) : undefined
   return decoded && { ...decoded as Call | Transaction, terms }
+}
+
+const decodeVerdict = (bytes: Uint8Array): Verdict | undefined => {
+  const reader = new Fields.Reader(bytes)
+  const ruling = RULINGS[reader.below(RULINGS.length)]!
+  const [index, ordinal, sha] = [reader.number(), reader.number(), reader.text()]
+  return reader.isComplete ? { _tag: "Verdict", ruling, index, ordinal, sha } : undefined
 }
 
 const decodeMemory = (cursor: VarInt.Cursor): Memory | undefined => {

@@ -17,6 +17,7 @@ import * as Levels from "./Levels.js"
 import { mix } from "./PseudoRandom.js"
 import type { DeferredReply } from "./replies/DeferredReply.js"
 import type { ReplyEncoder } from "./replies/ReplyEncoder.js"
+import { isKill } from "./scripts/Trial.js"
 import type { Store } from "./store/Store.js"
 import { placeOf } from "./values/HashOrderedMap.js"
 
@@ -57,7 +58,10 @@ const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps
       store.limitBytes = command.limitBytes
       return writer.integer(evicted.length)
     }
+    case "Verdict":
+      return entry.featureLevel < Levels.TRIALS ? writer.error(NOT_UNDERSTOOD) : writer.simple("OK")
     case "Call":
+      if (entry.featureLevel >= Levels.TRIALS && isKill(command.words)) return writer.simple("OK")
       if (store.isFull && needsMemory(findWellFormed(entry, command.words))) {
         return writer.error(OUT_OF_MEMORY)
       }
@@ -178,10 +182,10 @@ const run = (entry: Entry, words: Command.Words, at?: number): Steps.Steps | voi
   if (command === undefined) return writer.error(NOT_UNDERSTOOD)
   if (!fits(command.arity, words)) return writer.error(wrongArity(command.name))
   const bytes = command.work?.(words, store) ?? 0
-  const refusal = costs.refusal(store, command, bytes)
+  const refusal = costs.refusal(store, command, words, bytes)
   if (refusal !== undefined) return writer.error(refusal)
   if (command.edits !== true && featureLevel >= Levels.EDITS_END_BY_NAME) {
-    store.endEdits(namesKeys(command) ? words : undefined)
+    store.edited.endEdits(namesKeys(command) ? words : undefined)
   }
   const context = {
     store,

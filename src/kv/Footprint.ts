@@ -33,6 +33,7 @@ export const of = (bytes: Uint8Array): Footprint | undefined => {
       return { keys: [], timeMillis: command.millis }
     case "Memory":
       return { keys: command.evicted.map(({ key }) => key) }
+    case "Verdict":
     case "TakeLease":
     case "RenewLeases":
     case "EndLeases":

@@ -30,9 +30,9 @@ export const LEASES = 4
 
 /**
  * From this level on, a series of edits of a string (SETBIT, SETRANGE, BITFIELD) ends at any other
- * command on the key, even one that does not read the string (`Store.endEdits`). The first edit of
- * each series adds a copy of the string to the transaction's cost (commands/EntryBudget.ts). For
- * example, the sequence SETBIT, TTL, SETBIT costs two copies.
+ * command on the key, even one that does not read the string (`EditedStrings.endEdits`). The first
+ * edit of each series adds a copy of the string to the transaction's cost
+ * (commands/EntryBudget.ts). For example, the sequence SETBIT, TTL, SETBIT costs two copies.
  */
 export const EDITS_END_BY_NAME = 5
 
@@ -53,3 +53,12 @@ export const DATA_TYPES = 6
 
 /** From this level on, there is a table of clients (clients/ClientTable.ts). */
 export const CLIENTS = 6
+
+/**
+ * From this level on, a script that is stopped changes nothing (store/Undo.ts), its work has no
+ * limit by default, and a verdict in the log decides a long one (scripts/Trial.ts).
+ */
+export const TRIALS = 7
+
+/** From this level on, some writes may exceed the limit of cost (commands/LargeWrites.ts). */
+export const LARGE_WRITES = 7

@@ -56,6 +56,8 @@ export interface Limits {
   readonly leaseBytes: number
   /** Maximum number of scripts from EVAL. Some programs generate a new text for each request. */
   readonly recentScripts: number
+  /** The work from which a script is on trial (scripts/Trial.ts): some milliseconds. */
+  readonly trialBytes: number
 }
 
 const MIB = 1024 * 1024
@@ -70,5 +72,6 @@ export const standard: Limits = {
   copiedAtOnceBytes: MIB,
   copied: { one: 128 * MIB, others: 64 * MIB },
   leaseBytes: 4 * MIB,
-  recentScripts: 500
+  recentScripts: 500,
+  trialBytes: 2 * MIB
 }

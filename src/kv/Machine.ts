@@ -13,6 +13,8 @@ import * as Levels from "./Levels.js"
 import * as DeferredReply from "./replies/DeferredReply.js"
 import * as EncodedReply from "./replies/EncodedReply.js"
 import { ReplyEncoder } from "./replies/ReplyEncoder.js"
+import { isVerdict } from "./scripts/Trial.js"
+import type { Trial } from "./scripts/Trial.js"
 import * as Eviction from "./store/Eviction.js"
 import type { Store } from "./store/Store.js"
 
@@ -64,7 +66,7 @@ function* finish(entry: Entry, steps: Steps.Steps): Steps.StepsTo<Uint8Array> {
 }
 
 const end = ({ costs, index, isAsked, store, writer }: Entry): Uint8Array => {
-  store.lastWorkBytes = costs.scripts.spentBytes
+  store.lastWorkBytes = costs.scripts.spentBytes + costs.scripts.surchargedBytes
   store.lookups.end()
   store.history?.applied(index)
   for (const observer of store.observers) observer.applied(index)
@@ -76,11 +78,25 @@ const end = ({ costs, index, isAsked, store, writer }: Entry): Uint8Array => {
   return EncodedReply.nil
 }
 
-/** Like `begin`, but runs all steps before it returns. */
+/**
+ * Like `begin`, but runs all steps before it returns. There is no log to wait for, so a script that
+ * is on trial gets the verdict that this replica would propose.
+ */
 export const apply = (...given: Parameters<typeof begin>): Uint8Array => {
+  const [{ trials }] = given
   const applied = begin(...given)
-  return ArrayBuffer.isView(applied) ? applied : Steps.finish(applied)
+  if (ArrayBuffer.isView(applied)) return applied
+  for (let step = applied.next();; step = applied.next()) {
+    if (step.done === true) return step.value
+    if (trials.current?.isWaiting === true) trials.current.outcome = trials.current.finding
+  }
 }
+
+/** The long scripts of the store, as a node needs them (service/StateMachine.ts). */
+export const trials = (store: Store) => ({
+  current: (): Trial | undefined => store.trials.current,
+  isVerdict
+})
 
 const wordsOf = (query: Uint8Array): Command.Words => {
   const call = Command.decode(query)

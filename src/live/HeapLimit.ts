@@ -16,6 +16,7 @@ import * as Layout from "../kv/memory/Layout.js"
 import { Cache } from "../node/Cache.js"
 import { defaultLimits } from "../raft/State.js"
 import type { Limits } from "../raft/State.js"
+import * as ScriptMemory from "./ScriptMemory.js"
 
 const MIB = 1024 * 1024
 
@@ -131,6 +132,22 @@ export const layer: Layer.Layer<never, never, Cache> = Layer.scopedDiscard(
     const warning = warningFor(store.memory.limitBytes, machineBytes())
     if (warning !== undefined) yield* Effect.logWarning(warning)
     setLimit(0)
-    yield* observe(() => setLimit(getHeapStatistics().used_heap_size - store.ownKeys.heapBytes))
+    const { collect, measure } = ScriptMemory
+    const guard = ScriptMemory.guards({
+      heapLimitBytes: heapBytes,
+      machineBytes: machineBytes(),
+      collect,
+      measure
+    })
+    // What a long script holds, and then leaves behind, must not cause evictions.
+    let hasSeenScript = false
+    store.trials.guardMemory = () => {
+      hasSeenScript = true
+      return guard()
+    }
+    yield* observe(() => {
+      if (!hasSeenScript) setLimit(getHeapStatistics().used_heap_size - store.ownKeys.heapBytes)
+      hasSeenScript = store.trials.current !== undefined
+    })
   })
 )

@@ -104,6 +104,11 @@ export interface Options {
    * writes.
    */
   readonly maxMemoryPolicy?: MemoryPolicy.Policy
+  /**
+   * Time after which a script is stopped and undone, in force while this node is the leader
+   * (docs/scripts.md). Default 60 seconds.
+   */
+  readonly scriptTimeLimit?: Duration.DurationInput
 }
 
 /**
@@ -124,6 +129,7 @@ export const clusterIdOf = (members: ReadonlyArray<Members.Member>, machine = ""
 export interface Behavior extends NodeProgram.Options {
   readonly reads: ReadMode
   readonly memory: MemoryPolicy.Settings
+  readonly scriptTimeLimitMillis?: number
 }
 
 export const defaults: Behavior = {
@@ -237,6 +243,7 @@ const combine = (options: OptionTable.Checked): Either.Either<Omit<Valid, "warni
       requestTimeoutMillis: options.requestTimeout,
       reads,
       memory: { ...MemoryPolicy.defaults, limitBytes, policy },
+      scriptTimeLimitMillis: options.scriptTimeLimit,
       options
     }
   })

@@ -109,7 +109,7 @@ export const make = <const Name extends string, State, Command, Answer, Part>(
 export type Options =
   & Omit<
     RaftCache.Options,
-    "join" | "maxMemoryBytes" | "maxMemoryPolicy" | "peers"
+    "join" | "maxMemoryBytes" | "maxMemoryPolicy" | "peers" | "scriptTimeLimit"
   >
   & { readonly peers: NonNullable<RaftCache.Options["peers"]> }
 

@@ -33,8 +33,9 @@ export class Applier {
   readonly #writes: Writes
   #sessions = Session.make()
   #applied: Index = 0
-  /** The work that the state machine has reported since the last call of `apply` began. */
+  /** The work that the state machine has reported for the last command. */
   #workBytes = 0
+  #isWithinEntry = false
   /** Feature level after the last applied entry. */
   #featureLevel: number
 
@@ -60,17 +61,20 @@ export class Applier {
    */
   *apply(entries: ReadonlyArray<Entry>): StepsTo<Index> {
     let doneBytes = 0
-    this.#workBytes = 0
     for (const entry of entries) {
       if (doneBytes >= STEP_BYTES) {
         yield
         doneBytes = 0
       }
       if (entry.kind === "Command") {
-        const before = this.#workBytes
+        this.#workBytes = 0
         const applying = this.#applyCommand(entry)
-        if (applying !== undefined) yield* applying
-        doneBytes += VISIT_BYTES + entry.bytes.length + this.#workBytes - before
+        if (applying !== undefined) {
+          this.#isWithinEntry = true
+          yield* applying
+          this.#isWithinEntry = false
+        }
+        doneBytes += VISIT_BYTES + entry.bytes.length + this.#workBytes
       } else if (entry.kind === "Configuration") this.#follow(entry.configuration)
       this.#applied = entry.index
     }
@@ -82,9 +86,9 @@ export class Applier {
     return this.#applied
   }
 
-  /** The work of the last call of `apply` (`StateMachine.lastWorkBytes`). */
-  get workBytes(): number {
-    return this.#workBytes
+  /** Whether a command is partly applied. */
+  get isWithinEntry(): boolean {
+    return this.#isWithinEntry
   }
 
   get featureLevel(): number {
@@ -155,6 +159,7 @@ export class Applier {
       },
       done: (): void => {
         machine.done()
+        this.#isWithinEntry = false
         this.#sessions = sessions ?? Session.make()
         this.#applied = index
         this.#follow(configuration)
@@ -171,7 +176,7 @@ export class Applier {
     if (Session.admit(this.#sessions, proposal) !== "Apply") return undefined
     const isOwn = client === this.#own.client && epoch === this.#own.epoch
     const answered = (answer: Uint8Array): void => {
-      if (command !== undefined) this.#workBytes += this.#machine.lastWorkBytes?.() ?? 0
+      if (command !== undefined) this.#workBytes = this.#machine.lastWorkBytes?.() ?? 0
       if (isOwn) this.#writes.applied(sequence, index, answer)
     }
     if (isOwn) this.#writes.applying(sequence)

@@ -4,7 +4,7 @@
  * the fiber when no other fiber has work to do, but also gives it a share of the time on a busy
  * node. Schedulers that ignore priorities treat a background fiber like any other.
  */
-import { Effect } from "effect"
+import { Effect, FiberRef } from "effect"
 
 /**
  * Priority of background work. Effect's default priority is 0, and tasks with a greater number run
@@ -13,3 +13,9 @@ import { Effect } from "effect"
 export const PRIORITY = 1
 
 export const yieldNow: Effect.Effect<void> = Effect.yieldNow({ priority: PRIORITY })
+
+/** A function that runs its work as a background task. */
+export const later: Effect.Effect<(work: () => void) => void> = Effect.map(
+  FiberRef.get(FiberRef.currentScheduler),
+  (scheduler) => (work) => scheduler.scheduleTask(work, PRIORITY)
+)

@@ -5,6 +5,7 @@
 import { Context, Effect, Layer } from "effect"
 import * as Footprint from "../kv/Footprint.js"
 import * as Machine from "../kv/Machine.js"
+import { DEFAULT_TIME_LIMIT_MILLIS } from "../kv/scripts/Trial.js"
 import { ChangeHistory } from "../kv/store/ChangeHistory.js"
 import * as MemoryPolicy from "../kv/store/MemoryPolicy.js"
 import * as Store from "../kv/store/Store.js"
@@ -36,16 +37,19 @@ export const makeStore = (
  * create a layer for each of them.
  */
 export const layer = (
-  memory: MemoryPolicy.Settings = MemoryPolicy.defaults
+  memory: MemoryPolicy.Settings = MemoryPolicy.defaults,
+  scriptTimeLimitMillis = DEFAULT_TIME_LIMIT_MILLIS
 ): Layer.Layer<Cache | StateMachine.StateMachine> =>
   Layer.effectContext(
     Effect.sync(() => {
       const store = makeStore(memory)
+      store.trials.timeLimitMillis = scriptTimeLimitMillis
       return Context.make(Cache, store).pipe(
         Context.add(StateMachine.StateMachine, {
           apply: (command, index, level, isAsked) =>
             Machine.begin(store, command, index, level, isAsked),
           lastWorkBytes: () => store.lastWorkBytes,
+          trials: Machine.trials(store),
           snapshot: (_, featureLevel) => StoreSnapshot.snapshot(store, featureLevel),
           footprint: Footprint.of,
           indexBumped: (index) => Machine.indexBumped(store, index),

@@ -8,7 +8,6 @@
  * first starts, because only the node knows the state machine.
  */
 import { Effect } from "effect"
-import * as Steps from "../base/Steps.js"
 import * as Configurations from "../raft/Configuration.js"
 import * as Entries from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
@@ -19,6 +18,7 @@ import type { State } from "../raft/State.js"
 import type { StateMachine } from "../service/StateMachine.js"
 import type { Storage, StorageError } from "../service/Storage.js"
 import type { Applier } from "./Applier.js"
+import { Verdicts } from "./Verdicts.js"
 
 /** More entries than a cluster appends on average in a millisecond. */
 const INDEXES_PER_MILLI = 1_000
@@ -63,7 +63,12 @@ export const run = (
       index,
       Configurations.withFeatureLevel(before, featureLevel)
     )
-    Steps.finish(applier.apply([...Log.slice(log, applied + 1, log.last, Infinity), last]))
+    const verdicts = new Verdicts(machine.trials)
+    for (const _ of applier.apply([...Log.slice(log, applied + 1, log.last, Infinity), last])) {
+      if (verdicts.open !== undefined) verdicts.search(verdicts.open, log, log.last)
+      // No leader will decide a trial whose verdict this log lacks.
+      verdicts.open?.dismiss()
+    }
     machine.indexBumped?.(index)
     const snapshot = yield* Effect.acquireUseRelease(
       Effect.sync(() => applier.snapshot(index)),

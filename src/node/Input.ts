@@ -41,11 +41,8 @@ export type Input =
   /** The node is about to stop. A leader transfers its leadership first. */
   | { readonly _tag: "Drain" }
 
-/**
- * An event that the node logs: an observation of the Raft core, or a peer whose messages cannot be
- * decoded.
- */
-export type NodeObservation = Observation | {
-  readonly _tag: "UndecodableMessage"
-  readonly from: NodeId
-}
+/** An event that the node logs: an observation of the Raft core, or one of its own. */
+export type NodeObservation =
+  | Observation
+  | { readonly _tag: "UndecodableMessage"; readonly from: NodeId }
+  | { readonly _tag: "LongTrial"; readonly description: string }

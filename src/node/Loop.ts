@@ -4,18 +4,19 @@
  * by plain callbacks. Everything here is synchronous. NodeProgram.ts runs a turn whenever an input
  * has arrived, in production and in simulation alike.
  */
-import type { StepsTo } from "../base/Steps.js"
 import type { Action, Outcome, Write } from "../raft/Action.js"
 import type { SyncMode } from "../raft/Configuration.js"
 import * as Configurations from "../raft/Configuration.js"
-import type { Index } from "../raft/EntryId.js"
+import * as Durability from "../raft/Durability.js"
 import type { Event, NodeId, ProposeItem, Ref, Tick } from "../raft/Event.js"
 import * as FeatureLevel from "../raft/FeatureLevel.js"
 import * as Raft from "../raft/Raft.js"
+import type { Snapshot } from "../raft/snapshots/Snapshot.js"
 import * as SnapshotSending from "../raft/snapshots/SnapshotSending.js"
 import type { State } from "../raft/State.js"
 import * as PeerMessage from "../wire/PeerMessage.js"
 import type { Applier } from "./Applier.js"
+import type { ApplySteps } from "./ApplySteps.js"
 import type { CorePort } from "./CorePort.js"
 import type { FeatureLevels } from "./FeatureLevels.js"
 import type { Input, NodeObservation } from "./Input.js"
@@ -38,6 +39,7 @@ export const BATCH_BYTES = 8 << 20
 
 interface Parts {
   readonly applier: Applier
+  readonly applying: ApplySteps
   readonly writes: Writes
   readonly reads: Reads
   readonly forwarded: ForwardedProposals
@@ -67,7 +69,11 @@ interface Parts {
 export class Loop {
   readonly #parts: Parts
   #state: State
-  #applying: StepsTo<Index> | undefined
+  /** The ticks that do not count towards the deadlines of reads and writes (`#waitsForEntry`). */
+  #suspendedTicks = 0
+  /** The write that begins the log with the latest snapshot, and the chunks that wait for it. */
+  #compactSeq = 0
+  #unsentChunks: Array<Input> = []
   #persists: Array<Write> = []
   #observations: Array<NodeObservation> = []
   /** Peers whose messages cannot be decoded. Each is reported once. */
@@ -126,11 +132,6 @@ export class Loop {
     return this.#parts.reads.questions
   }
 
-  /** Whether entries are being applied, so that the state machine may show a part of one. */
-  get isApplying(): boolean {
-    return this.#applying !== undefined
-  }
-
   /** Makes the next turn ask for a read lease, or keep the one that this node holds. */
   wantReadLease(): void {
     this.#wantsReadLease = true
@@ -145,8 +146,10 @@ export class Loop {
   turn(inputs: Iterable<Input>, { heldUp, ticks }: Elapsed): void {
     if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp })
     else if (ticks > 0) this.#advance({ _tag: "Tick", count: ticks })
-    this.#applyStep()
+    this.#parts.applying.step()
     for (const input of inputs) this.#take(input)
+    const longTrial = this.#parts.applying.follow(this.#state, this.#core)
+    if (longTrial !== undefined) this.#observations.push(longTrial)
     this.#parts.featureLevels.turn(this.#state, this.#core)
     this.#agreeOnSync()
     this.#serveReads()
@@ -177,10 +180,12 @@ export class Loop {
   }
 
   #advance(tick: Tick): void {
+    if (this.#waitsForEntry()) this.#suspendedTicks += tick.count
     this.#step(tick)
     const { memberships, reads, requestTimeoutTicks, transfers, writes } = this.#parts
     const { now } = this.#state
-    for (const requests of [writes, reads, transfers, memberships]) requests.expire(now)
+    for (const requests of [writes, reads]) requests.expire(now - this.#suspendedTicks)
+    for (const requests of [transfers, memberships]) requests.expire(now)
     // A write that was forwarded to the leader may be lost without notice. So all writes are sent
     // again if the oldest one makes no progress.
     if (writes.oldestSent === undefined || writes.oldestSent !== this.#oldestSent) {
@@ -191,6 +196,21 @@ export class Loop {
       return
     }
     this.#resendAt = now + Math.ceil(requestTimeoutTicks / 4)
+  }
+
+  /**
+   * Whether requests wait only for a long entry, and so will get their real replies. Without a
+   * leader or a working disk, the entry may never get its verdict.
+   */
+  #waitsForEntry(): boolean {
+    const state = this.#state
+    return this.#parts.applying.isBusy && state.leader !== undefined &&
+      state.now < Durability.leaderStalledAt(state)
+  }
+
+  /** The deadline of a read or a write that arrives now. */
+  #dataDeadline(): number {
+    return this.#state.now - this.#suspendedTicks + this.#parts.requestTimeoutTicks
   }
 
   #take(input: Input): void {
@@ -206,9 +226,9 @@ export class Loop {
         if (input.peer === this.#state.leader) writes.resendAll()
         return this.#step({ _tag: "PeerUnreachable", peer: input.peer })
       case "Write":
-        return writes.add(input.command, input.answer, deadlineAt, input.before)
+        return writes.add(input.command, input.answer, this.#dataDeadline(), input.before)
       case "Read":
-        return reads.add(input.answer, deadlineAt, input.mode)
+        return reads.add(input.answer, this.#dataDeadline(), input.mode)
       case "Transfer":
         return transfers.add(this.#nextRef++, input.to, input.answer, deadlineAt)
       case "Snapshot": {
@@ -220,7 +240,15 @@ export class Loop {
         return memberships.add(this.#nextRef++, input.change, input.answer, deadlineAt)
       case "ChunkRead":
         if (!SnapshotSending.isNeeded(this.#state, input.to, input.message)) return
+        if (this.#mayLoseVerdict(input.message.snapshot)) return void this.#unsentChunks.push(input)
         return this.#parts.outbox.add(input.to, input.message)
+      case "Persisted":
+        this.#step(input)
+        for (const chunk of this.#unsentChunks.splice(0)) this.#take(chunk)
+        return
+      case "Applied":
+        this.#parts.applying.applied()
+        return this.#step(input)
       case "Drain":
         this.#wantsReadLease = false
         this.#step({ _tag: "WantReadLease", isWanted: false })
@@ -230,6 +258,15 @@ export class Loop {
       default:
         return this.#step(input)
     }
+  }
+
+  /**
+   * Whether the snapshot may show a command whose verdict a power cut could still take from all
+   * logs. `Compact` syncs the whole log, also under `everysec`.
+   */
+  #mayLoseVerdict({ id }: Snapshot): boolean {
+    return this.#parts.applying.lastVerdict > id.index &&
+      this.#state.persistedSeq < this.#compactSeq
   }
 
   #receive(from: NodeId, payload: Uint8Array): void {
@@ -290,6 +327,7 @@ export class Loop {
       case "Persist":
       case "InstallSnapshot":
       case "Compact":
+        if (action._tag === "Compact") this.#compactSeq = action.seq
         this.#persists.push(action)
         return
       case "TakeSnapshot":
@@ -301,33 +339,12 @@ export class Loop {
       case "Send":
         return this.#parts.outbox.add(action.to, action.message)
       case "Apply":
-        this.#applying = this.#parts.applier.apply(action.entries)
-        return this.#applyStep()
+        return this.#parts.applying.begin(action.entries)
       case "Reply":
         return this.#reply(action.ref, action.outcome)
       case "Observe":
         this.#observations.push(action.observation)
         return
-    }
-  }
-
-  /**
-   * Applies committed entries in steps. Between two steps the node processes other inputs, so that
-   * a long entry or a large backlog does not block it. The Raft core passes on further entries only
-   * when an `Applied` input reports that the previous ones are applied.
-   */
-  #applyStep(): void {
-    const { applier, offer, reads } = this.#parts
-    const step = this.#applying?.next()
-    if (step === undefined) return
-    if (step.done === true) {
-      this.#applying = undefined
-      reads.release()
-      offer({ _tag: "Applied", index: step.value, workBytes: applier.workBytes })
-    } else {
-      // Hold reads until the entry is done, because they must not see a partly applied entry.
-      reads.hold()
-      offer({ _tag: "Wake" })
     }
   }
 
@@ -383,11 +400,11 @@ export class Loop {
 
   /** Writes an entry without a command. Like every write, it follows the leader's current time. */
   #askForTime(ref: Ref): void {
-    const { reads, requestTimeoutTicks, writes } = this.#parts
+    const { reads, writes } = this.#parts
     writes.add(
       undefined,
       ({ _tag }) => _tag === "Done" ? reads.confirmed(ref) : reads.refused(ref),
-      this.#state.now + requestTimeoutTicks
+      this.#dataDeadline()
     )
   }
 
@@ -422,6 +439,7 @@ export class Loop {
     // Let commands wait for the next leader during a leadership transfer.
     if (underWay.length > 0 || transfer !== undefined) return
     if (!proposed.prepare(term, () => applier.lookAhead(log))) return
+    this.#proposeVerdict()
     const incomplete: Array<NodeId> = []
     const commands: Array<ProposeItem> = []
     const admit = (from: NodeId | undefined, bytes: Uint8Array): void => {
@@ -444,5 +462,14 @@ export class Loop {
     const items = own.length === 0 ? commands : own.concat(commands)
     // Append the chores only with the first command: alone, they could take its room at every try.
     if (items.length > 0) this.#step({ _tag: "Propose", items, together: own.length + 1 })
+  }
+
+  /** Goes before other commands and by itself, so that it gets the first room in a full log. */
+  #proposeVerdict(): void {
+    const command = this.#parts.applying.verdict(this.#state)
+    if (command === undefined) return
+    const ref = this.#nextRef++
+    const bytes = this.#parts.proposed.admitChore(ref, { command, done: () => {} })
+    this.#step({ _tag: "Propose", items: [{ ref, bytes }] })
   }
 }

@@ -30,6 +30,8 @@ import type { Change } from "./requests/Memberships.js"
 export interface Refused {
   readonly _tag: "Refused"
   readonly reason: "NoLeader" | "Overloaded" | "Behind" | "Stopping"
+  /** `Status.busy` at the time of the refusal. */
+  readonly busy?: string | undefined
 }
 
 /**
@@ -212,6 +214,11 @@ export interface Status {
    */
   readonly readLeaseHolders?: ReadonlyArray<NodeId>
   readonly localReads?: LocalReads
+  /**
+   * Present while requests wait for one long command. Says what is running and, if it is a script,
+   * how to end it.
+   */
+  readonly busy?: string | undefined
   /** Number of requests in progress. */
   readonly pending: number
   /** Number of writes among them. */

@@ -91,6 +91,8 @@ export class NodeLog {
           "has all of them: its data folder went back in time, and is refused from now on. Stop " +
           `that node, and replace it: ${JoinCommand.replace(event.peer)}`
         ]]
+      case "LongTrial":
+        return [[LogLevel.Warning, `requests wait, because ${event.description}`]]
       case "UndecodableMessage":
         return [[
           LogLevel.Warning,

@@ -5,7 +5,7 @@
  * The program is the same in production and in simulation. Only the layers of Network, Storage and
  * StateMachine, and Effect's Clock, Random and Scheduler, differ.
  */
-import { Cause, Deferred, Effect, Exit, FiberRef, FiberSet, Layer, Random, Runtime } from "effect"
+import { Cause, Deferred, Effect, Exit, FiberSet, Layer, Random, Runtime } from "effect"
 import type { Clock, Scope } from "effect"
 import * as Configurations from "../raft/Configuration.js"
 import type { SyncMode } from "../raft/Configuration.js"
@@ -24,6 +24,7 @@ import { Storage } from "../service/Storage.js"
 import { StorageError } from "../service/Storage.js"
 import type { Recovered } from "../service/Storage.js"
 import { Applier } from "./Applier.js"
+import { ApplySteps } from "./ApplySteps.js"
 import * as Background from "./Background.js"
 import * as Backups from "./Backups.js"
 import { FeatureLevels } from "./FeatureLevels.js"
@@ -48,6 +49,7 @@ import { ForwardedProposals } from "./requests/ForwardedProposals.js"
 import { Memberships } from "./requests/Memberships.js"
 import { OwnProposals } from "./requests/OwnProposals.js"
 import { Reads } from "./requests/Reads.js"
+import * as Refusal from "./requests/Refusal.js"
 import { Transfers } from "./requests/Transfers.js"
 import { UnappliedKeys } from "./requests/UnappliedKeys.js"
 import { Writes } from "./requests/Writes.js"
@@ -81,6 +83,8 @@ export interface Options {
   readonly alarm?: Ticker.Alarm
   /** Tells direct reads that the event loop turns. Default: a background task of the scheduler. */
   readonly afterIo?: AfterIo
+  /** Lets time pass between two steps of a command that is on trial. Default `afterIo`. */
+  readonly rest?: AfterIo
 }
 
 export const defaults = {
@@ -122,7 +126,7 @@ const bootState = (
   )
 
 const statusOf = (
-  { featureLevels, loop, snapshots: worker, writes }: Shell,
+  { applying, featureLevels, loop, snapshots: worker, writes }: Shell,
   clusterId: string,
   { localReads }: DirectReads
 ): Status => {
@@ -146,6 +150,7 @@ const statusOf = (
     mayLackEntries: loop.state.rejoining !== undefined,
     readLeaseHolders: ReadLease.holders(loop.state),
     localReads,
+    busy: applying.describe(),
     pending: loop.pending,
     pendingWrites: writes.pending,
     questions: loop.questions
@@ -160,6 +165,7 @@ interface Shell {
   readonly snapshots: SnapshotWorker.SnapshotWorker
   readonly featureLevels: FeatureLevels
   readonly applier: Applier
+  readonly applying: ApplySteps
   readonly writes: Writes
   readonly meters: Meters
   readonly clock: Clock.Clock
@@ -303,6 +309,19 @@ const wake = (meters: Meters, offer: Offer) => (lateMillis: number) => {
   offer({ _tag: "Wake" })
 }
 
+const boot = (options: Options, parts: IndexBump.Parts) =>
+  Effect.gen(function*() {
+    const { featureLevel, machine, storage } = parts
+    const seed = yield* Random.nextIntBetween(0, SEEDS)
+    const promisedMillis = yield* promiseVote(options.electionTimeoutMillis, storage)
+    const booted = bootState(options, storage.recovered, promisedMillis, seed)
+    const tooNew = higherLevel(booted, featureLevel)
+    if (tooNew !== undefined) return yield* tooNew
+    machine.adopt?.(storage.recovered.memory, booted.log.last)
+    storage.releaseLog()
+    return yield* restore(booted, parts)
+  })
+
 const makeShell = (
   options: Options
 ): Effect.Effect<Shell, StorageError, Network | Storage | StateMachine | Scope.Scope> =>
@@ -315,30 +334,29 @@ const makeShell = (
     const offer = (input: Input): void => inbox.offer(input)
     const writer = yield* DiskWriter.make(storage, (seq) => offer({ _tag: "Persisted", seq }))
     const meters = new Meters(storage.syncDurations)
-    const writes = new Writes(session, meters)
     const machine = yield* StateMachine
+    const { trials } = machine
+    const refusal = Refusal.make(() => applying.describe())
+    const writes = new Writes(session, { meters, refusal, isVerdict: trials?.isVerdict })
     const clock = yield* Effect.clock
     const wallMillis = (): number => clock.unsafeCurrentTimeMillis()
     const applier = new Applier(machine, session, writes, storage.recovered.bootstrap)
+    const reads = new Reads(wallMillis, refusal)
+    const rest = options.rest ?? options.afterIo ?? (yield* Background.later)
+    const applying: ApplySteps = new ApplySteps({ applier, trials, reads, clock, offer, rest })
     const snapshots = yield* SnapshotWorker.make(storage, applier, offerResult(meters, offer))
     const requestTimeoutTicks = Ticker.toTicks(options.requestTimeoutMillis)
     const fork = yield* FiberSet.makeRuntime()
     const membersCommitted = (index: Index, members: ReadonlyArray<NodeId>): void =>
       void fork(orWarn(storage.knownPeers.membersCommitted(index, members)))
-    const seed = yield* Random.nextIntBetween(0, SEEDS)
-    const promisedMillis = yield* promiseVote(options.electionTimeoutMillis, storage)
-    const booted = bootState(options, storage.recovered, promisedMillis, seed)
-    const featureLevels = new FeatureLevels(options.featureLevel ?? FeatureLevel.NEWEST)
-    const refusal = higherLevel(booted, featureLevels.highest)
-    if (refusal !== undefined) return yield* refusal
-    machine.adopt?.(storage.recovered.memory, booted.log.last)
-    storage.releaseLog()
-    const featureLevel = featureLevels.highest
-    const state = yield* restore(booted, { storage, machine, applier, featureLevel })
+    const featureLevel = options.featureLevel ?? FeatureLevel.NEWEST
+    const featureLevels = new FeatureLevels(featureLevel)
+    const state = yield* boot(options, { storage, machine, applier, featureLevel })
     const loop = new Loop.Loop(state, {
       applier,
+      applying,
       writes,
-      reads: new Reads(wallMillis),
+      reads,
       forwarded: new ForwardedProposals(),
       proposed: new OwnProposals(client),
       transfers: new Transfers(),
@@ -362,6 +380,7 @@ const makeShell = (
       snapshots,
       featureLevels,
       applier,
+      applying,
       writes,
       meters,
       clock,
@@ -388,19 +407,18 @@ const makeDirectReads = (
   { afterIo }: Options
 ): Effect.Effect<DirectReads, never, StateMachine> =>
   Effect.gen(function*() {
-    const { applier, loop, ticker } = shell
+    const { applier, applying, loop, ticker } = shell
     const clock = yield* Effect.clock
-    const scheduler = yield* FiberRef.get(FiberRef.currentScheduler)
     const { footprint } = yield* StateMachine
     const submit = submitTo(shell)
     return new DirectReads({
       state: () => loop.state,
-      shown: () => shell.phase === "Running" && !loop.isApplying ? applier.applied : undefined,
+      shown: () => shell.phase === "Running" && !applying.isApplying ? applier.applied : undefined,
       unapplied: new UnappliedKeys(footprint),
       wantReadLease: () => shell.phase === "Running" ? loop.wantReadLease() : undefined,
       ticksSinceTurn: ticker.ticksSinceTurn,
       wallMillis: () => clock.unsafeCurrentTimeMillis(),
-      afterIo: afterIo ?? ((work) => scheduler.scheduleTask(work, Background.PRIORITY)),
+      afterIo: afterIo ?? (yield* Background.later),
       submit: (answer, mode) => submit({ _tag: "Read", answer, mode })
     })
   })

@@ -99,6 +99,8 @@ export interface Options {
   readonly maxMemoryBytes?: number | undefined
   /** Eviction policy at the limit, as in Redis. Default `noeviction`. */
   readonly maxMemoryPolicy?: MaxMemoryPolicy | undefined
+  /** Time after which a script is stopped and undone. The leader's counts. Default 60 seconds. */
+  readonly scriptTimeLimit?: Duration | undefined
   readonly featureLevel?: number | undefined
   /**
    * Makes the node serve Redis clients, too. The command `raftcache status` and nodes that join the

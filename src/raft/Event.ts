@@ -171,8 +171,13 @@ export interface Persisted {
 export interface Applied {
   readonly _tag: "Applied"
   readonly index: Index
-  /** The work of these entries besides reading them, as a number of bytes to read. Default 0. */
+  /** The work of applying these entries, as a number of bytes to read. Default 0. */
   readonly workBytes?: number
+  /**
+   * Whether the rest of the `Apply` is left out. Allowed only if a snapshot that covers the rest
+   * has replaced the log.
+   */
+  readonly abandonsRest?: boolean
 }
 
 /** The connection to `peer` was lost. Messages that were not answered may be lost, too. */

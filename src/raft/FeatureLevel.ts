@@ -23,6 +23,8 @@
  *   lacks acknowledged entries (replication/LostEntries.ts). Members that have moved bring their
  *   new addresses into the log (node/OwnAddress.ts). Followers hold read leases
  *   (reads/ReadLease.ts).
+ * - 7: a script that is stopped changes nothing, and a verdict in the log decides a long one
+ *   (kv/scripts/Trial.ts). Writes that visit their collections once have no limit of size.
  */
 export const FIRST = 1
 
@@ -42,4 +44,4 @@ export const READ_LEASES = 6
 export const SNAPSHOT_FORMAT_5 = 6
 
 /** The highest level that this version supports. */
-export const NEWEST = 6
+export const NEWEST = 7

@@ -116,7 +116,9 @@ const dispatch = (current: Step, event: Event): void => {
       Election.countOwnVote(current)
       return Replication.advanceCommit(current)
     case "Applied":
-      return applied(current, event.index, event.workBytes)
+      applied(current, event.index, event.workBytes)
+      if (event.abandonsRest === true) current.next.applying = current.next.applied
+      return
     case "PeerUnreachable":
       StepDown.leaderUnreachable(current, event.peer)
       Replication.unreachable(current, event.peer)

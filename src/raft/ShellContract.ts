@@ -37,6 +37,9 @@ const breachOf = (state: State, event: Event): string | undefined => {
       if (Number.isSafeInteger(event.seq) && event.seq <= state.seq) return undefined
       return `the shell says write ${event.seq} is durable, but the last write is ${state.seq}`
     case "Applied":
+      if (event.abandonsRest === true && state.log.base.index < state.applying) {
+        return `the shell abandons entry ${state.applying}, which no snapshot has replaced`
+      }
       if (Number.isSafeInteger(event.index) && event.index <= state.applying) return undefined
       return `the shell applied entry ${event.index}, but got only up to entry ${state.applying}`
     case "SnapshotTaken":

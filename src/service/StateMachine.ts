@@ -61,6 +61,36 @@ export interface Chore {
   readonly elected?: () => void
 }
 
+/**
+ * A long command that is partly applied, and whose outcome a later entry of the log decides: its
+ * verdict. That is the first one for which `isDecidedBy` holds.
+ */
+export interface Trial {
+  /** The index of the command. */
+  readonly index: number
+  /** For how long the command has been on trial at this node. The node sets it. */
+  millis: number
+  readonly isDecided: boolean
+  /** Whether the command's steps can do nothing until it is decided. */
+  readonly isWaiting: boolean
+  /** Must depend only on the log. */
+  readonly isDecidedBy: (verdict: Uint8Array) => boolean
+  /** Called once, when the verdict is committed at `index`. */
+  readonly decide: (verdict: Uint8Array, index: number) => void
+  /** Called instead of `decide` if the log has ended for good without a verdict. */
+  readonly dismiss: () => void
+  /** The verdict that this node proposes now if it is the leader; undefined if it is too early. */
+  readonly propose: () => Uint8Array | undefined
+  /** Tells an operator what is running, and how to end it. */
+  readonly describe: () => string
+}
+
+export interface Trials {
+  readonly current: () => Trial | undefined
+  /** Whether the command could be the verdict of any trial. */
+  readonly isVerdict: (command: Uint8Array) => boolean
+}
+
 /** What a command may change when it is applied. */
 export interface Footprint {
   readonly keys: ReadonlyArray<string>
@@ -95,9 +125,14 @@ export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMac
   /**
    * The work of the command that was applied last, in bytes as base/Steps.ts counts them. Needed
    * only if a short command can take long, as a script does. The node then pauses between such
-   * commands, and takes a snapshot before replaying them would take long.
+   * commands.
    */
   readonly lastWorkBytes?: () => number
+  /**
+   * Needed only if a command may never end. While it waits for its verdict, a snapshot may arrive
+   * instead: its steps are then dropped, and `restore` must replace the partly changed state.
+   */
+  readonly trials?: Trials
   /**
    * Returns the current state, in parts of any size and number from which `restore` can rebuild it.
    * `index` is that of the last applied log entry, which need not be a command. All members that

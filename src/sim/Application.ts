@@ -9,8 +9,14 @@
 import type { StepsTo } from "../base/Steps.js"
 import type { Settings } from "../kv/store/MemoryPolicy.js"
 import type { Store } from "../kv/store/Store.js"
-import type { Chore, Footprint, Restoring } from "../service/StateMachine.js"
+import type { Chore, Footprint, Restoring, Trials } from "../service/StateMachine.js"
 import type { Mark } from "./engine/Marks.js"
+
+/** A command in the log. */
+export interface Committed {
+  readonly index: number
+  readonly command: Uint8Array
+}
 
 /** A state machine that applies commands and answers queries. */
 export interface Model {
@@ -34,6 +40,11 @@ export interface Model {
    * application has any.
    */
   readonly events?: () => string
+  /**
+   * Receives all committed commands before the first is applied. Needed if a later command decides
+   * the outcome of an earlier one (`Trial` in service/StateMachine.ts).
+   */
+  readonly foresee?: (commands: ReadonlyArray<Committed>) => void
   /** @deprecated Use `events`. */
   readonly told?: () => string
 }
@@ -74,6 +85,8 @@ export interface Machine extends Model {
   readonly meetsOverdue?: (query: Uint8Array, nowMillis: number | undefined) => boolean
   /** What a command may change (`footprint` in service/StateMachine.ts). Default everything. */
   readonly footprint?: (command: Uint8Array) => Footprint | undefined
+  /** The commands that wait for a verdict (`trials` in service/StateMachine.ts). */
+  readonly trials?: Trials
   /** The keys on which alone the answer to a query depends. Undefined if they are not known. */
   readonly keysRead?: (query: Uint8Array) => ReadonlyArray<string> | undefined
   /** The keys and leases of the cache, for programs that embed a node (cluster/LeaseUsers.ts). */

@@ -152,8 +152,8 @@ export const run = (scenario: Scenario, options: RunOptions = {}): Report => {
     ttls.observe(oracles.commands)
   }
   if (world.violation === undefined) {
-    const history = { calls: clients.calls, applied: oracles.commands }
-    const wrong = HistoryChecker.check(history, application)
+    const { commands: applied, committed } = oracles
+    const wrong = HistoryChecker.check({ calls: clients.calls, applied, committed }, application)
     if (wrong !== undefined) world.violate(wrong.oracle, wrong.message)
     fleet.calls.checkEnd(oracles.commands)
     ttls.checkWrites(clients.calls)

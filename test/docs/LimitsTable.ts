@@ -27,10 +27,14 @@ import {
 import { LIST_LIMIT } from "../../src/kv/lua/Frame.js"
 import * as Nesting from "../../src/kv/lua/library/Nesting.js"
 import { PATTERN_LIMIT_BYTES } from "../../src/kv/lua/library/Pattern.js"
+import { ALLOCATION_LIMIT_BYTES } from "../../src/kv/lua/Meter.js"
 import { VALUES_LIMIT } from "../../src/kv/lua/Native.js"
+import { ENTRIES_LIMIT } from "../../src/kv/lua/Table.js"
 import * as Layout from "../../src/kv/memory/Layout.js"
+import { DEFAULT_TIME_LIMIT_MILLIS } from "../../src/kv/scripts/Trial.js"
 import * as ValueToReply from "../../src/kv/scripts/ValueToReply.js"
 import * as ScriptTable from "../../src/kv/store/ScriptTable.js"
+import * as Undo from "../../src/kv/store/Undo.js"
 import { PASS_BYTES } from "../../src/kv/types/list/commands/ListSearches.js"
 import { CLAIMED_LIMIT } from "../../src/kv/types/stream/commands/ClaimCommands.js"
 import * as GroupAccess from "../../src/kv/types/stream/commands/GroupAccess.js"
@@ -39,6 +43,7 @@ import { NAME_LIMIT_BYTES } from "../../src/kv/types/stream/Tuples.js"
 import * as LcsCommand from "../../src/kv/types/string/commands/LcsCommand.js"
 import * as SortedSetAccess from "../../src/kv/types/zset/commands/SortedSetAccess.js"
 import { ITEM_VISIT_BYTES } from "../../src/kv/values/TreeType.js"
+import * as ScriptMemory from "../../src/live/ScriptMemory.js"
 import * as ClientConnection from "../../src/node/clients/ClientConnection.js"
 import * as Protocol from "../../src/node/clients/Protocol.js"
 import * as Pushes from "../../src/node/clients/Pushes.js"
@@ -163,7 +168,14 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "searched by `LREM` and `LINSERT`, which count the whole list",
       `part of the same limit, where an element or a member of a set counts as its length plus ` +
       `${ITEM_VISIT_BYTES} bytes, and in a search as at most its length plus ${PASS_BYTES}`,
-      "the same: pop fewer at once, or divide the key"
+      "the same, but see the next row"
+    ],
+    [
+      "the largest of these writes, or of those of sorted sets and `XGROUP DELCONSUMER`, if it " +
+      "names each source once",
+      `none. But a pop returns at most ${bytes(Limits.standard.repliedBytes)}, and a stored ` +
+      "result must fit under `--maxmemory` even if it is as large as its sources",
+      "the command is refused, a result with `-OOM`: pop fewer at once, or free memory"
     ]
   ],
   "sorted sets and hashes": [
@@ -173,10 +185,10 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "it is refused as not a float"
     ],
     [
-      "members that one write pops, removes as a range, or combines and stores",
-      `${bytes(copied.one)}, where each counts as its length plus about ` +
+      "members that a write pops, removes as a range, or combines and stores",
+      "part of the limit of writes, where each counts as its length plus about " +
       `${SortedSetAccess.MEMBER_BYTES} bytes. A removal counts the members that stay if they are fewer`,
-      "the command is refused: use several narrower ranges"
+      "as for the items of lists and sets"
     ],
     ["values that `HGETEX` or `HGETDEL` returns", bytes(copied.one), "the command is refused"]
   ],
@@ -191,9 +203,9 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "fewer entries are returned, and the next request continues"
     ],
     [
-      "pending entries that `XPENDING` examines, or that `XGROUP DELCONSUMER` removes",
-      `${bytes(copied.one)}, where each counts as its names plus about ${VISIT_BYTES} bytes`,
-      "the command is refused: give a narrower range, or acknowledge entries first"
+      "pending entries that `XPENDING` returns, or that `XGROUP DELCONSUMER` removes",
+      `part of the limit of writes, where each counts as about ${VISIT_BYTES} bytes`,
+      "the command is refused: give `XPENDING` a lower count"
     ]
   ],
   "leases": [
@@ -326,11 +338,31 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
   ],
   "[scripts](scripts.md)": [
     [
-      "work of the scripts of one request or transaction, which includes their memory and replies",
-      `\`--script-work-limit\`: ${bytes(ScriptBudget.DEFAULT_TERMS.workBytes)}, at most ` +
-      bytes(ScriptBudget.MOST_WORK_BYTES),
-      "the script is stopped with an error, and its writes until then stay"
+      "time of the scripts of one request or transaction",
+      `\`--script-time-limit\`: ${DEFAULT_TIME_LIMIT_MILLIS / 1_000} s`,
+      "the script is stopped with an error, and has changed nothing"
     ],
+    [
+      "their work, which includes their memory and replies",
+      `\`--script-work-limit\`: none, or at most ${bytes(ScriptBudget.MOST_WORK_BYTES)}`,
+      "the same"
+    ],
+    [
+      "memory in use on the leader while a script runs",
+      `${100 * ScriptMemory.FULL}% of its heap or of its machine`,
+      "the same"
+    ],
+    [
+      "length of a string of Lua, and of a script's reply",
+      bytes(ALLOCATION_LIMIT_BYTES),
+      "the same"
+    ],
+    [
+      "keys of a table besides its array, and keys of the store that one script changes",
+      `${number(ENTRIES_LIMIT)} and ${number(Undo.KEYS_LIMIT)}`,
+      "the same"
+    ],
+    ["bytes that one call copies, as by `BITOP`", bytes(copied.one), "the same"],
     ["length of a script", bytes(ScriptTable.TEXT_LIMIT_BYTES), "the script is refused"],
     [
       "scripts of `EVAL` that `EVALSHA` finds",

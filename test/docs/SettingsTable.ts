@@ -16,6 +16,10 @@ interface Meaning {
 const meanings: Readonly<Record<string, Meaning>> = {
   "maxmemory": { flag: "max-memory", text: "limit for the keys, in bytes" },
   "maxmemory-policy": { flag: "max-memory-policy", text: "eviction policy" },
+  "script-time-limit": {
+    flag: "script-time-limit",
+    text: "milliseconds after which this node, as the leader, stops a script"
+  },
   "maxmemory-samples": { text: "keys that are compared to find one to evict" },
   "notify-keyspace-events": {
     flag: "notify-keyspace-events",
@@ -70,7 +74,7 @@ const rangeOf = (refusal: string, hasFlag: boolean): string | undefined => {
     return BigInt(most) > Number.MAX_SAFE_INTEGER ? `from ${least}` : `${least} to ${most}`
   }
   if (!hasFlag) return refusal.includes("memory value") ? "bytes" : undefined
-  return /one of the following|memory value|event class character/.test(refusal)
+  return /one of the following|memory value|event class character|a time such as/.test(refusal)
     ? "as the flag"
     : undefined
 }

@@ -131,3 +131,57 @@ describe("BullMQ, while the leader is killed,", () => {
     assert.match(await example.end(), / 0 lost/)
   })
 })
+
+describe("BullMQ, with 200,000 jobs,", () => {
+  const JOBS = 200_000
+  const LIMIT_MILLIS = 300_000
+
+  /** Adds one real job, and copies it by a script: `addBulk` would take minutes. */
+  const filled = async (name, state) => {
+    const opened = await open(name)
+    const redis = opened.connect()
+    await redis.flushall()
+    await opened.add(0)
+    const enter = state === "wait"
+      ? `"lpush", KEYS[1] .. "wait"`
+      : `"zadd", KEYS[1] .. "completed", i`
+    const copy = `local fields = redis.call("hgetall", KEYS[1] .. "job-0")
+      for i = 1, ${JOBS} do
+        redis.call("hset", KEYS[1] .. "job-" .. i, unpack(fields))
+        redis.call(${enter}, "job-" .. i)
+      end`
+    await redis.eval(copy, 1, `bull:${name}:`)
+    const jobsLeft = async () => (await redis.keys(`bull:${name}:job-*`)).length
+    return { ...opened, jobsLeft, redis }
+  }
+
+  it("drains them, although the leader is killed in the middle", async () => {
+    const { connect, jobsLeft, kill, queue } = await filled("drained", "wait")
+    const watcher = connect({ enableReadyCheck: false })
+    await watcher.ping()
+    const draining = queue.drain()
+    await until(async () => (await watcher.info()).includes("running_script:sha="))
+    await kill()
+    await draining
+    assert.deepStrictEqual([await queue.getWaitingCount(), await jobsLeft()], [0, 0])
+  }, LIMIT_MILLIS)
+
+  it("cleans them in one call", async () => {
+    const { jobsLeft, queue } = await filled("cleaned", "completed")
+    assert.lengthOf(await queue.clean(0, JOBS, "completed"), JOBS)
+    assert.deepStrictEqual([await queue.getCompletedCount(), await jobsLeft()], [0, 1])
+  }, LIMIT_MILLIS)
+
+  it("obliterates them in one call", async () => {
+    const { queue, redis } = await filled("obliterated", "wait")
+    await queue.obliterate({ count: 2 * JOBS })
+    assert.strictEqual(await redis.dbsize(), 0)
+  }, LIMIT_MILLIS)
+
+  it("removes them when a job with removeOnComplete ends", async () => {
+    const { jobsLeft, queue, work } = await filled("trimmed", "completed")
+    const worker = work(async () => {}, { removeOnComplete: { count: 10 }, lockDuration: 60_000 })
+    await new Promise((resolve) => worker.once("completed", resolve))
+    assert.deepStrictEqual([await queue.getCompletedCount(), await jobsLeft()], [10, 10])
+  }, LIMIT_MILLIS)
+})

@@ -63,7 +63,8 @@ const throughKill = async (leader, act) => {
 
 /** One cluster for a file. The returned function restarts what the previous test has killed. */
 export const sharedCluster = () => {
-  const complete = Cluster.shared()
+  // A slow machine is not a defect.
+  const complete = Cluster.shared({ flags: ["--script-time-limit", "300s"] })
   afterAll(cleanUp)
   return async () => {
     const cluster = await complete()

@@ -15,8 +15,8 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "H01",
     "The removal of a key is not reported to those who follow its changes",
-    "Store.ts",
-    "    this.history?.removed(key, record.type, wasExpired ? \"Expired\" : reason, this.index)\n",
+    "Reports.ts",
+    "      this.#store.history?.removed(key, type, reason, this.#store.index)\n",
     ""
   ),
   own(
@@ -57,9 +57,9 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "H07",
     "FLUSHALL is not reported to those who follow the changes of keys",
-    "Store.ts",
-    "    this.keys = new Keys(this.layout)\n    this.#cleared()\n",
-    "    this.keys = new Keys(this.layout)\n"
+    "Reports.ts",
+    "      this.#store.leases.endClaims()\n      this.#cleared()\n",
+    "      this.#store.leases.endClaims()\n"
   ),
   own(
     "H08",

@@ -65,8 +65,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "A08",
     "Deleting a key that does not exist invalidates no computation",
     "kv/store/Store.ts",
-    "    this.leases.written(key)\n    return this.#remove(key)\n",
-    "    if (this.keys.get(key) !== undefined) this.leases.written(key)\n" +
+    "    this.reports.written(key)\n    return this.#remove(key)\n",
+    "    if (this.keys.get(key) !== undefined) this.reports.written(key)\n" +
       "    return this.#remove(key)\n"
   ),
   own(

@@ -20,6 +20,7 @@ import { mutants as snapshots } from "./SnapshotsMutants.js"
 import { mutants as store } from "./StoreMutants.js"
 import { mutants as time } from "./TimeMutants.js"
 import { mutants as transfers } from "./TransferMutants.js"
+import { mutants as trials } from "./TrialMutants.js"
 import { mutants as types } from "./TypesMutants.js"
 import { mutants as votes } from "./VotesMutants.js"
 import { mutants as waiters } from "./WaiterMutants.js"
@@ -45,6 +46,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...store,
   ...time,
   ...transfers,
+  ...trials,
   ...types,
   ...waiters
 ].sort((one, other) => (one.id < other.id ? -1 : 1))

@@ -142,7 +142,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "Q22",
     title: "A read is served while an entry is partly applied",
     source: "analysis",
-    file: "node/Loop.ts",
+    file: "node/ApplySteps.ts",
     find: "      reads.hold()\n",
     replace: ""
   },

@@ -9,10 +9,10 @@ const reads: ReadonlyArray<Mutant> = [
     title: "New reads are granted together with reads that were requested earlier",
     source: "analysis",
     file: "node/requests/Reads.ts",
-    find: "    this.#grant(this.#take(ref).map(({ answer }) => answer))\n",
+    find: "    this.#grant(this.#take(ref))\n",
     replace: "    const reads = [...this.#take(ref), ...this.#waiting]\n" +
       "    this.#waiting = []\n" +
-      "    this.#grant(reads.map(({ answer }) => answer))\n"
+      "    this.#grant(reads)\n"
   },
   {
     id: "Y41",

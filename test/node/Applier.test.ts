@@ -35,7 +35,6 @@ const stepsOf = (count: number, commandBytes: number, workBytes = 0) => {
     if (isDone) assert.strictEqual(value, count)
     steps.push(applied - before)
   }
-  assert.strictEqual(applier.workBytes, count * workBytes)
   return steps
 }
 

@@ -102,6 +102,22 @@ describe("a recovered cluster", () => {
     )
   }
 
+  it.effect("keeps a long script that has a verdict, and undoes one that has none", () =>
+    quietly(Effect.scoped(Effect.gen(function*() {
+      const cluster = yield* TestCluster.make(["n1"], 1)
+      const counting = (times: string) =>
+        Command.encodeCall(
+          Command.words("eval", `redis.call("incr", "count") for _ = 1, ${times} do end`, "0")
+        )
+      for (const _ of [1, 2]) yield* elapse(cluster.write("n1", counting("1e6")))
+      yield* Effect.fork(cluster.write("n1", counting("math.huge")))
+      yield* elapse(
+        Effect.repeat(Effect.sleep(50), { until: () => cluster.status("n1").busy !== undefined })
+      )
+      yield* elapse(cluster.stop("n1"))
+      yield* firstLeaseOn(yield* recover(cluster.disks.get("n1")!))
+    }))))
+
   it.effect("has higher numbers than one that was recovered earlier from the same folder", () =>
     quietly(Effect.gen(function*() {
       const { folder: original } = yield* oldCluster(false)

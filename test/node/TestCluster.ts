@@ -2,7 +2,7 @@
  * A cluster of complete nodes with a network and disks in memory, and with the test's clock. Only
  * the outermost layers differ from production.
  */
-import { Context, Effect, Exit, Fiber, Layer, Option, Scope, TestClock } from "effect"
+import { Context, Effect, Exit, Fiber, FiberSet, Layer, Option, Scope, TestClock } from "effect"
 import * as Command from "../../src/kv/Command.js"
 import * as Key from "../../src/kv/Key.js"
 import * as EncodedReply from "../../src/kv/replies/EncodedReply.js"
@@ -66,6 +66,8 @@ export const make = (
     const disks = new Map(ids.map((id) => [id, MemoryDisk.make()]))
     const gates = new Map(ids.map((id) => [id, Effect.unsafeMakeLatch(true)]))
     const running = new Map<string, Running>()
+    const fork = yield* FiberSet.makeRuntime()
+    const rest = (work: () => void) => void fork(Effect.delay(Effect.sync(work), STEP_MILLIS))
 
     const start = (id: string) =>
       Effect.gen(function*() {
@@ -77,7 +79,7 @@ export const make = (
         const founding = ids.includes(id) ? members : {}
         const folder = { clusterId: "0123456789abcdef", nodeId: id, members: founding }
         const storage = Layer.provide(WriteAheadLog.layer(folder), disk)
-        const options = { ...NodeProgram.defaults, limits, step: ShellContract.step }
+        const options = { ...NodeProgram.defaults, limits, rest, step: ShellContract.step }
         const layer = NodeProgram.layer(options).pipe(
           Layer.provide(Layer.merge(storage, MemoryNetwork.layer(hub, id))),
           Layer.provideMerge(Cache.layer())
@@ -152,6 +154,7 @@ export const make = (
             resume(Effect.succeed(value && new TextDecoder().decode(value)))
           })
         ),
+      store,
       digest: (id: string) => StoreDigest.digest(store(id)),
       /** Waits for a leader that a majority follows, and returns its id. */
       leader: Effect.suspend(() => {

@@ -51,12 +51,28 @@ const fifthLevel: Held = [
   ["GET page", "computed"]
 ]
 
+/**
+ * Each type, before and after a snapshot, which n2 lacks. The log ends with a script that was
+ * stopped at the default limit of work, after it had counted `stopped` up and before it set `done`.
+ */
+const sixthLevel: Held = [
+  ["DBSIZE", 6],
+  ["LRANGE list 0 -1", ["a", "b"]],
+  ["SMEMBERS set", ["1", "2"]],
+  ["ZRANGE sorted 0 -1 WITHSCORES", ["a", "1", "b", "2"]],
+  ["XRANGE stream - +", [["1-1", ["f", "a"]], ["2-1", ["f", "b"]]]],
+  ["GET long", "2"],
+  ["GET stopped", "68"],
+  ["GET done", null]
+]
+
 afterEach(cleanUp)
 
 describe("the data folders of a released version", () => {
   it.each([
     ["fcb4abf", firstFormats],
-    ["6a32a0df", fifthLevel]
+    ["6a32a0df", fifthLevel],
+    ["729048f9", sixthLevel]
   ])("%s still contain all data", async (commit, held) => {
     const folders = fileURLToPath(new URL(`../folders/${commit}`, import.meta.url))
     const cluster = await Cluster.make()

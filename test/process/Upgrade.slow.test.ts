@@ -9,6 +9,7 @@ import * as CommandTable from "../../src/kv/CommandTable.js"
 import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
 import { contentOf, someOfEachType } from "./Contents.js"
+import { eventually } from "./Eventually.js"
 import * as ReleasedProgram from "./ReleasedProgram.js"
 import { Refusal } from "./RespClient.js"
 import { Load } from "./RollingLoad.js"
@@ -21,12 +22,12 @@ const LIMIT_MILLIS = 300_000
 afterEach(cleanUp)
 
 /** The releases answer these for an empty table of scripts. */
-const ALWAYS_ANSWERED = ["script|exists", "script|flush"]
+const ALWAYS_ANSWERED = ["script|exists", "script|flush", "script|kill"]
 
 /** Each release, a command that it lacks, and why it refuses the folder of an upgraded cluster. */
 const releases = [
   { commit: "fcb4abf", command: "BITOP NOT new counter", level: 2, refusal: /format 4/ },
-  { commit: "6a32a0df", command: "RATELIMIT new WINDOW 5 3600000 1", level: 6, refusal: /level 6/ }
+  { commit: "6a32a0df", command: "RATELIMIT new WINDOW 5 3600000 1", level: 6, refusal: /level 7/ }
 ]
 
 const NEW_GROUPS = ["list", "set", "sorted-set", "stream", "scripting"]
@@ -109,5 +110,42 @@ describe.each(releases)("a rolling upgrade from $commit", ({ command, commit, le
     second.script = undefined
     await second.start()
     await cluster.leader(second)
+  }, LIMIT_MILLIS)
+})
+
+describe("a rolling upgrade from 729048f9", () => {
+  /** Moves 1 from one key to another. It is long with 600,000 rounds, and endless with more. */
+  const MOVE =
+    "redis.call('decr', 'from') for _ = 1, ARGV[1] do end return redis.call('incr', 'to')"
+
+  it("leaves all replicas equal, while scripts finish or are stopped", async (context) => {
+    const built = ReleasedProgram.build("729048f9", join(temporaryFolder(), "released"))
+    if ("why" in built) return context.skip(built.why)
+    const cluster = await Cluster.make({ flags: ["--script-work-limit", "4mb"] })
+    for (const node of cluster.nodes) node.script = built.main
+    await cluster.complete()
+    const requests = ["1", "6e5", "1e9"].map((rounds) => ["EVAL", MOVE, "0", rounds])
+    /** Returns the error of the last endless script. */
+    const move = async (node: Node) => {
+      const client = await node.connect()
+      let replies: ReadonlyArray<unknown> = []
+      for (let round = 0; round < 5; round++) replies = await client.sendAll(requests)
+      client.close()
+      return JSON.stringify(replies.at(-1))
+    }
+    for (const node of cluster.nodes) {
+      assert.match(await move(node), /its writes until then stay/)
+      const moving = Promise.all(cluster.others(node).map(move))
+      await node.end("SIGTERM")
+      node.script = undefined
+      await node.start()
+      await Promise.all([moving, ...cluster.others(node).map(move)])
+      await cluster.leader(node)
+    }
+    await eventually(async () => /changed nothing/.exec(await move(cluster.nodes[0]!))?.[0])
+    await cluster.agreed()
+    const clients = await Promise.all(cluster.nodes.map((node) => node.connect()))
+    const [first, ...others] = await Promise.all(clients.map(contentOf))
+    assert.deepStrictEqual(others, [first, first])
   }, LIMIT_MILLIS)
 })

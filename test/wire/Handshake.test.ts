@@ -98,7 +98,7 @@ describe("a handshake", () => {
 
   it("accepts a newer build that still speaks the same version", () => {
     const rest = Handshake.hello(n1, "n2").subarray(12)
-    assert.deepStrictEqual(Handshake.examineHello(withVersions(1, 7, rest), atN2), met)
+    assert.deepStrictEqual(Handshake.examineHello(withVersions(1, 99, rest), atN2), met)
   })
 
   const one = { min: 1, max: 1 }

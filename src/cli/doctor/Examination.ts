@@ -6,6 +6,7 @@ import { isLoopback } from "../../live/tcp/HostName.js"
 import * as Members from "../../node/Members.js"
 import * as MemberRoles from "../../redis/state/MemberRoles.js"
 import { listOf } from "../Operate.js"
+import * as FigureChecks from "./FigureChecks.js"
 import type { Info } from "./FigureChecks.js"
 
 /** What a member says about itself. */
@@ -74,14 +75,19 @@ const readFailureAt = (at: Address) =>
 const reportAt = (at: Address) =>
   Effect.gen(function*() {
     const { members } = yield* membersAt(at)
-    const info = yield* infoAt(at)
+    const before = yield* infoAt(at)
+    const readFailure = before["leader_id"] === "" || FigureChecks.hasLongScript(before)
+      ? undefined
+      : yield* readFailureAt(at)
+    // The read may have waited for a script that had only just begun.
+    const info = readFailure === undefined ? before : yield* infoAt(at)
     return {
       info,
       unconnected: members.every((member) => "connected" in member)
         ? members.filter(({ connected }) => connected === 0).map(({ id }) => String(id))
         : undefined,
       clockOffset: yield* clockOffsetAt(at),
-      readFailure: info["leader_id"] === "" ? undefined : yield* readFailureAt(at)
+      readFailure: FigureChecks.hasLongScript(info) ? undefined : readFailure
     } satisfies Report
   })
 

@@ -10,13 +10,19 @@ export type FigureCheck = (id: string, info: Info) => string | false
 export const LAG_ENTRIES = 10_000
 export const DISK_FREE_SHARE = 0.1
 export const MEMORY_SHARE = 0.9
+export const SCRIPT_SECONDS = 2
 export const SLOW_MILLIS = 100
 export const CERTIFICATE_DAYS = 14
 export const ELECTIONS = { count: 5, seconds: 15 * 60 }
 
-/** Reads a number from a field such as `p50=1.000,p99=2.000`. */
-const partOf = (field: string | undefined, name: string): number =>
-  Number(new RegExp(`(?:^|,)${name}=([^,]*)`).exec(field ?? "")?.[1])
+/** Reads a part of a field such as `p50=1.000,p99=2.000`. */
+const textOf = (field: string | undefined, name: string): string | undefined =>
+  new RegExp(`(?:^|,)${name}=([^,]*)`).exec(field ?? "")?.[1]
+
+const partOf = (field: string | undefined, name: string): number => Number(textOf(field, name))
+
+export const hasLongScript = (info: Info): boolean =>
+  partOf(info["running_script"], "seconds") >= SCRIPT_SECONDS
 
 const percent = (share: number): string => `${Math.round(100 * share)}%`
 
@@ -30,6 +36,12 @@ const counted = (field: string, what: string): FigureCheck => (id, info) =>
 
 /** About the present. */
 export const problems: Readonly<Record<string, FigureCheck>> = {
+  script: (id, info) => {
+    const script = info["running_script"]
+    return hasLongScript(info) &&
+      `requests to ${id} wait for the script ${textOf(script, "sha")}, which has run for ` +
+        `${partOf(script, "seconds")} s. SCRIPT KILL at any node ends it and undoes its writes`
+  },
   disk: (id, info) => {
     const free = Number(info["disk_free_bytes"]) / Number(info["disk_size_bytes"])
     return free < DISK_FREE_SHARE &&

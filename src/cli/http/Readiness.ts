@@ -26,8 +26,9 @@ export const obstacle = (
       READ_MILLIS
     )
     if (Option.isNone(outcome)) {
-      const isLeaderless = node.status().leader === undefined
-      return Option.some(isLeaderless ? refusals.NoLeader : `a read takes over ${READ_MILLIS} ms`)
+      const { busy, leader } = node.status()
+      const slow = busy ?? `a read takes over ${READ_MILLIS} ms`
+      return Option.some(leader === undefined ? refusals.NoLeader : slow)
     }
     const read = outcome.value
     return read._tag === "Readable" ? Option.none() : Option.some(refusals[read.reason])

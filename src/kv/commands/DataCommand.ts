@@ -14,6 +14,7 @@ import type { Collection, CollectionType } from "../values/Value.js"
 import * as CommandCost from "./CommandCost.js"
 import type { Description, Group, ReplyTypes } from "./Description.js"
 import type { Keys } from "./KeyPositions.js"
+import type * as LargeWrites from "./LargeWrites.js"
 import type { ScriptBudget } from "./ScriptBudget.js"
 import * as Syntax from "./Syntax.js"
 import type { Waits } from "./Wait.js"
@@ -78,6 +79,8 @@ export interface DataCommand extends Description {
   readonly reword?: (words: Words) => Words
   /** The cost of the command (CommandCost.ts); undefined if it is always 0. */
   readonly work: CommandCost.CommandCost | undefined
+  /** Present if the command runs in steps, so that its cost may exceed the limit of one write. */
+  readonly ifLarge?: LargeWrites.Check
   /** Whether the command changes a part of the string at its first key (`Store.edit`). */
   readonly edits?: boolean
   /** For a blocking command: what a request waits for. `run` itself never waits. */

@@ -10,9 +10,11 @@
 import type { Words } from "../Command.js"
 import * as Key from "../Key.js"
 import * as Levels from "../Levels.js"
-import type { Sum } from "../Limits.js"
 import type { Store } from "../store/Store.js"
+import { keyAt, OUT_OF_MEMORY } from "./DataCommand.js"
 import type { DataCommand } from "./DataCommand.js"
+import { indexesOf } from "./KeyPositions.js"
+import type * as LargeWrites from "./LargeWrites.js"
 import { ScriptBudget } from "./ScriptBudget.js"
 
 export const READS_TOO_MUCH = "ERR the reads of this transaction examine too many keys, fields " +
@@ -34,10 +36,10 @@ class Spent {
     this.#mostBytes = 0
   }
 
-  /** Spends `bytes` if they are within the limit. Returns whether they are. */
-  take(bytes: number, { one, others }: Sum): boolean {
+  /** Spends `bytes` if all costs but the highest stay within `others`. Returns whether they do. */
+  take(bytes: number, others: number): boolean {
     const mostBytes = Math.max(this.#mostBytes, bytes)
-    if (mostBytes > one || this.#bytes + bytes - mostBytes > others) return false
+    if (this.#bytes + bytes - mostBytes > others) return false
     this.#bytes += bytes
     this.#mostBytes = mostBytes
     return true
@@ -56,7 +58,7 @@ export class EntryBudget {
   begin(featureLevel: number): void {
     this.#featureLevel = featureLevel
     this.#lookedBytes = 0
-    this.scripts.begin()
+    this.scripts.begin(featureLevel)
     this.#copied.reset()
     this.#expected.reset()
     if (this.#edited.size > 0) this.#edited.clear()
@@ -67,7 +69,8 @@ export class EntryBudget {
    * limit. Called for each write in turn, before the transaction is executed. The estimate can be
    * wrong, because earlier requests of the transaction may change the store.
    */
-  expects(store: Store, { edits, work }: DataCommand, words: Words): boolean {
+  expects(store: Store, command: DataCommand, words: Words): boolean {
+    const { edits, work } = command
     if (work === undefined || this.#featureLevel < Levels.LIMITED_WRITES) return true
     if (edits === true) {
       // Count each string once, because only its first edit copies it.
@@ -76,27 +79,46 @@ export class EntryBudget {
       this.#edited.add(key)
     }
     const bytes = work(words, store)
-    return bytes === 0 || this.#expected.take(bytes, store.limits.copied)
+    return bytes === 0 || this.#take(this.#expected, store, command, words, bytes) === "Allowed"
   }
 
   /**
    * Adds the cost of the next command, `bytes`, to the budget. Returns the error to reply if the
    * command exceeds the limits, otherwise undefined.
    */
-  refusal({ limits }: Store, { kind }: DataCommand, bytes: number): string | undefined {
+  refusal(store: Store, command: DataCommand, words: Words, bytes: number): string | undefined {
+    const { kind } = command
     if (bytes === 0) return undefined
+    if (kind === "Read") {
+      this.#lookedBytes += Math.min(bytes, store.limits.lookedAtOnceBytes)
+      return this.#lookedBytes > store.limits.lookedBytes ? READS_TOO_MUCH : undefined
+    }
+    if (kind === "Write" && this.#featureLevel < Levels.LIMITED_WRITES) return undefined
     // Like a write, a `Timed` command runs on every replica and cannot be deferred.
-    if (kind === "Timed") {
-      return this.#copied.take(bytes, limits.copied)
-        ? undefined
-        : TIMED_TOO_MUCH
+    switch (this.#take(this.#copied, store, command, words, bytes)) {
+      case "Allowed":
+        return undefined
+      case "Full":
+        return OUT_OF_MEMORY
+      case "TooMuch":
+        return kind === "Write" ? WRITES_TOO_MUCH : TIMED_TOO_MUCH
     }
-    if (kind === "Write") {
-      const isAllowed = this.#featureLevel < Levels.LIMITED_WRITES ||
-        this.#copied.take(bytes, limits.copied)
-      return isAllowed ? undefined : WRITES_TOO_MUCH
+  }
+
+  #take(
+    spent: Spent,
+    store: Store,
+    command: DataCommand,
+    words: Words,
+    bytes: number
+  ): ReturnType<LargeWrites.Check> {
+    const { one, others } = store.limits.copied
+    if (bytes > one) {
+      if (this.#featureLevel < Levels.LARGE_WRITES) return "TooMuch"
+      const keys = indexesOf(command, words).map((at) => keyAt(words, at))
+      const found = command.ifLarge?.({ store, words, keys, bytes }) ?? "TooMuch"
+      if (found !== "Allowed") return found
     }
-    this.#lookedBytes += Math.min(bytes, limits.lookedAtOnceBytes)
-    return this.#lookedBytes > limits.lookedBytes ? READS_TOO_MUCH : undefined
+    return spent.take(bytes, others) ? "Allowed" : "TooMuch"
   }
 }

@@ -11,9 +11,7 @@ import type { DataCommand, Run } from "./DataCommand.js"
 
 const publish = (reach: Reach): Run => ([, channel, payload], context) => {
   const { index, isScripted, reply, store } = context
-  for (const listener of store.listeners) {
-    listener.published({ reach, channel: channel!, payload: payload!, index, isScripted })
-  }
+  store.reports.published({ reach, channel: channel!, payload: payload!, index, isScripted })
   reply.integer(0)
 }
 

@@ -3,18 +3,21 @@
  * limit, so a transaction of many scripts takes no longer than one script may.
  */
 import type { Terms } from "../Command.js"
+import * as Levels from "../Levels.js"
 
 const MIB = 1024 * 1024
 
-/**
- * The terms of an entry that states none. Logs rely on them, so a different default of the option
- * would have to be written into every entry.
- */
-export const DEFAULT_TERMS: Terms = { workBytes: 256 * MIB, rights: new Uint8Array() }
+const ALL_RIGHTS = new Uint8Array()
+const LIMITED: Terms = { workBytes: 256 * MIB, rights: ALL_RIGHTS }
+const UNLIMITED: Terms = { workBytes: Number.MAX_SAFE_INTEGER, rights: ALL_RIGHTS }
+
+/** The terms of an entry that states none. Logs rely on them. */
+export const defaultTermsAt = (featureLevel: number): Terms =>
+  featureLevel < Levels.TRIALS ? LIMITED : UNLIMITED
 
 /**
- * The range in which an operator may set the limit. A script can allocate a quarter of it
- * (lua/Meter.ts), on every node and again at each replay of the log.
+ * The range in which an operator may set a limit. Below `Levels.TRIALS`, a script can allocate a
+ * quarter of it (lua/Meter.ts), on every node and again at each replay of the log.
  */
 export const LEAST_WORK_BYTES = MIB
 export const MOST_WORK_BYTES = 1024 * MIB
@@ -26,15 +29,27 @@ export const MOST_WORK_BYTES = 1024 * MIB
 export const COMPILED_BYTES = MIB
 
 export class ScriptBudget {
-  terms = DEFAULT_TERMS
+  terms = LIMITED
   spentBytes = 0
+  /** Work that the limit ignores (`Meter.surcharge`). */
+  surchargedBytes = 0
+  /** The number of scripts that were on trial, and all work up to the end of the last one. */
+  trials = 0
+  triedBytes = 0
+  /** The error of the script that was stopped, which the entry's later scripts get, too. */
+  stop: string | undefined
   /** The SHA-1 of each script that the entry has needed, and their total size. */
   readonly #scripts = new Set<string>()
   #scriptBytes = 0
 
-  begin(): void {
-    this.terms = DEFAULT_TERMS
-    this.spentBytes = 0
+  begin(featureLevel: number): void {
+    this.terms = defaultTermsAt(featureLevel)
+    this.spentBytes =
+      this.surchargedBytes =
+      this.trials =
+      this.triedBytes =
+        0
+    this.stop = undefined
     if (this.#scriptBytes > 0) this.#scripts.clear()
     this.#scriptBytes = 0
   }

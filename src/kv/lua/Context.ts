@@ -2,7 +2,9 @@
  * All that belongs to one run of a script. Libraries are built once and shared by all runs, also by
  * runs of several nodes in one process that pause in turn, so they keep their state here.
  */
-import { Meter } from "./Meter.js"
+import { Exhausted } from "./Errors.js"
+import type { Meter } from "./Meter.js"
+import { ENTRIES_LIMIT } from "./Table.js"
 import type { Table } from "./Table.js"
 import type { Reference, Value } from "./Value.js"
 
@@ -22,9 +24,9 @@ export class Context {
   readonly #states = new Map<object, unknown>()
   #addresses: Map<Reference, number> | undefined = undefined
 
-  constructor(environment: Environment, workLimit: number, seed: number) {
+  constructor(environment: Environment, meter: Meter, seed: number) {
     this.environment = environment
-    this.meter = new Meter(workLimit)
+    this.meter = meter
     this.seed = seed
   }
 
@@ -43,6 +45,7 @@ export class Context {
   addressOf(object: Reference): number {
     const addresses = this.#addresses ??= new Map<Reference, number>()
     if (!addresses.has(object)) addresses.set(object, addresses.size + 1)
+    if (addresses.size > ENTRIES_LIMIT) throw new Exhausted()
     return addresses.get(object)!
   }
 }

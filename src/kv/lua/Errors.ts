@@ -39,11 +39,10 @@ export class ArgumentError extends LuaError {
   }
 }
 
-/** The run has reached its limit of work. `pcall` does not catch this. */
+/**
+ * The run has reached its limit of work, or has no room for what it wants to allocate. `pcall` does
+ * not catch this.
+ */
 export class Exhausted {
-  readonly limit: number
-
-  constructor(limit: number) {
-    this.limit = limit
-  }
+  readonly _tag = "Exhausted"
 }

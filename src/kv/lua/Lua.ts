@@ -24,7 +24,7 @@ export type Program = Prototype
 export type Outcome =
   | { readonly kind: "returned"; readonly value: Value }
   | { readonly kind: "failed"; readonly error: Value; readonly line: number }
-  /** It has reached its limit of work. */
+  /** It has reached its limit of work or of memory. */
   | { readonly kind: "exhausted"; readonly line: number }
 
 /** The base library and these read-only ones. The methods of strings are those of `string`. */

@@ -6,6 +6,7 @@ import type { Instruction, Variable } from "./Bytecode.js"
 import type { Context } from "./Context.js"
 import { runtimeError } from "./Errors.js"
 import type { LuaError } from "./Errors.js"
+import { flattened } from "./JoinedStrings.js"
 import { INSTRUCTION_WORK } from "./Meter.js"
 import type { Meter } from "./Meter.js"
 import { call } from "./Native.js"
@@ -97,7 +98,7 @@ export const join = (
     meter.allocate(JOINT_BYTES + text.length, joined.length)
     joined += text
   }
-  return joined
+  return flattened(joined)
 }
 
 /** `values[0] .. values[1] .. ...`, from the right. */

@@ -1,11 +1,11 @@
 /**
  * Counts the work of one run, in bytes as commands/CommandCost.ts does. Memory counts as work when
- * it is allocated and is never given back, so one limit bounds both time and memory. Nothing that
- * is counted depends on the engine, so all replicas stop a script at the same instruction.
+ * it is allocated and is never given back. Nothing that is counted depends on the engine, so all
+ * replicas reach a count at the same instruction.
  */
 import { STEP_BYTES } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
-import { Exhausted, LuaError } from "./Errors.js"
+import { Exhausted } from "./Errors.js"
 
 /** The work of one instruction, and of anything else that takes some tens of nanoseconds. */
 export const INSTRUCTION_WORK = 4
@@ -13,23 +13,40 @@ export const INSTRUCTION_WORK = 4
 /** The work of allocating one byte. */
 const ALLOCATION_WORK = 4
 
-/** The longest string. It is below that of V8, however high the limit of work is. */
+/** The longest string, and the longest reply. It is below V8's longest string. */
 export const ALLOCATION_LIMIT_BYTES = 256 * 1024 * 1024
+
+/** An allocation that cannot wait for the end of the step has at least 2 to this power bytes. */
+const LARGE_BITS = 20
 
 export class Meter {
   readonly limit: number
   spent = 0
+  /** Work that `limit` ignores, because the count that it applies to is fixed (`surcharge`). */
+  surcharged = 0
   /** The value of `spent` at which the current step ends. */
   pauseAt = STEP_BYTES
+  /** Asked before a large allocation. If it says no, the run ends. */
+  hasRoom: (bytes: number) => boolean = always
 
   constructor(limit: number) {
     this.limit = limit
   }
 
+  get total(): number {
+    return this.spent + this.surcharged
+  }
+
   /** Counts work, if possible before it is done. Examining one byte is a work of 1. */
   charge(work: number): void {
     this.spent += work
-    if (this.spent > this.limit) throw new Exhausted(this.limit)
+    if (this.spent > this.limit) throw new Exhausted()
+  }
+
+  /** Counts work that takes longer than `charge` was told. It never ends the run. */
+  surcharge(work: number): void {
+    this.surcharged += work
+    this.pauseAt -= work
   }
 
   /**
@@ -38,7 +55,13 @@ export class Meter {
    */
   allocate(bytes: number, before = 0): void {
     this.charge(bytes * ALLOCATION_WORK)
-    if (before + bytes > ALLOCATION_LIMIT_BYTES) throw new LuaError("not enough memory")
+    if (before + bytes > ALLOCATION_LIMIT_BYTES) throw new Exhausted()
+    if ((before + bytes) >> LARGE_BITS !== before >> LARGE_BITS) this.reserve(before + bytes)
+  }
+
+  /** Makes sure that there is room for memory that is not counted, or is counted later. */
+  reserve(bytes: number): void {
+    if (bytes >= 1 << LARGE_BITS && !this.hasRoom(bytes)) throw new Exhausted()
   }
 
   /** Whether the step is over. A long loop of a library says `if (meter.isDue) yield`. */
@@ -46,12 +69,11 @@ export class Meter {
     return this.spent >= this.pauseAt
   }
 
-  /** Ends the step: yields once for each `STEP_BYTES` of it. A library function only yields. */
+  /** Ends the step. A library function only yields. */
   *pause(): Steps {
-    do {
-      yield
-      this.pauseAt += STEP_BYTES
-    } while (this.isDue)
+    yield
     this.pauseAt = this.spent + STEP_BYTES
   }
 }
+
+const always = (): boolean => true

@@ -5,7 +5,7 @@
  * rule at the same moments, because `#` of a table with holes depends on that. Unlike there, the
  * hash part is in the order of insertion, so that `pairs` depends on no address.
  */
-import { runtimeError } from "./Errors.js"
+import { Exhausted, runtimeError } from "./Errors.js"
 import type { LuaError } from "./Errors.js"
 import { INSTRUCTION_WORK, Meter } from "./Meter.js"
 import { Reference } from "./Value.js"
@@ -173,6 +173,8 @@ export class Table extends Reference {
   /** Lua's `rehash`, for a new key that finds the hash part full. */
   #makeRoom(key: Key): void {
     const slots = this.#hash?.keys.length ?? 0
+    // V8 is about to double the `Map`, and holds the old one meanwhile.
+    this.#meter.reserve(2 * slots * ENTRY_BYTES)
     const keys = this.#hash?.liveKeys() ?? []
     const hasDeleted = keys.length < slots
     keys.push(key)
@@ -182,7 +184,7 @@ export class Table extends Reference {
     const size = this.#bestSize(keys)
     const staying = keys.filter((each) => !isIndex(each) || each > size).length
     const moving = this.#array.slice(size).filter((value) => value !== undefined).length
-    if (staying + moving > ENTRIES_LIMIT) throw runtimeError("table overflow")
+    if (staying + moving > ENTRIES_LIMIT) throw new Exhausted()
     if (hasDeleted || size !== this.#array.length) this.#resize(size)
     this.#capacity = powerOfTwoFrom(staying + moving + (hasDeleted ? staying >> 2 : 0))
   }

@@ -16,10 +16,13 @@ import type { Context, DataCommand } from "../commands/DataCommand.js"
 import { WRITES_TOO_MUCH } from "../commands/EntryBudget.js"
 import { namesKeys } from "../commands/KeyPositions.js"
 import * as LoggedRequest from "../commands/LoggedRequest.js"
+import * as Levels from "../Levels.js"
+import { Exhausted } from "../lua/Errors.js"
 import type { Meter } from "../lua/Meter.js"
 import type { Value } from "../lua/Value.js"
 import * as PseudoRandom from "../PseudoRandom.js"
 import { ReplyToValue } from "./ReplyToValue.js"
+import * as Surcharges from "./Surcharges.js"
 
 /** Looks up a command that clients can send (CommandTable.ts). */
 export type Find = (words: Words) => DataCommand | undefined
@@ -107,12 +110,16 @@ export class Caller {
     if (typeof words === "string") return reply.error(words)
     const bytes = command.work?.(words, store) ?? 0
     if (command.kind === "Write" && bytes > store.limits.copied.one) {
-      return reply.error(WRITES_TOO_MUCH)
+      if (featureLevel < Levels.TRIALS) return reply.error(WRITES_TOO_MUCH)
+      // Redis has no such limit, so no script is prepared for an error. Steps can be ended.
+      if (command.ifLarge === undefined) throw new Exhausted()
     }
     this.#meter.charge(bytes)
-    // A script that has begun to write must be able to finish, because nothing is undone.
+    const surcharge = featureLevel < Levels.TRIALS ? undefined : Surcharges.of(command)
+    if (surcharge !== undefined) this.#meter.surcharge(surcharge(words, store, bytes))
+    // As in Redis, a script that has begun to write can finish.
     if (command.flags.includes("write")) this.#isFull = false
-    if (command.edits !== true) store.endEdits(namesKeys(command) ? words : undefined)
+    if (command.edits !== true) store.edited.endEdits(namesKeys(command) ? words : undefined)
     return command.run(words, {
       store,
       index,

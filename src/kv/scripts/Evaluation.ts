@@ -1,6 +1,7 @@
 /**
- * Runs a script as a part of a log entry, in steps. Its work is counted and never timed, so all
- * replicas stop an endless script at the same instruction. What it has written until then stays.
+ * Runs a script as a part of a log entry, in steps. A script that is stopped is undone
+ * (Supervision.ts). Below `Levels.TRIALS`, only the count of its work stops it, at the same
+ * instruction on all replicas, and its writes until then stay.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import { sha1 } from "../../base/bytes/Sha1.js"
@@ -9,11 +10,12 @@ import type { Steps, StepsTo } from "../../base/Steps.js"
 import type { Words } from "../Command.js"
 import { OUT_OF_MEMORY } from "../commands/DataCommand.js"
 import type { Context } from "../commands/DataCommand.js"
+import * as Levels from "../Levels.js"
 import { Context as LuaContext } from "../lua/Context.js"
 import { Exhausted, LuaError } from "../lua/Errors.js"
 import { libraries } from "../lua/library/Libraries.js"
 import * as Lua from "../lua/Lua.js"
-import type { Meter } from "../lua/Meter.js"
+import { Meter } from "../lua/Meter.js"
 import { toText } from "../lua/Numbers.js"
 import { Table } from "../lua/Table.js"
 import { typeOf } from "../lua/Value.js"
@@ -23,6 +25,8 @@ import { Caller } from "./Caller.js"
 import type { Find, Mode } from "./Caller.js"
 import { callerOf, HASH_WORK, redis } from "./RedisLibrary.js"
 import * as Script from "./Script.js"
+import { stopBy, Supervision } from "./Supervision.js"
+import type { Stop } from "./Supervision.js"
 import * as ValueToReply from "./ValueToReply.js"
 import { lineOf } from "./ValueToReply.js"
 
@@ -43,6 +47,26 @@ const exhausted = (limit: number): string =>
   `ERR the script was stopped at the limit of ${limit} bytes of work, and its writes until then ` +
   "stay. Do less in one request, or raise --script-work-limit."
 
+const STOPS: Readonly<Record<Exclude<Stop, "Work">, string>> = {
+  Time: "it reached the leader's limit of time. Do less in one request, or raise " +
+    "--script-time-limit",
+  Memory: "it needed more memory than the leader has free, or exceeded a limit of size. Do less " +
+    "in one request",
+  Copy: "an earlier run of the same script was stopped while this one waited. Send it again",
+  Kill: "it was ended by SCRIPT KILL"
+}
+
+/** The error names no line, because replicas stop the script at different ones. */
+const undone = (stop: Stop, { limit }: Meter): string =>
+  "ERR the script was stopped and has changed nothing: " + (stop !== "Work"
+    ? STOPS[stop]
+    : `it reached the limit of ${limit} bytes of work. Do less in one request, or raise ` +
+      "--script-work-limit")
+
+/** Replies that a script was stopped, which also stops the later scripts of its entry. */
+const replyStopped = (stop: Stop, meter: Meter, { reply, scripts }: Context): void =>
+  reply.error(scripts!.stop = undone(stop, meter))
+
 export const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 
 export interface Request {
@@ -58,22 +82,26 @@ export interface Request {
  * Runs `work` with a meter that continues the count of the entry. `work` replies as its last
  * action, or throws a `LuaError` with the text of the error to reply.
  */
-function* metered(context: Context, work: (lua: LuaContext) => Steps): Steps {
+function* metered(context: Context, work: (meter: Meter) => Steps): Steps {
+  const { featureLevel, reply } = context
   const budget = context.scripts!
-  const lua = new LuaContext(environment, budget.terms.workBytes, context.draw)
-  const { meter } = lua
+  if (budget.stop !== undefined) return reply.error(budget.stop)
+  const meter = new Meter(budget.terms.workBytes)
   meter.spent = budget.spentBytes
+  meter.surcharged = budget.surchargedBytes
   // Many short scripts pause as often as one long script.
-  meter.pauseAt = meter.spent - meter.spent % STEP_BYTES + STEP_BYTES
+  meter.pauseAt = meter.spent - meter.total % STEP_BYTES + STEP_BYTES
   try {
     meter.charge(START_WORK)
-    yield* work(lua)
+    yield* work(meter)
   } catch (thrown) {
-    if (thrown instanceof Exhausted) context.reply.error(exhausted(meter.limit))
-    else if (thrown instanceof LuaError) context.reply.error(lineOf(String(thrown.value)))
-    else throw thrown
+    if (thrown instanceof LuaError) reply.error(lineOf(String(thrown.value)))
+    else if (!(thrown instanceof Exhausted)) throw thrown
+    else if (featureLevel < Levels.TRIALS) reply.error(exhausted(meter.limit))
+    else replyStopped(stopBy(meter), meter, context)
   }
   budget.spentBytes = meter.spent = Math.min(meter.spent, meter.limit)
+  budget.surchargedBytes = meter.surcharged
   if (meter.isDue) yield* meter.pause()
 }
 
@@ -109,7 +137,7 @@ function* compiled(
 
 /** SCRIPT LOAD. */
 export const load = (word: Uint8Array, context: Context): Steps =>
-  metered(context, function*({ meter }) {
+  metered(context, function*(meter) {
     const [sha, text] = identify(word, meter)
     yield* compiled(sha, text, context, meter)
     if (!context.store.scripts.load(sha, text)) throw new LuaError(TABLE_FULL)
@@ -141,10 +169,53 @@ const messageOf = (error: Value, meter: Meter): string => {
   return `ERR ${text ?? (typeof error === "boolean" ? String(error) : typeOf(error))}`
 }
 
+/** A script that is ready to run. */
+interface Prepared {
+  readonly request: Request
+  readonly sha: string
+  readonly script: Script.Script
+}
+
+/** How a script has ended by itself. */
+type Result =
+  | { readonly items: ReadonlyArray<ValueToReply.Item>; readonly protocol: 2 | 3 }
+  | { readonly error: string }
+
+/** Runs the script once, and changes nothing but the store's keys and the count of `meter`. */
+function* attempt(
+  { request, script, sha }: Prepared,
+  context: Context,
+  find: Find,
+  meter: Meter
+): StepsTo<Result | undefined> {
+  const lua = new LuaContext(environment, meter, context.draw)
+  try {
+    const mode = modeOf(script, request.isReadOnly, context.store.isFull)
+    const caller = new Caller(context, find, meter, mode)
+    lua.provide(callerOf, caller)
+    lua.variables.set("KEYS", yield* tableOf(request.keys, meter))
+    lua.variables.set("ARGV", yield* tableOf(request.args, meter))
+    const outcome = yield* Lua.run(script.program, lua)
+    if (outcome.kind === "returned") {
+      const flat = new ValueToReply.Flat(meter)
+      yield* ValueToReply.flatten([outcome.value], flat)
+      return { items: flat.items, protocol: caller.reply.protocol }
+    }
+    if (outcome.kind === "exhausted" && context.featureLevel >= Levels.TRIALS) return undefined
+    const message = outcome.kind === "failed"
+      ? messageOf(outcome.error, meter)
+      : exhausted(meter.limit)
+    return { error: `${lineOf(message)} script: ${sha}, on @user_script:${outcome.line}.` }
+  } catch (thrown) {
+    if (thrown instanceof LuaError) return { error: lineOf(String(thrown.value)) }
+    if (thrown instanceof Exhausted) return undefined
+    throw thrown
+  }
+}
+
 // Not a closure: V8 makes a prototype for each new generator function, which is slow.
-function* run(request: Request, context: Context, find: Find, lua: LuaContext): Steps {
-  const { meter } = lua
-  const { reply, store } = context
+function* run(request: Request, context: Context, find: Find, meter: Meter): Steps {
+  const { featureLevel, reply, store } = context
   const named = request.isSha ? textOf(request.script).toLowerCase() : undefined
   const [sha, text] = named === undefined
     ? identify(request.script, meter)
@@ -152,23 +223,16 @@ function* run(request: Request, context: Context, find: Find, lua: LuaContext): 
   if (text === undefined) throw new LuaError(NO_SCRIPT)
   const script = yield* compiled(sha, text, context, meter)
   if (!request.isSha) store.scripts.remember(sha, text)
-  const mode = modeOf(script, request.isReadOnly, store.isFull)
-  const caller = new Caller(context, find, meter, mode)
-  lua.provide(callerOf, caller)
-  lua.variables.set("KEYS", yield* tableOf(request.keys, meter))
-  lua.variables.set("ARGV", yield* tableOf(request.args, meter))
-  const outcome = yield* Lua.run(script.program, lua)
-  if (outcome.kind !== "returned") {
-    const message = outcome.kind === "failed"
-      ? messageOf(outcome.error, meter)
-      : exhausted(meter.limit)
-    return reply.error(`${lineOf(message)} script: ${sha}, on @user_script:${outcome.line}.`)
-  }
-  const items: Array<ValueToReply.Item> = []
-  yield* ValueToReply.flatten([outcome.value], items, meter)
-  yield* ValueToReply.write(items, caller.reply.protocol, reply)
+  const once = () => attempt({ request, sha, script }, context, find, meter)
+  const result = yield* featureLevel < Levels.TRIALS
+    ? once()
+    : new Supervision(sha, meter, context).run(once)
+  if (result === undefined) throw new Exhausted()
+  if (typeof result === "string") return replyStopped(result, meter, context)
+  if ("error" in result) return reply.error(result.error)
+  yield* ValueToReply.write(result.items, result.protocol, reply)
 }
 
 /** EVAL and its relatives. */
 export const evaluate = (request: Request, context: Context, find: Find): Steps =>
-  metered(context, (lua) => run(request, context, find, lua))
+  metered(context, (meter) => run(request, context, find, meter))

@@ -8,6 +8,7 @@
 import * as Double from "../../base/bytes/Double.js"
 import type { Integer } from "../../base/bytes/Integer.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
+import { Exhausted } from "../lua/Errors.js"
 import type { Meter } from "../lua/Meter.js"
 import { Table } from "../lua/Table.js"
 import type { Value } from "../lua/Value.js"
@@ -15,6 +16,9 @@ import type { Reply } from "../replies/Reply.js"
 
 /** Estimated memory of an item besides its bytes and its place in a table. */
 const ITEM_BYTES = 16
+
+/** The most items of one list. An array of V8 holds four times as many. */
+export const ITEMS_LIMIT = 2 ** 25
 
 /** A list whose items are still arriving. */
 interface Open {
@@ -128,6 +132,7 @@ export class ReplyToValue implements Reply {
   #begin(kind: Open["kind"], count: number): void {
     const list = { kind, count, items: [] }
     if (count === 0) this.#add(0, () => this.#tableOf(list))
+    else if (count > ITEMS_LIMIT) this.#thrown ??= new Exhausted()
     else if (this.#thrown === undefined) this.#open.push(list)
   }
 

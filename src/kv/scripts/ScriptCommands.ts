@@ -55,6 +55,14 @@ const flush: Run = ([, , mode, more], { reply, store }) => {
   reply.simple("OK")
 }
 
+export const NOT_BUSY = "NOTBUSY No scripts in execution right now."
+
+/**
+ * Runs only in a transaction, where no script can be running. As an entry of its own, SCRIPT KILL
+ * is a verdict (Trial.ts), and has done its work before it is applied.
+ */
+const kill: Run = (_, { reply }) => reply.error(NOT_BUSY)
+
 const { timed, write } = entriesOf("scripting")
 
 /** A script counts its own work, and `run` decides what a full store refuses. */
@@ -76,7 +84,7 @@ const evaluating = (name: string, since: string, summary: string, find: Find): D
       ...COMMON,
       flags: isReadOnly ? ["readonly", ...FLAGS] : FLAGS,
       access: isReadOnly ? READS_VALUE : READS_AND_CHANGES,
-      differs: "Its work is limited, not its time ([scripts](scripts.md))."
+      differs: "At the limit of time, it is stopped and undone ([scripts](scripts.md))."
     }
   )
 }
@@ -99,6 +107,13 @@ export const commands = (find: Find): ReadonlyArray<DataCommand> => [
   write("script|flush", "[ASYNC | SYNC]", "OK", "2.6.0", flush, "Deletes all scripts.", {
     ...COMMON,
     tips: EVERY_NODE
+  }),
+  timed("script|kill", "", "OK", "2.6.0", kill, "Ends the running script, and undoes it.", {
+    ...COMMON,
+    featureLevel: Levels.TRIALS,
+    flags: ["noscript", "allow_busy"],
+    tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
+    differs: "Also ends a script that has written, and the long scripts that wait behind it."
   }),
   write(
     "script|load",

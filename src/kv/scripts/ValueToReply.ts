@@ -31,6 +31,23 @@ const WRITER_BYTES = 96
 /** A value other than a table, or what writes a tagged table or the beginning of a list. */
 export type Item = Value | ((reply: Reply) => void)
 
+/** A reply that is ready to be written. */
+export class Flat {
+  readonly items: Array<Item> = []
+  readonly meter: Meter
+  #bytes = 0
+
+  constructor(meter: Meter) {
+    this.meter = meter
+  }
+
+  /** Counts memory of the reply, which has the limits of one string. */
+  allocate(bytes: number): void {
+    this.meter.allocate(bytes, this.#bytes)
+    this.#bytes += bytes
+  }
+}
+
 /** Makes a text safe for an error or a status, which end at a line break. */
 export const lineOf = (text: string): string =>
   text.slice(0, LINE_LIMIT_BYTES).split("\0", 1)[0]!.replace(/[\r\n]/g, " ")
@@ -45,11 +62,11 @@ export const trimmed = (text: string): string => {
 }
 
 /** What writes a table such as `{ ok = "OK" }`; undefined if the table is a list. */
-const writerOf = (table: Table, meter: Meter): Item => {
+const writerOf = (table: Table, flat: Flat): Item => {
   const textAt = (holder: Table, name: string): string | undefined => {
     const text = holder.get(name)
     if (typeof text !== "string") return undefined
-    meter.allocate(text.length)
+    flat.allocate(text.length)
     return text
   }
   const error = textAt(table, "err")
@@ -58,7 +75,7 @@ const writerOf = (table: Table, meter: Meter): Item => {
   if (status !== undefined) return (reply) => reply.simple(lineOf(status))
   const double = table.get("double")
   if (typeof double === "number") {
-    meter.charge(2 * VISIT_BYTES)
+    flat.meter.charge(2 * VISIT_BYTES)
     return (reply) => reply.double(Double.general(double, 17))
   }
   const digits = textAt(table, "big_number")
@@ -89,30 +106,30 @@ const listOf = (table: Table): readonly ["array" | "map" | "set", Generator<Valu
 }
 
 /**
- * Appends the items for `values` to `items`, and returns how many values there were. Throws if the
+ * Appends the items for `values` to `flat`, and returns how many values there were. Throws if the
  * reply is too deep or costs too much.
  */
 export function* flatten(
   values: Iterable<Value>,
-  items: Array<Item>,
-  meter: Meter,
+  flat: Flat,
   depth = 0
 ): Generator<undefined, number, undefined> {
+  const { items, meter } = flat
   let count = 0
   for (const value of values) {
     count++
     if (meter.isDue) yield* meter.pause()
     if (!(value instanceof Table)) {
-      meter.allocate(ITEM_BYTES + (typeof value === "string" ? value.length : 0))
+      flat.allocate(ITEM_BYTES + (typeof value === "string" ? value.length : 0))
       items.push(value)
       continue
     }
-    meter.allocate(WRITER_BYTES)
-    const at = items.push(writerOf(value, meter)) - 1
+    flat.allocate(WRITER_BYTES)
+    const at = items.push(writerOf(value, flat)) - 1
     if (items[at] !== undefined) continue
     if (depth === DEPTH_LIMIT) throw new LuaError(TOO_DEEP)
     const [kind, inner] = listOf(value)
-    const length = yield* flatten(inner, items, meter, depth + 1)
+    const length = yield* flatten(inner, flat, depth + 1)
     items[at] = (reply) => reply[kind](kind === "map" ? length / 2 : length)
   }
   return count

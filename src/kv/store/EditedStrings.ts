@@ -69,8 +69,9 @@ export class EditedStrings {
   }
 
   /**
-   * Charges the next edit of a string for a new copy, because another command may have read the
-   * string (`Store.endEdits`). `words` lists the affected keys; undefined means all keys.
+   * Called before each command that does not edit strings. It may read any key among its `words`,
+   * so the next edit of that key counts as copying the string again. This keeps the cost of a log
+   * entry predictable. If the command has no keys, `words` is undefined, and all are affected.
    */
   endEdits(words: Words | undefined): void {
     if (this.#ofEntry.size === 0) return

@@ -130,10 +130,12 @@ export const isRefusing = (store: Store): boolean => {
 
 /**
  * Whether the leader has to propose a `Memory` command, because keys must be evicted, or because
- * the limit in the log is not the one that this node would set.
+ * the limit in the log is not the one that this node would set. No key is evicted for the writes of
+ * a script that may still be undone.
  */
 export const isDue = (store: Store): boolean =>
-  limitOf(store) !== store.limitBytes || (isTooMuch(excessOf(store)) && canEvict(store))
+  store.reports.undo === undefined &&
+  (limitOf(store) !== store.limitBytes || (isTooMuch(excessOf(store)) && canEvict(store)))
 
 /**
  * Returns the `Memory` command that the leader has to propose, with the limit and the keys to

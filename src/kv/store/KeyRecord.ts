@@ -218,7 +218,7 @@ export class KeyRecord {
     return this.#words[this.#at + 2]! >>> ITEMS_SHIFT
   }
 
-  #items(): number {
+  get items(): number {
     const { outside } = this
     return outside === undefined
       ? this.#packedItems()
@@ -274,12 +274,12 @@ export class KeyRecord {
   sizeIn(account: Size.Account): number {
     const { hasTtl, nameBytes, type } = this
     return Size.ofKey(account, nameBytes, hasTtl) +
-      type.sizeOf(account, this.#wordBytes(), this.#items(), this.#itemTtlCount())
+      type.sizeOf(account, this.#wordBytes(), this.items, this.#itemTtlCount())
   }
 
   /** The cost of reading the whole value (commands/CommandCost.ts). */
   get workBytes(): number {
-    return this.type.workOf(this.#wordBytes(), this.#items())
+    return this.type.workOf(this.#wordBytes(), this.items)
   }
 
   /** Approximate size of the value on the V8 heap; 0 if the value is stored in the record. */

@@ -9,8 +9,9 @@
  * for hash fields that have a TTL of their own. Expired keys and fields are removed in batches
  * (Expiry.ts).
  */
+import type { Steps } from "../../base/Steps.js"
 import { ClientTable } from "../clients/ClientTable.js"
-import type { Watched, Words } from "../Command.js"
+import type { Watched } from "../Command.js"
 import type { Key } from "../Key.js"
 import { Leases } from "../leases/Leases.js"
 import * as Levels from "../Levels.js"
@@ -18,6 +19,7 @@ import * as Limits from "../Limits.js"
 import * as Layout from "../memory/Layout.js"
 import * as PseudoRandom from "../PseudoRandom.js"
 import type { DeferredReply } from "../replies/DeferredReply.js"
+import { Trials } from "../scripts/Trial.js"
 import { typeOf } from "../types/Types.js"
 import * as Size from "../values/Size.js"
 import type { Collection, CollectionType, Value } from "../values/Value.js"
@@ -31,8 +33,11 @@ import { Keys } from "./Keys.js"
 import type { KeysView } from "./KeysView.js"
 import * as MemoryPolicy from "./MemoryPolicy.js"
 import { Overdue } from "./Overdue.js"
+import { Reports } from "./Reports.js"
 import { ScriptTable } from "./ScriptTable.js"
 import type { Stored } from "./Stored.js"
+import { Undo } from "./Undo.js"
+import type { Span } from "./Undo.js"
 import * as Usage from "./Usage.js"
 
 /** The replicated state, as a snapshot holds it. */
@@ -90,6 +95,8 @@ export class Store {
   peakBytes = 0
   /** The work of the scripts of the log entry that was applied last. */
   lastWorkBytes = 0
+  readonly trials = new Trials()
+  readonly reports = new Reports(this)
   lookups = new HitCounts()
   readonly overdue = new Overdue()
   /** Deferred replies of the transaction that was applied last (replies/DeferredReply.ts). */
@@ -97,13 +104,13 @@ export class Store {
   #memory = MemoryPolicy.defaults
   #order: MemoryPolicy.Order | undefined
   /**
-   * Number of calls of `freeze`. A frozen store may share each collection that was made before the
-   * last call, so such a value is copied before it is modified.
+   * Number of calls of `freeze` and `beginUndo`. A frozen store or an `Undo` may share each
+   * collection that was made before the last call, so such a value is copied before it is modified.
    */
   #generation = 0
   /** Index of the log entry that was applied last, or that is being applied. */
   index = 0
-  readonly #edited: EditedStrings
+  readonly edited: EditedStrings
 
   /** The limits of commands. They must be the same on all nodes of a cluster. */
   readonly limits: Limits.Limits
@@ -117,8 +124,8 @@ export class Store {
     this.limits = limits
     this.layout = layout
     this.keys = keys
-    this.#edited = new EditedStrings(limits.copiedAtOnceBytes)
-    this.leases = this.#watch(new Leases(limits.leaseBytes))
+    this.edited = new EditedStrings(limits.copiedAtOnceBytes)
+    this.leases = this.reports.watch(new Leases(limits.leaseBytes))
     this.scripts = new ScriptTable(limits)
   }
 
@@ -159,7 +166,7 @@ export class Store {
    */
   freeze(): Store {
     this.#generation++
-    this.#edited.forgetAll()
+    this.edited.forgetAll()
     const keys = this.keys instanceof Keys ? this.keys.freeze() : undefined
     const frozen = new Store(this.limits, this.layout, keys ?? this.keys)
     frozen.end = keys?.end ?? frozen.end
@@ -211,7 +218,7 @@ export class Store {
    * string instead of modifying it in place (EditedStrings.ts).
    */
   retain(key: Key): void {
-    this.#edited.forget(key)
+    this.edited.forget(key)
   }
 
   /** Whether the key has expired, or is hidden (Overdue.ts). It may not have been removed yet. */
@@ -247,7 +254,25 @@ export class Store {
    * keyspace notifications, such as "del".
    */
   notify(kind: Class, event: string, key: Key): void {
-    for (const listener of this.listeners) listener.notified(kind, event, key)
+    this.reports.notified(kind, event, key)
+  }
+
+  /** Until `endUndo`, writes can be taken back, and nobody is notified of them. */
+  beginUndo(): Undo {
+    this.#generation++
+    this.edited.endEdits(undefined)
+    return this.reports.undo = new Undo(this.ownKeys)
+  }
+
+  /** Keeps the writes since `beginUndo` and reports them, or takes them back. */
+  *endUndo(areKept: boolean): Steps {
+    const undo = this.reports.undo!
+    if (!areKept) {
+      this.edited.forgetAll()
+      this.keys = undo.keys
+    }
+    yield* areKept ? undo.commit() : undo.rollBack()
+    this.reports.undo = undefined
   }
 
   /** Index of the log entry that last wrote the key; 0 if the key does not exist. */
@@ -261,7 +286,7 @@ export class Store {
    * did not exist.
    */
   put(key: Key, value: Value, revision: number, expiresAtMillis: number | undefined): void {
-    this.leases.written(key)
+    this.reports.written(key)
     if (expiresAtMillis !== undefined && expiresAtMillis <= this.timeMillis) {
       return this.#remove(key) ? undefined : this.notify("new", "new", key)
     }
@@ -270,9 +295,10 @@ export class Store {
       ? Usage.first(this.#order, this.timeMillis)
       : this.#nextUsage(before)
     const wasExpired = before !== undefined && this.#discard(key, before)
-    this.history?.replaced(key, before?.type, wasExpired, typeOf(value), this.index)
+    const typeBefore = before?.type
+    this.reports.undo?.save(this.ownKeys, key, before)
     this.ownKeys.set(key, value, { revision, expiresAtMillis, usage })
-    this.#touch(key)
+    this.reports.replaced(key, typeBefore, wasExpired, typeOf(value))
     if (before === undefined || wasExpired) this.notify("new", "new", key)
   }
 
@@ -300,44 +326,27 @@ export class Store {
   }
 
   /**
-   * Calls `write` with the bytes of the key's string, which `write` modifies in place. A string
-   * that is shorter than `leastBytes` is padded with zeros first.
+   * Calls `write` with the bytes of the key's string, which `write` modifies in place, but only
+   * within `spans`. A string that ends before one of them is padded with zeros first.
    */
-  edit(key: Key, revision: number, leastBytes: number, write: (value: Uint8Array) => void): void {
+  edit(key: Key, revision: number, spans: Array<Span>, write: (value: Uint8Array) => void): void {
+    const leastBytes = spans.reduce((most, [, to]) => Math.max(most, to), 0)
     const before = this.find(key)
-    const edited = this.#edited.ofEntry(key, leastBytes)
-    const value = edited ?? this.#edited.toEdit(key, before?.value, leastBytes)
+    const edited = this.edited.ofEntry(key, leastBytes)
+    const value = edited ?? this.edited.toEdit(key, before?.value, leastBytes)
+    this.reports.undo?.saveBytes(this.ownKeys, key, value, spans)
     write(value)
     // A long string is stored outside the record, and `write` has modified its bytes there. So the
     // key need not be set again.
     if (edited !== undefined && before?.outside !== undefined) {
-      this.leases.written(key)
-      this.history?.touched(key, "Set", this.index)
-      return this.#touch(key)
+      this.reports.written(key)
+      return this.reports.edited(key)
     }
     this.put(key, value, revision, before?.expiresAtMillis)
     const record = this.find(key)
     if (record !== undefined) {
-      this.#edited.add(key, record.outside === undefined ? value : record.value as Uint8Array)
+      this.edited.add(key, record.outside === undefined ? value : record.value as Uint8Array)
     }
-  }
-
-  /**
-   * Whether the current log entry has made a copy of the key's string that the next `edit` can
-   * modify in place. The copy must have at least `leastBytes`, and only edits may have used it.
-   */
-  isEdited(key: Key, leastBytes: number): boolean {
-    return this.#edited.ofEntry(key, leastBytes) !== undefined
-  }
-
-  /**
-   * Called before each command that does not edit strings. `words` are the command's arguments. The
-   * command may read any key in `words`, so the next `edit` of that key counts as copying the
-   * string again. This keeps the cost of a log entry predictable. If the command has no keys,
-   * `words` is undefined, and all strings are affected.
-   */
-  endEdits(words: Words | undefined): void {
-    this.#edited.endEdits(words)
   }
 
   /**
@@ -347,14 +356,14 @@ export class Store {
   begin(index: number, featureLevel: number): void {
     this.index = index
     this.featureLevel = featureLevel
-    this.#edited.begin()
+    this.edited.begin()
     this.deferred = NONE
     this.lookups.begin(index)
   }
 
   /** Deletes the key. Returns whether it existed and had not expired. */
   drop(key: Key): boolean {
-    this.leases.written(key)
+    this.reports.written(key)
     return this.#remove(key)
   }
 
@@ -373,28 +382,29 @@ export class Store {
 
   /** Deletes all keys. Frozen views still show them. */
   clear(): void {
-    this.#edited.forgetAll()
-    this.leases.endClaims()
+    this.edited.forgetAll()
     this.keys = new Keys(this.layout)
-    this.#cleared()
+    this.reports.flushed()
   }
 
   /**
    * Replaces the contents of the store by those of a snapshot. `index` is the last log entry that
-   * the snapshot includes.
+   * the snapshot includes. It may replace an entry that is partly applied.
    */
   load(loading: Contents, index: number): void {
+    this.isChanging = false
+    this.trials.current = this.reports.undo = undefined
+    this.lookups.end()
     this.index = index
     this.keys = loading.keys
-    this.leases = this.#watch(loading.leases)
+    this.leases = this.reports.watch(loading.leases)
     this.scripts = loading.scripts
     this.clients = loading.clients
     this.timeMillis = loading.timeMillis
     this.featureLevel = loading.featureLevel
     this.limitBytes = loading.limitBytes
-    this.#edited.forgetAll()
-    this.#cleared()
-    for (const listener of this.listeners) listener.skipped?.()
+    this.edited.forgetAll()
+    this.reports.loaded()
   }
 
   /**
@@ -433,8 +443,7 @@ export class Store {
     const own = this.#own(type as CollectionType<Collection, typeof type.name>, value)
     const removals = type.itemExpiry!.remove(own, this.timeMillis, limit)
     this.ownKeys.set(name, own, { revision, expiresAtMillis, usage })
-    this.history?.touched(name, "Set", this.index)
-    this.#touch(name)
+    this.reports.edited(name)
     this.notify(type.name, type.itemExpiry!.event, name)
     return removals
   }
@@ -451,14 +460,6 @@ export class Store {
     return own
   }
 
-  /** Makes `leases` notify the listeners whenever a lease request is granted or ends. */
-  #watch(leases: Leases): Leases {
-    leases.onChange = (request, isOver) => {
-      for (const { leased } of this.listeners) leased?.(request, isOver)
-    }
-    return leases
-  }
-
   /**
    * Removes the key. Returns whether it existed and had not expired. Does not end a lease for
    * computing the key's value (a claim, leases/Leases.ts).
@@ -467,23 +468,15 @@ export class Store {
     const record = this.keys.get(key)
     if (record === undefined) return false
     const wasExpired = this.#discard(key, record)
-    this.history?.removed(key, record.type, wasExpired ? "Expired" : reason, this.index)
+    const { type } = record
+    this.reports.undo?.save(this.ownKeys, key, record)
     this.ownKeys.delete(key)
-    this.#touch(key)
+    this.reports.removed(key, type, wasExpired ? "Expired" : reason)
     return !wasExpired
   }
 
   #nextUsage({ usage }: KeyRecord): number {
     return Usage.next(usage, this.#order, this.timeMillis, this.draw)
-  }
-
-  #cleared(): void {
-    this.history?.cleared(this.index)
-    for (const observer of this.observers) observer.cleared()
-  }
-
-  #touch(key: Key): void {
-    for (const observer of this.observers) observer.touched(key)
   }
 
   /**
@@ -492,7 +485,7 @@ export class Store {
    * so.
    */
   #discard(key: Key, record: KeyRecord): boolean {
-    this.#edited.forget(key)
+    this.edited.forget(key)
     const isExpired = this.isExpired(record)
     if (isExpired) Expiry.announce(this, key, record)
     return isExpired

@@ -218,6 +218,19 @@ const raft: Rows = [
     "The writes among them.",
     ({ status }) => status.pendingWrites
   ),
+  text(
+    "running_script",
+    "The long script for which requests wait, if any: its SHA-1, its time, and how to end it.",
+    ({ store: { trials: { current } } }) =>
+      current && `sha=${current.sha},seconds=${(current.millis / 1000).toFixed(1)},` +
+        `end_with=${current.isDecided ? "nothing" : "SCRIPT KILL"}`
+  ),
+  gauge(
+    "",
+    "running_script_seconds",
+    "For how long that script has run; 0 if there is none.",
+    ({ store }) => (store.trials.current?.millis ?? 0) / 1000
+  ),
   counter(
     "unknown_writes",
     "unknown_writes_total",

@@ -144,7 +144,8 @@ export const bytesWithin = (least: number, most: number): Kind<number> => {
 
 const UNIT_MILLIS: Readonly<Record<string, number>> = { "": 1, ms: 1, s: 1000, sec: 1000 }
 
-const toMillis = (given: unknown): number => {
+/** NaN if `given` is no duration. */
+export const toMillis = (given: unknown): number => {
   if (typeof given === "number") return given
   const input = typeof given === "string" ? given.trim().toLowerCase() : given
   const short = typeof input === "string" ? /^([\d.]+)\s*(|ms|s|sec)$/.exec(input) : null
@@ -154,10 +155,17 @@ const toMillis = (given: unknown): number => {
 }
 
 /** A duration of Effect, milliseconds, or a text such as `300ms` or `5s`. Gives milliseconds. */
-export const duration: Kind<number> = expecting(
-  `a positive duration, such as 300 (milliseconds) or "5 seconds"`,
-  (given) => toMillis(given) > 0 ? toMillis(given) : undefined
-)
+export const duration: Kind<number> = {
+  syntax: Flag.restrict(
+    Flag.refine(Flag.anyText("TIME"), (text) => Either.right(toMillis(text))),
+    "a time such as 60s or 500ms; a plain number is milliseconds",
+    (millis) => millis > 0
+  ),
+  ...expecting(
+    `a positive duration, such as 300 (milliseconds) or "5 seconds"`,
+    (given) => toMillis(given) > 0 ? toMillis(given) : undefined
+  )
+}
 
 export const callback = <A>(): Kind<A> =>
   expecting("a function", (given) => typeof given === "function" ? given as A : undefined)

@@ -8,6 +8,7 @@
  * the flags that only the command has are in cli/CommandFlags.ts.
  */
 import { Either } from "effect"
+import { DEFAULT_TIME_LIMIT_MILLIS } from "../../kv/scripts/Trial.js"
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
 import * as Members from "../../node/Members.js"
 import type { ReadMode } from "../../node/Node.js"
@@ -41,6 +42,7 @@ export interface Checked {
   readonly reads: ReadMode
   readonly maxMemoryBytes: number
   readonly maxMemoryPolicy: MemoryPolicy.Policy
+  readonly scriptTimeLimit: number
   readonly featureLevel: number
   readonly redis?: Redis
   readonly log?: (level: "debug" | "info" | "warn" | "error", message: string) => void
@@ -234,6 +236,15 @@ export const table: Table<Checked> = {
       section: "memory",
       help: "what to do at the limit, as in Redis: noeviction refuses writes; allkeys-lru, " +
         "volatile-ttl and others evict keys"
+    }
+  },
+  scriptTimeLimit: {
+    ...timeout(DEFAULT_TIME_LIMIT_MILLIS),
+    only: OF_CACHES,
+    flag: {
+      otherwise: "60s",
+      section: "clients",
+      help: "time after which a script is stopped and undone. The leader's value counts"
     }
   },
   // The default would raise the level, and that cannot be undone.

@@ -187,8 +187,10 @@ export class ClientConnection {
       : Protocol.rejected(`ERR ${FeatureLevels.refusal("connect()", Levels.CLIENTS, features)}`)
   }
 
+  /** A notice goes first if the node is busy. Clients of 0.2.0 ignore it. */
   #welcome(): Protocol.Welcome {
-    const { commitIndex, id, leader } = this.#node.status()
+    const { busy, commitIndex, id, leader } = this.#node.status()
+    if (busy !== undefined) this.#replies.add(Protocol.NOTICE, Protocol.rejected(busy))
     return {
       _tag: "Welcome",
       node: id,

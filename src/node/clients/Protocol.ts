@@ -86,7 +86,8 @@ export type Result = {
 }[keyof Access.Results]
 
 export type Told =
-  | Refused
+  | Omit<Refused, "busy">
+  /** With the id `NOTICE`, before a `Welcome`: the node is busy, and this is `Status.busy`. */
   | Access.Rejected
   | UnknownOutcome
   | Welcome

@@ -5,7 +5,8 @@
  * refused one is simply retried until its deadline.
  */
 import type { Ref } from "../../raft/Event.js"
-import type { ReadMode, ReadOutcome } from "../Node.js"
+import type { ReadMode, ReadOutcome, Refused } from "../Node.js"
+import * as Refusal from "./Refusal.js"
 import { SequenceMap } from "./SequenceMap.js"
 
 /** Maximum number of pending reads. Further ones are refused. */
@@ -27,7 +28,7 @@ type AskedMode = Exclude<Mode, "stale">
 
 interface PendingRead {
   readonly answer: Answer
-  readonly mode: AskedMode
+  readonly mode: Mode
   /** When to give up the read, in ticks. */
   readonly deadlineAt: number
 }
@@ -36,11 +37,6 @@ interface PendingRead {
 interface Asked {
   reads: ReadonlyArray<PendingRead>
 }
-
-const noLeader: ReadOutcome = { _tag: "Refused", reason: "NoLeader" }
-const behind: ReadOutcome = { _tag: "Refused", reason: "Behind" }
-const overloaded: ReadOutcome = { _tag: "Refused", reason: "Overloaded" }
-const stopping: ReadOutcome = { _tag: "Refused", reason: "Stopping" }
 
 /** Leaves this node's time out of the outcome: a timed read goes by the log's clock alone. */
 const byLogClock = (answer: Answer): Answer => (outcome) =>
@@ -53,10 +49,12 @@ export class Reads {
   readonly #asked = new SequenceMap<Asked>()
   #pending = 0
   /** Confirmed reads that wait for `release`. Undefined while reads are not held. */
-  #held: Array<Answer> | undefined
+  #held: Array<PendingRead> | undefined
+  readonly #refusal: Refusal.Refusal
 
-  constructor(now: () => number) {
+  constructor(now: () => number, refusal = Refusal.make()) {
     this.#now = now
+    this.#refusal = refusal
   }
 
   get pending(): number {
@@ -74,10 +72,10 @@ export class Reads {
   }
 
   add(answer: Answer, deadlineAt: number, mode: Mode = "linearizable"): void {
-    if (this.#pending >= PENDING_READS) return answer(overloaded)
+    if (this.#pending >= PENDING_READS) return answer(this.#refusal("Overloaded"))
     if (mode === "stale") {
       this.#pending += 1
-      return this.#grant([answer])
+      return this.#grant([{ answer, mode, deadlineAt }])
     }
     this.#pending += 1
     this.#waiting.push({ answer: mode === "timed" ? byLogClock(answer) : answer, mode, deadlineAt })
@@ -95,7 +93,7 @@ export class Reads {
 
   /** Serves the reads that wait for the request `ref`, because the core has confirmed it. */
   confirmed(ref: Ref): void {
-    this.#grant(this.#take(ref).map(({ answer }) => answer))
+    this.#grant(this.#take(ref))
   }
 
   /** Holds confirmed reads until `release`, because an entry is only partly applied. */
@@ -124,37 +122,40 @@ export class Reads {
   expire(now: number): void {
     const late = this.#waiting.filter(({ deadlineAt }) => deadlineAt <= now)
     if (late.length > 0) this.#waiting = this.#waiting.filter(({ deadlineAt }) => deadlineAt > now)
-    this.#refuse(late, this.#asked.size < ASKED_REFS ? noLeader : behind)
+    this.#refuse(late, this.#asked.size < ASKED_REFS ? "NoLeader" : "Behind")
     for (const asked of this.#asked.values()) {
       const late = asked.reads.filter(({ deadlineAt }) => deadlineAt <= now)
       if (late.length === 0) continue
       asked.reads = asked.reads.filter(({ deadlineAt }) => deadlineAt > now)
-      this.#refuse(late, behind)
+      this.#refuse(late, "Behind")
     }
+    const held = this.#held ?? []
+    if (!held.some(({ deadlineAt }) => deadlineAt <= now)) return
+    this.#held = held.filter(({ deadlineAt }) => deadlineAt > now)
+    this.#refuse(held.filter(({ deadlineAt }) => deadlineAt <= now), "Behind")
   }
 
   /** Refuses every read, because the node stops. */
   close(): void {
     const all = [...this.#waiting, ...[...this.#asked.values()].flatMap(({ reads }) => reads)]
-    const answers = [...this.#held ?? [], ...all.map(({ answer }) => answer)]
+    const held = this.#held ?? []
     this.#waiting = []
     this.#held = undefined
     this.#asked.clear()
-    this.#pending = 0
-    for (const answer of answers) answer(stopping)
+    this.#refuse([...held, ...all], "Stopping")
   }
 
-  #grant(answers: ReadonlyArray<Answer>): void {
-    if (this.#held !== undefined) return void this.#held.push(...answers)
-    if (answers.length === 0) return
-    this.#pending -= answers.length
-    const readable: ReadOutcome = { _tag: "Readable", nowMillis: this.#now() }
-    for (const answer of answers) answer(readable)
-  }
-
-  #refuse(reads: ReadonlyArray<PendingRead>, outcome: ReadOutcome): void {
+  #grant(reads: ReadonlyArray<PendingRead>): void {
+    if (this.#held !== undefined) return void this.#held.push(...reads)
+    if (reads.length === 0) return
     this.#pending -= reads.length
-    for (const { answer } of reads) answer(outcome)
+    const readable: ReadOutcome = { _tag: "Readable", nowMillis: this.#now() }
+    for (const { answer } of reads) answer(readable)
+  }
+
+  #refuse(reads: ReadonlyArray<PendingRead>, reason: Refused["reason"]): void {
+    this.#pending -= reads.length
+    for (const { answer } of reads) answer(this.#refusal(reason))
   }
 
   #take(ref: Ref): ReadonlyArray<PendingRead> {

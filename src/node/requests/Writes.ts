@@ -11,12 +11,16 @@
 import * as Proposal from "../../wire/Proposal.js"
 import type { Meters } from "../Meters.js"
 import type { Before, WriteOutcome } from "../Node.js"
+import * as Refusal from "./Refusal.js"
 import { SequenceMap } from "./SequenceMap.js"
 
 /** Maximum number of pending writes. Further ones are refused. */
 export const PENDING_WRITES = 65_536
 /** Maximum total size of the commands of all pending writes. Further writes are refused. */
 export const PENDING_BYTES = 64 << 20
+
+/** So many verdicts (service/StateMachine.ts) may exceed these limits: they clear the queue. */
+const SPARE_VERDICTS = 64
 
 export type Answer = (outcome: WriteOutcome) => void
 
@@ -39,7 +43,7 @@ interface Sent {
    * Called just before the write is applied. It is kept even when the outcome is reported as
    * unknown, because the write may still be applied.
    */
-  readonly before: Before | undefined
+  before: Before | undefined
   readonly deadlineAt: number
   readonly bytes: number
 }
@@ -47,6 +51,12 @@ interface Sent {
 export interface SessionId {
   readonly client: string
   readonly epoch: number
+}
+
+export interface Parts {
+  readonly meters?: Pick<Meters, "unknownWrites">
+  readonly refusal?: Refusal.Refusal
+  readonly isVerdict?: ((command: Uint8Array) => boolean) | undefined
 }
 
 export class Writes {
@@ -63,10 +73,14 @@ export class Writes {
   #cursor = 1
   #bytes = 0
   readonly #meters: Pick<Meters, "unknownWrites">
+  readonly #refusal: Refusal.Refusal
+  readonly #isVerdict: Parts["isVerdict"]
 
-  constructor(session: SessionId, meters: Pick<Meters, "unknownWrites"> = { unknownWrites: 0 }) {
+  constructor(session: SessionId, { isVerdict, meters, refusal }: Parts = {}) {
     this.#session = session
-    this.#meters = meters
+    this.#meters = meters ?? { unknownWrites: 0 }
+    this.#refusal = refusal ?? Refusal.make()
+    this.#isVerdict = isVerdict
   }
 
   get pending(): number {
@@ -86,7 +100,9 @@ export class Writes {
   add(command: Uint8Array | undefined, answer: Answer, deadlineAt: number, before?: Before): void {
     const bytes = command?.length ?? 0
     if (this.pending >= PENDING_WRITES || this.#bytes + bytes > PENDING_BYTES) {
-      return answer({ _tag: "Refused", reason: "Overloaded" })
+      const isSpared = command !== undefined && this.pending < PENDING_WRITES + SPARE_VERDICTS &&
+        this.#bytes < 2 * PENDING_BYTES && this.#isVerdict?.(command) === true
+      if (!isSpared) return answer(this.#refusal("Overloaded"))
     }
     this.#bytes += bytes
     this.#waiting.push({ command, bytes, answer, before, deadlineAt })
@@ -134,7 +150,11 @@ export class Writes {
    * apply.
    */
   applying(sequence: number): void {
-    this.#sent.get(sequence)?.before?.(true)
+    const write = this.#sent.get(sequence)
+    if (write?.before === undefined) return
+    write.before(true)
+    // A snapshot may still cover the write, if it waits for a verdict.
+    write.before = undefined
   }
 
   /**
@@ -195,7 +215,7 @@ export class Writes {
   #refuse(write: Waiting | undefined, reason: "NoLeader" | "Stopping"): void {
     if (write === undefined) return
     this.#bytes -= write.bytes
-    write.answer({ _tag: "Refused", reason })
+    write.answer(this.#refusal(reason))
   }
 
   #abandon(write: Sent): void {

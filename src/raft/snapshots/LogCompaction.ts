@@ -31,8 +31,8 @@ export const retryAfter = ({ config, now }: State, failures: number): number =>
 export const POSTPONED_GROWTH = 2
 
 /**
- * This much work of the state machine counts as one byte of the log's growth. Otherwise short
- * entries that take long, such as scripts, would make a restart replay for minutes.
+ * Entries count as at least one byte of the log's growth for this much work of the state machine.
+ * Otherwise short entries that take long, such as scripts, would make a restart replay for minutes.
  */
 export const WORK_PER_BYTE = 16
 
@@ -47,7 +47,8 @@ const change = (next: Draft, fields: Partial<Snapshotting>): void => {
 export const applied = (step: Step, before: Index, workBytes: number): void => {
   const { next } = step
   const from = Math.max(before, next.log.base.index) + 1
-  const bytes = Log.rangeBytes(next.log, from, next.applied) + Math.floor(workBytes / WORK_PER_BYTE)
+  const logBytes = Log.rangeBytes(next.log, from, next.applied)
+  const bytes = Math.max(logBytes, Math.floor(workBytes / WORK_PER_BYTE))
   const { bytesSince, incoming } = next.snapshots
   // Stop receiving a snapshot if this node has already applied all entries that the snapshot
   // covers.

@@ -5,7 +5,7 @@
 import * as EncodedRights from "../../kv/acl/EncodedRights.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
 import type { Terms } from "../../kv/Command.js"
-import { DEFAULT_TERMS } from "../../kv/commands/ScriptBudget.js"
+import { defaultTermsAt } from "../../kv/commands/ScriptBudget.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import { TIME } from "../../kv/scripts/Caller.js"
 import type { Client, Runnable, Server } from "../commands/Command.js"
@@ -16,18 +16,22 @@ const TOO_LONG = `NOPERM the rules of this user take more than ${EncodedRights.L
   "bytes, so it cannot run scripts. Use fewer and wider patterns"
 
 const encoded = new WeakMap<Permissions.Permissions, Uint8Array>([
-  [Permissions.ALL, DEFAULT_TERMS.rights]
+  [Permissions.ALL, new Uint8Array()]
 ])
 
 export const areNeeded = ({ group, kind }: Runnable): boolean =>
   group === "scripting" && kind === "Write"
 
-/** Returns the terms, undefined if they are the default ones, or the error to reply. */
+/**
+ * Returns the terms, undefined if they are the default ones, or the error to reply. The entry is
+ * applied at the node's present level or a higher one, so it never lacks a limit that it needs.
+ */
 export const of = (
   { permissions }: Client,
-  { scriptWorkBytes: workBytes }: Server
+  { features, scriptWorkBytes }: Server
 ): Terms | undefined | string => {
-  if (permissions === Permissions.ALL && workBytes === DEFAULT_TERMS.workBytes) return undefined
+  if (permissions === Permissions.ALL && scriptWorkBytes === undefined) return undefined
+  const workBytes = scriptWorkBytes ?? defaultTermsAt(features.level()).workBytes
   const rights = encoded.get(permissions) ?? EncodedRights.encode(permissions, CALLABLE)
   encoded.set(permissions, rights)
   return rights.length > EncodedRights.LIMIT_BYTES ? TOO_LONG : { workBytes, rights }

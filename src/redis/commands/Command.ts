@@ -80,7 +80,7 @@ export interface Server {
   readonly connections: Iterable<{ readonly client: Client }> & { readonly size: number }
   readonly connectionsLimit: number
   /** The limit of work for the scripts that this node receives (`--script-work-limit`). */
-  readonly scriptWorkBytes: number
+  readonly scriptWorkBytes: number | undefined
   readonly totals: Totals
   readonly rates: Rates
   readonly stats: CommandStats
@@ -182,6 +182,8 @@ export interface Write extends CommandDefinition {
    * entry cannot return this number: every node must return the same result for an entry.
    */
   readonly countsReceivers?: true
+  /** Returns the reply, if this node knows better than the log entry's. */
+  readonly answerOf?: (done: Done, server: Server) => Uint8Array
   /** Called once the reply is written. */
   readonly replied?: (words: Words, done: Done, client: Client, server: Server) => void
 }

@@ -1,12 +1,11 @@
-/** SCRIPT. Most of its subcommands go through the log (kv/scripts/ScriptCommands.ts). */
+/** SCRIPT. Its subcommands go through the log (kv/scripts/ScriptCommands.ts). */
 import * as CommandTable from "../../kv/CommandTable.js"
+import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import { NOT_BUSY } from "../../kv/scripts/ScriptCommands.js"
 import { Store } from "../../kv/store/Store.js"
-import { container, entriesOf } from "./Command.js"
-import type { RedisCommand, Run } from "./Command.js"
+import { container } from "./Command.js"
+import type { RedisCommand, Run, Write } from "./Command.js"
 import { subcommandsOf } from "./DataCommands.js"
-
-/** Versions without scripts answer these too, so they must work during a rolling upgrade. */
-const ALWAYS_ANSWERED: ReadonlySet<string> = new Set(["script|exists", "script|flush"])
 
 /** Below the feature level of scripts there are none, so an empty store has the right reply. */
 const withoutScripts: Run = (words, reply) =>
@@ -18,26 +17,22 @@ const withoutScripts: Run = (words, reply) =>
     draw: 0
   })
 
-const logged = subcommandsOf("script").map((command): RedisCommand =>
-  ALWAYS_ANSWERED.has(command.name)
-    ? { ...command, belowLevel: { ...command, kind: "Local", run: withoutScripts } }
-    : command
-)
+/** Older versions answer these too, so they must work during a rolling upgrade. */
+const ALWAYS_ANSWERED = ["script|exists", "script|flush", "script|kill"]
 
-const { local } = entriesOf({ group: "scripting", flags: ["noscript", "allow_busy"] })
+/**
+ * The entry of SCRIPT KILL always replies OK, because a replica that has loaded a snapshot does not
+ * know whether it has ended a script. This node has applied the entries before it.
+ */
+const answerOfKill: Write["answerOf"] = ({ answer, index }, { store }) =>
+  store.trials.lastKillIndex >= index ? answer : EncodedReply.error(NOT_BUSY)
 
-const kill = local(
-  "script|kill",
-  "",
-  2,
-  "2.6.0",
-  (_, out) => out.error("NOTBUSY No scripts in execution right now."),
-  "Replies that no script is running.",
-  {
-    tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
-    differs: "Stops nothing: it is answered when the script has ended, at its limit at the latest."
-  }
-)
+const logged = subcommandsOf("script").map((command): RedisCommand => ({
+  ...command,
+  ...ALWAYS_ANSWERED.includes(command.name) &&
+    { belowLevel: { ...command, kind: "Local", run: withoutScripts } },
+  ...command.name === "script|kill" && { answerOf: answerOfKill }
+}))
 
 export const commands: ReadonlyArray<RedisCommand> = [
   container({
@@ -46,5 +41,5 @@ export const commands: ReadonlyArray<RedisCommand> = [
     since: "2.6.0",
     helpSince: "5.0.0",
     summary: "Manages scripts in Lua."
-  }, [...logged, kill])
+  }, logged)
 ]

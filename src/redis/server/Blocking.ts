@@ -3,6 +3,7 @@
  * turns the end of the wait into a reply.
  */
 import type { Refused } from "../../node/Node.js"
+import { explain } from "../../node/requests/Refusal.js"
 import type * as Waiters from "../../node/waiters/Waiters.js"
 import * as Authorization from "../acl/Authorization.js"
 import type { Client, Read, Server, WriteReply } from "../commands/Command.js"
@@ -53,7 +54,7 @@ export const begin = ({ plan: { command, pop, wait }, words }: WaitRequest, host
     if (outcome._tag !== "Refused" || outcome.reason === "Overloaded") return outcome
     if (host.isDismissed()) return UNANSWERED
     host.close()
-    const error = UNBLOCKED[outcome.reason]
+    const error = explain(UNBLOCKED[outcome.reason], outcome)
     return computed((out) => out.error(error))
   }
   client.blocked = {

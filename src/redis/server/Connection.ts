@@ -16,6 +16,9 @@
  * that its state is current enough for the read (ConnectionReads.ts). The delay is safe, because
  * the store only advances along the log: it never returns to an older state.
  *
+ * While a long entry is partly applied, requests are still started, so that SCRIPT KILL reaches the
+ * log, and replies that need no key are still written (`Reply.needsStore`).
+ *
  * Backpressure limits the memory of a connection: requests are not parsed while too many are
  * unanswered, replies are not written while the client does not read earlier ones, and the socket
  * is not read while requests wait. If a client never reads, only the replies that were already
@@ -24,6 +27,7 @@
 import * as SystemTime from "../../live/SystemTime.js"
 import type { Socket } from "../../live/Transport.js"
 import type { ReadOutcome } from "../../node/Node.js"
+import { explain } from "../../node/requests/Refusal.js"
 import * as Resp from "../../wire/Resp.js"
 import * as Authorization from "../acl/Authorization.js"
 import type { Client, Runnable, Words, WriteReply } from "../commands/Command.js"
@@ -177,7 +181,9 @@ export class Connection {
       hasMore = mayContinue && turns.isOver(SystemTime.monotonicMillis())
     }
     this.reads.endTurn()
-    if (!output.flush()) this.socket.destroy()
+    const { isChanging } = this.shared.server.store
+    if (isChanging) turns.afterEntry(this)
+    if (!output.flush(isChanging)) this.socket.destroy()
     else if (!hasMore && this.isFinished()) {
       // Close only this side for a dismissed client. A request that arrives at a closed socket
       // resets the connection, which can destroy the reply to a write that the client then repeats.
@@ -221,7 +227,7 @@ export class Connection {
       const isUnknown = request.kind !== "Local" && request.kind !== "Read"
       pending.outcome ??= isUnknown ? { _tag: "UnknownOutcome" } : STOPPING.outcome
     }
-    if (!this.shared.server.store.isChanging) this.process(SystemTime.monotonicMillis())
+    this.process(SystemTime.monotonicMillis())
     if (this.isFinished() && this.socket.waitingBytes === 0) this.socket.destroySoon()
     else this.socket.destroy()
   }
@@ -389,7 +395,7 @@ export class Connection {
       return this.awaitLevel(found as Runnable, words)
     }
     const command = caughtUp?._tag === "Refused"
-      ? REFUSALS[caughtUp.reason]
+      ? explain(REFUSALS[caughtUp.reason], caughtUp)
       : redirected(found, words, client, server)
     if (typeof command === "string" && Commands.isHttp(words)) {
       // This is an HTTP request, perhaps sent by a web page to attack this server. Close at once,
@@ -422,6 +428,7 @@ export class Connection {
     while (!this.delayed && this.unanswered.length > 0 && output.hasRoom) {
       const first = this.unanswered.first!
       const { name, pending, request, sinceMillis } = first
+      if (Reply.needsStore(request, pending, client, server)) break
       const errorsBefore = out.errors
       const isSlow = Requests.isSlow(request)
       if (!output.isWithinReply) {

@@ -4,6 +4,7 @@
  * load, such as a huge pipeline or thousands of clients, does not delay other clients or the
  * messages between nodes.
  */
+import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
 import * as SystemTime from "../../live/SystemTime.js"
 
@@ -16,7 +17,9 @@ interface Connection {
 }
 
 export class ConnectionTurns {
-  readonly #store: Pick<Store, "isChanging">
+  readonly #store: Pick<Store, "observers">
+  /** The connections that wait for the end of an entry. */
+  readonly #parked = new Set<Connection>()
   #ready: Array<Connection> = []
   #isScheduled = false
   /**
@@ -25,14 +28,18 @@ export class ConnectionTurns {
    */
   #endsAtMillis = 0
 
-  constructor(store: Pick<Store, "isChanging">) {
+  /** Observes the store only while a connection is parked. A snapshot may end the entry, too. */
+  readonly #observer: Observer = {
+    touched: () => {},
+    cleared: () => this.#resume(),
+    applied: () => this.#resume()
+  }
+
+  constructor(store: Pick<Store, "observers">) {
     this.#store = store
   }
 
-  /**
-   * Whether connections must pause their work. True when this event loop iteration has reached its
-   * time limit. Also true while a partly applied log entry leaves the store inconsistent.
-   */
+  /** Whether this event loop iteration has reached its time limit. */
   isOver(nowMillis: number): boolean {
     if (this.#endsAtMillis === 0) {
       this.#endsAtMillis = nowMillis + LIMIT_MILLIS
@@ -40,7 +47,13 @@ export class ConnectionTurns {
         this.#endsAtMillis = 0
       })
     }
-    return nowMillis >= this.#endsAtMillis || this.#store.isChanging
+    return nowMillis >= this.#endsAtMillis
+  }
+
+  /** Gives the connection a turn when the entry that is partly applied has ended. */
+  afterEntry(connection: Connection): void {
+    this.#parked.add(connection)
+    this.#store.observers.add(this.#observer)
   }
 
   /** Gives the connection a turn soon. Further calls before that turn have no effect. */
@@ -51,6 +64,12 @@ export class ConnectionTurns {
     if (this.#isScheduled) return
     this.#isScheduled = true
     SystemTime.soon(this.#run)
+  }
+
+  #resume(): void {
+    this.#store.observers.delete(this.#observer)
+    for (const connection of this.#parked) this.schedule(connection)
+    this.#parked.clear()
   }
 
   readonly #run = (): void => {

@@ -85,10 +85,11 @@ export class Output {
   /**
    * Called at the end of `Connection.turn`. Writes all push messages, whether or not replies
    * are pending, and sends the output. Returns false if the client reads push messages so slowly
-   * that its connection must be closed.
+   * that its connection must be closed. `holdsPushes`: the messages wait, because an entry is
+   * partly applied, and replies that must precede them may be waiting for it.
    */
-  flush(): boolean {
-    this.writePushes(Infinity)
+  flush(holdsPushes: boolean): boolean {
+    if (!holdsPushes) this.writePushes(Infinity)
     this.send()
     const { written } = this.#pushes
     if (written === this.#writtenBefore) return true

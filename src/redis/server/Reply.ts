@@ -8,6 +8,7 @@ import type { Steps } from "../../base/Steps.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
 import type { KeyPositions } from "../../kv/commands/KeyPositions.js"
 import * as OverdueKeys from "../../kv/commands/OverdueKeys.js"
+import { explain } from "../../node/requests/Refusal.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as Authorization from "../acl/Authorization.js"
 import type { Client, Server } from "../commands/Command.js"
@@ -39,6 +40,23 @@ export const needsTime = (
   if (kind !== "Read" || isStale || outcome?._tag !== "Readable") return false
   const keys = command ?? WATCHED
   return !isNeverRefused(request) && OverdueKeys.areMet(store, keys, words, outcome.nowMillis)
+}
+
+/**
+ * Whether the reply must wait because an entry is partly applied. A reply that reads no key need
+ * not. The replies to a client that caches must keep their order among its invalidations.
+ */
+export const needsStore = (
+  { command, isRejected, kind }: Request,
+  { outcome }: PendingReply,
+  { caching }: Client,
+  { store }: Server
+): boolean => {
+  if (!store.isChanging || isRejected || kind === "Task") return false
+  if (outcome?._tag === "Refused" || outcome?._tag === "UnknownOutcome") return false
+  // The requests of a transaction have no command.
+  if (command === undefined || kind === "Read") return true
+  return kind !== "Local" && (outcome?._tag !== "Done" || caching !== undefined)
 }
 
 /**
@@ -104,7 +122,7 @@ const writeAll = (
     case "Refused":
       return isNeverRefused(request)
         ? run(request, out, client, server)
-        : out.error(REFUSALS[outcome.reason])
+        : out.error(explain(REFUSALS[outcome.reason], outcome))
     case "Readable":
       return OverdueKeys.exist(server.store, outcome.nowMillis)
         ? server.store.overdue.hide(outcome.nowMillis, () => run(request, out, client, server))

@@ -201,8 +201,12 @@ const waiting = (
     ? failed(TOO_MANY_KEYS, false)
     : ofCommand("Wait", { command, wait, pop, writeReply: writeAnswer }, command, words)
 
-const writeReplyOf = ({ countsReceivers, replied }: Write, words: Words): WriteLoggedReply => {
+const writeReplyOf = (command: Write, words: Words): WriteLoggedReply => {
+  const { answerOf, countsReceivers, replied } = command
   if (countsReceivers === true) return writeReceivers
+  if (answerOf !== undefined) {
+    return (done, _, out, __, server) => out.answer(answerOf(done, server))
+  }
   if (replied === undefined) return writeAnswer
   return (done, pending, out, client, server) => {
     const steps = writeAnswer(done, pending, out, client, server)

@@ -64,7 +64,7 @@ export interface Options {
   readonly notifyKeyspaceEvents?: string
   /**
    * The most work that the scripts of one request may do, in bytes (docs/scripts.md). From 1 MiB to
-   * 1 GiB, by default 256 MiB.
+   * 1 GiB. By default only their time is limited.
    */
   readonly scriptWorkLimit?: number
   /** Read mode of a new connection. Default `linearizable`. */
@@ -75,8 +75,10 @@ export interface Options {
 
 /** The options with their defaults. */
 export type Checked =
-  & Required<Omit<Options, "announce" | "password" | "tls" | "usersFile">>
-  & Pick<Options, "announce" | "password" | "tls" | "usersFile">
+  & Required<Omit<Options, Optional>>
+  & Pick<Options, Optional>
+
+type Optional = "announce" | "password" | "scriptWorkLimit" | "tls" | "usersFile"
 
 export const table: Table<Checked> = {
   // Without a host, the server listens on all addresses, so a wrong one must not be ignored.
@@ -137,12 +139,11 @@ export const table: Table<Checked> = {
   },
   scriptWorkLimit: {
     kind: Kinds.bytesWithin(ScriptBudget.LEAST_WORK_BYTES, ScriptBudget.MOST_WORK_BYTES),
-    default: ScriptBudget.DEFAULT_TERMS.workBytes,
     ifWrong: "refuse",
     flag: {
-      otherwise: "256mb",
+      otherwise: "none",
       section: "clients",
-      help: "work after which a script that this node has received is stopped"
+      help: "work after which a script that this node has received is stopped and undone"
     }
   },
   notifyKeyspaceEvents: {

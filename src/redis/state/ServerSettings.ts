@@ -48,6 +48,11 @@ export const make = (server: Server): ReadonlyArray<Setting> => [
   fixed("latency-monitor-threshold", () => 0),
   fixed("maxclients", () => server.connectionsLimit),
   ...MemorySettings.make(server.store),
+  Settings.duration(
+    "script-time-limit",
+    () => server.store.trials.timeLimitMillis,
+    (millis) => void (server.store.trials.timeLimitMillis = millis)
+  ),
   ...server.encodings,
   server.notifications.setting,
   fixed("bind", () => server.host),

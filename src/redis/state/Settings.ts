@@ -10,6 +10,7 @@ import * as Patterns from "../../base/bytes/Pattern.js"
 import * as Steps from "../../base/Steps.js"
 import { lower, quotable, SYNTAX_ERROR } from "../../kv/commands/DataCommand.js"
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
+import { toMillis } from "../../live/options/OptionKinds.js"
 
 export interface Setting {
   /** The Redis name, in lower case. */
@@ -62,6 +63,20 @@ export const memory = (
   prepare: (word) => {
     const bytes = MemoryPolicy.parseBytes(textOf(word))
     return bytes === undefined ? "argument must be a memory value" : () => set(bytes)
+  }
+})
+
+/** A setting whose value is a time, such as `5s`. `CONFIG GET` returns it in milliseconds. */
+export const duration = (
+  name: string,
+  get: () => number,
+  set: (millis: number) => void
+): Setting => ({
+  name,
+  get: () => String(get()),
+  prepare: (word) => {
+    const millis = toMillis(textOf(word))
+    return millis > 0 ? () => set(millis) : "argument must be a time such as 60s, or milliseconds"
   }
 })
 

@@ -86,6 +86,7 @@ export const machineOf = (store: Store.Store): Machine => {
     read: (query, nowMillis) => CacheMachine.read(store, query, nowMillis),
     meetsOverdue: (query, nowMillis) => CacheMachine.meetsOverdue(store, query, nowMillis),
     footprint: Footprint.of,
+    trials: CacheMachine.trials(store),
     keysRead,
     digest: () => {
       store.ownKeys.check()
@@ -158,6 +159,10 @@ const describe = ({ bytes }: Request): string => {
     case "Memory": {
       const evicted = command.evicted.map(({ key }) => key).join(" ")
       return `memory limit ${command.limitBytes || "none"}, evict ${evicted || "no key"}`
+    }
+    case "Verdict": {
+      const { index, ordinal, ruling } = command
+      return `verdict ${ruling.toLowerCase()} on trial ${ordinal} of entry ${index}`
     }
     case "Call":
       return describeWords(command.words)

@@ -99,7 +99,8 @@ const apply = (state: State, command: Command.Command, place: Place): Uint8Array
           (words) => call(state, words, place)
         )
     }
-    // The model has no table of clients.
+    // The model has no scripts, and no table of clients.
+    case "Verdict":
     case "OpenClient":
     case "Once":
     case "CloseClient":

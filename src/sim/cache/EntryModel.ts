@@ -87,8 +87,8 @@ const editedKey = (request: Words): string | undefined => {
 /**
  * Updates `edited`: the keys whose strings this log entry can edit in place, without a new copy.
  * An edit, such as SETRANGE, copies the string and adds its key. Any other command removes its own
- * keys, because a string that it reads must stay unchanged (`Store.endEdits`). A command without
- * keys empties `edited`.
+ * keys, because a string that it reads must stay unchanged (`EditedStrings.endEdits`). A command
+ * without keys empties `edited`.
  */
 const noteEdited = (state: State, words: Words, edited: Set<string | undefined>): void => {
   const key = editedKey(words)

@@ -267,17 +267,19 @@ export class Clients {
 
   /**
    * Reports a violation if the node does not answer in time. A running node must always answer, if
-   * only to say that the outcome is unknown.
+   * only to say that the outcome is unknown. But the time begins anew after a long script.
    */
   #expectAnswer(call: ClientCall, host: Host): void {
     const { attempts, node } = call
     const { isPaused, pauses } = host
+    const trialsSeen = host.replica?.trialsSeen
     const { requestTimeoutMillis } = this.#world.scenario
     const electionTimeoutMillis = longestElectionTimeoutMillis(this.#world.scenario)
     const millis = 2 * requestTimeoutMillis + 2 * electionTimeoutMillis
     this.#world.timeline.after(1_000 * millis, NO_NODE, "deadline", () => {
       const isWaiting = this.#waiting.get(node)!.has(call) && call.attempts === attempts
       if (!isWaiting || isPaused || host.pauses !== pauses) return
+      if (host.replica?.trialsSeen !== trialsSeen) return this.#expectAnswer(call, host)
       this.#world.violate("answered-in-time", `${this.#describe(call)} has waited for ${millis} ms`)
     })
   }

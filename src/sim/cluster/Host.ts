@@ -31,6 +31,7 @@ import type { Oracles } from "../oracles/Oracles.js"
 import type { OnStep } from "../oracles/SnapshotOracle.js"
 import * as HostProgram from "./HostProgram.js"
 import type { Replica } from "./ReplicaWatch.js"
+import * as ScriptConditions from "./ScriptConditions.js"
 
 interface NodeProcess {
   readonly start: Start
@@ -295,6 +296,7 @@ export class Host {
   }
 
   #program(nodeProcess: NodeProcess): Effect.Effect<void> {
+    const { replica: { machine }, scheduler } = nodeProcess
     const node = HostProgram.layer({
       world: this.#world,
       number: this.number,
@@ -303,7 +305,8 @@ export class Host {
       oracles: this.#oracles,
       replica: nodeProcess.replica,
       start: nodeProcess.start,
-      onStep: this.#onStep
+      onStep: this.#onStep,
+      rest: ScriptConditions.prepare(this.#world, this.number, this.#starts, machine, scheduler)
     })
     const run = Effect.gen(this, function*() {
       const context = yield* Layer.buildWithScope(node, nodeProcess.scope)
@@ -314,7 +317,7 @@ export class Host {
         this.#become("Running", "is up")
         this.#onRunning()
       }
-      const program = this.#hooks.program(service, nodeProcess.replica.machine)
+      const program = this.#hooks.program(service, machine)
       yield* Scope.extend(program, nodeProcess.scope)
       return yield* service.stopped
     })

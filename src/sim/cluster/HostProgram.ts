@@ -35,10 +35,12 @@ export interface Options {
   readonly replica: Replica
   readonly start: Start
   readonly onStep: OnStep
+  /** See `rest` in node/NodeProgram.ts. */
+  readonly rest: (work: () => void) => void
 }
 
 export const layer = (options: Options): Layer.Layer<Node, NetworkError | StorageError> => {
-  const { disk, network, number, onStep, oracles, replica, start, world } = options
+  const { disk, network, number, onStep, oracles, replica, rest, start, world } = options
   const { scenario } = world
   const members = scenario.nodes - scenario.spares
   const isMember = number < members
@@ -69,6 +71,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     heartbeatMillis,
     requestTimeoutMillis,
     limits,
+    rest,
     step: new RetryOracle(world).watch(oracles.restores.watchSteps(ticks.watch(ShellContract.step)))
   }).pipe(Layer.provide(Layer.merge(ports, machine)))
 }

@@ -437,7 +437,10 @@ export class Liveness {
    */
   #checkReplicas(): void {
     const { application, oracles, hosts, world } = this.#parts
-    const machine = application.machine()
+    // Only a model can look ahead for verdicts.
+    const model = application.model()
+    model.foresee?.(oracles.committed)
+    const machine = model.foresee === undefined ? application.machine() : model
     for (const { command, featureLevel = FeatureLevel.FIRST, index } of oracles.commands) {
       machine.apply(command, index, featureLevel)
     }

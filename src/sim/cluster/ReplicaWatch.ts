@@ -3,7 +3,7 @@
  * and every snapshot that it takes or restores.
  */
 import type { StepsTo } from "../../base/Steps.js"
-import type { StateMachine } from "../../service/StateMachine.js"
+import type { StateMachine, Trials } from "../../service/StateMachine.js"
 import { choresOf, eventsOf } from "../Application.js"
 import type { Machine } from "../Application.js"
 import type { Marks } from "../engine/Marks.js"
@@ -15,7 +15,18 @@ export interface Replica {
   appliedIndex: number
   /** Whether the next command has been applied only in part. */
   isChanging: boolean
+  /** How often the node has found a command on trial, for which its requests wait. */
+  trialsSeen?: number
 }
+
+const watchedTrials = (replica: Replica, trials: Trials): Trials => ({
+  ...trials,
+  current: () => {
+    const trial = trials.current()
+    if (trial !== undefined) replica.trialsSeen = (replica.trialsSeen ?? 0) + 1
+    return trial
+  }
+})
 
 function* watched(
   left: StepsTo<Uint8Array>,
@@ -65,12 +76,14 @@ export const make = (
         ...restoring,
         done: () => {
           restoring.done()
+          replica.isChanging = false
           replica.appliedIndex = oracles.restored(node, index, machine.digest())
         }
       }
     },
     ...(machine.adopt === undefined ? {} : { adopt: machine.adopt }),
     ...(machine.footprint === undefined ? {} : { footprint: machine.footprint }),
+    ...(machine.trials === undefined ? {} : { trials: watchedTrials(replica, machine.trials) }),
     chores: choresOf(machine)
   }
 }

@@ -3,7 +3,7 @@
  * nodes applied. HistoryChecker.ts compares the two. Times such as `calledAt` are sequence numbers
  * of simulator events, not clock times, so that no two calls have the same time by accident.
  */
-import type { Request } from "../Application.js"
+import type { Committed, Request } from "../Application.js"
 
 export interface Call {
   readonly id: number
@@ -59,4 +59,6 @@ export interface History {
   readonly calls: ReadonlyArray<Call>
   /** Sorted by `index`. Indexes without a command are omitted. */
   readonly applied: ReadonlyArray<Applied>
+  /** The same, and the commands that no node has applied yet. Default `applied`. */
+  readonly committed?: ReadonlyArray<Committed>
 }

@@ -35,7 +35,7 @@ export const check = (history: History, application: Application): Violation | u
       linearized.sort(byIndex).filter(({ call }) => call.isStale !== true),
       application
     ) ??
-    rightAnswers(history.applied, linearized, application)
+    rightAnswers(history, linearized, application)
 }
 
 /** Checks that the indexes of applied commands increase. */
@@ -231,11 +231,12 @@ const linearizable = (
  * equal that of the model, and so must the events that each command reports.
  */
 const rightAnswers = (
-  applied: ReadonlyArray<Applied>,
+  { applied, committed = applied }: History,
   linearized: ReadonlyArray<Linearized>,
   application: Application
 ): Violation | undefined => {
   const model = application.model()
+  model.foresee?.(committed)
   const violation = (
     subject: string,
     index: number,

@@ -18,6 +18,7 @@ import type { Storage } from "../../service/Storage.js"
 import * as PeerMessage from "../../wire/PeerMessage.js"
 import type { World } from "../engine/World.js"
 import { nodeId } from "../faults/Scenario.js"
+import * as VerdictOracle from "../types/VerdictOracle.js"
 import * as BeliefOracle from "./BeliefOracle.js"
 import { DurableState, sameBytes } from "./DurableState.js"
 import type { Applied } from "./History.js"
@@ -106,6 +107,11 @@ export class Oracles {
   }
 
   readonly #durableOf = (id: string): DurableState => this.#durable[this.#numbers.get(id)!]!
+
+  /** The committed commands that must take effect, in the order of the log. */
+  get committed(): SessionModel["commands"] {
+    return this.#sessions.commands
+  }
 
   stateOf(node: number): State | undefined {
     return this.#watched[node]!.service?.state()
@@ -396,6 +402,10 @@ export class Oracles {
     for (const message of PeerMessage.decode(payload) ?? []) {
       if (message._tag === "Append") {
         for (const entry of message.entries) this.members.seen(entry)
+      }
+      if (message._tag === "SnapshotChunk") {
+        const { id } = message.snapshot
+        VerdictOracle.checkSent(this.#world, from, id.index, this.#durable[from]!, this.committed)
       }
       if (message._tag === "TimeoutNow") this.handedOver.add(message.term)
       if (message._tag === "Forward") this.#forwards.mark(this.#world.marks, message)

@@ -7,11 +7,7 @@
  */
 import type { Plain } from "../../raft/Entry.js"
 import * as Proposal from "../../wire/Proposal.js"
-
-export interface EffectiveCommand {
-  readonly index: number
-  readonly command: Uint8Array
-}
+import type { Committed } from "../Application.js"
 
 export class SessionModel {
   /**
@@ -21,7 +17,7 @@ export class SessionModel {
   readonly #nextSequences = new Map<string, number>()
   readonly #epochs = new Map<string, number>()
   /** The commands that must take effect, in the order of the log. */
-  readonly commands: Array<EffectiveCommand> = []
+  readonly commands: Array<Committed> = []
 
   /**
    * Adds a committed command. Must be called for every committed command, in the order of the log.

@@ -1,11 +1,12 @@
 /**
- * Requests that run, load and flush scripts. The scripts turn what they see into data, so a reply
- * that differs between replicas makes their states differ.
+ * Requests that run, load, kill and flush scripts. The scripts turn what they see into data, so a
+ * reply that differs between replicas makes their states differ.
  */
 import { sha1 } from "../../base/bytes/Sha1.js"
 import * as Command from "../../kv/Command.js"
 import type { Draw } from "../Application.js"
 import { oneOf, weighted } from "../cache/CacheDraws.js"
+import * as Counter from "../clients/Counter.js"
 
 /** Each gets a key for its result, and a random command as its arguments. */
 const SCRIPTS: ReadonlyArray<string> = [
@@ -23,9 +24,22 @@ const SCRIPTS: ReadonlyArray<string> = [
    return redis.call("get", KEYS[1])`,
   `for _ = 1, 3 do redis.pcall(unpack(ARGV)) end
    error("the writes stay")`,
-  // It is stopped by the limit of work, which must happen at the same count on all replicas.
-  `redis.call("set", KEYS[1], 0)
-   while true do redis.call("incr", KEYS[1]) end`
+  // These are on trial, and write in several steps, so replicas stop them after different writes.
+  `for step = 1, 4 do
+     redis.pcall(unpack(ARGV))
+     redis.call("publish", "steps", redis.call("rpush", KEYS[1] .. "s", step))
+     redis.call("setrange", "text", 100, step)
+     for _ = 1, 12000 do end
+   end
+   return redis.call("ltrim", KEYS[1] .. "s", -6, -1)`,
+  `redis.pcall(unpack(ARGV))
+   redis.call("set", KEYS[1], 0)
+   -- Below feature level 7 a flush stays, and only clients may change their counter.
+   if #ARGV == 2 and redis.call("exists", "${Counter.KEY}") == 0 then redis.call("flushall") end
+   while true do
+     redis.call("setrange", "text", 100, redis.call("incr", KEYS[1]))
+     for _ = 1, 2000 do end
+   end`
 ]
 
 /** Each script has this many variants, so that the table of scripts must drop some. */
@@ -35,8 +49,13 @@ const drawScript = oneOf(
   ...SCRIPTS.flatMap((text) => Array.from({ length: VARIANTS }, (_, nth) => `${text} -- ${nth}`))
 )
 
-/** Low, so that an endless script takes little time. */
-export const terms: Command.Terms = { workBytes: 40_000, rights: new Uint8Array() }
+/** An endless script must end below feature level 7, too, and take little time. */
+const drawWorkBytes = oneOf(15_000, 40_000, 600_000, 600_000)
+
+export const drawTerms = (draw: Draw): Command.Terms => ({
+  workBytes: drawWorkBytes(draw),
+  rights: new Uint8Array()
+})
 
 type Form = (script: string, call: Command.Words) => Command.Words
 
@@ -50,6 +69,7 @@ const drawForm = weighted<Form>(
   [1, running("evalsha_ro", sha1)],
   [3, (script) => Command.words("script", "load", script)],
   [2, (script) => Command.words("script", "exists", sha1(script))],
+  [2, () => Command.words("script", "kill")],
   [1, () => Command.words("script", "flush")]
 )
 

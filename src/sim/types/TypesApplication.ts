@@ -10,6 +10,7 @@ import { Store } from "../../kv/store/Store.js"
 import type { Application } from "../Application.js"
 import * as CacheApplication from "../cache/CacheApplication.js"
 import * as EntryModel from "../cache/EntryModel.js"
+import * as TypesModel from "./TypesModel.js"
 import * as TypesRequests from "./TypesRequests.js"
 
 /** So low that entries pause and reads are deferred, but so high that few are refused. */
@@ -18,7 +19,8 @@ export const limits: Limits = {
   lookedAtOnceBytes: 300,
   lookedBytes: 10_000,
   copied: { one: 20_000, others: 5_000 },
-  recentScripts: 6
+  recentScripts: 6,
+  trialBytes: 20_000
 }
 
 /** A value of a few items is packed, and one of a dozen has several leaves. */
@@ -28,6 +30,6 @@ export const application: Application = {
   ...CacheApplication.application,
   name: "types",
   machine: (memory) => CacheApplication.machineWith(new Store(limits, layout), memory),
-  model: () => CacheApplication.machineOf(new Store(limits)),
+  model: () => TypesModel.make(new Store(limits)),
   request: TypesRequests.draw
 }

@@ -4,10 +4,11 @@
  */
 import * as Command from "../../kv/Command.js"
 import type { DataCommand } from "../../kv/commands/DataCommand.js"
+import type { Argument } from "../../kv/commands/Syntax.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import type { Draw } from "../Application.js"
 import { oneOf, weighted } from "../cache/CacheDraws.js"
-import type { Make } from "../cache/CacheDraws.js"
+import type { Make, Word } from "../cache/CacheDraws.js"
 import { drawAll, isDangerous, predictable } from "../cache/DescribedRequests.js"
 import * as ScriptRequests from "./ScriptRequests.js"
 import { keysFor, NEXT_NUMBER, NUMBERED_STREAM, wordFor } from "./TypesWords.js"
@@ -19,15 +20,21 @@ const COUNTS: ReadonlyArray<string> = ["numkeys", "numfields"]
 
 /**
  * All repeated arguments of a request are repeated equally often, as the keys and weights of ZUNION
- * must be.
+ * must be. `wordOf` may replace the word that was drawn for an argument.
  */
-const described = (command: DataCommand, mostTimes = 3): MakeWords => (id, draw) => {
+export const described = (
+  command: DataCommand,
+  mostTimes = 3,
+  wordOf = (_: Argument, word: Word): Word => word
+): MakeWords =>
+(id, draw) => {
   const key = keysFor(command, draw)
   const times = 1 + draw(mostTimes)
   let nth = 0
   const drawn = drawAll(command.arguments, draw, (argument) => {
     if (COUNTS.includes(argument.name)) return String(times)
-    return argument.type === "key" ? key(draw) : wordFor(command, argument)(draw, id, nth++)
+    const word = argument.type === "key" ? key(draw) : wordFor(command, argument)(draw, id, nth++)
+    return wordOf(argument, word)
   }, () => times)
   const isNumbered = command.name === "xadd" && drawn[0]!.word === NUMBERED_STREAM
   const words = drawn.map(({ word }) => isNumbered && word === "*" ? NEXT_NUMBER : word)
@@ -70,21 +77,24 @@ const someCall: MakeWords = (id, draw) => {
   return CommandTable.find(words)!.reword?.(words) ?? words
 }
 
-const termsOf = (calls: ReadonlyArray<Command.Words>): Command.Terms | undefined =>
+const termsOf = (calls: ReadonlyArray<Command.Words>, draw: Draw): Command.Terms | undefined =>
   calls.some((words) => CommandTable.find(words)?.group === "scripting")
-    ? ScriptRequests.terms
+    ? ScriptRequests.drawTerms(draw)
     : undefined
 
 const single: Make = (id, draw) => {
   const words = someCall(id, draw)
   return CommandTable.find(words)?.kind === "Read"
     ? { kind: "read", bytes: Command.encodeCall(words) }
-    : { kind: "write", bytes: Command.encode({ _tag: "Call", words, terms: termsOf([words]) }) }
+    : {
+      kind: "write",
+      bytes: Command.encode({ _tag: "Call", words, terms: termsOf([words], draw) })
+    }
 }
 
 const transaction: Make = (id, draw) => {
   const calls = Array.from({ length: 2 + draw(4) }, () => someCall(id, draw))
-  const terms = termsOf(calls)
+  const terms = termsOf(calls, draw)
   return {
     kind: "write",
     bytes: Command.encode({ _tag: "Transaction", watched: [], calls, terms })

@@ -30,6 +30,7 @@ const LIMITS: Limits = {
   copiedAtOnceBytes: 500,
   copied: { one: 10 * TEXT_BYTES, others: 5 * TEXT_BYTES },
   leaseBytes: 1_000,
+  trialBytes: Infinity,
   recentScripts: 1
 }
 

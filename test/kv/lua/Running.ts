@@ -4,13 +4,14 @@ import { Context } from "../../../src/kv/lua/Context.js"
 import { LuaError } from "../../../src/kv/lua/Errors.js"
 import { libraries } from "../../../src/kv/lua/library/Libraries.js"
 import * as Lua from "../../../src/kv/lua/Lua.js"
+import { Meter } from "../../../src/kv/lua/Meter.js"
 import { typeOf } from "../../../src/kv/lua/Value.js"
 import type { Value } from "../../../src/kv/lua/Value.js"
 
 const standard = Lua.environmentOf(libraries)
 
 export const contextOf = (limit = 2 ** 28, environment = standard): Context =>
-  new Context(environment, limit, 1)
+  new Context(environment, new Meter(limit), 1)
 
 const show = (value: Value): string =>
   typeof value === "object" || value === undefined ? typeOf(value) : String(value)

@@ -4,7 +4,7 @@ import { sha1 } from "../../../src/base/bytes/Sha1.js"
 import { STEP_BYTES } from "../../../src/base/Steps.js"
 import * as Command from "../../../src/kv/Command.js"
 import { OUT_OF_MEMORY } from "../../../src/kv/commands/DataCommand.js"
-import { COMPILED_BYTES } from "../../../src/kv/commands/ScriptBudget.js"
+import { COMPILED_BYTES, defaultTermsAt } from "../../../src/kv/commands/ScriptBudget.js"
 import { NOT_UNDERSTOOD } from "../../../src/kv/Entry.js"
 import * as Footprint from "../../../src/kv/Footprint.js"
 import * as Key from "../../../src/kv/Key.js"
@@ -17,22 +17,40 @@ import { digest } from "../../../src/kv/store/StoreDigest.js"
 import { ScriptReplica } from "./ScriptReplica.js"
 
 const WORK_BYTES = 1024 * 1024
-const STOPPED = /^ERR the script was stopped at the limit of 1048576 bytes of work/
+const STOPPED = /^ERR the script was stopped .* the limit of 1048576 bytes of work/
 
-const limited = (): ScriptReplica => {
+const limitedAt = (featureLevel: number): ScriptReplica => {
   const replica = new ScriptReplica()
+  replica.featureLevel = featureLevel
   replica.terms = { workBytes: WORK_BYTES, rights: new Uint8Array() }
   return replica
 }
 
-describe("the limit of work", () => {
-  it("stops an endless script, which pauses meanwhile and keeps its writes", () => {
+describe("an endless script that reaches its limit of work", () => {
+  const ENDLESS = "redis.call('set', 'a', 1)\nwhile true do pcall(type, 1) end"
+
+  it("has changed nothing", () => {
+    const replica = limitedAt(Levels.TRIALS)
+    expect(replica.eval(ENDLESS)).toMatch(/has changed nothing: .* raise --script-work-limit$/)
+    expect(replica.send("EXISTS", "a")).toBe(0)
+  })
+
+  it("keeps its writes at an earlier feature level", () => {
+    const replica = limitedAt(Levels.TRIALS - 1)
+    expect(replica.eval(ENDLESS)).toMatch(/stopped at the limit .* on @user_script:2\.$/)
+    expect(replica.send("GET", "a")).toBe("1")
+  })
+})
+
+describe.each([Levels.TRIALS - 1, Levels.TRIALS])("the limit of work at level %i", (level) => {
+  const limited = () => limitedAt(level)
+
+  it("stops an endless script, which pauses meanwhile", () => {
     const replica = limited()
-    expect(replica.eval("redis.call('set', 'a', 1)\nwhile true do pcall(type, 1) end"))
-      .toMatch(/stopped at the limit .* on @user_script:2\.$/)
+    expect(replica.eval("while true do pcall(type, 1) end")).toMatch(STOPPED)
     expect(replica.pauses).toBeGreaterThanOrEqual(WORK_BYTES / STEP_BYTES - 1)
     expect(replica.store.lastWorkBytes).toBe(WORK_BYTES)
-    expect(replica.send("GET", "a")).toBe("1")
+    replica.send("GET", "a")
     expect(replica.store.lastWorkBytes).toBe(0)
   })
 
@@ -92,7 +110,7 @@ describe("the limit of work", () => {
       const name = "a".repeat(WORK_BYTES / 8)
       const script = `for i = 1, ARGV[1] do redis.call(${read}) end return 1`
       replica.send("HSET", "k", name, "1", name, "2", "short", "3")
-      for (const each of [replica, Object.assign(replica.reloaded(), { terms: replica.terms })]) {
+      for (const each of [replica, replica.reloaded()]) {
         expect(each.eval(script, "7")).toBe(1)
         expect(each.eval(script, "8")).toMatch(STOPPED)
       }
@@ -106,13 +124,13 @@ describe("the limit of work", () => {
     const script = "while true do redis.call('incr', 'a') end"
     warm.send("SCRIPT", "LOAD", script)
     const cold = warm.reloaded()
-    cold.terms = warm.terms
     for (const replica of [warm, cold]) replica.send("EVALSHA", sha1(script), "0")
     expect(digest(cold.store)).toBe(digest(warm.store))
   })
 
   it("counts compiling for each call, once a transaction's scripts exceed the cache", () => {
-    const replica = new ScriptReplica()
+    const replica = limited()
+    replica.terms = defaultTermsAt(Levels.TRIALS - 1)
     const fitting = COMPILED_BYTES / ScriptTable.TEXT_LIMIT_BYTES
     const calls = Array.from({ length: fitting + 1 }, (_, at) => {
       const text = `return ${at}`.padEnd(ScriptTable.TEXT_LIMIT_BYTES - ScriptTable.OVERHEAD_BYTES)
@@ -122,7 +140,7 @@ describe("the limit of work", () => {
       const requests = Array.from({ length: 20 }, () => calls.slice(0, scripts)).flat()
       return (replica.exec(...requests) as Array<unknown>).at(-1)
     }
-    expect(lastOfRounds(fitting + 1)).toMatch(/^ERR the script was stopped at the limit/)
+    expect(lastOfRounds(fitting + 1)).toMatch(/^ERR the script was stopped .* the limit/)
     expect(lastOfRounds(fitting)).toBe(fitting - 1)
   })
 

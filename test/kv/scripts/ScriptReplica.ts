@@ -4,6 +4,7 @@ import * as Command from "../../../src/kv/Command.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
 import { complete } from "../../../src/kv/replies/ReplyDecoder.js"
+import type { Trial } from "../../../src/kv/scripts/Trial.js"
 import { Store } from "../../../src/kv/store/Store.js"
 import * as StoreSnapshot from "../../../src/kv/store/StoreSnapshot.js"
 import { NEWEST } from "../../../src/raft/FeatureLevel.js"
@@ -11,17 +12,25 @@ import { shown } from "../types/Replica.js"
 import type { Shown } from "../types/Replica.js"
 
 export class ScriptReplica {
-  readonly store = new Store()
+  readonly store: Store
   terms: Command.Terms | undefined
   featureLevel = NEWEST
   /** How often the last entry has paused. */
   pauses = 0
+  /** Called at each pause of a trial. By default, the replica's own finding is the verdict. */
+  judge = (trial: Trial): void => void (trial.outcome = trial.finding)
   #index = 0
+
+  constructor(store = new Store()) {
+    this.store = store
+  }
 
   apply(command: Command.Command): Shown {
     let begun = Machine.begin(this.store, Command.encode(command), ++this.#index, this.featureLevel)
     for (this.pauses = 0; !ArrayBuffer.isView(begun); this.pauses++) {
       begun = (begun as Steps.StepsTo<Uint8Array>).next().value ?? begun
+      const trial = this.store.trials.current
+      if (trial?.isDecided === false) this.judge(trial)
     }
     return shown(EncodedReply.read(complete(begun, this.store.deferred)))
   }
@@ -46,6 +55,8 @@ export class ScriptReplica {
     for (const part of StoreSnapshot.snapshot(this.store, this.featureLevel)) restoring.add(part)
     restoring.done()
     other.#index = this.#index
+    other.featureLevel = this.featureLevel
+    other.terms = this.terms
     return other
   }
 }

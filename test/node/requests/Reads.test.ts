@@ -124,6 +124,16 @@ describe("the reads of a node", () => {
     assert.deepStrictEqual(answers, ["a Overloaded"])
   })
 
+  it("are refused at their deadline while an entry is partly applied", () => {
+    const { add, answers, reads } = make()
+    reads.hold()
+    add("a", 100, "stale")
+    add("b", 101, "stale")
+    reads.expire(100)
+    reads.release()
+    assert.deepStrictEqual(answers, ["a Behind", "b Readable"])
+  })
+
   it("are answered only while no entry is partly applied", () => {
     const { add, answers, reads } = make()
     add("a")
@@ -131,7 +141,7 @@ describe("the reads of a node", () => {
     reads.hold()
     reads.confirmed(1)
     add("b", 100, "stale")
-    reads.expire(100)
+    reads.expire(99)
     assert.deepStrictEqual(answers, [])
     assert.strictEqual(reads.pending, 2)
     reads.release()

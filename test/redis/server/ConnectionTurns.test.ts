@@ -1,5 +1,6 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { vi } from "vitest"
+import type { Observer } from "../../../src/kv/store/Events.js"
 import * as SystemTime from "../../../src/live/SystemTime.js"
 import { ConnectionTurns } from "../../../src/redis/server/ConnectionTurns.js"
 import { TimeSlices } from "../../../src/redis/server/TimeSlices.js"
@@ -31,7 +32,7 @@ describe("connections that all have work to do", () => {
   it("take their turns in order, a few in each round of the event loop", async () => {
     slowClock()
     const done: Array<string> = []
-    const turns = new ConnectionTurns({ isChanging: false })
+    const turns = new ConnectionTurns({ observers: new Set() })
     const connections = Array.from({ length: 20 }, (_, at) => ({
       scheduled: false,
       turn: () => void done.push(`${at}`)
@@ -45,17 +46,20 @@ describe("connections that all have work to do", () => {
     )
   })
 
-  it("wait while a log entry is being applied in steps", async () => {
-    const store = { isChanging: true }
-    const turns = new ConnectionTurns(store)
-    let taken = 0
-    turns.schedule({ scheduled: false, turn: () => void taken++ })
-    for (let round = 0; round < 3; round++) await nextRound()
-    assert.strictEqual(taken, 0)
-    store.isChanging = false
-    for (let round = 0; round < 3; round++) await nextRound()
-    assert.strictEqual(taken, 1)
-  })
+  it.each(["applied", "cleared"] as const)(
+    "get no turn while they wait for a log entry, and one when the store reports %s",
+    async (report) => {
+      const observers = new Set<Observer>()
+      const turns = new ConnectionTurns({ observers })
+      let taken = 0
+      turns.afterEntry({ scheduled: false, turn: () => void taken++ })
+      for (let round = 0; round < 3; round++) await nextRound()
+      assert.strictEqual(taken, 0)
+      for (const observer of observers) observer[report](1)
+      for (let round = 0; round < 3; round++) await nextRound()
+      assert.deepStrictEqual([taken, observers.size], [1, 0])
+    }
+  )
 
   it("share one time slice of each round for long work", async () => {
     slowClock()

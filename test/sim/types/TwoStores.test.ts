@@ -5,7 +5,6 @@
  * an order nor what a snapshot has forgotten.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Steps from "../../../src/base/Steps.js"
 import * as Command from "../../../src/kv/Command.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
 import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
@@ -35,7 +34,14 @@ function* requests(seed: number, count: number): Generator<readonly [Request, in
 const answer = (machine: Machine, { bytes, kind }: Request, index: number): Uint8Array => {
   if (kind === "read") return machine.read(bytes)
   let paused: Uint8Array | undefined
-  const atOnce = machine.apply(bytes, index, NEWEST, (steps) => void (paused = Steps.finish(steps)))
+  const atOnce = machine.apply(bytes, index, NEWEST, (steps) => {
+    let step = steps.next()
+    for (; step.done !== true; step = steps.next()) {
+      const trial = machine.trials!.current()
+      if (trial?.isWaiting === true) trial.decide(trial.propose()!, index + 1)
+    }
+    paused = step.value
+  })
   return paused ?? atOnce
 }
 

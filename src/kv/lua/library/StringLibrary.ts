@@ -1,6 +1,7 @@
 /** Lua's `string`, in the locale "C". */
 import * as Latin1 from "../../../base/bytes/Latin1.js"
 import { ArgumentError, libraryError } from "../Errors.js"
+import { flattened } from "../JoinedStrings.js"
 import { INSTRUCTION_WORK } from "../Meter.js"
 import { library, Native } from "../Native.js"
 import type { Body } from "../Native.js"
@@ -54,7 +55,7 @@ export const string: Table = library({
     const text = args.string(1)
     const count = Math.max(0, args.int(2))
     meter.allocate(text.length * count)
-    return text.repeat(count)
+    return flattened(text.repeat(count))
   },
   *reverse(args, { meter }) {
     const text = args.string(1)

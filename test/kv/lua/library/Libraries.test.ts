@@ -10,6 +10,7 @@ import { libraries } from "../../../../src/kv/lua/library/Libraries.js"
 import { NESTING_LIMIT } from "../../../../src/kv/lua/library/Nesting.js"
 import { PATTERN_LIMIT_BYTES } from "../../../../src/kv/lua/library/Pattern.js"
 import * as Lua from "../../../../src/kv/lua/Lua.js"
+import { Meter } from "../../../../src/kv/lua/Meter.js"
 import { IS_LONG } from "../../../Long.js"
 import { contextOf, resultOf } from "../Running.js"
 import { calls, literal, programOf } from "./LibraryCalls.js"
@@ -84,7 +85,7 @@ describe("the state of Lua's libraries", () => {
 
   it("gives random numbers that depend on the seed of the run alone", () => {
     const drawn = (seed: number) =>
-      resultOf("return math.random()", new Context(environment, Infinity, seed))
+      resultOf("return math.random()", new Context(environment, new Meter(Infinity), seed))
     assert.strictEqual(drawn(1), drawn(1))
     assert.notStrictEqual(drawn(1), drawn(2))
   })
@@ -171,8 +172,10 @@ describe("the limits of Lua's libraries", () => {
     assert.match(run(`local text = ("1"):rep(9000) return ${expression}`), /stack overflow/)
   })
 
-  it("refuse a string that JavaScript could not hold, even without a limit of work", () => {
-    assert.match(run(`return ("x"):rep(2^30)`, Infinity), /not enough memory/)
-    assert.match(run(`return table.concat({1, 2, 3, 4}, ("x"):rep(2^27))`, Infinity), /not enough/)
+  it.each([
+    `("x"):rep(2^30)`,
+    `table.concat({1, 2, 3, 4}, ("x"):rep(2^27))`
+  ])("end the run at a string that JavaScript could not hold: %s", (expression) => {
+    assert.strictEqual(run(`return ${expression}`, Infinity), "exhausted")
   })
 })

@@ -6,6 +6,7 @@ import * as Command from "../../../../src/kv/Command.js"
 import { TIMED_TOO_MUCH, WRITES_TOO_MUCH } from "../../../../src/kv/commands/EntryBudget.js"
 import * as CommandTable from "../../../../src/kv/CommandTable.js"
 import * as Key from "../../../../src/kv/Key.js"
+import * as Levels from "../../../../src/kv/Levels.js"
 import * as Limits from "../../../../src/kv/Limits.js"
 import * as EncodedReply from "../../../../src/kv/replies/EncodedReply.js"
 import { tooLong } from "../../../../src/kv/replies/Reply.js"
@@ -151,12 +152,12 @@ describe("the limits of streams", () => {
     ["xpending x g idle 1 - + 1", TIMED_TOO_MUCH],
     ["xgroup delconsumer x g c", WRITES_TOO_MUCH],
     [`xclaim x g d 0${" 1-0".repeat(20)}`, WRITES_TOO_MUCH]
-  ])("refuse %s on a long stream, and change nothing", (line, error) => {
+  ])("refuse %s on a long stream at level 6, and change nothing", (line, error) => {
     const steps = added(200).flatMap((each) => [each, DELIVER])
     const copied = { one: 10_000, others: 0 }
     const replica = replicaAfter([CREATE, ...steps], { repliedBytes: 1_000, copied })
     const before = StoreDigest.digest(replica.store)
-    assert.strictEqual(replica.run(line), error)
+    assert.strictEqual(replica.run(line, Levels.LARGE_WRITES - 1), error)
     assert.deepStrictEqual(StoreDigest.digest(replica.store), before)
     assert.deepStrictEqual(idsIn(replica.run("xrevrange x + - count 1")), ["1-199"])
   })

@@ -8,6 +8,7 @@ import * as Steps from "../../../../src/base/Steps.js"
 import * as Command from "../../../../src/kv/Command.js"
 import { WRITES_TOO_MUCH } from "../../../../src/kv/commands/EntryBudget.js"
 import * as CommandTable from "../../../../src/kv/CommandTable.js"
+import * as Levels from "../../../../src/kv/Levels.js"
 import * as Limits from "../../../../src/kv/Limits.js"
 import * as Layout from "../../../../src/kv/memory/Layout.js"
 import * as EncodedReply from "../../../../src/kv/replies/EncodedReply.js"
@@ -77,9 +78,9 @@ describe("a write that may cost as much as 100 members", () => {
     "zrangestore y z 0 599",
     "zunionstore y 1 z",
     "zdiffstore y 2 z absent"
-  ])("is refused: %s", (request) => {
+  ])("is refused at level 6: %s", (request) => {
     const replica = filled(limits)
-    expect(replica.run(request)).toBe(WRITES_TOO_MUCH)
+    expect(replica.run(request, Levels.LARGE_WRITES - 1)).toBe(WRITES_TOO_MUCH)
     expect([replica.run("zcard z"), replica.run("exists y")]).toEqual([SIZE, 0])
   })
 
@@ -89,7 +90,7 @@ describe("a write that may cost as much as 100 members", () => {
     ["zrangestore y z -inf inf byscore limit 600 50", 50],
     ["zinterstore y 2 z absent", 0]
   ])("is executed, however large the set is: %s", (request, reply) => {
-    expect(filled(limits).run(request)).toBe(reply)
+    expect(filled(limits).run(request, Levels.LARGE_WRITES - 1)).toBe(reply)
   })
 })
 

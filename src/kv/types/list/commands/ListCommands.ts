@@ -9,6 +9,7 @@ import type { CommandCost } from "../../../commands/CommandCost.js"
 import { entriesOf, keyAt, LOOKS, NOT_AN_INTEGER } from "../../../commands/DataCommand.js"
 import type { DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as Items from "../../../commands/Items.js"
+import * as LargeWrites from "../../../commands/LargeWrites.js"
 import * as Levels from "../../../Levels.js"
 import { Tree } from "../../../values/Tree.js"
 import { lists } from "../Lists.js"
@@ -136,7 +137,12 @@ const atEnd = (end: End, which: string): ReadonlyArray<DataCommand> => [
     "1.0.0",
     ListPops.pop(end),
     `Removes and returns the ${which} elements of a list.`,
-    { flags: ["write", "fast"], access: TAKES, work: ListPops.popWork(end) }
+    {
+      flags: ["write", "fast"],
+      access: TAKES,
+      work: ListPops.popWork(end),
+      ifLarge: LargeWrites.popping
+    }
   ),
   write(
     `b${end}pop`,
@@ -194,7 +200,12 @@ export const commands: ReadonlyArray<DataCommand> = [
     "2.2.0",
     ListSearches.insert,
     "Inserts an element before or after another one in a list.",
-    { ...ADDS, flags: ["write", "denyoom"], work: ListSearches.insertWork }
+    {
+      ...ADDS,
+      flags: ["write", "denyoom"],
+      work: ListSearches.insertWork,
+      ifLarge: LargeWrites.visiting
+    }
   ),
   write(
     "lrem",
@@ -203,7 +214,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "1.0.0",
     ListSearches.remove,
     "Removes matching elements from a list.",
-    { ...REMOVES, work: ListSearches.removeWork }
+    { ...REMOVES, work: ListSearches.removeWork, ifLarge: LargeWrites.visiting }
   ),
   write(
     "ltrim",
@@ -221,7 +232,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "7.0.0",
     ListPops.multiPop.run,
     "Removes and returns elements of the first of several lists that exists.",
-    { flags: ["write"], access: TAKES, work: ListPops.multiPop.work }
+    { flags: ["write"], access: TAKES, work: ListPops.multiPop.work, ifLarge: LargeWrites.popping }
   ),
   write(
     "blmpop",
@@ -234,6 +245,7 @@ export const commands: ReadonlyArray<DataCommand> = [
       flags: ["write", "blocking"],
       access: TAKES,
       work: ListPops.blockingMultiPop.work,
+      ifLarge: LargeWrites.popping,
       waits: ListPops.blockingMultiPop.waits
     }
   ),

@@ -20,6 +20,7 @@ import {
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as Drawing from "../../../commands/Drawing.js"
 import * as Items from "../../../commands/Items.js"
+import * as LargeWrites from "../../../commands/LargeWrites.js"
 import * as MemberReads from "../../../commands/MemberReads.js"
 import * as Scanning from "../../../commands/Scanning.js"
 import type { Key } from "../../../Key.js"
@@ -225,7 +226,8 @@ const algebra = (
     {
       flags: ["write", "denyoom"],
       access: [ofDestination, READS_VALUE],
-      work: SetAlgebra.storeWork(operation)
+      work: SetAlgebra.storeWork(operation),
+      ifLarge: LargeWrites.storing
     }
   )
 ]
@@ -254,7 +256,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "1.0.0",
     pop,
     "Removes and returns random members of a set.",
-    { ...FREES, access: TAKES, tips: UNCERTAIN, work: popWork }
+    { ...FREES, access: TAKES, tips: UNCERTAIN, work: popWork, ifLarge: LargeWrites.popping }
   ),
   read("scard", "key", "integer", "1.0.0", size, "Returns the number of members in a set.", {
     access: LOOKS

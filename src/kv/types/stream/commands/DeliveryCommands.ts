@@ -92,11 +92,13 @@ const WORST_DELIVERY_BYTES = DELIVERED_LIMIT_BYTES + Command.LIMIT_BYTES
 const readCost: CommandCost = (words, store) => {
   const request = parseRead(words)
   if (typeof request === "string") return 0
+  // A request that is refused costs 0, so nothing may be selected for it.
+  const groups = request.sources.map(({ key }) => find(store, key, request.group))
+  if (groups.includes(undefined)) return 0
   const [selection, seen] = [new Selection(), new Set<Key>()]
   let bytes = 0
-  for (const { after, key } of request.sources) {
-    const found = find(store, key, request.group)
-    if (found === undefined) return 0
+  for (const [at, { after, key }] of request.sources.entries()) {
+    const found = groups[at]!
     // What a repeated key delivers depends on what it has delivered before, so assume the worst.
     if (seen.has(key)) bytes += Math.min(found.stream.entries.workBytes, WORST_DELIVERY_BYTES)
     else selection.from(found, request, after)

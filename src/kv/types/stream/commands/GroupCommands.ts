@@ -10,6 +10,7 @@ import {
   subcommandSyntaxError
 } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
+import * as LargeWrites from "../../../commands/LargeWrites.js"
 import type { Store } from "../../../store/Store.js"
 import { UNKNOWN } from "../Group.js"
 import { streams } from "../Stream.js"
@@ -181,6 +182,6 @@ export const commands = [
     "5.0.0",
     deleteConsumer,
     "Deletes a consumer, and forgets its pending entries.",
-    { ...DELETES, work: deletionCost }
+    { ...DELETES, work: deletionCost, ifLarge: LargeWrites.visiting }
   )
 ]

@@ -4,6 +4,7 @@ import * as Steps from "../../../../base/Steps.js"
 import type { Words } from "../../../Command.js"
 import { matches, NOT_AN_INTEGER, SYNTAX_ERROR, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
+import type * as LargeWrites from "../../../commands/LargeWrites.js"
 import type { Reply } from "../../../replies/Reply.js"
 import type { Group, Pending } from "../Group.js"
 import type { Span } from "../Tuples.js"
@@ -110,6 +111,13 @@ const work = groupCostAt(1, ({ group }, words) => {
   return (filter === undefined ? group.consumers : candidatesOf(group, filter)).workBytes
 })
 
+/** The entries that are found are held in memory, so only the search for them has no limit. */
+const ifLarge: LargeWrites.Check = ({ store, words }) => {
+  const request = parse(words)
+  const count = typeof request === "string" ? 0 : request.filter?.count ?? Infinity
+  return count * Steps.VISIT_BYTES <= store.limits.copied.one ? "Allowed" : "TooMuch"
+}
+
 export const commands = [
   timed(
     "xpending",
@@ -118,6 +126,6 @@ export const commands = [
     "5.0.0",
     run,
     "Returns the pending entries of a consumer group, or a summary of them.",
-    { flags: ["readonly"], tips: UNCERTAIN, work }
+    { flags: ["readonly"], tips: UNCERTAIN, work, ifLarge }
   )
 ]

@@ -65,7 +65,7 @@ const setBit: Run = (words, context) => {
   const endBytes = (offset >> 3) + 1
   const isLonger = endBytes > lengthOf(context.store, key)
   let before = 0
-  store.edit(key, index, endBytes, (value) => {
+  store.edit(key, index, [[endBytes - 1, endBytes]], (value) => {
     before = Bits.bitOf(value, offset)
     if (before !== bit) value[offset >> 3]! ^= Bits.maskOf(offset)
   })

@@ -15,6 +15,7 @@ import {
 } from "../../../commands/DataCommand.js"
 import type { Run } from "../../../commands/DataCommand.js"
 import type { Reply } from "../../../replies/Reply.js"
+import type { Span } from "../../../store/Undo.js"
 import { isNoString, lengthOf, readString } from "./StringAccess.js"
 
 export const BAD_OFFSET = "ERR bit offset is not an integer or out of range"
@@ -84,11 +85,13 @@ export const fieldOperations = (words: Words): ReadonlyArray<FieldOperation> | s
   return operations
 }
 
+const spanOf = ({ bits, offset }: FieldOperation): Span => [offset >> 3, (offset + bits + 7) >> 3]
+
 /** Minimum length of the string after all operations that write; 0 if none of them writes. */
 export const fieldEndOf = (operations: ReadonlyArray<FieldOperation>): number => {
   let end = 0
-  for (const { bits, name, offset } of operations) {
-    if (name !== "get") end = Math.max(end, (offset + bits + 7) >> 3)
+  for (const operation of operations) {
+    if (operation.name !== "get") end = Math.max(end, spanOf(operation)[1])
   }
   return end
 }
@@ -191,13 +194,17 @@ export const changeFields: Run = (words, context) => {
   const isLonger = endBytes > lengthOf(context.store, key)
   let isChanged = false
   reply.array(operations.length)
-  const changePart = (from: number, to: number): void =>
-    store.edit(key, index, endBytes, (value) => {
-      for (const operation of operations.slice(from, to)) {
+  const changePart = (from: number, to: number): void => {
+    const part = operations.slice(from, to)
+    const spans = part.filter(({ name }) => name !== "get").map(spanOf)
+    // The first part pads the string for all parts.
+    store.edit(key, index, [...spans, [endBytes, endBytes]], (value) => {
+      for (const operation of part) {
         if (operation.name === "get") replyField(reply, fieldIn(value, operation))
         else if (writeField(value, operation, reply, isLonger)) isChanged = true
       }
     })
+  }
   const notify = (): void => {
     if (isChanged) store.notify("string", "setbit", key)
   }

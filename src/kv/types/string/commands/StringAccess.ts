@@ -72,6 +72,6 @@ export const lengthAt = (words: Words, store: Store): number =>
  * and pads the copy to at least `leastBytes`. Later edits that fit into this copy cost 0.
  */
 export const toEdit = (words: Words, store: Store, leastBytes: number): number =>
-  store.isEdited(Key.fromBytes(words[1]!), leastBytes)
+  store.edited.ofEntry(Key.fromBytes(words[1]!), leastBytes) !== undefined
     ? 0
     : Math.max(leastBytes, lengthAt(words, store))

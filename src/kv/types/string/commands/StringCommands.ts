@@ -191,7 +191,7 @@ const setRange: Run = (words, context) => {
   if (part.length === 0) return reply.integer(lengthBytes)
   const end = Number(offset) + part.length
   if (end > VALUE_LIMIT_BYTES) return reply.error(TOO_LONG)
-  store.edit(key, index, end, (value) => value.set(part, Number(offset)))
+  store.edit(key, index, [[Number(offset), end]], (value) => value.set(part, Number(offset)))
   store.notify("string", "setrange", key)
   reply.integer(Math.max(end, lengthBytes))
 }

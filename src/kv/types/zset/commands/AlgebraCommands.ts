@@ -20,6 +20,7 @@ import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js
 import { onFrozen } from "../../../commands/FrozenSteps.js"
 import * as Items from "../../../commands/Items.js"
 import { indexesOf } from "../../../commands/KeyPositions.js"
+import * as LargeWrites from "../../../commands/LargeWrites.js"
 import type { KeyRecord } from "../../../store/KeyRecord.js"
 import { MemberSet } from "../../../values/Members.js"
 import type { Members } from "../../../values/Members.js"
@@ -208,6 +209,15 @@ const workOf = (operation: Operation, index: number): CommandCost => (words, sto
   return operation === "union" ? all : count * visited.workBytes
 }
 
+/** A difference with many small inputs costs far more than visiting each input once. */
+const VISITS_LIMIT = 16
+
+const ifLarge: LargeWrites.Check = (write) => {
+  const { bytes, store, words } = write
+  const isLinear = bytes <= VISITS_LIMIT * workOf("union", countAt("store"))(words, store)
+  return isLinear ? LargeWrites.storing(write) : "TooMuch"
+}
+
 const KEYS = "numkeys key [key ...]"
 const WEIGHTED =
   `${KEYS} [WEIGHTS weight:integer [weight:integer ...]] [AGGREGATE <SUM | MIN | MAX>]`
@@ -221,7 +231,8 @@ const entry = (operation: Operation, outcome: Outcome, since: string, summary: s
     return write(name, `destination ${inputs}`, "integer", since, run, summary, {
       flags: ["write", "denyoom"],
       access: [OVERWRITES, READS_VALUE],
-      work
+      work,
+      ifLarge
     })
   }
   const runRead: Run = (words, context) =>

@@ -13,6 +13,7 @@ import {
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand } from "../../../commands/DataCommand.js"
 import * as Items from "../../../commands/Items.js"
+import * as LargeWrites from "../../../commands/LargeWrites.js"
 import * as Wait from "../../../commands/Wait.js"
 import type { Reply } from "../../../replies/Reply.js"
 import { sortedSets } from "../SortedSet.js"
@@ -152,6 +153,7 @@ const popping = (
         }
         return 0
       },
+      ifLarge: LargeWrites.popping,
       ...name.startsWith("b") ? { waits: (words) => waitOf(parse(words), words) } : {},
       ...others
     }

@@ -17,6 +17,7 @@ import {
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as Items from "../../../commands/Items.js"
+import * as LargeWrites from "../../../commands/LargeWrites.js"
 import { sortedSets } from "../SortedSet.js"
 import * as Intervals from "./Intervals.js"
 import type { By, Interval } from "./Intervals.js"
@@ -122,7 +123,8 @@ const removing = (by: By, syntax: string, since: string, summary: string): DataC
     work: (words, store) => {
       const [interval, set] = [Intervals.parse(by, words, 2), Access.peek(store, words, 1)]
       return typeof interval === "string" ? 0 : Access.removalWork(set, interval(set))
-    }
+    },
+    ifLarge: LargeWrites.visiting
   })
 }
 
@@ -188,7 +190,8 @@ export const commands: ReadonlyArray<DataCommand> = [
       work: (words, store) => {
         const [query, set] = [queryOf(STORING, words), Access.peek(store, words, 2)]
         return typeof query === "string" ? 0 : Access.workOn(set, query.interval(set))
-      }
+      },
+      ifLarge: LargeWrites.storing
     }
   ),
   read(

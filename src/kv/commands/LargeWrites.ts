@@ -1,0 +1,40 @@
+/**
+ * When a command may cost more than `Limits.copied.one`. A plain command cannot be ended, so it
+ * must run in steps, and take no longer than visiting each of its collections a few times. These
+ * checks decide what is written, so they look at replicated state only.
+ */
+import type { Words } from "../Command.js"
+import type { Key } from "../Key.js"
+import type { Store } from "../store/Store.js"
+
+export interface LargeWrite {
+  readonly store: Store
+  readonly words: Words
+  readonly keys: ReadonlyArray<Key>
+  /** Its cost (CommandCost.ts). */
+  readonly bytes: number
+}
+
+/** `TooMuch`: the limit of one write applies. `Full`: the result may exceed the memory limit. */
+export type Check = (write: LargeWrite) => "Allowed" | "TooMuch" | "Full"
+
+/** For a command that visits one collection, and has a short reply. */
+export const visiting: Check = () => "Allowed"
+
+const sizeOf = (store: Store, keys: ReadonlyArray<Key>): number =>
+  keys.reduce((sum, key) => {
+    const record = store.find(key)
+    return sum + (record === undefined ? 0 : store.sizeOf(record))
+  }, 0)
+
+/** For a command whose reply has what it takes from a collection. A reply is held in memory. */
+export const popping: Check = ({ bytes, keys, store }) =>
+  Math.min(bytes, sizeOf(store, keys)) <= store.limits.repliedBytes ? "Allowed" : "TooMuch"
+
+/** For a command that stores in its first key a result of the others. */
+export const storing: Check = ({ bytes, keys: [, ...sources], store }) => {
+  if (new Set(sources).size < sources.length) return "TooMuch"
+  const { limitBytes, usedBytes } = store
+  const fits = limitBytes === 0 || usedBytes + Math.min(bytes, sizeOf(store, sources)) <= limitBytes
+  return fits ? "Allowed" : "Full"
+}

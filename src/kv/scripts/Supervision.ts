@@ -1,0 +1,89 @@
+/**
+ * Runs a script so that it ends by itself or changes nothing. A long one is put on trial
+ * (Trial.ts). Whether that happens depends on its count alone. Where this replica stops it, and
+ * whether it has the memory, depends on the replica, so none of that may show in the result.
+ */
+import type { StepsTo } from "../../base/Steps.js"
+import type { Context } from "../commands/DataCommand.js"
+import type { Meter } from "../lua/Meter.js"
+import type { Undo } from "../store/Undo.js"
+import { Trial } from "./Trial.js"
+import type { MemoryGuard, Outcome } from "./Trial.js"
+
+export type Stop = Exclude<Outcome, "Keep">
+
+/** One run of the script from its beginning. Returns undefined if the meter has ended it. */
+export type Attempt<A> = () => StepsTo<A | undefined>
+
+/** Why the meter has ended a run. */
+export const stopBy = ({ limit, spent }: Meter): "Memory" | "Work" =>
+  spent > limit ? "Work" : "Memory"
+
+export class Supervision {
+  readonly #sha: string
+  readonly #meter: Meter
+  readonly #context: Context
+  #trial: Trial | undefined
+  #guard: MemoryGuard | undefined
+  #isShortOfMemory = false
+
+  constructor(sha: string, meter: Meter, context: Context) {
+    this.#sha = sha
+    this.#meter = meter
+    this.#context = context
+  }
+
+  /** Returns the result of the script, or why it was stopped. */
+  *run<A extends object>(attempt: Attempt<A>): StepsTo<A | Stop> {
+    const meter = this.#meter
+    const { scripts, store } = this.#context
+    const { spent, surcharged } = meter
+    let result = yield* this.#guarded(attempt(), store.beginUndo())
+    const finding = result === undefined ? stopBy(meter) : "Keep"
+    const trial = this.#trial
+    if (trial !== undefined) trial.finding = finding
+    while (trial?.isWaiting === true) yield
+    const outcome = trial?.outcome ?? finding
+    yield* store.endUndo(outcome === "Keep" && finding === "Keep")
+    if (outcome === "Keep" && finding !== "Keep") {
+      // The leader had the memory. This run needs less than that, because it saves nothing.
+      meter.pauseAt = meter.spent = spent
+      meter.surcharged = surcharged
+      meter.hasRoom = () => true
+      result = yield* attempt()
+    }
+    if (trial !== undefined) scripts!.triedBytes = meter.total
+    store.trials.current = undefined
+    return outcome === "Keep" ? result! : outcome
+  }
+
+  /** Runs `steps` to their end, unless memory is short or a verdict stops them. */
+  *#guarded<A>(steps: StepsTo<A | undefined>, undo: Undo): StepsTo<A | undefined> {
+    this.#meter.hasRoom = (bytes) => this.#hasRoom(bytes)
+    for (let step = steps.next();; step = steps.next()) {
+      const outcome = this.#trialIfLong()?.outcome
+      if (step.done === true) return step.value
+      if ((outcome ?? "Keep") !== "Keep" || undo.isFull || !this.#hasRoom(0)) {
+        steps.return(undefined)
+        return undefined
+      }
+      yield
+    }
+  }
+
+  /** A script that is not on trial always has room, because it must end alike on all replicas. */
+  #hasRoom(bytes: number): boolean {
+    if (this.#trialIfLong() === undefined) return true
+    this.#guard ??= this.#context.store.trials.guardMemory()
+    this.#isShortOfMemory ||= !this.#guard(bytes)
+    return !this.#isShortOfMemory
+  }
+
+  #trialIfLong(): Trial | undefined {
+    const { index, scripts, store: { limits, trials } } = this.#context
+    const isLong = this.#meter.total - scripts!.triedBytes > limits.trialBytes
+    if (this.#trial !== undefined || !isLong) return this.#trial
+    const ordinal = scripts!.trials++
+    return this.#trial = trials.current = new Trial(trials, { index, ordinal, sha: this.#sha })
+  }
+}

@@ -1,0 +1,88 @@
+/**
+ * What a script has replaced in the store (`Store.beginUndo`). A saved collection stays intact,
+ * because the store copies it at the script's first change. A long string is too costly to copy, so
+ * only its overwritten bytes are saved.
+ */
+import type { Steps } from "../../base/Steps.js"
+import type { Key } from "../Key.js"
+import type { Value } from "../values/Value.js"
+import type { KeyRecord, State } from "./KeyRecord.js"
+import type { Keys } from "./Keys.js"
+
+/** A `Map` of V8 holds twice as many keys, and an array four times as many items. */
+export const KEYS_LIMIT = 2 ** 23
+const ITEMS_LIMIT = 2 ** 25
+
+/** Number of keys or patches that are put back, or of reports that are made, in one step. */
+const SETTLED_AT_ONCE = 1_000
+
+/** A range of bytes, from the first number up to but not including the second. */
+export type Span = readonly [from: number, to: number]
+
+interface Saved extends State {
+  readonly value: Value
+}
+
+export class Undo {
+  /** The keys that the script began with. FLUSHALL replaces them, and leaves them as they are. */
+  readonly keys: Keys
+  /** Each key as it was before its first change; undefined if it did not exist. */
+  readonly #before = new Map<Key, Saved | undefined>()
+  readonly #patches: Array<() => void> = []
+  readonly #reports: Array<() => void> = []
+
+  constructor(keys: Keys) {
+    this.keys = keys
+  }
+
+  /** Whether the script must be given up, because there is soon no room for more. */
+  get isFull(): boolean {
+    return this.#before.size >= KEYS_LIMIT ||
+      this.#patches.length + this.#reports.length >= ITEMS_LIMIT
+  }
+
+  /** Called before the key is set or deleted in `keys`. */
+  save(keys: Keys, key: Key, record: KeyRecord | undefined): void {
+    if (keys !== this.keys || this.#before.has(key)) return
+    if (record === undefined) return void this.#before.set(key, undefined)
+    const { expiresAtMillis, revision, usage, value } = record
+    this.#before.set(key, { value, revision, expiresAtMillis, usage })
+  }
+
+  /** Called before `spans` of `value`, which is the key's string or a copy, are overwritten. */
+  saveBytes(keys: Keys, key: Key, value: Uint8Array, spans: ReadonlyArray<Span>): void {
+    this.save(keys, key, keys.get(key))
+    if (this.#before.get(key)?.value !== value) return
+    for (const [from, to] of spans) {
+      const bytes = new Uint8Array(value.subarray(from, to))
+      this.#patches.push(() => value.set(bytes, from))
+    }
+  }
+
+  /** Puts off a report of a change until `commit`. */
+  hold(report: () => void): void {
+    this.#reports.push(report)
+  }
+
+  /** Makes the reports that were held. */
+  commit(): Steps {
+    return each(this.#reports, (report) => report())
+  }
+
+  /** Puts back into `keys` what was saved. */
+  *rollBack(): Steps {
+    yield* each(this.#patches.toReversed(), (patch) => patch())
+    yield* each(this.#before, ([key, saved]) => {
+      if (saved === undefined) this.keys.delete(key)
+      else this.keys.set(key, saved.value, saved)
+    })
+  }
+}
+
+function* each<A>(items: Iterable<A>, visit: (item: A) => void): Steps {
+  let count = 0
+  for (const item of items) {
+    visit(item)
+    if (++count % SETTLED_AT_ONCE === 0) yield
+  }
+}

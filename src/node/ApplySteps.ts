@@ -1,0 +1,160 @@
+/**
+ * Carries out the core's `Apply` actions, one step in each turn of the loop (Loop.ts), so that a
+ * long entry or a large backlog does not block the node. The core passes on further entries only
+ * when an `Applied` input reports that the previous ones are applied. A command that is on trial
+ * (service/StateMachine.ts) also needs its verdict.
+ */
+import type { Clock } from "effect"
+import type { StepsTo } from "../base/Steps.js"
+import type { Entry } from "../raft/Entry.js"
+import type { Index } from "../raft/EntryId.js"
+import type { State } from "../raft/State.js"
+import type { Trials } from "../service/StateMachine.js"
+import type { Applier } from "./Applier.js"
+import type { CorePort } from "./CorePort.js"
+import type { Input, NodeObservation } from "./Input.js"
+import type { AfterIo } from "./requests/DirectReads.js"
+import type { Reads } from "./requests/Reads.js"
+import * as Ticker from "./Ticker.js"
+import { Verdicts } from "./Verdicts.js"
+
+/**
+ * Log compaction goes by the measured time of applying, because no count foresees it. At this rate
+ * and the default limits, two seconds cause a snapshot (raft/snapshots/LogCompaction.ts).
+ */
+export const WORK_BYTES_PER_MICRO = 512
+
+/** A trial is logged after this time, and again whenever its time has doubled. */
+export const REPORT_AFTER_MILLIS = 2_000
+
+const WAKE: Input = { _tag: "Wake" }
+
+export interface Parts {
+  readonly applier: Applier
+  readonly trials: Trials | undefined
+  readonly reads: Pick<Reads, "hold" | "release">
+  readonly clock: Clock.Clock
+  readonly offer: (input: Input) => void
+  /** Calls its work when the node may take the next step of a trial. */
+  readonly rest: AfterIo
+}
+
+export class ApplySteps {
+  readonly #parts: Parts
+  readonly #verdicts: Verdicts
+  #steps: StepsTo<Index> | undefined
+  #micros = 0
+  #isResting = false
+  /** Whether an entry stays partly applied until a snapshot is restored. */
+  #isAbandoned = false
+  /** The last entry that had a trial. */
+  #tried = { index: 0, sinceMillis: 0, reportAtMillis: 0 }
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    this.#verdicts = new Verdicts(parts.trials)
+  }
+
+  /** Whether entries are being applied, so that the state machine may show a part of one. */
+  get isApplying(): boolean {
+    return this.#steps !== undefined || this.#isAbandoned
+  }
+
+  /** Whether the node is at work on one long entry, behind which all requests wait. */
+  get isBusy(): boolean {
+    return this.#steps !== undefined && this.#parts.applier.isWithinEntry
+  }
+
+  /** The index of the last verdict on which the state machine depends. */
+  get lastVerdict(): Index {
+    return this.#verdicts.lastUsed
+  }
+
+  /** See `Status.busy`. */
+  describe(): string | undefined {
+    if (!this.isBusy) return undefined
+    return this.#parts.trials?.current()?.describe() ?? "a long command is running"
+  }
+
+  begin(entries: ReadonlyArray<Entry>): void {
+    this.#steps = this.#parts.applier.apply(entries)
+    this.#micros = 0
+    this.step()
+  }
+
+  step(): void {
+    const { applier, clock, offer, reads, trials } = this.#parts
+    if (this.#steps === undefined || this.#isResting || trials?.current()?.isWaiting === true) {
+      return
+    }
+    const before = applier.applied
+    const elapsedMicros = Ticker.stopwatch(clock)
+    const step = this.#steps.next()
+    this.#micros += elapsedMicros()
+    const index = trials?.current()?.index ?? this.#tried.index
+    if (index !== this.#tried.index) {
+      const sinceMillis = Ticker.monotonicMillis(clock)
+      this.#tried = { index, sinceMillis, reportAtMillis: REPORT_AFTER_MILLIS }
+    }
+    let next = WAKE
+    if (step.done === true) {
+      this.#steps = undefined
+      reads.release()
+      next = { _tag: "Applied", index: step.value, workBytes: this.#micros * WORK_BYTES_PER_MICRO }
+    } else {
+      // Hold reads until the entry is done, because they must not see a partly applied entry.
+      reads.hold()
+    }
+    if (index > before) this.#restBefore(next)
+    else offer(next)
+  }
+
+  /** Looks for the verdict of the current trial. Returns what to log about it. */
+  follow({ commit, log, stable }: State, core: CorePort): NodeObservation | undefined {
+    const { applier, clock, offer, trials } = this.#parts
+    const trial = trials?.current()
+    if (trial === undefined || this.#steps === undefined) return undefined
+    trial.millis = Ticker.monotonicMillis(clock) - this.#tried.sinceMillis
+    if (!trial.isDecided && log.base.index >= trial.index) {
+      // The leader's snapshot has replaced the log, so the verdict may never arrive.
+      this.#steps = undefined
+      this.#isAbandoned = true
+      core.step({ _tag: "Applied", index: applier.applied, abandonsRest: true })
+      return undefined
+    }
+    if (!trial.isDecided) {
+      this.#verdicts.search(trial, log, Math.min(commit, stable))
+      if (trial.isDecided) offer(WAKE)
+    }
+    if (trial.millis < this.#tried.reportAtMillis) return undefined
+    this.#tried.reportAtMillis = 2 * trial.millis
+    return { _tag: "LongTrial", description: trial.describe() }
+  }
+
+  /** The verdict that this node must propose now, as the leader. Call `follow` first. */
+  verdict({ log }: State): Uint8Array | undefined {
+    const trial = this.#verdicts.open
+    return trial === undefined || this.#steps === undefined
+      ? undefined
+      : this.#verdicts.toPropose(trial, log)
+  }
+
+  /** Called when entries have been applied, or a snapshot has been restored. */
+  applied(): void {
+    if (!this.#isAbandoned) return
+    this.#isAbandoned = false
+    this.#parts.reads.release()
+  }
+
+  /**
+   * Lets the event loop turn after each step of an entry with a trial. After the last one, clients
+   * can then read before the next long entry begins.
+   */
+  #restBefore(next: Input): void {
+    this.#isResting = true
+    this.#parts.rest(() => {
+      this.#isResting = false
+      this.#parts.offer(next)
+    })
+  }
+}

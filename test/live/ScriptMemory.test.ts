@@ -1,0 +1,47 @@
+import { describe, expect, it } from "@effect/vitest"
+import * as ScriptMemory from "../../src/live/ScriptMemory.js"
+
+const GIB = 2 ** 30
+
+/** A process with a heap of 1 GiB on a machine of 10 GiB. A collection leaves `heapBytes` alive. */
+const processWith = (heapBytes: number) => {
+  const usage = { heapBytes, outsideBytes: 0, processBytes: GIB }
+  const begin = ScriptMemory.guards({
+    heapLimitBytes: GIB,
+    machineBytes: 10 * GIB,
+    measure: () => ({ ...usage }),
+    collect: () => void (usage.heapBytes = heapBytes)
+  })
+  return { begin, usage }
+}
+
+describe("the memory of a script", () => {
+  it.each(
+    [
+      ["heapBytes", 0.7],
+      ["processBytes", 7],
+      ["outsideBytes", 1]
+    ] as const
+  )("has room while %s is below %f GiB", (measure, limit) => {
+    const { begin, usage } = processWith(0.1 * GIB)
+    const hasRoom = begin()
+    usage[measure] = 0.99 * limit * GIB
+    expect(hasRoom(0)).toBe(true)
+    usage[measure] = 1.01 * limit * GIB
+    expect(hasRoom(0)).toBe(false)
+  })
+
+  it("may grow a little on a node that is full already, but not on one that is about to end", () => {
+    const hasRoom = processWith(0.8 * GIB).begin()
+    expect([hasRoom(0.04 * GIB), hasRoom(0.06 * GIB)]).toEqual([true, false])
+    expect(processWith(0.9 * GIB).begin()(0)).toBe(false)
+  })
+
+  it("does not include the garbage of the script before it", () => {
+    const { begin, usage } = processWith(0.1 * GIB)
+    const first = begin()
+    usage.heapBytes = 0.71 * GIB
+    expect(first(0)).toBe(false)
+    expect(begin()(0.5 * GIB)).toBe(true)
+  })
+})
