@@ -89,7 +89,7 @@ export class Connection {
 
   /** Whether requests wait only for a long command at the node, such as a script. */
   get isBusy(): boolean {
-    return this.#busy !== undefined && this.#hasLeader
+    return this.#busy !== undefined
   }
 
   /** For how long the node has had a leader and has answered. */
@@ -146,8 +146,7 @@ export class Connection {
     if (this.#trouble !== undefined) return this.end(this.#trouble)
     const lasted = this.#lasted
     const isStalled = this.#oldestId !== undefined && this.#oldest() === this.#oldestId
-    // A busy node is left, too: it may be the only one that lacks the verdict on its script.
-    lasted.stalled = isStalled ? lasted.stalled + millis : 0
+    lasted.stalled = isStalled && !this.isBusy ? lasted.stalled + millis : 0
     lasted.silent = isStalled && !this.#wasHeard ? lasted.silent + millis : 0
     if (this.#hasLeader) lasted.leaderless = 0
     else if (this.#wasHeard) lasted.leaderless += millis

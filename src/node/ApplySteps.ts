@@ -65,6 +65,11 @@ export class ApplySteps {
     return this.#steps !== undefined && this.#parts.applier.isWithinEntry
   }
 
+  /** Whether the current entry is on trial, and this node has not seen its verdict. */
+  get needsVerdict(): boolean {
+    return this.#steps !== undefined && this.#verdicts.open !== undefined
+  }
+
   /** The index of the last verdict on which the state machine depends. */
   get lastVerdict(): Index {
     return this.#verdicts.lastUsed
@@ -133,10 +138,7 @@ export class ApplySteps {
 
   /** The verdict that this node must propose now, as the leader. Call `follow` first. */
   verdict({ log }: State): Uint8Array | undefined {
-    const trial = this.#verdicts.open
-    return trial === undefined || this.#steps === undefined
-      ? undefined
-      : this.#verdicts.toPropose(trial, log)
+    return this.needsVerdict ? this.#verdicts.toPropose(this.#verdicts.open!, log) : undefined
   }
 
   /** Called when entries have been applied, or a snapshot has been restored. */

@@ -7,7 +7,6 @@
 import type { Action, Outcome, Write } from "../raft/Action.js"
 import type { SyncMode } from "../raft/Configuration.js"
 import * as Configurations from "../raft/Configuration.js"
-import * as Durability from "../raft/Durability.js"
 import type { Event, NodeId, ProposeItem, Ref, Tick } from "../raft/Event.js"
 import * as FeatureLevel from "../raft/FeatureLevel.js"
 import * as Raft from "../raft/Raft.js"
@@ -21,9 +20,11 @@ import type { CorePort } from "./CorePort.js"
 import type { FeatureLevels } from "./FeatureLevels.js"
 import type { Input, NodeObservation } from "./Input.js"
 import type { LeaderChores } from "./LeaderChores.js"
+import type { Status } from "./Node.js"
 import type { Outbox } from "./Outbox.js"
 import type { OwnAddress } from "./OwnAddress.js"
 import type { Peers } from "./Peers.js"
+import { Deadlines } from "./requests/Deadlines.js"
 import type { ForwardedProposals } from "./requests/ForwardedProposals.js"
 import type { Memberships } from "./requests/Memberships.js"
 import type { OwnProposals } from "./requests/OwnProposals.js"
@@ -69,8 +70,7 @@ interface Parts {
 export class Loop {
   readonly #parts: Parts
   #state: State
-  /** The ticks that do not count towards the deadlines of reads and writes (`#waitsForEntry`). */
-  #suspendedTicks = 0
+  readonly #deadlines: Deadlines
   /** The write that begins the log with the latest snapshot, and the chunks that wait for it. */
   #compactSeq = 0
   #unsentChunks: Array<Input> = []
@@ -103,6 +103,7 @@ export class Loop {
     this.#parts = parts
     this.#state = state
     this.#nextRef = parts.firstRef
+    this.#deadlines = new Deadlines(parts.applying, parts.requestTimeoutTicks)
   }
 
   get state(): State {
@@ -112,6 +113,12 @@ export class Loop {
   get pending(): number {
     const { memberships, reads, transfers, writes } = this.#parts
     return writes.pending + reads.pending + transfers.pending + memberships.pending
+  }
+
+  get longEntry(): Pick<Status, "busy" | "suspendsTimeouts"> {
+    const busy = this.#parts.applying.describe()
+    if (busy === undefined) return {}
+    return { busy, suspendsTimeouts: this.#deadlines.isSuspended(this.#state) }
   }
 
   /** Whether a stopping node is done with the transfer of its leadership (`Transfers.mayStop`). */
@@ -180,11 +187,11 @@ export class Loop {
   }
 
   #advance(tick: Tick): void {
-    if (this.#waitsForEntry()) this.#suspendedTicks += tick.count
+    this.#deadlines.advance(this.#state, tick.count, this.#core)
     this.#step(tick)
     const { memberships, reads, requestTimeoutTicks, transfers, writes } = this.#parts
     const { now } = this.#state
-    for (const requests of [writes, reads]) requests.expire(now - this.#suspendedTicks)
+    for (const requests of [writes, reads]) requests.expire(this.#deadlines.now(this.#state))
     for (const requests of [transfers, memberships]) requests.expire(now)
     // A write that was forwarded to the leader may be lost without notice. So all writes are sent
     // again if the oldest one makes no progress.
@@ -198,24 +205,10 @@ export class Loop {
     this.#resendAt = now + Math.ceil(requestTimeoutTicks / 4)
   }
 
-  /**
-   * Whether requests wait only for a long entry, and so will get their real replies. Without a
-   * leader or a working disk, the entry may never get its verdict.
-   */
-  #waitsForEntry(): boolean {
-    const state = this.#state
-    return this.#parts.applying.isBusy && state.leader !== undefined &&
-      state.now < Durability.leaderStalledAt(state)
-  }
-
-  /** The deadline of a read or a write that arrives now. */
-  #dataDeadline(): number {
-    return this.#state.now - this.#suspendedTicks + this.#parts.requestTimeoutTicks
-  }
-
   #take(input: Input): void {
     const { memberships, reads, requestTimeoutTicks, transfers, writes } = this.#parts
     const deadlineAt = this.#state.now + requestTimeoutTicks
+    const dataDeadlineAt = this.#deadlines.next(this.#state)
     switch (input._tag) {
       case "Payload":
         return this.#receive(input.from, input.payload)
@@ -226,9 +219,9 @@ export class Loop {
         if (input.peer === this.#state.leader) writes.resendAll()
         return this.#step({ _tag: "PeerUnreachable", peer: input.peer })
       case "Write":
-        return writes.add(input.command, input.answer, this.#dataDeadline(), input.before)
+        return writes.add(input.command, input.answer, dataDeadlineAt, input.before)
       case "Read":
-        return reads.add(input.answer, this.#dataDeadline(), input.mode)
+        return reads.add(input.answer, dataDeadlineAt, input.mode)
       case "Transfer":
         return transfers.add(this.#nextRef++, input.to, input.answer, deadlineAt)
       case "Snapshot": {
@@ -404,7 +397,7 @@ export class Loop {
     writes.add(
       undefined,
       ({ _tag }) => _tag === "Done" ? reads.confirmed(ref) : reads.refused(ref),
-      this.#dataDeadline()
+      this.#deadlines.next(this.#state)
     )
   }
 

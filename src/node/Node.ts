@@ -219,6 +219,8 @@ export interface Status {
    * how to end it.
    */
   readonly busy?: string | undefined
+  /** Whether the timeouts of these requests stand still, because their replies will come. */
+  readonly suspendsTimeouts?: boolean
   /** Number of requests in progress. */
   readonly pending: number
   /** Number of writes among them. */

@@ -126,7 +126,7 @@ const bootState = (
   )
 
 const statusOf = (
-  { applying, featureLevels, loop, snapshots: worker, writes }: Shell,
+  { featureLevels, loop, snapshots: worker, writes }: Shell,
   clusterId: string,
   { localReads }: DirectReads
 ): Status => {
@@ -150,7 +150,7 @@ const statusOf = (
     mayLackEntries: loop.state.rejoining !== undefined,
     readLeaseHolders: ReadLease.holders(loop.state),
     localReads,
-    busy: applying.describe(),
+    ...loop.longEntry,
     pending: loop.pending,
     pendingWrites: writes.pending,
     questions: loop.questions

@@ -5,6 +5,7 @@ import type { Key } from "../../src/kv/Key.js"
 import * as PseudoRandom from "../../src/kv/PseudoRandom.js"
 import type { Feed } from "../../src/node/access/Access.js"
 import { makeStore } from "../../src/node/Cache.js"
+import * as Protocol from "../../src/node/clients/Protocol.js"
 import type { Asked, Told, Welcome } from "../../src/node/clients/Protocol.js"
 import { PENDING_WRITES } from "../../src/node/requests/Writes.js"
 import { Stage, TIMEOUT_MILLIS } from "./Stage.js"
@@ -75,6 +76,21 @@ describe("the writes of a client", () => {
     const stage = registered()
     spoil(stage, script)
     same(stage.increment(3).run(TIMEOUT_MILLIS * 0.7).outcomes, upTo(4))
+  })
+
+  it("wait at a node that is busy with a script, and move on when it no longer says so", () => {
+    const stage = registered()
+    const { visit } = stage
+    let isBusy = true
+    spoil(stage, (asked, usual) => {
+      if (asked._tag !== "Hello") return undefined
+      if (isBusy) visit.tell(Protocol.NOTICE, Protocol.rejected("a script is running"))
+      return usual()
+    })
+    same(stage.increment().run(10 * TIMEOUT_MILLIS).outcomes, ["1"])
+    assert.isTrue(visit.isOpen)
+    isBusy = false
+    same(stage.run(TIMEOUT_MILLIS * 0.7).outcomes, ["1", "2"])
   })
 
   it("are refused at the deadline if no node has got them, and are never applied", () => {

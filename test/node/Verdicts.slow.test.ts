@@ -183,6 +183,20 @@ describe("an endless script", () => {
   )
 
   test(
+    "holds requests at a follower only as long as the leader hears it",
+    (cluster, [leader, one]) =>
+      Effect.gen(function*() {
+        yield* begin(cluster, leader, ENDLESS)
+        const read = yield* Effect.fork(cluster.read(one, "a"))
+        yield* elapse(Effect.sleep(3 * NodeProgram.defaults.requestTimeoutMillis))
+        expect([read.unsafePoll(), cluster.status(one).suspendsTimeouts]).toEqual([null, true])
+        cluster.hub.cut(one, leader)
+        expect(told(yield* elapse(cluster.write(one, increment("a"))))).toBe("UnknownOutcome")
+        expect(cluster.status(one)).toMatchObject({ leader, suspendsTimeouts: false })
+      })
+  )
+
+  test(
     "is not in a snapshot that was asked for meanwhile",
     (cluster, [leader, one]) =>
       Effect.gen(function*() {

@@ -187,10 +187,10 @@ export class ClientConnection {
       : Protocol.rejected(`ERR ${FeatureLevels.refusal("connect()", Levels.CLIENTS, features)}`)
   }
 
-  /** A notice goes first if the node is busy. Clients of 0.2.0 ignore it. */
+  /** A notice goes first if the client's timeouts should stand still. Clients of 0.2.0 ignore it. */
   #welcome(): Protocol.Welcome {
-    const { busy, commitIndex, id, leader } = this.#node.status()
-    if (busy !== undefined) this.#replies.add(Protocol.NOTICE, Protocol.rejected(busy))
+    const { busy, commitIndex, id, leader, suspendsTimeouts } = this.#node.status()
+    if (suspendsTimeouts === true) this.#replies.add(Protocol.NOTICE, Protocol.rejected(busy!))
     return {
       _tag: "Welcome",
       node: id,

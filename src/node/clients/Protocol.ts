@@ -87,7 +87,7 @@ export type Result = {
 
 export type Told =
   | Omit<Refused, "busy">
-  /** With the id `NOTICE`, before a `Welcome`: the node is busy, and this is `Status.busy`. */
+  /** With the id `NOTICE`, before a `Welcome`: `Status.busy`, if `Status.suspendsTimeouts`. */
   | Access.Rejected
   | UnknownOutcome
   | Welcome

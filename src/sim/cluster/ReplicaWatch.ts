@@ -15,15 +15,17 @@ export interface Replica {
   appliedIndex: number
   /** Whether the next command has been applied only in part. */
   isChanging: boolean
-  /** How often the node has found a command on trial, for which its requests wait. */
+  /** How often the node has found a command on trial for which its requests may still wait. */
   trialsSeen?: number
 }
 
-const watchedTrials = (replica: Replica, trials: Trials): Trials => ({
+const watchedTrials = (replica: Replica, trials: Trials, oracles: Oracles): Trials => ({
   ...trials,
   current: () => {
     const trial = trials.current()
-    if (trial !== undefined) replica.trialsSeen = (replica.trialsSeen ?? 0) + 1
+    // If another replica is done with the command, this one must soon get the verdict or give up.
+    const isOpen = trial !== undefined && trial.index > (oracles.commands.at(-1)?.index ?? 0)
+    if (isOpen || trial?.isDecided === true) replica.trialsSeen = (replica.trialsSeen ?? 0) + 1
     return trial
   }
 })
@@ -83,7 +85,9 @@ export const make = (
     },
     ...(machine.adopt === undefined ? {} : { adopt: machine.adopt }),
     ...(machine.footprint === undefined ? {} : { footprint: machine.footprint }),
-    ...(machine.trials === undefined ? {} : { trials: watchedTrials(replica, machine.trials) }),
+    ...(machine.trials === undefined
+      ? {}
+      : { trials: watchedTrials(replica, machine.trials, oracles) }),
     chores: choresOf(machine)
   }
 }
