@@ -124,11 +124,14 @@ export const mutants: ReadonlyArray<Mutant> = [
     "!trial.isDecided && log.base.index >= trial.index",
     "log.base.index < 0"
   ),
-  own(
-    "J17",
-    "Requests wait without end at a follower that hears the leader but never gets the verdict",
-    "node/requests/Deadlines.ts",
-    "state.now < this.#provenAt + this.#timeoutTicks",
-    "this.#provenAt >= 0"
-  )
+  {
+    ...own(
+      "J17",
+      "Requests wait without end at a follower that hears the leader but never gets the verdict",
+      "node/requests/Deadlines.ts",
+      "state.now < this.#provenAt + this.#timeoutTicks",
+      "this.#provenAt >= 0"
+    ),
+    application: "clients"
+  }
 ]
