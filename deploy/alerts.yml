@@ -32,7 +32,7 @@ groups:
           runbook: docs/monitoring.md#a-node-is-slow
 
       - alert: RaftcacheFrequentElections
-        expr: increase(raftcache_leader_changes_total[15m]) > 5
+        expr: round(increase(raftcache_leader_changes_total[15m])) > 5
         labels:
           severity: warning
         annotations:

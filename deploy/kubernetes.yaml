@@ -43,6 +43,9 @@ spec:
   replicas: 3
   # By default the second pod waits for the first, which never gets ready alone.
   podManagementPolicy: Parallel
+  # A rolling update ignores the disruption budget, and deletes a ready pod beside one that is not.
+  # deploy/rollout.sh replaces the pods within the budget.
+  updateStrategy: { type: OnDelete }
   selector:
     matchLabels: { app.kubernetes.io/name: raftcache }
   template:
@@ -58,11 +61,17 @@ spec:
         runAsGroup: 1000
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
+      # Two members on one host would fail together. A drained pod waits for a host of its own.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: { app.kubernetes.io/name: raftcache }
       topologySpreadConstraints:
-        - topologyKey: kubernetes.io/hostname
+        - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          nodeTaintsPolicy: Honor
+          whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app.kubernetes.io/name: raftcache }
       containers:

@@ -50,7 +50,7 @@ export class Histogram {
     return this.#cells[BUCKETS]!
   }
 
-  /** How many durations were shorter than `micros`. Exact if `micros` is a power of two. */
+  /** How many durations were shorter than `micros`. Exact if a bucket begins there. */
   countBelow(micros: number): number {
     return this.#countBefore(bucketOf(micros))
   }

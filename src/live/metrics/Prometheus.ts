@@ -8,8 +8,14 @@ import type { Bound, Figure, Row, Value } from "./Figure.js"
 
 export const PREFIX = "raftcache_"
 
-/** The bounds of a histogram's buckets: the powers of two from 64 µs to about 8 s. */
-const BOUNDS_MICROS = Array.from({ length: 18 }, (_, at) => 2 ** (at + 6))
+/**
+ * The alerts for 100 ms need a bound there. This is the nearest that `Histogram` counts exactly.
+ */
+const ALERT_MICROS = 98_304
+
+/** The bounds of a histogram's buckets: that one, and the powers of two from 64 µs to about 8 s. */
+const BOUNDS_MICROS = [ALERT_MICROS, ...Array.from({ length: 18 }, (_, at) => 2 ** (at + 6))]
+  .toSorted((one, other) => one - other)
 
 /** The labels of a value, each as `name="text"`, and the value. */
 type Sample = readonly [labels: ReadonlyArray<string>, value: Value]

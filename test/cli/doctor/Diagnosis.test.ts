@@ -149,6 +149,6 @@ describe("with a leader, the diagnosis", () => {
     assert.include(rules, `disk_free_bytes < ${DISK_FREE_SHARE} *`)
     assert.include(rules, `used_bytes > ${MEMORY_SHARE} *`)
     assert.include(rules, `_seconds_bucket[5m])) > ${SLOW_MILLIS / 1_000}\n`)
-    assert.include(rules, `changes_total[${ELECTIONS.seconds / 60}m]) > ${ELECTIONS.count}\n`)
+    assert.include(rules, `changes_total[${ELECTIONS.seconds / 60}m])) > ${ELECTIONS.count}\n`)
   })
 })

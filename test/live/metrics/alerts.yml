@@ -8,12 +8,12 @@ tests:
       - { series: 'raftcache_member_connected{instance="healthy",member="n2"}', values: 1x30 }
       - { series: 'raftcache_member_connected{instance="healthy",member="n3"}', values: 1x30 }
       - { series: 'raftcache_member_lag_entries{instance="healthy",member="n2"}', values: 50x30 }
-      - { series: 'raftcache_leader_changes_total{instance="healthy"}', values: 1x30 }
+      - { series: 'raftcache_leader_changes_total{instance="healthy"}', values: 0x8 1 2 3 4 5x18 }
       - { series: 'raftcache_unknown_writes_total{instance="healthy"}', values: 3x30 }
-      - { series: 'raftcache_sync_duration_seconds_bucket{instance="healthy",le="0.065536"}', values: 0+100x30 }
+      - { series: 'raftcache_sync_duration_seconds_bucket{instance="healthy",le="0.098304"}', values: 0+100x30 }
       - { series: 'raftcache_sync_duration_seconds_bucket{instance="healthy",le="0.262144"}', values: 0+100x30 }
       - { series: 'raftcache_sync_duration_seconds_bucket{instance="healthy",le="+Inf"}', values: 0+100x30 }
-      - { series: 'raftcache_event_loop_delay_seconds_bucket{instance="healthy",le="0.065536"}', values: 0+100x30 }
+      - { series: 'raftcache_event_loop_delay_seconds_bucket{instance="healthy",le="0.098304"}', values: 0+100x30 }
       - { series: 'raftcache_event_loop_delay_seconds_bucket{instance="healthy",le="0.262144"}', values: 0+100x30 }
       - { series: 'raftcache_event_loop_delay_seconds_bucket{instance="healthy",le="+Inf"}', values: 0+100x30 }
       - { series: 'raftcache_disk_free_bytes{instance="healthy"}', values: 50x30 }
@@ -28,10 +28,10 @@ tests:
       - { series: 'raftcache_member_lag_entries{instance="sick",member="n2"}', values: 20000x30 }
       - { series: 'raftcache_leader_changes_total{instance="sick"}', values: 0+1x30 }
       - { series: 'raftcache_unknown_writes_total{instance="sick"}', values: 0+1x30 }
-      - { series: 'raftcache_sync_duration_seconds_bucket{instance="sick",le="0.065536"}', values: 0+90x30 }
+      - { series: 'raftcache_sync_duration_seconds_bucket{instance="sick",le="0.098304"}', values: 0+90x30 }
       - { series: 'raftcache_sync_duration_seconds_bucket{instance="sick",le="0.262144"}', values: 0+100x30 }
       - { series: 'raftcache_sync_duration_seconds_bucket{instance="sick",le="+Inf"}', values: 0+100x30 }
-      - { series: 'raftcache_event_loop_delay_seconds_bucket{instance="sick",le="0.065536"}', values: 0+90x30 }
+      - { series: 'raftcache_event_loop_delay_seconds_bucket{instance="sick",le="0.098304"}', values: 0+90x30 }
       - { series: 'raftcache_event_loop_delay_seconds_bucket{instance="sick",le="0.262144"}', values: 0+100x30 }
       - { series: 'raftcache_event_loop_delay_seconds_bucket{instance="sick",le="+Inf"}', values: 0+100x30 }
       - { series: 'raftcache_disk_free_bytes{instance="sick"}', values: 5x30 }
