@@ -7,15 +7,15 @@
  * consists of both.
  */
 import { Config, Effect, Either, Layer } from "effect"
-import type { Clock, ConfigError, Duration } from "effect"
+import type { Clock, ConfigError, Duration, Redacted } from "effect"
 import * as Path from "node:path"
 import type { Connection } from "../api/Connection.js"
 import * as Endpoints from "../live/Endpoints.js"
-import * as HeapLimit from "../live/HeapLimit.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
 import * as Isolation from "../live/Isolation.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
-import * as MemoryRelease from "../live/MemoryRelease.js"
+import * as HeapLimit from "../live/memory/HeapLimit.js"
+import * as MemoryRelease from "../live/memory/MemoryRelease.js"
 import * as Monitor from "../live/metrics/Monitor.js"
 import * as NodeOptions from "../live/NodeOptions.js"
 import { check } from "../live/options/OptionCheck.js"
@@ -179,7 +179,9 @@ export const layerConfig = (
   Layer.unwrapEffect(Effect.map(Config.unwrap(options), (unwrapped) => layer(unwrapped)))
 
 /** The options of a client. */
-export interface ClientOptions extends Connection<Duration.DurationInput> {}
+export interface ClientOptions
+  extends Connection<Duration.DurationInput, string | Redacted.Redacted>
+{}
 
 /**
  * A client of a cluster of servers: the same service, in a process that is not a member. Each write

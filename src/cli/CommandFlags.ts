@@ -2,10 +2,12 @@
  * The flags of each command. Those of a node come from the tables that check the options of an
  * embedded node, except for the flags that only the command has.
  */
-import { Config, Either, LogLevel, Struct } from "effect"
+import { Either, LogLevel, Struct } from "effect"
 import { availableParallelism } from "node:os"
 import * as Flag from "../live/options/Flag.js"
 import * as OptionTable from "../live/options/OptionTable.js"
+import { toNumber } from "../live/options/Quantities.js"
+import * as ClusterSecret from "../live/tcp/ClusterSecret.js"
 import * as RedisUrl from "../live/tls/RedisUrl.js"
 import * as TlsOptions from "../live/tls/TlsOptions.js"
 import * as Members from "../node/Members.js"
@@ -15,11 +17,12 @@ import { APPLICATIONS } from "../sim/faults/Scenario.js"
 import * as Flags from "./Flags.js"
 import * as Logs from "./Logs.js"
 
-const file = Flag.text("FILE")
+const { file } = Flag
 const folder = Flag.text("FOLDER")
 const nodes = Flag.integer(1, Members.MEMBERS_LIMIT)
 const user = { ...Flag.text("NAME"), default: Users.DEFAULT_USER }
 const secret = { ...Flag.text("PASSWORD"), isSecret: true } as const
+const listen = { ...OptionTable.peerAddress, ignoresEmpty: true }
 const redisAddress = {
   ...Flag.address("HOST:REDIS-PORT"),
   default: { host: "127.0.0.1", port: 6379 }
@@ -29,13 +32,14 @@ const redisAddress = {
 export const ofProcess = {
   // An empty value is an error, so that an unset variable of a script does not turn encryption off.
   clusterSecretFile: {
-    ...Flag.anyText("FILE"),
+    ...file,
+    ignoresEmpty: false,
     section: "cluster",
     help: `a secret for all nodes, from "openssl rand -hex 32". It encrypts and authenticates ` +
       "the traffic between them. A second line is accepted, too, while the secret changes"
   },
   clusterSecret: {
-    ...Flag.anyText("SECRET"),
+    ...Flag.refine(Flag.anyText("SECRET"), ClusterSecret.parse),
     isSecret: true,
     section: "cluster",
     help: "that secret, instead of --cluster-secret-file"
@@ -123,6 +127,8 @@ export const dev = {
   nodes: { ...nodes, default: 3, help: `1 to ${Members.MEMBERS_LIMIT}` },
   port: {
     ...Flag.integer(1, LAST_FIRST_PORT),
+    // Kubernetes sets it for a service named raftcache.
+    sharesVariable: true,
     otherwise: "first free from 6379",
     help: "port for Redis clients of the first node. Each further node uses the next port"
   },
@@ -135,8 +141,8 @@ const positive = Flag.integer(1, Number.MAX_SAFE_INTEGER)
 
 export const wal = {
   data: { ...folder, isRequired: true, help: "the data folder of the node" },
-  from: { ...positive, help: "only entries from N on" },
-  to: { ...positive, help: "only entries up to N" },
+  from: { ...positive, sharesVariable: true, help: "only entries from N on" },
+  to: { ...positive, sharesVariable: true, help: "only entries up to N" },
   lines: { ...positive, default: 200, help: "at most N records and entries" },
   json: { ...Flag.toggle, help: "print one JSON document" }
 } satisfies Flags.Table
@@ -150,7 +156,7 @@ export const recover = {
   },
   to: { ...folder, isRequired: true, help: "data of the new cluster: an empty or a new folder" },
   listen: {
-    ...Flag.text("HOST:PEER-PORT"),
+    ...listen,
     otherwise: "as before",
     help: "where new nodes reach this one"
   },
@@ -160,7 +166,7 @@ export const recover = {
 export const restore = {
   data: { ...folder, help: "data of the new cluster: an empty or a new folder" },
   id: { ...Flag.text("ID"), help: "the name of its first node" },
-  listen: { ...Flag.text("HOST:PEER-PORT"), help: "where new nodes reach that one" },
+  listen: { ...listen, help: "where new nodes reach that one" },
   check: { ...Flag.toggle, help: "only verify the backup. Exit code 1: it is not usable" }
 } satisfies Flags.Table
 
@@ -210,7 +216,7 @@ export const sim = {
   },
   minutes: {
     ...Flag.restrict(
-      { placeholder: "M", config: Config.number },
+      Flag.quantity("M", "a number", toNumber),
       `a number above 0, up to ${MINUTES_LIMIT}`,
       (value) => value > 0 && value <= MINUTES_LIMIT
     ),
@@ -237,11 +243,18 @@ export const sim = {
     help: "reduce the first failure, write it to a replay file, and describe it"
   },
   replay: { ...file, help: "run a file that --shrink wrote" },
-  trace: { ...file, help: "show the first failure, or the only run, as an HTML page" },
+  trace: { ...Flag.text("FILE"), help: "show the first failure, or the only run, as an HTML page" },
   json: { ...Flag.toggle, help: "a line of JSON for each failure, and one for the summary" }
 } satisfies Flags.Table
 
 export const demo = {
   seed: { ...seed, default: 1, help: "another course of events" },
-  nodes: { placeholder: "N", config: Config.literal(3, 5), default: 3, help: "3 or 5" }
+  nodes: {
+    ...Flag.refine(Flag.choice(["3", "5"]), (count) => Either.right(Number(count) as 3 | 5)),
+    placeholder: "N",
+    default: 3,
+    help: "3 or 5"
+  }
 } satisfies Flags.Table
+
+export const all = [node, operate, dev, wal, recover, restore, importing, sim, demo]

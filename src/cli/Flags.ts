@@ -1,12 +1,14 @@
 /**
  * Reads options from flags, then from environment variables (`--data` is `RAFTCACHE_DATA`), then
- * from defaults. All three go through Effect's Config, so that a wrong value is reported in the
- * same way wherever it comes from.
+ * from defaults.
  */
-import { Config, ConfigError, ConfigProvider, Data, Effect, Either, Record } from "effect"
-import { parseArgs } from "node:util"
+import { Data, Effect, Either, Record } from "effect"
+import { isDeepStrictEqual, parseArgs } from "node:util"
+import { logWarnings } from "../live/NodeOptions.js"
 import type { Flag } from "../live/options/Flag.js"
 import type * as OptionCheck from "../live/options/OptionCheck.js"
+import * as Spelling from "../live/options/Spelling.js"
+import * as TypedText from "../live/options/TypedText.js"
 
 /** The command line is not valid. `message` says why. */
 export class UsageError extends Data.TaggedError("UsageError")<{ readonly message: string }> {}
@@ -16,7 +18,7 @@ export type Table = Readonly<Record<string, Flag<unknown>>>
 /** What `read` returns for a table. A flag without a default may have no value. */
 export type Values<T extends Table> = {
   readonly [Key in keyof T]:
-    | Config.Config.Success<ReturnType<T[Key]["config"]>>
+    | Either.Either.Right<ReturnType<T[Key]["parse"]>>
     | (T[Key] extends { default: unknown } | { isRequired: true } ? never : undefined)
 }
 
@@ -38,22 +40,19 @@ export const byName = (...tables: ReadonlyArray<Table>): Table =>
 
 const ENVIRONMENT_PREFIX = "RAFTCACHE_"
 
-const toConfigName = (flag: string): string => flag.replaceAll("-", "_").toUpperCase()
+export const toVariable = (flag: string): string =>
+  ENVIRONMENT_PREFIX + flag.replaceAll("-", "_").toUpperCase()
 
-export const toVariable = (flag: string): string => ENVIRONMENT_PREFIX + toConfigName(flag)
-
-const toFlag = (configName: string): string => `--${configName.replaceAll("_", "-").toLowerCase()}`
+/** The texts of the flags on a command line, by name. */
+export type Given = ReadonlyMap<string, string>
 
 interface Parsed {
   /** The arguments that are neither flags nor values of flags. */
   readonly positionals: ReadonlyArray<string>
-  readonly provider: ConfigProvider.ConfigProvider
+  readonly given: Given
 }
 
-/**
- * Reads flags and environment variables, and returns them as the source from which `read` takes the
- * options. Flags take precedence. Fails if a flag is unknown.
- */
+/** Splits a command line. Fails if a flag is unknown. */
 export const parse = (
   argv: ReadonlyArray<string>,
   flags: Table,
@@ -70,73 +69,116 @@ export const parse = (
         names,
         (name) => ({ type: named[name]!.placeholder === undefined ? "boolean" : "string" }) as const
       )
-      const { positionals, values } = parseArgs({
-        args: [...argv],
-        options,
-        strict: true,
-        allowPositionals
-      })
-      // Put environment variables and flags into one map. With `ConfigProvider.orElse` instead,
-      // Effect would split the values of the environment variables at commas.
-      const given = new Map<string, string>()
-      for (const [name, value = ""] of Object.entries(process.env)) {
-        if (name.startsWith(ENVIRONMENT_PREFIX)) {
-          given.set(name.slice(ENVIRONMENT_PREFIX.length), value)
-        }
-      }
-      for (const [flag, value] of Object.entries(values)) {
-        if (value !== undefined) {
-          given.set(toConfigName(names[flag]!), String(value))
-        }
-      }
-      return { positionals, provider: ConfigProvider.fromMap(given) }
+      const { positionals, values } = parseArgs({ args: [...argv], options, allowPositionals })
+      const texts = Object.entries(values).map(([flag, value]) => [names[flag]!, String(value)])
+      return { positionals, given: new Map(texts as Array<[string, string]>) }
     },
     catch: (cause) => {
       const [sentence] = String((cause as Error).message).split(". ")
       return new UsageError({ message: sentence ?? "the flags are invalid" })
     }
-  })
+  }).pipe(Either.filterOrLeft(
+    ({ given }) => [...given.values()].filter((text) => text === "-").length <= 1,
+    () => new UsageError({ message: "only one flag can be -, the standard input or output" })
+  ))
 
 /** Like `parse`, but rejects positional arguments. */
-export const provider = (
+export const given = (
   argv: ReadonlyArray<string>,
   flags: Table
-): Either.Either<ConfigProvider.ConfigProvider, UsageError> =>
-  Either.map(parse(argv, flags, false), ({ provider }) => provider)
+): Either.Either<Given, UsageError> => Either.map(parse(argv, flags, false), ({ given }) => given)
 
-/** Reads the values of flags. The error for a wrong value names its flag. */
-export const read = <T extends Table>(
-  flags: T,
-  source: ConfigProvider.ConfigProvider
-): Effect.Effect<Values<T>, UsageError> => {
-  const configs = Record.map(flags as Table, (flag, key) => {
-    const config = flag.config(toConfigName(nameOf(key, flag)))
-    return flag.isRequired === true ? config : Config.withDefault(config, flag.default)
-  })
-  return Effect.mapBoth(source.load(Config.all(configs)), {
-    onFailure: (error) => new UsageError({ message: explain(error) }),
-    onSuccess: (values) => values as Values<T>
+/**
+ * Quotes, line breaks and the like are removed only if the text is wrong with them. Otherwise they
+ * may have been a part of a password or of a folder's name since the first start.
+ */
+const parseTyped = <A>(
+  flag: Flag<A>,
+  text: string,
+  warn: (problem: string) => void
+): Either.Either<A, string> => {
+  const exact = flag.parse(text)
+  const doubt = TypedText.doubtAbout(text)
+  if (doubt === undefined) return exact
+  const clean = TypedText.clean(text)
+  const meant = clean === text || clean === "" ? undefined : flag.parse(clean)
+  if (Either.isLeft(exact)) {
+    return meant ?? Either.left(`${exact.left}. The value ${doubt}`)
+  }
+  if (!isDeepStrictEqual(exact, meant)) {
+    warn(`${doubt}. It is used exactly as it stands. If that is not meant, correct it`)
+  }
+  return exact
+}
+
+const valueOf = (
+  name: string,
+  flag: Flag<unknown>,
+  source: Given,
+  warnings: Array<string>
+): Either.Either<unknown, string> => {
+  const variable = toVariable(name)
+  const text = source.get(name) ?? process.env[variable]
+  const origin = source.has(name) ? `--${name}` : variable
+  const warn = (problem: string): void => void warnings.push(`${origin} ${problem}`)
+  const unset = flag.isRequired ? Either.left(`--${name} is missing`) : Either.right(flag.default)
+  if (text === undefined) return unset
+  if (text === "" && flag.ignoresEmpty === true) {
+    warn("is empty, so it has no effect and protects nothing. Give it a value, or leave it out")
+    return unset
+  }
+  return Either.orElse(parseTyped(flag, text, warn), (why) => {
+    if (source.has(name) || flag.isSecret === true) return Either.left(`${origin}: ${why}`)
+    return flag.sharesVariable ? unset : Either.left(`--${name}: ${why} (from ${variable})`)
   })
 }
+
+/** Like `read`, but adds its warnings to a list. */
+export const peek = <T extends Table>(
+  flags: T,
+  source: Given,
+  warnings: Array<string> = []
+): Either.Either<Values<T>, UsageError> =>
+  Either.mapBoth(
+    Either.all(
+      Record.map(flags as Table, (flag, key) => valueOf(nameOf(key, flag), flag, source, warnings))
+    ),
+    { onLeft: (message) => new UsageError({ message }), onRight: (values) => values as Values<T> }
+  )
+
+/** Reads the values of flags, and warns of doubtful ones. */
+export const read = <T extends Table>(
+  flags: T,
+  source: Given
+): Effect.Effect<Values<T>, UsageError> =>
+  Effect.suspend(() => {
+    const warnings: Array<string> = []
+    const values = peek(flags, source, warnings)
+    return Effect.zipRight(logWarnings({ warnings }), values)
+  })
 
 /** Reads the flags of a command that has no positional arguments. */
 export const ofCommand = <T extends Table>(
   argv: ReadonlyArray<string>,
   flags: T
 ): Effect.Effect<Values<T>, UsageError> =>
-  Effect.flatMap(provider(argv, flags), (source) => read(flags, source))
+  Effect.flatMap(given(argv, flags), (source) => read(flags, source))
 
-const explain = (error: ConfigError.ConfigError): string => {
-  const leaves = leavesOf(error)
-  const invalid = leaves.find(ConfigError.isInvalidData)
-  if (invalid !== undefined) return `${flagOf(invalid.path)}: ${invalid.message}`
-  const missing = leaves.find(ConfigError.isMissingData)
-  return missing === undefined ? String(error) : `${flagOf(missing.path)} is missing`
-}
-
-const flagOf = (path: ReadonlyArray<string>): string => toFlag(path[path.length - 1] ?? "")
-
-const leavesOf = (error: ConfigError.ConfigError): ReadonlyArray<ConfigError.ConfigError> =>
-  error._op === "And" || error._op === "Or"
-    ? [...leavesOf(error.left), ...leavesOf(error.right)]
-    : [error]
+/** Warns of the variables that look like ours, but that none of the tables has. */
+export const warnOfVariables = (tables: ReadonlyArray<Table>): Effect.Effect<void> =>
+  Effect.suspend(() => {
+    const known = Object.keys(byName(...tables))
+    const warnings = Object.keys(process.env).flatMap((variable) => {
+      // `trim` also removes the byte-order mark with which a file of variables may begin.
+      const name = variable.trim().toUpperCase()
+      if (!name.startsWith(ENVIRONMENT_PREFIX) || known.map(toVariable).includes(variable)) {
+        return []
+      }
+      const nearest = toVariable(Spelling.nearest(name.slice(ENVIRONMENT_PREFIX.length), known))
+      const why = name === nearest && variable !== variable.trim()
+        ? "its name has a space or a byte-order mark"
+        : "raftcache has no such variable"
+      return [`${variable.trim()} is ignored, because ${why}. Did you mean ${nearest}?`]
+    })
+    return logWarnings({ warnings })
+  })

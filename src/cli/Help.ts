@@ -124,7 +124,8 @@ const backup = `Save the data of a running cluster in a file, through any of its
   raftcache backup FILE [options]
 
 The backup has every write that was acknowledged before the command began. An
-older backup in FILE is replaced only when the new one is complete.
+older backup in FILE is replaced only when the new one is complete. If FILE is
+-, the backup goes to the standard output.
 ${CONNECTION}
 Example:
 
@@ -136,7 +137,8 @@ const restore = `Make a new cluster of one node from a backup, or check a backup
   raftcache restore FILE --data FOLDER --id ID --listen HOST:PEER-PORT
   raftcache restore FILE --check
 
-Then start that node, and let the others join it.
+If FILE is -, the backup comes from the standard input. Afterwards start that
+node, and let the others join it.
 
 ${FlagsHelp.of(CommandFlags.restore)}
 

@@ -4,17 +4,18 @@
  */
 import { Context, Effect, Either, Layer } from "effect"
 import * as RaftCache from "../cache/RaftCache.js"
-import * as GarbageLimit from "../live/GarbageLimit.js"
+import * as GarbageLimit from "../live/memory/GarbageLimit.js"
 import * as NodeDisk from "../live/NodeDisk.js"
 import type * as NodeOptions from "../live/NodeOptions.js"
 import * as Members from "../node/Members.js"
 import { Node } from "../node/Node.js"
+import { ReloadRequests } from "../redis/server/Reload.js"
 import * as RedisServer from "../redis/server/Server.js"
 import * as CommandFlags from "./CommandFlags.js"
 import * as Flags from "./Flags.js"
 import * as Logs from "./Logs.js"
+import * as NodeFolder from "./NodeFolder.js"
 import * as NodeReports from "./NodeReports.js"
-import * as SecretFile from "./SecretFile.js"
 import * as Secrets from "./Secrets.js"
 import * as TlsFlags from "./TlsFlags.js"
 
@@ -57,31 +58,32 @@ const whereSet = <O extends object>(values: O) =>
 /** Imported only when needed, so that a node without `--http` starts without it. */
 const httpPort = Effect.promise(() => import("./http/HttpPort.js"))
 
-/** The value of `--log-format`. The default if these are not the valid arguments of a node. */
-export const logFormat = (argv: ReadonlyArray<string>): Effect.Effect<Logs.Format> => {
-  const { logFormat } = CommandFlags.ofProcess
-  return Flags.provider(argv, CommandFlags.node).pipe(
-    Effect.flatMap((source) => Flags.read({ logFormat }, source)),
-    Effect.match({ onFailure: () => logFormat.default, onSuccess: (flags) => flags.logFormat })
+/** How a command logs: by its flags if they are the valid ones of a node, or else by default. */
+export const logging = (argv: ReadonlyArray<string>) => {
+  const { logFormat, logLevel } = CommandFlags.ofProcess
+  return Flags.given(argv, CommandFlags.node).pipe(
+    Either.flatMap((source) => Flags.peek({ logFormat, logLevel }, source)),
+    Either.getOrElse(() => ({ logFormat: logFormat.default, logLevel: logLevel.default }))
   )
 }
 
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
-    const source = yield* Flags.provider(argv, CommandFlags.node)
+    const reloads = yield* NodeReports.hangUps
+    const source = yield* Flags.given(argv, CommandFlags.node)
     const options = yield* Flags.read(CommandFlags.ofOptions, source)
     const join = yield* Flags.read(CommandFlags.ofJoin, source)
     const server = yield* Flags.read(CommandFlags.ofServer, source)
     const own = yield* Flags.read(CommandFlags.ofProcess, source)
-    const { id, data = `./data/${id}`, peers, reads } = options
+    const { id, peers, reads } = options
     if (id === undefined) return yield* new Flags.UsageError({ message: "--id is missing" })
-    const logs = Logs.layer(own.logLevel)
-    const users = yield* Secrets.users(own).pipe(Logs.ofNode(id), Effect.provide(logs))
+    const data = yield* NodeFolder.choose(options.data ?? `./data/${id}`, id).pipe(Logs.ofNode(id))
+    const users = yield* Secrets.users(own).pipe(Logs.ofNode(id))
     const tls = yield* TlsFlags.read(source, join.at !== undefined)
     const redis = { ...whereSet({ ...server, reads, tls: tls.server }), ...own.redis, users }
     const credentials = join.at === undefined ? undefined : yield* Secrets.credentials(own)
     const cluster = yield* clusterOptionsOf(peers, join, whereSet({ credentials, tls: tls.client }))
-    const secret = yield* SecretFile.read(own)
+    const secret = yield* Secrets.ofCluster(own)
     const settings = { ...whereSet({ ...options, secret }), ...cluster, id, data }
     const valid = yield* Either.mapLeft(RaftCache.validate(settings), aboutFlag)
     // No application competes for the thread pool here, so the log needs no thread of its own.
@@ -91,7 +93,7 @@ export const run = (argv: ReadonlyArray<string>) =>
     return yield* Effect.gen(function*() {
       yield* NodeReports.starting(settings, valid)
       const http = own.http && (yield* (yield* httpPort).open(own.http))
-      const services = yield* Layer.build(served)
+      const services = yield* Effect.provideService(Layer.build(served), ReloadRequests, reloads)
       const bound = Members.formatAddress(Context.get(services, RedisServer.RedisServer))
       const node = Context.get(services, Node)
       if (http !== undefined) yield* Effect.provide(http.attach, services)
@@ -99,5 +101,5 @@ export const run = (argv: ReadonlyArray<string>) =>
         NodeReports.serving(node, `${tls.server ? "rediss" : "redis"}://${bound}`)
       )
       return yield* node.stopped
-    }).pipe(NodeReports.untilStopped, Logs.ofNode(id), Effect.provide(logs))
+    }).pipe(NodeReports.untilStopped, Logs.ofNode(id))
   })

@@ -2,7 +2,7 @@
  * The messages that `raftcache --id ...` logs when the node starts, when it can serve requests, and
  * when it stops.
  */
-import { Effect } from "effect"
+import { Effect, Queue } from "effect"
 import * as Path from "node:path"
 import type * as RaftCache from "../cache/RaftCache.js"
 import * as FolderReader from "../live/FolderReader.js"
@@ -11,6 +11,7 @@ import { VERSION } from "../live/Version.js"
 import * as DataFolder from "../node/log/DataFolder.js"
 import * as Members from "../node/Members.js"
 import type { Node, ReadOutcome } from "../node/Node.js"
+import type { ReloadRequests } from "../redis/server/Reload.js"
 
 export const starting = (
   { data }: Pick<RaftCache.Options, "data">,
@@ -46,6 +47,19 @@ export const serving = (node: Node["Type"], url: string): Effect.Effect<void> =>
     while ((yield* read)._tag !== "Readable") yield* Effect.sleep(RETRY_MILLIS)
     yield* Effect.logInfo(`this node serves requests: the leader is ${node.status().leader}`)
   })
+
+/**
+ * Takes SIGHUP as a request to reload, for the rest of the process: without a listener, the signal
+ * would end a node that starts or stops.
+ */
+export const hangUps: Effect.Effect<ReloadRequests["Type"]> = Effect.map(
+  Queue.dropping<void>(1),
+  (signals) => {
+    process.on("SIGHUP", () => void signals.unsafeOffer())
+    const log = Effect.logInfo("received SIGHUP, and reads any users file and certificates again")
+    return { next: Effect.zipRight(signals.take, log) }
+  }
+)
 
 /**
  * Runs a node until it fails or a signal stops it. On a signal, logs one line before the shutdown

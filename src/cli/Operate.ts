@@ -148,10 +148,10 @@ export const names: ReadonlyArray<string> = Object.keys(requests)
 
 export const run = (name: string, argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
-    const { positionals, provider } = yield* Flags.parse(argv, CommandFlags.operate)
+    const { positionals, given } = yield* Flags.parse(argv, CommandFlags.operate)
     const request = requests[name]!(positionals)
     if (typeof request === "string") return yield* new Flags.UsageError({ message: request })
-    const { json, ...options } = yield* Flags.read(CommandFlags.operate, provider)
+    const { json, ...options } = yield* Flags.read(CommandFlags.operate, given)
     const address = yield* Target.of(options)
     const reply = yield* Effect.mapError(
       RedisClient.ask(address, request.command),

@@ -6,11 +6,14 @@
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Cause, Effect, Exit, LogLevel } from "effect"
 import { Invalid } from "../cache/RaftCache.js"
+import * as TypedText from "../live/options/TypedText.js"
 import { Removed } from "../node/Node.js"
 import * as Backup from "./backup/Backup.js"
 import * as Restore from "./backup/Restore.js"
+import * as CommandFlags from "./CommandFlags.js"
 import * as Dev from "./Dev.js"
 import * as Doctor from "./doctor/Doctor.js"
+import * as Flags from "./Flags.js"
 import { UsageError } from "./Flags.js"
 import * as Help from "./Help.js"
 import * as Import from "./import/Import.js"
@@ -67,7 +70,7 @@ export const describe = (
     return `raftcache: stopped by a defect, please report it:\n${Cause.pretty(cause)}\n`
   }
   const hint = isUsage(failure.value) ? `\nsee ${helpFor(argv)}` : ""
-  return `raftcache: ${failure.value.message}${hint}\n`
+  return `raftcache: ${TypedText.conceal(failure.value.message)}${hint}\n`
 }
 
 /** Prints the error. In a log of JSON lines, it is one more such line. */
@@ -83,12 +86,14 @@ const report = (
     : Effect.sync(() => process.stderr.write(text))
 }
 
-const reported = (argv: ReadonlyArray<string>) =>
-  Effect.flatMap(NodeCommand.logFormat(argv), (format) =>
-    command(argv).pipe(
-      Effect.tapErrorCause((cause) => report(argv, format, cause)),
-      Logs.inFormat(format)
-    ))
+const reported = (argv: ReadonlyArray<string>) => {
+  const { logFormat, logLevel } = NodeCommand.logging(argv)
+  return Effect.zipRight(Flags.warnOfVariables(CommandFlags.all), command(argv)).pipe(
+    Effect.provide(Logs.layer(logLevel)),
+    Effect.tapErrorCause((cause) => report(argv, logFormat, cause)),
+    Logs.inFormat(logFormat)
+  )
+}
 
 export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
   if (Exit.isSuccess(exit) || Cause.isInterruptedOnly(exit.cause)) return 0

@@ -1,21 +1,22 @@
 /**
- * Reads passwords from files and environment variables, because other users of the machine can see
- * the arguments of a process. `--requirepass-file` (or `RAFTCACHE_REQUIREPASS`) contains the
- * password of the user "default" in plain text, as orchestrators mount secrets. `--users` contains
- * a line for each user (redis/acl/UsersFile.ts).
+ * Reads passwords and the cluster's secret from files and environment variables, because other
+ * users of the machine can see the arguments of a process. `--requirepass-file` (or
+ * `RAFTCACHE_REQUIREPASS`) contains the password of the user "default" in plain text, as
+ * orchestrators mount secrets. `--users` contains a line for each user (redis/acl/UsersFile.ts).
  * `--password-file` (or `RAFTCACHE_PASSWORD`) contains the password with which this process logs in
  * to another node.
  */
-import { Effect, LogLevel } from "effect"
-import { readFile } from "node:fs/promises"
+import { Effect, Either } from "effect"
 import * as TextInput from "../base/bytes/TextInput.js"
+import * as InputFile from "../live/InputFile.js"
 import type { Credentials } from "../live/RedisClient.js"
+import { codeOf } from "../live/SystemError.js"
+import * as ClusterSecret from "../live/tcp/ClusterSecret.js"
 import * as UsersFile from "../redis/acl/UsersFile.js"
 import * as PasswordHash from "../redis/state/PasswordHash.js"
 import * as Users from "../redis/state/Users.js"
 import type * as CommandFlags from "./CommandFlags.js"
 import * as Flags from "./Flags.js"
-import * as Logs from "./Logs.js"
 
 type Options = Pick<
   Flags.Values<typeof CommandFlags.operate>,
@@ -24,10 +25,18 @@ type Options = Pick<
 
 const usage = (message: string) => new Flags.UsageError({ message })
 
+/** Far more than any password or secret has. */
+const FILE_LIMIT_BYTES = 1024 * 1024
+
+/** The error does not name the file, because the secret itself may have been given in its place. */
 const read = (flag: string, file: string): Effect.Effect<string, Flags.UsageError> =>
   Effect.tryPromise({
-    try: async () => TextInput.decode(await readFile(file)),
-    catch: (cause) => usage(`${flag}: ${(cause as Error).message}`)
+    try: () => InputFile.readText(file, FILE_LIMIT_BYTES),
+    catch: (cause) =>
+      usage(
+        `${flag}: the file cannot be read (${codeOf(cause) ?? (cause as Error).message}). Check ` +
+          "its name, and that this user may read it"
+      )
   })
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -96,12 +105,7 @@ export const users = (options: Options): Effect.Effect<Users.Users, Flags.UsageE
       UsersFile.read({ usersFile, password }),
       (why) => usage(`--users: ${why}`)
     )
-    if (usersFile !== undefined && found.grants?.size === 0) {
-      yield* Effect.logWarning(
-        `--users: ${usersFile} lists no users: ` +
-          (password === undefined ? "clients need no password" : "only \"default\" has a password")
-      )
-    }
+    for (const warning of found.warnings ?? []) yield* Effect.logWarning(`--users: ${warning}`)
     return found
   })
 
@@ -120,24 +124,33 @@ export const credentials = (
     return defaultPassword === undefined
       ? undefined
       : { user: Users.DEFAULT_USER, password: defaultPassword }
-  }).pipe(Effect.provide(Logs.layer(LogLevel.Warning)))
+  })
+
+/** The secrets between the nodes, or undefined if this node has none. */
+export const ofCluster = (
+  { clusterSecret, clusterSecretFile }: Flags.Values<typeof CommandFlags.ofProcess>
+): Effect.Effect<ReadonlyArray<string> | undefined, Flags.UsageError> =>
+  Effect.gen(function*() {
+    if (clusterSecretFile === undefined) return clusterSecret
+    const flag = "--cluster-secret-file"
+    const text = yield* read(flag, clusterSecretFile)
+    return yield* Either.mapLeft(ClusterSecret.parse(text), (why) => usage(`${flag}: ${why}`))
+  })
 
 /** `raftcache hash-password < file`: prints the hash of the first line. */
 export const hash: Effect.Effect<void, Flags.UsageError> = Effect.gen(function*() {
-  const chunks: Array<Buffer> = []
-  yield* Effect.tryPromise({
-    try: async () => {
-      for await (const chunk of process.stdin) chunks.push(chunk as Buffer)
-    },
-    catch: (cause) => usage(`the password cannot be read: ${(cause as Error).message}`)
-  })
-  const [password = ""] = TextInput.decode(Buffer.concat(chunks)).split(/\r?\n/, 1)
+  const text = yield* read("the standard input", "-")
+  const [password = ""] = text.split(/\r?\n/, 1)
   if (TextInput.isGarbled(password)) return yield* usage(garbled("the password"))
   if (password === "") {
     return yield* usage(
       "the first line of the input is empty, but must be the password. Usage: " +
         "raftcache hash-password < FILE"
     )
+  }
+  const doubt = doubtAbout(text)
+  if (doubt !== undefined) {
+    yield* Effect.logWarning(`the input ${doubt}. Its whole first line is the password`)
   }
   process.stdout.write(`${PasswordHash.format(yield* PasswordHash.make(bytesOf(password)))}\n`)
 })

@@ -1,6 +1,5 @@
 /** The flags of a node for TLS. One set of files serves its Redis server and `--join`. */
 import { Effect } from "effect"
-import type { ConfigProvider } from "effect"
 import * as TlsFiles from "../live/tls/TlsFiles.js"
 import type { ServerTls } from "../live/tls/TlsOptions.js"
 import * as ClientTls from "../redis/tls/ClientTls.js"
@@ -14,7 +13,7 @@ export interface Tls {
 
 /** Checks the files, too: before the node has made its data folder, or has joined a cluster. */
 export const read = (
-  source: ConfigProvider.ConfigProvider,
+  source: Flags.Given,
   joins: boolean
 ): Effect.Effect<Tls, Flags.UsageError> =>
   Effect.gen(function*() {

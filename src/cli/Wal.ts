@@ -20,13 +20,13 @@ export const run = (
   argv: ReadonlyArray<string>
 ): Effect.Effect<void, Flags.UsageError | WalError> =>
   Effect.gen(function*() {
-    const { positionals, provider } = yield* Flags.parse(argv, CommandFlags.wal)
+    const { positionals, given } = yield* Flags.parse(argv, CommandFlags.wal)
     const [action] = positionals
     if (positionals.length !== 1 || (action !== "inspect" && action !== "verify")) {
       const given = positionals.length === 0 ? "" : `, not "${positionals.join(" ")}"`
       return yield* new Flags.UsageError({ message: `wal can "inspect" and "verify"${given}` })
     }
-    const options = yield* Flags.read(CommandFlags.wal, provider)
+    const options = yield* Flags.read(CommandFlags.wal, given)
     const { from, json, lines, to } = options
     const range = from === undefined && to === undefined
       ? undefined

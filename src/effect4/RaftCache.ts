@@ -23,6 +23,7 @@ import type { ReadError, Service, TtlOption, WriteError, WriteOptions } from "./
 import * as Calls from "./Calls.js"
 import { optional } from "./Calls.js"
 import type { Reading } from "./Calls.js"
+import * as Secrets from "./Secrets.js"
 
 export type { CommandOptions }
 export type {
@@ -243,14 +244,17 @@ export type StartError =
   | RedisClientError
   | RedisServerError
 
-/** The options of a node: those of `raftcache/promise`, with the durations of Effect. */
+type Timeout = "electionTimeout" | "heartbeat" | "requestTimeout" | "scriptTimeLimit"
+
+type WithSecrets = "join" | "redis" | "secret"
+
+/**
+ * The options of a node: those of `raftcache/promise`, with the durations and secrets of Effect.
+ */
 export type Options =
-  & Omit<Promised.Options, "electionTimeout" | "heartbeat" | "log" | "requestTimeout">
-  & {
-    readonly [Key in "electionTimeout" | "heartbeat" | "requestTimeout"]?:
-      | Duration.Input
-      | undefined
-  }
+  & Omit<Promised.Options, Timeout | WithSecrets | "log">
+  & Secrets.Redactable<Pick<Promised.Options, WithSecrets>>
+  & { readonly [Key in Timeout]?: Duration.Input | undefined }
 
 /** Opens a cache, and closes it with the scope. */
 const scoped = <C extends Promised.Code>(
@@ -295,7 +299,8 @@ export const layer = (options: Options): Layer.Layer<RaftCache, StartError> =>
     RaftCache,
     Effect.gen(function*() {
       const settings: Promised.Options = {
-        ...options,
+        ...Secrets.reveal<Omit<Promised.Options, Timeout>>(options),
+        scriptTimeLimit: Calls.millis(options.scriptTimeLimit),
         electionTimeout: Calls.millis(options.electionTimeout),
         heartbeat: Calls.millis(options.heartbeat),
         requestTimeout: Calls.millis(options.requestTimeout),
@@ -322,7 +327,7 @@ export const layerConfig = (
   Layer.unwrap(Effect.map(Config.unwrap(options), (unwrapped) => layer(unwrapped)))
 
 /** The options of a client. */
-export interface ClientOptions extends Connection<Duration.Input> {}
+export interface ClientOptions extends Connection<Duration.Input, Secrets.Secret> {}
 
 /**
  * A client of a cluster of servers: the same service, in a process that is not a member. Each write
@@ -339,7 +344,7 @@ export const layerClient = (
     RaftCache,
     Effect.gen(function*() {
       const settings: Promised.ClientOptions = {
-        ...options,
+        ...Secrets.reveal<Omit<Promised.ClientOptions, Timeout>>(options),
         requestTimeout: Calls.millis(options.requestTimeout),
         log: yield* logger
       }

@@ -8,6 +8,7 @@ import { Effect } from "effect"
 import type { Scope } from "effect"
 import * as FileSystem from "node:fs"
 import { Worker } from "node:worker_threads"
+import * as Runtime from "./Runtime.js"
 
 type Done = (error: Error | null) => void
 
@@ -55,8 +56,10 @@ interface Failure {
  * Makes the calls in a thread of their own, until the scope closes. If no thread can be started, it
  * warns and uses the pool.
  */
-export const make: Effect.Effect<Calls, never, Scope.Scope> = Effect.suspend(() =>
-  Effect.acquireRelease(start, (thread) => Effect.promise(() => thread.terminate())).pipe(
+export const make: Effect.Effect<Calls, never, Scope.Scope> = Effect.suspend(() => {
+  // On Deno, each thread has its own file descriptors.
+  if (Runtime.other === "Deno") return Effect.succeed(pool)
+  return Effect.acquireRelease(start, (thread) => Effect.promise(() => thread.terminate())).pipe(
     Effect.map(callsOf),
     Effect.catchAll(({ message }) =>
       Effect.as(
@@ -69,7 +72,7 @@ export const make: Effect.Effect<Calls, never, Scope.Scope> = Effect.suspend(() 
       )
     )
   )
-)
+})
 
 const start = Effect.async<Worker, Error>((resume) => {
   const failed = (error: unknown): void => resume(Effect.fail(error as Error))

@@ -2,8 +2,8 @@
  * The options of a node: its id, the initial members of its cluster or the cluster that it joins,
  * its data folder, its timeouts and its limits. Each is checked by options/OptionTable.ts.
  */
-import { Effect, Either } from "effect"
-import type { Duration } from "effect"
+import { Array as Arrays, Effect, Either } from "effect"
+import type { Duration, Redacted } from "effect"
 import { createHash } from "node:crypto"
 import * as MemoryPolicy from "../kv/store/MemoryPolicy.js"
 import * as Members from "../node/Members.js"
@@ -17,11 +17,14 @@ import type * as JoinCluster from "./JoinCluster.js"
 import type { Entrance } from "./options/OptionCheck.js"
 import { check } from "./options/OptionCheck.js"
 import * as OptionTable from "./options/OptionTable.js"
-import type { Credentials } from "./RedisClient.js"
+import * as TypedText from "./options/TypedText.js"
+import * as Runtime from "./Runtime.js"
 import type * as ClusterSecret from "./tcp/ClusterSecret.js"
 import * as HostName from "./tcp/HostName.js"
 import * as RedisUrl from "./tls/RedisUrl.js"
 import type { Files } from "./tls/TlsFiles.js"
+
+type Secret = string | Redacted.Redacted
 
 export interface Join {
   /**
@@ -29,13 +32,13 @@ export interface Join {
    * begins with `redis://` or `rediss://`. Several addresses, separated by commas, are tried in
    * turn.
    */
-  readonly at: string
+  readonly at: Secret
   /** `host:port` where the other members reach this node. */
   readonly listen: string
   /** Id of a lost member to replace. That member is removed when this node becomes a voter. */
   readonly replaces?: string
   /** The user and password with which the node asks to join, if the cluster requires them. */
-  readonly credentials?: Credentials
+  readonly credentials?: { readonly user: string; readonly password: Secret }
   /**
    * Makes the node ask with TLS: the authority of the members, and a certificate if they want one.
    */
@@ -61,7 +64,7 @@ export interface Options {
    * The secret that all nodes share, of at least 32 characters. It encrypts and authenticates the
    * traffic between them. Of two secrets, the node uses the first and accepts both.
    */
-  readonly secret?: string | ReadonlyArray<string> | undefined
+  readonly secret?: Secret | ReadonlyArray<Secret> | undefined
   /**
    * To give a running cluster a secret, restart all nodes with `accept`, then with `send`, then
    * with `require`, which is the default.
@@ -156,17 +159,20 @@ export interface Valid extends Behavior {
 
 type ClusterOptions = Pick<Valid, "join" | "peers" | "self">
 
+type Warn = (message: string) => void
+
+/** A member starts even if no address is usable, because it needs none. */
 const joinOf = (
-  { at, replaces, ...access }: OptionTable.Join
+  { at, replaces, ...access }: OptionTable.Join,
+  warn: Warn
 ): Either.Either<JoinCluster.Join, string> =>
-  Either.gen(function*() {
-    const addressOf = (text: string) =>
-      Either.mapBoth(RedisUrl.parse(text), {
-        onLeft: (why) => `join: ${why}`,
-        onRight: (url) => RedisUrl.addressOf(url, access)
-      })
-    const [first = at, ...rest] = Members.split(at)
-    return { at: yield* addressOf(first), others: yield* Either.all(rest.map(addressOf)), replaces }
+  Either.mapBoth(RedisUrl.parseList(at), {
+    onLeft: (why) => `join: ${why}`,
+    onRight: ({ urls, warnings }) => {
+      for (const why of warnings) warn(`join: an address cannot be used: ${why}`)
+      const [first, ...others] = Arrays.map(urls, (url) => RedisUrl.addressOf(url, access))
+      return { at: first, others, replaces }
+    }
   })
 
 /**
@@ -174,12 +180,13 @@ const joinOf = (
  * cluster that grows can have the same options.
  */
 const clusterOptionsOf = (
-  { id, join, peers }: OptionTable.Checked
+  { id, join, peers }: OptionTable.Checked,
+  warn: Warn
 ): Either.Either<ClusterOptions, string> =>
   Either.gen(function*() {
     const listed = peers?.find((member) => member.id === id)
     if (join !== undefined) {
-      const through = yield* joinOf(join)
+      const through = yield* joinOf(join, warn)
       const listen = Members.parseMember(`${id}=${join.listen}`)
       const self = yield* Either.mapLeft(listen, (why) => `listen: ${why}`)
       if (listed === undefined) return { self, peers: [], join: through }
@@ -209,10 +216,16 @@ const clusterOptionsOf = (
   })
 
 /** Applies the rules that involve several options. */
-const combine = (options: OptionTable.Checked): Either.Either<Omit<Valid, "warnings">, string> =>
+const combine = (
+  options: OptionTable.Checked,
+  warn: Warn
+): Either.Either<Omit<Valid, "warnings">, string> =>
   Either.gen(function*() {
     const { electionTimeout, featureLevel, heartbeat, reads, sync } = options
-    const cluster = yield* clusterOptionsOf(options)
+    const cluster = yield* clusterOptionsOf(options, warn)
+    for (const { id } of cluster.peers.filter(({ host }) => !HostName.isValid(host))) {
+      warn(`peers: the host of ${id} is neither a name nor an IP address. Write ${id}=HOST:PORT`)
+    }
     const { host, port } = cluster.self
     const bind = options.bind === undefined
       ? { host, port }
@@ -228,6 +241,12 @@ const combine = (options: OptionTable.Checked): Either.Either<Omit<Valid, "warni
       return yield* Either.left(
         "clusterTls (--cluster-tls) is set, but there is no secret to encrypt with. Set secret " +
           "(--cluster-secret-file), too"
+      )
+    }
+    if (options.secret !== undefined && Runtime.other !== undefined) {
+      return yield* Either.left(
+        `secret (--cluster-secret-file) needs Node.js, because ${Runtime.other} has no TLS with ` +
+          "pre-shared keys. Run the nodes on Node.js, or without a secret on a private network"
       )
     }
     const isDialable = port !== 0 && !Endpoints.isWildcard(host)
@@ -253,9 +272,11 @@ const combine = (options: OptionTable.Checked): Either.Either<Omit<Valid, "warni
  * the left side. It includes the warnings, because a misspelt name may be the cause.
  */
 export const validate = (given: unknown, entrance: Entrance): Either.Either<Valid, string> => {
-  const { options, warnings } = check(OptionTable.table, given, entrance)
-  return Either.mapBoth(Either.flatMap(options, combine), {
-    onLeft: (message) => [message, ...warnings].join("\n"),
+  const outcome = check(OptionTable.table, given, entrance)
+  const warnings = [...outcome.warnings]
+  const warn: Warn = (message) => void warnings.push(message)
+  return Either.mapBoth(Either.flatMap(outcome.options, (options) => combine(options, warn)), {
+    onLeft: (message) => [TypedText.conceal(message), ...warnings].join("\n"),
     onRight: (valid) => ({ ...valid, warnings })
   })
 }

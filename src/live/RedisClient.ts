@@ -161,10 +161,14 @@ type Reply = Exclude<RespValue.Value, RespValue.ErrorReply>
 
 /** A connection for one caller at a time. After a failure to get a reply, all calls fail. */
 export interface Connection {
-  /** Sends the commands at once, and returns their replies, including error replies. */
+  /**
+   * Sends the commands at once, and returns their replies, including error replies. Strings beyond
+   * `roomBytes` in all are `RespValue.NO_ROOM`.
+   */
   readonly send: (
     commands: ReadonlyArray<Command>,
-    limitMillis?: number
+    limitMillis?: number,
+    roomBytes?: number
   ) => Effect.Effect<ReadonlyArray<RespValue.Value>, RedisClientError>
   /** Sends one command. Fails if the reply is an error. */
   readonly ask: (command: Command, limitMillis?: number) => Effect.Effect<Reply, RedisClientError>
@@ -209,7 +213,7 @@ const sender = (
       fail(hasReplied ? lost(why) : noAnswer(address, why, advice))
     }
   })
-  const send: Connection["send"] = (commands, limitMillis = REPLY_LIMIT_MILLIS) =>
+  const send: Connection["send"] = (commands, limitMillis = REPLY_LIMIT_MILLIS, roomBytes) =>
     Effect.async<ReadonlyArray<RespValue.Value>, RedisClientError>((resume) => {
       notify = () => {
         const isComplete = replies.length >= commands.length
@@ -217,6 +221,7 @@ const sender = (
         notify = () => {}
         resume(isComplete ? Effect.succeed(replies.splice(0, commands.length)) : failure!)
       }
+      reader.roomBytes = roomBytes ?? Infinity
       const bytes = Buffer.from(commands.map(encode).join(""), "latin1")
       if (failure === undefined) socket.write(bytes)
       notify()
@@ -229,6 +234,8 @@ const sender = (
     }))
   return { send, post: (parts) => socket.writeAll(parts), failed: Deferred.await(failed) }
 }
+
+const WRONG_ARITY = /^ERR wrong number of arguments/
 
 /** Opens a connection until the scope closes, and logs in. */
 export const open = (
@@ -243,7 +250,15 @@ export const open = (
           ? refused(value.message.startsWith(TLS_REQUIRED) ? needsTls(address) : value.message)
           : Effect.succeed(value))
     for (const command of openingOf(address)) {
-      yield* ask(command)
+      const [name, user, password] = command
+      yield* Effect.catchIf(
+        ask(command),
+        // Redis 5 has no users.
+        ({ message }) =>
+          name === "AUTH" && user === "default" && WRONG_ARITY.test(message),
+        () =>
+          ask(["AUTH", password!])
+      )
     }
     return { ...sending, ask }
   })

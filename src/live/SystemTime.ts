@@ -12,16 +12,18 @@ import { performance } from "node:perf_hooks"
 import { scheduler } from "node:timers/promises"
 import { runInNewContext } from "node:vm"
 
-const prototypeOf = <A extends object>(object: A): A => Object.getPrototypeOf(object)
+/** On Bun, these methods belong to the object itself. */
+const original = <A extends object, Name extends keyof A>(object: A, name: Name): A[Name] =>
+  (Object.getPrototypeOf(object)[name] ?? object[name]).bind(object)
 
-const wait = prototypeOf(scheduler).wait.bind(scheduler)
-const nextIteration = prototypeOf(scheduler).yield.bind(scheduler)
+const wait = original(scheduler, "wait")
+const nextIteration = original(scheduler, "yield")
 
 /** Like `Date.now`. A new context has a `Date` of its own. */
 export const nowMillis: () => number = runInNewContext("Date.now")
 
 /** Like `performance.now`. */
-export const monotonicMillis: () => number = prototypeOf(performance).now.bind(performance)
+export const monotonicMillis: () => number = original(performance, "now")
 
 /** Like `queueMicrotask`. */
 export const soon = (work: () => void): void => void Promise.resolve().then(work)

@@ -16,6 +16,7 @@ import { writeSync } from "node:fs"
 import * as Net from "node:net"
 import * as Tls from "node:tls"
 import { Slab } from "../base/bytes/Slab.js"
+import * as Runtime from "./Runtime.js"
 import type { Found } from "./tcp/HostName.js"
 import * as TlsAcceptor from "./tcp/TlsAcceptor.js"
 
@@ -157,12 +158,12 @@ interface SocketInternals {
  * Returns a socket that reads into the shared buffer. `accepted` must come from a server with
  * `pauseOnConnect`. Node.js documents the option for a read buffer (`onread`) only for outgoing
  * connections. So a new socket with this option takes over the handle of `accepted`. In another
- * runtime, `accepted` may have no handle. Then the result is `accepted` itself, an ordinary socket.
+ * runtime, the result is `accepted` itself, an ordinary socket.
  */
 const adopt = (accepted: Net.Socket): Net.Socket => {
   const internals: SocketInternals = accepted as unknown as SocketInternals
   const handle = internals._handle
-  if (handle === undefined || handle === null) return accepted.resume()
+  if (Runtime.other !== undefined || !handle) return accepted.resume()
   internals._handle = null
   const options = {
     handle,
@@ -202,7 +203,7 @@ export class Socket {
     stream.on("error", ignore)
     // A subclass may change the bytes on their way. A TLS socket has a descriptor, too, and bytes
     // that are written to it are not encrypted.
-    if (Object.getPrototypeOf(stream) !== Net.Socket.prototype) {
+    if (Object.getPrototypeOf(stream) !== Net.Socket.prototype || Runtime.other !== undefined) {
       this.#directDescriptor = NO_DESCRIPTOR
     }
   }

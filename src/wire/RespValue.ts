@@ -8,6 +8,7 @@ export interface ErrorReply {
   readonly message: string
 }
 
+/** An integer beyond 2^53 is a string, because a number would round it. */
 export type Value = string | number | null | ErrorReply | ReadonlyArray<Value>
 
 export const isError = (value: Value | undefined): value is ErrorReply =>
@@ -15,6 +16,9 @@ export const isError = (value: Value | undefined): value is ErrorReply =>
 
 /** Stands in the place of a string that is longer than the reader's limit. */
 export const TOO_LONG: ErrorReply = { _tag: "ErrorReply", message: "the reply is too long" }
+
+/** Stands in the place of a string for which `Reader.roomBytes` did not suffice. */
+export const NO_ROOM: ErrorReply = { _tag: "ErrorReply", message: "the replies are too long" }
 
 /** Limit for arrays within arrays; deeper replies are rejected. */
 const DEPTH_LIMIT = 16
@@ -28,12 +32,14 @@ const LINE_END_BYTES = 2
 /** A string of which only the length has been read. */
 interface OpenString {
   missingBytes: number
-  /** Undefined if the string is too long. */
-  readonly pieces: Array<Buffer> | undefined
+  /** Or what takes its place, if it is not kept. */
+  readonly pieces: Array<Buffer> | ErrorReply
 }
 
 /** Reads the replies of one connection, in time that is proportional to their length. */
 export class Reader {
+  /** How many more bytes of strings are kept. */
+  roomBytes = Infinity
   readonly #received: (reply: Value) => void
   readonly #stringLimitBytes: number
   /** The beginning of a line. */
@@ -69,12 +75,14 @@ export class Reader {
   #continueString(string: OpenString, bytes: Buffer): number {
     const { missingBytes, pieces } = string
     const piece = bytes.subarray(0, missingBytes)
-    pieces?.push(piece)
+    if (Array.isArray(pieces)) pieces.push(piece)
     string.missingBytes -= piece.length
     if (string.missingBytes > 0) return piece.length
     this.#string = undefined
-    const whole = pieces?.length === 1 ? piece : pieces && Buffer.concat(pieces)
-    this.#value(whole?.toString("latin1", 0, whole.length - LINE_END_BYTES) ?? TOO_LONG)
+    if (Array.isArray(pieces)) {
+      const whole = pieces.length === 1 ? piece : Buffer.concat(pieces)
+      this.#value(whole.toString("latin1", 0, whole.length - LINE_END_BYTES))
+    } else this.#value(pieces)
     return piece.length
   }
 
@@ -83,7 +91,7 @@ export class Reader {
     if (type === "+") this.#value(rest)
     else if (type === "-") this.#value({ _tag: "ErrorReply", message: rest })
     else if (!/^-?\d+$/.test(rest)) return false
-    else if (type === ":") this.#value(Number(rest))
+    else if (type === ":") this.#value(Number.isSafeInteger(Number(rest)) ? Number(rest) : rest)
     else return (type === "$" || type === "*") && this.#begin(type, Number(rest))
     return true
   }
@@ -92,7 +100,8 @@ export class Reader {
     if (length < -1 || !Number.isSafeInteger(length)) return false
     if (length === -1) this.#value(null)
     else if (type === "$") {
-      const pieces = length > this.#stringLimitBytes ? undefined : []
+      const isTooLong = length > this.#stringLimitBytes
+      const pieces = isTooLong ? TOO_LONG : (this.roomBytes -= length) < 0 ? NO_ROOM : []
       this.#string = { missingBytes: length + LINE_END_BYTES, pieces }
     } else if (length === 0) this.#value([])
     else this.#arrays.push({ items: [], length })

@@ -171,7 +171,7 @@ describe("the options of a cache that joins a cluster", () => {
     )
     assert.strictEqual(joins({ at: "a", listen: "b:7101" }), `join: "a" is not host:port`)
     assert.strictEqual(joins({ at: "a:1,c", listen: "b:7101" }), `join: "c" is not host:port`)
-    assert.strictEqual(joins({ at: ",", listen: "b:7101" }), `join: "," is not host:port`)
+    assert.include(joins({ at: ",", listen: "b:7101" }), "join: give an address")
     assert.strictEqual(joins({ at: "a:1", listen: "b" }), `listen: "b" is not host:port`)
   })
 })

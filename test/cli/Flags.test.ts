@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Either } from "effect"
-import { afterEach } from "vitest"
+import { Effect, Either, Logger } from "effect"
+import { afterEach, vi } from "vitest"
 import * as CommandFlags from "../../src/cli/CommandFlags.js"
 import * as Flags from "../../src/cli/Flags.js"
 import * as Flag from "../../src/live/options/Flag.js"
@@ -63,14 +63,84 @@ describe("flags", () => {
       )
     }))
 
-  it.effect("from environment variables are reported under the name of the flag", () =>
+  it.effect("from environment variables are reported under both names", () =>
     Effect.gen(function*() {
       process.env.RAFTCACHE_HEARTBEAT = "soon"
       assert.strictEqual(
         yield* refusal(["--data", "x"]),
-        `--heartbeat: Expected an integer value but received "soon"`
+        `--heartbeat: Expected an integer value but received "soon" (from RAFTCACHE_HEARTBEAT)`
       )
     }))
+})
+
+describe("a variable as people save it", () => {
+  afterEach(() => void vi.unstubAllEnvs())
+
+  const peek = (name: string, text: string, table: Flags.Table = CommandFlags.node) => {
+    vi.stubEnv(Flags.toVariable(name), text)
+    const warnings: Array<string> = []
+    const values = Flags.peek({ [name]: table[name]! }, new Map(), warnings)
+    return { value: Either.getOrThrow(values)[name], warnings }
+  }
+
+  it.each([
+    ["election-timeout", "1s", 1000],
+    ["election-timeout", "1e3", 1000],
+    ["heartbeat", `"20 ms"\r`, 20],
+    ["script-time-limit", "5m", 300_000],
+    ["max-memory", "100 mb", 100 << 20],
+    ["max-memory", "256Mi", 256 << 20],
+    ["max-memory", "1.5GiB # of 4", 1.5 * 2 ** 30],
+    ["protected-mode", "False", false],
+    ["redis", "'a:1'", { host: "a", port: 1 }],
+    ["listen", "a:1\r", "a:1"],
+    ["users", `"/no/such/file"\r`, "/no/such/file"]
+  ])("works like a clean one: %s=%j", (name, text, value) => {
+    assert.deepStrictEqual(peek(name, text), { value, warnings: [] })
+  })
+
+  it.each([
+    ["requirepass", "marker\n", /line break/],
+    ["requirepass", `"marker"`, /quotes/],
+    ["requirepass", "marker # new", /comment/],
+    ["requirepass", "${marker}", /nothing has replaced/],
+    ["data", "marker\r", /line break/],
+    ["data", "~/marker", /only a shell/]
+  ])("keeps a value that has worked, and warns: %s=%j", (name, text, doubt) => {
+    const { value, warnings } = peek(name, text)
+    assert.strictEqual(value, text)
+    assert.match(warnings.join(), doubt)
+    assert.include(warnings.join(), Flags.toVariable(name))
+    assert.notInclude(warnings.join(), "marker")
+  })
+
+  it.each(["requirepass", "requirepass-file", "users", "tls-cert", "tls-ca", "data"])(
+    "causes a warning if it is empty: %s",
+    (name) => {
+      const { value, warnings } = peek(name, "")
+      assert.isUndefined(value)
+      assert.include(warnings.join(), `${Flags.toVariable(name)} is empty`)
+    }
+  )
+
+  it("is left to the command that can read it", () => {
+    assert.isUndefined(peek("from", "redis://:marker@a:1", CommandFlags.wal).value)
+    assert.strictEqual(peek("from", "7", CommandFlags.wal).value, 7)
+  })
+
+  it.each([
+    ["RAFTCACHE_REQUIRE_PASS", /no such variable. Did you mean RAFTCACHE_REQUIREPASS\?/],
+    ["raftcache_maxmemory", /Did you mean RAFTCACHE_MAX_MEMORY\?/],
+    ["\ufeffRAFTCACHE_ID", /byte-order mark/],
+    ["RAFTCACHE_FROM_TLS_CA", /^$/]
+  ])("causes a warning if no command has it: %s", (variable, expected) => {
+    vi.stubEnv(variable, "marker")
+    const lines: Array<string> = []
+    const logger = Logger.make(({ message }) => void lines.push(String(message)))
+    const warned = Flags.warnOfVariables(CommandFlags.all)
+    Effect.runSync(Effect.provide(warned, Logger.replace(Logger.defaultLogger, logger)))
+    assert.match(lines.filter((line) => line.startsWith(variable.trim())).join(), expected)
+  })
 })
 
 describe("the flags of a node", () => {
@@ -80,7 +150,7 @@ describe("the flags of a node", () => {
       Object.values(table)
     )
     assert.sameMembers(Object.values(node), all)
-    for (const [name, { config }] of Object.entries(node)) assert.isFunction(config, name)
+    for (const [name, { parse }] of Object.entries(node)) assert.isFunction(parse, name)
   })
 
   it.each(["--password", "--requirepass"])("do not include %s, which others could see", (flag) => {

@@ -3,12 +3,12 @@
  *
  * Each installation begins with an empty folder, beside Effect 3, Effect 4 and neither, from a
  * package that is packed here and from the Git URL of this repository. npm must not print a
- * warning.
+ * warning. One installation also runs on Bun and on Deno.
  */
 import assert from "node:assert/strict"
 import { execFile, spawn } from "node:child_process"
 import { once } from "node:events"
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
+import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import * as Net from "node:net"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -113,6 +113,30 @@ const check = async (parent, name, source, effect) => {
   )
 }
 
+/** The npm packages of the other runtimes, and the arguments with which they run a file. */
+const RUNTIMES = {
+  "bun@1.5.0": ["bun", "--no-install"],
+  "deno@2.9.6": ["deno", "run", "--allow-all", "--no-remote"]
+}
+
+const checkRuntimes = async (parent, source) => {
+  const folder = mkdtempSync(join(parent, "runtimes-"))
+  writeFileSync(join(folder, "package.json"), "{}")
+  await npm(folder, "install", source, ...Object.keys(RUNTIMES))
+  copyFileSync(join(import.meta.dirname, "runtime.mjs"), join(folder, "runtime.mjs"))
+  const quiet = { DENO_NO_UPDATE_CHECK: "1", DO_NOT_TRACK: "1", NO_COLOR: "1" }
+  const caches = { DENO_DIR: join(folder, "cache"), BUN_RUNTIME_TRANSPILER_CACHE_PATH: "0" }
+  const options = { cwd: folder, env: { ...process.env, ...quiet, ...caches }, timeout: 120_000 }
+  for (const [version, [name, ...flags]] of Object.entries(RUNTIMES)) {
+    const ports = []
+    while (ports.length < 6) ports.push(await freePort())
+    const words = [...flags, "runtime.mjs", join(folder, name), ...ports]
+    const { stdout } = await execute(join(folder, "node_modules/.bin", name), words, options)
+    assert.equal(stdout, "works\n")
+    console.log(`${version}: opens a cluster, and connects to it`)
+  }
+}
+
 const parent = mkdtempSync(join(tmpdir(), "raftcache-install-"))
 try {
   const { stdout } = await npm(root, "pack", "--json", "--pack-destination", parent)
@@ -123,6 +147,7 @@ try {
       await check(parent, name, source, effect)
     }
   }
+  await checkRuntimes(parent, join(parent, filename))
 } finally {
   rmSync(parent, { recursive: true, force: true })
 }

@@ -6,9 +6,10 @@ import { fileURLToPath } from "node:url"
 import { cleanUp, Cluster, freePorts, Node, raftInfo, temporaryFolder } from "./Cluster.js"
 import { contentOf, someOfEachType } from "./Contents.js"
 import { eventually } from "./Eventually.js"
-import { Program } from "./Program.js"
+import { MAIN, Program } from "./Program.js"
 import { Refusal } from "./RespClient.js"
 import type { RespClient } from "./RespClient.js"
+import * as Tool from "./Tool.js"
 
 afterEach(cleanUp)
 
@@ -51,7 +52,33 @@ const snapshotsOf = ({ folder }: Node): number =>
 
 const until = (holds: () => boolean) => eventually(async () => holds() || undefined)
 
+/** Runs a command line of the shell, in which `raftcache` is the built program. */
+const shell = (line: string) =>
+  Tool.run("bash", [
+    "-c",
+    `set -o pipefail; cd ${temporaryFolder()}; raftcache() { "${process.execPath}" "${MAIN}" "$@"; }
+    ${line}`
+  ])
+
 describe("a backup", () => {
+  it("goes through pipes, and its exit code says whether it is complete", async () => {
+    const node = await (await Cluster.start({ size: 1 })).leader()
+    const client = await node.connect()
+    await client.sendAll(["a", "b", "c"].map((key) => ["SET", key, key.repeat(3 << 20)]))
+    const backup = (file: string) => `raftcache backup ${file} ${at(node).join(" ")}`
+    const whole = await shell(
+      `${backup("-")} | gzip > b.gz && gunzip < b.gz | raftcache restore - ${
+        into("n1").join(" ")
+      } &&
+      ${backup("/dev/stdout")} | raftcache restore /dev/stdin --check &&
+      raftcache restore <(gunzip < b.gz) --check && ${backup(">(cat > /dev/null)")}`
+    )
+    assert.strictEqual(whole.code, 0, whole.output)
+    const cut = await shell(`${backup("-")} | head -c 5000000 | raftcache restore - --check`)
+    assert.strictEqual(cut.code, 1)
+    assert.include(cut.output, "cut off")
+  })
+
   it("that a follower took under load has all acknowledged keys, with their TTLs", async () => {
     const cluster = await Cluster.start()
     const leader = await cluster.leader()

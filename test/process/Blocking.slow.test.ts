@@ -73,14 +73,14 @@ describe("clients that wait", () => {
     expect(await ask(follower, "LPOP left")).toBe("a")
   })
 
-  it.each(["stops", "has no leader"])("are sent away by a node that %s", async (why) => {
+  it.each(["stops", "has no leader"])("lose their connection at a node that %s", async (why) => {
     const cluster = await started()
     const [node] = cluster.others(await cluster.agreed())
-    const { client, reply } = await send(node, "BLPOP never 0")
+    const { reply } = await send(node, "BLPOP never 0")
+    const ending = reply.catch((error) => error)
     await untilBlocked(node, 1)
     if (why === "stops") await node.end("SIGTERM")
     else await Promise.all(cluster.others(node).map((each) => each.end("SIGKILL")))
-    expect(await reply).toMatchObject({ message: expect.stringMatching(/^UNBLOCKED /) })
-    await expect(client.send("PING")).rejects.toBeInstanceOf(ConnectionLost)
+    expect(await ending).toBeInstanceOf(ConnectionLost)
   })
 })

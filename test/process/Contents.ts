@@ -25,12 +25,12 @@ export const someOfEachType = (size: number): ReadonlyArray<Command> => [
 const sorted = (items: unknown, wordsEach: number): ReadonlyArray<string> =>
   Arrays.chunksOf(items as ReadonlyArray<string>, wordsEach).map(String).toSorted()
 
-/** Leaves out times, and what describes the memory of a server. */
-const UNEQUAL = ["radix-tree-keys", "radix-tree-nodes", "idle"]
+/** Leaves out times, what describes the memory of a server, and what Redis 8 has added. */
+const UNEQUAL = /^(radix-tree-|idle|inactive|idmp-|pids-|iids-)/
 
 const infoOf = (reply: unknown): Record<string, unknown> =>
   Object.fromEntries(
-    Arrays.chunksOf(reply as ReadonlyArray<string>, 2).filter(([name]) => !UNEQUAL.includes(name))
+    Arrays.chunksOf(reply as ReadonlyArray<string>, 2).filter(([name]) => !UNEQUAL.test(name))
   )
 
 const streamOf = async (client: RespClient, key: string) => {
@@ -57,7 +57,9 @@ const valueOf = async (client: RespClient, key: string): Promise<unknown> => {
     case "set":
       return sorted(await client.send("SMEMBERS", key), 1)
     case "zset":
-      return client.send("ZRANGE", key, "0", "-1", "WITHSCORES")
+      // Later versions of Redis write the same score with fewer digits.
+      return (await client.send("ZRANGE", key, "0", "-1", "WITHSCORES") as ReadonlyArray<string>)
+        .map((word, at) => at % 2 === 0 || word.endsWith("inf") ? word : Number(word))
     case "stream":
       return streamOf(client, key)
     default:

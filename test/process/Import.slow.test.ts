@@ -1,6 +1,6 @@
 /** `raftcache import` from a real Redis server. */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { writeFileSync } from "node:fs"
+import { readFileSync, writeFileSync } from "node:fs"
 import * as Path from "node:path"
 import type { TestContext } from "vitest"
 import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
@@ -18,8 +18,11 @@ const FAR_MILLIS = 4_102_444_800_000
 
 const FOLLOWING = /Following the source/
 
-/** The rights that docs/operations.md names for the user of the source. */
-const RIGHTS = ["~*", "+@read", "+@connection", "+info", "+subscribe", "&__redis__:invalidate"]
+const MANUAL = readFileSync(new URL("../../docs/operations.md", import.meta.url), "utf8")
+
+/** The rights that the manual names for the user of the source. */
+const RIGHTS = /Its user needs `([^`]*)`, and for\s+`--follow`\s+`([^`]*)`/.exec(MANUAL)!.slice(1)
+  .join(" ").split(/\s+/)
 
 const range = <A>(length: number, make: (n: number) => A): ReadonlyArray<A> =>
   Array.from({ length }, (_, n) => make(n))
@@ -27,20 +30,31 @@ const range = <A>(length: number, make: (n: number) => A): ReadonlyArray<A> =>
 const importing = (from: string, { redisPort }: Node, ...flags: ReadonlyArray<string>): Program =>
   new Program(["import", "--from", from, "--at", `127.0.0.1:${redisPort}`, ...flags])
 
-const start = async (context: TestContext, size = 1) => {
-  Tool.need(context, "redis-server")
-  const [port] = await freePorts(1)
-  const words = ["--bind", "127.0.0.1", "--port", String(port), "--save", ""]
-  const redis = new Program(words, { command: "redis-server", workingFolder: temporaryFolder() })
-  const [cluster] = await Promise.all([Cluster.start({ size }), redis.said(/Ready to accept/)])
-  const leader = await cluster.leader()
-  const node = cluster.nodes.find((each) => each !== leader) ?? leader
+const startRedis = async (...flags: ReadonlyArray<string>) => {
+  const [port, busPort] = await freePorts(2)
+  const words = ["--bind", "127.0.0.1", "--port", `${port}`, "--cluster-port", `${busPort}`]
+  const redis = new Program([...words, "--save", "", ...flags], {
+    command: "redis-server",
+    workingFolder: temporaryFolder()
+  })
+  await redis.said(/Ready to accept/)
   const source = await RespClient.connect(port!)
   await source.send("ACL", "SETUSER", "mover", "on", ">p@ss", ...RIGHTS)
   const url = `redis://mover:p%40ss@127.0.0.1:${port}`
-  const run = (...flags: ReadonlyArray<string>): Program => importing(url, node, ...flags)
-  return { redis, leader, source, target: await node.connect(), run }
+  return { redis, source, url, port: String(port), busPort: String(busPort) }
 }
+
+const start = async (context: TestContext, size = 1, ...flags: ReadonlyArray<string>) => {
+  Tool.need(context, "redis-server")
+  const [cluster, server] = await Promise.all([Cluster.start({ size }), startRedis(...flags)])
+  const leader = await cluster.leader()
+  const node = cluster.nodes.find((each) => each !== leader) ?? leader
+  const run = (...flags: ReadonlyArray<string>): Program => importing(server.url, node, ...flags)
+  return { ...server, leader, node, target: await node.connect(), run }
+}
+
+const until = (client: RespClient, words: string, reply: RegExp) =>
+  eventually(async () => reply.test(String(await client.send(...words.split(" ")))) || undefined)
 
 const assertSame = async (source: RespClient, target: RespClient): Promise<void> =>
   assert.deepStrictEqual(await contentOf(target), await contentOf(source))
@@ -106,15 +120,82 @@ describe("import --follow", () => {
     await assertSame(source, target)
   })
 
-  it("keeps the cluster's own keys after a flush, and says what that means", async (context) => {
+  it("deletes only keys that it has written", async (context) => {
     const { run, source, target } = await start(context)
-    await target.send("SET", "own", "1")
+    await source.send("SET", "imported", "1")
     const program = run("--follow")
     await program.said(FOLLOWING)
-    await source.send("FLUSHALL")
+    await target.send("SET", "own", "1")
+    // Redis reports a name without its database.
+    await source.sendAll([["SELECT", "1"], ["SET", "own", "2"], ["FLUSHALL"]])
+    assert.strictEqual((await program.signal("SIGINT")).code, 0, program.output)
+    assert.deepStrictEqual(await target.send("KEYS", "*"), ["own"])
+  })
+
+  it("copies again after SWAPDB, which reports no key", async (context) => {
+    const { run, source, target } = await start(context)
+    await source.sendAll([["SET", "old", "1"], ["SELECT", "1"], ["SET", "new", "1"]])
+    const program = run("--follow")
+    await program.said(FOLLOWING)
+    await source.send("SWAPDB", "0", "1")
+    await program.signal("SIGINT")
+    assert.deepStrictEqual(await target.send("KEYS", "*"), ["new"])
+  })
+
+  it("ends with success while keys expire, and with failure while clients write", async (context) => {
+    const { run, source } = await start(context, 1, "--hz", "500")
+    await source.send("EVAL", "for i = 1, 3e4 do redis.call('set', i, 1, 'px', i) end", "0")
+    const [quiet, busy] = [run("--follow"), run("--follow")]
+    await Promise.all([quiet.said(FOLLOWING), busy.said(FOLLOWING)])
+    assert.strictEqual((await quiet.signal("SIGINT")).code, 0, quiet.output)
+    const writes = range(3_000, (n) => ["INCR", `hot${n}`])
+    const writer = eventually(async () => {
+      for (let round = 0; round < 100 && !busy.hasEnded; round++) await source.sendAll(writes)
+      return busy.hasEnded || undefined
+    })
+    await until(source, "EXISTS hot0", /1/)
+    assert.strictEqual((await busy.signal("SIGINT")).code, 1)
+    await writer
+    assert.include(busy.output, "still being written")
+  })
+
+  it("fails at a replica that has lost its master", async (context) => {
+    const master = await start(context, 1, "--repl-diskless-sync-delay", "0")
+    const replica = await startRedis("--replicaof", "127.0.0.1", master.port)
+    await master.source.sendAll([["SET", "a", "1"], [
+      "CONFIG",
+      "SET",
+      "repl-ping-replica-period",
+      "1"
+    ]])
+    await until(replica.source, "GET a", /1/)
+    const sound = importing(replica.url, master.node)
+    assert.strictEqual((await sound.ended).code, 0, sound.output)
+    const program = importing(replica.url, master.node, "--follow")
+    await program.said(FOLLOWING)
+    await master.redis.signal("SIGKILL")
     assert.strictEqual((await program.signal("SIGINT")).code, 1)
-    assert.include(program.output, "may have keys that the source has deleted")
-    assert.strictEqual(await target.send("GET", "own"), "1")
+    assert.include(program.output, "a replica that does not hear from its master")
+  })
+
+  it("follows all masters of a Redis Cluster", async (context) => {
+    const one = await start(context, 1, "--cluster-enabled", "yes")
+    const other = await startRedis("--cluster-enabled", "yes")
+    await one.source.send("CLUSTER", "ADDSLOTSRANGE", "0", "8000")
+    await other.source.send("CLUSTER", "ADDSLOTSRANGE", "8001", "16383")
+    await one.source.send("CLUSTER", "MEET", "127.0.0.1", other.port, other.busPort)
+    const both = [one.source, other.source]
+    for (const each of both) await until(each, "CLUSTER INFO", /cluster_state:ok/)
+    // Each master refuses the keys of the other.
+    const write = (command: (n: number) => ReadonlyArray<string>) =>
+      Promise.all(both.map((each) => each.sendAll(range(2_000, command))))
+    await write((n) => ["SET", `k${n}`, "1"])
+    const program = one.run("--follow")
+    await program.said(FOLLOWING)
+    await write((n) => n % 2 === 0 ? ["DEL", `k${n}`] : ["SET", `k${n}`, "2"])
+    assert.strictEqual((await program.signal("SIGINT")).code, 0, program.output)
+    const values = await one.target.sendAll(range(2_000, (n) => ["GET", `k${n}`]))
+    assert.deepStrictEqual(values, range(2_000, (n) => n % 2 === 0 ? null : "2"))
   })
 
   it("says in one line that the source has gone", async (context) => {
@@ -175,6 +256,58 @@ describe("import", () => {
     const program = run()
     assert.strictEqual((await program.ended).code, 0, program.output)
     await assertSame(source, target)
+  })
+
+  it("names what the cluster cannot store or serve, and copies the rest", async (context) => {
+    const { run, source, target } = await start(context)
+    await source.sendAll([
+      ["XGROUP", "CREATE", "odd", "g".repeat(1_100), "$", "MKSTREAM"],
+      ["PFADD", "visitors", "a"],
+      ["FUNCTION", "LOAD", "#!lua name=mine\nredis.register_function('one', function() end)"],
+      ["XADD", "fatal", "1-1", "a", "1"],
+      ["XGROUP", "CREATE", "fatal", "g", "$"],
+      ["XCLAIM", "fatal", "g", "c", "0", "1-1", "FORCE", "RETRYCOUNT", `${2n ** 63n - 1n}`],
+      ["SADD", "forbidden", "a"],
+      ["ACL", "SETUSER", "mover", "-sscan"]
+    ])
+    const program = run()
+    assert.strictEqual((await program.ended).code, 1)
+    assert.sameMembers(program.output.match(/(?<=^not imported: )\S+ \w+ \w+ \w+/gm)!, [
+      `"odd": the cluster refuses`,
+      `"visitors": it is a`,
+      `"forbidden": the source refuses`,
+      "1 libraries of functions"
+    ])
+    assert.sameMembers(await target.send("KEYS", "*") as Array<string>, ["visitors", "fatal"])
+  })
+
+  it("asks again for a page whose items are much longer than those before", async (context) => {
+    const { run, source, target } = await start(context)
+    const itemOf = (n: number) => n < 3_000 ? `${n}` : `${n}`.repeat(200_000)
+    await source.sendAll(range(3_020, (n) => ["RPUSH", "list", itemOf(n)]))
+    await source.sendAll(range(3_020, (n) => ["HSET", "hash", `f${n}`, itemOf(n)]))
+    const program = run()
+    assert.strictEqual((await program.ended).code, 0, program.output)
+    await assertSame(source, target)
+  })
+
+  it("fails if the source is written meanwhile", async (context) => {
+    const { run, source } = await start(context)
+    await source.sendAll(range(5_000, (n) => ["SET", `k${n}`, "1"]))
+    const program = run()
+    while (!program.hasEnded) await source.send("INCR", "k0")
+    assert.strictEqual((await program.ended).code, 1)
+    assert.include(program.output, "the source was written meanwhile")
+  })
+
+  it("names the master if it is given a Sentinel", async (context) => {
+    const { node, port } = await start(context)
+    const [[own], file] = [await freePorts(1), Path.join(temporaryFolder(), "sentinel.conf")]
+    writeFileSync(file, `bind 127.0.0.1\nport ${own}\nsentinel monitor shop 127.0.0.1 ${port} 1\n`)
+    await new Program([file, "--sentinel"], { command: "redis-server" }).said(/\+monitor/)
+    const program = importing(`127.0.0.1:${own}`, node)
+    assert.strictEqual((await program.ended).code, 1)
+    assert.include(program.output, `127.0.0.1:${port} (shop)`)
   })
 
   it("says where the password of each side belongs", async (context) => {

@@ -30,6 +30,14 @@ export interface Options {
   readonly errors?: "inherit" | "ignore" | ((line: string, program: Program) => void)
 }
 
+/** Without the variables that control the tests, of which the program would warn. */
+const inherited = () =>
+  Object.fromEntries(
+    Object.entries(process.env).filter(([name]) =>
+      !/^RAFTCACHE_(LONG_TESTS|DOCS_WRITE)$/.test(name)
+    )
+  )
+
 const running = new Set<Program>()
 
 /** Ends all processes that a test has not ended itself. */
@@ -65,7 +73,7 @@ export class Program {
     const [first, ...rest] = [...before, ...own, ...words]
     this.#child = spawn(first!, rest, {
       stdio: ["ignore", "pipe", typeof errors === "function" ? "pipe" : errors],
-      env: { ...process.env, ...options.environment },
+      env: { ...inherited(), ...options.environment },
       ...(options.workingFolder === undefined ? {} : { cwd: options.workingFolder })
     })
     running.add(this)

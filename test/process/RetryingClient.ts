@@ -1,7 +1,7 @@
 /**
  * A client that retries like real Redis clients. It has one connection to one node, and changes to
- * the next node if the connection fails or the request is refused, which guarantees that it had no
- * effect. It does not repeat requests with an unknown outcome.
+ * the next node if the request is refused or left unanswered. After a planned stop, both guarantee
+ * that it had no effect. It does not repeat requests with an unknown outcome.
  */
 import { setTimeout } from "node:timers/promises"
 import type { Node } from "./Cluster.js"
@@ -16,6 +16,8 @@ const ATTEMPTS = 20
  * node refuses a request.
  */
 const BACKOFF_MILLIS = 20
+
+const LOST = new Refusal("TRYAGAIN the connection was closed")
 
 const isRefused = ({ message }: Refusal): boolean => /^(CLUSTERDOWN|TRYAGAIN) /.test(message)
 
@@ -32,16 +34,13 @@ export class RetryingClient {
     this.#at = at % nodes.length
   }
 
-  /**
-   * Returns the last refusal if all attempts fail. Rejects if the connection is lost before the
-   * reply.
-   */
+  /** Returns the last refusal if all attempts fail. */
   async send(...words: ReadonlyArray<string>): Promise<Reply> {
     let refusal = new Refusal("nobody could be reached")
     for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
       const client = await this.#connection()
       if (client !== undefined) {
-        const reply = await client.send(...words)
+        const reply = await client.send(...words).catch(() => LOST)
         if (!(reply instanceof Refusal) || !isRefused(reply)) return reply
         refusal = reply
       }

@@ -17,34 +17,39 @@ import * as Flags from "../Flags.js"
 import * as ProgressBar from "../ProgressBar.js"
 import * as Recover from "../Recover.js"
 import * as BackupFile from "./BackupFile.js"
+import * as BackupSource from "./BackupSource.js"
 
 const usage = (message: string): Flags.UsageError => new Flags.UsageError({ message })
 
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
-    const { positionals: [file, ...more], provider } = yield* Flags.parse(
+    const { positionals: [file, ...more], given } = yield* Flags.parse(
       argv,
       CommandFlags.restore
     )
     if (!file || more.length > 0) return yield* usage("restore needs one argument: the backup")
-    const path = Path.resolve(file)
-    const { check, data, id, listen } = yield* Flags.read(CommandFlags.restore, provider)
+    const { check, data, id, listen } = yield* Flags.read(CommandFlags.restore, given)
     if (check) {
-      const { head } = yield* BackupFile.verify(path)
-      return void process.stdout.write(`${path} is sound: ${BackupFile.describe(head)}\n`)
+      const source = yield* BackupSource.open(file, "once")
+      const { head } = yield* BackupFile.verify(source)
+      return void process.stdout.write(`${source.name} is sound: ${BackupFile.describe(head)}\n`)
     }
     if (data === undefined || id === undefined || listen === undefined) {
       return yield* usage("restore needs --data, --id and --listen, or --check")
     }
     const member = yield* Either.mapLeft(Members.parseMember(`${id}=${listen}`), usage)
-    yield* restore(path, Path.resolve(data), Members.toNew(member))
+    yield* restore(
+      yield* BackupSource.open(file, "again"),
+      Path.resolve(data),
+      Members.toNew(member)
+    )
   }).pipe(failOnSignal("Run the command again"))
 
-const restore = (path: string, location: string, self: NewMember) =>
+const restore = (source: BackupSource.Source, location: string, self: NewMember) =>
   Effect.gen(function*() {
-    const { data, disk, head } = yield* BackupFile.verify(path)
+    const { data, disk, head } = yield* BackupFile.verify(source)
     // What an interrupted attempt has left in the folder is removed, and the backup must not be.
-    if (Path.dirname(path) === location) {
+    if (Path.dirname(source.name) === location) {
       return yield* new CommandError({
         message: `${location} is not empty: the backup is in it. Choose another folder`
       })

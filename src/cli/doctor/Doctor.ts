@@ -33,8 +33,8 @@ export const run = (
   argv: ReadonlyArray<string>
 ): Effect.Effect<void, Flags.UsageError | Unhealthy> =>
   Effect.gen(function*() {
-    const provider = yield* Flags.provider(argv, CommandFlags.operate)
-    const { json, ...options } = yield* Flags.read(CommandFlags.operate, provider)
+    const given = yield* Flags.given(argv, CommandFlags.operate)
+    const { json, ...options } = yield* Flags.read(CommandFlags.operate, given)
     const diagnosis = yield* Effect.match(Examination.examine(yield* Target.of(options)), {
       onSuccess: Diagnosis.of,
       onFailure: unexamined

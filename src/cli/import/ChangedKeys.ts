@@ -12,7 +12,7 @@ import { CommandError } from "../CommandError.js"
 import * as Server from "./Server.js"
 
 /** Limit for the names that wait. Each counts as its length plus `NAME_BYTES`. */
-const LIMIT_BYTES = 64 * 1024 * 1024
+export const LIMIT_BYTES = 64 * 1024 * 1024
 const NAME_BYTES = 64
 
 const CHANNEL = "__redis__:invalidate"

@@ -10,25 +10,30 @@ import { inCommands } from "./Piece.js"
 /** What the copy of one key shares with its caller. */
 export interface Copy {
   readonly key: string
-  /** The number of items to ask for in the next page. */
+  /** The number of items to ask for. It is that of the last reply until the next read. */
   count: number
   /** Commands for the cluster. The caller sends and removes them before each read. */
   readonly writes: Array<Command>
 }
 
+/**
+ * A read that asks for `copy.count` items, if it has pages. After a reply that was too long, it is
+ * called again, with a lower count.
+ */
+export type Read = () => Command
+
 /** Returns false if the key was replaced meanwhile, so that the pages do not belong together. */
-export type Reader = Generator<Command, boolean, Value>
+export type Reader = Generator<Read, boolean, Value>
 
 type Texts = ReadonlyArray<string>
 
 function* list(copy: Copy): Reader {
   const { key, writes } = copy
   for (let from = 0;;) {
-    const { count } = copy
-    const items = (yield ["LRANGE", key, String(from), String(from + count - 1)]) as Texts
+    const items = (yield () => ["LRANGE", key, `${from}`, `${from + copy.count - 1}`]) as Texts
     writes.push(...inCommands(["RPUSH", key], items.map((item) => [item])))
-    if (items.length < count) return true
-    from += count
+    if (items.length < copy.count) return true
+    from += copy.count
   }
 }
 
@@ -38,7 +43,7 @@ const scanned = (scan: string, add: string, wordsEach: number) =>
     const { key, writes } = copy
     let cursor = "0"
     do {
-      const page = (yield [scan, key, cursor, "COUNT", String(copy.count)]) as [string, Texts]
+      const page = (yield () => [scan, key, cursor, "COUNT", `${copy.count}`]) as [string, Texts]
       // ZSCAN has the score after its member, and ZADD before it.
       const items = Arrays.chunksOf(page[1], wordsEach).map(Arrays.reverse)
       writes.push(...inCommands([add, key], items))
@@ -66,14 +71,13 @@ function* byIds<Row extends readonly [id: string, ...rest: ReadonlyArray<Value>]
   copy: Copy,
   read: (start: string, count: string) => Command,
   take: (row: Row) => void
-): Generator<Command, bigint, Value> {
+): Generator<Read, bigint, Value> {
   let last = 0n
   while (last < LAST_ID) {
-    const { count } = copy
-    const rows = (yield read(idOf(last + 1n), String(count))) as ReadonlyArray<Row>
+    const rows = (yield () => read(idOf(last + 1n), `${copy.count}`)) as ReadonlyArray<Row>
     rows.forEach(take)
     if (rows.length > 0) last = numberOf(rows.at(-1)![0])
-    if (rows.length < count) break
+    if (rows.length < copy.count) break
   }
   return last
 }
@@ -96,7 +100,7 @@ function* stream(copy: Copy): Reader {
       writes.push(["XADD", key, id, ...fields])
     }
   )
-  const info = fieldsOf(yield ["XINFO", "STREAM", key])
+  const info = fieldsOf(yield () => ["XINFO", "STREAM", key])
   const lastId = String(info["last-generated-id"])
   if (numberOf(lastId) < last || Number(info["entries-added"]) < entries) return false
   // A stream without entries exists, too. Redis makes it in this way when it rewrites its log.
@@ -105,18 +109,18 @@ function* stream(copy: Copy): Reader {
   const deleted = option("MAXDELETEDID", info["max-deleted-entry-id"])
   writes.push(["XSETID", key, lastId, ...added, ...deleted])
   if (info["groups"] === 0) return true
-  for (const each of (yield ["XINFO", "GROUPS", key]) as ReadonlyArray<Value>) {
+  for (const each of (yield () => ["XINFO", "GROUPS", key]) as ReadonlyArray<Value>) {
     yield* group(copy, fieldsOf(each))
   }
   return true
 }
 
-function* group(copy: Copy, info: ReturnType<typeof fieldsOf>): Generator<Command, void, Value> {
+function* group(copy: Copy, info: ReturnType<typeof fieldsOf>): Generator<Read, void, Value> {
   const { key, writes } = copy
   const name = String(info["name"])
   const read = option("ENTRIESREAD", info["entries-read"])
   writes.push(["XGROUP", "CREATE", key, name, String(info["last-delivered-id"]), ...read])
-  for (const each of (yield ["XINFO", "CONSUMERS", key, name]) as ReadonlyArray<Value>) {
+  for (const each of (yield () => ["XINFO", "CONSUMERS", key, name]) as ReadonlyArray<Value>) {
     writes.push(["XGROUP", "CREATECONSUMER", key, name, String(fieldsOf(each)["name"])])
   }
   yield* byIds<[string, string, number, number]>(

@@ -1,16 +1,23 @@
 /** Copies keys from the source to the cluster, and keeps account of those that it cannot copy. */
-import { Effect, Schedule } from "effect"
+import { Array as Arrays, Effect, Schedule } from "effect"
 import * as Key from "../../kv/Key.js"
 import type { Command } from "../../live/RedisClient.js"
 import { isError } from "../../wire/RespValue.js"
-import type { Value } from "../../wire/RespValue.js"
+import type { ErrorReply, Value } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"
 import * as Piece from "./Piece.js"
 import type { Server } from "./Server.js"
 import * as Source from "./Source.js"
+import { WrittenKeys } from "./WrittenKeys.js"
 
 /** Errors of a cluster that elects a leader or is busy. */
 const TRANSIENT = /^(CLUSTERDOWN|TRYAGAIN|UNKNOWN) /
+
+/** Errors after which other keys can still be written. */
+const OF_ONE_KEY = /^(ERR|WRONGTYPE|NOGROUP|BUSYGROUP|NOPERM.* keys?)\b/
+
+/** A key that the source lacks counts as expired if its copy has less time left than this. */
+const CLOCK_SKEW_MILLIS = 2_000
 
 const isTransient = (error: CommandError | string): boolean =>
   typeof error === "string" && TRANSIENT.test(error)
@@ -36,38 +43,59 @@ const quote = (key: string): string => {
   return `"${shown}"${key.length > SHOWN_BYTES ? "..." : ""}`
 }
 
+const HYPERLOGLOG = "it is a HyperLogLog. Its bytes are copied, but the cluster has no PFCOUNT"
+
+/** The head of a HyperLogLog has its name, its encoding, and three unused bytes. */
+const isHyperLogLog = (piece: Piece.Piece): boolean =>
+  piece._tag === "String" && /^HYLL.\0{3}/s.test(piece.value)
+
+const isDeletion = ({ _tag }: Piece.Piece): boolean => _tag === "Missing" || _tag === "Refused"
+
+export interface Parts {
+  readonly source: Source.Source
+  readonly cluster: Server
+  /** Called with a description of each key that was not copied. */
+  readonly report: (omission: string) => void
+  /** Whether keys may be copied again later, so that it matters which ones were written. */
+  readonly isFollowing: boolean
+}
+
 export class Copier {
-  readonly #source: Source.Source
-  readonly #cluster: Server
-  readonly #report: (omission: string) => void
+  /** How often a key was written or deleted, unless it has only expired. */
+  changes = 0
+  readonly #parts: Parts
   /** Why keys were not copied. */
   readonly #refused = new Map<string, string>()
+  #written = new WrittenKeys()
 
-  /** `report` is called with a description of each key that was not copied. */
-  constructor(source: Source.Source, cluster: Server, report: (omission: string) => void) {
-    this.#source = source
-    this.#cluster = cluster
-    this.#report = report
+  constructor(parts: Parts) {
+    this.#parts = parts
   }
 
-  /** Makes these keys at the cluster what they are at the source, or deletes them. */
+  /** Makes these keys what they are at the source. Deletes only keys that it has written. */
   copy(names: ReadonlyArray<Value>): Effect.Effect<void, CommandError> {
     return Effect.suspend(() => {
+      const { isFollowing, report, source } = this.#parts
+      if (!isFollowing) this.#written = new WrittenKeys()
       const keys = new Set<string>()
       for (const name of names) {
         if (typeof name === "string" && name.length <= Key.LIMIT_BYTES) keys.add(name)
         else {
           const key = typeof name === "string" ? quote(name) : "a key"
-          this.#report(`${key}: its name has more than ${Key.LIMIT_BYTES >> 10} KiB`)
+          report(`${key}: its name has more than ${Key.LIMIT_BYTES >> 10} KiB`)
         }
       }
       // A page of a list must not be written twice, so after an election the keys are copied anew.
       // A node applies writes in order: one with an unknown outcome cannot take effect later.
-      return Source.read(this.#source, [...keys], (pieces) => this.#write(pieces)).pipe(
+      return Source.read(source, [...keys], (pieces) => this.#write(pieces)).pipe(
         Effect.retry({ while: isTransient }),
         Effect.mapError(toError)
       )
     })
+  }
+
+  hasWritten(name: Value): boolean {
+    return typeof name === "string" && this.#written.has(name)
   }
 
   /** Call it before all keys are copied again. */
@@ -76,33 +104,74 @@ export class Copier {
   }
 
   reportRefused(): void {
-    for (const [key, why] of this.#refused) this.#report(`${quote(key)}: ${why}`)
+    for (const [key, why] of this.#refused) this.#parts.report(`${quote(key)}: ${why}`)
     this.#refused.clear()
   }
 
-  #write(pieces: ReadonlyArray<Piece.Piece>): Effect.Effect<void, CommandError | string> {
-    for (const piece of pieces) {
-      if (piece._tag !== "Refused") this.#refused.delete(piece.key)
-      else if (this.#refused.set(piece.key, piece.why).size > REFUSED_LIMIT) this.reportRefused()
-    }
-    return this.#send(pieces.flatMap(Piece.toCommands)).pipe(
-      Effect.tapError((error) =>
+  /** Returns the keys that the cluster has refused. What was written of them is deleted. */
+  #write(
+    all: ReadonlyArray<Piece.Piece>
+  ): Effect.Effect<ReadonlySet<string>, CommandError | string> {
+    return Effect.gen(this, function*() {
+      for (const piece of all) this.#note(piece)
+      const pieces = all.filter((piece) => !isDeletion(piece) || this.#written.has(piece.key))
+      const refusals: Array<Piece.Piece> = []
+      for (const [piece, replies] of yield* this.#send(pieces)) {
+        const { key } = piece
+        const error = replies.find(isError)
+        if (isDeletion(piece)) this.#written.delete(key)
+        if (piece._tag !== "Missing" || !hasExpired(replies[0])) this.changes++
+        if (error === undefined) continue
+        if (isDeletion(piece)) this.#note(refusalOf(key, error))
+        else refusals.push(refusalOf(key, error))
+      }
+      if (refusals.length > 0) yield* this.#write(refusals)
+      return new Set(refusals.map(({ key }) => key))
+    })
+  }
+
+  #note(piece: Piece.Piece): void {
+    const why = piece._tag === "Refused"
+      ? piece.why
+      : isHyperLogLog(piece)
+      ? HYPERLOGLOG
+      : undefined
+    if (!isDeletion(piece)) this.#written.add(piece.key)
+    if (why === undefined) this.#refused.delete(piece.key)
+    else if (this.#refused.set(piece.key, why).size > REFUSED_LIMIT) this.reportRefused()
+  }
+
+  /** Returns the replies to each piece. Fails with an error reply that is not about one key. */
+  #send(pieces: ReadonlyArray<Piece.Piece>) {
+    return Effect.gen(this, function*() {
+      const commands = pieces.map(Piece.toCommands)
+      const replies = yield* Effect.tapError(this.#ask(commands.flat()), (error) =>
         // This write shows when the cluster is back. Its key is copied again anyway.
         isTransient(error)
-          ? Effect.retry(this.#send([["DEL", pieces[0]!.key]]), {
+          ? Effect.retry(this.#ask([["DEL", pieces[0]!.key]]), {
             schedule: RETRIES,
             while: isTransient
           }).pipe(Effect.mapError(toError))
-          : Effect.void
-      )
-    )
+          : Effect.void)
+      let at = 0
+      return Arrays.zip(pieces, commands.map(({ length }) => replies.slice(at, at += length)))
+    })
   }
 
-  /** Fails with the first error reply, as a text. */
-  #send(commands: ReadonlyArray<Command>): Effect.Effect<void, CommandError | string> {
-    return Effect.flatMap(this.#cluster.send(commands), (replies) => {
-      const refusal = replies.find(isError)
-      return refusal === undefined ? Effect.void : Effect.fail(refusal.message)
+  #ask(commands: ReadonlyArray<Command>) {
+    return Effect.flatMap(this.#parts.cluster.send(commands), (replies) => {
+      const refusal = replies.filter(isError).find(({ message }) => !OF_ONE_KEY.test(message))
+      return refusal === undefined ? Effect.succeed(replies) : Effect.fail(refusal.message)
     })
   }
 }
+
+const refusalOf = (key: string, { message }: ErrorReply): Piece.Piece => ({
+  _tag: "Refused",
+  key,
+  why: `the cluster refuses it: ${message}`
+})
+
+/** By the reply to PTTL at the cluster, for a key that the source lacks. */
+const hasExpired = (ttl: Value | undefined): boolean =>
+  typeof ttl === "number" && ttl !== Piece.NO_TTL && ttl < CLOCK_SKEW_MILLIS

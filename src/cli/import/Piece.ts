@@ -32,6 +32,10 @@ export type Piece =
 
 export const { VALUE_LIMIT_BYTES } = Limits
 
+/** Replies of the commands that read a TTL. */
+export const NO_TTL = -1
+export const NO_KEY = -2
+
 export const TOO_LARGE = `it has a value of more than ${VALUE_LIMIT_BYTES >> 20} MiB`
 
 /** Size of the items in one command, such as `HSET`, unless it has only one item. */
@@ -45,7 +49,9 @@ export const fits = (command: Command): boolean => costOf(command) <= Limits.LIM
 
 export const toCommands = (piece: Piece): ReadonlyArray<Command> => {
   const { key } = piece
-  if (piece._tag === "Missing" || piece._tag === "Refused") return [["DEL", key]]
+  // The TTL tells a key that has expired from one that a client has deleted.
+  if (piece._tag === "Missing") return [["PTTL", key], ["DEL", key]]
+  if (piece._tag === "Refused") return [["DEL", key]]
   const time = piece.expiresAtMillis === undefined ? undefined : timeOf(piece.expiresAtMillis)
   if (piece._tag === "String") {
     return [["SET", key, piece.value, ...(time === undefined ? [] : ["PXAT", time])]]

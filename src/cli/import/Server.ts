@@ -15,9 +15,10 @@ const BATCH_LIMIT_MILLIS = 30_000
 export const PAGE_KEYS = 500
 
 export interface Server {
-  /** Returns the replies, including error replies. */
+  /** See `RedisClient.Connection.send`. */
   readonly send: (
-    commands: ReadonlyArray<RedisClient.Command>
+    commands: ReadonlyArray<RedisClient.Command>,
+    roomBytes?: number
   ) => Effect.Effect<ReadonlyArray<Value>, CommandError>
   /** Fails if the reply is an error. */
   readonly ask: (...command: RedisClient.Command) => Effect.Effect<Value, CommandError>
@@ -46,7 +47,7 @@ export const open = (
     const options = { stringLimitBytes: VALUE_LIMIT_BYTES, takePush }
     const { ask, send } = yield* named(RedisClient.open(address, options))
     return {
-      send: (commands) => named(send(commands, BATCH_LIMIT_MILLIS)),
+      send: (commands, roomBytes) => named(send(commands, BATCH_LIMIT_MILLIS, roomBytes)),
       ask: (...command) => named(ask(command))
     }
   })

@@ -4,16 +4,20 @@
  */
 import { Array as Arrays, Clock, Effect } from "effect"
 import type { Command } from "../../live/RedisClient.js"
-import { isError, TOO_LONG } from "../../wire/RespValue.js"
+import { isError, NO_ROOM, TOO_LONG } from "../../wire/RespValue.js"
 import type { Value } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"
 import * as Collections from "./Collections.js"
 import * as Piece from "./Piece.js"
+import { NO_KEY, NO_TTL } from "./Piece.js"
 import { isUnknownCommand } from "./Server.js"
 import type { Server } from "./Server.js"
 
 /** Approximate size of the values that are read at once. */
 const BATCH_BYTES = 2 * 1024 * 1024
+
+/** Sizes are only estimates. Replies beyond this are dropped, and read again in smaller pages. */
+const ROOM_BYTES = 2 * BATCH_BYTES
 
 /** Number of items from which the server estimates the size of a value. */
 const SAMPLES = 64
@@ -28,9 +32,11 @@ const ITEMS_MAX = 2_000
 /** A page has at most this many times the items of the previous one. */
 const GROWTH = 4
 
-/** Replies of the commands that read a TTL. */
-const NO_TTL = -1
-const NO_KEY = -2
+/** A page that found no room is asked for again with this fraction of its items. */
+const SHRINKING = 1 / 8
+
+/** How often a key is read if it is replaced each time. */
+const ATTEMPTS = 10
 
 export interface Source {
   readonly send: Server["send"]
@@ -49,8 +55,8 @@ export const make = (
   Effect.map(send([["PEXPIRETIME", "probe"], ["HPEXPIRETIME"]]), ([ofKey, ofFields]) => ({
     send,
     readers,
-    hasExpireTime: !isError(ofKey),
-    // Any other refusal must end the import at the first hash, or TTLs would be lost silently.
+    hasExpireTime: !isError(ofKey) || /^(MOVED|ASK) /.test(ofKey.message),
+    // Any other refusal must be reported for each hash, or TTLs would be lost silently.
     hasFieldTtls: !isUnknownCommand(ofFields)
   }))
 
@@ -60,25 +66,34 @@ interface Read {
   /** The expected size of the reply. */
   readonly bytes: number
   readonly command: Command
+  /** The same read with fewer items. Absent if it has the fewest. */
+  readonly smaller?: (() => Read) | undefined
   readonly outcomeOf: (reply: Value, expiresAtMillis: number | undefined) => Outcome
 }
 
-/** Reads the keys, and passes their pieces to `take`, one batch after the other. */
+/**
+ * Reads the keys, and passes their pieces to `take`, one batch after the other. `take` returns the
+ * keys of which it wants no further pieces.
+ */
 export const read = <E>(
   source: Source,
   keys: ReadonlyArray<string>,
-  take: (pieces: ReadonlyArray<Piece.Piece>) => Effect.Effect<void, E>
+  take: (pieces: ReadonlyArray<Piece.Piece>) => Effect.Effect<ReadonlySet<string>, E>,
+  attempts = ATTEMPTS
 ): Effect.Effect<void, CommandError | E> =>
   Effect.gen(function*() {
     const retyped: Array<string> = []
     const reads: Array<Read> = []
-    for (let outcomes = yield* survey(source, keys); outcomes.length > 0;) {
-      yield* take(outcomes.flatMap(({ piece }) => piece ?? []))
+    let outcomes = attempts > 0
+      ? yield* survey(source, keys)
+      : keys.map((key) => refused(key, "it was replaced each time that it was read"))
+    while (outcomes.length > 0) {
+      const ended = yield* take(outcomes.flatMap(({ piece }) => piece ?? []))
       retyped.push(...outcomes.flatMap(({ again }) => again ?? []))
-      reads.unshift(...outcomes.flatMap(({ next }) => next ?? []))
+      reads.unshift(...outcomes.flatMap(({ next }) => next && !ended.has(next.key) ? [next] : []))
       outcomes = yield* fetch(source, reads.splice(0, batchLength(reads)))
     }
-    if (retyped.length > 0) yield* read(source, retyped, take)
+    if (retyped.length > 0) yield* read(source, retyped, take, attempts - 1)
   })
 
 /** What was learnt about a key. */
@@ -105,9 +120,16 @@ const missing = (key: string): Outcome => ({ piece: { _tag: "Missing", key } })
 const ofError = (key: string, message: string): Effect.Effect<Outcome, CommandError> => {
   if (message === TOO_LONG.message) return Effect.succeed(refused(key, Piece.TOO_LARGE))
   if (/^(WRONGTYPE|NOGROUP|ERR no such key)/.test(message)) return Effect.succeed({ again: key })
-  return /^NOPERM.* keys?\b/.test(message)
-    ? Effect.succeed(refused(key, "the user may not read it"))
-    : new CommandError({ message: `the source refuses a read: ${message}` })
+  if (/^NOPERM.* keys?\b/.test(message)) {
+    return Effect.succeed(refused(key, "the user may not read it. Give it the rule ~*"))
+  }
+  if (/^(ERR|NOPERM) /.test(message)) {
+    return Effect.succeed(refused(key, `the source refuses to read it: ${message}`))
+  }
+  const advice = /^(MOVED|ASK) /.test(message)
+    ? ". Its slots have moved. Import again when they stand still"
+    : ""
+  return new CommandError({ message: `the source refuses a read: ${message}${advice}` })
 }
 
 const askSize = ([key, type]: readonly [string, Value]): ReadonlyArray<string> =>
@@ -143,7 +165,7 @@ const firstRead = (key: string, type: Value, size: Value): Outcome => {
   if (type === "hash") return { next: ofHash(key, bytes, "0", count) }
   const copy: Collections.Copy = { key, count, writes: [["DEL", key]] }
   const reader = Collections.readers.get(type)!(copy)
-  const first = reader.next().value as Command
+  const first = reader.next().value as Collections.Read
   return { next: ofCollection(copy, reader, first, typeof size === "number" ? size : BATCH_BYTES) }
 }
 
@@ -151,26 +173,29 @@ const firstRead = (key: string, type: Value, size: Value): Outcome => {
 const fetch = (source: Source, batch: ReadonlyArray<Read>): Outcomes =>
   Effect.gen(function*() {
     const { hasExpireTime, send } = source
-    const replies = yield* send(batch.flatMap(({ command, key }) => [
-      command,
-      [hasExpireTime ? "PEXPIRETIME" : "PTTL", key]
-    ]))
+    const ofTtl = hasExpireTime ? "PEXPIRETIME" : "PTTL"
+    const isLeast = batch.length === 1 && batch[0]!.smaller === undefined
+    const replies = yield* send(
+      batch.flatMap(({ command, key }) => [command, [ofTtl, key]]),
+      isLeast ? Infinity : ROOM_BYTES
+    )
     const origin = hasExpireTime ? 0 : yield* Clock.currentTimeMillis
     const outcomes: Array<Outcome> = []
     for (const [at, each] of batch.entries()) {
       const [value, ttl] = [replies[2 * at]!, replies[2 * at + 1]!]
       const error = [value, ttl].find(isError)
-      if (error !== undefined) outcomes.push(yield* ofError(each.key, error.message))
-      else if (hasError(value)) outcomes.push(refused(each.key, Piece.TOO_LARGE))
+      if (has(value, NO_ROOM)) {
+        outcomes.push({ next: { ...each.smaller?.() ?? each, bytes: ROOM_BYTES } })
+      } else if (error !== undefined) outcomes.push(yield* ofError(each.key, error.message))
+      else if (has(value, TOO_LONG)) outcomes.push(refused(each.key, Piece.TOO_LARGE))
       else if (value === null || ttl === NO_KEY) outcomes.push(missing(each.key))
       else outcomes.push(each.outcomeOf(value, ttl === NO_TTL ? undefined : origin + Number(ttl)))
     }
     return source.hasFieldTtls ? yield* withFieldTtls(source, outcomes) : outcomes
   })
 
-/** The only error within a reply is `TOO_LONG`. */
-const hasError = (reply: Value): boolean =>
-  Array.isArray(reply) ? reply.some(hasError) : isError(reply)
+const has = (reply: Value, part: Value): boolean =>
+  Array.isArray(reply) ? reply.some((item) => has(item, part)) : reply === part
 
 const bytesOf = (reply: Value): number =>
   Array.isArray(reply)
@@ -194,6 +219,7 @@ const ofHash = (key: string, bytes: number, cursor: string, count: number): Read
   key,
   bytes,
   command: ["HSCAN", key, cursor, "COUNT", String(count)],
+  smaller: count > 1 ? () => ofHash(key, bytes, cursor, Math.ceil(count * SHRINKING)) : undefined,
   outcomeOf: (reply, expiresAtMillis) => {
     const [next, items] = reply as [string, ReadonlyArray<string>]
     const fields = Arrays.chunksOf(items, 2).map(([name, text]) => ({ name, value: text! }))
@@ -211,16 +237,20 @@ const ofHash = (key: string, bytes: number, cursor: string, count: number): Read
 const ofCollection = (
   copy: Collections.Copy,
   reader: Collections.Reader,
-  command: Command,
+  read: Collections.Read,
   bytes: number
 ): Read => ({
   key: copy.key,
   bytes,
-  command,
+  command: read(),
+  smaller: copy.count === 1 ? undefined : () => {
+    copy.count = Math.ceil(copy.count * SHRINKING)
+    return ofCollection(copy, reader, read, bytes)
+  },
   outcomeOf: (reply, expiresAtMillis) => {
     const { key, writes } = copy
-    copy.count = countAfter(copy.count, reply)
     const step = reader.next(reply)
+    copy.count = countAfter(copy.count, reply)
     if (step.value === false) return { again: key }
     const commands = writes.splice(0)
     if (!commands.every(Piece.fits)) return refused(key, Piece.TOO_LARGE)

@@ -3,6 +3,7 @@
  * failure, describes the smaller run in text, and renders its events as an HTML page.
  */
 import { Effect } from "effect"
+import { isStandardOutput } from "../../live/InputFile.js"
 import type { Report, Violation } from "../../sim/report/Report.js"
 import type { Progress } from "../../sim/report/Shrink.js"
 import * as ProgressBar from "../ProgressBar.js"
@@ -71,6 +72,7 @@ const draw = (session: Session, run: Run, file: string): Effect.Effect<void, Sim
     const { engine } = session.environment
     const report = repeat(engine, run, "everything")
     const page = engine.render(report, { title: title(report), command: run.command })
+    if (isStandardOutput(file)) return session.environment.output(page)
     yield* write(session, file, page)
     yield* printResult(session, `wrote ${file}`, { trace: file })
   })

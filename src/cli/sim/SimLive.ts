@@ -3,6 +3,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs"
 import * as TextInput from "../../base/bytes/TextInput.js"
+import { isStandardInput } from "../../live/InputFile.js"
 import * as Applications from "../../sim/Applications.js"
 import * as Determinism from "../../sim/engine/Determinism.js"
 import * as Marks from "../../sim/engine/Marks.js"
@@ -35,6 +36,6 @@ export const run = (argv: ReadonlyArray<string>) =>
     thread: SimPool.inThread,
     output: (text) => void process.stdout.write(text),
     terminal: process.stderr,
-    readFile: (file) => TextInput.decode(readFileSync(file)),
+    readFile: (file) => TextInput.decode(readFileSync(isStandardInput(file) ? 0 : file)),
     writeFile: (file, text) => writeFileSync(file, text)
   })

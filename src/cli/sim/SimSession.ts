@@ -3,6 +3,7 @@
  */
 import { Data, Effect } from "effect"
 import type { Scope } from "effect"
+import { isStandardOutput } from "../../live/InputFile.js"
 import type { DecisionLog } from "../../sim/engine/DecisionLog.js"
 import type { Scenario } from "../../sim/faults/Scenario.js"
 import type { Report } from "../../sim/report/Report.js"
@@ -50,8 +51,12 @@ export const repeat = (engine: Engine, run: Run, record: "nothing" | "everything
     record
   })
 
-export const print = ({ environment }: Session, line: string): Effect.Effect<void> =>
-  Effect.sync(() => environment.output(`${line}\n`))
+/** Prints to stderr if stdout is for the page of `--trace`. */
+export const print = ({ environment, options }: Session, line: string): Effect.Effect<void> =>
+  Effect.sync(() => {
+    if (isStandardOutput(options.trace)) environment.terminal.write(`${line}\n`)
+    else environment.output(`${line}\n`)
+  })
 
 /** Prints text for people, or JSON for programs if `--json` is given. */
 export const printResult = (session: Session, text: string, json: object): Effect.Effect<void> =>

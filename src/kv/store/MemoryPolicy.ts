@@ -26,8 +26,8 @@ export interface Settings {
   readonly samples: number
   /**
    * How much of the V8 heap the keys may use, independently of `limitBytes`. The limit is necessary
-   * because a process whose heap is full crashes (live/HeapLimit.ts). Undefined if the node does
-   * not know the size of its heap.
+   * because a process whose heap is full crashes (live/memory/HeapLimit.ts). Undefined if the node
+   * does not know the size of its heap.
    */
   readonly heapLimitBytes?: number
 }

@@ -12,6 +12,7 @@ import { Writer } from "../../wire/RespReply.js"
 import * as RespValue from "../../wire/RespValue.js"
 import * as RedisClient from "../RedisClient.js"
 import * as SystemTime from "../SystemTime.js"
+import * as HostName from "../tcp/HostName.js"
 import * as RedisUrl from "../tls/RedisUrl.js"
 import * as TlsFiles from "../tls/TlsFiles.js"
 
@@ -147,19 +148,15 @@ const open = (address: RedisClient.Address, handlers: LinkHandlers, fork: Fork):
   }
 }
 
-/** A comma separates addresses, unless it is in the user or the password of a URL. */
-const split = (at: string): ReadonlyArray<string> =>
-  at.match(/rediss?:\/\/(?:(?!,\s*rediss?:\/\/).)*@[^,]*|[^,\s][^,]*/gi) ?? []
-
 /** The left side of the result is an error message. It never quotes a password. */
 const addressesOf = ({ at, password, tls, user }: Options) =>
   Either.gen(function*() {
-    const urls = yield* Either.all((typeof at === "string" ? split(at) : at).map(RedisUrl.parse))
+    const { urls, warnings } = yield* RedisUrl.parseList([at].flat().join(","))
     if (urls.some(({ database }) => database !== undefined)) {
       return yield* Either.left("raftcache has only the database 0. Leave the number out")
     }
     const [first] = urls
-    if (first === undefined) return yield* Either.left("give an address, such as cache-0:6379")
+    if (!HostName.isValid(first.host)) return yield* Either.left(warnings[0]!)
     // What the first address says holds for the others, too, unless they say it themselves.
     const isTls = first.isTls ?? tls !== undefined
     if (urls.some((url) => (url.isTls ?? isTls) !== isTls) || (tls !== undefined && !isTls)) {
@@ -170,7 +167,7 @@ const addressesOf = ({ at, password, tls, user }: Options) =>
       return yield* Either.left("a user is given, but no password. Give the option `password`")
     }
     const shared = { ...login, isTls } as Partial<RedisUrl.RedisUrl>
-    return urls.map((url) => RedisUrl.addressOf({ ...shared, ...url }, { tls }))
+    return { all: urls.map((url) => RedisUrl.addressOf({ ...shared, ...url }, { tls })), warnings }
   })
 
 /**
@@ -179,7 +176,8 @@ const addressesOf = ({ at, password, tls, user }: Options) =>
  */
 export const make = (options: Options): Effect.Effect<ClientNetwork["Type"], string, Scope.Scope> =>
   Effect.gen(function*() {
-    const all = yield* Either.mapLeft(addressesOf(options), (why) => `at: ${why}`)
+    const { all, warnings } = yield* Either.mapLeft(addressesOf(options), (why) => `at: ${why}`)
+    for (const why of warnings) yield* Effect.logWarning(`at: an address is ignored: ${why}`)
     yield* Effect.mapError(TlsFiles.read(options.tls ?? {}), (why) => `tls: ${why}`)
     const given = new Map(all.map((address) => [Members.formatAddress(address), address]))
     const run = yield* FiberSet.makeRuntime<never, void, never>()

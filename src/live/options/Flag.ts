@@ -2,14 +2,18 @@
  * Declares a flag of the command `raftcache`. Its environment variable, its lines in the help and
  * its row in docs/configuration.md follow from this declaration. cli/Flags.ts reads the flags.
  */
-import { Config, ConfigError, Either } from "effect"
-import type { LogLevel } from "effect"
+import { Either, LogLevel } from "effect"
+import { existsSync } from "node:fs"
 import * as Members from "../../node/Members.js"
 import * as Spelling from "./Spelling.js"
+import * as TypedText from "./TypedText.js"
 
 /** How a type of value is written on the command line. */
 export interface Syntax<A> {
-  readonly config: (name: string) => Config.Config<A>
+  /** The left side of the result says why the text is wrong. */
+  readonly parse: (text: string) => Either.Either<A, string>
+  /** Whether an empty text means that the flag is not set. */
+  readonly ignoresEmpty?: boolean
   /** Stands for the value in the help, such as `FILE`. Undefined if the flag takes no value. */
   readonly placeholder: string | undefined
   /** The accepted values, for the docs: a list of all, or a description. */
@@ -33,26 +37,32 @@ export interface Flag<A> extends Syntax<A> {
   readonly isRequired?: true
   /** Only the environment variable exists, because other users can see a process's arguments. */
   readonly isSecret?: true
+  /** Another command reads the variable differently, so a wrong value in it is ignored. */
+  readonly sharesVariable?: true
 }
 
 export type Section = "cluster" | "join" | "clients" | "memory" | "tuning"
 
 export const text = (placeholder: string): Syntax<string> => ({
   placeholder,
-  config: Config.nonEmptyString
+  parse: Either.right,
+  ignoresEmpty: true
+})
+
+/** Unlike `text`, takes the empty text for a value, and not for a flag that is not set. */
+export const anyText = (placeholder: string): Syntax<string> => ({
+  placeholder,
+  parse: Either.right
 })
 
 /** Converts what `syntax` reads. The left side of the result says why the value is wrong. */
 export const refine = <A, B>(
-  { config, placeholder }: Syntax<A>,
+  { ignoresEmpty = false, parse, placeholder }: Syntax<A>,
   convert: (value: A) => Either.Either<B, string>
 ): Syntax<B> => ({
   placeholder,
-  config: (name) =>
-    Config.mapOrFail(
-      config(name),
-      (value) => Either.mapLeft(convert(value), (why) => ConfigError.InvalidData([name], why))
-    )
+  ignoresEmpty,
+  parse: (text) => Either.flatMap(parse(text), convert)
 })
 
 /** The values of `syntax` for which `isValid` holds. `expected` describes them. */
@@ -65,11 +75,14 @@ export const restrict = <A>(
   values: expected
 })
 
-/** Unlike `text`, takes the empty text for a value, and not for a flag that is not set. */
-export const anyText = (placeholder: string): Syntax<string> => ({
-  placeholder,
-  config: Config.string
-})
+/** A file to read. A name with quotes or a line break is taken as it stands only if it exists. */
+export const file: Syntax<string> = refine(
+  text("FILE"),
+  Either.liftPredicate(
+    (path) => TypedText.doubtAbout(path) === undefined || existsSync(path),
+    () => "there is no such file"
+  )
+)
 
 /** One of `choices`, in any letter case. */
 export const choice = <const A extends string>(choices: ReadonlyArray<A>): Syntax<A> => ({
@@ -83,32 +96,55 @@ export const choice = <const A extends string>(choices: ReadonlyArray<A>): Synta
   values: choices
 })
 
+const YES = ["yes", "true", "on", "1"]
+const NO = ["no", "false", "off", "0"]
+
 export const yesOrNo: Syntax<boolean> = {
-  ...refine(choice(["yes", "no"]), (word) => Either.right(word === "yes")),
+  ...refine(choice([...YES, ...NO]), (word) => Either.right(YES.includes(word))),
   format: (value) => value ? "yes" : "no"
 }
 
 /** A flag without a value. */
-export const toggle = { placeholder: undefined, config: Config.boolean, default: false } as const
+export const toggle = { placeholder: undefined, parse: yesOrNo.parse, default: false } as const
 
-/** A whole number from `min` to `max`, inclusive. */
-export const integer = (min: number, max: number, placeholder = "N"): Syntax<number> => ({
-  ...restrict(
-    { placeholder, config: Config.integer },
-    `a number from ${min} to ${max}`,
-    (value) => value >= min && value <= max
-  ),
+/** A number that `read` finds in the text. It returns NaN if the text is not `expected`. */
+export const quantity = (
+  placeholder: string,
+  expected: string,
+  read: (text: string) => number
+): Syntax<number> =>
+  refine(
+    anyText(placeholder),
+    (text) =>
+      Number.isNaN(read(text))
+        ? Either.left(`Expected ${expected} but received "${text}"`)
+        : Either.right(read(text))
+  )
+
+/** The values of `syntax` from `min` to `max`, inclusive. */
+export const within = (syntax: Syntax<number>, min: number, max: number): Syntax<number> => ({
+  ...restrict(syntax, `a number from ${min} to ${max}`, (value) => value >= min && value <= max),
   values: max === Number.MAX_SAFE_INTEGER ? `from ${min}` : `${min} to ${max}`
 })
+
+const toInteger = (text: string): number => Number.isInteger(Number(text)) ? Number(text) : NaN
+
+export const integer = (min: number, max: number, placeholder = "N"): Syntax<number> =>
+  within(quantity(placeholder, "an integer value", toInteger), min, max)
 
 export const address = (placeholder: string): Syntax<Omit<Members.Member, "id">> => ({
   ...refine(anyText(placeholder), Members.parseAddress),
   format: Members.formatAddress
 })
 
+const labelOf = ({ label }: LogLevel.LogLevel): string => label.toLowerCase()
+
 export const logLevel = {
+  ...refine(
+    choice(LogLevel.allLevels.map(labelOf)),
+    (label) => Either.right(LogLevel.allLevels.find((level) => labelOf(level) === label)!)
+  ),
   placeholder: "LEVEL",
-  config: Config.logLevel,
-  format: ({ label }: LogLevel.LogLevel) => label.toLowerCase(),
+  format: labelOf,
   help: "debug, info, warn, error or off"
 } as const

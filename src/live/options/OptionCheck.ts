@@ -6,6 +6,7 @@
 import { Either, Predicate } from "effect"
 import type { Flag, Syntax } from "./Flag.js"
 import * as Spelling from "./Spelling.js"
+import * as TypedText from "./TypedText.js"
 
 /** The functions that take options. `open` stands for the `layer` of Effect 4, too. */
 export type Entrance =
@@ -22,6 +23,8 @@ export interface Context {
   /** The full name of the option that is checked, such as `redis.port`. */
   readonly name: string
   readonly warn: (message: string) => void
+  /** Makes the whole check fail, whatever `Row.ifWrong` says. Returns the message. */
+  readonly fail: (message: string) => string
 }
 
 /** A type of value. */
@@ -84,8 +87,12 @@ export interface Outcome<O> {
 /** Checks the options that were passed to `entrance`. */
 export const check = <O>(table: Table<O>, given: unknown, entrance: Entrance): Outcome<O> => {
   const warnings: Array<string> = []
-  const warn = (message: string): void => void warnings.push(message)
-  return { options: group(table).parse(given, { entrance, name: "", warn }), warnings }
+  const warn = (message: string): void => void warnings.push(TypedText.conceal(message))
+  let failure: string | undefined
+  const fail = (message: string): string => failure ??= message
+  const options = group(table).parse(given, { entrance, name: "", warn, fail })
+  if (failure !== undefined) return { options: Either.left(failure), warnings: [] }
+  return { options: Either.mapLeft(options, TypedText.conceal), warnings }
 }
 
 /** How many names of a group an error message lists. */

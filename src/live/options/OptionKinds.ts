@@ -2,12 +2,12 @@
  * The types of values that options have, each with its ordinary spellings. Every number may also be
  * a text, because options often come from environment variables.
  */
-import { Duration, Either, Option, Predicate } from "effect"
-import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
+import { Either, Option, Predicate, Redacted } from "effect"
 import * as Members from "../../node/Members.js"
 import * as ClusterSecret from "../tcp/ClusterSecret.js"
 import * as Flag from "./Flag.js"
 import type { Kind } from "./OptionCheck.js"
+import { toBytes, toMillis, toNumber } from "./Quantities.js"
 import * as Spelling from "./Spelling.js"
 
 /** Shows a wrong value. An object is not shown, because it may contain a password. */
@@ -32,13 +32,6 @@ const expecting = <A>(expected: string, convert: (given: unknown) => A | undefin
     )
   )
 
-const toNumber = (given: unknown): number =>
-  typeof given === "number"
-    ? given
-    : typeof given === "string" && given.trim() !== ""
-    ? Number(given)
-    : NaN
-
 export const text: Kind<string> = {
   syntax: Flag.text("NAME"),
   ...expecting(
@@ -62,20 +55,30 @@ export const boolean: Kind<boolean> = {
 /** For a value that only this package can make. */
 export const unchecked = <A>(): Kind<A> => ({ parse: (given) => Either.right(given as A) })
 
-/** Any value is a password: to ignore a wrong one would leave the server without protection. */
+/** The value within a `Redacted` of Effect 3. The entrance for Effect 4 opens its own. */
+const reveal = (given: unknown): unknown =>
+  Redacted.isRedacted(given) ? Option.getOrNull(Option.liftThrowable(Redacted.value)(given)) : given
+
+/**
+ * The text form of another value, such as "[object Promise]", would be a password that anybody can
+ * guess. It fails the whole call, also within a group that is otherwise ignored if it is wrong.
+ */
 export const password: Kind<string> = {
   takesNull: true,
-  parse: (given, { name, warn }) => {
-    if (typeof given !== "string" && typeof given !== "number") {
-      warn(`${name} is not a string, so its text form is the password. Pass a string or undefined`)
-    }
-    return Either.right(String(given))
+  parse: (wrapped, { fail, name, warn }) => {
+    const given = reveal(wrapped)
+    if (given === "") warn(`${name} is empty, so it protects nothing. Set it, or leave it out`)
+    if (typeof given === "string" || typeof given === "number") return Either.right(String(given))
+    const advice = Predicate.isPromiseLike(given)
+      ? "Await the promise"
+      : "Pass its text, or undefined for no password"
+    return Either.left(fail(`${name} is not a string. ${advice}`))
   }
 }
 
 /** The text of a file of secrets, or a list of its lines. A wrong value is never shown. */
 export const secrets: Kind<ReadonlyArray<string>> = make((given) => {
-  const lines: ReadonlyArray<unknown> = Array.isArray(given) ? given : [given]
+  const lines = [reveal(given)].flat().map(reveal)
   return lines.every(Predicate.isString)
     ? ClusterSecret.parse(lines.join("\n"))
     : Either.left("it is neither a string nor a list of strings")
@@ -109,21 +112,15 @@ export const limit: Kind<number> = expecting(
   (given) => toNumber(given) >= 0 ? toNumber(given) : undefined
 )
 
-/** A number, or a size as in Redis, such as `100mb`. */
+/** A number, or a size such as `100mb`. */
 export const bytes: Kind<number> = {
-  syntax: Flag.refine(
-    Flag.anyText("BYTES"),
-    (text) =>
-      Either.fromNullable(
-        MemoryPolicy.parseBytes(text),
-        () => "Expected bytes, such as 100mb or 1gb"
-      )
-  ),
+  syntax: {
+    ...Flag.quantity("BYTES", "bytes, such as 100mb or 1gb,", toBytes),
+    ignoresEmpty: true
+  },
   ...expecting("a number of bytes", (given) => {
-    const count = typeof given === "string"
-      ? MemoryPolicy.parseBytes(given.replace(/\s/g, ""))
-      : toNumber(given)
-    return count !== undefined && Number.isSafeInteger(count) && count >= 0 ? count : undefined
+    const count = toBytes(given)
+    return Number.isSafeInteger(count) && count >= 0 ? count : undefined
   })
 }
 
@@ -142,22 +139,13 @@ export const bytesWithin = (least: number, most: number): Kind<number> => {
   }
 }
 
-const UNIT_MILLIS: Readonly<Record<string, number>> = { "": 1, ms: 1, s: 1000, sec: 1000 }
-
-/** NaN if `given` is no duration. */
-export const toMillis = (given: unknown): number => {
-  if (typeof given === "number") return given
-  const input = typeof given === "string" ? given.trim().toLowerCase() : given
-  const short = typeof input === "string" ? /^([\d.]+)\s*(|ms|s|sec)$/.exec(input) : null
-  return short === null
-    ? Option.match(Duration.decodeUnknown(input), { onNone: () => NaN, onSome: Duration.toMillis })
-    : Number(short[1]) * UNIT_MILLIS[short[2]!]!
-}
+/** A time as the value of a flag. */
+export const time = Flag.quantity("TIME", "a time, such as 500ms or 2s,", toMillis)
 
 /** A duration of Effect, milliseconds, or a text such as `300ms` or `5s`. Gives milliseconds. */
 export const duration: Kind<number> = {
   syntax: Flag.restrict(
-    Flag.refine(Flag.anyText("TIME"), (text) => Either.right(toMillis(text))),
+    time,
     "a time such as 60s or 500ms; a plain number is milliseconds",
     (millis) => millis > 0
   ),
@@ -179,13 +167,13 @@ export const address: Kind<string> = make((given) =>
     : Either.left(`${show(given)} is not host:port`)
 )
 
-/** One `address`, or an array of them. Gives a text that `Members.split` reads. */
+/** One `address` or URL, or an array of them. Gives a text that `RedisUrl.parseList` reads. */
 export const addresses: Kind<string> = {
-  parse: (given, context) =>
-    Either.map(
-      Either.all([given].flat().map((each) => address.parse(each, context))),
-      (all) => all.join(",")
-    )
+  parse: (given, context) => {
+    const all = [reveal(given)].flat().map(reveal)
+      .map((each) => address.parse(each instanceof URL ? each.href : each, context))
+    return Either.map(Either.all(all), (texts) => texts.join(","))
+  }
 }
 
 /** Like `address`, but gives the two fields. */

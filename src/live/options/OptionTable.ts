@@ -19,6 +19,7 @@ import { syncModes } from "../../raft/Configuration.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { Credentials } from "../RedisClient.js"
 import * as ClusterSecret from "../tcp/ClusterSecret.js"
+import * as RedisUrl from "../tls/RedisUrl.js"
 import type { Files } from "../tls/TlsFiles.js"
 import * as TlsOptions from "../tls/TlsOptions.js"
 import * as Flag from "./Flag.js"
@@ -68,6 +69,11 @@ const REQUIRED = { isRequired: true, ifWrong: "refuse" } as const
 
 const OF_CACHES: ReadonlyArray<Entrance> = ["open", "RaftCache.layer"]
 
+export const peerAddress: Flag.Syntax<string> = Flag.refine(
+  Flag.address("HOST:PEER-PORT"),
+  (at) => Either.right(Members.formatAddress(at))
+)
+
 const credentials: Table<Credentials> = {
   user: { kind: Kinds.text, default: "default", ifWrong: "default" },
   password: { kind: Kinds.password, isRequired: true, ifWrong: { use: "" } }
@@ -78,7 +84,10 @@ export const join: Table<Join> = {
     kind: Kinds.addresses,
     ...REQUIRED,
     flag: {
-      ...Flag.text("HOST:REDIS-PORT"),
+      ...Flag.refine(
+        Flag.text("HOST:REDIS-PORT"),
+        (at) => Either.map(RedisUrl.parseList(at), () => at.trim())
+      ),
       name: "join",
       section: "join",
       help: "where any member serves Redis clients. Several addresses, separated by commas, are " +
@@ -89,7 +98,8 @@ export const join: Table<Join> = {
     kind: Kinds.address,
     ...REQUIRED,
     flag: {
-      ...Flag.text("HOST:PEER-PORT"),
+      ...peerAddress,
+      ignoresEmpty: true,
       section: "join",
       help: "where the other nodes reach this one"
     }
@@ -141,10 +151,7 @@ export const table: Table<Checked> = {
     kind: Kinds.address,
     ifWrong: "refuse",
     flag: {
-      ...Flag.refine(
-        Flag.address("HOST:PEER-PORT"),
-        (at) => Either.right(Members.formatAddress(at))
-      ),
+      ...peerAddress,
       section: "cluster",
       help: "where this node listens for the others, if they reach it at another address, as in " +
         "a container"
@@ -187,7 +194,8 @@ export const table: Table<Checked> = {
   electionTimeout: {
     ...timeout(NodeProgram.defaults.electionTimeoutMillis),
     flag: {
-      ...Flag.integer(30, MILLIS_LIMIT, "MS"),
+      ...Flag.within(Kinds.time, 30, MILLIS_LIMIT),
+      placeholder: "MS",
       section: "tuning",
       help: "a follower starts an election when it hears nothing from the leader for this long, " +
         "or up to twice as long"
@@ -196,7 +204,8 @@ export const table: Table<Checked> = {
   heartbeat: {
     ...timeout(NodeProgram.defaults.heartbeatMillis),
     flag: {
-      ...Flag.integer(10, MILLIS_LIMIT, "MS"),
+      ...Flag.within(Kinds.time, 10, MILLIS_LIMIT),
+      placeholder: "MS",
       section: "tuning",
       help: "how often the leader contacts the others: at most a third of the election timeout"
     }

@@ -19,6 +19,9 @@ export const REFRESH_WAIT_MILLIS = 100
 
 export const isName = (host: string): boolean => isIP(host) === 0
 
+/** Whether a resolver could know the host. */
+export const isValid = (host: string): boolean => !isName(host) || /^[\p{L}\p{N}._-]+$/u.test(host)
+
 /** Whether only this machine can reach a port of `host`, as far as its spelling shows. */
 export const isLoopback = (host: string): boolean =>
   host === "localhost" || host === "::1" || /^127(\.\d+){3}$/.test(host)

@@ -5,6 +5,7 @@
  */
 import type * as Net from "node:net"
 import * as Tls from "node:tls"
+import * as Runtime from "../Runtime.js"
 import * as SystemTime from "../SystemTime.js"
 
 /** The first byte of every TLS connection: the type of a handshake record. */
@@ -83,6 +84,8 @@ export const make = (
   const failed = (error: Failure, secured: Tls.TLSSocket): void => {
     const message = failureOf(error, secured)
     drop(streamBelow(secured), message ? { reason: "HandshakeFailed", message } : undefined)
+    // On Bun, this does not follow from the end of the stream below.
+    if (Runtime.other === "Bun") secured.destroy()
   }
   server.on("tlsClientError", failed)
 

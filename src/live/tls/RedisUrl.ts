@@ -2,9 +2,10 @@
  * Where a Redis port is, as users write it: `host:port`, or `redis://user:password@host:port/0`
  * with all but the host optional. `rediss://` is the same with TLS.
  */
-import { Either } from "effect"
+import { Array as Arrays, Either, Option } from "effect"
 import * as Members from "../../node/Members.js"
 import type { Address, Credentials } from "../RedisClient.js"
+import * as HostName from "../tcp/HostName.js"
 import type { Files } from "./TlsFiles.js"
 
 export interface RedisUrl {
@@ -23,30 +24,78 @@ const DEFAULT_USER = "default"
 
 const URL_PARTS = /^(rediss?):\/\/(?:([^:]*)(?::(.*))?@)?([^/@]*)(?:\/(\d*))?$/is
 
-/** The left side of the result is an error message. It never quotes a password. */
-export const parse = (text: string): Either.Either<RedisUrl, string> =>
-  Either.gen(function*() {
-    const parts = URL_PARTS.exec(text.trim())
-    if (parts === null && !/@|^rediss?:\/\//i.test(text.trim())) {
-      return yield* Members.parseAddress(text)
+const FORM = "redis://user:password@host:port or rediss://host:port"
+
+/** Why a text is no address. It is not quoted if a part of it could be a password. */
+const problemOf = (text: string): string => {
+  const place = text.slice(text.lastIndexOf("@") + 1)
+  if (/^(?!rediss?:|tcp:)[\w+.-]+:\/\//i.test(text)) {
+    return `the URL has another scheme than ${FORM}`
+  }
+  if (/\?\w+=/.test(place)) {
+    return "the URL has a query (?name=value), which raftcache does not read. Leave it out"
+  }
+  if (/^\w+\s*=/.test(text)) {
+    return "a part is like name=value, as in a connection string. Give only addresses, each as " +
+      `host:port or ${FORM}`
+  }
+  return /@|:\/\//.test(text)
+    ? `the URL is not like ${FORM}. Write "%" in a password as "%25"`
+    : Either.match(Members.parseAddress(text), {
+      onLeft: (why) => why,
+      onRight: () => `"${text}" is not host:port. Separate several addresses by commas`
+    })
+}
+
+const read = (text: string): Option.Option<RedisUrl> =>
+  Option.gen(function*() {
+    const parts = URL_PARTS.exec(text)
+    if (parts === null) {
+      if (/@|^rediss?:\/\//i.test(text)) return yield* Option.none()
+      return yield* Either.getRight(Members.parseAddress(text))
     }
-    const wrong = (): string =>
-      "the URL is not like redis://user:password@host:port or rediss://host:port. " +
-      `Write "%" in a password as "%25"`
-    if (parts === null) return yield* Either.left(wrong())
     const [, scheme, user = "", password = "", place = "", database = ""] = parts
     const hasPort = !/^([^:]+|\[.*\])$/.test(place)
-    const address = Members.parseAddress(hasPort ? place : `${place}:${DEFAULT_PORT}`)
-    const decode = (part: string) =>
-      Either.try({ try: () => decodeURIComponent(part), catch: wrong })
+    const decode = Option.liftThrowable(decodeURIComponent)
     return {
-      ...(yield* Either.mapLeft(address, wrong)),
+      ...yield* Either.getRight(Members.parseAddress(hasPort ? place : `${place}:${DEFAULT_PORT}`)),
       isTls: scheme!.toLowerCase() === "rediss",
       ...(user === "" ? {} : { user: yield* decode(user) }),
       ...(password === "" ? {} : { password: yield* decode(password) }),
       ...(Number(database) === 0 ? {} : { database: Number(database) })
     }
   })
+
+/** The left side of the result is an error message. It never quotes a password. */
+export const parse = (text: string): Either.Either<RedisUrl, string> =>
+  Either.fromOption(
+    Option.filter(read(text.trim()), ({ host }) => HostName.isValid(host)),
+    () => problemOf(text.trim())
+  )
+
+/** The login of a URL, which may contain what separates addresses, or else one separator. */
+const LOGIN_OR_SEPARATOR =
+  /(rediss?:\/\/(?:(?![,;\s]rediss?:\/\/).)*@)|[,;\n]|(?<=:\d+)\s+|\s+(?=rediss?:\/\/)/gi
+
+export interface List {
+  /** The usable addresses, or else the first one. */
+  readonly urls: Arrays.NonEmptyReadonlyArray<RedisUrl>
+  /** Why addresses are not usable: they have the right form, but no host can have their names. */
+  readonly warnings: ReadonlyArray<string>
+}
+
+/** Reads addresses that are separated as in `Members.split`. */
+export const parseList = (text: string): Either.Either<List, string> => {
+  const texts = text.replace(LOGIN_OR_SEPARATOR, (_, login?: string) => login ?? "\0").split("\0")
+    .map((each) => each.trim()).filter((each) => each !== "")
+  if (texts.length === 0) return Either.left("give an address, such as cache-0:6379")
+  const wrong = texts.find((each) => Option.isNone(read(each)))
+  if (wrong !== undefined) return Either.left(problemOf(wrong))
+  const [warnings, [first = Option.getOrThrow(read(texts[0]!)), ...rest]] = Arrays.separate(
+    texts.map(parse)
+  )
+  return Either.right({ urls: [first, ...rest], warnings })
+}
 
 /** What is given beside a URL. */
 export interface Access {

@@ -5,8 +5,9 @@
  */
 import { Effect, Either } from "effect"
 import { createPrivateKey, X509Certificate } from "node:crypto"
-import { readFile, stat } from "node:fs/promises"
+import { stat } from "node:fs/promises"
 import * as Tls from "node:tls"
+import * as InputFile from "../InputFile.js"
 
 /** Paths of files in the PEM format. */
 export interface Files {
@@ -29,14 +30,16 @@ export const FILE_LIMIT_BYTES = 1024 * 1024
 
 const CERTIFICATE = /-----BEGIN (?:TRUSTED )?CERTIFICATE-----[^-]*(?:-----END [A-Z ]+-----)?/g
 
+const BOUNDARY = /-----(BEGIN|END) [A-Z0-9 ]+-----/g
+
 const textOf = (what: string, path: string | undefined) =>
   Effect.tryPromise({
     try: async (): Promise<string | undefined> => {
       if (path === undefined) return undefined
       if (/-----BEGIN|\n/.test(path)) throw new Error("give the path of the file, not its contents")
-      const found = await stat(path)
-      if (found.isFile() && found.size <= FILE_LIMIT_BYTES) return readFile(path, "utf8")
-      throw new Error(`${path} is not a file of at most ${FILE_LIMIT_BYTES} bytes`)
+      // OpenSSL skips a block unless its first and its last line stand alone, from the margin on.
+      return (await InputFile.readText(path, FILE_LIMIT_BYTES)).replace(BOUNDARY, "\n$&\n")
+        .split(/[\r\n]/).map((line) => line.trim()).filter((line) => line !== "").join("\n") + "\n"
     },
     catch: (cause) => `cannot read the ${what}: ${(cause as Error).message}`
   })

@@ -23,7 +23,7 @@ export interface ServerTls extends Files {
 const file = (name: string, alias: string, help: string): Row<string> => ({
   kind: Kinds.text,
   ifWrong: "refuse",
-  flag: { ...Flag.text("FILE"), name, alias, section: "clients", help }
+  flag: { ...Flag.file, name, alias, section: "clients", help }
 })
 
 const files = (help: Readonly<Record<keyof Files, string>>): Table<Files> => ({

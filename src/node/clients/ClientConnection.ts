@@ -187,7 +187,9 @@ export class ClientConnection {
       : Protocol.rejected(`ERR ${FeatureLevels.refusal("connect()", Levels.CLIENTS, features)}`)
   }
 
-  /** A notice goes first if the client's timeouts should stand still. Clients of 0.2.0 ignore it. */
+  /**
+   * A notice goes first if the client's timeouts should stand still. Clients of 0.2.0 ignore it.
+   */
   #welcome(): Protocol.Welcome {
     const { busy, commitIndex, id, leader, suspendsTimeouts } = this.#node.status()
     if (suspendsTimeouts === true) this.#replies.add(Protocol.NOTICE, Protocol.rejected(busy!))

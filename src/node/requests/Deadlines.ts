@@ -2,7 +2,8 @@
  * The clock by which reads and writes time out. It stands still while they wait only for a long
  * entry, so that they get their real replies. But an entry on trial ends only by its verdict, which
  * a node that is cut off never gets, even if it hears the leader's heartbeats. So the node must
- * prove again and again that it has all that the leader has committed: by a read index (thesis 6.4).
+ * prove again and again that it has all that the leader has committed: by a read index (thesis
+ * 6.4).
  */
 import * as Durability from "../../raft/Durability.js"
 import type { Ref } from "../../raft/Event.js"

@@ -1,7 +1,8 @@
 /**
  * Gives a connection its user and that user's permissions: when a command such as AUTH changes the
- * user, and when ACL LOAD replaces the users.
+ * user, and when ACL LOAD or SIGHUP replaces the users.
  */
+import { Effect } from "effect"
 import * as Permissions from "../../kv/acl/Permissions.js"
 import type { Client, Server } from "../commands/Command.js"
 import * as Subscriptions from "../state/Subscriptions.js"
@@ -29,7 +30,7 @@ export const setUser = (
   client: Client,
   user: string | undefined,
   users: Users.Users,
-  requester: Client = client
+  requester: Client | undefined
 ): void => {
   const permissions = user === undefined ? Permissions.NONE : Users.grantOf(users, user).permissions
   const loses = permissions !== client.permissions &&
@@ -41,12 +42,27 @@ export const setUser = (
   if (loses) client.kill(requester)
 }
 
-/** Closes the connections of the users that are removed or off. */
-export const replaceUsers = (server: Server, users: Users.Users, requester: Client): void => {
-  server.users = users
-  for (const { client } of server.connections) {
-    const isDismissed = client.user !== undefined && !Users.mayLogIn(users, client.user)
-    setUser(client, isDismissed ? undefined : client.user, users, requester)
-    if (isDismissed) client.kill(requester)
-  }
-}
+const NO_USERS = "the file lists no users, so clients would need no password. If that is " +
+  "intended, restart the node"
+
+/**
+ * Reads the users file again, and closes the connections of the users that are removed or off. The
+ * server must have such a file.
+ */
+export const reload = (
+  server: Server,
+  requester?: Client
+): Effect.Effect<void, string> =>
+  Effect.gen(function*() {
+    const users = yield* server.users.reload!
+    if (users.initial !== undefined && server.users.initial === undefined) {
+      return yield* Effect.fail(NO_USERS)
+    }
+    server.users = users
+    for (const warning of users.warnings ?? []) server.warn(warning)
+    for (const { client } of server.connections) {
+      const isDismissed = client.user !== undefined && !Users.mayLogIn(users, client.user)
+      setUser(client, isDismissed ? undefined : client.user, users, requester)
+      if (isDismissed) client.kill(requester)
+    }
+  })

@@ -81,7 +81,10 @@ const KEYWORDS = new Map<string, (draft: Draft) => string | void>([
   ["allkeys", (draft) => addKeys(draft, "*", "both")],
   ["resetkeys", ({ keys }) => keys.clear()],
   ["allchannels", (draft) => addChannels(draft, "*")],
-  ["resetchannels", ({ channels }) => channels.clear()]
+  ["resetchannels", ({ channels }) => channels.clear()],
+  // Redis and Valkey print these in ACL LIST. They concern what this server does not have.
+  ...["sanitize-payload", "skip-sanitize-payload", "clearselectors", "alldbs"]
+    .map((keyword) => [keyword, () => {}] as const)
 ])
 
 const KEY_RULE = /^(?:%(R|W|RW|WR))?~(.*)$/is

@@ -3,12 +3,11 @@
  * changes users (acl/UsersFile.ts), so there is no ACL SETUSER.
  */
 import { Effect } from "effect"
-import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as Denials from "../acl/Denials.js"
 import * as Login from "../acl/Login.js"
 import * as Users from "../state/Users.js"
-import { container, entriesOf, quotable, subcommandSyntaxError } from "./Command.js"
+import { container, entriesOf, quotable, subcommandSyntaxError, textOf } from "./Command.js"
 import type { RedisCommand, Run, Task } from "./Command.js"
 import { CATEGORIES, categoriesOf } from "./CommandInfo.js"
 
@@ -20,8 +19,6 @@ interface Registry {
 
 /** Maximum number of characters of an argument that an error quotes, as in Redis. */
 const QUOTED_CHARACTERS = 128
-
-const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 
 const quoted = (word: Uint8Array): string => `'${quotable(word, QUOTED_CHARACTERS)}'`
 
@@ -90,8 +87,6 @@ const dryRun = ({ find }: Registry): Run => (words, out, _client, { users }) => 
 }
 
 const NO_FILE = "ERR this node has no users file to load. Start it with --users"
-const NO_USERS = "the file lists no users, so clients would need no password. If that is " +
-  "intended, restart the node"
 
 /** A message may contain the name of a file, which may have line breaks and any letters. */
 const notLoaded = (why: string): string => {
@@ -100,16 +95,10 @@ const notLoaded = (why: string): string => {
 }
 
 const load: Task["begin"] = (_words, client, server, done) => {
-  const { reload } = server.users
-  if (reload === undefined) return done((out) => out.error(NO_FILE))
-  const isAsGuarded = ({ initial }: Users.Users) =>
-    initial === undefined || server.users.initial !== undefined
-  Effect.runFork(Effect.match(Effect.filterOrFail(reload, isAsGuarded, () => NO_USERS), {
+  if (server.users.reload === undefined) return done((out) => out.error(NO_FILE))
+  Effect.runFork(Effect.match(Login.reload(server, client), {
     onFailure: (why) => done((out) => out.error(notLoaded(why))),
-    onSuccess: (users) => {
-      Login.replaceUsers(server, users, client)
-      done((out) => out.simple("OK"))
-    }
+    onSuccess: () => done((out) => out.simple("OK"))
   }))
 }
 

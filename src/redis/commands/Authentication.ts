@@ -5,12 +5,19 @@
  * reply is written.
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as Login from "../acl/Login.js"
 import { REDIS_VERSION } from "../metrics/ServerFigures.js"
 import { DEFAULT_USER, mayLogIn } from "../state/Users.js"
-import { entriesOf, isPlain, matches, quotable, SYNTAX_ERROR } from "./Command.js"
+import {
+  concealing,
+  entriesOf,
+  isPlain,
+  matches,
+  quotable,
+  SYNTAX_ERROR,
+  textOf
+} from "./Command.js"
 import type { Client, RedisCommand, Server, Task, Words } from "./Command.js"
 
 const WRONG_PASSWORD = "WRONGPASS invalid username-password pair or user is disabled."
@@ -24,8 +31,6 @@ export const INVALID_NAME =
 
 /** Maximum number of characters of an unknown option that an error quotes, as in Redis. */
 const QUOTED_CHARACTERS = 128
-
-const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 
 interface Credentials {
   readonly name: string
@@ -43,7 +48,7 @@ const logIn = (
   { totals, users }: Server
 ): boolean => {
   const isAdmitted = isCorrect && mayLogIn(users, name)
-  if (isAdmitted) Login.setUser(client, name, users)
+  if (isAdmitted) Login.setUser(client, name, users, client)
   else totals.deniedPasswords++
   return isAdmitted
 }
@@ -155,18 +160,15 @@ const writeServerInfo = (out: Writer, client: Client, { status }: Server): void 
   out.array(0)
 }
 
-const REDACTED = Latin1.encode("(redacted)")
-
 /**
  * Hides all arguments in the slow log, because a client may have sent the password as the wrong
  * argument.
  */
-const concealAll = ([name, ...others]: Words): Words => [name!, ...others.map(() => REDACTED)]
+const concealAll = concealing(() => true)
 
-const concealOption = (words: Words): Words => {
-  const isOption = (at: number) => at >= 2 && matches(words[at]!, "auth")
-  return words.map((word, at) => isOption(at - 1) || isOption(at - 2) ? REDACTED : word)
-}
+const concealOption = concealing((at, words) =>
+  words.slice(Math.max(1, at - 2), at).some((word) => matches(word, "auth"))
+)
 
 const { task } = entriesOf({
   group: "connection",

@@ -3,7 +3,6 @@
  * connections of this node.
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Steps from "../../base/Steps.js"
 import * as SystemTime from "../../live/SystemTime.js"
 import type { Writer } from "../../wire/RespReply.js"
@@ -18,15 +17,14 @@ import {
   ok,
   quotable,
   subcommandSyntaxError,
-  SYNTAX_ERROR
+  SYNTAX_ERROR,
+  textOf
 } from "./Command.js"
 import type { Client, RedisCommand, Run, Server, Words } from "./Command.js"
 import * as TrackingCommands from "./TrackingCommands.js"
 
 /** Maximum number of characters of an invalid argument that an error quotes, as in Redis. */
 const QUOTED_CHARACTERS = 128
-
-const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 
 const setName: Run = (words, out, client) => {
   if (!isPlain(words[2]!)) return out.error(INVALID_NAME)

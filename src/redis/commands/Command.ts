@@ -5,6 +5,7 @@
  * through the Raft log. A `Task` is any other operation that takes time, such as a transfer of
  * leadership.
  */
+import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Steps } from "../../base/Steps.js"
 import type { Terms, Words } from "../../kv/Command.js"
 import type { BufferedReply } from "../../kv/commands/BufferedReply.js"
@@ -88,6 +89,7 @@ export interface Server {
   readonly certificate?: { readonly expiresAtMillis: number } | undefined
   /** The figures of the node, for INFO. */
   readonly nodeFigures: () => Bound
+  readonly warn: (message: string) => void
   /** Logs advice for the operator, each message only once. */
   readonly advise: (message: string) => void
   readonly slowLog: SlowLog
@@ -254,6 +256,15 @@ export const entriesOf = (common: Common) => {
   )
   return { local, read, task }
 }
+
+export const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
+
+const REDACTED = Latin1.encode("(redacted)")
+
+/** Makes a `conceal` that hides the arguments for which `isSecret` holds. */
+export const concealing =
+  (isSecret: (at: number, words: Words) => boolean) => (words: Words): Words =>
+    words.map((word, at) => at > 0 && isSecret(at, words) ? REDACTED : word)
 
 /** Whether CLIENT LIST can show the text: no spaces, no line breaks, only ASCII. */
 export const isPlain = (word: Uint8Array): boolean =>

@@ -8,7 +8,7 @@ import type { Writer } from "../../wire/RespReply.js"
 import * as ServerSettings from "../state/ServerSettings.js"
 import * as Settings from "../state/Settings.js"
 import * as Totals from "../state/Totals.js"
-import { container, entriesOf } from "./Command.js"
+import { concealing, container, entriesOf, textOf } from "./Command.js"
 import type { Client, RedisCommand, Run, Server, Words } from "./Command.js"
 
 function* get(words: Words, out: Writer, _client: Client, server: Server): Steps {
@@ -41,6 +41,9 @@ const { local } = entriesOf({
   flags: ["admin", "noscript", "loading", "stale"]
 })
 
+/** Such as `requirepass` and `masterauth`, which tools made for Redis try to set. */
+const SECRET_SETTING = /pass|auth/i
+
 const PAIRS = "parameter value [parameter value ...]"
 
 const subcommands: ReadonlyArray<RedisCommand> = [
@@ -61,6 +64,7 @@ const subcommands: ReadonlyArray<RedisCommand> = [
   }),
   local("config|set", PAIRS, -4, "2.0.0", set, "Changes settings of this node until it restarts.", {
     isBarrier: true,
+    conceal: concealing((at, words) => SECRET_SETTING.test(textOf(words[at - 1]!))),
     tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
     differs:
       "Only some settings can change while a node runs. Others accept only their current value."

@@ -46,7 +46,7 @@ const reset: Run = (_, out, client, { subscriptions, tracking, users }) => {
   client.replies = "on"
   client.isReadOnly = false
   tracking.stop(client)
-  Login.setUser(client, users.initial, users)
+  Login.setUser(client, users.initial, users, client)
   out.simple("RESET")
 }
 

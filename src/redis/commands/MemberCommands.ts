@@ -3,17 +3,16 @@
  * any of its nodes. The leader carries out a change, whichever node receives the command.
  */
 import { Either } from "effect"
-import * as Latin1 from "../../base/bytes/Latin1.js"
+import * as TypedText from "../../live/options/TypedText.js"
+import * as HostName from "../../live/tcp/HostName.js"
 import * as Members from "../../node/Members.js"
 import type { Membership, MembershipOutcome, Refused, Status } from "../../node/Node.js"
 import * as MembershipRefusals from "../../node/requests/MembershipRefusals.js"
 import type { Change } from "../../node/requests/Memberships.js"
 import type { NewMember } from "../../raft/Event.js"
 import type { Writer } from "../../wire/RespReply.js"
-import { entriesOf, matches, NOT_AN_INTEGER, SYNTAX_ERROR } from "./Command.js"
+import { concealing, entriesOf, matches, NOT_AN_INTEGER, SYNTAX_ERROR, textOf } from "./Command.js"
 import type { RedisCommand, Run, Server, Words, WriteReply } from "./Command.js"
-
-const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 
 const members: Run = (_words, out, _client, server) => {
   const status = server.status()
@@ -105,7 +104,10 @@ const change = (
   const add: Array<NewMember> = []
   for (const word of added) {
     const member = Members.parseMember(textOf(word))
-    if (Either.isLeft(member)) return `ERR ${member.left}`
+    if (Either.isLeft(member)) return `ERR ${TypedText.conceal(member.left)}`
+    if (!HostName.isValid(member.right.host)) {
+      return `ERR the host of ${member.right.id} is neither a name nor an IP address`
+    }
     add.push(Members.toNew(member.right))
   }
   return { add, remove: removed.map(textOf), expected }
@@ -144,6 +146,9 @@ const validate = ({ add, remove }: Change, { membership: { members } }: Status) 
     : undefined
 }
 
+/** A URL with a password may be given in the place of an address. */
+const WITH_ADDRESSES = { conceal: concealing((at, words) => textOf(words[at]!).includes("@")) }
+
 const begin =
   (read: Read) =>
   (words: Words, _client: unknown, server: Server, done: (write: WriteReply) => void): void => {
@@ -175,7 +180,8 @@ export const subcommands: ReadonlyArray<RedisCommand> = [
     -3,
     "0.1.0",
     begin(readAdd),
-    "Adds members, which vote once they have caught up; returns the index of the new configuration."
+    "Adds members, which vote when they have caught up; returns the new configuration's index.",
+    WITH_ADDRESSES
   ),
   task(
     "raft|remove",
@@ -191,6 +197,7 @@ export const subcommands: ReadonlyArray<RedisCommand> = [
     4,
     "0.1.0",
     begin(readReplace),
-    "Adds a new member, and removes the old one once the new one has caught up."
+    "Adds a new member, and removes the old one once the new one has caught up.",
+    WITH_ADDRESSES
   )
 ]

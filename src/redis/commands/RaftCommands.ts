@@ -2,7 +2,6 @@
  * `RAFT`: shows and controls the cluster through any of its nodes. Operations that only the leader
  * can perform are forwarded to it. To add a subcommand, add an entry to the list.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
 import { fromMemoryPercent } from "../../live/metrics/NodeFigures.js"
 import { VERSION } from "../../live/Version.js"
 import { readModes } from "../../node/Node.js"
@@ -11,14 +10,12 @@ import type { TransferFailure } from "../../raft/Action.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as ClientLink from "../server/ClientLink.js"
 import { IDLE_LIMIT_MILLIS } from "../state/Downloads.js"
-import { container, entriesOf, matches, quotable, wrongArity } from "./Command.js"
+import { container, entriesOf, matches, quotable, textOf, wrongArity } from "./Command.js"
 import type { RedisCommand, Run, Task } from "./Command.js"
 import * as MemberCommands from "./MemberCommands.js"
 
 /** Maximum number of characters of a node's name that an error quotes. */
 const QUOTED_CHARACTERS = 128
-
-const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 
 type Field = readonly [name: string, value: string | number | ReadonlyArray<string>]
 

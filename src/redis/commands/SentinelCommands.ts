@@ -3,16 +3,13 @@
  * sentinels, on the port on which it serves all commands. The sentinels monitor one group, which is
  * the cluster, and its master is the leader. Any master name in a request stands for this group.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 import type { ClusterNode, ReachableNode } from "../state/MemberRoles.js"
-import { container, entriesOf } from "./Command.js"
+import { container, entriesOf, textOf } from "./Command.js"
 import type { Client, RedisCommand, Run, Server } from "./Command.js"
 
 const NO_LEADER = "CLUSTERDOWN No Raft leader: there is no master to report. Try again"
-
-const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 
 type Fields = Readonly<Record<string, string | number>>
 

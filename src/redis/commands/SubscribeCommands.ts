@@ -8,15 +8,12 @@
  * a restart. If the node cannot find out how far it is behind, because there is no leader, the
  * subscription begins nevertheless.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Pattern from "../../base/bytes/Pattern.js"
 import * as Steps from "../../base/Steps.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as Subscriptions from "../state/Subscriptions.js"
-import { container, entriesOf, subcommandSyntaxError } from "./Command.js"
+import { container, entriesOf, subcommandSyntaxError, textOf } from "./Command.js"
 import type { Client, RedisCommand, Run, Runnable } from "./Command.js"
-
-const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 
 const confirm = (out: Writer, verb: string, name: string | undefined, count: number): void => {
   out.push(3)

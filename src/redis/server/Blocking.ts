@@ -2,8 +2,6 @@
  * A blocking command on a connection: makes it a waiter of the node (node/waiters/Waiters.ts), and
  * turns the end of the wait into a reply.
  */
-import type { Refused } from "../../node/Node.js"
-import { explain } from "../../node/requests/Refusal.js"
 import type * as Waiters from "../../node/waiters/Waiters.js"
 import * as Authorization from "../acl/Authorization.js"
 import type { Client, Read, Server, WriteReply } from "../commands/Command.js"
@@ -11,17 +9,10 @@ import { keysOf } from "../commands/DataCommands.js"
 import type { Outcome } from "./PendingReply.js"
 import type { WaitRequest } from "./Request.js"
 
-/** The replies to a client that must wait at another node. Nothing was taken for it. */
-const UNBLOCKED: Readonly<Record<Exclude<Refused["reason"], "Overloaded">, string>> = {
-  NoLeader: "UNBLOCKED No Raft leader can be reached: nothing was taken; ask another member",
-  Behind: "UNBLOCKED This node is behind the others: nothing was taken; ask another member",
-  Stopping: "UNBLOCKED This node is stopping: nothing was taken; ask another member"
-}
-
 export interface Host {
   readonly client: Client
   readonly server: Server
-  /** Whether the client sends unanswered requests to another node (`Connection.dismiss`). */
+  /** Whether the server is stopping, and will close the connection (`Connection.dismiss`). */
   readonly isDismissed: () => boolean
   /** Makes the connection close after the reply, without starting further requests. */
   readonly close: () => void
@@ -52,10 +43,9 @@ export const begin = ({ plan: { command, pop, wait }, words }: WaitRequest, host
       return ending
     }
     if (outcome._tag !== "Refused" || outcome.reason === "Overloaded") return outcome
-    if (host.isDismissed()) return UNANSWERED
-    host.close()
-    const error = explain(UNBLOCKED[outcome.reason], outcome)
-    return computed((out) => out.error(error))
+    // The client must wait at another node. Workers exit on an error, but connect again after this.
+    if (!host.isDismissed()) host.close()
+    return UNANSWERED
   }
   client.blocked = {
     unblock,

@@ -8,6 +8,7 @@ import * as Protocol from "../../node/clients/Protocol.js"
 import * as Members from "../../node/Members.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as ScriptTerms from "../acl/ScriptTerms.js"
+import { concealing } from "../commands/Command.js"
 import type { Client, Local, Run, Server } from "../commands/Command.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 import type { Output } from "./Output.js"
@@ -47,6 +48,8 @@ export const command: Local = {
   summary: "Carries the requests of the function connect() of this package.",
   // So that no further batch starts before the link knows whether it is full.
   isBarrier: true,
+  // The requests have the secret by which the client owns its row (kv/clients/ClientCommand.ts).
+  conceal: concealing((at) => at > 1),
   run
 }
 

@@ -205,13 +205,15 @@ export class Connection {
   }
 
   /**
-   * Leaves further requests unanswered, if the client will send them to another node. The
-   * connection stays open until `drain`, when the new leader has been published (SwitchMaster.ts):
-   * ioredis gives up for ever if that message arrives while it reconnects.
+   * Leaves further requests unanswered: libraries outlive a closed connection, but pass errors on
+   * to the application. Only `connect` acts on a notice. The connection stays open until `drain`,
+   * when the new leader has been published (SwitchMaster.ts): ioredis gives up for ever if that
+   * message arrives while it reconnects.
    */
   dismiss(): void {
-    this.client.link?.leave()
-    if (ConnectedClient.resendsUnanswered(this.client)) this.phase = Phase.dismiss(this.phase)
+    if (this.client.link !== undefined) return this.client.link.leave()
+    this.phase = Phase.dismiss(this.phase)
+    this.held = undefined
   }
 
   /**
@@ -220,12 +222,10 @@ export class Connection {
    */
   abort(): void {
     this.phase = Phase.drain(this.phase)
-    if (this.held === "AwaitsLevel") this.held = Requests.failed(REFUSALS.Stopping)
-    if (this.held !== undefined) this.wait(this.held, STOPPING)
     this.held = undefined
     for (const { pending, request } of this.unanswered.all()) {
       const isUnknown = request.kind !== "Local" && request.kind !== "Read"
-      pending.outcome ??= isUnknown ? { _tag: "UnknownOutcome" } : STOPPING.outcome
+      pending.outcome ??= isUnknown ? { _tag: "UnknownOutcome" } : STOPPING
     }
     this.process(SystemTime.monotonicMillis())
     if (this.isFinished() && this.socket.waitingBytes === 0) this.socket.destroySoon()
@@ -268,7 +268,7 @@ export class Connection {
     Blocking.begin(request, {
       client: this.client,
       server: this.shared.server,
-      isDismissed: () => this.phase === "Dismissed" || this.phase === "Parting",
+      isDismissed: () => Phase.isDismissed(this.phase),
       close: () => void (this.phase = Phase.drain(this.phase)),
       resolve: (outcome, busyMillis) => {
         this.unanswered.restartNewest(SystemTime.monotonicMillis() - busyMillis)
@@ -434,6 +434,10 @@ export class Connection {
       if (!output.isWithinReply) {
         if (Reply.needsTime(request, pending, server)) this.reads.awaitTime(pending)
         if (pending.outcome === undefined) break
+        if (Phase.isDismissed(this.phase) && this.unanswered.areRefusedByStop) {
+          this.unanswered.clear()
+          break
+        }
         if (isSlow && slices.isOver(this.nowMillis)) {
           this.delay()
           break

@@ -50,5 +50,4 @@ export const pendingReply = (outcome: Outcome | undefined, pushes = 0): PendingR
 /** The pending reply of requests that do not have to wait. */
 export const IMMEDIATE: PendingReply = pendingReply({ _tag: "Readable" })
 
-/** The pending reply of requests that are not started because the server is stopping. */
-export const STOPPING: PendingReply = pendingReply({ _tag: "Refused", reason: "Stopping" })
+export const STOPPING: Outcome = { _tag: "Refused", reason: "Stopping" }

@@ -16,4 +16,6 @@ export const drain = (phase: Phase): Phase =>
 export const dismiss = (phase: Phase): Phase =>
   phase === "Open" ? "Dismissed" : phase === "Draining" ? "Parting" : phase
 
+export const isDismissed = (phase: Phase): boolean => phase === "Dismissed" || phase === "Parting"
+
 export const isDraining = (phase: Phase): boolean => phase === "Draining" || phase === "Parting"

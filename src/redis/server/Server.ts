@@ -40,6 +40,7 @@ import * as ClientTls from "../tls/ClientTls.js"
 import { Connection } from "./Connection.js"
 import { ConnectionTurns } from "./ConnectionTurns.js"
 import * as OpenFiles from "./OpenFiles.js"
+import * as Reload from "./Reload.js"
 import { KEEP_ALIVE_MILLIS } from "./ServerContext.js"
 import type { Shared } from "./ServerContext.js"
 import * as ServerOptions from "./ServerOptions.js"
@@ -52,9 +53,8 @@ export { CONNECTIONS_LIMIT, GROUP_NAME } from "./ServerOptions.js"
 export type { Options } from "./ServerOptions.js"
 
 /**
- * How long a closing server keeps its connections open and refuses new requests with an error. This
- * lets clients close the connections first. If the server closes first, a request in transit is
- * lost, and its client cannot know whether the request was executed.
+ * How long a closing server keeps its connections open after the node has handed over, so that
+ * clients of Sentinel learn of the new leader, and those of `connect` can leave first.
  */
 export const LINGER_MILLIS = 250
 
@@ -91,8 +91,8 @@ export class RedisServer extends Context.Tag("raftcache/RedisServer")<RedisServe
 type Needs = Node | Cache | Endpoints
 
 /**
- * Serves Redis clients until its scope closes. Then the node hands over its leadership and refuses
- * new requests, and the server answers all accepted requests before it closes.
+ * Serves Redis clients until its scope closes. Then the node hands over its leadership, and the
+ * server answers the requests that it has begun, leaves the others unanswered, and closes.
  *
  * ```ts
  * const RedisLive = Layer.provide(RedisServer.layer({ host: "127.0.0.1", port: 6379 }), CacheLive)
@@ -121,7 +121,7 @@ const withUsers = (options: Checked): Effect.Effect<Checked, string> =>
     : Effect.mapBoth(UsersFile.read(options), {
       onFailure: (why) => `usersFile: ${why}`,
       onSuccess: (users) => ({ ...options, users })
-    })
+    }).pipe(Effect.tap(({ users }) => NodeOptions.logWarnings({ warnings: users.warnings ?? [] })))
 
 const make = (
   options: Checked
@@ -129,9 +129,7 @@ const make = (
   Effect.gen(function*() {
     if (!isSafe(options)) return yield* unprotected(options)
     const tls = options.tls && (yield* Effect.mapError(ClientTls.make(options.tls), wrongOption))
-    const node = yield* Node
-    const store = yield* Cache
-    const endpoints = yield* Endpoints
+    const [node, store, endpoints] = yield* Effect.all([Node, Cache, Endpoints])
     const monitor = yield* Monitor.current
     const warn = Warnings.make()
     const fork = Runtime.runFork(yield* Effect.runtime())
@@ -172,7 +170,7 @@ const make = (
       nodeFigures: monitor.own,
       slowLog: new SlowLog(),
       encodings: EncodingSettings.make(),
-      advise: adviseOnce((message) => void fork(Effect.logInfo(message)))
+      ...logsOf(fork)
     }
     yield* monitor.addServer(Figure.bind(ServerFigures.table, { server }))
     const shared = makeShared(connections, node, server, options)
@@ -181,8 +179,8 @@ const make = (
       if (connections.size >= connectionsLimit) {
         totals.rejectedConnections++
         reject(socket)
-        warning("connections", `${connectionsLimit} Redis clients are connected: more are refused`)
-        return
+        const message = `${connectionsLimit} Redis clients are connected: more are refused`
+        return warning("connections", message)
       }
       totals.connections++
       connections.add(new Connection(socket, ++lastId, shared))
@@ -194,6 +192,7 @@ const make = (
     )
     bound = { ...bound, port }
     endpoints.announce(server.endpoint())
+    yield* Reload.follow(server, tls)
     return bound
   })
 
@@ -213,12 +212,14 @@ const settingsOf = (
   scriptWorkBytes: scriptWorkLimit
 })
 
-const adviseOnce = (log: (message: string) => void): Server["advise"] => {
-  const logged = new Set<string>()
-  return (message) => {
-    if (logged.has(message)) return
-    logged.add(message)
-    log(message)
+const logsOf = (fork: (effect: Effect.Effect<void>) => void): Pick<Server, "advise" | "warn"> => {
+  const advised = new Set<string>()
+  return {
+    warn: (message) => fork(Effect.logWarning(message)),
+    advise: (message) => {
+      if (!advised.has(message)) fork(Effect.logInfo(message))
+      advised.add(message)
+    }
   }
 }
 
@@ -351,10 +352,9 @@ const toError = ({ host, port }: Endpoint, cause: Error): RedisServerError =>
 
 /**
  * Closes the server. Connections stay open while the node hands over its leadership, and for
- * `LINGER_MILLIS` more. New requests are refused in this time, which tells clients to use another
- * member. The remaining connections then have `CLOSE_GRACE_MILLIS` to receive pending replies.
- * After that, each pending request is answered with what is known of its outcome, and the
- * connection is closed. Clients that would not act on a refusal are dismissed first.
+ * `LINGER_MILLIS` more, but new requests are left unanswered. The remaining connections then have
+ * `CLOSE_GRACE_MILLIS` to receive pending replies. After that, each pending write is answered with
+ * what is known of its outcome, and the connection is closed.
  */
 const close = (
   node: Node["Type"],

@@ -2,6 +2,7 @@
  * The options of the Redis server, and the table that checks them and declares their flags. Its
  * rows are like those of live/options/OptionTable.ts.
  */
+import type { Redacted } from "effect"
 import * as ScriptBudget from "../../kv/commands/ScriptBudget.js"
 import type { Endpoint } from "../../live/Endpoints.js"
 import * as Flag from "../../live/options/Flag.js"
@@ -40,7 +41,7 @@ export interface Options {
   /** The address of this server that all members give to clients. Default: `host` and `port`. */
   readonly announce?: Endpoint
   /** The password of the user "default". Without it and `usersFile`, clients need no password. */
-  readonly password?: string | undefined
+  readonly password?: string | Redacted.Redacted | undefined
   /** The path of a file of users and their rules (docs/security.md). ACL LOAD reads it again. */
   readonly usersFile?: string | undefined
   /** Users that are already read, as by the command. `password` and `usersFile` replace them. */
@@ -76,7 +77,8 @@ export interface Options {
 /** The options with their defaults. */
 export type Checked =
   & Required<Omit<Options, Optional>>
-  & Pick<Options, Optional>
+  & Pick<Options, Exclude<Optional, "password">>
+  & { readonly password?: string | undefined }
 
 type Optional = "announce" | "password" | "scriptWorkLimit" | "tls" | "usersFile"
 

@@ -75,6 +75,18 @@ export class UnansweredRequests extends Pipeline<Waiting> {
     return this.length >= UNANSWERED_LIMIT || this.#heldBytes >= UNANSWERED_LIMIT_BYTES
   }
 
+  /**
+   * Whether the first request is refused because the node stops, and no later one can have an
+   * effect. The client may then send all of them to another node.
+   */
+  get areRefusedByStop(): boolean {
+    const first = this.first?.pending.outcome
+    return first?._tag === "Refused" && first.reason === "Stopping" &&
+      this.all().every(({ isRead, pending, request }) =>
+        isRead || request.kind === "Local" || pending.outcome?._tag === "Refused"
+      )
+  }
+
   mayStart({ kind }: Request): boolean {
     // Wait for all earlier requests: the command can only be encoded when their outcomes are known.
     if (kind === "Exec") return this.length === 0

@@ -52,7 +52,7 @@ export interface Client extends Subscriptions.Subscriber {
   /** State of CLIENT REPLY. `skip` omits the next reply, `skipping` the current one. */
   replies: "on" | "off" | "skip" | "skipping"
   /** Closes the connection. A client that kills its own connection receives the reply first. */
-  readonly kill: (requester: Client) => void
+  readonly kill: (requester: Client | undefined) => void
   protocol: Protocol
   /**
    * Whether the client's reads count as accesses to the keys. Eviction selects keys by their
@@ -83,13 +83,6 @@ export interface Client extends Subscriptions.Subscriber {
   /** Gives the connection a turn soon. */
   readonly wake: () => void
 }
-
-/**
- * Whether the client's library sends unanswered commands again on a new connection. ioredis does,
- * but as a client of Sentinel it passes `-CLUSTERDOWN` on to the application.
- */
-export const resendsUnanswered = ({ libraryName }: Client): boolean =>
-  /^ioredis\b/.test(libraryName)
 
 /**
  * The state of a new connection. The fields are listed one by one: with `...`, V8 would give each

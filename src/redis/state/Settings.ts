@@ -10,7 +10,7 @@ import * as Patterns from "../../base/bytes/Pattern.js"
 import * as Steps from "../../base/Steps.js"
 import { lower, quotable, SYNTAX_ERROR } from "../../kv/commands/DataCommand.js"
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
-import { toMillis } from "../../live/options/OptionKinds.js"
+import { toMillis } from "../../live/options/Quantities.js"
 
 export interface Setting {
   /** The Redis name, in lower case. */

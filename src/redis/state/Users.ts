@@ -32,6 +32,8 @@ export interface Users {
   ) => void
   /** What the rules of each user say. A user that is absent has no restrictions. */
   readonly grants?: ReadonlyMap<string, Permissions.Grant>
+  /** What is probably a mistake in the users file. */
+  readonly warnings?: ReadonlyArray<string>
   /** Reads the users file again, or fails with what is wrong. Absent if there is no file. */
   readonly reload?: Effect.Effect<Users, string>
 }

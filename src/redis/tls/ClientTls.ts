@@ -2,7 +2,7 @@
  * TLS at the port for Redis clients. It is the same port as without TLS, because a node announces
  * one address. Certificates are replaced while the server runs; open connections are not affected.
  */
-import { Effect, Schedule } from "effect"
+import { Effect, Option } from "effect"
 import * as SystemTime from "../../live/SystemTime.js"
 import * as TlsFiles from "../../live/tls/TlsFiles.js"
 import type { ServerTls } from "../../live/tls/TlsOptions.js"
@@ -54,6 +54,9 @@ export class ClientTls {
   #inUse: TlsFiles.Contents
   /** Why the files were refused when they were last read. */
   #problem: string | undefined
+  readonly #asked = Effect.unsafeMakeLatch()
+  /** Makes `follow` read the files at once, even if they seem unchanged. */
+  readonly reload: Effect.Effect<void> = this.#asked.open
 
   constructor(options: ServerTls, contents: TlsFiles.Contents) {
     this.#options = options
@@ -85,16 +88,16 @@ export class ClientTls {
   follow(listener: Transport.Listener): Effect.Effect<void> {
     let known: string | undefined
     const look = Effect.gen(this, function*() {
+      const isAsked = Option.isSome(yield* Effect.timeoutOption(this.#asked.await, CHECK_MILLIS))
+      this.#asked.unsafeClose()
+      if (isAsked) this.#problem = undefined
       // Taken before the files are read, so that a change in between is noticed the next time.
       const version = yield* TlsFiles.versionOf(this.#options)
-      if (version === known) return
+      if (version === known && !isAsked) return
       yield* this.#replace(listener)
       known = version
     })
-    return Effect.asVoid(Effect.schedule(
-      Effect.catchAll(look, (problem) => this.#report(problem)),
-      Schedule.spaced(CHECK_MILLIS)
-    ))
+    return Effect.forever(Effect.catchAll(look, (problem) => this.#report(problem)))
   }
 
   #replace(listener: Transport.Listener): Effect.Effect<void, string> {

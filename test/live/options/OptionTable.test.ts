@@ -1,6 +1,6 @@
 /** The options of a node, as a program without types may write them. */
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Either } from "effect"
+import { Duration, Either, Redacted } from "effect"
 import * as NodeOptions from "../../../src/live/NodeOptions.js"
 import type { Entrance } from "../../../src/live/options/OptionCheck.js"
 import * as OptionTable from "../../../src/live/options/OptionTable.js"
@@ -56,6 +56,16 @@ describe("the options of a node", () => {
     }
   })
 
+  it("take a Redacted wherever they take a secret", () => {
+    const withSecrets = (wrap: (text: string) => unknown) =>
+      accepted({
+        secret: [wrap("s".repeat(32))],
+        redis: { port: 1, password: wrap("p") },
+        join: { at: wrap("redis://:p@c:3"), listen: "a:1", credentials: { password: wrap("p") } }
+      })
+    assert.deepStrictEqual(withSecrets(Redacted.make), withSecrets(String))
+  })
+
   it("may be inherited", () => {
     const valid = NodeOptions.validate(Object.create(least), "open")
     assert.deepStrictEqual(Either.getOrThrow(valid).options, defaults)
@@ -89,9 +99,9 @@ describe("the options of a node", () => {
       `Did you mean "redis.password"?`
     ],
     [
-      { redis: { port: 1, password: null } },
-      { redis: { port: 1, host: "127.0.0.1", password: "null" } },
-      "redis.password is not a string"
+      { redis: { port: 1, password: "" } },
+      { redis: { port: 1, host: "127.0.0.1", password: "" } },
+      "redis.password is empty"
     ]
   ])("cause a warning if they contain %j", (given, used, warning) => {
     const { options, warnings } = accepted(given)
@@ -127,6 +137,9 @@ describe("the options of a node", () => {
     [{ peers: [{ id: "n1" }] }, /^peers: the value is neither "id=host:port" nor/],
     [{ peers: undefined, peer: "n1=a:1" }, /^neither peers nor join .*\n.*Did you mean "peers"\?$/],
     [{ peers: undefined, join: { at: "a:1" } }, /^join.listen is not set$/],
+    [{ redis: { port: 1, password: null } }, /^redis.password is not a string/],
+    [{ redis: { port: 1, password: Promise.resolve("p") } }, /Await the promise$/],
+    [{ peers: "redis://:marker@a:1" }, /^peers: "redis:\/\/\*\*\*@a:1" is not/],
     [{ featureLevel: 99 }, /^featureLevel: 99 is not a whole number from 1 to/]
   ])("are refused if they contain %j", (given, message) => {
     assert.match(Either.getOrThrow(Either.flip(validate(given))), message)

@@ -47,3 +47,44 @@ describe("the address of a Redis port", () => {
     assert.notInclude(message, "secret")
   })
 })
+
+describe("a list of addresses", () => {
+  const placesOf = (text: string) =>
+    Either.getOrThrow(RedisUrl.parseList(text)).urls.map(({ host, password }) =>
+      password === undefined ? host : `${host} ${password}`
+    )
+
+  it.each([
+    "a:1,b:2",
+    " a:1 , b:2,",
+    "a:1 b:2",
+    "a:1;b:2",
+    "a:1\r\nb:2\r\n",
+    "redis://a redis://b"
+  ])(
+    "may be written %j",
+    (text) => assert.deepStrictEqual(placesOf(text), ["a", "b"])
+  )
+
+  it("is not split within a password", () =>
+    assert.deepStrictEqual(placesOf("redis://:p,;:1 q@a:1, redis://b,c:3"), [
+      "a p,;:1 q",
+      "b",
+      "c"
+    ]))
+
+  it.each([
+    ["redis://:marker@a:1?family=0", /query/],
+    ["redis://a?password=marker", /query/],
+    ["http://a:1", /scheme/],
+    ["a:1,password=marker", /connection string/],
+    ["a:1,password=marker:1", /connection string/]
+  ])("names the cause of %s, and no password", (text, cause) => {
+    const said = Either.match(RedisUrl.parseList(text), {
+      onLeft: String,
+      onRight: ({ warnings }) => warnings.join()
+    })
+    assert.match(said, cause)
+    assert.notInclude(said, "marker")
+  })
+})

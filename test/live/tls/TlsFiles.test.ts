@@ -18,6 +18,25 @@ describe.runIf(Certificates.hasOpenssl)("the files for TLS", () => {
       assert.strictEqual(Math.round((expiresAtMillis - Date.now()) / DAY_MILLIS), 7)
     }))
 
+  it.scoped("give OpenSSL every authority, however the file was saved", () =>
+    Effect.gen(function*() {
+      const folder = yield* temporaryFolder
+      const [one, other] = ["one", "other"].map((name) =>
+        readFileSync(Certificates.authority(folder, name).caFile, "utf8")
+      )
+      const saved = [
+        one!.trimEnd() + other,
+        `\ufeff${one}\ufeff${other}`,
+        (one! + other).replace(/^/gm, "    ").replaceAll("\n", " \r\n"),
+        Buffer.from(`\ufeff${one}${other}`, "utf16le")
+      ]
+      for (const contents of saved) {
+        const caFile = Path.join(folder, "saved")
+        writeFileSync(caFile, contents)
+        assert.strictEqual((yield* TlsFiles.read({ caFile })).pem.ca, one! + other)
+      }
+    }))
+
   it.scoped("are refused with one line that names the cause and shows no key", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
@@ -33,7 +52,7 @@ describe.runIf(Certificates.hasOpenssl)("the files for TLS", () => {
         .export({ type: "pkcs8", format: "pem", cipher: "aes-128-cbc", passphrase: "words" })
       const cases: ReadonlyArray<readonly [TlsFiles.Files, RegExp]> = [
         [{ certFile: Path.join(folder, "missing") }, /cannot read the TLS certificate: ENOENT/],
-        [{ certFile: folder }, /is not a file/],
+        [{ certFile: folder }, /EISDIR/],
         [{ caFile: file("large", "x".repeat(TlsFiles.FILE_LIMIT_BYTES + 1)) }, /of at most/],
         [{ certFile: good.keyFile }, /node.key has no certificate/],
         [{ certFile: file("chain", cert + cert.slice(0, 200)) }, /chain has a .* cut off/],

@@ -59,3 +59,31 @@ describe("a line of the users file", () => {
     expect(parse(`${rules} ${sign}more`)).toContain("exceeds the limit")
   })
 })
+
+describe("a users file as people type it", () => {
+  const said = (text: string): string => {
+    const doubts: Array<string> = []
+    const listed = UsersFile.parse(text, (doubt) => doubts.push(doubt))
+    return typeof listed === "string" ? listed : doubts.join()
+  }
+
+  it.each([
+    `  # the shop\nshop ${HASH} +@all ~shop:*`,
+    `# old line ends\rshop ${HASH} +@all ~shop:*\r`,
+    `shop ${HASH} on sanitize-payload ~shop:* resetchannels +@all`,
+    `shop ${HASH} +@all ~{a,b}:*`
+  ])("loads without a word: %j", (text) => expect(said(text)).toBe(""))
+
+  it.each([
+    [`"shop ${HASH} +@all ~shop:*" `, /quotes/],
+    [`"shop" ${HASH}`, /quotes/],
+    [`shop "${HASH}"`, /quotes/],
+    [`shop ${HASH} +@all ~shop:*, ~cart:*`, /comma/],
+    [`shop ${HASH} +get,+set`, /comma/],
+    [`shop: ${HASH}`, /colon/],
+    [`user shop on >marker ~* +@all`, /user of Redis/]
+  ])("names what is wrong with %j", (text, cause) => {
+    expect(said(text)).toMatch(cause)
+    expect(said(text)).not.toContain("marker")
+  })
+})

@@ -59,6 +59,7 @@ const connection = () => {
     nodeFigures: Monitor.make(node, node.store).own,
     slowLog: new SlowLog(),
     encodings: [],
+    warn: () => {},
     advise: () => {}
   }
   const client: Client = {

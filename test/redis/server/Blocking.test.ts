@@ -228,7 +228,7 @@ describe("a waiting client", () => {
       yield* receives(client, "-UNKNOWN write outcome unknown\r\n")
     }))
 
-  it.scoped("is sent away by a node without a leader", () =>
+  it.scoped("loses its connection without a reply at a node without a leader", () =>
     Effect.gen(function*() {
       const { block, node } = yield* setUp
       const client = yield* block("BLPOP k 0", "PING")
@@ -236,27 +236,19 @@ describe("a waiting client", () => {
       node.apply(call("rpush k a"))
       yield* called(node, 1)
       node.calls[0]!.answer({ _tag: "Refused", reason: "NoLeader" })
-      expect(yield* ended(client)).toMatch(/^-UNBLOCKED No Raft leader[^\n]*\n$/)
+      expect(yield* ended(client)).toBe("")
     }))
 
-  it.scoped.each(
-    [
-      ["other", /^\+OK\r\n-UNBLOCKED This node is stopping[^\n]*\n$/],
-      ["ioredis", /^\+OK\r\n$/]
-    ] as const
-  )(
-    "of the library %s is sent away by a node that stops",
-    ([library, reply]) =>
-      Effect.gen(function*() {
-        const scope = yield* Scope.make()
-        const { untilBlocked, where } = yield* Scope.extend(setUp, scope)
-        const client = yield* RawClient.scoped(where)
-        client.send(requests(`CLIENT SETINFO LIB-NAME ${library}`, "BLPOP k 0"))
-        yield* untilBlocked(1)
-        const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
-        yield* TestClock.adjust(RedisServer.LINGER_MILLIS)
-        expect(yield* ended(client)).toMatch(reply)
-        yield* Fiber.join(closing)
-      })
-  )
+  it.scoped("loses its connection without a reply at a node that stops", () =>
+    Effect.gen(function*() {
+      const scope = yield* Scope.make()
+      const { untilBlocked, where } = yield* Scope.extend(setUp, scope)
+      const client = yield* RawClient.scoped(where)
+      client.send(requests("BLPOP k 0"))
+      yield* untilBlocked(1)
+      const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
+      yield* TestClock.adjust(RedisServer.LINGER_MILLIS)
+      expect(yield* ended(client)).toBe("")
+      yield* Fiber.join(closing)
+    }))
 })

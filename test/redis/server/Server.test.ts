@@ -441,34 +441,30 @@ describe("the Redis server", () => {
       yield* Fiber.join(closing)
     }))
 
-  it.scoped("replies that it is stopping before it closes the connections", () =>
-    Effect.gen(function*() {
-      const scope = yield* Scope.make()
-      const { connect } = yield* Scope.extend(serve(), scope)
-      const busy = yield* connect
-      const idle = yield* connect
-      yield* ping(idle, 1)
-      const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
-      yield* Effect.yieldNow()
-      busy.send(request("INCR", "a") + request("GET", "a"))
-      const stopping = /^(-CLUSTERDOWN This node is stopping[^\n]*\n){2}$/
-      yield* until(busy, (received) => stopping.test(received))
-      busy.socket.end()
-      expect(yield* Effect.promise(() => busy.ended())).toMatch(stopping)
-      yield* TestClock.adjust(RedisServer.LINGER_MILLIS - 1)
-      expect(idle.closed).toBe(false)
-      yield* TestClock.adjust(1)
-      expect(yield* Effect.promise(() => idle.ended())).toBe("+PONG\r\n")
-      yield* Fiber.join(closing)
-    }))
-
-  it.scoped("answers what it has begun for ioredis, and leaves the rest for it to send again", () =>
+  it.scoped("leaves requests unanswered that its stopping node refuses", () =>
     Effect.gen(function*() {
       const scope = yield* Scope.make()
       const { connect, node } = yield* Scope.extend(serve(), scope)
       node.held = true
       const client = yield* connect
-      client.send(request("CLIENT", "SETINFO", "LIB-NAME", "ioredis(app)") + request("INCR", "a"))
+      client.send(request("INCR", "a") + request("INCR", "a") + request("PING"))
+      const [begun, refused] = yield* called(node, 2)
+      const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
+      while (!node.hasLeft) yield* Effect.yieldNow()
+      begun!.answer()
+      refused!.answer({ _tag: "Refused", reason: "Stopping" })
+      yield* TestClock.adjust(RedisServer.LINGER_MILLIS)
+      expect(yield* Effect.promise(() => client.ended())).toBe(":1\r\n")
+      yield* Fiber.join(closing)
+    }))
+
+  it.scoped("answers what it has begun, and leaves the rest for the client to send again", () =>
+    Effect.gen(function*() {
+      const scope = yield* Scope.make()
+      const { connect, node } = yield* Scope.extend(serve(), scope)
+      node.held = true
+      const client = yield* connect
+      client.send(request("INCR", "a"))
       const [begun] = yield* called(node, 1)
       const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
       while (!node.hasLeft) yield* Effect.yieldNow()
@@ -478,7 +474,7 @@ describe("the Redis server", () => {
       yield* TestClock.adjust(RedisServer.LINGER_MILLIS - 1)
       expect(client.socket.readableEnded).toBe(false)
       yield* TestClock.adjust(1)
-      expect(yield* Effect.promise(() => client.ended())).toBe("+OK\r\n:1\r\n")
+      expect(yield* Effect.promise(() => client.ended())).toBe(":1\r\n")
       expect(node.calls).toHaveLength(1)
       yield* Fiber.join(closing)
     }))
@@ -513,8 +509,6 @@ describe("the Redis server", () => {
       expect(client.closed).toBe(false)
       yield* TestClock.adjust(1)
       yield* Deferred.await(closed)
-      expect(yield* Effect.promise(() => client.ended())).toMatch(
-        /^-UNKNOWN write outcome unknown\r\n-CLUSTERDOWN This node is stopping[^\n]*\n$/
-      )
+      expect(yield* Effect.promise(() => client.ended())).toBe("-UNKNOWN write outcome unknown\r\n")
     }))
 })

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Deferred, Effect, Exit, Fiber, Scope, TestClock } from "effect"
 import { once } from "node:events"
-import * as Refusals from "../../../src/redis/server/Refusals.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
 import type { Users } from "../../../src/redis/state/Users.js"
 import { serve } from "../FakeServer.js"
@@ -43,7 +42,7 @@ describe.each([
 })
 
 describe("a request that waits for the feature level", () => {
-  it.effect("is refused when a closing server has waited long enough", () =>
+  it.effect("is left unanswered by a server that closes", () =>
     Effect.gen(function*() {
       const scope = yield* Scope.make()
       const { node, where } = yield* Scope.extend(serve(), scope)
@@ -55,6 +54,6 @@ describe("a request that waits for the feature level", () => {
       yield* TestClock.adjust(RedisServer.LINGER_MILLIS)
       yield* TestClock.adjust(RedisServer.CLOSE_GRACE_MILLIS)
       yield* Fiber.join(closing)
-      expect(yield* Effect.promise(() => client.ended())).toBe(`-${Refusals.REFUSALS.Stopping}\r\n`)
+      expect(yield* Effect.promise(() => client.ended())).toBe("")
     }))
 })

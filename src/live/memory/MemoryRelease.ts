@@ -5,8 +5,8 @@
  */
 import { Effect, Layer } from "effect"
 import { Buffer } from "node:buffer"
-import { Cache } from "../node/Cache.js"
-import { Node } from "../node/Node.js"
+import { Cache } from "../../node/Cache.js"
+import { Node } from "../../node/Node.js"
 
 export const POLL_MILLIS = 1_000
 

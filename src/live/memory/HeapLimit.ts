@@ -8,14 +8,13 @@
  * size of this other data varies, so it is measured after every full garbage collection.
  */
 import { Effect, Layer } from "effect"
-import { totalmem } from "node:os"
 import { constants, PerformanceObserver } from "node:perf_hooks"
-import { getHeapStatistics } from "node:v8"
 import { resourceLimits } from "node:worker_threads"
-import * as Layout from "../kv/memory/Layout.js"
-import { Cache } from "../node/Cache.js"
-import { defaultLimits } from "../raft/State.js"
-import type { Limits } from "../raft/State.js"
+import * as Layout from "../../kv/memory/Layout.js"
+import { Cache } from "../../node/Cache.js"
+import { defaultLimits } from "../../raft/State.js"
+import type { Limits } from "../../raft/State.js"
+import * as Heap from "./Heap.js"
 import * as ScriptMemory from "./ScriptMemory.js"
 
 const MIB = 1024 * 1024
@@ -46,7 +45,7 @@ const LOG_FRACTION = 1 / 8
 /** The heap limit without the young generation: the value that `--max-old-space-size` sets. */
 export const sizeBytes = (): number =>
   oldGenerationBytes(
-    getHeapStatistics().heap_size_limit,
+    Heap.statistics().limitBytes,
     [process.env.NODE_OPTIONS, ...process.execArgv].join(" "),
     resourceLimits?.maxYoungGenerationSizeMb
   )
@@ -87,9 +86,6 @@ export const limits = (heapBytes: number): Limits => {
 export const keysLimit = (heapBytes: number, othersBytes: number): number =>
   Math.max(1, Math.floor(USABLE_FRACTION * heapBytes - Math.max(othersBytes, PROGRAM_BYTES)))
 
-/** The memory of the machine, or of the container if that is less. */
-const machineBytes = (): number => Math.min(totalmem(), process.constrainedMemory() || Infinity)
-
 /** A warning for the operator if keys up to `limitBytes` cannot fit into memory. */
 export const warningFor = (limitBytes: number, machineBytes: number): string | undefined => {
   if (limitBytes > machineBytes) {
@@ -129,13 +125,13 @@ export const layer: Layer.Layer<never, never, Cache> = Layer.scopedDiscard(
     const setLimit = (othersBytes: number): void => {
       store.memory = { ...store.memory, heapLimitBytes: keysLimit(heapBytes, othersBytes) }
     }
-    const warning = warningFor(store.memory.limitBytes, machineBytes())
+    const warning = warningFor(store.memory.limitBytes, Heap.machineBytes())
     if (warning !== undefined) yield* Effect.logWarning(warning)
     setLimit(0)
     const { collect, measure } = ScriptMemory
     const guard = ScriptMemory.guards({
       heapLimitBytes: heapBytes,
-      machineBytes: machineBytes(),
+      machineBytes: Heap.machineBytes(),
       collect,
       measure
     })
@@ -146,7 +142,7 @@ export const layer: Layer.Layer<never, never, Cache> = Layer.scopedDiscard(
       return guard()
     }
     yield* observe(() => {
-      if (!hasSeenScript) setLimit(getHeapStatistics().used_heap_size - store.ownKeys.heapBytes)
+      if (!hasSeenScript) setLimit(Heap.statistics().usedBytes - store.ownKeys.heapBytes)
       hasSeenScript = store.trials.current !== undefined
     })
   })

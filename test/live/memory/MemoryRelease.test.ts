@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, TestClock } from "effect"
-import * as MemoryRelease from "../../src/live/MemoryRelease.js"
-import { Cache } from "../../src/node/Cache.js"
-import { Node } from "../../src/node/Node.js"
+import * as MemoryRelease from "../../../src/live/memory/MemoryRelease.js"
+import { Cache } from "../../../src/node/Cache.js"
+import { Node } from "../../../src/node/Node.js"
 
 const MIN = MemoryRelease.FREED_MIN_BYTES
 

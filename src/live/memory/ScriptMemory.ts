@@ -3,10 +3,11 @@
  * The measures include garbage. V8 collects that before the heap is as full as `FULL`, unless well
  * over a third of it is alive.
  */
-import { getHeapStatistics, setFlagsFromString } from "node:v8"
+import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
-import type { MemoryGuard } from "../kv/scripts/Trial.js"
-import * as SystemTime from "./SystemTime.js"
+import type { MemoryGuard } from "../../kv/scripts/Trial.js"
+import * as SystemTime from "../SystemTime.js"
+import * as Heap from "./Heap.js"
 
 /** The fraction of the heap, and of the machine's memory, up to which a script may fill it. */
 export const FULL = 0.7
@@ -67,7 +68,7 @@ const RESIDENT_MILLIS = 10
 let resident = { bytes: 0, untilMillis: 0 }
 
 export const measure = (): Usage => {
-  const { external_memory: outsideBytes, used_heap_size: heapBytes } = getHeapStatistics()
+  const { externalBytes: outsideBytes, usedBytes: heapBytes } = Heap.statistics()
   const now = SystemTime.monotonicMillis()
   if (now >= resident.untilMillis) {
     resident = { bytes: process.memoryUsage.rss(), untilMillis: now + RESIDENT_MILLIS }

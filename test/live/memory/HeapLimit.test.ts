@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Layout from "../../src/kv/memory/Layout.js"
-import * as HeapLimit from "../../src/live/HeapLimit.js"
-import { defaultLimits } from "../../src/raft/State.js"
+import * as Layout from "../../../src/kv/memory/Layout.js"
+import * as HeapLimit from "../../../src/live/memory/HeapLimit.js"
+import { defaultLimits } from "../../../src/raft/State.js"
 
 const MIB = 1024 * 1024
 const GIB = 1024 * MIB

@@ -1,0 +1,37 @@
+/**
+ * Keeps a node from beginning an empty cluster beside its data in silence, as when a service is
+ * given the parent of the folder with which the node was started by hand.
+ */
+import { Effect } from "effect"
+import { readdir } from "node:fs/promises"
+import * as Path from "node:path"
+import * as FolderReader from "../live/FolderReader.js"
+import * as DataFolder from "../node/log/DataFolder.js"
+
+const hasData = (folder: string): Effect.Effect<boolean> =>
+  FolderReader.holds(folder, DataFolder.FILE)
+
+/** The data folder for `--data given`: itself, or its subfolder `id` if only that has data. */
+export const choose = (given: string, id: string): Effect.Effect<string> =>
+  Effect.gen(function*() {
+    const named = Path.join(given, id)
+    const [hasOwn, hasNamed] = [yield* hasData(given), yield* hasData(named)]
+    if (hasNamed) {
+      const [used, other] = hasOwn ? [given, named] : [named, given]
+      yield* Effect.logWarning(
+        `the node uses the data in ${used}, and not ${other}. Set --data to the folder that is ` +
+          (hasOwn ? "meant, and move the other data away" : "meant")
+      )
+      return used
+    }
+    if (hasOwn) return given
+    const names = yield* Effect.promise(() => readdir(given).catch(() => []))
+    const nearby = [Path.join(given, ".."), ...names.map((name) => Path.join(given, name))]
+    for (const folder of yield* Effect.filter(nearby, hasData)) {
+      yield* Effect.logWarning(
+        `${given} has no data, but ${folder} has. If that is this node's data, stop the node, ` +
+          "and set --data to it"
+      )
+    }
+    return given
+  })

@@ -1,0 +1,73 @@
+/** What `INFO` tells about a source: what kind of server it is, and what it has besides keys. */
+import { Effect } from "effect"
+import type { CommandError } from "../CommandError.js"
+import type { Server } from "./Server.js"
+
+/** The fields by name. Empty if the source refuses `INFO`. */
+export type Info = ReadonlyMap<string, string>
+
+/** Redis 6 takes one section in each command. Without a name, most sections are returned. */
+export const read = (
+  { send }: Server,
+  ...sections: ReadonlyArray<string>
+): Effect.Effect<Info, CommandError> =>
+  Effect.map(
+    send((sections.length > 0 ? sections : ["default", "commandstats", "modules"]).map(toCommand)),
+    (replies) => {
+      const text = replies.filter((reply) => typeof reply === "string").join("\n")
+      return new Map(Array.from(text.matchAll(FIELD), ([, name, value]) => [name!, value!]))
+    }
+  )
+
+const FIELD = /^([^#:\r\n]+):(.*)$/gm
+
+const toCommand = (section: string) => section === "default" ? ["INFO"] : ["INFO", section]
+
+/** `standalone`, `cluster` or `sentinel`. Valkey has another name for the field. */
+export const modeOf = (info: Info): string | undefined =>
+  info.get("redis_mode") ?? info.get("server_mode")
+
+/** The sections from which `swapsOf` and `isCutOff` read. */
+export const WATCHED = ["commandstats", "replication"]
+
+/** Changes with each SWAPDB, which replaces all keys and reports none of them. */
+export const swapsOf = (info: Info): string | undefined =>
+  /^calls=(\d+)/.exec(info.get("cmdstat_swapdb") ?? "")?.[1]
+
+/** How far a replica has followed its master. Undefined for any other server. */
+export const offsetOf = (info: Info): string | undefined =>
+  info.get("role") === "slave" ? info.get("slave_repl_offset") ?? "" : undefined
+
+export const isCutOff = (info: Info): boolean =>
+  offsetOf(info) !== undefined && info.get("master_link_status") !== "up"
+
+/** Whether clients have certainly written between the two moments. */
+export const wasWritten = (before: Info, after: Info): boolean => {
+  // A replica counts the expiry of keys as writes.
+  const hasTtls = [...before].some(([name, value]) =>
+    DATABASE.test(name) && !/expires=0/.test(value)
+  )
+  if (offsetOf(after) !== undefined && hasTtls) return false
+  const changesOf = (info: Info): number => Number(info.get("rdb_changes_since_last_save"))
+  const wasSaved = before.get("rdb_last_save_time") !== after.get("rdb_last_save_time")
+  return swapsOf(before) !== swapsOf(after) || changesOf(after) > (wasSaved ? 0 : changesOf(before))
+}
+
+const DATABASE = /^db(\d+)$/
+
+/** Data that is not in keys, by the field that counts it. */
+const BESIDES_KEYS = {
+  number_of_libraries: "libraries of functions (FUNCTION LIST)",
+  search_number_of_indexes: "search indexes (FT._LIST)"
+}
+
+/** Describes the data of the source that is not in the keys of `database`. */
+export const otherData = (info: Info, database: number): ReadonlyArray<string> => {
+  if (info.size === 0) return ["other databases and functions, if there are any: INFO is refused"]
+  const databases = [...info].flatMap(([name, value]) => {
+    const number = Number(DATABASE.exec(name)?.[1] ?? database)
+    return number === database ? [] : [`database ${number}, with ${/\d+/.exec(value)} keys`]
+  })
+  const besides = Object.entries(BESIDES_KEYS).filter(([name]) => Number(info.get(name)) > 0)
+  return [...databases, ...besides.map(([name, what]) => `${info.get(name)} ${what}`)]
+}

@@ -1,0 +1,27 @@
+/** Measures the JavaScript heap and the machine. */
+import { totalmem } from "node:os"
+import { getHeapStatistics } from "node:v8"
+import * as Runtime from "../Runtime.js"
+
+export interface Statistics {
+  readonly usedBytes: number
+  readonly limitBytes: number
+  /** Buffers, which are outside the heap. */
+  readonly externalBytes: number
+}
+
+export const machineBytes = (): number =>
+  Math.min(totalmem(), process.constrainedMemory() || Infinity)
+
+/** Bun's heap has no limit, and its `getHeapStatistics` visits every object. */
+const ofBun = (): Statistics => {
+  const { external, heapUsed } = process.memoryUsage()
+  return { usedBytes: heapUsed, limitBytes: machineBytes(), externalBytes: external }
+}
+
+const ofV8 = (): Statistics => {
+  const { external_memory, heap_size_limit, used_heap_size } = getHeapStatistics()
+  return { usedBytes: used_heap_size, limitBytes: heap_size_limit, externalBytes: external_memory }
+}
+
+export const statistics = Runtime.other === "Bun" ? ofBun : ofV8

@@ -1,0 +1,35 @@
+/** Reads sizes and times as people write them, for options and flags alike. */
+import { Duration, Option } from "effect"
+import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
+
+/** NaN if `given` is no number, and no text of one. */
+export const toNumber = (given: unknown): number =>
+  typeof given === "number"
+    ? given
+    : typeof given === "string" && given.trim() !== ""
+    ? Number(given)
+    : NaN
+
+/** The units are those of Redis, and `Ki`, `Mi` and `Gi` of Kubernetes. NaN if it is no size. */
+export const toBytes = (given: unknown): number => {
+  if (typeof given !== "string") return toNumber(given)
+  const text = given.replace(/\s/g, "").toLowerCase().replace(/(?<=[kmg])ib?$/, "b")
+  const [, count, unit] = /^(\d*\.\d+)([kmg]b?)$/.exec(text) ?? []
+  return count === undefined
+    ? MemoryPolicy.parseBytes(text) ?? NaN
+    : Math.ceil(Number(count) * MemoryPolicy.parseBytes(`1${unit}`)!)
+}
+
+const UNIT_MILLIS = new Map(
+  Object.entries({ ms: 1, s: 1000, sec: 1000, m: 60_000, min: 60_000, h: 3_600_000 })
+)
+
+/** A plain number is milliseconds. NaN if `given` is no duration. */
+export const toMillis = (given: unknown): number => {
+  if (typeof given === "number" || Number.isFinite(toNumber(given))) return toNumber(given)
+  const input = typeof given === "string" ? given.trim().toLowerCase() : given
+  const [, count, unit = ""] = typeof input === "string" && /^([\d.]+)\s*(\w+)$/.exec(input) || []
+  return UNIT_MILLIS.has(unit)
+    ? Number(count) * UNIT_MILLIS.get(unit)!
+    : Option.match(Duration.decodeUnknown(input), { onNone: () => NaN, onSome: Duration.toMillis })
+}

@@ -1,0 +1,29 @@
+/** Reads the users file and the certificates again on request, as the command does at SIGHUP. */
+import { Context, Effect, Option } from "effect"
+import type { Scope } from "effect"
+import * as Login from "../acl/Login.js"
+import type { Server } from "../commands/Command.js"
+import type { ClientTls } from "../tls/ClientTls.js"
+
+/** Only the command provides this: the signals of an application's process are its own. */
+export class ReloadRequests extends Context.Tag("raftcache/ReloadRequests")<ReloadRequests, {
+  /** Waits for the next request. */
+  readonly next: Effect.Effect<void>
+}>() {}
+
+const reloadUsers = (server: Server): Effect.Effect<void> =>
+  server.users.reload === undefined ? Effect.void : Effect.matchEffect(Login.reload(server), {
+    onFailure: (why) => Effect.logError(`the previous users stay in force: ${why}`),
+    onSuccess: () => Effect.logInfo(`read the users file again: ${server.users.names.length} users`)
+  })
+
+export const follow = (
+  server: Server,
+  tls: ClientTls | undefined
+): Effect.Effect<void, never, Scope.Scope> =>
+  Effect.gen(function*() {
+    const requests = yield* Effect.serviceOption(ReloadRequests)
+    if (Option.isNone(requests)) return
+    const each = Effect.all([requests.value.next, reloadUsers(server), tls?.reload ?? Effect.void])
+    yield* Effect.forkScoped(Effect.interruptible(Effect.forever(each)))
+  })
