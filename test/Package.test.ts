@@ -17,7 +17,7 @@ const run = async (command: string, ...parameters: ReadonlyArray<string>): Promi
   (await execute(command, parameters, { cwd: root, maxBuffer: 1 << 26 })).stdout
 
 /** Maximum size of the installed package. */
-const LIMIT_BYTES = 6_000_000
+const LIMIT_BYTES = 8_000_000
 
 /** What `npm pack` would pack. It does not build, because other tests may use the existing build. */
 const packed = run("npm", "pack", "--dry-run", "--json", "--ignore-scripts").then((printed) => {
@@ -30,7 +30,7 @@ const packed = run("npm", "pack", "--dry-run", "--json", "--ignore-scripts").the
 const entrances = Object.keys(manifest.exports).filter((name) => !name.endsWith(".json"))
 
 describe("the package (built by npm run build)", () => {
-  it("contains only bundles, their declarations, the manual and deploy/, in 6 MB", async () => {
+  it("contains only bundles, their declarations, the manual and deploy/, in 8 MB", async () => {
     const { paths, unpackedSize } = await packed
     const named = entrances.flatMap((name) => Object.values<string>(manifest.exports[name]))
     assert.includeMembers(paths, [

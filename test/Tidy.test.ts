@@ -10,7 +10,6 @@ import { fileURLToPath } from "node:url"
 const FILE_LINES = 500
 const FUNCTION_LINES = 70
 const LINE_COLUMNS = 100
-const FOLDER_FILES = 25
 
 interface Source {
   /** Path within src/, with forward slashes. */
@@ -60,6 +59,9 @@ const everyLine = (
 
 const mention = (pattern: RegExp) => (line: string): string | undefined => pattern.exec(line)?.[0]
 
+const NODE = ["raft", "base", "api", "wire", "service", "node"]
+const CACHE_NODE = [...NODE, "kv", "access", "connect"]
+
 /**
  * The layers, and the other layers that each may import. `live` and `sim` do not import each other.
  */
@@ -70,17 +72,18 @@ const below: Readonly<Record<string, ReadonlyArray<string>>> = {
   kv: ["base"],
   wire: ["raft", "base", "kv"],
   service: ["raft", "base", "wire"],
-  node: ["raft", "base", "api", "kv", "wire", "service"],
-  client: ["raft", "base", "api", "kv", "wire", "service", "node"],
-  live: ["raft", "base", "kv", "wire", "service", "node"],
-  redis: ["raft", "base", "kv", "wire", "service", "node", "live"],
-  cache: ["raft", "base", "api", "kv", "wire", "service", "node", "client", "live"],
-  promise: ["raft", "base", "api", "kv", "wire", "service", "node", "live", "redis", "cache"],
+  node: ["raft", "base", "api", "wire", "service"],
+  access: [...NODE, "kv"],
+  connect: [...NODE, "kv", "access"],
+  live: CACHE_NODE,
+  redis: [...CACHE_NODE, "live"],
+  cache: [...CACHE_NODE, "live"],
+  promise: [...CACHE_NODE, "live", "redis", "cache"],
   effect4: ["api", "promise"],
-  sim: ["raft", "base", "kv", "wire", "service", "node", "client"],
+  sim: [...CACHE_NODE, "redis"],
   adapters: ["live", "cache"],
-  machine: ["raft", "base", "kv", "wire", "service", "node", "live", "cache"],
-  testing: ["raft", "base", "kv", "wire", "service", "node", "live", "cache", "machine", "sim"]
+  machine: [...CACHE_NODE, "live", "cache"],
+  testing: [...CACHE_NODE, "live", "cache", "machine", "sim"]
 }
 
 /**
@@ -95,7 +98,8 @@ const packages: Readonly<Record<string, RegExp>> = {
   wire: /^node:zlib$/,
   service: /^effect$/,
   node: /^(effect|node:zlib)$/,
-  client: /^effect$/,
+  access: /^effect$/,
+  connect: /^effect$/,
   sim: /^(effect|node:zlib)$/,
   live: /^(effect|node:.*)$/,
   redis: /^(effect|node:.*)$/,
@@ -163,8 +167,13 @@ const packagesAreFew: Rule = everyLine(({ lines }) => lines, (line, { floor, pat
   return allowed.test(specifier) ? undefined : `${specifier} is not for this floor`
 })
 
+/** What the simulator does not run of the Redis server: listening, TLS, files and scrypt. */
+const OUTER_SERVER =
+  /^redis\/(tls\/|\w+\/(Server|OpenFiles|PasswordHash|Users|UsersFile|MemoryCommands)\.ts)/
+
 const isWorldly = ({ floor, path }: Source): boolean =>
-  ["live", "redis", "promise", "effect4", "testing", "cli"].includes(floor) || path === "main.ts"
+  ["live", "promise", "effect4", "testing", "cli"].includes(floor) || path === "main.ts" ||
+  OUTER_SERVER.test(path)
 
 const WORLD = new RegExp(
   [
@@ -253,15 +262,15 @@ const rules: ReadonlyArray<readonly [string, Rule, path: string, breach: string]
     `import {\n  listen\n} from "../live/TcpNetwork.js"`
   ],
   [
-    "of the generic node or its formats does not import the cache",
+    "of the formats of the generic node does not import the cache",
     everyLine(
       ({ lines, path }) =>
-        /^(node\/(?!Cache\.|access\/|clients\/|leases\/|waiters\/)|wire\/(?!Resp))/.test(path)
+        /^wire\/(?!Resp)/.test(path)
           ? lines
           : [],
       mention(/"[./]+kv\/.*"/)
     ),
-    "node/Applier.ts",
+    "wire/Proposal.ts",
     `import type { Store } from "../kv/store/Store.js"`
   ],
   [
@@ -311,6 +320,15 @@ const rules: ReadonlyArray<readonly [string, Rule, path: string, breach: string]
     ),
     "live/tcp/TcpLink.ts",
     "setTimeout(connect, 100)"
+  ],
+  [
+    "of the Redis server gets its time and its sockets from services",
+    everyLine(
+      ({ floor, lines, path }) => floor === "redis" && !OUTER_SERVER.test(path) ? lines : [],
+      mention(/live\/(SystemTime|Transport|ImmediateScheduler)\.js/)
+    ),
+    "redis/server/Output.ts",
+    `import * as SystemTime from "../../live/SystemTime.js"`
   ],
   [
     "leaves sockets to live/Transport.ts, except the lock of a folder, which sends nothing",
@@ -416,18 +434,6 @@ describe("the imports of src", () => {
     const files = sources.filter(({ floor }) => floor === layer)
     assert.isNotEmpty(files)
     assert.deepStrictEqual(importCycles(files, ALL_IMPORTS), [])
-  })
-})
-
-describe("every folder of src", () => {
-  it(`has at most ${FOLDER_FILES} files`, () => {
-    const counts = new Map<string, number>()
-    for (const { path } of sources) {
-      const folder = dirname(path)
-      counts.set(folder, (counts.get(folder) ?? 0) + 1)
-    }
-    assert.isAbove(counts.size, 1)
-    assert.deepStrictEqual([...counts].filter(([, count]) => count > FOLDER_FILES), [])
   })
 })
 

@@ -1,8 +1,8 @@
 /** The errors with which requests to the embedded cache fail (RaftCache.ts). */
 import { Data } from "effect"
+import type { Failure, Unserved } from "../access/Access.js"
 import { OUT_OF_MEMORY } from "../kv/commands/DataCommand.js"
 import { LEASE_LOST } from "../kv/Entry.js"
-import type { Failure, Unserved } from "../node/access/Access.js"
 import type { Refused } from "../node/Node.js"
 import { explain } from "../node/requests/Refusal.js"
 

@@ -1,12 +1,12 @@
 /** The changes of keys as a stream, which can be continued later and on another node. */
 import { Chunk, Context, Effect, Stream } from "effect"
 import type { Scope } from "effect"
+import type { Feed, Start } from "../access/Access.js"
 import type { Change, Position } from "../api/Data.js"
 import type { ChangesOptions } from "../api/Options.js"
 import * as Key from "../kv/Key.js"
 import type * as ChangeReader from "../kv/store/ChangeReader.js"
 import * as AsyncContext from "../live/AsyncContext.js"
-import type { Feed, Start } from "../node/access/Access.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid } from "./CacheError.js"

@@ -1,9 +1,9 @@
 /** One run of the function of a transaction (Transaction.ts): what it has read, and its writes. */
 import { Duration, Effect, Either, Option } from "effect"
+import type { Found } from "../access/Access.js"
 import type * as Shapes from "../api/Shapes.js"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
-import type { Found } from "../node/access/Access.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
 import type { Entry, Types, Value, WriteOptions } from "./CacheService.js"

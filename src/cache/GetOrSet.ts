@@ -1,17 +1,17 @@
 /**
  * Reads a value, or computes and stores it: a read-through cache in which normally one caller in
- * the cluster computes (node/leases/SharedComputations.ts).
+ * the cluster computes (access/leases/SharedComputations.ts).
  */
 import { Effect, Either, Option } from "effect"
 import type { Clock, Duration, Scope } from "effect"
+import type { Fetched } from "../access/Access.js"
+import type { Found } from "../access/leases/SharedComputations.js"
 import type * as Options from "../api/Options.js"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import * as Leases from "../kv/leases/Leases.js"
 import * as Levels from "../kv/Levels.js"
 import * as AsyncContext from "../live/AsyncContext.js"
-import type { Fetched } from "../node/access/Access.js"
-import type { Found } from "../node/leases/SharedComputations.js"
 import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"

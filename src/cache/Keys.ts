@@ -4,10 +4,10 @@
  * application.
  */
 import { Effect, Option, Stream } from "effect"
+import type { Scanned } from "../access/Access.js"
 import * as Command from "../kv/Command.js"
 import * as Key from "../kv/Key.js"
 import * as Levels from "../kv/Levels.js"
-import type { Scanned } from "../node/access/Access.js"
 import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"

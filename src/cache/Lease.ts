@@ -3,6 +3,8 @@
  * neither FLUSHALL nor eviction affects them.
  */
 import { Deferred, Duration, Effect, Either, ExecutionStrategy, Exit, Option, Scope } from "effect"
+import type { Access } from "../access/Access.js"
+import type { Lease, LeaseKeeper, Refusal } from "../access/leases/LeaseKeeper.js"
 import type { Grant } from "../api/Data.js"
 import type * as Shared from "../api/Options.js"
 import * as Key from "../kv/Key.js"
@@ -10,8 +12,6 @@ import type { Mode } from "../kv/leases/LeaseCommand.js"
 import * as Leases from "../kv/leases/Leases.js"
 import * as Levels from "../kv/Levels.js"
 import * as AsyncContext from "../live/AsyncContext.js"
-import type { Access } from "../node/access/Access.js"
-import type { Lease, LeaseKeeper, Refusal } from "../node/leases/LeaseKeeper.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, LeaseLost, Unavailable } from "./CacheError.js"

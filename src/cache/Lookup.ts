@@ -3,7 +3,7 @@
  * carried out in each way: directly, by a callback (promise/Shortcuts.ts), or as an effect.
  */
 import { Effect, Either } from "effect"
-import type { Fetch, Fetched } from "../node/access/Access.js"
+import type { Fetch, Fetched } from "../access/Access.js"
 import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import type { Invalid } from "./CacheError.js"

@@ -3,10 +3,10 @@
  * `TestClock`: it answers although that clock stands still, and keys expire by that clock.
  */
 import { Clock, Effect, FiberHandle, Layer } from "effect"
+import { Cache } from "../access/Cache.js"
 import * as Machine from "../kv/Machine.js"
 import * as Endpoints from "../live/Endpoints.js"
 import * as SystemTime from "../live/SystemTime.js"
-import { Cache } from "../node/Cache.js"
 import * as EphemeralStorage from "../node/log/EphemeralStorage.js"
 import * as NodeProgram from "../node/NodeProgram.js"
 import { Network } from "../service/Network.js"

@@ -5,10 +5,10 @@
  */
 import { Deferred, Effect, Exit, Mailbox, Option, Schema, Stream } from "effect"
 import type { ParseResult, Scope } from "effect"
+import type { Rejected, Subscriber } from "../access/Access.js"
 import type * as Shapes from "../api/Shapes.js"
 import * as Command from "../kv/Command.js"
 import * as AsyncContext from "../live/AsyncContext.js"
-import type { Rejected, Subscriber } from "../node/access/Access.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { MessagesLost } from "./CacheError.js"

@@ -1,11 +1,11 @@
 /** The requests of a process that has a node, and so can also run functions on its replica. */
 import { Duration, Effect } from "effect"
 import type { Clock, Scope } from "effect"
+import * as NodeAccess from "../access/NodeAccess.js"
+import * as Reading from "../access/Reading.js"
 import { Overdue } from "../kv/store/Overdue.js"
 import type { Store } from "../kv/store/Store.js"
 import * as AsyncContext from "../live/AsyncContext.js"
-import * as NodeAccess from "../node/access/NodeAccess.js"
-import * as Reading from "../node/access/Reading.js"
 import * as FeatureLevels from "../node/FeatureLevels.js"
 import type { Node, ReadMode, ReadOutcome } from "../node/Node.js"
 import * as CacheError from "./CacheError.js"

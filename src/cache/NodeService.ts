@@ -4,9 +4,9 @@
  */
 import { Context, Effect, Either, Layer } from "effect"
 import type { Clock } from "effect"
+import * as Cache from "../access/Cache.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Monitor from "../live/metrics/Monitor.js"
-import * as Cache from "../node/Cache.js"
 import * as Members from "../node/Members.js"
 import { Node } from "../node/Node.js"
 import * as MembershipRefusals from "../node/requests/MembershipRefusals.js"

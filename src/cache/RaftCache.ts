@@ -9,8 +9,8 @@
 import { Config, Effect, Either, Layer } from "effect"
 import type { Clock, ConfigError, Duration, Redacted } from "effect"
 import * as Path from "node:path"
+import * as Cache from "../access/Cache.js"
 import type { Connection } from "../api/Connection.js"
-import * as Endpoints from "../live/Endpoints.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
 import * as Isolation from "../live/Isolation.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
@@ -22,16 +22,16 @@ import { check } from "../live/options/OptionCheck.js"
 import * as OptionTable from "../live/options/OptionTable.js"
 import type { RedisClientError } from "../live/RedisClient.js"
 import * as TimerAlarm from "../live/TimerAlarm.js"
-import * as Cache from "../node/Cache.js"
 import { Node } from "../node/Node.js"
 import type { Removed } from "../node/Node.js"
 import * as NodeProgram from "../node/NodeProgram.js"
+import { Endpoints } from "../service/Endpoints.js"
 import type { Network } from "../service/Network.js"
 import type { NetworkError } from "../service/Network.js"
 import type { Storage, StorageError } from "../service/Storage.js"
 import { Invalid } from "./CacheError.js"
 import { RaftCache } from "./CacheService.js"
-import * as ClientLayer from "./client/ClientLayer.js"
+import * as ClientLayer from "./ClientLayer.js"
 import * as MemoryNode from "./MemoryNode.js"
 import * as NodePorts from "./NodePorts.js"
 import * as NodeService from "./NodeService.js"
@@ -69,12 +69,12 @@ export { transaction } from "./Transaction.js"
 export type { Transaction } from "./Transaction.js"
 export * from "./Values.js"
 
-export { Endpoints } from "../live/Endpoints.js"
+export { Cache } from "../access/Cache.js"
 export { RedisClientError } from "../live/RedisClient.js"
-export { Cache } from "../node/Cache.js"
 export type { Member } from "../node/Members.js"
 export { Node, Removed } from "../node/Node.js"
 export type { Membership, MemberStatus, ReadMode, Status } from "../node/Node.js"
+export { Endpoints } from "../service/Endpoints.js"
 export { NetworkError } from "../service/Network.js"
 export { StorageError } from "../service/Storage.js"
 
@@ -84,11 +84,11 @@ export type Options = NodeOptions.Options
 export type World = NodePorts.World
 
 /** The services that a node provides, for example to the Redis server. */
-export type Services = RaftCache | Node | Cache.Cache | Endpoints.Endpoints
+export type Services = RaftCache | Node | Cache.Cache | Endpoints
 
 const assemble = <E>(
   options: NodeOptions.Behavior,
-  ports: Layer.Layer<Network | Storage | Endpoints.Endpoints, E>,
+  ports: Layer.Layer<Network | Storage | Endpoints, E>,
   folder: string | undefined,
   makeNode: typeof MemoryNode.make = NodeProgram.make,
   watch: typeof LeaderWatch.layer = LeaderWatch.layer,
@@ -106,7 +106,7 @@ const assemble = <E>(
       ImmediateScheduler.scheduler
     )
   )
-  const endpoints = Layer.effect(Endpoints.Endpoints, Endpoints.Endpoints)
+  const endpoints = Layer.effect(Endpoints, Endpoints)
   const { electionTimeoutMillis, heartbeatMillis } = options
   return Layer.mergeAll(
     NodeService.layer(options, clock),

@@ -4,12 +4,12 @@
  * computes the same result and writes it if the key has not changed meanwhile.
  */
 import { Effect, Option } from "effect"
+import type { Found } from "../access/Access.js"
 import * as Command from "../kv/Command.js"
 import { WRONG_TYPE } from "../kv/commands/DataCommand.js"
 import type * as Key from "../kv/Key.js"
 import * as RateLimitCommand from "../kv/types/string/commands/RateLimitCommand.js"
 import type { Wanted } from "../kv/types/string/commands/RateLimitCommand.js"
-import type { Found } from "../node/access/Access.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid } from "./CacheError.js"

@@ -1,15 +1,9 @@
 /**
- * How the typed API sends requests to the cluster (node/access/Access.ts): with the options of the
+ * How the typed API sends requests to the cluster (access/Access.ts): with the options of the
  * calling effect, and with the errors of CacheError.ts.
  */
 import { Context, Effect, Either } from "effect"
 import type { Clock, Duration, Scope } from "effect"
-import type * as Options from "../api/Options.js"
-import * as Command from "../kv/Command.js"
-import type * as Key from "../kv/Key.js"
-import * as EncodedReply from "../kv/replies/EncodedReply.js"
-import type { Store } from "../kv/store/Store.js"
-import * as AsyncContext from "../live/AsyncContext.js"
 import type {
   Access,
   Answer,
@@ -20,10 +14,16 @@ import type {
   Results,
   WriteOutcome,
   Written
-} from "../node/access/Access.js"
-import * as NodeAccess from "../node/access/NodeAccess.js"
-import * as LeaseKeeper from "../node/leases/LeaseKeeper.js"
-import { SharedComputations } from "../node/leases/SharedComputations.js"
+} from "../access/Access.js"
+import * as LeaseKeeper from "../access/leases/LeaseKeeper.js"
+import { SharedComputations } from "../access/leases/SharedComputations.js"
+import * as NodeAccess from "../access/NodeAccess.js"
+import type * as Options from "../api/Options.js"
+import * as Command from "../kv/Command.js"
+import type * as Key from "../kv/Key.js"
+import * as EncodedReply from "../kv/replies/EncodedReply.js"
+import type { Store } from "../kv/store/Store.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import type { Node, ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"

@@ -5,11 +5,11 @@
  */
 import { Clock, Effect, Option } from "effect"
 import type { Either } from "effect"
+import type { Fetched } from "../access/Access.js"
+import * as Queries from "../access/Queries.js"
 import type * as Options from "../api/Options.js"
 import type * as Key from "../kv/Key.js"
 import * as AsyncContext from "../live/AsyncContext.js"
-import type { Fetched } from "../node/access/Access.js"
-import * as Queries from "../node/access/Queries.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Unavailable } from "./CacheError.js"

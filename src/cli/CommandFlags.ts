@@ -228,7 +228,8 @@ export const sim = {
     placeholder: "NAME",
     otherwise: "cache",
     help: "what clients use. cache: strings and hashes. types: also lists, sets, sorted sets, " +
-      "streams and scripts. clients: also processes that use connect()"
+      "streams and scripts. clients: also processes that use connect(). redis: also Redis " +
+      "clients of the nodes' servers"
   },
   nodes: { ...nodes, otherwise: "random for each seed", help: `1 to ${Members.MEMBERS_LIMIT}` },
   workers: {

@@ -35,12 +35,13 @@ const LOGIN = "Give the user's password with --password-file or RAFTCACHE_PASSWO
  * text that Redis clients know.
  */
 export const forOperators = (
-  { message, reason }: RedisClient.RedisClientError,
+  { message, reason, reply = "Other" }: RedisClient.RedisClientError,
   login = LOGIN
 ): RedisClient.RedisClientError =>
   new RedisClient.RedisClientError({
     reason,
-    message: /^(NOAUTH|WRONGPASS) /.test(message)
+    reply,
+    message: reply === "NoPassword" || reply === "WrongPassword"
       ? `${message.replace(/\.$/, "")}. ${login}`
       : message.replace(/^ERR /, "")
   })

@@ -34,7 +34,7 @@ export type Words = ReadonlyArray<Uint8Array>
  * between nodes, so the other replicas must learn this from the entry. It is not among the words of
  * a request, so no client can write it.
  */
-export interface Terms {
+export interface ScriptSettings {
   /** The most work that all scripts of the entry may do together. */
   readonly workBytes: number
   /** What the scripts may do (acl/EncodedRights.ts). Empty if they may do everything. */
@@ -45,7 +45,7 @@ export interface Terms {
 export interface Call {
   readonly _tag: "Call"
   readonly words: Words
-  readonly terms?: Terms | undefined
+  readonly settings?: ScriptSettings | undefined
 }
 
 /**
@@ -68,7 +68,7 @@ export interface Transaction {
   readonly _tag: "Transaction"
   readonly watched: ReadonlyArray<Watched>
   readonly calls: Calls
-  readonly terms?: Terms | undefined
+  readonly settings?: ScriptSettings | undefined
 }
 
 /** The time of the leader's clock, in milliseconds since 1970. */
@@ -124,10 +124,10 @@ const TRANSACTION = 8
 const TIME = 9
 const MEMORY = 10
 /**
- * Terms, and the call or transaction that has them. 11 to 15 are the commands for leases, 17 to 20
- * those for clients.
+ * ScriptSettings, and the call or transaction that has them. 11 to 15 are the commands for leases,
+ * 17 to 20 those for clients.
  */
-const WITH_TERMS = 16
+const WITH_SETTINGS = 16
 const VERDICT = 21
 
 /**
@@ -142,9 +142,9 @@ export const words = (...all: ReadonlyArray<string | Uint8Array>): Words =>
 export const encode = (command: Command): Uint8Array => {
   switch (command._tag) {
     case "Call":
-      return withTerms(encodeCall(command.words), command.terms)
+      return withSettings(encodeCall(command.words), command.settings)
     case "Transaction":
-      return withTerms(encodeTransaction(command), command.terms)
+      return withSettings(encodeTransaction(command), command.settings)
     case "Time": {
       const bytes = new Uint8Array(1 + VarInt.sizeOf(command.millis))
       bytes[0] = TIME
@@ -180,11 +180,14 @@ export const encodeCall = (words: Words): Uint8Array => {
   return bytes
 }
 
-/** Adds terms, if there are any, to an encoded call or transaction. */
-export const withTerms = (request: Uint8Array, terms: Terms | undefined): Uint8Array =>
-  terms === undefined
+/** Adds settings, if there are any, to an encoded call or transaction. */
+export const withSettings = (
+  request: Uint8Array,
+  settings: ScriptSettings | undefined
+): Uint8Array =>
+  settings === undefined
     ? request
-    : Fields.encode(WITH_TERMS, [terms.workBytes, terms.rights, request])
+    : Fields.encode(WITH_SETTINGS, [settings.workBytes, settings.rights, request])
 
 const encodeTransaction = ({ calls, watched }: Transaction): Uint8Array => {
   let size = 1 + sizeOfWatched(watched)
@@ -265,8 +268,8 @@ export const decode = (bytes: Uint8Array): Command | undefined => {
     }
     case MEMORY:
       return decodeMemory(cursor)
-    case WITH_TERMS:
-      return decodeWithTerms(bytes)
+    case WITH_SETTINGS:
+      return decodeWithSettings(bytes)
     case VERDICT:
       return decodeVerdict(bytes)
     default:
@@ -277,8 +280,8 @@ export const decode = (bytes: Uint8Array): Command | undefined => {
 }
 
 /**
- * Whether an encoded command is a client's request or transaction, without terms. Only these can
- * have terms, or depend on a lease (`Guarded` in leases/LeaseCommand.ts).
+ * Whether an encoded command is a client's request or transaction, without settings. Only these can
+ * have settings, or depend on a lease (`Guarded` in leases/LeaseCommand.ts).
  */
 const isRequest = ([kind]: Uint8Array): boolean => kind === CALL || kind === TRANSACTION
 
@@ -304,12 +307,12 @@ export const countItems = (bytes: Uint8Array): number => {
   return count
 }
 
-const decodeWithTerms = (bytes: Uint8Array): Command | undefined => {
+const decodeWithSettings = (bytes: Uint8Array): Command | undefined => {
   const reader = new Fields.Reader(bytes)
-  const terms = { workBytes: reader.number(), rights: reader.bytes() }
+  const settings = { workBytes: reader.number(), rights: reader.bytes() }
   const request = reader.bytes()
   const decoded = reader.isComplete && isRequest(request) ? decode(request) : undefined
-  return decoded && { ...decoded as Call | Transaction, terms }
+  return decoded && { ...decoded as Call | Transaction, settings }
 }
 
 const decodeVerdict = (bytes: Uint8Array): Verdict | undefined => {

@@ -42,10 +42,10 @@ export const applyEntry = (entry: Entry, bytes: Uint8Array): Steps.Steps | void 
 const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps.Steps | void => {
   const { store, writer } = entry
   if (
-    (command?._tag === "Call" || command?._tag === "Transaction") && command.terms !== undefined
+    (command?._tag === "Call" || command?._tag === "Transaction") && command.settings !== undefined
   ) {
     if (entry.featureLevel < Levels.DATA_TYPES) return writer.error(NOT_UNDERSTOOD)
-    entry.costs.scripts.terms = command.terms
+    entry.costs.scripts.settings = command.settings
   }
   switch (command?._tag) {
     case undefined:

@@ -122,7 +122,8 @@ export const read = (store: Store, query: Uint8Array, nowMillis?: number): Uint8
 export const meetsOverdue = (store: Store, query: Uint8Array, nowMillis?: number): boolean => {
   const words = wordsOf(query)
   const command = words.length === 0 ? undefined : CommandTable.find(words)
-  return command !== undefined && OverdueKeys.areMet(store, command, words, nowMillis)
+  store.overdue.hide(nowMillis, () => command && OverdueKeys.meet(store, command, words))
+  return store.overdue.wasMet
 }
 
 /**

@@ -1,37 +1,9 @@
-/**
- * Stores where each member serves Redis clients. The log only has the addresses at which nodes
- * reach each other, so each node sends its client address to its peers (wire/Note.ts). Any member
- * can then tell a client about all members.
- */
-import { Context, Either, Layer } from "effect"
+/** The addresses of a node's Redis port (service/Endpoints.ts), as texts and for a single node. */
+import { Either, Layer } from "effect"
 import * as Members from "../node/Members.js"
-import type { NodeId } from "../raft/Event.js"
+import { Endpoints } from "../service/Endpoints.js"
+import type { Endpoint } from "../service/Endpoints.js"
 import { ClusterSubscriptions } from "./ClusterSubscriptions.js"
-
-export interface Endpoint {
-  readonly host: string
-  readonly port: number
-}
-
-/**
- * The addresses at which the other nodes serve Redis clients. The Redis server of this node
- * (redis/server/Server.ts) reports them to its clients.
- *
- * ```ts
- * const endpoints = yield* RaftCache.Endpoints
- * const isReachable = endpoints.isConnected("n2")
- * ```
- */
-export class Endpoints extends Context.Tag("raftcache/Endpoints")<Endpoints, {
-  /** Sends this node's client address to every peer, now and on each new connection. */
-  readonly announce: (endpoint: Endpoint) => void
-  /** The client address that `peer` sent last. It is kept when the peer disconnects. */
-  readonly of: (peer: NodeId) => Endpoint | undefined
-  /** Whether this node has an open connection to `peer`. */
-  readonly isConnected: (peer: NodeId) => boolean
-  /** The subscription counts that peers exchange. */
-  readonly subscriptions: ClusterSubscriptions
-}>() {}
 
 export const layerAlone: Layer.Layer<Endpoints> = Layer.sync(Endpoints, () => ({
   announce: () => {},

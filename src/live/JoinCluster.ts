@@ -9,6 +9,7 @@ import * as JoinCommand from "../node/JoinCommand.js"
 import type { Member } from "../node/Members.js"
 import * as Members from "../node/Members.js"
 import type { Recovered } from "../service/Storage.js"
+import * as ErrorReason from "../wire/ErrorReason.js"
 import type * as RespValue from "../wire/RespValue.js"
 import * as RedisClient from "./RedisClient.js"
 import { RedisClientError } from "./RedisClient.js"
@@ -88,8 +89,7 @@ export const ANSWER_WAIT_MILLIS = 30_000
 
 const isUnanswered = ({ reason }: RedisClientError): boolean => reason === "NoAnswer"
 
-const isTemporary = ({ message, reason }: RedisClientError): boolean =>
-  reason === "Refused" && /^(TRYAGAIN|CLUSTERDOWN|UNKNOWN) /.test(message)
+const isTemporary = ({ reply }: RedisClientError): boolean => ErrorReason.isTransient(reply)
 
 /**
  * Sends a request to one address after the other, until a member carries it out or refuses it

@@ -5,7 +5,7 @@
 import { Effect, Layer } from "effect"
 import { Node } from "../node/Node.js"
 import type { Status } from "../node/Node.js"
-import { Endpoints } from "./Endpoints.js"
+import { Endpoints } from "../service/Endpoints.js"
 
 /** The first warning comes after this many election timeouts, but not before `FIRST_MILLIS`. */
 const FIRST_TIMEOUTS = 10

@@ -5,11 +5,11 @@
 import { Array as Arrays, Effect, Either } from "effect"
 import type { Duration, Redacted } from "effect"
 import { createHash } from "node:crypto"
+import type * as Api from "../api/NodeOptions.js"
 import * as MemoryPolicy from "../kv/store/MemoryPolicy.js"
 import * as Members from "../node/Members.js"
 import type { ReadMode } from "../node/Node.js"
 import * as NodeProgram from "../node/NodeProgram.js"
-import type { SyncMode } from "../raft/Configuration.js"
 import * as EffectiveConfiguration from "../raft/membership/EffectiveConfiguration.js"
 import type { Recovered } from "../service/Storage.js"
 import * as Endpoints from "./Endpoints.js"
@@ -19,100 +19,14 @@ import { check } from "./options/OptionCheck.js"
 import * as OptionTable from "./options/OptionTable.js"
 import * as TypedText from "./options/TypedText.js"
 import * as Runtime from "./Runtime.js"
-import type * as ClusterSecret from "./tcp/ClusterSecret.js"
 import * as HostName from "./tcp/HostName.js"
 import * as RedisUrl from "./tls/RedisUrl.js"
-import type { Files } from "./tls/TlsFiles.js"
 
 type Secret = string | Redacted.Redacted
 
-export interface Join {
-  /**
-   * Where any member serves Redis clients (redis/server/Server.ts): `host:port`, or a URL that
-   * begins with `redis://` or `rediss://`. Several addresses, separated by commas, are tried in
-   * turn.
-   */
-  readonly at: Secret
-  /** `host:port` where the other members reach this node. */
-  readonly listen: string
-  /** Id of a lost member to replace. That member is removed when this node becomes a voter. */
-  readonly replaces?: string
-  /** The user and password with which the node asks to join, if the cluster requires them. */
-  readonly credentials?: { readonly user: string; readonly password: Secret }
-  /**
-   * Makes the node ask with TLS: the authority of the members, and a certificate if they want one.
-   */
-  readonly tls?: Files
-}
+export type Join = Api.Join<Secret>
 
-export interface Options {
-  readonly id: string
-  /**
-   * The initial members of the cluster, this node included: `"n1=host:port,..."` or an array of
-   * members. The node learns of later members from its Raft log. If the log has another address
-   * for a member, the node tries both.
-   */
-  readonly peers?: string | ReadonlyArray<Members.Member>
-  /** Makes the node join a running cluster, unless `peers` lists this node. */
-  readonly join?: Join
-  /**
-   * `host:port` on which this node listens for its peers, if they reach it at another address, for
-   * example behind NAT or in a container. Default the address in `peers` or `join.listen`.
-   */
-  readonly bind?: string
-  /**
-   * The secret that all nodes share, of at least 32 characters. It encrypts and authenticates the
-   * traffic between them. Of two secrets, the node uses the first and accepts both.
-   */
-  readonly secret?: Secret | ReadonlyArray<Secret> | undefined
-  /**
-   * To give a running cluster a secret, restart all nodes with `accept`, then with `send`, then
-   * with `require`, which is the default.
-   */
-  readonly clusterTls?: ClusterSecret.Mode | undefined
-  /** The data folder. It is created if it does not exist, and must belong to one node only. */
-  readonly data: string
-  /**
-   * A node starts an election if it has not heard from a leader for a random time: at least this
-   * value, and less than twice this value. Default 300 milliseconds.
-   */
-  readonly electionTimeout?: Duration.DurationInput
-  /**
-   * Interval between heartbeats of the leader. Default 50 milliseconds; at least 10, and at most a
-   * third of the election timeout.
-   */
-  readonly heartbeat?: Duration.DurationInput
-  /**
-   * The highest feature level that this node supports (raft/FeatureLevel.ts). The level of the
-   * cluster does not rise above it. Default the newest level of this version.
-   */
-  readonly featureLevel?: number
-  /**
-   * When a write is synced to disk: before it is acknowledged (`always`) or within a second
-   * (`everysec`). The leader's setting applies to the whole cluster. If the leader has no setting,
-   * the cluster keeps its current mode. A new cluster begins with `always`.
-   */
-  readonly sync?: SyncMode
-  /** Time limit for a request. Default 5 seconds. */
-  readonly requestTimeout?: Duration.DurationInput
-  /** Consistency of reads that do not specify one. Default `linearizable`. */
-  readonly reads?: ReadMode
-  /**
-   * Approximate memory limit for the keys, in force while this node is the leader
-   * (docs/operations.md). Use the same value on all nodes. Default no limit.
-   */
-  readonly maxMemoryBytes?: number
-  /**
-   * Eviction policy when the limit is reached, as in Redis. Default `noeviction`, which refuses
-   * writes.
-   */
-  readonly maxMemoryPolicy?: MemoryPolicy.Policy
-  /**
-   * Time after which a script is stopped and undone, in force while this node is the leader
-   * (docs/scripts.md). Default 60 seconds.
-   */
-  readonly scriptTimeLimit?: Duration.DurationInput
-}
+export type Options = Api.NodeOptions<Duration.DurationInput, Secret>
 
 /**
  * Returns a hash of the initial members and their addresses. Nodes whose data folders were created

@@ -2,6 +2,7 @@
 import { Data, Deferred, Effect, FiberId } from "effect"
 import type { Scope } from "effect"
 import * as Members from "../node/Members.js"
+import * as ErrorReason from "../wire/ErrorReason.js"
 import * as RespValue from "../wire/RespValue.js"
 import * as HostName from "./tcp/HostName.js"
 import * as TlsFiles from "./tls/TlsFiles.js"
@@ -24,6 +25,8 @@ export const REPLY_LIMIT_MILLIS = 10_000
 export class RedisClientError extends Data.TaggedError("RedisClientError")<{
   readonly reason: "NoAnswer" | "Refused"
   readonly message: string
+  /** What the server has replied, if it has. */
+  readonly reply?: ErrorReason.ErrorReason
 }> {}
 
 export interface Address {
@@ -235,7 +238,11 @@ const sender = (
   return { send, post: (parts) => socket.writeAll(parts), failed: Deferred.await(failed) }
 }
 
-const WRONG_ARITY = /^ERR wrong number of arguments/
+const errorOf = (address: Address, { message }: RespValue.ErrorReply): RedisClientError => {
+  const reply = ErrorReason.of(message)
+  const explained = reply === "NeedsTls" ? needsTls(address) : message
+  return new RedisClientError({ reason: "Refused", message: explained, reply })
+}
 
 /** Opens a connection until the scope closes, and logs in. */
 export const open = (
@@ -246,18 +253,15 @@ export const open = (
     const sending = yield* connect(address, (socket) => sender(address, socket, options))
     const ask: Connection["ask"] = (command, limitMillis) =>
       Effect.flatMap(sending.send([command], limitMillis), ([value = null]) =>
-        RespValue.isError(value)
-          ? refused(value.message.startsWith(TLS_REQUIRED) ? needsTls(address) : value.message)
-          : Effect.succeed(value))
+        RespValue.isError(value) ? errorOf(address, value) : Effect.succeed(value))
     for (const command of openingOf(address)) {
       const [name, user, password] = command
       yield* Effect.catchIf(
         ask(command),
         // Redis 5 has no users.
-        ({ message }) =>
-          name === "AUTH" && user === "default" && WRONG_ARITY.test(message),
-        () =>
-          ask(["AUTH", password!])
+        ({ reply }) =>
+          name === "AUTH" && user === "default" && reply === "WrongArity",
+        () => ask(["AUTH", password!])
       )
     }
     return { ...sending, ask }

@@ -16,6 +16,7 @@ import { writeSync } from "node:fs"
 import * as Net from "node:net"
 import * as Tls from "node:tls"
 import { Slab } from "../base/bytes/Slab.js"
+import type { Handlers, Socket as Port } from "../service/Socket.js"
 import * as Runtime from "./Runtime.js"
 import type { Found } from "./tcp/HostName.js"
 import * as TlsAcceptor from "./tcp/TlsAcceptor.js"
@@ -179,20 +180,10 @@ const adopt = (accepted: Net.Socket): Net.Socket => {
 /** Means that a socket has no file descriptor, as on Windows. */
 const NO_DESCRIPTOR = -1
 
-export interface Handlers {
-  readonly received: (bytes: Uint8Array) => void
-  /** Called when the socket can take more data after it was full (`Socket.isFull`). */
-  readonly drained?: () => void
-  /** Called when the other end has closed its sending side. */
-  readonly ended?: () => void
-  /** `code` is that of Node.js, such as `ECONNRESET` or `ERR_SSL_WRONG_VERSION_NUMBER`. */
-  readonly failed?: (reason: string, code: string | undefined) => void
-  /** Called exactly once, after all other calls. */
-  readonly closed: () => void
-}
+export type { Handlers }
 
 /** One end of a connection. It takes over `stream`, which nothing else may use afterwards. */
-export class Socket {
+export class Socket implements Port {
   readonly #stream: Net.Socket
   /** The descriptor that `write` may use. Undefined until the first write after connecting. */
   #directDescriptor: number | undefined
@@ -212,10 +203,6 @@ export class Socket {
     return "encrypted" in this.#stream
   }
 
-  /**
-   * Number of bytes that were written, and that the operating system has not taken yet. With TLS,
-   * every write counts until a later turn of the event loop, and `drained` need not follow.
-   */
   get waitingBytes(): number {
     return this.#stream.writableLength
   }
@@ -224,7 +211,6 @@ export class Socket {
     return this.#stream.writableNeedDrain
   }
 
-  /** Whether the other end has closed its sending side, and all that it sent was delivered. */
   get hasEnded(): boolean {
     return this.#stream.readableEnded
   }
@@ -245,7 +231,6 @@ export class Socket {
     return `${this.#stream.localAddress}:${this.#stream.localPort}`
   }
 
-  /** Call it once, before the event loop continues: bytes that arrive earlier are lost. */
   read({ closed, drained = ignore, ended = ignore, failed, received }: Handlers): void {
     this.#stream.on("data", (bytes: Uint8Array) => received(plain(bytes)))
     this.#stream.on("drain", drained).on("end", ended).on("close", closed)
@@ -279,12 +264,10 @@ export class Socket {
     this.#stream.uncork()
   }
 
-  /** Closes the sending side, once all written bytes are sent. */
   end(): void {
     this.#stream.end()
   }
 
-  /** Closes both sides, once all written bytes are sent. */
   destroySoon(): void {
     this.#stream.destroySoon()
   }

@@ -15,7 +15,7 @@ import {
   Scope
 } from "effect"
 import * as Forms from "../cache/CallOptions.js"
-import * as ClientLayer from "../cache/client/ClientLayer.js"
+import * as ClientLayer from "../cache/ClientLayer.js"
 import * as GetOrSet from "../cache/GetOrSet.js"
 import * as KeyRequests from "../cache/KeyRequests.js"
 import * as Keys from "../cache/Keys.js"

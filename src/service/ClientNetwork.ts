@@ -1,7 +1,7 @@
 /**
  * The interface through which a process that is not a member (`connect`) reaches the nodes. A link
  * is like a TCP connection: in each direction it delivers messages unaltered, in their order and
- * without gaps, until it closes. It may fall silent at any time. node/clients/Protocol.ts says what
+ * without gaps, until it closes. It may fall silent at any time. connect/Protocol.ts says what
  * the messages mean.
  */
 import { Context } from "effect"

@@ -27,6 +27,7 @@ import * as HistoryChecker from "./oracles/HistoryChecker.js"
 import { Oracles } from "./oracles/Oracles.js"
 import { LocalReadOracle } from "./oracles/reads/LocalReadOracle.js"
 import { TtlOracle } from "./oracles/TtlOracle.js"
+import { RedisClients } from "./redis/RedisClients.js"
 import type { Report } from "./report/Report.js"
 import { QueueUsers } from "./types/QueueUsers.js"
 
@@ -108,14 +109,10 @@ export const run = (scenario: Scenario, options: RunOptions = {}): Report => {
     hosts.push(
       new Host(node, world, network, oracles, application, {
         program: (service, { store }) =>
-          Effect.zipRight(
-            leaseUsers.program(node, service, store),
-            queueUsers.program(node, service, store)
-          ),
+          Effect.forEach(embedded, (each) => each.program(node, service, store), { discard: true }),
         ended: (how) => {
           clients.processEnded(node, how)
-          leaseUsers.processEnded(node)
-          queueUsers.processEnded(node)
+          for (const each of embedded) each.processEnded(node)
           fleet.links.nodeEnded(node)
         }
       })
@@ -124,16 +121,19 @@ export const run = (scenario: Scenario, options: RunOptions = {}): Report => {
   const clients = new Clients(world, application, hosts)
   const leaseUsers = new LeaseUsers(world, hosts)
   const queueUsers = new QueueUsers(world, hosts)
+  const redisClients = new RedisClients(world, network, hosts)
+  const embedded = [leaseUsers, queueUsers, redisClients]
   const fleet = new Fleet(world, network, hosts, application)
   const operator = new Operator(world, oracles)
   const injector = new FaultInjector(world, network, hosts, oracles, operator)
-  const programs = { clients, leaseUsers, queueUsers, fleet, injector, operator }
+  const programs = { clients, leaseUsers, queueUsers, redisClients, fleet, injector, operator }
   const liveness = new Liveness({ world, network, hosts, oracles, application, ...programs })
   for (const host of hosts) world.timeline.at(0, host.number, "start", () => host.start())
   clients.schedule(scenario.operations)
   injector.schedule(scenario.faults)
   liveness.schedule()
   fleet.schedule()
+  redisClients.schedule()
   markSize(world)
 
   const changes = new ChangesOracle(world, hosts)
@@ -156,6 +156,7 @@ export const run = (scenario: Scenario, options: RunOptions = {}): Report => {
     const wrong = HistoryChecker.check({ calls: clients.calls, applied, committed }, application)
     if (wrong !== undefined) world.violate(wrong.oracle, wrong.message)
     fleet.calls.checkEnd(oracles.commands)
+    redisClients.checkEnd(application, oracles)
     ttls.checkWrites(clients.calls)
     changes.checkEnd()
     changes.checkRecovery(application, oracles.commands)

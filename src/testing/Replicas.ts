@@ -4,11 +4,11 @@
  */
 import { Context, Effect, Layer } from "effect"
 import type { Scope } from "effect"
+import * as Cache from "../access/Cache.js"
 import type { RaftCache } from "../cache/CacheService.js"
 import * as NodeService from "../cache/NodeService.js"
 import * as CacheMachine from "../kv/Machine.js"
 import type { Replicated } from "../machine/MachineService.js"
-import * as Cache from "../node/Cache.js"
 import { Node } from "../node/Node.js"
 import type { Application, Machine } from "../sim/Application.js"
 import * as CacheApplication from "../sim/cache/CacheApplication.js"

@@ -3,7 +3,7 @@
  * `RaftCache.layerClient`.
  */
 import { Effect, Layer, Schedule } from "effect"
-import * as ClientService from "../cache/client/ClientService.js"
+import * as ClientService from "../cache/ClientService.js"
 import { ClientNetwork } from "../service/ClientNetwork.js"
 import { ClientHost } from "../sim/clients/ClientHost.js"
 import type { SimClientNetwork } from "../sim/clients/SimClientNetwork.js"

@@ -1,5 +1,5 @@
 /**
- * Writer and reader for all binary formats of this project: little-endian, one canonical encoding
+ * Writer and reader for the binary formats in this folder: little-endian, one canonical encoding
  * per value, every read checked against the end of the input. The input may come from a broken disk
  * or a hostile peer. Whatever it contains, reading it either returns a value or reports that it is
  * malformed, and never goes past its end.

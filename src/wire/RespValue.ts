@@ -2,6 +2,7 @@
  * Reads replies in version 2 of the Redis protocol (RESP2), as a client does. Texts are decoded as
  * one character per byte.
  */
+import * as ErrorReason from "./ErrorReason.js"
 
 export interface ErrorReply {
   readonly _tag: "ErrorReply"
@@ -13,6 +14,10 @@ export type Value = string | number | null | ErrorReply | ReadonlyArray<Value>
 
 export const isError = (value: Value | undefined): value is ErrorReply =>
   typeof value === "object" && value !== null && "_tag" in value
+
+/** Undefined if the value is no error. */
+export const reasonOf = (value: Value | undefined): ErrorReason.ErrorReason | undefined =>
+  isError(value) ? ErrorReason.of(value.message) : undefined
 
 /** Stands in the place of a string that is longer than the reader's limit. */
 export const TOO_LONG: ErrorReply = { _tag: "ErrorReply", message: "the reply is too long" }

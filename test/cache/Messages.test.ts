@@ -1,10 +1,10 @@
 import { assert, it, layer } from "@effect/vitest"
 import { Chunk, Context, Effect, Either, Fiber, Layer, Schema, Stream } from "effect"
 import { join } from "node:path"
+import { Cache } from "../../src/access/Cache.js"
 import * as Keys from "../../src/cache/Keys.js"
 import * as Messages from "../../src/cache/Messages.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
-import { Cache } from "../../src/node/Cache.js"
 import { freePort } from "../live/tcp/RawPeer.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Logger, TestClock } from "effect"
 import { ClusterSubscriptions } from "../../src/live/ClusterSubscriptions.js"
-import { Endpoints } from "../../src/live/Endpoints.js"
 import * as LeaderWatch from "../../src/live/LeaderWatch.js"
 import { Node } from "../../src/node/Node.js"
+import { Endpoints } from "../../src/service/Endpoints.js"
 
 describe("a node without a leader", () => {
   it.scoped("warns after some seconds, then once a minute, and names the missing members", () =>

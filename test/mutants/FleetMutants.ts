@@ -43,35 +43,35 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "E05",
     "A write that was sent is reported as refused at its deadline",
-    "client/Writes.ts",
+    "connect/client/Writes.ts",
     "write.copies === 0 ? outcome : UNKNOWN",
     "outcome"
   ),
   own(
     "E07",
     "A client forgets the highest index that it has seen",
-    "client/Failover.ts",
+    "connect/client/Failover.ts",
     "if (this.#isReady && index > this.#seen) this.#seen = index",
     "this.#seen = 0"
   ),
   own(
     "E08",
     "A client waits for ever for a node that is silent",
-    "client/Connection.ts",
+    "connect/client/Connection.ts",
     "lasted.silent >= patienceMillis || lasted.stalled >= 2 * patienceMillis",
     "false"
   ),
   own(
     "E06",
     "A client counts on its leases for longer than their TTL",
-    "client/Session.ts",
+    "connect/client/Session.ts",
     "this.#failover.welcome?.clockDriftPercent ?? 0",
     "-75"
   ),
   own(
     "E09",
     "A client sends all its unanswered writes to each new node",
-    "client/Writes.ts",
+    "connect/client/Writes.ts",
     "this.#congestionWindow = Math.ceil(this.#sent / 2)",
     "this.#congestionWindow = ClientCommand.UNANSWERED_LIMIT"
   )

@@ -36,14 +36,14 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "A04",
     "A holder counts the whole TTL, without a margin for clock drift",
-    "node/leases/LeaseKeeper.ts",
+    "access/leases/LeaseKeeper.ts",
     "ttlMillis * 100 / (100 + clockDriftPercent)) - MARGIN_MILLIS",
     "ttlMillis * 100 / (100 + 0 * clockDriftPercent))"
   ),
   own(
     "A05",
     "A holder counts from when it learns that a renewal has succeeded",
-    "node/leases/LeaseKeeper.ts",
+    "access/leases/LeaseKeeper.ts",
     "        this.#renewed(sentAtMillis)\n",
     "        this.#renewed(nowMillis())\n"
   ),
@@ -79,14 +79,14 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "A10",
     "A request whose outcome is not known is not released",
-    "node/leases/LeaseKeeper.ts",
+    "access/leases/LeaseKeeper.ts",
     "      this.release(own)\n",
     ""
   ),
   own(
     "A11",
     "The first look for a value may show an old state",
-    "node/leases/SharedComputations.ts",
+    "access/leases/SharedComputations.ts",
     "work.look(false)",
     "work.look(true)"
   ),

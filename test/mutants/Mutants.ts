@@ -10,8 +10,10 @@ import { mutants as holders } from "./HolderMutants.js"
 import { mutants as leases } from "./LeaseMutants.js"
 import { mutants as membership } from "./MembershipMutants.js"
 import type { Mutant } from "./Mutant.js"
+import { mutants as quorums } from "./QuorumMutants.js"
 import { mutants as readLeases } from "./ReadLeaseMutants.js"
 import { mutants as reads } from "./ReadsMutants.js"
+import { mutants as redis } from "./RedisMutants.js"
 import { mutants as rejoining } from "./RejoiningMutants.js"
 import { mutants as replication } from "./ReplicationMutants.js"
 import { mutants as restores } from "./RestoreMutants.js"
@@ -40,6 +42,8 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...holders,
   ...clients,
   ...fleet,
+  ...redis,
+  ...quorums,
   ...changes,
   ...membership,
   ...snapshots,

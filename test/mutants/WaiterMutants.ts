@@ -6,7 +6,7 @@ const own = (id: string, title: string, find: string, replace: string): Mutant =
   title,
   source: "analysis",
   application: "types",
-  file: "node/waiters/Waiters.ts",
+  file: "access/waiters/Waiters.ts",
   find,
   replace
 })
@@ -64,8 +64,8 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "W09",
     "XREAD resolves $ on a node that may lag",
-    `this.#readFirst(waiter, "linearizable")`,
-    `this.#readFirst(waiter, "stale" as "timed")`
+    `mode: "linearizable", run`,
+    `mode: "stale", run`
   ),
   own(
     "W10",

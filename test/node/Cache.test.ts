@@ -1,9 +1,9 @@
 import { expect, layer } from "@effect/vitest"
 import { Effect } from "effect"
+import * as Cache from "../../src/access/Cache.js"
 import * as Command from "../../src/kv/Command.js"
 import * as Key from "../../src/kv/Key.js"
 import * as EncodedReply from "../../src/kv/replies/EncodedReply.js"
-import * as Cache from "../../src/node/Cache.js"
 import * as StateMachine from "../../src/service/StateMachine.js"
 
 layer(Cache.layer())("the cache", (it) => {

@@ -3,11 +3,11 @@
  * the outermost layers differ from production.
  */
 import { Context, Effect, Exit, Fiber, FiberSet, Layer, Option, Scope, TestClock } from "effect"
+import * as Cache from "../../src/access/Cache.js"
 import * as Command from "../../src/kv/Command.js"
 import * as Key from "../../src/kv/Key.js"
 import * as EncodedReply from "../../src/kv/replies/EncodedReply.js"
 import * as StoreDigest from "../../src/kv/store/StoreDigest.js"
-import * as Cache from "../../src/node/Cache.js"
 import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.js"
 import { Node } from "../../src/node/Node.js"
 import type {

@@ -1,3 +1,4 @@
+import { Redis } from "ioredis"
 import { execFileSync, spawnSync } from "node:child_process"
 import { mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -8,10 +9,12 @@ import { Program } from "./Program.js"
 
 const root = fileURLToPath(new URL("../..", import.meta.url))
 
-/** The example of a page that begins with `// app.mjs`, with free ports. */
-const exampleOf = async (page: string): Promise<string> => {
-  const [, code] = /```js\n(\/\/ app\.mjs[^]*?)```/.exec(readFileSync(`${root}${page}`, "utf8")) ??
-    assert.fail(`${page} has no example that begins with // app.mjs`)
+const textOf = (page: string): string => readFileSync(`${root}${page}`, "utf8")
+
+/** The example of a page whose first line names this file, with free ports. */
+const exampleOf = async (page: string, file: string): Promise<string> => {
+  const [, code] = new RegExp(`\\n(// ${file}[^]*?)\`\`\``).exec(textOf(page)) ??
+    assert.fail(`${page} has no example that begins with // ${file}`)
   const ports = await freePorts(3)
   return ports.reduce((text, port, i) => text.replace(`:720${i + 1}`, `:${port}`), code!)
 }
@@ -38,16 +41,17 @@ const install = (folder: string, hasEffect: boolean): void => {
 }
 
 describe.each([
-  ["README.md", false],
-  ["docs/embedding.md", true]
-])("the example of %s, with the packed project in an empty folder", (page, hasEffect) => {
+  ["README.md", "app.mjs", true],
+  ["docs/embedding.md", "app.mjs", true],
+  ["docs/embedding.md", "p.mjs", false]
+])("%s: %s, with the packed project in an empty folder", (page, file, hasEffect) => {
   afterEach(cleanUp)
 
   it("runs as a cluster of three processes that share a counter", async () => {
     const folder = temporaryFolder()
     install(folder, hasEffect)
     const script = join(folder, "app.mjs")
-    writeFileSync(script, await exampleOf(page))
+    writeFileSync(script, await exampleOf(page, file))
     const programs = ["n1", "n2", "n3"].map((id) =>
       new Program([id], { script, workingFolder: folder })
     )
@@ -58,6 +62,49 @@ describe.each([
     for (const program of programs) {
       assert.deepStrictEqual(await program.signal("SIGTERM"), { code: 0, signal: null })
     }
+  })
+})
+
+describe("the README", () => {
+  afterEach(cleanUp)
+
+  it("has commands that start three servers, which share their keys", async () => {
+    const ports = await freePorts(6)
+    const text = [7101, 7102, 7103, 6379, 6380, 6381].reduce(
+      (all, port, at) => all.replace(`:${port}`, `:${ports[at]}`),
+      textOf("README.md")
+    )
+    const [, peers] = /^\$ P=(.*)$/m.exec(text)!
+    const workingFolder = temporaryFolder()
+    const servers = [...text.matchAll(/^\$ node dist\/main\.js (--id .*) &$/gm)].map(([, flags]) =>
+      new Program(flags!.replace("$P", peers!).split(" "), { workingFolder })
+    )
+    assert.lengthOf(servers, 3)
+    const [first, third] = [ports[3]!, ports[5]!].map((port) =>
+      new Redis({ port, maxRetriesPerRequest: null }).on("error", () => {})
+    )
+    try {
+      assert.strictEqual(await first!.set("greeting", "hello"), "OK")
+      assert.strictEqual(await third!.get("greeting"), "hello")
+    } finally {
+      first!.disconnect()
+      third!.disconnect()
+    }
+  })
+
+  it("has a test that passes in vitest", async () => {
+    const folder = temporaryFolder()
+    install(folder, true)
+    for (const name of ["@effect", "vitest"]) {
+      symlinkSync(`${root}node_modules/${name}`, join(folder, "node_modules", name))
+    }
+    writeFileSync(join(folder, "visits.test.mjs"), await exampleOf("README.md", "visits.test.mjs"))
+    const { status, stderr, stdout } = spawnSync(
+      process.execPath,
+      [`${root}node_modules/vitest/vitest.mjs`, "run"],
+      { cwd: folder, encoding: "utf8" }
+    )
+    assert.strictEqual(status, 0, stdout + stderr)
   })
 })
 

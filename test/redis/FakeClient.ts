@@ -16,7 +16,7 @@ export class FakeClient {
   #pushed: Array<WriteReply> = []
 
   constructor(id: number) {
-    this.client = ConnectedClient.make(this.#socket, {
+    this.client = ConnectedClient.make(this.#socket, 0, {
       id,
       kill: () => {},
       usage: () => ({

@@ -3,13 +3,11 @@
  * answers in a microtask or, while `held`, when the test calls `answer`.
  */
 import { Effect, Layer } from "effect"
+import { Cache } from "../../src/access/Cache.js"
 import * as Command from "../../src/kv/Command.js"
 import * as Machine from "../../src/kv/Machine.js"
 import * as Store from "../../src/kv/store/Store.js"
 import { ClusterSubscriptions } from "../../src/live/ClusterSubscriptions.js"
-import { Endpoints } from "../../src/live/Endpoints.js"
-import type { Endpoint } from "../../src/live/Endpoints.js"
-import { Cache } from "../../src/node/Cache.js"
 import type { BlockingMember } from "../../src/node/FeatureLevels.js"
 import { Node } from "../../src/node/Node.js"
 import type {
@@ -26,6 +24,8 @@ import type { Change } from "../../src/node/requests/Memberships.js"
 import * as Configurations from "../../src/raft/Configuration.js"
 import * as FeatureLevel from "../../src/raft/FeatureLevel.js"
 import * as States from "../../src/raft/State.js"
+import { Endpoints } from "../../src/service/Endpoints.js"
+import type { Endpoint } from "../../src/service/Endpoints.js"
 
 export interface Call {
   readonly kind: "read" | "write"

@@ -101,3 +101,24 @@ export const decode = <A>(kind: number, { read }: Layout<A>, record: Uint8Array)
   const value = read(reader)
   return reader.isComplete ? value : undefined
 }
+
+/**
+ * Encodes a union whose cases are records of different kinds: each has its kind and its layouts.
+ */
+export const kinds = <A extends { readonly _tag: string }>(
+  cases: { readonly [Case in A as Case["_tag"]]: readonly [kind: number, Properties<Case>] }
+) => {
+  const all = Object.entries<readonly [number, object]>(cases).map(([_tag, [kind, each]]) => (
+    { _tag, kind, layout: properties(each, () => ({ _tag })) as Layout<unknown> as Layout<A> }
+  ))
+  return {
+    encode: (value: A): Uint8Array => {
+      const { kind, layout } = all.find(({ _tag }) => _tag === value._tag)!
+      return encode(kind, layout, value)
+    },
+    decode: (record: Uint8Array): A | undefined => {
+      const found = all.find(({ kind }) => kind === record[0])
+      return found && decode(found.kind, found.layout, record)
+    }
+  }
+}

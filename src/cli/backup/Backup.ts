@@ -138,12 +138,11 @@ const download = (address: RedisClient.Address) =>
   }).pipe(Effect.mapError(explain))
 
 const explain = (error: RedisClient.RedisClientError): CommandError => {
-  const [, unknown] = /^ERR unknown (command|subcommand)/.exec(error.message) ?? []
-  if (unknown === undefined) {
+  if (error.reply !== "UnknownCommand" && error.reply !== "UnknownSubcommand") {
     return new CommandError({ message: Target.forOperators(error).message })
   }
   return new CommandError({
-    message: unknown === "command"
+    message: error.reply === "UnknownCommand"
       ? "the server is not a node of raftcache. Check --at"
       : "the node runs a version before 0.2.0, which cannot take a backup. Upgrade it, or stop " +
         "it and copy its data folder"

@@ -69,7 +69,7 @@ const readFailureAt = (at: Address) =>
   Effect.match(ask(at, ["RAFT", "READ", "LINEARIZABLE", "DBSIZE"]), {
     onSuccess: () => undefined,
     // A user that may only administer the cluster says nothing about reads.
-    onFailure: ({ message }) => message.startsWith("NOPERM") ? undefined : message
+    onFailure: ({ message, reply }) => reply === "Forbidden" ? undefined : message
   })
 
 const reportAt = (at: Address) =>

@@ -2,6 +2,7 @@
 import { Array as Arrays, Effect, Schedule } from "effect"
 import * as Key from "../../kv/Key.js"
 import type { Command } from "../../live/RedisClient.js"
+import * as ErrorReason from "../../wire/ErrorReason.js"
 import { isError } from "../../wire/RespValue.js"
 import type { ErrorReply, Value } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"
@@ -10,17 +11,17 @@ import type { Server } from "./Server.js"
 import * as Source from "./Source.js"
 import { WrittenKeys } from "./WrittenKeys.js"
 
-/** Errors of a cluster that elects a leader or is busy. */
-const TRANSIENT = /^(CLUSTERDOWN|TRYAGAIN|UNKNOWN) /
-
-/** Errors after which other keys can still be written. */
-const OF_ONE_KEY = /^(ERR|WRONGTYPE|NOGROUP|BUSYGROUP|NOPERM.* keys?)\b/
-
 /** A key that the source lacks counts as expired if its copy has less time left than this. */
 const CLOCK_SKEW_MILLIS = 2_000
 
 const isTransient = (error: CommandError | string): boolean =>
-  typeof error === "string" && TRANSIENT.test(error)
+  typeof error === "string" && ErrorReason.isTransient(ErrorReason.of(error))
+
+/** A command that the user may not send would be refused for every key. */
+const isOfOneKey = ({ message }: ErrorReply): boolean => {
+  const reason = ErrorReason.of(message)
+  return reason !== "Forbidden" && ErrorReason.isOfRequest(reason)
+}
 
 const toError = (error: CommandError | string): CommandError =>
   typeof error === "string"
@@ -160,7 +161,7 @@ export class Copier {
 
   #ask(commands: ReadonlyArray<Command>) {
     return Effect.flatMap(this.#parts.cluster.send(commands), (replies) => {
-      const refusal = replies.filter(isError).find(({ message }) => !OF_ONE_KEY.test(message))
+      const refusal = replies.filter(isError).find((error) => !isOfOneKey(error))
       return refusal === undefined ? Effect.succeed(replies) : Effect.fail(refusal.message)
     })
   }

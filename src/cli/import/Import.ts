@@ -5,7 +5,7 @@
 import { Effect, Fiber } from "effect"
 import * as RedisUrl from "../../live/tls/RedisUrl.js"
 import * as Members from "../../node/Members.js"
-import { isError } from "../../wire/RespValue.js"
+import { reasonOf } from "../../wire/RespValue.js"
 import { CommandError, failOnSignal, onSignal } from "../CommandError.js"
 import * as CommandFlags from "../CommandFlags.js"
 import * as Flags from "../Flags.js"
@@ -112,7 +112,7 @@ const requireOtherCluster = (source: Server.Server, cluster: Server.Server) =>
     if (id === sourceId) {
       return yield* new CommandError({ message: "--from and --at are the same cluster" })
     }
-    if ([id, sourceId].some((reply) => isError(reply) && reply.message.startsWith("NOPERM"))) {
+    if ([id, sourceId].some((reply) => reasonOf(reply) === "Forbidden")) {
       return yield* new CommandError({
         message: "--from and --at may be the same cluster. Allow RAFT STATUS to the users of both"
       })

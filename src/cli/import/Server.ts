@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import type { Scope } from "effect"
 import * as RedisClient from "../../live/RedisClient.js"
-import { isError } from "../../wire/RespValue.js"
+import { isError, reasonOf } from "../../wire/RespValue.js"
 import type { Value } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"
 import * as Target from "../Target.js"
@@ -70,7 +70,7 @@ export const scan = (
 
 /** Whether the reply says that the server lacks the command, in the words of Redis or a proxy. */
 export const isUnknownCommand = (reply: Value | undefined): boolean =>
-  isError(reply) && /unknown|unsupported|not supported/i.test(reply.message)
+  reasonOf(reply) === "UnknownCommand" || reasonOf(reply) === "UnknownSubcommand"
 
 /** The id of the server's cluster, or the error with which it refuses to tell. */
 export const clusterIdOf = ({ send }: Server): Effect.Effect<Value | undefined, CommandError> =>
@@ -83,8 +83,7 @@ export const clusterIdOf = ({ send }: Server): Effect.Effect<Value | undefined, 
 export const hasDataTypes = ({ send }: Server): Effect.Effect<boolean, CommandError> =>
   Effect.map(
     send([["LLEN", "probe"]]),
-    ([reply]) =>
-      !isUnknownCommand(reply) && !(isError(reply) && /feature level/.test(reply.message))
+    ([reply]) => !isUnknownCommand(reply) && reasonOf(reply) !== "NeedsFeatureLevel"
   )
 
 /** The number of keys that the server has evicted, or 0 if it refuses to tell. */

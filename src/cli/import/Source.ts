@@ -4,7 +4,8 @@
  */
 import { Array as Arrays, Clock, Effect } from "effect"
 import type { Command } from "../../live/RedisClient.js"
-import { isError, NO_ROOM, TOO_LONG } from "../../wire/RespValue.js"
+import * as ErrorReason from "../../wire/ErrorReason.js"
+import { isError, NO_ROOM, reasonOf, TOO_LONG } from "../../wire/RespValue.js"
 import type { Value } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"
 import * as Collections from "./Collections.js"
@@ -55,7 +56,7 @@ export const make = (
   Effect.map(send([["PEXPIRETIME", "probe"], ["HPEXPIRETIME"]]), ([ofKey, ofFields]) => ({
     send,
     readers,
-    hasExpireTime: !isError(ofKey) || /^(MOVED|ASK) /.test(ofKey.message),
+    hasExpireTime: !isError(ofKey) || reasonOf(ofKey) === "Moved",
     // Any other refusal must be reported for each hash, or TTLs would be lost silently.
     hasFieldTtls: !isUnknownCommand(ofFields)
   }))
@@ -119,14 +120,15 @@ const missing = (key: string): Outcome => ({ piece: { _tag: "Missing", key } })
 /** The outcome of an error that concerns one key. Any other error ends the import. */
 const ofError = (key: string, message: string): Effect.Effect<Outcome, CommandError> => {
   if (message === TOO_LONG.message) return Effect.succeed(refused(key, Piece.TOO_LARGE))
-  if (/^(WRONGTYPE|NOGROUP|ERR no such key)/.test(message)) return Effect.succeed({ again: key })
-  if (/^NOPERM.* keys?\b/.test(message)) {
+  const reason = ErrorReason.of(message)
+  if (reason === "OtherValue") return Effect.succeed({ again: key })
+  if (reason === "KeyForbidden") {
     return Effect.succeed(refused(key, "the user may not read it. Give it the rule ~*"))
   }
-  if (/^(ERR|NOPERM) /.test(message)) {
+  if (ErrorReason.isOfRequest(reason)) {
     return Effect.succeed(refused(key, `the source refuses to read it: ${message}`))
   }
-  const advice = /^(MOVED|ASK) /.test(message)
+  const advice = reason === "Moved"
     ? ". Its slots have moved. Import again when they stand still"
     : ""
   return new CommandError({ message: `the source refuses a read: ${message}${advice}` })

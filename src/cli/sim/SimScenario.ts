@@ -114,6 +114,9 @@ export const describe = (self: Scenario): string => {
     ...self.queueUsers === undefined
       ? []
       : [`  queues     ${plural(self.queueUsers, "program")} on each node`],
+    ...self.redisClients === undefined
+      ? []
+      : [`  redis      ${plural(self.redisClients, "client")}`],
     ...self.clientProcesses === undefined
       ? []
       : [`  clients    ${plural(self.clientProcesses, "machine")} without a node`],

@@ -1,6 +1,6 @@
 /**
- * The rights of a restricted user as a part of a log entry (`Terms` in Command.ts). Each node has
- * its own users, but all replicas must refuse the same calls of a script.
+ * The rights of a restricted user as a part of a log entry (`ScriptSettings` in Command.ts). Each
+ * node has its own users, but all replicas must refuse the same calls of a script.
  */
 import * as Fields from "../../base/bytes/Fields.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"

@@ -3,7 +3,7 @@
  * them only from feature level `Levels.CLIENTS` on. The numbers of their kinds, such as `OPEN`,
  * must never get another meaning.
  */
-import * as Fields from "../../base/bytes/Fields.js"
+import * as Layout from "../../base/bytes/Layout.js"
 
 /** The length of a client's secret. */
 export const SECRET_BYTES = 16
@@ -71,62 +71,35 @@ export type ClientCommand = OpenClient | Once | CloseClient | EndClients
 
 const OPEN = 17
 const ONCE = 18
-const CLOSE = 19
 const END = 20
 
-export const encode = (command: ClientCommand): Uint8Array => {
-  switch (command._tag) {
-    case "OpenClient":
-      return Fields.encode(OPEN, [command.secret, command.idleMillis])
-    case "Once": {
-      const { answered, client, secret, sequence } = command
-      return Fields.encode(ONCE, [client, secret, sequence, answered, command.command])
-    }
-    case "CloseClient":
-      return Fields.encode(CLOSE, [command.client, command.secret])
-    case "EndClients": {
-      const rows = command.idle.flatMap(({ client, lastIndex }) => [client, lastIndex])
-      return Fields.encode(END, [command.idle.length, ...rows])
-    }
-  }
-}
+const { bytes, list, number, struct, text } = Layout
+
+const kinds = Layout.kinds<ClientCommand>({
+  OpenClient: [OPEN, { secret: text, idleMillis: number }],
+  Once: [ONCE, {
+    client: number,
+    secret: text,
+    sequence: number,
+    answered: number,
+    command: bytes
+  }],
+  CloseClient: [19, { client: number, secret: text }],
+  EndClients: [END, { idle: list(struct<Idle>({ client: number, lastIndex: number })) }]
+})
+
+export const { encode } = kinds
 
 /** Whether an encoded command is of one of the kinds in this file. */
-export const isOne = (bytes: Uint8Array): boolean => bytes[0]! >= OPEN && bytes[0]! <= END
+export const isOne = (encoded: Uint8Array): boolean => encoded[0]! >= OPEN && encoded[0]! <= END
 
-export const isOnce = (bytes: Uint8Array): boolean => bytes[0] === ONCE
+export const isOnce = (encoded: Uint8Array): boolean => encoded[0] === ONCE
 
 /**
  * Decodes a command, but not the command inside a `Once`. Never throws: returns undefined for bytes
  * that `encode` does not produce.
  */
-export const decode = (bytes: Uint8Array): ClientCommand | undefined => {
-  const reader = new Fields.Reader(bytes)
-  const command = read(bytes[0], reader)
-  if (command === undefined || !reader.isComplete) return undefined
-  return command._tag === "Once" && isOne(command.command) ? undefined : command
-}
-
-const read = (kind: number | undefined, reader: Fields.Reader): ClientCommand | undefined => {
-  switch (kind) {
-    case OPEN:
-      return { _tag: "OpenClient", secret: reader.text(), idleMillis: reader.number() }
-    case ONCE:
-      return {
-        _tag: "Once",
-        client: reader.number(),
-        secret: reader.text(),
-        sequence: reader.number(),
-        answered: reader.number(),
-        command: reader.bytes()
-      }
-    case CLOSE:
-      return { _tag: "CloseClient", client: reader.number(), secret: reader.text() }
-    case END: {
-      const idle = reader.list(() => ({ client: reader.number(), lastIndex: reader.number() }))
-      return { _tag: "EndClients", idle }
-    }
-    default:
-      return undefined
-  }
+export const decode = (encoded: Uint8Array): ClientCommand | undefined => {
+  const command = kinds.decode(encoded)
+  return command?._tag === "Once" && isOne(command.command) ? undefined : command
 }

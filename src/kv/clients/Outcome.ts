@@ -1,8 +1,8 @@
 /**
  * The reply to a `Once` (ClientCommand.ts). It is encoded as a bulk (replies/EncodedReply.ts),
- * and snapshots contain it, so the order of `TAGS` must never change.
+ * and snapshots contain it, so the order of the cases in `layout` must never change.
  */
-import * as Fields from "../../base/bytes/Fields.js"
+import * as Layout from "../../base/bytes/Layout.js"
 import { BULK } from "../replies/EncodedReply.js"
 
 /** The command was applied, by this entry or by an earlier one. */
@@ -30,25 +30,28 @@ export type Outcome =
    */
   | { readonly _tag: "UnknownClient" }
 
-const TAGS = ["Applied", "Skipped", "Forgotten", "Gap", "UnknownClient"] as const
-
-export const encode = (outcome: Outcome): Uint8Array => {
-  const tag = TAGS.indexOf(outcome._tag)
-  return outcome._tag === "Applied"
-    ? Fields.encode(BULK, [tag, outcome.index, outcome.revision, outcome.reply ?? ""])
-    : Fields.encode(BULK, [tag])
+/** An encoded reply is never empty, so no bytes stand for none. */
+const reply: Layout.Layout<Uint8Array | undefined> = {
+  write: (value, fields) => void fields.push(value ?? ""),
+  read: (reader) => {
+    const value = reader.bytes()
+    return value.length > 0 ? value : undefined
+  }
 }
+
+const layout = Layout.union<Outcome>({
+  Applied: { index: Layout.number, revision: Layout.number, reply },
+  Skipped: {},
+  Forgotten: {},
+  Gap: {},
+  UnknownClient: {}
+})
+
+export const encode = (outcome: Outcome): Uint8Array => Layout.encode(BULK, layout, outcome)
 
 /**
  * Never throws. Returns undefined for any other reply, such as the error of a cluster whose feature
  * level is too low. `reply` is a view of `encoded`.
  */
-export const decode = (encoded: Uint8Array): Outcome | undefined => {
-  const reader = new Fields.Reader(encoded)
-  const _tag = encoded[0] === BULK ? TAGS[reader.number()] : undefined
-  if (_tag !== "Applied") return _tag !== undefined && reader.isComplete ? { _tag } : undefined
-  const [index, revision, reply] = [reader.number(), reader.number(), reader.bytes()]
-  return reader.isComplete
-    ? { _tag, index, revision, reply: reply.length > 0 ? reply : undefined }
-    : undefined
-}
+export const decode = (encoded: Uint8Array): Outcome | undefined =>
+  Layout.decode(BULK, layout, encoded)

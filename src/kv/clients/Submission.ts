@@ -1,7 +1,7 @@
 /**
  * Checks the commands that a client submits, before they enter the log. Replicas apply whatever is
  * in the log, so this is what keeps a client from setting the time, evicting keys, ending the
- * leases or rows of others, and choosing the terms of its scripts.
+ * leases or rows of others, and choosing the settings of its scripts.
  */
 import * as Command from "../Command.js"
 import { fits, quotable, wrongArity } from "../commands/DataCommand.js"
@@ -32,7 +32,7 @@ export interface Submission {
   readonly lease?: TakeLease | RenewLeases | EndClaims
   /** The name of the lease that guards `calls`, if one does. */
   readonly guard?: string
-  /** Whether `calls` contain a script. Then the node must add its terms (`withTerms`). */
+  /** Whether `calls` contain a script. Then the node must add its settings (`withSettings`). */
   readonly hasScripts: boolean
 }
 
@@ -73,8 +73,11 @@ export const decode = (bytes: Uint8Array): Submission | string => {
 }
 
 /** The command for the log of a submission that has scripts, or the error to reply. */
-export const withTerms = (write: Once, terms: Command.Terms | undefined): Uint8Array | string => {
-  const bytes = Command.encode({ ...write, command: Command.withTerms(write.command, terms) })
+export const withSettings = (
+  write: Once,
+  settings: Command.ScriptSettings | undefined
+): Uint8Array | string => {
+  const bytes = Command.encode({ ...write, command: Command.withSettings(write.command, settings) })
   return bytes.length > Command.LIMIT_BYTES ? LoggedRequest.COMMAND_TOO_LONG : bytes
 }
 
@@ -104,14 +107,14 @@ const ofWrite = (bytes: Uint8Array): Contents | string => {
     case "Call": {
       // Outside of a transaction a long read is not deferred, and would block every replica.
       const isRead = CommandTable.find(write.words)?.kind === "Read"
-      return isRead || write.terms !== undefined ? MALFORMED : ofCalls([write.words], [])
+      return isRead || write.settings !== undefined ? MALFORMED : ofCalls([write.words], [])
     }
     case "Transaction":
-      return write.terms === undefined ? ofCalls(write.calls, write.watched) : MALFORMED
+      return write.settings === undefined ? ofCalls(write.calls, write.watched) : MALFORMED
     case "Guarded": {
       const inner = isName(write.name) ? ofWrite(write.command) : MALFORMED
       if (typeof inner === "string") return inner
-      // A guarded request cannot have terms, so its scripts could do everything.
+      // A guarded request cannot have settings, so its scripts could do everything.
       return inner.hasScripts ? GUARDED_SCRIPT : { ...inner, guard: write.name }
     }
     case "TakeLease":

@@ -25,15 +25,15 @@ export const wordsOf = (command: Logged, words: Command.Words): Command.Words | 
 
 /**
  * Returns the command for the log, or the error to reply. `words` must fit the arity of `command`.
- * Without `terms`, a script has the default limit of work and may do everything.
+ * Without `settings`, a script has the default limit of work and may do everything.
  */
 export const encode = (
   command: Logged,
   words: Command.Words,
-  terms?: Command.Terms
+  settings?: Command.ScriptSettings
 ): Uint8Array | string => {
   const logged = wordsOf(command, words)
   if (typeof logged === "string") return logged
-  const bytes = Command.withTerms(Command.encodeCall(logged), terms)
+  const bytes = Command.withSettings(Command.encodeCall(logged), settings)
   return bytes.length > Command.LIMIT_BYTES ? COMMAND_TOO_LONG : bytes
 }

@@ -19,20 +19,13 @@ export const meetAll = (store: Store): void => {
 }
 
 /**
- * Whether the read `words`, with its keys at these positions, may meet something that is overdue. A
- * read that names no keys, such as SCAN, or too many to look up at once, may meet any key.
+ * Makes the read that is running meet what the request `words`, with its keys at these positions,
+ * will meet. A request that names no keys, such as SCAN, or too many to look up at once, may meet
+ * any key.
  */
-export const areMet = (
-  store: Store,
-  positions: KeyPositions,
-  words: Words,
-  nowMillis: number | undefined
-): boolean => {
-  if (!exist(store, nowMillis)) return false
+export const meet = (store: Store, positions: KeyPositions, words: Words): void => {
+  if (!exist(store, store.overdue.nowMillis)) return
   const indexes = indexesOf(positions, words)
-  if (!namesKeys(positions) || indexes.length > WORDS_AT_ONCE) return true
-  store.overdue.hide(nowMillis, () => {
-    for (const at of indexes) store.find(keyAt(words, at))
-  })
-  return store.overdue.wasMet
+  if (!namesKeys(positions) || indexes.length > WORDS_AT_ONCE) return meetAll(store)
+  for (const at of indexes) store.find(keyAt(words, at))
 }

@@ -2,17 +2,17 @@
  * The work of the scripts of one log entry, in bytes as CommandCost.ts counts them. They share one
  * limit, so a transaction of many scripts takes no longer than one script may.
  */
-import type { Terms } from "../Command.js"
+import type { ScriptSettings } from "../Command.js"
 import * as Levels from "../Levels.js"
 
 const MIB = 1024 * 1024
 
 const ALL_RIGHTS = new Uint8Array()
-const LIMITED: Terms = { workBytes: 256 * MIB, rights: ALL_RIGHTS }
-const UNLIMITED: Terms = { workBytes: Number.MAX_SAFE_INTEGER, rights: ALL_RIGHTS }
+const LIMITED: ScriptSettings = { workBytes: 256 * MIB, rights: ALL_RIGHTS }
+const UNLIMITED: ScriptSettings = { workBytes: Number.MAX_SAFE_INTEGER, rights: ALL_RIGHTS }
 
-/** The terms of an entry that states none. Logs rely on them. */
-export const defaultTermsAt = (featureLevel: number): Terms =>
+/** The settings of an entry that states none. Logs rely on them. */
+export const defaultTermsAt = (featureLevel: number): ScriptSettings =>
   featureLevel < Levels.TRIALS ? LIMITED : UNLIMITED
 
 /**
@@ -29,7 +29,7 @@ export const MOST_WORK_BYTES = 1024 * MIB
 export const COMPILED_BYTES = MIB
 
 export class ScriptBudget {
-  terms = LIMITED
+  settings = LIMITED
   spentBytes = 0
   /** Work that the limit ignores (`Meter.surcharge`). */
   surchargedBytes = 0
@@ -43,7 +43,7 @@ export class ScriptBudget {
   #scriptBytes = 0
 
   begin(featureLevel: number): void {
-    this.terms = defaultTermsAt(featureLevel)
+    this.settings = defaultTermsAt(featureLevel)
     this.spentBytes =
       this.surchargedBytes =
       this.trials =

@@ -1,7 +1,7 @@
 /**
  * What a blocking command, such as BLPOP, waits for. The command itself never waits: if it finds
  * nothing, it changes nothing and replies nil, as it must in a transaction or a script. The node
- * that received it runs it when there is something to find (node/waiters/Waiters.ts).
+ * that received it runs it when there is something to find (access/waiters/Waiters.ts).
  */
 import * as Integer from "../../base/bytes/Integer.js"
 import * as LongDouble from "../../base/bytes/LongDouble.js"

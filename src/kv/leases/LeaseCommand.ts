@@ -1,10 +1,10 @@
 /**
  * The commands for leases, and their encoding. A lease is an application's lock with a TTL
  * (Leases.ts). The Raft log contains these commands only from feature level `Levels.LEASES` on.
- * Each kind of command is stored as a number, such as `TAKE`. These numbers must never get another
- * meaning.
+ * Each kind of command is stored as a number, such as `GUARDED`. These numbers must never get
+ * another meaning.
  */
-import * as Fields from "../../base/bytes/Fields.js"
+import * as Layout from "../../base/bytes/Layout.js"
 
 /**
  * What happens if the lease is not free. `Wait`: the request waits for its turn. `IfFree`: the
@@ -74,86 +74,40 @@ export interface Guarded {
 
 export type LeaseCommand = TakeLease | RenewLeases | EndLeases | EndClaims | Guarded
 
-const TAKE = 11
-const RENEW = 12
-const END = 13
 const GUARDED = 14
-const END_CLAIMS = 15
 
-const MODES: ReadonlyArray<Mode> = ["Wait", "IfFree", "Beside"]
+const { bytes, list, number, oneOf, struct, text } = Layout
 
-export const encode = (command: LeaseCommand): Uint8Array => {
-  switch (command._tag) {
-    case "TakeLease": {
-      const { mode, name, node, number, permits, process, ttlMillis } = command
-      const fields = [process, node, number, ttlMillis, permits, MODES.indexOf(mode), name]
-      return Fields.encode(TAKE, fields)
-    }
-    case "RenewLeases": {
-      const { process, released } = command
-      return Fields.encode(RENEW, [process, released.length, ...released])
-    }
-    case "EndLeases": {
-      const { overdue } = command
-      const rows = overdue.flatMap((
-        { process, renewal, ttlMillis }
-      ) => [process, renewal, ttlMillis])
-      return Fields.encode(END, [overdue.length, ...rows])
-    }
-    case "EndClaims":
-      return Fields.encode(END_CLAIMS, [command.prefix])
-    case "Guarded":
-      return Fields.encode(GUARDED, [command.name, command.token, command.command])
-  }
-}
+const kinds = Layout.kinds<LeaseCommand>({
+  TakeLease: [11, {
+    process: number,
+    node: text,
+    number,
+    ttlMillis: number,
+    permits: number,
+    mode: oneOf(["Wait", "IfFree", "Beside"]),
+    name: text
+  }],
+  RenewLeases: [12, { process: number, released: list(number) }],
+  EndLeases: [13, {
+    overdue: list(struct<Overdue>({ process: number, renewal: number, ttlMillis: number }))
+  }],
+  Guarded: [GUARDED, { name: text, token: number, command: bytes }],
+  EndClaims: [15, { prefix: text }]
+})
 
-export const isGuarded = (bytes: Uint8Array): boolean => bytes[0] === GUARDED
+export const { encode } = kinds
+
+export const isGuarded = (encoded: Uint8Array): boolean => encoded[0] === GUARDED
 
 /**
  * Decodes a command. Never throws: returns undefined for bytes that `encode` does not produce.
  * `isInner` tells whether an encoded command can be the `command` of a `Guarded`.
  */
 export const decode = (
-  bytes: Uint8Array,
+  encoded: Uint8Array,
   isInner: (command: Uint8Array) => boolean
 ): LeaseCommand | undefined => {
-  const reader = new Fields.Reader(bytes)
-  const command = read(bytes[0], reader)
-  if (command === undefined || !reader.isComplete) return undefined
-  return command._tag === "Guarded" && !isInner(command.command) ? undefined : command
-}
-
-const read = (kind: number | undefined, reader: Fields.Reader): LeaseCommand | undefined => {
-  switch (kind) {
-    case TAKE: {
-      const [process, node, number] = [reader.number(), reader.text(), reader.number()]
-      const [ttlMillis, permits] = [reader.number(), reader.number()]
-      const mode = MODES[reader.number()]
-      const name = reader.text()
-      return mode === undefined
-        ? undefined
-        : { _tag: "TakeLease", process, node, number, ttlMillis, permits, mode, name }
-    }
-    case RENEW: {
-      const process = reader.number()
-      return { _tag: "RenewLeases", process, released: reader.list(() => reader.number()) }
-    }
-    case END: {
-      const overdue = reader.list((): Overdue => {
-        const process = reader.number()
-        const renewal = reader.number()
-        return { process, renewal, ttlMillis: reader.number() }
-      })
-      return { _tag: "EndLeases", overdue }
-    }
-    case END_CLAIMS:
-      return { _tag: "EndClaims", prefix: reader.text() }
-    case GUARDED: {
-      const name = reader.text()
-      const token = reader.number()
-      return { _tag: "Guarded", name, token, command: reader.bytes() }
-    }
-    default:
-      return undefined
-  }
+  const command = kinds.decode(encoded)
+  return command?._tag === "Guarded" && !isInner(command.command) ? undefined : command
 }

@@ -89,7 +89,7 @@ export class Caller {
     this.#context = context
     this.#find = find
     this.#meter = meter
-    this.#rights = EncodedRights.decode(context.scripts!.terms.rights)
+    this.#rights = EncodedRights.decode(context.scripts!.settings.rights)
     this.#draw = PseudoRandom.from(context.draw)
     this.#isReadOnly = isReadOnly
     this.#isFull = isFull

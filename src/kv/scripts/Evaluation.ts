@@ -86,7 +86,7 @@ function* metered(context: Context, work: (meter: Meter) => Steps): Steps {
   const { featureLevel, reply } = context
   const budget = context.scripts!
   if (budget.stop !== undefined) return reply.error(budget.stop)
-  const meter = new Meter(budget.terms.workBytes)
+  const meter = new Meter(budget.settings.workBytes)
   meter.spent = budget.spentBytes
   meter.surcharged = budget.surchargedBytes
   // Many short scripts pause as often as one long script.

@@ -5,7 +5,7 @@
  */
 import { Effect, Layer } from "effect"
 import { Buffer } from "node:buffer"
-import { Cache } from "../../node/Cache.js"
+import { Cache } from "../../access/Cache.js"
 import { Node } from "../../node/Node.js"
 
 export const POLL_MILLIS = 1_000

@@ -4,8 +4,8 @@
  */
 import { Context, Effect, Layer, Option } from "effect"
 import type { Scope } from "effect"
+import { Cache } from "../../access/Cache.js"
 import type { Store } from "../../kv/store/Store.js"
-import { Cache } from "../../node/Cache.js"
 import { Meters } from "../../node/Meters.js"
 import { Node } from "../../node/Node.js"
 import * as Figure from "./Figure.js"

@@ -8,13 +8,12 @@
  * the flags that only the command has are in cli/CommandFlags.ts.
  */
 import { Either } from "effect"
+import type { Join, NodeOptions } from "../../api/NodeOptions.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../../kv/scripts/Trial.js"
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
 import * as Members from "../../node/Members.js"
-import type { ReadMode } from "../../node/Node.js"
 import { readModes } from "../../node/Node.js"
 import * as NodeProgram from "../../node/NodeProgram.js"
-import type { SyncMode } from "../../raft/Configuration.js"
 import { syncModes } from "../../raft/Configuration.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { Credentials } from "../RedisClient.js"
@@ -27,35 +26,31 @@ import type { Entrance, Table } from "./OptionCheck.js"
 import { group } from "./OptionCheck.js"
 import * as Kinds from "./OptionKinds.js"
 
-/** The options with their defaults, each in one spelling. Durations are milliseconds. */
-export interface Checked {
-  readonly id: string
-  readonly data: string
-  readonly peers?: ReadonlyArray<Members.Member>
-  readonly join?: Join
-  readonly bind?: string
-  readonly secret?: ReadonlyArray<string>
-  readonly clusterTls?: ClusterSecret.Mode
-  readonly sync?: SyncMode
-  readonly electionTimeout: number
-  readonly heartbeat: number
-  readonly requestTimeout: number
-  readonly reads: ReadMode
-  readonly maxMemoryBytes: number
-  readonly maxMemoryPolicy: MemoryPolicy.Policy
-  readonly scriptTimeLimit: number
-  readonly featureLevel: number
-  readonly redis?: Redis
-  readonly log?: (level: "debug" | "info" | "warn" | "error", message: string) => void
-}
+type Given = NodeOptions<number>
 
-export interface Join {
-  readonly at: string
-  readonly listen: string
-  readonly replaces?: string
-  readonly credentials?: Credentials
-  readonly tls?: Files
-}
+/** The options that have a default. */
+type Defaulted =
+  | "electionTimeout"
+  | "featureLevel"
+  | "heartbeat"
+  | "maxMemoryBytes"
+  | "maxMemoryPolicy"
+  | "reads"
+  | "requestTimeout"
+  | "scriptTimeLimit"
+
+/** The options with their defaults, each in one spelling. Durations are milliseconds. */
+export type Checked =
+  & Omit<Given, Defaulted | "peers" | "secret">
+  & { readonly [Name in Defaulted]: NonNullable<Given[Name]> }
+  & {
+    readonly peers?: ReadonlyArray<Members.Member>
+    readonly secret?: ReadonlyArray<string>
+    readonly redis?: Redis
+    readonly log?: (level: "debug" | "info" | "warn" | "error", message: string) => void
+  }
+
+export type { Join }
 
 export interface Redis {
   readonly port: number

@@ -9,6 +9,8 @@ import { Array as Arrays, Context, Effect, FiberMap, FiberSet, Layer } from "eff
 import type { Scope } from "effect"
 import * as Members from "../../node/Members.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
+import { Endpoints } from "../../service/Endpoints.js"
+import type { Endpoint } from "../../service/Endpoints.js"
 import { Network } from "../../service/Network.js"
 import type { Addresses, Introduction, NetworkError, Receiver } from "../../service/Network.js"
 import type { KnownPeers } from "../../service/Storage.js"
@@ -16,7 +18,7 @@ import * as Handshake from "../../wire/Handshake.js"
 import type { Lineage } from "../../wire/Lineage.js"
 import * as Note from "../../wire/Note.js"
 import { ClusterSubscriptions } from "../ClusterSubscriptions.js"
-import * as Endpoints from "../Endpoints.js"
+import { parse as parseEndpoint } from "../Endpoints.js"
 import type { Address } from "../Transport.js"
 import * as Warnings from "../Warnings.js"
 import type { Protection } from "./ClusterSecret.js"
@@ -81,7 +83,7 @@ export interface Options {
  * The network of a node. Opens no connection before the node calls `Network.run`. Empty payloads
  * are not delivered.
  */
-export const layer = (options: Options): Layer.Layer<Network | Endpoints.Endpoints> =>
+export const layer = (options: Options): Layer.Layer<Network | Endpoints> =>
   Layer.syncContext(() => {
     const isOpen = options.gate?.isOpen ?? (() => true)
     const state: NetworkState = {
@@ -104,7 +106,7 @@ export const layer = (options: Options): Layer.Layer<Network | Endpoints.Endpoin
         if (isOpen(to)) state.running?.send(to, payload)
       }
     })
-    const endpoints = Endpoints.Endpoints.of({
+    const endpoints = Endpoints.of({
       announce: (endpoint) => {
         state.redisAddress = Note.encode({
           _tag: "RedisAddress",
@@ -116,7 +118,7 @@ export const layer = (options: Options): Layer.Layer<Network | Endpoints.Endpoin
       isConnected: (peer) => state.running?.isConnected(peer) === true,
       subscriptions: state.subscriptions
     })
-    return Context.make(Network, network).pipe(Context.add(Endpoints.Endpoints, endpoints))
+    return Context.make(Network, network).pipe(Context.add(Endpoints, endpoints))
   })
 
 /** The state that `run` shares with the services of the layer. */
@@ -125,7 +127,7 @@ interface NetworkState {
   /** The feature level in force. Nodes that do not support it are refused. */
   featureLevel: number
   /** Where each peer serves clients, as it reported last. */
-  readonly endpoints: Map<string, Endpoints.Endpoint>
+  readonly endpoints: Map<string, Endpoint>
   readonly subscriptions: ClusterSubscriptions
   /** This node's address for Redis clients, encoded as a message for peers (wire/Note.ts). */
   redisAddress: Uint8Array | undefined
@@ -262,7 +264,7 @@ const makeIntroductions = (state: NetworkState, { introduced }: Receiver) => {
     noteReceived: (peer: string, bytes: Uint8Array): void => {
       const note = Note.decode(bytes)
       if (note?._tag === "RedisAddress") {
-        const endpoint = Endpoints.parse(note.endpoint)
+        const endpoint = parseEndpoint(note.endpoint)
         if (endpoint !== undefined) state.endpoints.set(peer, endpoint)
       } else if (note?._tag === "VotePromise") {
         const { electionTimeoutMillis } = note

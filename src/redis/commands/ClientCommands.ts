@@ -4,7 +4,6 @@
  */
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Steps from "../../base/Steps.js"
-import * as SystemTime from "../../live/SystemTime.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as Subscriptions from "../state/Subscriptions.js"
 import { INVALID_NAME } from "./Authentication.js"
@@ -52,9 +51,6 @@ const getName: Run = (_words, out, client) => {
   else out.text(client.name)
 }
 
-const secondsSince = (millis: number): number =>
-  Math.floor((SystemTime.nowMillis() - millis) / 1000)
-
 const flagsOf = (client: Client): string => {
   const { caching } = client
   const flags = [
@@ -71,7 +67,8 @@ const flagsOf = (client: Client): string => {
  * The line of CLIENT LIST for a client. The fields have the order of Redis 7.0, followed by the
  * library fields of Redis 7.2.
  */
-const describe = (client: Client): string => {
+const describe = (client: Client, { loop }: Server): string => {
+  const secondsSince = (millis: number): number => Math.floor((loop.nowMillis() - millis) / 1000)
   const { channel, pattern, shard } = client.subscribed
   const usage = client.usage()
   const { argumentBytes, freeBytes, queryBytes, queuedBytes, replyBytes } = usage
@@ -152,7 +149,7 @@ const readListFilter = (words: Words): Filter | string => {
 const list: Run = (words, out, _client, server) => {
   const filter = readListFilter(words)
   if (typeof filter === "string") return out.error(filter)
-  return describeAll(clientsOf(server).filter(filter), out)
+  return describeAll(clientsOf(server).filter(filter), server, out)
 }
 
 /**
@@ -160,10 +157,10 @@ const list: Run = (words, out, _client, server) => {
  */
 const DESCRIBED_BYTES = 8 * 1024
 
-function* describeAll(clients: ReadonlyArray<Client>, out: Writer): Steps.Steps {
+function* describeAll(clients: ReadonlyArray<Client>, server: Server, out: Writer): Steps.Steps {
   const lines: Array<string> = []
   yield* Steps.over([clients], (client) => {
-    lines.push(describe(client))
+    lines.push(describe(client, server))
     return DESCRIBED_BYTES
   })
   out.verbatim(lines.join(""))
@@ -281,7 +278,7 @@ const subcommands: ReadonlyArray<RedisCommand> = [
     "",
     2,
     "6.2.0",
-    (_words, out, client) => out.verbatim(describe(client)),
+    (_words, out, client, server) => out.verbatim(describe(client, server)),
     "Returns information about the connection.",
     { tips: TIPS }
   ),

@@ -5,18 +5,19 @@
  * through the Raft log. A `Task` is any other operation that takes time, such as a transfer of
  * leadership.
  */
+import type { Waiters } from "../../access/waiters/Waiters.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Steps } from "../../base/Steps.js"
-import type { Terms, Words } from "../../kv/Command.js"
+import type { Source } from "../../connect/server/ClientConnection.js"
+import type { ScriptSettings, Words } from "../../kv/Command.js"
 import type { BufferedReply } from "../../kv/commands/BufferedReply.js"
 import type { Description } from "../../kv/commands/Description.js"
 import type { Waits } from "../../kv/commands/Wait.js"
 import type { Store } from "../../kv/store/Store.js"
-import type { Endpoint, Endpoints } from "../../live/Endpoints.js"
 import type { Bound } from "../../live/metrics/Figure.js"
-import type { Source } from "../../node/clients/ClientConnection.js"
 import type { Done, Features, Node, ReadMode, Status } from "../../node/Node.js"
-import type { Waiters } from "../../node/waiters/Waiters.js"
+import type { Endpoint, Endpoints } from "../../service/Endpoints.js"
+import type { EventLoop } from "../../service/EventLoop.js"
 import type { Writer, WriteReply } from "../../wire/RespReply.js"
 import type { CommandStats } from "../metrics/CommandStats.js"
 import type { Client } from "../state/ConnectedClient.js"
@@ -47,6 +48,7 @@ export type { Client } from "../state/ConnectedClient.js"
 /** The parts of the server that commands use. */
 export interface Server {
   readonly store: Store
+  readonly loop: EventLoop["Type"]
   /** For the requests of `connect`. Other commands leave reads and writes to their connection. */
   readonly node: Source
   /** Returns a random integer from 0 to 2^32 - 1, for commands that choose at random. */
@@ -173,7 +175,7 @@ export interface Prefixed {
 export interface Write extends CommandDefinition {
   readonly kind: "Write"
   /** Encodes the command for the Raft log, or returns the error to reply. */
-  readonly encode: (words: Words, terms?: Terms) => Uint8Array | string
+  readonly encode: (words: Words, settings?: ScriptSettings) => Uint8Array | string
   /**
    * Returns the arguments for the Raft log, if they differ from the client's
    * (kv/commands/DataCommand.ts).

@@ -3,7 +3,7 @@
  * (kv/CommandTable.ts) becomes a read of this node's store, or a write that goes through
  * the log with the client's arguments.
  */
-import type { Terms } from "../../kv/Command.js"
+import type { ScriptSettings } from "../../kv/Command.js"
 import { keep } from "../../kv/commands/BufferedReply.js"
 import type { Context, DataCommand } from "../../kv/commands/DataCommand.js"
 import { indexesOf } from "../../kv/commands/KeyPositions.js"
@@ -44,7 +44,8 @@ const trackScript =
 
 const toRunnable = (command: DataCommand): Runnable => {
   const { kind, run, ...described } = command
-  const encode = (words: Words, terms?: Terms) => LoggedRequest.encode(command, words, terms)
+  const encode = (words: Words, settings?: ScriptSettings) =>
+    LoggedRequest.encode(command, words, settings)
   switch (kind) {
     case "Write": {
       const write: Runnable = { ...described, kind: "Write", encode }

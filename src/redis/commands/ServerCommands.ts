@@ -4,7 +4,6 @@
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Figure from "../../live/metrics/Figure.js"
 import * as InfoText from "../../live/metrics/InfoText.js"
-import * as SystemTime from "../../live/SystemTime.js"
 import * as ServerFigures from "../metrics/ServerFigures.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 import { entriesOf } from "./Command.js"
@@ -16,8 +15,8 @@ const NO_DEBUG = "ERR DEBUG command not allowed. If the enable-debug-command opt
   "\"local\", you can run it from a local connection, otherwise you need to set this option in " +
   "the configuration file, and then restart the server."
 
-const time: Run = (_words, out) => {
-  const millis = SystemTime.nowMillis()
+const time: Run = (_words, out, _client, server) => {
+  const millis = server.loop.nowMillis()
   out.array(2)
   out.text(String(Math.floor(millis / 1000)))
   out.text(String(millis % 1000 * 1000))

@@ -4,7 +4,6 @@
  */
 import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Figure.js"
 import type { Row, Table } from "../../live/metrics/Figure.js"
-import * as SystemTime from "../../live/SystemTime.js"
 import type { Client, Server } from "../commands/Command.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 import type { Calls } from "./CommandStats.js"
@@ -21,7 +20,7 @@ export interface Source {
 type Rows = ReadonlyArray<Row<Source>>
 
 const uptimeSeconds = ({ server }: Source): number =>
-  Math.floor((SystemTime.nowMillis() - server.startedAtMillis) / 1000)
+  Math.floor((server.loop.nowMillis() - server.startedAtMillis) / 1000)
 
 const stats: Rows = [
   counter(

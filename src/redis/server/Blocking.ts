@@ -1,8 +1,8 @@
 /**
- * A blocking command on a connection: makes it a waiter of the node (node/waiters/Waiters.ts), and
- * turns the end of the wait into a reply.
+ * A blocking command on a connection: makes it a waiter of the node (access/waiters/Waiters.ts),
+ * and turns the end of the wait into a reply.
  */
-import type * as Waiters from "../../node/waiters/Waiters.js"
+import type * as Waiters from "../../access/waiters/Waiters.js"
 import * as Authorization from "../acl/Authorization.js"
 import type { Client, Read, Server, WriteReply } from "../commands/Command.js"
 import { keysOf } from "../commands/DataCommands.js"

@@ -1,13 +1,13 @@
 /**
- * RAFT LINK: carries the messages of `connect` (node/clients/Protocol.ts) over a connection of the
+ * RAFT LINK: carries the messages of `connect` (connect/Protocol.ts) over a connection of the
  * Redis port. Its arguments, joined, are a batch of requests. It has no reply of its own. Batches
  * of replies follow as push messages of one item, whenever the connection has room.
  */
-import { ClientConnection } from "../../node/clients/ClientConnection.js"
-import * as Protocol from "../../node/clients/Protocol.js"
+import * as Protocol from "../../connect/Protocol.js"
+import { ClientConnection } from "../../connect/server/ClientConnection.js"
 import * as Members from "../../node/Members.js"
 import type { Writer } from "../../wire/RespReply.js"
-import * as ScriptTerms from "../acl/ScriptTerms.js"
+import * as ScriptSettings from "../acl/ScriptSettings.js"
 import { concealing } from "../commands/Command.js"
 import type { Client, Local, Run, Server } from "../commands/Command.js"
 import * as MemberRoles from "../state/MemberRoles.js"
@@ -22,7 +22,7 @@ const open = (client: Client, server: Server): ClientConnection =>
       MemberRoles.all(server, client).filter(MemberRoles.isReachable)
         .map(({ endpoint }) => Members.formatAddress(endpoint)),
     rights: () => client.permissions,
-    terms: () => ScriptTerms.of(client, server)
+    settings: () => ScriptSettings.of(client, server)
   })
 
 /** A client first sends no arguments, to find out whether the server and its user will do. */

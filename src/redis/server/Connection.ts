@@ -24,10 +24,9 @@
  * is not read while requests wait. If a client never reads, only the replies that were already
  * written take up memory.
  */
-import * as SystemTime from "../../live/SystemTime.js"
-import type { Socket } from "../../live/Transport.js"
 import type { ReadOutcome } from "../../node/Node.js"
 import { explain } from "../../node/requests/Refusal.js"
+import type { Socket } from "../../service/Socket.js"
 import * as Resp from "../../wire/Resp.js"
 import * as Authorization from "../acl/Authorization.js"
 import type { Client, Runnable, Words, WriteReply } from "../commands/Command.js"
@@ -74,7 +73,7 @@ export class Connection {
   private parsedName: string | undefined
   private readonly output: Output
   private readonly reads: ConnectionReads
-  /** Cached `SystemTime.monotonicMillis`, updated in each turn and after possibly slow commands. */
+  /** Cached `EventLoop.monotonicMillis`, updated in each turn and after possibly slow commands. */
   private nowMillis = 0
   /**
    * An unanswered request, such as HELLO, that changes how later requests are handled. Parsing
@@ -97,7 +96,7 @@ export class Connection {
     this.shared = shared
     this.output = new Output(socket, shared)
     this.reads = new ConnectionReads(shared.node, this.resolve.bind(this))
-    this.client = ConnectedClient.make(socket, {
+    this.client = ConnectedClient.make(socket, shared.loop.nowMillis(), {
       id,
       kill: (requester) => {
         if (requester === this.client) this.phase = Phase.drain(this.phase)
@@ -130,7 +129,7 @@ export class Connection {
   private received(chunk: Uint8Array): void {
     if (this.phase !== "Open") return
     const { totals } = this.shared.server
-    this.client.lastReceivedAtMillis = SystemTime.nowMillis()
+    this.client.lastReceivedAtMillis = this.shared.loop.nowMillis()
     totals.inputBytes += chunk.length
     totals.inputs++
     this.parser.push(chunk)
@@ -150,7 +149,7 @@ export class Connection {
   }
 
   /** Processes requests as far as possible, and schedules another turn for the rest. */
-  turn(nowMillis = SystemTime.monotonicMillis()): void {
+  turn(nowMillis = this.shared.loop.monotonicMillis()): void {
     if (this.phase === "Closed") return
     const { turns } = this.shared
     if (turns.isOver(nowMillis) || this.process(nowMillis)) {
@@ -178,7 +177,7 @@ export class Connection {
       if (out.length >= OUTPUT_LIMIT_BYTES) output.send()
       // Another pass can do more only if requests or replies had to wait in this one.
       mayContinue = (started || answered || linked) && (this.stalled || isFull)
-      hasMore = mayContinue && turns.isOver(SystemTime.monotonicMillis())
+      hasMore = mayContinue && turns.isOver(this.shared.loop.monotonicMillis())
     }
     this.reads.endTurn()
     const { isChanging } = this.shared.server.store
@@ -227,7 +226,7 @@ export class Connection {
       const isUnknown = request.kind !== "Local" && request.kind !== "Read"
       pending.outcome ??= isUnknown ? { _tag: "UnknownOutcome" } : STOPPING
     }
-    this.process(SystemTime.monotonicMillis())
+    this.process(this.shared.loop.monotonicMillis())
     if (this.isFinished() && this.socket.waitingBytes === 0) this.socket.destroySoon()
     else this.socket.destroy()
   }
@@ -271,7 +270,7 @@ export class Connection {
       isDismissed: () => Phase.isDismissed(this.phase),
       close: () => void (this.phase = Phase.drain(this.phase)),
       resolve: (outcome, busyMillis) => {
-        this.unanswered.restartNewest(SystemTime.monotonicMillis() - busyMillis)
+        this.unanswered.restartNewest(this.shared.loop.monotonicMillis() - busyMillis)
         if (outcome._tag === "Done") this.applied(pending, outcome.index)
         this.resolve(pending, outcome)
       }
@@ -452,7 +451,7 @@ export class Connection {
         break
       }
       if (request === this.barrier) this.barrier = undefined
-      if (isSlow || takesSteps) this.nowMillis = SystemTime.monotonicMillis()
+      if (isSlow || takesSteps) this.nowMillis = this.shared.loop.monotonicMillis()
       const tookMillis = Math.max(0, this.nowMillis - sinceMillis)
       if (name !== undefined) {
         if (request.isRejected) server.stats.rejected(name)

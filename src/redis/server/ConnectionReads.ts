@@ -4,6 +4,7 @@
  *
  * Reads that arrive together share one confirmation, unless it holds only for the keys of one read.
  */
+import * as Reading from "../../access/Reading.js"
 import { WORDS_AT_ONCE } from "../../base/Steps.js"
 import { namesKeys } from "../../kv/commands/KeyPositions.js"
 import type { Key } from "../../kv/Key.js"
@@ -48,7 +49,7 @@ export class ConnectionReads {
   /** Makes the granted reads that share `pending` wait for the leader's current time. */
   awaitTime(pending: PendingReply): void {
     pending.outcome = undefined
-    this.#node.read((outcome) => this.#resolve(pending, outcome), "timed")
+    Reading.repeat(this.#node, (outcome) => this.#resolve(pending, outcome))
   }
 
   /** Ends the sharing: a confirmation says nothing about requests that arrive after it. */
@@ -70,7 +71,7 @@ export class ConnectionReads {
 
 const pendingRead = (mode: ReadMode, outcome: ReadOutcome | undefined): PendingReply => {
   const pending = pendingReply(outcome)
-  pending.isStale = mode === "stale"
+  pending.mode = mode
   return pending
 }
 

@@ -6,7 +6,7 @@
  */
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
-import * as SystemTime from "../../live/SystemTime.js"
+import type { EventLoop } from "../../service/EventLoop.js"
 
 /** Time limit for all connections together in one iteration of the event loop. */
 const LIMIT_MILLIS = 8
@@ -18,12 +18,13 @@ interface Connection {
 
 export class ConnectionTurns {
   readonly #store: Pick<Store, "observers">
+  readonly #loop: EventLoop["Type"]
   /** The connections that wait for the end of an entry. */
   readonly #parked = new Set<Connection>()
   #ready: Array<Connection> = []
   #isScheduled = false
   /**
-   * Deadline for this event loop iteration, by `SystemTime.monotonicMillis`. It is 0 until the
+   * Deadline for this event loop iteration, by `EventLoop.monotonicMillis`. It is 0 until the
    * iteration's first call of `isOver`.
    */
   #endsAtMillis = 0
@@ -35,7 +36,8 @@ export class ConnectionTurns {
     applied: () => this.#resume()
   }
 
-  constructor(store: Pick<Store, "observers">) {
+  constructor(store: Pick<Store, "observers">, loop: EventLoop["Type"]) {
+    this.#loop = loop
     this.#store = store
   }
 
@@ -43,7 +45,7 @@ export class ConnectionTurns {
   isOver(nowMillis: number): boolean {
     if (this.#endsAtMillis === 0) {
       this.#endsAtMillis = nowMillis + LIMIT_MILLIS
-      SystemTime.afterIo(() => {
+      this.#loop.afterIo(() => {
         this.#endsAtMillis = 0
       })
     }
@@ -63,7 +65,7 @@ export class ConnectionTurns {
     this.#ready.push(connection)
     if (this.#isScheduled) return
     this.#isScheduled = true
-    SystemTime.soon(this.#run)
+    this.#loop.soon(this.#run)
   }
 
   #resume(): void {
@@ -77,7 +79,7 @@ export class ConnectionTurns {
     let taken = 0
     // A turn can schedule further connections, which are added at the end of `ready`.
     while (taken < ready.length) {
-      const nowMillis = SystemTime.monotonicMillis()
+      const nowMillis = this.#loop.monotonicMillis()
       if (this.isOver(nowMillis)) break
       const connection = ready[taken++]!
       connection.scheduled = false
@@ -85,6 +87,6 @@ export class ConnectionTurns {
     }
     this.#ready = ready.slice(taken)
     this.#isScheduled = this.#ready.length > 0
-    if (this.#isScheduled) SystemTime.afterIo(this.#run)
+    if (this.#isScheduled) this.#loop.afterIo(this.#run)
   }
 }

@@ -4,7 +4,6 @@
  * It is refused until the cluster's feature level (raft/FeatureLevel.ts), a version number that all
  * members support, is high enough.
  */
-import * as SystemTime from "../../live/SystemTime.js"
 import * as FeatureLevels from "../../node/FeatureLevels.js"
 import type { Runnable, Server } from "../commands/Command.js"
 
@@ -31,13 +30,13 @@ export const whenSettled = (
   isWanted: () => boolean,
   then: () => void
 ): void => {
-  const untilMillis = SystemTime.monotonicMillis() + RAISE_LIMIT_MILLIS
+  const untilMillis = server.loop.monotonicMillis() + RAISE_LIMIT_MILLIS
   const look = (): void => {
     if (!isWanted()) return
     const isImminent = isAhead(command, server) &&
       server.features.membersBlocking(command.featureLevel!).length === 0
-    if (isImminent && SystemTime.monotonicMillis() < untilMillis) {
-      SystemTime.after(POLL_MILLIS, look)
+    if (isImminent && server.loop.monotonicMillis() < untilMillis) {
+      server.loop.after(POLL_MILLIS, look)
     } else then()
   }
   look()

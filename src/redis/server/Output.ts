@@ -6,8 +6,7 @@
  * that arrive meanwhile are written after that reply.
  */
 import type { Steps } from "../../base/Steps.js"
-import * as SystemTime from "../../live/SystemTime.js"
-import type { Socket } from "../../live/Transport.js"
+import type { Socket } from "../../service/Socket.js"
 import * as RespReply from "../../wire/RespReply.js"
 import type { WriteReply } from "../commands/Command.js"
 import { PushQueue } from "./PushQueue.js"
@@ -68,7 +67,7 @@ export class Output {
     const { slices } = this.#shared
     while (this.#steps !== undefined && this.hasRoom) {
       if (this.#steps.next().done === true) this.#end()
-      else if (slices.isOver(SystemTime.monotonicMillis())) break
+      else if (slices.isOver(this.#shared.loop.monotonicMillis())) break
     }
     return this.#steps === undefined
   }

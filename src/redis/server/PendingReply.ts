@@ -5,7 +5,7 @@
  */
 import type { Steps } from "../../base/Steps.js"
 import type { DeferredReply } from "../../kv/replies/DeferredReply.js"
-import type { ReadOutcome, WriteOutcome } from "../../node/Node.js"
+import type { ReadMode, ReadOutcome, WriteOutcome } from "../../node/Node.js"
 import type { Writer } from "../../wire/RespReply.js"
 
 export interface PendingReply {
@@ -23,8 +23,8 @@ export interface PendingReply {
    * reply.
    */
   pushes: number
-  /** For reads: whether they are stale reads, which never wait for the leader. */
-  isStale: boolean
+  /** For reads: the mode in which they were asked for. */
+  mode: ReadMode
 }
 
 /**
@@ -44,7 +44,7 @@ export const pendingReply = (outcome: Outcome | undefined, pushes = 0): PendingR
   receivers: undefined,
   deferred: undefined,
   pushes,
-  isStale: false
+  mode: "linearizable"
 })
 
 /** The pending reply of requests that do not have to wait. */

@@ -3,6 +3,7 @@
  * write, the output of a command that is executed here, or an error. A client that has disabled
  * replies (CLIENT REPLY) gets nothing.
  */
+import * as Reading from "../../access/Reading.js"
 import { andThen } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
@@ -33,13 +34,12 @@ const WATCHED: KeyPositions = { keys: [1, -1, 1] }
  */
 export const needsTime = (
   request: Request,
-  { isStale, outcome }: PendingReply,
+  { mode, outcome }: PendingReply,
   { store }: Server
 ): boolean => {
   const { command, kind, words } = request
-  if (kind !== "Read" || isStale || outcome?._tag !== "Readable") return false
-  const keys = command ?? WATCHED
-  return !isNeverRefused(request) && OverdueKeys.areMet(store, keys, words, outcome.nowMillis)
+  if (kind !== "Read" || outcome?._tag !== "Readable" || isNeverRefused(request)) return false
+  return Reading.needsTime(store, mode, outcome.nowMillis, command ?? WATCHED, words)
 }
 
 /**
@@ -52,11 +52,11 @@ export const needsStore = (
   { caching }: Client,
   { store }: Server
 ): boolean => {
-  if (!store.isChanging || isRejected || kind === "Task") return false
+  if (!store.isChanging || isRejected || kind === "Task" || kind === "Local") return false
   if (outcome?._tag === "Refused" || outcome?._tag === "UnknownOutcome") return false
-  // The requests of a transaction have no command.
+  // EXEC has no command, and its reply may run reads.
   if (command === undefined || kind === "Read") return true
-  return kind !== "Local" && (outcome?._tag !== "Done" || caching !== undefined)
+  return outcome?._tag !== "Done" || caching !== undefined
 }
 
 /**

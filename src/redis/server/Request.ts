@@ -2,16 +2,16 @@
  * A parsed request: what its connection must wait for before it replies, and how it writes the
  * reply.
  */
+import * as Waiters from "../../access/waiters/Waiters.js"
 import { andThen } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
 import type { Wait } from "../../kv/commands/Wait.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import { ReplyDecoder } from "../../kv/replies/ReplyDecoder.js"
 import type { Done, ReadMode } from "../../node/Node.js"
-import * as Waiters from "../../node/waiters/Waiters.js"
 import type * as Resp from "../../wire/Resp.js"
 import type { Writer } from "../../wire/RespReply.js"
-import * as ScriptTerms from "../acl/ScriptTerms.js"
+import * as ScriptSettings from "../acl/ScriptSettings.js"
 import type {
   Client,
   Prefixed,
@@ -174,8 +174,10 @@ export const make = (command: Runnable, words: Words, client: Client, server: Se
       return ofCommand("Read", { run: command.run, reads: undefined }, command, words)
     }
     case "Write": {
-      const terms = ScriptTerms.areNeeded(command) ? ScriptTerms.of(client, server) : undefined
-      const encoded = typeof terms === "string" ? terms : command.encode(words, terms)
+      const settings = ScriptSettings.areNeeded(command)
+        ? ScriptSettings.of(client, server)
+        : undefined
+      const encoded = typeof settings === "string" ? settings : command.encode(words, settings)
       if (typeof encoded === "string") return failed(encoded, command.flags.includes("no_auth"))
       const wait = command.waits?.(words)
       if (wait !== undefined) return waiting(command, words, wait, encoded)

@@ -3,6 +3,7 @@
  * each connection.
  */
 import type { Node, ReadMode } from "../../node/Node.js"
+import type { EventLoop } from "../../service/EventLoop.js"
 import type { Writer } from "../../wire/RespReply.js"
 import type { Client, Server } from "../commands/Command.js"
 import type { ConnectionTurns } from "./ConnectionTurns.js"
@@ -29,6 +30,7 @@ export const KEEP_ALIVE_MILLIS = 300_000
 export interface Shared {
   readonly node: Node["Type"]
   readonly server: Server
+  readonly loop: EventLoop["Type"]
   /** Read mode of a new connection. */
   readonly reads: ReadMode
   /**

@@ -4,7 +4,6 @@
  */
 import type { Redacted } from "effect"
 import * as ScriptBudget from "../../kv/commands/ScriptBudget.js"
-import type { Endpoint } from "../../live/Endpoints.js"
 import * as Flag from "../../live/options/Flag.js"
 import type { Table } from "../../live/options/OptionCheck.js"
 import { group } from "../../live/options/OptionCheck.js"
@@ -13,6 +12,7 @@ import * as TlsOptions from "../../live/tls/TlsOptions.js"
 import * as Members from "../../node/Members.js"
 import type { ReadMode } from "../../node/Node.js"
 import { readModes } from "../../node/Node.js"
+import type { Endpoint } from "../../service/Endpoints.js"
 import * as Notifications from "../state/Notifications.js"
 import * as Users from "../state/Users.js"
 

@@ -3,7 +3,7 @@
  * publishes after a failover. Each node detects the change itself and notifies its own subscribers.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Endpoint } from "../../live/Endpoints.js"
+import type { Endpoint } from "../../service/Endpoints.js"
 import type { Server } from "../commands/Command.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 

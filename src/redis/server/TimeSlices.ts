@@ -4,21 +4,24 @@
  * in a queue. The queue is processed as background work (node/Background.ts): messages of other
  * nodes and all other requests come first, and snapshots get their share of the time, too.
  */
-import { scheduler } from "../../live/ImmediateScheduler.js"
-import * as SystemTime from "../../live/SystemTime.js"
-import * as Background from "../../node/Background.js"
+import type { EventLoop } from "../../service/EventLoop.js"
 
 /** Length of a slice. The work between two calls of `isOver` should take much less time. */
 const SLICE_MILLIS = 2
 
 export class TimeSlices {
   /**
-   * When the time slice ends, by `SystemTime.monotonicMillis`; 0 until `isOver` is first called
+   * When the time slice ends, by `EventLoop.monotonicMillis`; 0 until `isOver` is first called
    * in this iteration of the event loop.
    */
   #endsAtMillis = 0
   readonly #waiting: Array<() => void> = []
   #isScheduled = false
+  readonly #loop: EventLoop["Type"]
+
+  constructor(loop: EventLoop["Type"]) {
+    this.#loop = loop
+  }
 
   /** Whether the time slice of this event loop iteration is used up. */
   isOver(nowMillis: number): boolean {
@@ -34,7 +37,7 @@ export class TimeSlices {
 
   #begin(nowMillis: number): void {
     this.#endsAtMillis = nowMillis + SLICE_MILLIS
-    SystemTime.afterIo(() => {
+    this.#loop.afterIo(() => {
       this.#endsAtMillis = 0
     })
   }
@@ -42,12 +45,12 @@ export class TimeSlices {
   #schedule(): void {
     if (this.#isScheduled || this.#waiting.length === 0) return
     this.#isScheduled = true
-    scheduler.scheduleTask(() => {
+    this.#loop.background(() => {
       this.#isScheduled = false
-      this.#begin(SystemTime.monotonicMillis())
+      this.#begin(this.#loop.monotonicMillis())
       do this.#waiting.shift()!()
-      while (this.#waiting.length > 0 && !this.isOver(SystemTime.monotonicMillis()))
+      while (this.#waiting.length > 0 && !this.isOver(this.#loop.monotonicMillis()))
       this.#schedule()
-    }, Background.PRIORITY)
+    })
   }
 }

@@ -16,7 +16,7 @@ import * as Eviction from "../../kv/store/Eviction.js"
 import type { Done } from "../../node/Node.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as Authorization from "../acl/Authorization.js"
-import * as ScriptTerms from "../acl/ScriptTerms.js"
+import * as ScriptSettings from "../acl/ScriptSettings.js"
 import { matches, ok } from "../commands/Command.js"
 import type {
   Client,
@@ -203,10 +203,12 @@ export class Transaction {
       else isBarrier ||= each._tag === "StartedTask" || each.isBarrier
       if (each._tag === "StartedTask") tasks.push(each)
     }
-    const hasScripts = queue.some(({ command }) => ScriptTerms.areNeeded(command))
-    const terms = hasScripts ? ScriptTerms.of(client, server) : undefined
-    if (typeof terms === "string") return this.#abort(terms)
-    if (queueBytes + (terms?.rights.length ?? 0) > Command.LIMIT_BYTES) return this.#abort(TOO_LONG)
+    const hasScripts = queue.some(({ command }) => ScriptSettings.areNeeded(command))
+    const settings = hasScripts ? ScriptSettings.of(client, server) : undefined
+    if (typeof settings === "string") return this.#abort(settings)
+    if (queueBytes + (settings?.rights.length ?? 0) > Command.LIMIT_BYTES) {
+      return this.#abort(TOO_LONG)
+    }
     // Do not wait for earlier requests if the transaction does not depend on them.
     const isIndependent = !this.#isWatching && tasks.length === 0 && refusals.count === 0 &&
       !isFull(server)
@@ -217,14 +219,14 @@ export class Transaction {
         ? writeReplies(queue, done, ...others)
         : EncodedReply.writeTo(done.answer, others[1])
     if (isIndependent) {
-      const encoded = Command.encode({ _tag: "Transaction", watched: [], calls, terms })
+      const encoded = Command.encode({ _tag: "Transaction", watched: [], calls, settings })
       return Requests.of("Write", { encoded, writeReply }, { isBarrier })
     }
     const encode = () => {
       const watched = [...this.#watched.values()]
       this.unwatchAll()
       if (refusals.count > 0 || watched.some(({ wasCreated }) => wasCreated)) return undefined
-      return Command.encode({ _tag: "Transaction", watched, calls, terms })
+      return Command.encode({ _tag: "Transaction", watched, calls, settings })
     }
     return Requests.of("Exec", {
       encode,

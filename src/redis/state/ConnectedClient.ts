@@ -2,11 +2,10 @@
  * The state of one client connection that commands read and change: its user, its protocol version
  * and settings, and what the client has said about itself, such as its name.
  */
+import type { ClientConnection } from "../../connect/server/ClientConnection.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
-import * as SystemTime from "../../live/SystemTime.js"
-import type { Socket } from "../../live/Transport.js"
-import type { ClientConnection } from "../../node/clients/ClientConnection.js"
 import type { ReadMode } from "../../node/Node.js"
+import type { Socket } from "../../service/Socket.js"
 import type { Protocol } from "../../wire/RespReply.js"
 import type { ClientCaching } from "./ClientCaching.js"
 import * as Subscriptions from "./Subscriptions.js"
@@ -90,6 +89,7 @@ export interface Client extends Subscriptions.Subscriber {
  */
 export const make = (
   socket: Socket,
+  nowMillis: number,
   { id, kill, push, reads, usage, user, wake }: Pick<
     Client,
     "id" | "kill" | "usage" | "push" | "reads" | "user" | "wake"
@@ -106,9 +106,9 @@ export const make = (
   descriptor: () => socket.descriptor,
   address: () => socket.remoteAddress,
   localAddress: () => socket.localAddress,
-  connectedAtMillis: SystemTime.nowMillis(),
+  connectedAtMillis: nowMillis,
   isClosed: () => socket.isClosed,
-  lastReceivedAtMillis: SystemTime.nowMillis(),
+  lastReceivedAtMillis: nowMillis,
   command: "",
   replies: "on",
   subscribed: Subscriptions.nothing(),

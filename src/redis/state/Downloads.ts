@@ -2,8 +2,8 @@
  * The backups that clients are fetching with `RAFT BACKUP`, at most one for each connection. A
  * backup keeps a snapshot on the disk, so it is released as soon as its client cannot need it.
  */
-import * as SystemTime from "../../live/SystemTime.js"
 import type { Backup, BackupOutcome, Node } from "../../node/Node.js"
+import type { Cancel, EventLoop } from "../../service/EventLoop.js"
 import type { Client } from "./ConnectedClient.js"
 
 /** A backup is released if its client asks for no piece for this long. */
@@ -11,7 +11,7 @@ export const IDLE_LIMIT_MILLIS = 60_000
 
 interface Download {
   readonly backup: Backup
-  cancelTimeout: SystemTime.Cancel
+  cancelTimeout: Cancel
 }
 
 type TakeBackup = NonNullable<Node["Type"]["backup"]>
@@ -19,9 +19,9 @@ type TakeBackup = NonNullable<Node["Type"]["backup"]>
 export class Downloads {
   readonly #byClient = new Map<Client["id"], Download>()
   readonly #take: TakeBackup
-  readonly #after: typeof SystemTime.after
+  readonly #after: EventLoop["Type"]["after"]
 
-  constructor(take: TakeBackup, after: typeof SystemTime.after = SystemTime.after) {
+  constructor(take: TakeBackup, after: EventLoop["Type"]["after"]) {
     this.#take = take
     this.#after = after
   }
@@ -57,7 +57,7 @@ export class Downloads {
     download?.backup.release()
   }
 
-  #timeout(client: Client["id"]): SystemTime.Cancel {
+  #timeout(client: Client["id"]): Cancel {
     return this.#after(IDLE_LIMIT_MILLIS, () => this.end(client))
   }
 }

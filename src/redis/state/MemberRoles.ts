@@ -5,9 +5,9 @@
  */
 import { createHash } from "node:crypto"
 import * as Endpoints from "../../live/Endpoints.js"
-import type { Endpoint } from "../../live/Endpoints.js"
 import type { Status } from "../../node/Node.js"
 import type { NodeId } from "../../raft/Event.js"
+import type { Endpoint } from "../../service/Endpoints.js"
 import type { Client, Server } from "../commands/Command.js"
 
 export interface ClusterNode {

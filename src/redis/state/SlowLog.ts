@@ -9,7 +9,6 @@ import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Command from "../../kv/Command.js"
 import type { Words } from "../../kv/Command.js"
 import type { Description } from "../../kv/commands/Description.js"
-import * as SystemTime from "../../live/SystemTime.js"
 import type { Client } from "./ConnectedClient.js"
 import * as Settings from "./Settings.js"
 import type { Setting } from "./Settings.js"
@@ -61,6 +60,11 @@ export class SlowLog {
   /** The newest is last. Holds up to twice `entriesLimit`, to remove old entries in batches. */
   #entries: Array<Kept> = []
   #lastId = -1
+  readonly #nowMillis: () => number
+
+  constructor(nowMillis: () => number) {
+    this.#nowMillis = nowMillis
+  }
 
   get length(): number {
     return Math.min(this.#entries.length, this.entriesLimit)
@@ -85,7 +89,7 @@ export class SlowLog {
     if (words === undefined) return
     this.#entries.push({
       id: ++this.#lastId,
-      atSeconds: Math.floor(SystemTime.nowMillis() / 1000),
+      atSeconds: Math.floor(this.#nowMillis() / 1000),
       micros: Math.round(millis * MILLI_MICROS),
       words,
       address: client.address(),

@@ -7,14 +7,14 @@
  *
  * A subscriber receives messages in the order of the log. It receives each message before the reply
  * to any of its commands that come later in the log. Delivery is at most once: if a subscriber
- * reads too slowly, its connection is closed (Output.ts), and the messages that it misses are
- * not sent again.
+ * reads too slowly (Output.ts), or its node catches up by a snapshot (Serving.ts), its connection
+ * is closed, and the messages that it misses are not sent again.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Pattern from "../../base/bytes/Pattern.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
 import type { Message, Reach } from "../../kv/store/Events.js"
-import type { ClusterSubscriptions } from "../../live/ClusterSubscriptions.js"
+import type { PeerSubscriptions } from "../../service/Endpoints.js"
 import type { WriteReply } from "../../wire/RespReply.js"
 
 /** What a subscription names: a channel, a pattern or a shard channel. */
@@ -43,6 +43,13 @@ export const nothing = (): Subscribed => ({
 
 export const isSubscribed = ({ subscribed: { channel, pattern, shard } }: Subscriber): boolean =>
   channel.size > 0 || pattern.size > 0 || shard.size > 0
+
+/** The channels of client-side caching and of Sentinel, whose messages each node makes itself. */
+const OWN_CHANNEL = /^(__redis__:invalidate|\+switch-master)$/
+
+/** Whether the client subscribes to anything that is published through the log. */
+export const isFedByLog = ({ subscribed: { channel, pattern, shard } }: Subscriber): boolean =>
+  pattern.size > 0 || shard.size > 0 || [...channel].some((name) => !OWN_CHANNEL.test(name))
 
 /** As in Redis, a pattern is permitted only if the user has the very same one. */
 export const isPermitted = (
@@ -100,12 +107,12 @@ export class Subscriptions {
     pattern: new Map(),
     shard: new Map()
   }
-  readonly #others: ClusterSubscriptions
+  readonly #others: PeerSubscriptions
   /** Index of the last log entry that published messages, and the deliveries of these messages. */
   #index = 0
   #deliveries: Array<Delivery> = []
 
-  constructor(others: ClusterSubscriptions) {
+  constructor(others: PeerSubscriptions) {
     this.#others = others
   }
 

@@ -16,7 +16,7 @@
 import type { Key } from "../../kv/Key.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
-import * as SystemTime from "../../live/SystemTime.js"
+import type { EventLoop } from "../../service/EventLoop.js"
 import { Broadcasts } from "./Broadcasts.js"
 import { ClientCaching, single } from "./ClientCaching.js"
 import type { Change, Mode } from "./ClientCaching.js"
@@ -48,6 +48,7 @@ const hasReadTooMuch = (caching: ClientCaching, count: number): boolean => {
 
 export class Tracking implements Observer {
   readonly #store: Store
+  readonly #loop: EventLoop["Type"]
   readonly #table: TrackingTable
   readonly #broadcasts = new Broadcasts()
   /** Connected clients that have ever sent CLIENT TRACKING ON. */
@@ -61,7 +62,8 @@ export class Tracking implements Observer {
   /** Whether `#evict` is scheduled to run again. */
   #isEvicting = false
 
-  constructor(store: Store, limits = LIMITS) {
+  constructor(store: Store, loop: EventLoop["Type"], limits = LIMITS) {
+    this.#loop = loop
     this.#store = store
     this.#table = new TrackingTable(limits)
   }
@@ -218,7 +220,7 @@ export class Tracking implements Observer {
     }
     if (this.#isEvicting) return
     this.#isEvicting = true
-    SystemTime.afterIo(() => {
+    this.#loop.afterIo(() => {
       this.#isEvicting = false
       this.#evict()
     })

@@ -47,17 +47,24 @@ export class Watches implements Observer {
   }
 
   readonly touched = (key: Key): void => {
-    const all = this.#absent.get(key)
     // Ignore deletions. A key that expired before the watch began counts as absent, but the store
     // may delete it later.
-    if (all === undefined || this.#store.get(key) === undefined) return
-    for (const watched of all) watched.wasCreated = true
-    this.#drop(key)
+    if (this.#absent.has(key) && this.#store.get(key) !== undefined) this.#created(key)
+  }
+
+  /** A snapshot has replaced the store, and does not tell which keys have existed meanwhile. */
+  skipped(): void {
+    for (const key of this.#absent.keys()) this.#created(key)
   }
 
   readonly cleared = (): void => {}
 
   readonly applied = (): void => {}
+
+  #created(key: Key): void {
+    for (const watched of this.#absent.get(key)!) watched.wasCreated = true
+    this.#drop(key)
+  }
 
   #drop(key: Key): void {
     this.#absent.delete(key)

@@ -7,6 +7,7 @@ import * as SystemTime from "../../live/SystemTime.js"
 import * as TlsFiles from "../../live/tls/TlsFiles.js"
 import type { ServerTls } from "../../live/tls/TlsOptions.js"
 import type * as Transport from "../../live/Transport.js"
+import type { Acceptor } from "../../service/Socket.js"
 import { ClearClients } from "./ClearClients.js"
 
 /** How often the server looks whether the files have changed. */
@@ -41,14 +42,6 @@ const hasExpired = ({ expiresAtMillis }: TlsFiles.Contents): boolean =>
 const endOf = ({ expiresAtMillis }: TlsFiles.Contents): string =>
   new Date(expiresAtMillis).toISOString()
 
-/** What the server does with connections. */
-export interface Port {
-  readonly accept: (socket: Transport.Socket) => void
-  /** How many more clients may connect. */
-  readonly room: () => number
-  readonly warning: (reason: string, message: string) => void
-}
-
 export class ClientTls {
   readonly #options: ServerTls
   #inUse: TlsFiles.Contents
@@ -67,7 +60,7 @@ export class ClientTls {
     return this.#inUse.expiresAtMillis
   }
 
-  listenOptions({ accept, room, warning }: Port): Transport.ListenTls {
+  listenOptions({ accept, room, warning }: Acceptor): Transport.ListenTls {
     const authClients = authClientsOf(this.#options)
     const unwanted = new ClearClients()
     return {

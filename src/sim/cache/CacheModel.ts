@@ -6,8 +6,8 @@
  * the arithmetic. So the cache and the model make the same error only if both misread the same
  * specification.
  *
- * The model has every data command, with the arguments that simulated clients use
- * (CacheRequests.ts). Only OBJECT IDLETIME and OBJECT FREQ are missing: their replies depend on the
+ * The model has the commands of strings, hashes and keys, with the arguments that simulated clients
+ * use (CacheRequests.ts). OBJECT IDLETIME and OBJECT FREQ are missing: their replies depend on the
  * reads that a node has executed, which are not in the log.
  */
 import * as Command from "../../kv/Command.js"

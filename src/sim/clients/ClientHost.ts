@@ -1,6 +1,6 @@
 /**
  * A simulated machine without a node: its clock, and the processes that run on it one after
- * another. They reach the cluster as clients (SimConnections.ts).
+ * another. They reach the cluster as clients (SimClientNetwork.ts).
  */
 import { Effect, Exit, Logger, Random, Runtime, RuntimeFlags, Scope } from "effect"
 import * as DeadFibers from "../engine/DeadFibers.js"

@@ -5,9 +5,9 @@
  */
 import { Deferred, Effect, Either } from "effect"
 import type { Scope } from "effect"
+import type { Access, Changes, Feed, Outcome, WriteOutcome } from "../../access/Access.js"
+import * as LeaseKeeper from "../../access/leases/LeaseKeeper.js"
 import * as Leases from "../../kv/leases/Leases.js"
-import type { Access, Changes, Feed, Outcome, WriteOutcome } from "../../node/access/Access.js"
-import * as LeaseKeeper from "../../node/leases/LeaseKeeper.js"
 import { readModes } from "../../node/Node.js"
 import type { Dice } from "../engine/Dice.js"
 import type { LeaseOracle } from "../oracles/LeaseOracle.js"

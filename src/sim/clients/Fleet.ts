@@ -1,11 +1,12 @@
 /**
- * The processes that use the simulated cluster as clients, with the code of `connect` (client/).
- * Each machine stands beside a node, and shares the cuts of its links. It also has faults of its
- * own, from its own random numbers: it crashes, stops, pauses, is cut off, or loses its
- * connections. At the end each process closes its client or vanishes, and no row may remain.
+ * The processes that use the simulated cluster as clients, with the code of `connect`
+ * (connect/client/). Each machine stands beside a node, and shares the cuts of its links. It also
+ * has faults of its own, from its own random numbers: it crashes, stops, pauses, is cut off, or
+ * loses its connections. At the end each process closes its client or vanishes, and no row may
+ * remain.
  */
 import { Cause, Effect, Scope } from "effect"
-import * as Client from "../../client/Client.js"
+import * as Client from "../../connect/client/Client.js"
 import { LEAST_IDLE_MILLIS } from "../../kv/clients/ClientCommand.js"
 import * as Levels from "../../kv/Levels.js"
 import { ClientNetwork } from "../../service/ClientNetwork.js"

@@ -4,8 +4,8 @@
  * nodes. Where that would drop a message, a link sends it again later, or breaks. A process that
  * ends resets its links, or they fall silent, as when its machine loses power.
  */
+import { ClientConnection } from "../../connect/server/ClientConnection.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
-import { ClientConnection } from "../../node/clients/ClientConnection.js"
 import type { Node } from "../../node/Node.js"
 import type { ClientNetwork, Link, LinkHandlers } from "../../service/ClientNetwork.js"
 import type { Host } from "../cluster/Host.js"
@@ -129,7 +129,7 @@ export class SimClientNetwork {
       onReply: () => process!.scheduler.scheduleTask(flush, 0),
       addresses: () => this.#hosts.map(({ id }) => id),
       rights: () => Permissions.ALL,
-      terms: () => undefined
+      settings: () => undefined
     })
   }
 

@@ -1,21 +1,21 @@
 /**
  * Simulated applications that embed a node. They hold leases, and they compute cached values that
- * other programs invalidate. They use the code of the embedded API (node/leases). They run in the
+ * other programs invalidate. They use the code of the embedded API (access/leases). They run in the
  * processes of the simulated nodes, so their clocks drift, and they are paused and killed with
  * their nodes.
  */
 import { Deferred, Effect, Either, Option } from "effect"
 import type { Scope } from "effect"
+import * as LeaseKeeper from "../../access/leases/LeaseKeeper.js"
+import { SharedComputations } from "../../access/leases/SharedComputations.js"
+import type { Found } from "../../access/leases/SharedComputations.js"
+import * as NodeAccess from "../../access/NodeAccess.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Command from "../../kv/Command.js"
 import type { Key } from "../../kv/Key.js"
 import * as Leases from "../../kv/leases/Leases.js"
 import * as Levels from "../../kv/Levels.js"
 import type { Store } from "../../kv/store/Store.js"
-import * as NodeAccess from "../../node/access/NodeAccess.js"
-import * as LeaseKeeper from "../../node/leases/LeaseKeeper.js"
-import { SharedComputations } from "../../node/leases/SharedComputations.js"
-import type { Found } from "../../node/leases/SharedComputations.js"
 import type { Node } from "../../node/Node.js"
 import { COMPUTED } from "../cache/CacheDraws.js"
 import type { World } from "../engine/World.js"

@@ -18,6 +18,7 @@ import type { Operation, Scenario } from "../faults/Scenario.js"
 import { LivenessNetwork } from "../network/LivenessNetwork.js"
 import type { SimNetwork } from "../network/SimNetwork.js"
 import type { Oracles } from "../oracles/Oracles.js"
+import type { RedisClients } from "../redis/RedisClients.js"
 import type { QueueUsers } from "../types/QueueUsers.js"
 import { Backlog } from "./Backlog.js"
 import type { Clients } from "./Clients.js"
@@ -76,6 +77,7 @@ export interface Parts {
   readonly clients: Clients
   readonly leaseUsers: LeaseUsers
   readonly queueUsers: QueueUsers
+  readonly redisClients: RedisClients
   readonly fleet: Fleet
   readonly injector: FaultInjector
   readonly operator: Operator
@@ -274,13 +276,14 @@ export class Liveness {
   }
 
   /**
-   * Describes a client request, or a program (LeaseUsers.ts, QueueUsers.ts, Fleet.ts), that still
-   * waits for the healthy majority. Undefined if there is none.
+   * Describes a client request, or a program, that still waits for the healthy majority. Undefined
+   * if there is none.
    */
   #unanswered(): string | undefined {
-    const { clients, fleet, leaseUsers, queueUsers } = this.#parts
+    const { clients, fleet, leaseUsers, queueUsers, redisClients } = this.#parts
     return clients.unanswered(this.#healthy) ?? leaseUsers.unfinished(this.#healthy) ??
-      queueUsers.unfinished(this.#healthy) ?? fleet.unfinished(this.#healthy)
+      queueUsers.unfinished(this.#healthy) ?? fleet.unfinished(this.#healthy) ??
+      redisClients.unfinished(this.#healthy)
   }
 
   #hasCaughtUp(): boolean {

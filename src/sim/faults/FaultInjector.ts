@@ -14,6 +14,7 @@ import type { Oracles } from "../oracles/Oracles.js"
 import * as FaultText from "./FaultText.js"
 import type { CrashPoint, Fault, FaultKind, Link, Target, TargetRole } from "./Scenario.js"
 import { nodeId } from "./Scenario.js"
+import { between, range } from "./SwarmFamily.js"
 import * as SwarmRestores from "./SwarmRestores.js"
 
 type Undo = () => void
@@ -97,7 +98,9 @@ export class FaultInjector {
       const { fault: { trouble }, undo } = active
       if (undo !== undefined || "links" in trouble) continue
       const { node } = trouble
-      if (typeof node === "string" && node !== "leader") {
+      if (trouble._tag === "Strand") {
+        if (this.#besideLeader(trouble).length > 0) this.#injectInto(active, this.leader())
+      } else if (typeof node === "string" && node !== "leader") {
         this.#injectInto(active, this.#firstInRole(node))
       }
     }
@@ -129,7 +132,9 @@ export class FaultInjector {
     const active: ActiveFault = { fault, node: undefined, undo: undefined }
     this.#active.add(active)
     if ("links" in fault.trouble) this.#apply(active, fault.trouble.links.flat())
-    else this.#injectInto(active, this.#resolve(fault.trouble.node))
+    else if (fault.trouble._tag !== "Strand") {
+      this.#injectInto(active, this.#resolve(fault.trouble.node))
+    }
     const end = (): void => {
       if (!this.#active.delete(active)) return
       // In the liveness phase, faults do not end any more, except `Busy`, which is always short.
@@ -161,6 +166,17 @@ export class FaultInjector {
     return this.#first((each) =>
       voters.includes(each.config.id) && !each.configuration.voters.includes(each.config.id)
     )
+  }
+
+  #besideLeader({ beside }: Extract<FaultKind, { readonly _tag: "Strand" }>): Array<number> {
+    const leader = this.leader()
+    if (leader === undefined) return []
+    const { learners, outgoing, voters } = this.#oracles.stateOf(leader)!.configuration
+    const isOne = ({ id, number }: Host): boolean =>
+      beside === "learners" ? learners.includes(id) : outgoing.length > 0 && number !== leader &&
+        voters.includes(id) === (beside === "incoming") &&
+        outgoing.includes(id) === (beside === "outgoing")
+    return this.#hosts.filter(isOne).map(({ number }) => number)
   }
 
   #first(is: (state: State) => boolean): number | undefined {
@@ -229,6 +245,11 @@ export class FaultInjector {
       case "Isolate":
         if (number === this.leader()) this.#world.marks.hit("leader cut off")
         return this.#cut(this.#linksOf(number, trouble.direction))
+      case "Strand": {
+        const side = [number, ...this.#besideLeader(trouble)]
+        const others = range(this.#hosts.length).filter((node) => !side.includes(node))
+        return this.#cut([...between(side, others), ...between(others, side)])
+      }
       case "Crash":
         return this.#crash(host, trouble.while, () => this.#cutPower(host))
       case "Kill":

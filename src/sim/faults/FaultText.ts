@@ -7,6 +7,8 @@ const linksText = (links: ReadonlyArray<Link>): string =>
 
 const DIRECTIONS = { both: "", in: ": it receives nothing", out: ": it cannot send" } as const
 
+const GROUPS = { learners: "learners", incoming: "new voters", outgoing: "old voters" } as const
+
 const CRASH_POINTS: Readonly<Record<CrashPoint, string>> = {
   any: "",
   writing: " while it writes",
@@ -23,6 +25,8 @@ export const describe = (kind: FaultKind): string => {
   switch (kind._tag) {
     case "Isolate":
       return `${name} is cut off${DIRECTIONS[kind.direction]}`
+    case "Strand":
+      return `${name} is cut off together with its ${GROUPS[kind.beside]}`
     case "Crash":
       return `${name} loses power${CRASH_POINTS[kind.while]}`
     case "Kill":

@@ -114,6 +114,15 @@ export type FaultKind =
     readonly direction: "both" | "in" | "out"
   }
   /**
+   * As soon as the leader's configuration has such nodes, they and the leader are cut off from all
+   * others. `incoming` and `outgoing` are the voters of only one half of a joint configuration.
+   */
+  | {
+    readonly _tag: "Strand"
+    readonly node: "leader"
+    readonly beside: "learners" | "incoming" | "outgoing"
+  }
+  /**
    * Messages on these links are delayed until the end of the fault, and then arrive in one burst.
    */
   | { readonly _tag: "Clog"; readonly links: ReadonlyArray<Link> }
@@ -311,6 +320,8 @@ export interface Scenario {
   readonly queueUsers?: number
   /** Number of machines whose processes use the cluster as clients (clients/Fleet.ts). */
   readonly clientProcesses?: number
+  /** Number of Redis clients (redis/RedisClients.ts). Without it, nodes run no Redis server. */
+  readonly redisClients?: number
   /** Sorted by time. */
   readonly faults: ReadonlyArray<Fault>
   /** Sorted by time. */
@@ -376,7 +387,7 @@ export type Moment = CrashPoint
  * The applications that come with the simulator: `cache` has strings and hashes, and `types` also
  * lists, sets, sorted sets, streams and scripts. `clients` adds processes that are no members.
  */
-export const APPLICATIONS = ["cache", "types", "clients"] as const
+export const APPLICATIONS = ["cache", "types", "clients", "redis"] as const
 
 /** One of `APPLICATIONS`. */
 export type ApplicationName = typeof APPLICATIONS[number]

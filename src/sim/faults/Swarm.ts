@@ -13,6 +13,7 @@ import type { Application } from "../Application.js"
 import { application as cache } from "../cache/CacheApplication.js"
 import { application as clients } from "../clients/ClientsApplication.js"
 import * as Dice from "../engine/Dice.js"
+import { application as redis } from "../redis/RedisApplication.js"
 import { application as types } from "../types/TypesApplication.js"
 import type {
   ClockConditions,
@@ -34,7 +35,9 @@ import * as SwarmMembers from "./SwarmMembers.js"
 import * as SwarmMemory from "./SwarmMemory.js"
 import * as SwarmMoves from "./SwarmMoves.js"
 import * as SwarmPipelines from "./SwarmPipelines.js"
+import * as SwarmQuorums from "./SwarmQuorums.js"
 import * as SwarmReadLeases from "./SwarmReadLeases.js"
+import * as SwarmRedis from "./SwarmRedis.js"
 import * as SwarmReplays from "./SwarmReplays.js"
 import * as SwarmRestores from "./SwarmRestores.js"
 import * as SwarmShortRuns from "./SwarmShortRuns.js"
@@ -71,6 +74,9 @@ const HOLDER_TESTS_PER_MILLE = 60
  */
 const ELECTION_TESTS_PER_MILLE = 60
 
+/** Among the other runs of three members: the share that tests majorities (SwarmQuorums.ts). */
+const QUORUM_TESTS_PER_MILLE = 60
+
 /**
  * Among the runs that are not lease tests or election tests: the share that is short and full of
  * faults (SwarmShortRuns.ts).
@@ -105,12 +111,13 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
   )
   const localReads = Dice.make(seed, "follower reads")
   const readsLocally = localReads.chance(LOCAL_READS_PER_MILLE)
-  const hasFleet = application === clients
-  const isReadLeaseTest = readsLocally && !hasFleet && drawn.nodes >= SwarmReadLeases.NODES_LEAST &&
+  const hasOutsiders = application === clients || application === redis
+  const isReadLeaseTest = readsLocally && !hasOutsiders &&
+    drawn.nodes >= SwarmReadLeases.NODES_LEAST &&
     localReads.chance(READ_LEASE_TESTS_PER_MILLE)
   const leaseTests = Dice.make(seed, "probes")
   const isLeaseTest = isReadLeaseTest ||
-    (drawn.nodes > 1 && !hasFleet && leaseTests.chance(LEASE_TESTS_PER_MILLE))
+    (drawn.nodes > 1 && !hasOutsiders && leaseTests.chance(LEASE_TESTS_PER_MILLE))
   const holderTests = Dice.make(seed, "lease holders")
   const isHolderTest = drawn.nodes >= SwarmLeaseHolders.NODES_LEAST &&
     holderTests.chance(HOLDER_TESTS_PER_MILLE)
@@ -118,6 +125,9 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
   const isElectionTest = drawn.nodes >= SwarmElections.NODES_LEAST &&
     electionTests.chance(ELECTION_TESTS_PER_MILLE)
   const isShort = drawn.nodes > 1 && wantsShort
+  const quorumTests = Dice.make(seed, "quorums")
+  const isQuorumTest = drawn.nodes === SwarmQuorums.MEMBERS && overrides.nodes === undefined &&
+    quorumTests.chance(QUORUM_TESTS_PER_MILLE)
   const scenario = isReadLeaseTest
     ? SwarmReadLeases.tune(localReads, drawn, application)
     : isLeaseTest
@@ -126,6 +136,8 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
     ? SwarmLeaseHolders.tune(holderTests, drawn)
     : isElectionTest
     ? SwarmElections.tune(electionTests, drawn)
+    : isQuorumTest
+    ? SwarmQuorums.tune(quorumTests, drawn)
     : isShort
     ? SwarmShortRuns.tune(shortRuns, drawn, application)
     : SwarmMemory.tune(
@@ -133,7 +145,7 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
       SwarmMembers.tune(Dice.make(seed, "members"), drawn)
     )
   const varied = vary(scenario, isLeaseTest)
-  const complete = hasFleet ? withFleet(Dice.make(seed, "fleet"), varied) : varied
+  const complete = hasOutsiders ? withOutsiders(application, varied) : varied
   return readsLocally ? SwarmLocalReads.tune(localReads, complete, application) : complete
 }
 
@@ -159,16 +171,19 @@ const withQueueUsers = (dice: Dice.Dice, scenario: Scenario): Scenario =>
     ? { ...scenario, queueUsers: dice.between(2, 5) }
     : scenario
 
-/** Clients need the newest feature level, and their counter must not be evicted. */
-const withFleet = (dice: Dice.Dice, scenario: Scenario): Scenario => ({
-  ...scenario,
-  application: "clients",
-  clientProcesses: dice.between(2, 4),
-  memory: [],
-  starts: (scenario.starts ?? []).map((starts) =>
-    starts.map((start) => ({ ...start, featureLevel: FeatureLevel.NEWEST }))
-  )
-})
+/** Clients outside the nodes need the newest feature level, and their keys must not be evicted. */
+const withOutsiders = (application: Application, scenario: Scenario): Scenario => {
+  const dice = Dice.make(scenario.seed, "fleet")
+  return {
+    ...(application === clients
+      ? { ...scenario, application: "clients", clientProcesses: dice.between(2, 4) }
+      : SwarmRedis.tune(dice, scenario)),
+    memory: [],
+    starts: (scenario.starts ?? []).map((starts) =>
+      starts.map((start) => ({ ...start, featureLevel: FeatureLevel.NEWEST }))
+    )
+  }
+}
 
 const drawBase = (seed: number, overrides: Overrides, application: Application): Scenario => {
   // Use a separate random generator for each part of the scenario, so that a new choice in one part

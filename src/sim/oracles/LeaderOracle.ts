@@ -72,6 +72,31 @@ export const checkProgress = (
   }
 }
 
+/**
+ * Checks that a leader takes a round of heartbeats as confirmed, for its lease or for a read, only
+ * if a majority of each set of voters has answered it. The majority is counted here a second time.
+ */
+export const checkConfirmed = (world: World, node: number, before: State, state: State): void => {
+  if (before.term !== state.term || before.configuration !== state.configuration) return
+  const { config, configuration: { outgoing, voters }, progress } = state
+  const isConfirmed = (round: number): boolean =>
+    [voters, outgoing].every((set) => {
+      const answered = set.filter((id) => id === config.id || (progress[id]?.round ?? 0) >= round)
+      return set.length === 0 || 2 * answered.length > set.length
+    })
+  const ended = [
+    ...before.rounds.filter(({ round }) => round < (state.rounds[0]?.round ?? Infinity)),
+    ...before.reads.filter(({ round }) => round < (state.reads[0]?.round ?? Infinity))
+  ]
+  const wrong = ended.find(({ round }) => !isConfirmed(round))
+  if (wrong === undefined) return
+  world.violate(
+    "confirmed-by-majority",
+    `${nodeId(node)}, leader of term ${state.term}, takes round ${wrong.round} as confirmed, ` +
+      "but no majority of its voters has answered it"
+  )
+}
+
 /** How long a leader may continue without responses from a majority, in election timeouts. */
 const SILENT_TIMEOUTS = 2
 

@@ -208,6 +208,7 @@ export class Oracles {
       LeaderOracle.checkStepDown(this.#world, node, state)
       if (before?.role === "Leader") {
         LeaderOracle.checkOwnTermCommit(this.#world, node, before, state)
+        LeaderOracle.checkConfirmed(this.#world, node, before, state)
       }
     }
     const leaderLog = this.#logs.get(state.term)

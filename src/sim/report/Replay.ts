@@ -35,7 +35,7 @@ export const FORMAT = "raftcache replay"
  * - 6: logs that are synced once a second;
  * - 7: processes that support feature level 6, data folders that are restored from a copy, direct
  *   reads, the mode `local`, and the name of the application;
- * - 8: processes that support feature level 7.
+ * - 8: processes that support feature level 7, Redis clients, and the fault `Strand`.
  *
  * A file has the lowest version that covers its contents. A release rejects files with a newer
  * version than it supports, because it would ignore the additions.
@@ -46,6 +46,7 @@ const versionOf = (
   { application, disk, faults, leaseUsers = [], network, operations, starts = [], sync }: Scenario
 ): number => {
   if (starts.flat().some(({ featureLevel }) => featureLevel > 6)) return 8
+  if (application === "redis" || faults.some(({ trouble }) => trouble._tag === "Strand")) return 8
   if (application !== undefined) return 7
   if (starts.flat().some(({ featureLevel }) => featureLevel > 5)) return 7
   if (faults.some(({ trouble }) => trouble._tag === "Restore")) return 7

@@ -117,6 +117,10 @@ const FaultKind = Schema.Union(
     node: Target,
     direction: Schema.Literal("both", "in", "out")
   }),
+  Schema.TaggedStruct("Strand", {
+    node: Schema.Literal("leader"),
+    beside: Schema.Literal("learners", "incoming", "outgoing")
+  }),
   Schema.TaggedStruct("Clog", links),
   Schema.TaggedStruct("Echo", links),
   Schema.TaggedStruct("Crash", { node: Target, while: CrashPoint }),
@@ -257,6 +261,9 @@ export const Scenario = Schema.Struct({
     exact: true
   }),
   clientProcesses: Schema.optionalWith(Schema.Int.pipe(Schema.between(0, CLIENT_PROCESSES_LIMIT)), {
+    exact: true
+  }),
+  redisClients: Schema.optionalWith(Schema.Int.pipe(Schema.between(0, CLIENT_PROCESSES_LIMIT)), {
     exact: true
   }),
   faults: Schema.Array(Fault),

@@ -1,10 +1,12 @@
 /**
  * Simulated clients of blocking commands. They run in the processes of the nodes, on the code that
- * serves Redis clients (node/waiters), and push items, wait for them, or give up waiting. Each has
- * random numbers of its own. When the faults end, they wait on only while their keys have items.
+ * serves Redis clients (access/waiters), and push items, wait for them, or give up waiting. Each
+ * has random numbers of its own. When the faults end, they wait on only while their keys have
+ * items.
  */
 import { Effect } from "effect"
 import type { Scope } from "effect"
+import * as Waiters from "../../access/waiters/Waiters.js"
 import * as Command from "../../kv/Command.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import type { Key } from "../../kv/Key.js"
@@ -13,7 +15,6 @@ import * as Machine from "../../kv/Machine.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { Node } from "../../node/Node.js"
-import * as Waiters from "../../node/waiters/Waiters.js"
 import { COMPUTED } from "../cache/CacheDraws.js"
 import type { Host } from "../cluster/Host.js"
 import * as Dice from "../engine/Dice.js"

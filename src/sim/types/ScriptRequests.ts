@@ -52,7 +52,7 @@ const drawScript = oneOf(
 /** An endless script must end below feature level 7, too, and take little time. */
 const drawWorkBytes = oneOf(15_000, 40_000, 600_000, 600_000)
 
-export const drawTerms = (draw: Draw): Command.Terms => ({
+export const drawSettings = (draw: Draw): Command.ScriptSettings => ({
   workBytes: drawWorkBytes(draw),
   rights: new Uint8Array()
 })

@@ -77,9 +77,12 @@ const someCall: MakeWords = (id, draw) => {
   return CommandTable.find(words)!.reword?.(words) ?? words
 }
 
-const termsOf = (calls: ReadonlyArray<Command.Words>, draw: Draw): Command.Terms | undefined =>
+const settingsOf = (
+  calls: ReadonlyArray<Command.Words>,
+  draw: Draw
+): Command.ScriptSettings | undefined =>
   calls.some((words) => CommandTable.find(words)?.group === "scripting")
-    ? ScriptRequests.drawTerms(draw)
+    ? ScriptRequests.drawSettings(draw)
     : undefined
 
 const single: Make = (id, draw) => {
@@ -88,16 +91,16 @@ const single: Make = (id, draw) => {
     ? { kind: "read", bytes: Command.encodeCall(words) }
     : {
       kind: "write",
-      bytes: Command.encode({ _tag: "Call", words, terms: termsOf([words], draw) })
+      bytes: Command.encode({ _tag: "Call", words, settings: settingsOf([words], draw) })
     }
 }
 
 const transaction: Make = (id, draw) => {
   const calls = Array.from({ length: 2 + draw(4) }, () => someCall(id, draw))
-  const terms = termsOf(calls, draw)
+  const settings = settingsOf(calls, draw)
   return {
     kind: "write",
-    bytes: Command.encode({ _tag: "Transaction", watched: [], calls, terms })
+    bytes: Command.encode({ _tag: "Transaction", watched: [], calls, settings })
   }
 }
 

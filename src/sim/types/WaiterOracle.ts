@@ -1,5 +1,5 @@
 /**
- * Checks the waiters of blocking commands (node/waiters) from outside: by the pops that they
+ * Checks the waiters of blocking commands (access/waiters) from outside: by the pops that they
  * propose, by their answers, and by the stores. Every item is unique.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"

@@ -8,7 +8,7 @@ import * as arbitraries from "../arbitraries.js"
 import { call, once, Replica, SECRET, take, words } from "./Clients.js"
 
 const CLIENT = { client: 1, secret: SECRET }
-const TERMS = { workBytes: 2 ** 30, rights: new Uint8Array() }
+const SETTINGS = { workBytes: 2 ** 30, rights: new Uint8Array() }
 const SCRIPT = call("eval return(1) 0")
 const LONG_KEY = "k".repeat(Key.LIMIT_BYTES + 1) as Key.Key
 
@@ -57,11 +57,14 @@ describe("a submission", () => {
     expect(decode(write(take("la")))).toMatchObject({ calls: [], lease: take("la") })
   })
 
-  it("runs its scripts under the terms that the node adds", () => {
+  it("runs its scripts under the settings that the node adds", () => {
     const { command, hasScripts } = decode(write(SCRIPT)) as Submission.Submission
     const replica = new Replica()
     replica.open()
-    const logged = Submission.withTerms(command as ClientCommand.Once, { ...TERMS, workBytes: 1 })
+    const logged = Submission.withSettings(command as ClientCommand.Once, {
+      ...SETTINGS,
+      workBytes: 1
+    })
     expect(hasScripts).toBe(true)
     expect(Buffer.from(replica.apply(Command.decode(logged as Uint8Array)!)).toString())
       .toContain("the script was stopped at the limit of 1 bytes")
@@ -82,8 +85,8 @@ describe("a submission", () => {
   it.each<[string, Command.Command, RegExp]>([
     ["a write outside of a row", call("set a 1"), /malformed/],
     ["a lease outside of a row", take("la"), /malformed/],
-    ["terms", write({ ...SCRIPT, terms: TERMS }), /malformed/],
-    ["terms of a transaction", write({ ...transaction([]), terms: TERMS }), /malformed/],
+    ["settings", write({ ...SCRIPT, settings: SETTINGS }), /malformed/],
+    ["settings of a transaction", write({ ...transaction([]), settings: SETTINGS }), /malformed/],
     ["a guarded script", write(guarded(SCRIPT)), /script cannot be guarded/],
     ["a read alone", write(call("keys *")), /malformed/],
     ["a short secret", open(5_000, "abc"), /malformed/],

@@ -22,7 +22,7 @@ const STOPPED = /^ERR the script was stopped .* the limit of 1048576 bytes of wo
 const limitedAt = (featureLevel: number): ScriptReplica => {
   const replica = new ScriptReplica()
   replica.featureLevel = featureLevel
-  replica.terms = { workBytes: WORK_BYTES, rights: new Uint8Array() }
+  replica.settings = { workBytes: WORK_BYTES, rights: new Uint8Array() }
   return replica
 }
 
@@ -72,7 +72,7 @@ describe.each([Levels.TRIALS - 1, Levels.TRIALS])("the limit of work at level %i
     const replica = limited()
     const script = "for i = 1, 300000 do end return 1"
     expect(replica.eval(script)).toMatch(STOPPED)
-    replica.terms = undefined
+    replica.settings = undefined
     expect(replica.eval(script)).toBe(1)
   })
 
@@ -130,7 +130,7 @@ describe.each([Levels.TRIALS - 1, Levels.TRIALS])("the limit of work at level %i
 
   it("counts compiling for each call, once a transaction's scripts exceed the cache", () => {
     const replica = limited()
-    replica.terms = defaultTermsAt(Levels.TRIALS - 1)
+    replica.settings = defaultTermsAt(Levels.TRIALS - 1)
     const fitting = COMPILED_BYTES / ScriptTable.TEXT_LIMIT_BYTES
     const calls = Array.from({ length: fitting + 1 }, (_, at) => {
       const text = `return ${at}`.padEnd(ScriptTable.TEXT_LIMIT_BYTES - ScriptTable.OVERHEAD_BYTES)

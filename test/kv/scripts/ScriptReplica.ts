@@ -13,7 +13,7 @@ import type { Shown } from "../types/Replica.js"
 
 export class ScriptReplica {
   readonly store: Store
-  terms: Command.Terms | undefined
+  settings: Command.ScriptSettings | undefined
   featureLevel = NEWEST
   /** How often the last entry has paused. */
   pauses = 0
@@ -36,7 +36,7 @@ export class ScriptReplica {
   }
 
   send(...words: ReadonlyArray<string>): Shown {
-    return this.apply({ _tag: "Call", words: Command.words(...words), terms: this.terms })
+    return this.apply({ _tag: "Call", words: Command.words(...words), settings: this.settings })
   }
 
   eval(script: string, ...args: ReadonlyArray<string>): Shown {
@@ -45,7 +45,7 @@ export class ScriptReplica {
 
   exec(...requests: ReadonlyArray<ReadonlyArray<string>>): Shown {
     const calls = requests.map((words) => Command.words(...words))
-    return this.apply({ _tag: "Transaction", watched: [], calls, terms: this.terms })
+    return this.apply({ _tag: "Transaction", watched: [], calls, settings: this.settings })
   }
 
   /** Another replica, loaded from a snapshot of this one. */
@@ -56,7 +56,7 @@ export class ScriptReplica {
     restoring.done()
     other.#index = this.#index
     other.featureLevel = this.featureLevel
-    other.terms = this.terms
+    other.settings = this.settings
     return other
   }
 }

@@ -111,7 +111,7 @@ describe("calls whose cost is far too low", () => {
     replica.eval(script)
     const workBytes = replica.store.lastWorkBytes
     replica.featureLevel = Levels.TRIALS
-    replica.terms = { workBytes, rights: new Uint8Array() }
+    replica.settings = { workBytes, rights: new Uint8Array() }
     replica.judge = new ScriptReplica().judge
     expect(replica.eval(script)).toBe(1)
     expect(replica.store.lastWorkBytes).toBeGreaterThan(Limits.standard.trialBytes)

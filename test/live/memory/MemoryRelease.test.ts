@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, TestClock } from "effect"
+import { Cache } from "../../../src/access/Cache.js"
 import * as MemoryRelease from "../../../src/live/memory/MemoryRelease.js"
-import { Cache } from "../../../src/node/Cache.js"
 import { Node } from "../../../src/node/Node.js"
 
 const MIN = MemoryRelease.FREED_MIN_BYTES

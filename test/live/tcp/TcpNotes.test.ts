@@ -3,8 +3,8 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Queue } from "effect"
-import { Endpoints } from "../../../src/live/Endpoints.js"
 import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
+import { Endpoints } from "../../../src/service/Endpoints.js"
 import * as Frame from "../../../src/wire/Frame.js"
 import * as Handshake from "../../../src/wire/Handshake.js"
 import * as Note from "../../../src/wire/Note.js"

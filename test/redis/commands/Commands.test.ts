@@ -1,11 +1,12 @@
 import { describe, expect, it } from "@effect/vitest"
+import { Waiters } from "../../../src/access/waiters/Waiters.js"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Steps from "../../../src/base/Steps.js"
 import * as Permissions from "../../../src/kv/acl/Permissions.js"
 import { ClusterSubscriptions } from "../../../src/live/ClusterSubscriptions.js"
+import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
 import * as Monitor from "../../../src/live/metrics/Monitor.js"
 import { VERSION } from "../../../src/live/Version.js"
-import { Waiters } from "../../../src/node/waiters/Waiters.js"
 import type { Client, Server } from "../../../src/redis/commands/Command.js"
 import * as Commands from "../../../src/redis/commands/Commands.js"
 import * as Unsupported from "../../../src/redis/commands/Unsupported.js"
@@ -29,6 +30,7 @@ const connection = () => {
   const totals = { ...Totals.make(), connections: 7, rejectedConnections: 1, commands: 9 }
   const server: Server = {
     store: node.store,
+    loop: EventLoopLive.service,
     node: undefined as never,
     features: { level: () => 1, logged: () => 1, membersBlocking: () => [] },
     draw: () => 0,
@@ -47,7 +49,7 @@ const connection = () => {
     users: Users.noAuthentication,
     subscriptions,
     notifications: new Notifications(subscriptions),
-    tracking: new Tracking(node.store),
+    tracking: new Tracking(node.store, EventLoopLive.service),
     watches: new Watches(node.store),
     waiters: new Waiters(undefined as never),
     startedAtMillis: 0,
@@ -57,7 +59,7 @@ const connection = () => {
     rates: new Totals.Rates(totals, 0),
     stats: new CommandStats(),
     nodeFigures: Monitor.make(node, node.store).own,
-    slowLog: new SlowLog(),
+    slowLog: new SlowLog(Date.now),
     encodings: [],
     warn: () => {},
     advise: () => {}

@@ -1,9 +1,9 @@
 /** Blocking commands on the connections of one server, over a fake node. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Scope, TestClock } from "effect"
+import * as Waiters from "../../../src/access/waiters/Waiters.js"
 import * as Command from "../../../src/kv/Command.js"
 import * as Levels from "../../../src/kv/Levels.js"
-import * as Waiters from "../../../src/node/waiters/Waiters.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
 import { serve } from "../FakeServer.js"
 import { RawClient, request } from "../RawClient.js"

@@ -1,14 +1,14 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { vi } from "vitest"
 import type { Observer } from "../../../src/kv/store/Events.js"
-import * as SystemTime from "../../../src/live/SystemTime.js"
+import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
 import { ConnectionTurns } from "../../../src/redis/server/ConnectionTurns.js"
 import { TimeSlices } from "../../../src/redis/server/TimeSlices.js"
 
 /** A clock that advances by a millisecond each time it is read. */
 const slowClock = () => {
   let millis = 0
-  vi.spyOn(SystemTime, "monotonicMillis").mockImplementation(() => ++millis)
+  vi.spyOn(EventLoopLive.service, "monotonicMillis").mockImplementation(() => ++millis)
 }
 
 afterEach(() => void vi.restoreAllMocks())
@@ -32,7 +32,7 @@ describe("connections that all have work to do", () => {
   it("take their turns in order, a few in each round of the event loop", async () => {
     slowClock()
     const done: Array<string> = []
-    const turns = new ConnectionTurns({ observers: new Set() })
+    const turns = new ConnectionTurns({ observers: new Set() }, EventLoopLive.service)
     const connections = Array.from({ length: 20 }, (_, at) => ({
       scheduled: false,
       turn: () => void done.push(`${at}`)
@@ -50,7 +50,7 @@ describe("connections that all have work to do", () => {
     "get no turn while they wait for a log entry, and one when the store reports %s",
     async (report) => {
       const observers = new Set<Observer>()
-      const turns = new ConnectionTurns({ observers })
+      const turns = new ConnectionTurns({ observers }, EventLoopLive.service)
       let taken = 0
       turns.afterEntry({ scheduled: false, turn: () => void taken++ })
       for (let round = 0; round < 3; round++) await nextRound()
@@ -64,11 +64,13 @@ describe("connections that all have work to do", () => {
   it("share one time slice of each round for long work", async () => {
     slowClock()
     const done: Array<string> = []
-    const slices = new TimeSlices()
+    const slices = new TimeSlices(EventLoopLive.service)
     const goOn = (name: string, steps: number) => (): void => {
       for (let left = steps; left > 0; left--) {
         done.push(name)
-        if (slices.isOver(SystemTime.monotonicMillis())) return slices.wait(goOn(name, left - 1))
+        if (slices.isOver(EventLoopLive.service.monotonicMillis())) {
+          return slices.wait(goOn(name, left - 1))
+        }
       }
     }
     for (const name of ["a", "b", "c"]) slices.wait(goOn(name, 10))

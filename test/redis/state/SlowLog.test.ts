@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
-import * as SystemTime from "../../../src/live/SystemTime.js"
+import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
 import * as Reply from "../conversations/Reply.js"
 import { serve } from "../FakeServer.js"
 import type { RawClient } from "../RawClient.js"
@@ -64,7 +64,7 @@ describe("SLOWLOG", () => {
     Effect.gen(function*() {
       const { client, node } = yield* serveAll
       node.held = true
-      const clock = vi.spyOn(SystemTime, "monotonicMillis").mockReturnValue(1_000)
+      const clock = vi.spyOn(EventLoopLive.service, "monotonicMillis").mockReturnValue(1_000)
       client.send(request("SET", "a", "1"))
       const [write] = yield* Effect.promise(() => node.called(1))
       clock.mockReturnValue(1_012.5)
@@ -80,7 +80,7 @@ describe("SLOWLOG", () => {
       const { client } = yield* serveAll
       let millis = 0
       // The clock is read at the beginning of a turn, and after each slow reply.
-      vi.spyOn(SystemTime, "monotonicMillis").mockImplementation(() => ++millis)
+      vi.spyOn(EventLoopLive.service, "monotonicMillis").mockImplementation(() => ++millis)
       client.send(request("INFO") + request("PING"))
       yield* Effect.promise(() => client.until((text) => text.endsWith("+PONG\r\n")))
       expect((yield* latest(client, 2)).map(({ micros, words }) => [words[0], micros])).toEqual([

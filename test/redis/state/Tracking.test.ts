@@ -6,6 +6,7 @@ import type { Key } from "../../../src/kv/Key.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import * as Store from "../../../src/kv/store/Store.js"
 import * as StoreSnapshot from "../../../src/kv/store/StoreSnapshot.js"
+import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
 import { NEWEST } from "../../../src/raft/FeatureLevel.js"
 import { TransactionReads } from "../../../src/redis/server/TransactionReads.js"
 import type { Mode } from "../../../src/redis/state/ClientCaching.js"
@@ -28,7 +29,7 @@ const broadcast = (...prefixes: ReadonlyArray<string>): Mode => ({
 /** A node: a store that executes commands, and clients that receive invalidation messages. */
 const node = (limits = LIMITS) => {
   const store = new Store.Store()
-  const tracking = new Tracking(store, limits)
+  const tracking = new Tracking(store, EventLoopLive.service, limits)
   let index = 0
   let lastId = 0
   const apply = (command: Command.Command, writer?: FakeClient): number => {

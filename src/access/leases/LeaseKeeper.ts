@@ -1,0 +1,384 @@
+/**
+ * Manages the leases (locks with a TTL) of this process: requests them from the cluster, renews all
+ * of them with one log entry, and ends those that could not be renewed in time.
+ *
+ * A holder must stop using a lease before the leader gives it to another holder. The leader counts
+ * the TTL from the time when it applied the last renewal (kv/leases/LeaseTimeouts.ts). The holder
+ * counts from an earlier time, when it sent the last renewal that succeeded, and shortens the TTL
+ * by the maximum clock drift. Both use monotonic clocks.
+ */
+import { Deferred, Duration, Effect, FiberHandle, FiberId, Random } from "effect"
+import type { Clock, Scope } from "effect"
+import * as Command from "../../kv/Command.js"
+import type { LeaseCommand, Mode } from "../../kv/leases/LeaseCommand.js"
+import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import type { Store } from "../../kv/store/Store.js"
+import type { UnknownOutcome } from "../../node/Node.js"
+import * as Ticker from "../../node/Ticker.js"
+import type { Access, Failure, LeaseWatcher, WriteOutcome } from "../Access.js"
+
+/** How many times a lease is renewed during its TTL. */
+const RENEWALS = 3
+
+/**
+ * A holder stops using a lease this much earlier than the TTL and the clock drift require, because
+ * timers fire late in a busy process.
+ */
+const MARGIN_MILLIS = 50
+
+/** Time after which a release that has failed is sent again, unless a renewal is sent earlier. */
+const RETRY_MILLIS = 1_000
+
+/**
+ * The lease that a caller asks for. `name` is its name in the log, as `nameOf` or `claimOf` returns
+ * it (kv/leases/Leases.ts).
+ */
+export interface Wanted {
+  readonly name: string
+  readonly ttlMillis: number
+  readonly permits: number
+  readonly mode: Mode
+}
+
+/**
+ * Why a lease was not granted. `NotFree`: others hold it or wait for it. `Ended`: the request ended
+ * while it waited, because this process could not renew its leases. A request for a claim (the
+ * lease to compute a key's value, kv/leases/Leases.ts) also ends when the key is written or
+ * deleted. `Failed`: the state machine refused the request with an error reply.
+ */
+export type Refusal =
+  | { readonly _tag: "NotFree" }
+  | { readonly _tag: "Ended" }
+  | { readonly _tag: "Failed"; readonly message: string }
+  | Failure
+  | UnknownOutcome
+
+const STOPPING: Refusal = { _tag: "Refused", reason: "Stopping" }
+
+/**
+ * A request for a lease and, once it is granted, the lease itself. The caller must end it with
+ * `release`, unless the request is refused.
+ */
+export interface Lease {
+  /** Identifies the request in this process. */
+  readonly number: number
+  /**
+   * Succeeds with the fencing token when the lease is granted. Fails if the request is refused, and
+   * is interrupted if the request is released first.
+   */
+  readonly granted: Deferred.Deferred<number, Refusal>
+  /**
+   * Succeeds when the lease has been granted and ends before it is released. This may be noticed
+   * only by `release`, for example after the event loop was blocked.
+   */
+  readonly lost: Deferred.Deferred<void>
+}
+
+interface Own extends Lease {
+  readonly ttlMillis: number
+  readonly onLost: () => void
+  /** Whether the write of the request has been answered. */
+  isApplied: boolean
+  /** What the last list of all requests has said of this one, while its write was unanswered. */
+  listed?: { readonly index: number; readonly token: number | undefined }
+  /** The fencing token; 0 until the lease is granted. */
+  token: number
+  /** Whether the caller has received the lease, and has not been told that it is lost. */
+  isHeld: boolean
+}
+
+interface Parts {
+  readonly access: Pick<Access, "write" | "name" | "clockDriftPercent">
+  /** The replica of this process. A client has none. */
+  readonly store: Pick<Store, "leases"> | undefined
+  /** A random number that identifies this process. */
+  readonly process: number
+  /** The time of a monotonic clock. */
+  readonly nowMillis: () => number
+  /** Makes sure that `tick` is called at this time or earlier. */
+  readonly wakeAt: (millis: number) => void
+}
+
+export class LeaseKeeper {
+  readonly #parts: Parts
+  /** Requests and leases that have not ended, by number. */
+  readonly #own = new Map<number, Own>()
+  /**
+   * Leases that were granted while this process was late with its renewals. Their callers get them
+   * after the next successful renewal.
+   */
+  readonly #withheld = new Set<Own>()
+  /**
+   * Numbers of requests and leases that have ended on this node, and that the next renewal must
+   * release. A number is in one renewal at a time, and returns here if that renewal fails.
+   */
+  #released: Array<number> = []
+  #isClosed = false
+  #lastNumber = 0
+  /** When the last renewal was sent. */
+  #sentAtMillis = 0
+  /** When the last successful renewal was sent. */
+  #renewedAtMillis = -Infinity
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  /** Learns when leases are granted or end. Must be given to `Access.watchLeases`. */
+  readonly watcher: LeaseWatcher = {
+    changed: (number, token, isOver) => {
+      const own = this.#own.get(number)
+      if (own !== undefined) this.#changed(own, isOver ? undefined : token)
+    },
+    listed: (tokens, index) => {
+      for (const own of Array.from(this.#own.values())) {
+        const token = tokens.get(own.number)
+        // Only the answer to a pending write says whether the list should have had its request.
+        if (own.isApplied || own.token > 0) this.#changed(own, token)
+        else own.listed = { index, token }
+      }
+    }
+  }
+
+  /** Requests a lease. Calls `onLost` at the moment at which `Lease.lost` succeeds. */
+  take({ mode, name, permits, ttlMillis }: Wanted, onLost: () => void = () => {}): Lease {
+    const { access, nowMillis, process, wakeAt } = this.#parts
+    const number = ++this.#lastNumber
+    const own: Own = {
+      number,
+      ttlMillis,
+      onLost,
+      granted: Deferred.unsafeMake(FiberId.none),
+      lost: Deferred.unsafeMake(FiberId.none),
+      isApplied: false,
+      token: 0,
+      isHeld: false
+    }
+    if (this.#isClosed) {
+      this.#refuse(own, STOPPING)
+      return own
+    }
+    const sentAtMillis = nowMillis()
+    if (this.#own.size === 0) this.#sentAtMillis = sentAtMillis
+    this.#own.set(number, own)
+    const node = access.name()
+    this.#write(
+      { _tag: "TakeLease", process, node, number, ttlMillis, permits, mode, name },
+      (outcome) => this.#taken(own, outcome, sentAtMillis)
+    )
+    wakeAt(this.#sentAtMillis + ttlMillis / RENEWALS)
+    return own
+  }
+
+  /** Whether any process holds this lease, as far as this process knows. */
+  isHeld(name: string): boolean {
+    return (this.#parts.store?.leases.holders(name).length ?? 0) > 0
+  }
+
+  /**
+   * Whether no holder uses the lease any more, apart from the token `except`. That is certain only
+   * if this process has given it up, or an earlier process of this node has left it behind: a data
+   * folder is used by one process at a time.
+   */
+  isAbandoned(name: string, except?: number): boolean {
+    const { access, store } = this.#parts
+    if (store === undefined) return false
+    const id = access.name()
+    const used = new Set(Array.from(this.#own.values(), ({ token }) => token))
+    return store.leases.holders(name)
+      .every(({ node, token }) => token === except || (node === id && !used.has(token)))
+  }
+
+  /**
+   * Ends a request or a lease, if it has not ended yet. Calls `done` when the cluster has confirmed
+   * the end, or when the attempt has failed. After a failure, the release is sent again until it
+   * succeeds.
+   */
+  release({ number }: Pick<Lease, "number">, done: () => void = () => {}): void {
+    const own = this.#own.get(number)
+    if (own === undefined) return done()
+    const { nowMillis } = this.#parts
+    this.#forget(own)
+    this.#released.push(number)
+    if (!own.isHeld) Deferred.unsafeDone(own.granted, Effect.interrupt)
+    else if (nowMillis() >= this.#endOf(own)) this.#ended(own)
+    // The clock does not show every loss: it stands still while the machine is suspended.
+    this.#renew((hadEnded) => {
+      if (hadEnded && own.isHeld) this.#ended(own)
+      done()
+    })
+  }
+
+  /** Ends all requests and leases, and refuses further requests, because the node stops. */
+  close(): void {
+    this.#isClosed = true
+    for (const own of this.#own.values()) {
+      this.#released.push(own.number)
+      this.#ended(own, STOPPING)
+    }
+    if (this.#released.length > 0) this.#renew()
+  }
+
+  /** Ends leases that were not renewed in time, and renews the others if it is time to do so. */
+  tick(): void {
+    const { nowMillis, wakeAt } = this.#parts
+    const now = nowMillis()
+    let shortestMillis = Infinity
+    let endsAtMillis = Infinity
+    for (const own of this.#own.values()) {
+      if (own.isHeld && now >= this.#endOf(own)) {
+        this.#released.push(own.number)
+        this.#ended(own)
+        continue
+      }
+      shortestMillis = Math.min(shortestMillis, own.ttlMillis)
+      if (own.isHeld) endsAtMillis = Math.min(endsAtMillis, this.#endOf(own))
+    }
+    const isDue = now >= this.#sentAtMillis + shortestMillis / RENEWALS
+    if (this.#released.length > 0 || isDue) this.#renew()
+    if (this.#own.size === 0) return
+    wakeAt(Math.min(endsAtMillis, this.#sentAtMillis + shortestMillis / RENEWALS))
+  }
+
+  /** Returns the time until which the caller may use the lease. */
+  #endOf({ ttlMillis }: Own): number {
+    const clockDriftPercent = this.#parts.access.clockDriftPercent()
+    const ownMillis = Math.floor(ttlMillis * 100 / (100 + clockDriftPercent)) - MARGIN_MILLIS
+    return this.#renewedAtMillis + ownMillis
+  }
+
+  #taken(own: Own, outcome: WriteOutcome, sentAtMillis: number): void {
+    own.isApplied = true
+    if (outcome._tag === "UnknownOutcome" || outcome._tag === "ReplyLost") {
+      // A client may have learned of the grant, although the answer to its write was lost.
+      if (own.isHeld) return
+      this.#refuse(own, { _tag: "UnknownOutcome" })
+      // Release the lease, because the request may have been applied, or may still be, and nobody
+      // else would release it.
+      this.release(own)
+      return
+    }
+    if (outcome._tag !== "Done") return this.#ended(own, outcome)
+    const answer = EncodedReply.read(outcome.answer)
+    if (answer._tag === "Integer") {
+      const { listed, number } = own
+      if (listed !== undefined && listed.index >= outcome.index && this.#own.has(number)) {
+        this.#changed(own, listed.token)
+      }
+      return this.#renewed(sentAtMillis)
+    }
+    this.#forget(own)
+    this.#refuse(
+      own,
+      answer._tag === "Error"
+        ? { _tag: "Failed", message: answer.message }
+        : { _tag: "NotFree" }
+    )
+  }
+
+  /** Handles the token that a request has in the replicated state; undefined if it has ended. */
+  #changed(own: Own, token: number | undefined): void {
+    if (token === undefined) return this.#ended(own)
+    if (token <= own.token) return
+    own.token = token
+    this.#hand(own)
+  }
+
+  /**
+   * Passes a granted lease to its caller. If this process is late with its renewals, the caller
+   * first has to wait until a renewal succeeds.
+   */
+  #hand(own: Own): void {
+    const endsAtMillis = this.#endOf(own)
+    if (this.#parts.nowMillis() >= endsAtMillis) {
+      this.#withheld.add(own)
+      return
+    }
+    this.#withheld.delete(own)
+    own.isHeld = true
+    this.#parts.wakeAt(endsAtMillis)
+    Deferred.unsafeDone(own.granted, Effect.succeed(own.token))
+  }
+
+  /** Tells `done` whether the request that was released last is known to have ended before. */
+  #renew(done: (hadEnded: boolean) => void = () => {}): void {
+    const { nowMillis, process, wakeAt } = this.#parts
+    const sentAtMillis = nowMillis()
+    const released = this.#released
+    this.#released = []
+    this.#sentAtMillis = sentAtMillis
+    this.#write({ _tag: "RenewLeases", process, released }, (outcome) => {
+      const reply = outcome._tag === "Done" ? EncodedReply.read(outcome.answer)._tag : "Error"
+      if (reply !== "Error") {
+        this.#renewed(sentAtMillis)
+      } else if (released.length > 0 && !this.#isClosed) {
+        for (const number of released) this.#released.push(number)
+        wakeAt(nowMillis() + RETRY_MILLIS)
+      }
+      done(reply === "Nil")
+    })
+  }
+
+  #renewed(sentAtMillis: number): void {
+    this.#renewedAtMillis = Math.max(this.#renewedAtMillis, sentAtMillis)
+    for (const own of this.#withheld) this.#hand(own)
+  }
+
+  #ended(own: Own, refusal: Refusal = { _tag: "Ended" }): void {
+    this.#forget(own)
+    if (!own.isHeld) return this.#refuse(own, refusal)
+    own.isHeld = false
+    Deferred.unsafeDone(own.lost, Effect.void)
+    own.onLost()
+  }
+
+  #refuse({ granted }: Own, refusal: Refusal): void {
+    Deferred.unsafeDone(granted, Effect.fail(refusal))
+  }
+
+  #forget(own: Own): void {
+    this.#own.delete(own.number)
+    this.#withheld.delete(own)
+  }
+
+  #write(command: LeaseCommand, answer: (outcome: WriteOutcome) => void): void {
+    this.#parts.access.write(Command.encode(command), answer)
+  }
+}
+
+/**
+ * Keeps the leases of this process until the scope closes, and then releases them. `clock` must be
+ * the clock that the node or the client uses.
+ */
+export const make = (
+  access: Access,
+  store: Parts["store"],
+  clock: Clock.Clock
+): Effect.Effect<LeaseKeeper, never, Scope.Scope> =>
+  Effect.gen(function*() {
+    const process = yield* Random.nextIntBetween(1, Number.MAX_SAFE_INTEGER)
+    const sleeper = yield* FiberHandle.make<void>()
+    const run = yield* FiberHandle.runtime(sleeper)<never>()
+    const nowMillis = (): number => Ticker.monotonicMillis(clock)
+    let armedFor = Infinity
+    const tick = Effect.sync(() => {
+      armedFor = Infinity
+      keeper.tick()
+    })
+    const wakeAt = (millis: number): void => {
+      if (millis >= armedFor) return
+      armedFor = millis
+      const sleep = clock.sleep(Duration.millis(Math.max(0, millis - nowMillis())))
+      // Through the scheduler, so that the timer does not inherit the context of a caller.
+      run(Effect.andThen(sleep, tick), { immediate: false })
+    }
+    const keeper = new LeaseKeeper({ access, store, process, nowMillis, wakeAt })
+    const cancel = access.watchLeases(process, keeper.watcher)
+    yield* Effect.addFinalizer(() =>
+      Effect.sync(() => {
+        keeper.close()
+        cancel()
+      })
+    )
+    return keeper
+  })

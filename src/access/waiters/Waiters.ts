@@ -1,0 +1,346 @@
+/**
+ * The blocking requests that wait at this node (docs/adr/0034-waiters.md). The log knows nothing of
+ * them. When a key has something for a waiter, the node proposes the waiter's command, its *pop*,
+ * as an ordinary write. If another command was quicker, the pop returns nil and the waiter keeps
+ * its place. A waiter that only reads is answered from this node's store.
+ *
+ * A waiter has at most one pop in flight and never ends before it knows that pop's outcome. So an
+ * item that was taken is returned to its waiter, or the waiter is told that the outcome is unknown.
+ */
+import { Duration, Effect, FiberRef, FiberSet } from "effect"
+import type { Scope } from "effect"
+import type { Words } from "../../kv/Command.js"
+import type { DataCommand } from "../../kv/commands/DataCommand.js"
+import type { KeyPositions } from "../../kv/commands/KeyPositions.js"
+import type { Wait } from "../../kv/commands/Wait.js"
+import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import type { Observer } from "../../kv/store/Events.js"
+import type { Store } from "../../kv/store/Store.js"
+import * as Background from "../../node/Background.js"
+import type { Node, Refused, WriteOutcome } from "../../node/Node.js"
+import type { AfterIo } from "../../node/requests/DirectReads.js"
+import * as Ticker from "../../node/Ticker.js"
+import * as Reading from "../Reading.js"
+import { Lines } from "./Lines.js"
+import type { Line } from "./Lines.js"
+
+/** Maximum number of keys of one waiter. The caller of `add` checks it. */
+export const KEYS_LIMIT = 10_000
+
+/** Maximum number of keys of all waiters together. Further waiters are refused. */
+export const TOTAL_KEYS_LIMIT = 250_000
+
+/** Maximum number of keys of waiters that one step looks at, apart from those of the last one. */
+export const STEP_KEYS = 512
+
+/** While anyone waits, the node checks this often that it still follows a leader. */
+export const CHECK_MILLIS = 1_000
+
+/**
+ * How long a waiter outlasts its timeout for a last read, as during an election. BullMQ drops a
+ * connection that has not answered one second after the timeout.
+ */
+export const LAST_READ_MILLIS = 500
+
+export interface Request {
+  readonly command: KeyPositions & Pick<DataCommand, "waits">
+  readonly words: Words
+  readonly wait: Wait
+  /** The command, encoded for the log. Undefined if it only reads. */
+  readonly pop: Uint8Array | undefined
+}
+
+/** The request has taken nothing, and waits no longer. */
+interface Nothing {
+  readonly _tag: "Nothing"
+}
+
+/** The caller must run the read `words` now, before its callback returns. */
+interface Ready {
+  readonly _tag: "Ready"
+  readonly words: Words
+}
+
+export type Outcome = WriteOutcome | Nothing | Ready
+
+/** `busyMillis` is how long the pop or the first read that ended the wait has taken, if one did. */
+export type Answer = (outcome: Outcome, busyMillis: number) => void
+
+type Cancel = () => void
+
+interface Waiter extends Request {
+  words: Words
+  wait: Wait
+  readonly answer: Answer
+  /** Counts the waiters of this node, from 1. */
+  readonly arrival: number
+  /** When its pop or its first read began; undefined if neither is in flight. */
+  busySinceMillis: number | undefined
+  /** How it ends if its pop or its first read finds nothing. Undefined if it then waits on. */
+  ending: Nothing | Refused | undefined
+  cancelTimer: Cancel | undefined
+}
+
+export interface Parts {
+  readonly node: Pick<Node["Type"], "read" | "write">
+  readonly store: Store
+  /** The time of a monotonic clock. */
+  readonly nowMillis: () => number
+  readonly after: (millis: number, work: () => void) => Cancel
+  /** Runs `work` after the current task. */
+  readonly soon: (work: () => void) => void
+  readonly afterIo: AfterIo
+}
+
+const NOTHING: Nothing = { _tag: "Nothing" }
+const STOPPING: Refused = { _tag: "Refused", reason: "Stopping" }
+const OVERLOADED: Refused = { _tag: "Refused", reason: "Overloaded" }
+
+const isNil = ([kind]: Uint8Array): boolean =>
+  kind === EncodedReply.nil[0] || kind === EncodedReply.nilArray[0]
+
+export class Waiters {
+  readonly #parts: Parts
+  readonly #all = new Set<Waiter>()
+  readonly #lines = new Lines<Waiter>()
+  #keyCount = 0
+  #arrivals = 0
+  /** The waiters up to this arrival have seen all that was acknowledged before they arrived. */
+  #confirmed = 0
+  /** The changed lines that are still to be examined. */
+  #examining: Iterator<Line<Waiter>> | undefined
+  #isScheduled = false
+  #isChecking = false
+  #isClosed = false
+
+  /** Observes the store only while anyone waits. */
+  readonly #observer: Observer = {
+    touched: (key) => this.#lines.changed(key),
+    cleared: () => {
+      this.#lines.allChanged()
+      this.#schedule()
+    },
+    applied: () => this.#schedule()
+  }
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  get size(): number {
+    return this.#all.size
+  }
+
+  /**
+   * Calls `answer` exactly once, perhaps before it returns. The returned function ends the wait at
+   * once, or as soon as the outcome of a pop or first read in flight is known.
+   */
+  add(request: Request, answer: Answer): () => void {
+    const { after, store } = this.#parts
+    const { keys, runsAtOnce, timeoutMillis } = request.wait
+    if (this.#isClosed || this.#keyCount + keys.length > TOTAL_KEYS_LIMIT) {
+      answer(this.#isClosed ? STOPPING : OVERLOADED, 0)
+      return () => {}
+    }
+    const waiter: Waiter = {
+      ...request,
+      answer,
+      arrival: ++this.#arrivals,
+      busySinceMillis: undefined,
+      ending: undefined,
+      cancelTimer: undefined
+    }
+    this.#all.add(waiter)
+    this.#keyCount += keys.length
+    store.observers.add(this.#observer)
+    this.#checkLater()
+    if (timeoutMillis < Infinity) {
+      waiter.cancelTimer = after(timeoutMillis, () => this.#timeOut(waiter))
+    }
+    if (waiter.pop === undefined) this.#readFirst(waiter)
+    else {
+      const lines = this.#lines.join(waiter, waiter.wait)
+      if (runsAtOnce === true) this.#serve(waiter)
+      else if (store.isChanging) this.#examineAgain(waiter)
+      else for (const line of lines) this.#examine(line)
+    }
+    return () => this.#end(waiter, NOTHING)
+  }
+
+  /** Ends all waits, and refuses new ones. */
+  close(): void {
+    this.#isClosed = true
+    this.#endAll(STOPPING)
+  }
+
+  #schedule(later = this.#parts.soon): void {
+    if (this.#isScheduled || (this.#examining === undefined && !this.#lines.hasChanges)) return
+    this.#isScheduled = true
+    later(() => this.#step())
+  }
+
+  #step(): void {
+    // An entry that is partly applied schedules the next step when it is complete.
+    const { isChanging } = this.#parts.store
+    for (let keyCount = 0; !isChanging && keyCount < STEP_KEYS;) {
+      const next = (this.#examining ??= this.#lines.takeChanged()).next()
+      if (next.done === true) {
+        this.#examining = undefined
+        break
+      }
+      keyCount += this.#examine(next.value)
+    }
+    this.#isScheduled = false
+    if (!isChanging) this.#schedule(this.#parts.afterIo)
+  }
+
+  /**
+   * Serves as many of the oldest waiters as there are items for. Those whose pops are in flight
+   * count among them, and have the line examined again. Returns the number of keys looked at.
+   */
+  #examine({ key, waiters }: Line<Waiter>): number {
+    const [oldest] = waiters
+    let spare = oldest?.wait.available(this.#parts.store, key) ?? 0
+    let keyCount = 1
+    for (const waiter of waiters) {
+      if (spare <= 0 || keyCount > STEP_KEYS) break
+      if (spare < Infinity) spare -= waiter.wait.takes
+      keyCount += waiter.wait.keys.length
+      if (waiter.busySinceMillis === undefined) this.#serve(waiter)
+    }
+    return keyCount
+  }
+
+  #examineAgain({ wait }: Waiter): void {
+    for (const key of wait.keys) this.#lines.changed(key)
+    this.#schedule()
+  }
+
+  #hasAny({ wait }: Waiter): boolean {
+    return wait.keys.some((key) => wait.available(this.#parts.store, key) > 0)
+  }
+
+  #serve(waiter: Waiter): void {
+    const { node, nowMillis } = this.#parts
+    if (waiter.pop === undefined) {
+      return this.#finish(waiter, { _tag: "Ready", words: waiter.words })
+    }
+    waiter.busySinceMillis = nowMillis()
+    node.write(waiter.pop, (outcome) => {
+      if (outcome._tag !== "Done" || !isNil(outcome.answer)) return this.#finish(waiter, outcome)
+      this.#examineAgain(waiter)
+      this.#waitOn(waiter)
+    })
+  }
+
+  /** A read must not miss what was acknowledged before it arrived, nor take that for new. */
+  #readFirst(waiter: Waiter): void {
+    const { node, nowMillis, store } = this.#parts
+    const { command: positions, words } = waiter
+    waiter.busySinceMillis = nowMillis()
+    const read = { positions, words, mode: "linearizable", run: () => {} } as const
+    Reading.command(node, store, read, (outcome) => {
+      if (outcome._tag !== "Answered") return this.#finish(waiter, outcome as Refused)
+      waiter.words = waiter.wait.pinned?.(store) ?? waiter.words
+      waiter.wait = waiter.command.waits?.(waiter.words) ?? waiter.wait
+      if (this.#hasAny(waiter)) return this.#serve(waiter)
+      this.#lines.join(waiter, waiter.wait)
+      this.#waitOn(waiter)
+    })
+  }
+
+  #waitOn(waiter: Waiter): void {
+    if (waiter.ending !== undefined) this.#finish(waiter, waiter.ending)
+    else waiter.busySinceMillis = undefined
+  }
+
+  /** This node may lag, so the waiter looks once more, after a linearizable read. */
+  #timeOut(waiter: Waiter): void {
+    waiter.ending ??= NOTHING
+    if (waiter.busySinceMillis !== undefined) return
+    const { after, node, store } = this.#parts
+    waiter.cancelTimer = after(LAST_READ_MILLIS, () => {
+      const isSure = waiter.arrival <= this.#confirmed && !store.isChanging && !this.#hasAny(waiter)
+      if (isSure) this.#end(waiter, NOTHING)
+    })
+    node.read((outcome) => {
+      if (!this.#all.has(waiter) || waiter.busySinceMillis !== undefined) return
+      if (outcome._tag === "Refused") this.#finish(waiter, outcome)
+      else if (this.#hasAny(waiter)) this.#serve(waiter)
+      else this.#finish(waiter, NOTHING)
+    })
+  }
+
+  /** A node that is cut off learns of no items. Its waiters must go to another node. */
+  #checkLater(): void {
+    if (this.#isChecking || this.size === 0) return
+    this.#isChecking = true
+    this.#parts.after(CHECK_MILLIS, () => {
+      const arrivals = this.#arrivals
+      this.#isChecking = this.size > 0
+      if (!this.#isChecking) return
+      this.#parts.node.read((outcome) => {
+        if (outcome._tag === "Readable") this.#confirmed = arrivals
+        else if (outcome.reason !== "Overloaded") this.#endAll(outcome, arrivals)
+        this.#isChecking = false
+        this.#checkLater()
+      })
+    })
+  }
+
+  #endAll(refused: Refused, upToArrival = Infinity): void {
+    for (const waiter of this.#all) if (waiter.arrival <= upToArrival) this.#end(waiter, refused)
+  }
+
+  #end(waiter: Waiter, ending: Nothing | Refused): void {
+    if (waiter.busySinceMillis === undefined) this.#finish(waiter, ending)
+    else waiter.ending = ending
+  }
+
+  #finish(waiter: Waiter, outcome: Outcome): void {
+    if (!this.#all.delete(waiter)) return
+    const { nowMillis, store } = this.#parts
+    const { answer, busySinceMillis, cancelTimer, wait } = waiter
+    cancelTimer?.()
+    this.#keyCount -= wait.keys.length
+    this.#lines.leave(waiter, wait)
+    // What it has not taken is there for the next waiter.
+    this.#examineAgain(waiter)
+    if (this.size === 0) store.observers.delete(this.#observer)
+    answer(outcome, busySinceMillis === undefined ? 0 : nowMillis() - busySinceMillis)
+  }
+}
+
+/**
+ * Runs waiters on Effect's clock and scheduler. All waits end when the scope closes. `afterIo` is
+ * by default a background task of the scheduler.
+ */
+export const make = (
+  node: Parts["node"],
+  store: Store,
+  afterIo?: AfterIo
+): Effect.Effect<Waiters, never, Scope.Scope> =>
+  Effect.gen(function*() {
+    const clock = yield* Effect.clock
+    const scheduler = yield* FiberRef.get(FiberRef.currentScheduler)
+    const fork = yield* FiberSet.makeRuntime()
+    const waiters = new Waiters({
+      node,
+      store,
+      nowMillis: () => Ticker.monotonicMillis(clock),
+      after: (millis, work) => {
+        let isWanted = true
+        const wake = Effect.sync(() => isWanted ? work() : undefined)
+        const fiber = fork(Effect.interruptible(Effect.delay(wake, Duration.millis(millis))))
+        return () => {
+          // An interruption takes effect only in a later task.
+          isWanted = false
+          fiber.unsafeInterruptAsFork(fiber.id())
+        }
+      },
+      soon: (work) => scheduler.scheduleTask(work, 0),
+      afterIo: afterIo ?? ((work) => scheduler.scheduleTask(work, Background.PRIORITY))
+    })
+    yield* Effect.addFinalizer(() => Effect.sync(() => waiters.close()))
+    return waiters
+  })

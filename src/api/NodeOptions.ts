@@ -1,0 +1,120 @@
+/** The options of a node, for all entrances. live/options/OptionTable.ts checks them. */
+import type { ReadMode } from "./Data.js"
+
+/** An initial member, and the address at which the other members reach it. */
+export interface Peer {
+  readonly id: string
+  readonly host: string
+  readonly port: number
+}
+
+/** The paths of the PEM files for TLS. */
+export interface TlsFiles {
+  /** The certificate that this node shows, followed by those of intermediate authorities. */
+  readonly certFile?: string | undefined
+  /** The private key of that certificate. */
+  readonly keyFile?: string | undefined
+  /** The authorities by which this node verifies the other end. */
+  readonly caFile?: string | undefined
+}
+
+/** The eviction policies of Redis. */
+export type MaxMemoryPolicy =
+  | "volatile-lru"
+  | "volatile-lfu"
+  | "volatile-random"
+  | "volatile-ttl"
+  | "allkeys-lru"
+  | "allkeys-lfu"
+  | "allkeys-random"
+  | "noeviction"
+
+/** How a node joins a running cluster. */
+export interface Join<S = string> {
+  /**
+   * Where any member serves Redis clients: `host:port`, or a URL that
+   * begins with `redis://` or `rediss://`. Several addresses, separated by commas, are tried in
+   * turn.
+   */
+  readonly at: S
+  /** `host:port` where the other members reach this node. */
+  readonly listen: string
+  /** Id of a lost member to replace. That member is removed when this node becomes a voter. */
+  readonly replaces?: string | undefined
+  /** The user and password with which the node asks to join, if the cluster requires them. */
+  readonly credentials?: { readonly user: string; readonly password: S } | undefined
+  /**
+   * Makes the node ask with TLS: the authority of the members, and a certificate if they want one.
+   */
+  readonly tls?: TlsFiles | undefined
+}
+
+/** `D` is what an entrance takes as a duration, and `S` as a secret. */
+export interface NodeOptions<D, S = string> {
+  readonly id: string
+  /**
+   * The initial members of the cluster, this node included: `"n1=host:port,..."` or an array of
+   * members. The node learns of later members from its Raft log. If the log has another address
+   * for a member, the node tries both.
+   */
+  readonly peers?: string | ReadonlyArray<Peer> | undefined
+  /** Makes the node join a running cluster, unless `peers` lists this node. */
+  readonly join?: Join<S> | undefined
+  /**
+   * `host:port` on which this node listens for its peers, if they reach it at another address, for
+   * example behind NAT or in a container. Default the address in `peers` or `join.listen`.
+   */
+  readonly bind?: string | undefined
+  /**
+   * The secret that all nodes share, of at least 32 characters. It encrypts and authenticates the
+   * traffic between them. Of two secrets, the node uses the first and accepts both.
+   */
+  readonly secret?: S | ReadonlyArray<S> | undefined
+  /**
+   * To give a running cluster a secret, restart all nodes with `accept`, then with `send`, then
+   * with `require`, which is the default.
+   */
+  readonly clusterTls?: "accept" | "send" | "require" | undefined
+  /** The data folder. It is created if it does not exist, and must belong to one node only. */
+  readonly data: string
+  /**
+   * A node starts an election if it has not heard from a leader for a random time: at least this
+   * value, and less than twice this value. Default 300 milliseconds.
+   */
+  readonly electionTimeout?: D | undefined
+  /**
+   * Interval between heartbeats of the leader. Default 50 milliseconds; at least 10, and at most a
+   * third of the election timeout.
+   */
+  readonly heartbeat?: D | undefined
+  /**
+   * The highest feature level that this node supports. The level of the
+   * cluster does not rise above it. Default the newest level of this version.
+   */
+  readonly featureLevel?: number | undefined
+  /**
+   * When a write is synced to disk: before it is acknowledged (`always`) or within a second
+   * (`everysec`). The leader's setting applies to the whole cluster. If the leader has no setting,
+   * the cluster keeps its current mode. A new cluster begins with `always`.
+   */
+  readonly sync?: "always" | "everysec" | undefined
+  /** Time limit for a request. Default 5 seconds. */
+  readonly requestTimeout?: D | undefined
+  /** Consistency of reads that do not specify one. Default `linearizable`. */
+  readonly reads?: ReadMode | undefined
+  /**
+   * Approximate memory limit for the keys, in force while this node is the leader
+   * (docs/operations.md). Use the same value on all nodes. Default no limit.
+   */
+  readonly maxMemoryBytes?: number | undefined
+  /**
+   * Eviction policy when the limit is reached, as in Redis. Default `noeviction`, which refuses
+   * writes.
+   */
+  readonly maxMemoryPolicy?: MaxMemoryPolicy | undefined
+  /**
+   * Time after which a script is stopped and undone, in force while this node is the leader
+   * (docs/scripts.md). Default 60 seconds.
+   */
+  readonly scriptTimeLimit?: D | undefined
+}

@@ -1,0 +1,49 @@
+/**
+ * Makes the service `RaftCache` from a client (connect/client/), for a process that is not a
+ * member. The client may run in production or in a test.
+ */
+import { Effect, Layer } from "effect"
+import * as Client from "../connect/client/Client.js"
+import { RedisClientError } from "../live/RedisClient.js"
+import type { ClientNetwork } from "../service/ClientNetwork.js"
+import { Invalid } from "./CacheError.js"
+import * as CacheService from "./CacheService.js"
+import { RaftCache } from "./CacheService.js"
+import * as KeyRequests from "./KeyRequests.js"
+import * as Lifetime from "./Lifetime.js"
+import * as Requests from "./Requests.js"
+
+const NO_MEMBER = "a client cannot change the members. Use the command `raftcache members`"
+
+/** A client never stops by itself: it keeps looking for a node. */
+const stopped: Effect.Effect<never> = Effect.async<never>(() => {})
+
+/** Is built when the client is connected. */
+export const layer = (
+  settings: Requests.Settings & Client.Settings
+): Layer.Layer<RaftCache, RedisClientError, ClientNetwork> =>
+  Layer.scoped(
+    RaftCache,
+    Effect.gen(function*() {
+      const { access, connected } = yield* Client.make(settings)
+      yield* Effect.mapError(connected, (failure) => new RedisClientError(failure))
+      // A client can connect only at a feature level that has all that it may ask for.
+      const backend: Requests.Backend = {
+        access,
+        local: undefined,
+        level: () => Infinity,
+        whenSupported: () => Effect.void
+      }
+      const requests = yield* Requests.make(backend, stopped, settings, yield* Effect.clock)
+      const status = Effect.orDie(requests.read({ _tag: "Status" }, "stale"))
+      return RaftCache.of({
+        ...KeyRequests.make(requests),
+        status,
+        metrics: Effect.succeed(""),
+        members: Effect.map(status, ({ membership }) => membership),
+        changeMembers: () => new Invalid({ message: NO_MEMBER }),
+        stopped: yield* Lifetime.untilClosed(stopped),
+        [CacheService.node]: requests
+      })
+    })
+  )

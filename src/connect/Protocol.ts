@@ -1,0 +1,262 @@
+/**
+ * The messages between a client and a node (service/ClientNetwork.ts), and their encoding, for both
+ * ends. They carry the calls of access/Access.ts. The client numbers its requests, and a reply has
+ * the number of its request. Replies come in any order, so a request that waits holds up no other.
+ */
+import type * as Access from "../access/Access.js"
+import * as Fields from "../base/bytes/Fields.js"
+import * as Layout from "../base/bytes/Layout.js"
+import { ARGUMENTS_LIMIT } from "../kv/clients/Submission.js"
+import * as Command from "../kv/Command.js"
+import type { Key } from "../kv/Key.js"
+import type { Change } from "../kv/store/ChangeReader.js"
+import { readModes } from "../node/Node.js"
+import type { Refused, Status, UnknownOutcome } from "../node/Node.js"
+import type { Index } from "../raft/EntryId.js"
+
+/** The first byte of each message. */
+const VERSION = 1
+
+/**
+ * A client must not send a longer request, which would not fit into a request of the Redis port
+ * (wire/Resp.ts). The node would answer it by an error that closes the link.
+ */
+export const REQUEST_LIMIT_BYTES = Command.LIMIT_BYTES - 512
+
+/** Maximum length of the values in the reply to a read. */
+export const REPLY_LIMIT_BYTES = 32 * 1024 * 1024
+
+/** Maximum number of requests in a batch (`pack`). */
+export const BATCH_LIMIT = 256
+
+/**
+ * A read names the highest `Reply.index` that the client has seen in the node's history. The node
+ * shows no older state, or refuses.
+ */
+interface Seen {
+  readonly seen: Index
+}
+
+/** Any request but `Cancel` may get a `Failure` as its last reply. */
+export type Asked =
+  /** Is answered at once, with `Welcome` if the node can serve clients. Also a sign of life. */
+  | { readonly _tag: "Hello" }
+  /**
+   * A command for the table of clients. Commands enter the log in the order of the link, unless
+   * they are refused. The reply is `Applied` or `UnknownOutcome`. A `Once` that is `Rejected`
+   * has used up its sequence number, and no copy of it was applied.
+   */
+  | { readonly _tag: "Submit"; readonly command: Uint8Array }
+  /** The reply is `Result`. */
+  | { readonly _tag: "Read"; readonly query: Access.Query } & Access.Freshness & Seen
+  /** The reply is `Replied`. */
+  | { readonly _tag: "Command" } & Access.ReadCommand & Seen
+  /** Opens a feed, which has the id of this request. The reply is `Following`. */
+  | { readonly _tag: "Follow"; readonly prefix: Key; readonly start: Access.Start }
+  /** Has the id of a feed. The reply is `Changes`, whenever there are any. One at a time. */
+  | { readonly _tag: "Next" }
+  /** The replies are `Subscribed`, each `Message`, and perhaps `Lost` as the last. */
+  | { readonly _tag: "Subscribe"; readonly channel: Uint8Array }
+  /** The replies are `Leases`, then each `LeaseChanged` or `Leases`, perhaps `Lost` as the last. */
+  | { readonly _tag: "WatchLeases"; readonly process: number } & Seen
+  /** Has the id of a feed, a subscription or a watch, and ends it. There is no reply. */
+  | { readonly _tag: "Cancel" }
+
+export interface Request {
+  /** Above 0, and used once on a link, except by `Next` and `Cancel`. */
+  readonly id: number
+  readonly asked: Asked
+}
+
+export interface Welcome {
+  readonly _tag: "Welcome"
+  readonly node: string
+  /** `Node.historyId`. Indexes and clients of another history mean nothing here. */
+  readonly history: string
+  readonly hasLeader: boolean
+  readonly commitIndex: Index
+  readonly clockDriftPercent: number
+  /** The addresses of the members that this node is connected to, and its own. */
+  readonly addresses: ReadonlyArray<string>
+}
+
+/** The result of a query, under the query's tag. */
+export type Result = {
+  [Tag in keyof Access.Results]: { readonly _tag: Tag; readonly value: Access.Results[Tag] }
+}[keyof Access.Results]
+
+export type Told =
+  | Omit<Refused, "busy">
+  /** With the id `NOTICE`, before a `Welcome`: `Status.busy`, if `Status.suspendsTimeouts`. */
+  | Access.Rejected
+  | UnknownOutcome
+  | Welcome
+  /** `at` is the index of the entry, and `answer` what the table of clients has replied. */
+  | { readonly _tag: "Applied"; readonly at: Index; readonly answer: Uint8Array }
+  | { readonly _tag: "Result"; readonly result: Result }
+  /** `answer` is an encoded reply (kv/replies/EncodedReply.ts). */
+  | { readonly _tag: "Replied"; readonly answer: Uint8Array }
+  | { readonly _tag: "Following"; readonly start: Access.Start }
+  | { readonly _tag: "Changes" } & Access.Changes
+  | { readonly _tag: "Subscribed" }
+  | { readonly _tag: "Message"; readonly payload: Uint8Array }
+  /** `LeaseWatcher.listed`, as of `Reply.index`. */
+  | { readonly _tag: "Leases"; readonly requests: ReadonlyArray<LeaseRequest> }
+  | { readonly _tag: "LeaseChanged"; readonly isOver: boolean } & LeaseRequest
+  /** The node has missed what it should tell, or the client reads too slowly. */
+  | { readonly _tag: "Lost" }
+  /**
+   * Has the id `NOTICE`. The node stops: it refuses further requests, and answers the accepted ones
+   * for a short time.
+   */
+  | { readonly _tag: "Leaving" }
+
+export interface LeaseRequest {
+  readonly number: number
+  readonly token: number
+}
+
+export interface Reply {
+  readonly id: number
+  /** The reply shows nothing of a later entry of the log. */
+  readonly index: Index
+  readonly told: Told
+}
+
+/** The id of a reply to no request. */
+export const NOTICE = 0
+
+export const rejected = (message: string): Access.Rejected => ({ _tag: "Rejected", message })
+
+const { boolean, bytes, list, number, oneOf, optional, struct, text, union } = Layout
+
+const key = text as Layout.Layout<unknown> as Layout.Layout<Key>
+
+const mode = oneOf(readModes)
+
+const start = union<Access.Start>({
+  AllKeys: {},
+  Now: {},
+  After: { index: number, history: optional(text) }
+})
+
+const query = union<Access.Query>({
+  Fetch: {
+    keys: list(key, ARGUMENTS_LIMIT),
+    purpose: oneOf(["Lookup", "Use", "Peek"]),
+    lease: optional(struct<{ name: string; token: number }>({ name: text, token: number }))
+  },
+  Scan: { prefix: key, cursor: number },
+  Holders: { name: text },
+  Status: {}
+})
+
+const request = struct<Request>({
+  id: number,
+  asked: union<Asked>({
+    Hello: {},
+    Submit: { command: bytes },
+    Read: { query, mode, isCurrent: optional(boolean), seen: number },
+    Command: { words: list(bytes, ARGUMENTS_LIMIT), mode, draw: number, seen: number },
+    Follow: { prefix: key, start },
+    Next: {},
+    Subscribe: { channel: bytes },
+    WatchLeases: { process: number, seen: number },
+    Cancel: {}
+  })
+})
+
+const valueOrType: Layout.Layout<Access.Found["value"]> = {
+  write: (value, fields) => void fields.push(typeof value === "string" ? 1 : 0, value),
+  read: (reader) => boolean.read(reader) ? reader.text() : reader.bytes()
+}
+
+/** As JSON, so that a status may gain fields within one version of this protocol. */
+const status: Layout.Layout<Status> = {
+  write: (value, fields) => void fields.push(new TextEncoder().encode(JSON.stringify(value))),
+  read: (reader) => {
+    try {
+      return JSON.parse(new TextDecoder().decode(reader.bytes()))
+    } catch {
+      return reader.below(0)
+    }
+  }
+}
+
+/** A key may expire later than the safe integers reach. */
+const millis: Layout.Layout<number> = {
+  write: (value, fields) => void fields.push(Math.min(Math.floor(value), Number.MAX_SAFE_INTEGER)),
+  read: number.read
+}
+
+const found = struct<Access.Found>({
+  value: valueOrType,
+  revision: number,
+  expiresAtMillis: optional(millis)
+})
+
+const result = union<Result>({
+  Fetch: { value: struct({ found: list(optional(found)), timeMillis: millis, isHeld: boolean }) },
+  Scan: { value: struct({ found: list(struct({ key, revision: number })), next: number }) },
+  Holders: { value: list(struct({ node: text, token: number })) },
+  Status: { value: status }
+})
+
+const change = union<Change>({
+  Reset: {},
+  Set: { key, value: bytes, revision: number },
+  Removed: { key, reason: oneOf(["Deleted", "Expired", "Evicted"]) },
+  Synced: { revision: number }
+})
+
+const reply = struct<Reply>({
+  id: number,
+  index: number,
+  told: union<Told>({
+    Refused: { reason: oneOf(["NoLeader", "Overloaded", "Behind", "Stopping"]) },
+    Rejected: { message: text },
+    UnknownOutcome: {},
+    Welcome: {
+      node: text,
+      history: text,
+      hasLeader: boolean,
+      commitIndex: number,
+      clockDriftPercent: number,
+      addresses: list(text)
+    },
+    Applied: { at: number, answer: bytes },
+    Result: { result },
+    Replied: { answer: bytes },
+    Following: { start },
+    Changes: { history: text, changes: list(change) },
+    Subscribed: {},
+    Message: { payload: bytes },
+    Leases: { requests: list(struct<LeaseRequest>({ number, token: number })) },
+    LeaseChanged: { number, token: number, isOver: boolean },
+    Lost: {},
+    Leaving: {}
+  })
+})
+
+export const encodeRequest = (value: Request): Uint8Array => Layout.encode(VERSION, request, value)
+
+/** Undefined if the message is malformed. Bytes in the request are views of the message. */
+export const decodeRequest = (message: Uint8Array): Request | undefined =>
+  Layout.decode(VERSION, request, message)
+
+export const encodeReply = (value: Reply): Uint8Array => Layout.encode(VERSION, reply, value)
+
+/** Undefined if the message is malformed. Bytes in the reply are views of the message. */
+export const decodeReply = (message: Uint8Array): Reply | undefined =>
+  Layout.decode(VERSION, reply, message)
+
+/** The id of a request that may be malformed; `NOTICE` if it has none. */
+export const idOf = (message: Uint8Array): number => new Fields.Reader(message).number()
+
+/** Joins messages to a batch, for a link that carries them together. */
+export const pack = (messages: ReadonlyArray<Uint8Array>): Uint8Array =>
+  Layout.encode(VERSION, list(bytes), messages)
+
+/** Undefined if the batch is malformed, or has more than `limit` messages. */
+export const unpack = (batch: Uint8Array, limit?: number): ReadonlyArray<Uint8Array> | undefined =>
+  Layout.decode(VERSION, list(bytes, limit), batch)

@@ -1,0 +1,86 @@
+/**
+ * Runs a client: what the typed API needs of a cluster (access/Access.ts), for a process that
+ * is not a member. It takes its connections, time and chance from services, so that the simulator
+ * runs the same code as an application.
+ */
+import { Deferred, Duration, Effect, FiberHandle, Random, Runtime } from "effect"
+import type { Scope } from "effect"
+import type { Access } from "../../access/Access.js"
+import * as ClientCommand from "../../kv/clients/ClientCommand.js"
+import * as PseudoRandom from "../../kv/PseudoRandom.js"
+import * as Ticker from "../../node/Ticker.js"
+import { ClientNetwork } from "../../service/ClientNetwork.js"
+import type { LinkFailure } from "../../service/ClientNetwork.js"
+import { Session } from "./Session.js"
+
+export interface Settings {
+  /** The time after which a request fails, however many nodes it has tried. */
+  readonly requestTimeoutMillis: number
+  /** How long the cluster keeps the row of this client while it neither writes nor has leases. */
+  readonly idleMillis?: number | undefined
+  /** The source of secrets. The default is derived from Effect's `Random`, and can be guessed. */
+  readonly randomBytes?: ((length: number) => Uint8Array) | undefined
+}
+
+export interface Client {
+  /** May be used at once: requests wait for a connection. */
+  readonly access: Access
+  /**
+   * Succeeds when a node serves this client for the first time. Fails if all given addresses refuse
+   * it, or none answers within the request timeout. The client keeps trying nevertheless.
+   */
+  readonly connected: Effect.Effect<void, LinkFailure>
+}
+
+/** The random part of a client's name, in bytes. */
+const NAME_BYTES = 6
+
+/**
+ * Closing the scope lets the pending requests finish, for at most their timeout, and then releases
+ * the client's leases and ends its row.
+ */
+export const make = (
+  settings: Settings
+): Effect.Effect<Client, never, ClientNetwork | Scope.Scope> =>
+  Effect.gen(function*() {
+    const clock = yield* Effect.clock
+    const draw = PseudoRandom.from(yield* Random.nextIntBetween(0, 2 ** 32))
+    const randomBytes = settings.randomBytes ??
+      ((length: number) => Uint8Array.from({ length }, () => draw(256)))
+    const connected = yield* Deferred.make<void, LinkFailure>()
+    const fork = Runtime.runFork(yield* Effect.runtime<never>())
+    const sleep = yield* FiberHandle.runtime(yield* FiberHandle.make<void>())<never>()
+    const nowMillis = (): number => Ticker.monotonicMillis(clock)
+    let armedFor = Infinity
+    const tick = Effect.sync(() => {
+      armedFor = Infinity
+      session.tick()
+    })
+    const hex = Array.from(randomBytes(NAME_BYTES), (byte) => byte.toString(16).padStart(2, "0"))
+    const session = new Session({
+      network: yield* ClientNetwork,
+      timeoutMillis: settings.requestTimeoutMillis,
+      idleMillis: settings.idleMillis ?? ClientCommand.IDLE_MILLIS,
+      name: `client-${hex.join("")}`,
+      secret: () => String.fromCharCode(...randomBytes(ClientCommand.SECRET_BYTES)),
+      draw,
+      nowMillis,
+      wakeAt: (millis) => {
+        if (millis >= armedFor) return
+        armedFor = millis
+        const waited = Effect.suspend(() =>
+          millis > nowMillis() ? clock.sleep(Duration.millis(millis - nowMillis())) : Effect.void
+        )
+        // Through the scheduler, so that the timer does not inherit the context of a caller.
+        sleep(Effect.andThen(Effect.interruptible(waited), tick), { immediate: false })
+      },
+      defer: (task) => void fork(Effect.sync(task), { immediate: false }),
+      connected: (failure) =>
+        Deferred.unsafeDone(connected, failure === undefined ? Effect.void : Effect.fail(failure))
+    })
+    yield* Effect.addFinalizer(() =>
+      Effect.async<void>((resume) => session.close(() => resume(Effect.void)))
+    )
+    session.tick()
+    return { access: session, connected: Deferred.await(connected) }
+  })

@@ -1,0 +1,216 @@
+/**
+ * A client's link to one node. It matches replies with requests, and finds out when the node is of
+ * no use any more: when it refuses a request, is silent, has no leader, or makes no progress.
+ */
+import type { Refused } from "../../node/Node.js"
+import { explain } from "../../node/requests/Refusal.js"
+import { SequenceMap } from "../../node/requests/SequenceMap.js"
+import type { ClientNetwork, Link, LinkFailure } from "../../service/ClientNetwork.js"
+import * as Protocol from "../Protocol.js"
+import type { Asked, Told, Welcome } from "../Protocol.js"
+
+/** A connection with nothing to wait for asks this often whether its node is alive. */
+const IDLE_HELLO_MILLIS = 5_000
+
+/** Why a node was left. `Silent` includes a node that answers some requests but not the oldest. */
+export interface Trouble {
+  readonly reason: LinkFailure["reason"] | Refused["reason"] | "Silent"
+  readonly message: string
+}
+
+const TROUBLES: Record<Refused["reason"] | "Silent", string> = {
+  NoLeader: "has no leader. Check that a majority of the nodes runs and is reachable",
+  Overloaded: "has too many requests waiting. Try again later",
+  Behind: "is behind the leader",
+  Stopping: "is stopping",
+  Silent: "does not answer in time. Check that it runs and is reachable"
+}
+
+/**
+ * Gets the replies to a request, unless the connection ends first. After a `Refused` or an
+ * `UnknownOutcome` the connection is about to end, and the request is to be made on the next one.
+ */
+export type Handler = (told: Told, index: number) => void
+
+export interface Events {
+  /** Precedes the handler of each reply. */
+  readonly saw: (index: number) => void
+  readonly welcomed: (welcome: Welcome) => void
+  /** The last call. There is none after `close`. */
+  readonly ended: (trouble: Trouble) => void
+}
+
+export class Connection {
+  readonly address: string
+  readonly #events: Events
+  readonly #link: Link
+  /** The requests that have had no reply yet, by id. */
+  readonly #awaited = new SequenceMap<{ readonly id: number; readonly handler: Handler }>()
+  /** The requests that may have further replies, by id. */
+  readonly #streams = new Map<number, Handler>()
+  #lastId = 0
+  #isClosed = false
+  /** Once this is set, the connection only waits for the replies that are due. */
+  #trouble: Trouble | undefined
+  #hasAnswered = false
+  #hasLeader = false
+  #hadLeader = false
+  #hellos = 0
+  /** `Status.busy`, from the notice before the next `Welcome`, and from that before the last. */
+  #nextBusy: string | undefined
+  #busy: string | undefined
+  /** Whether a reply has come since the last check, and the oldest request at that check. */
+  #wasHeard = false
+  #oldestId: number | undefined
+  /** For how long each state has lasted, in milliseconds, as `check` has counted. */
+  readonly #lasted = { silent: 0, stalled: 0, leaderless: 0, idle: 0, sound: 0 }
+
+  constructor(network: ClientNetwork["Type"], address: string, events: Events) {
+    this.address = address
+    this.#events = events
+    this.#link = network.open(address, {
+      received: (message) => this.#received(message),
+      closed: (failure) => this.end(this.#trouble ?? failure)
+    })
+  }
+
+  /** Whether the node should get further requests. */
+  get isUsable(): boolean {
+    return this.#trouble === undefined && !this.#isClosed
+  }
+
+  get hasAnswered(): boolean {
+    return this.#hasAnswered
+  }
+
+  get hasLeader(): boolean {
+    return this.#hasLeader
+  }
+
+  /** Whether requests wait only for a long command at the node, such as a script. */
+  get isBusy(): boolean {
+    return this.#busy !== undefined
+  }
+
+  /** For how long the node has had a leader and has answered. */
+  get soundMillis(): number {
+    return this.#lasted.sound
+  }
+
+  /** Makes a request that has one reply. */
+  ask(asked: Asked, handler: Handler): number {
+    const id = ++this.#lastId
+    this.#awaited.add(id, { id, handler })
+    this.send(id, asked)
+    return id
+  }
+
+  /** Makes a request that has replies until it is cancelled. Returns its id. */
+  stream(asked: Asked, handler: Handler): number {
+    const id = this.ask(asked, (told, index) => this.#streams.get(id)?.(told, index))
+    this.#streams.set(id, handler)
+    return id
+  }
+
+  /** Sends a message under the id of an earlier request. */
+  send(id: number, asked: Asked): void {
+    if (!this.#isClosed) this.#link.send(Protocol.encodeRequest({ id, asked }))
+  }
+
+  cancel(id: number): void {
+    if (this.#streams.delete(id)) this.send(id, { _tag: "Cancel" })
+  }
+
+  /** Asks how the node is. If it does not serve this client, the connection ends instead. */
+  hello(then?: (welcome: Welcome) => void): void {
+    this.#hellos++
+    this.ask({ _tag: "Hello" }, (told) => {
+      this.#hellos--
+      if (told._tag === "Rejected") return this.end({ reason: "Refused", message: told.message })
+      if (told._tag !== "Welcome") return
+      this.#hasLeader = told.hasLeader
+      this.#hadLeader ||= told.hasLeader
+      this.#busy = this.#nextBusy
+      this.#nextBusy = undefined
+      this.#events.welcomed(told)
+      then?.(told)
+    })
+  }
+
+  /**
+   * Leaves the node if it has been of no use for `patienceMillis`. `millis` is the planned time
+   * since the last check, not the real one, so that a pause of this process is not held against the
+   * node.
+   */
+  check(millis: number, patienceMillis: number): void {
+    if (this.#trouble !== undefined) return this.end(this.#trouble)
+    const lasted = this.#lasted
+    const isStalled = this.#oldestId !== undefined && this.#oldest() === this.#oldestId
+    lasted.stalled = isStalled && !this.isBusy ? lasted.stalled + millis : 0
+    lasted.silent = isStalled && !this.#wasHeard ? lasted.silent + millis : 0
+    if (this.#hasLeader) lasted.leaderless = 0
+    else if (this.#wasHeard) lasted.leaderless += millis
+    lasted.sound = this.#hasLeader && !isStalled ? lasted.sound + millis : 0
+    lasted.idle += millis
+    if (lasted.silent >= patienceMillis || lasted.stalled >= 2 * patienceMillis) {
+      return this.end(this.#troubleOf("Silent"))
+    }
+    // An election takes some time, but a node that had no leader from the start is likely cut off.
+    if (lasted.leaderless >= (this.#hadLeader ? patienceMillis : patienceMillis / 4)) {
+      return this.end(this.#troubleOf("NoLeader"))
+    }
+    const isNeeded = this.#awaited.size + this.#streams.size > 0 || !this.#hasLeader
+    if (this.#hellos === 0 && (isNeeded || lasted.idle >= IDLE_HELLO_MILLIS)) {
+      lasted.idle = 0
+      this.hello()
+    }
+    this.#wasHeard = false
+    this.#oldestId = this.#oldest()
+  }
+
+  /** Ends the connection when the replies that are due have come, or at the next check. */
+  leave(reason: Refused["reason"]): void {
+    this.#trouble ??= this.#troubleOf(reason)
+  }
+
+  end(trouble: Trouble): void {
+    if (this.#isClosed) return
+    this.close()
+    this.#events.ended(trouble)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#link.close()
+  }
+
+  #oldest(): number | undefined {
+    return this.#awaited.values().next().value?.id
+  }
+
+  #troubleOf(reason: keyof typeof TROUBLES): Trouble {
+    const message = `the node at ${this.address} ${TROUBLES[reason]}`
+    return { reason, message: explain(message, { busy: this.#busy }) }
+  }
+
+  #received(message: Uint8Array): void {
+    const reply = Protocol.decodeReply(message)
+    if (reply === undefined) {
+      return this.end({
+        reason: "Refused",
+        message: `the node at ${this.address} has sent a reply that this client cannot read. ` +
+          "Use the same version of raftcache for both"
+      })
+    }
+    const { id, index, told } = reply
+    this.#wasHeard = this.#hasAnswered = true
+    this.#events.saw(index)
+    if (told._tag === "Refused") this.leave(told.reason)
+    else if (told._tag === "UnknownOutcome") this.leave("NoLeader")
+    else if (told._tag === "Leaving") this.leave("Stopping")
+    else if (told._tag === "Rejected" && id === Protocol.NOTICE) this.#nextBusy = told.message
+    const handler = this.#awaited.take(id)?.handler ?? this.#streams.get(id)
+    handler?.(told, index)
+    if (this.#trouble !== undefined && this.#awaited.size === 0) this.end(this.#trouble)
+  }
+}

@@ -1,0 +1,236 @@
+/**
+ * Keeps a client connected to some node that works. When a connection ends, it tries the next
+ * address at once, and pauses only after a whole round of addresses has failed.
+ */
+import type { Unserved } from "../../access/Access.js"
+import type { Draw } from "../../kv/PseudoRandom.js"
+import type { ClientNetwork, LinkFailure } from "../../service/ClientNetwork.js"
+import type { Welcome } from "../Protocol.js"
+import { Addresses } from "./Addresses.js"
+import { Connection } from "./Connection.js"
+import type { Trouble } from "./Connection.js"
+
+/**
+ * The patience is the time for which a node may be silent. It is this part of the request timeout,
+ * or of the shortest TTL of a lease, so that there is time for other nodes.
+ */
+const PATIENCE_SHARE = 1 / 4
+const LEAST_PATIENCE_MILLIS = 200
+const MOST_PATIENCE_MILLIS = 1_250
+const CHECKS_PER_PATIENCE = 4
+
+/** Interval of the checks until a node has a leader, because writes wait for that. */
+const EAGER_CHECK_MILLIS = 50
+
+/** The pause after a round of addresses doubles from the first to the second, with jitter. */
+const FIRST_BACKOFF_MILLIS = 25
+const MOST_BACKOFF_MILLIS = 1_000
+
+export interface Parts {
+  readonly network: ClientNetwork["Type"]
+  readonly timeoutMillis: number
+  readonly draw: Draw
+  /** The time of a monotonic clock. */
+  readonly nowMillis: () => number
+  /** Makes sure that `tick` is called at this time or earlier. */
+  readonly wakeAt: (millis: number) => void
+  /** There is a `connection`, or news from its node: what waits may be sent. */
+  readonly usable: () => void
+  /** The connection has ended, and no request that was made on it gets a further reply. */
+  readonly lost: () => void
+  /** All given addresses have refused this client, in a row. */
+  readonly refused: (failure: LinkFailure) => void
+}
+
+export class Failover {
+  readonly #parts: Parts
+  readonly #addresses: Addresses
+  /** The connection, also while it is being opened. Undefined during a pause. */
+  #current: Connection | undefined
+  #isReady = false
+  /** The latest of a node that was fit to serve this client. */
+  #welcome: Welcome | undefined
+  #seen = 0
+  #left: { readonly address: string; readonly trouble: Trouble } | undefined
+  readonly #refusing = new Set<string>()
+  /** Since a node has last worked: the rounds that have failed, and the nodes that fell silent. */
+  #rounds = 0
+  #silences = 0
+  #shortestMillis: number
+  /** When the next check or the end of the pause is due, and how long after the last check. */
+  #dueAtMillis = 0
+  #intervalMillis = 0
+  #busyMillis = 0
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    this.#addresses = new Addresses(parts.network.addresses, parts.draw)
+    this.#shortestMillis = parts.timeoutMillis
+  }
+
+  /** The connection that takes requests now, if any. */
+  get connection(): Connection | undefined {
+    return this.#isReady && this.#current?.isUsable === true ? this.#current : undefined
+  }
+
+  get welcome(): Welcome | undefined {
+    return this.#welcome
+  }
+
+  /** The highest index of which a reply has shown something, in the history of `welcome`. */
+  get seen(): number {
+    return this.#seen
+  }
+
+  /** For how long nodes have been busy in all. That time does not count towards deadlines. */
+  get busyMillis(): number {
+    return this.#busyMillis
+  }
+
+  /** Why a request that had no effect has got no answer in time. */
+  get refusal(): Unserved {
+    const { message, reason } = this.#left?.trouble ?? {}
+    const isKnown = reason === "Overloaded" || reason === "Behind" || reason === "Stopping"
+    return { _tag: "Refused", reason: isKnown ? reason : "NoLeader", message }
+  }
+
+  /** From now on, leaves a silent node in time to renew a lease with this TTL through another. */
+  mind(ttlMillis: number): void {
+    this.#shortestMillis = Math.min(this.#shortestMillis, ttlMillis)
+  }
+
+  tick(): void {
+    const { nowMillis, wakeAt } = this.#parts
+    if (nowMillis() < this.#dueAtMillis) return wakeAt(this.#dueAtMillis)
+    const current = this.#current
+    if (current === undefined) return this.#open()
+    if (current.isBusy) this.#busyMillis += this.#intervalMillis
+    current.check(this.#intervalMillis, this.#patienceMillis())
+    if (current !== this.#current) return
+    if (current.soundMillis >= this.#patienceMillis()) {
+      this.#addresses.endRound()
+      this.#rounds = this.#silences = 0
+      this.#left = undefined
+    }
+    this.#planCheck()
+  }
+
+  close(): void {
+    this.#current?.close()
+    this.#current = undefined
+    this.#dueAtMillis = Infinity
+  }
+
+  /** It grows while no node works, because the network may be slow, or the requests long. */
+  #patienceMillis(): number {
+    const current = this.#current
+    // A learned address may lead nowhere, so it must answer quickly at first.
+    if (current?.hasAnswered === false && !this.#addresses.isGiven(current.address)) {
+      return Math.min(LEAST_PATIENCE_MILLIS * 2 ** this.#rounds, MOST_PATIENCE_MILLIS)
+    }
+    const share = this.#shortestMillis * PATIENCE_SHARE
+    const usual = Math.min(Math.max(share, LEAST_PATIENCE_MILLIS), MOST_PATIENCE_MILLIS)
+    const doublings = Math.floor(this.#silences / 2) + Math.min(this.#rounds, 1)
+    return Math.min(usual * 2 ** doublings, Math.max(usual, this.#parts.timeoutMillis / 2))
+  }
+
+  #planCheck(): void {
+    const isEager = this.#current?.hasLeader !== true
+    this.#plan(isEager ? EAGER_CHECK_MILLIS : this.#patienceMillis() / CHECKS_PER_PATIENCE)
+  }
+
+  #plan(millis: number): void {
+    this.#intervalMillis = Math.ceil(millis)
+    this.#dueAtMillis = this.#parts.nowMillis() + this.#intervalMillis
+    this.#parts.wakeAt(this.#dueAtMillis)
+  }
+
+  #open(): void {
+    const address = this.#addresses.next(this.#left?.address)
+    const connection = new Connection(this.#parts.network, address, {
+      saw: (index) => {
+        if (this.#isReady && index > this.#seen) this.#seen = index
+      },
+      welcomed: (welcome) => {
+        if (this.#isReady) this.#learn(welcome)
+      },
+      ended: (trouble) => this.#ended(address, trouble)
+    })
+    this.#current = connection
+    this.#planCheck()
+    connection.hello((welcome) => {
+      const known = this.#welcome?.history ?? welcome.history
+      if (welcome.history === known && welcome.commitIndex >= this.#seen) {
+        this.#begin(connection, welcome)
+      } else {
+        this.#catchUp(connection)
+      }
+    })
+  }
+
+  /**
+   * The node lags, or its cluster has another history, in which `seen` means nothing. A node that
+   * has just started cannot tell which. It can after a linearizable read, and then it also shows
+   * all that this client has seen of its history.
+   */
+  #catchUp(connection: Connection): void {
+    const query = { _tag: "Fetch", keys: [], purpose: "Peek" } as const
+    connection.ask({ _tag: "Read", query, mode: "linearizable", seen: 0 }, (told, index) => {
+      if (!connection.isUsable) return
+      connection.hello((welcome) => {
+        const { address } = connection
+        if (welcome.history === this.#welcome?.history) return this.#begin(connection, welcome)
+        // Where ports are mapped, a learned address may lead to another cluster.
+        if (!this.#addresses.isGiven(address)) {
+          const message = `the node at ${address} belongs to another cluster`
+          return connection.end({ reason: "Refused", message })
+        }
+        this.#seen = told._tag === "Result" ? index : 0
+        this.#begin(connection, welcome)
+      })
+    })
+  }
+
+  #begin(connection: Connection, welcome: Welcome): void {
+    this.#refusing.clear()
+    if (this.#welcome === undefined) {
+      this.#welcome = welcome
+      this.#addresses.learn(welcome.addresses)
+      if (this.#addresses.spread(connection.address)) {
+        connection.close()
+        return this.#open()
+      }
+    }
+    this.#isReady = true
+    this.#learn(welcome)
+  }
+
+  #learn(welcome: Welcome): void {
+    this.#welcome = welcome
+    // A node that is cut off names only itself.
+    if (welcome.hasLeader) this.#addresses.learn(welcome.addresses)
+    this.#parts.usable()
+  }
+
+  #ended(address: string, trouble: Trouble): void {
+    const { draw, lost, network, refused } = this.#parts
+    const wasReady = this.#isReady
+    if (wasReady && trouble.reason === "Silent") this.#silences++
+    const isFirst = this.#left === undefined
+    this.#current = undefined
+    this.#isReady = false
+    this.#left = { address, trouble }
+    if (isFirst || !this.#addresses.isRoundOver) {
+      this.#open()
+    } else {
+      const most = Math.min(FIRST_BACKOFF_MILLIS * 2 ** this.#rounds++, MOST_BACKOFF_MILLIS)
+      this.#plan(most / 2 + draw(Math.ceil(most / 2)))
+    }
+    if (wasReady) lost()
+    if (trouble.reason === "Refused") this.#refusing.add(address)
+    else this.#refusing.delete(address)
+    if (trouble.reason === "Refused" && network.addresses.every((at) => this.#refusing.has(at))) {
+      refused({ reason: "Refused", message: trouble.message })
+    }
+  }
+}

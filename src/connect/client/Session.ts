@@ -1,0 +1,248 @@
+/**
+ * A client from its start to its end: it takes the calls of the typed API, gives each a deadline,
+ * and hands it to the part that carries it through failovers. It has one timer, whatever the number
+ * of requests.
+ */
+import type { Access, Answer, Failure, Unserved } from "../../access/Access.js"
+import * as ClientCommand from "../../kv/clients/ClientCommand.js"
+import * as LeaseCommand from "../../kv/leases/LeaseCommand.js"
+import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import type { LinkFailure } from "../../service/ClientNetwork.js"
+import { REQUEST_LIMIT_BYTES } from "../Protocol.js"
+import type { Told } from "../Protocol.js"
+import { Failover } from "./Failover.js"
+import type { Parts as FailoverParts } from "./Failover.js"
+import { PENDING_READS, Reads } from "./Reads.js"
+import type { Read } from "./Reads.js"
+import { Registration } from "./Registration.js"
+import { Subscriptions } from "./Subscriptions.js"
+import { Writes } from "./Writes.js"
+
+/** How long a client that closes tries to end its row. Otherwise the row expires. */
+const FAREWELL_MILLIS = 2_000
+
+/** Interval at which a client that closes looks whether its requests have finished. */
+const CLOSING_CHECK_MILLIS = 2
+
+const CLOSED: Unserved = { _tag: "Refused", reason: "Stopping", message: "this client is closed" }
+
+const FULL: Unserved = { _tag: "Refused", reason: "Overloaded" }
+
+/** What a request needs besides its command, keys or arguments, and for the length of each. */
+const FRAME_BYTES = 256
+const LENGTH_BYTES = 4
+
+const TOO_LONG: Failure = {
+  _tag: "Rejected",
+  message: `ERR the request is longer than ${REQUEST_LIMIT_BYTES - FRAME_BYTES} bytes. ` +
+    "Send less at once"
+}
+
+type Contents = ReadonlyArray<{ readonly length: number }>
+
+const sizeOf = (contents: Contents): number =>
+  contents.reduce((sum, { length }) => sum + LENGTH_BYTES + length, FRAME_BYTES)
+
+export interface Parts extends Omit<FailoverParts, "usable" | "lost" | "refused"> {
+  readonly name: string
+  readonly idleMillis: number
+  readonly secret: () => string
+  /** Calls `task` soon, also after the client has closed. */
+  readonly defer: (task: () => void) => void
+  /** Called once: a node serves this client, or none has within the timeout. */
+  readonly connected: (failure?: LinkFailure) => void
+}
+
+export class Session implements Access {
+  readonly #parts: Parts
+  readonly #failover: Failover
+  readonly #registration: Registration
+  readonly #writes: Writes
+  readonly #reads: Reads
+  readonly #subscriptions: Subscriptions
+  /** Infinity once `connected` has been called. */
+  #connectByMillis: number
+  #lastWriteAtMillis = 0
+  /** How long the row may outlast the last write: the idle time, or the longest TTL of a lease. */
+  #rowMillis: number
+  #isClosing = false
+  /** Called when the client is closing and no request is pending. */
+  #drained: (() => void) | undefined
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    const failover = this.#failover = new Failover({
+      ...parts,
+      usable: () => {
+        this.#connected()
+        this.#writes.send()
+        this.#reads.send()
+        this.#subscriptions.send()
+      },
+      lost: () => {
+        this.#registration.lost()
+        this.#writes.lost()
+        this.#reads.lost()
+        this.#subscriptions.lost()
+      },
+      refused: (failure) => this.#connected(failure)
+    })
+    this.#registration = new Registration({
+      ...parts,
+      failover,
+      advanced: () => this.#writes.send(),
+      refused: (failure) => this.#writes.refuse(failure)
+    })
+    this.#writes = new Writes(failover, this.#registration)
+    this.#reads = new Reads(failover)
+    this.#subscriptions = new Subscriptions(failover)
+    this.#connectByMillis = parts.nowMillis() + parts.timeoutMillis
+    this.#rowMillis = parts.idleMillis
+  }
+
+  readonly write: Access["write"] = (command, answer) => {
+    if (!this.#accepts([command], this.#writes.hasRoomFor(command), answer)) return
+    const now = this.#parts.nowMillis()
+    const idleMillis = now - this.#lastWriteAtMillis
+    this.#lastWriteAtMillis = now
+    if (idleMillis >= this.#rowMillis) this.#writes.retireRow()
+    const forLeases = LeaseCommand.decode(command, () => false)
+    if (forLeases?._tag === "TakeLease") {
+      this.#registration.needWatch()
+      this.#failover.mind(forLeases.ttlMillis)
+      this.#rowMillis = Math.max(this.#rowMillis, forLeases.ttlMillis)
+    }
+    this.#writes.add(command, answer, this.#deadline())
+  }
+
+  readonly read: Access["read"] = (query, { isCurrent, mode }, answer) =>
+    this.#read(
+      query._tag === "Fetch" ? [...query.keys, query.lease?.name ?? ""] : [],
+      (seen) => ({ _tag: "Read", query, mode, isCurrent, seen }),
+      answer as Answer<unknown>,
+      (told) => told._tag === "Result" ? told.result.value : undefined
+    )
+
+  readonly readCommand: Access["readCommand"] = (command, reply, answer) =>
+    this.#read(
+      command.words,
+      (seen) => ({ _tag: "Command", ...command, seen }),
+      answer,
+      (told) => told._tag === "Replied" ? EncodedReply.writeTo(told.answer, reply) : undefined
+    )
+
+  readonly follow: Access["follow"] = (prefix, start, answer) => {
+    if (!this.#accepts([prefix], true, answer)) return
+    this.#subscriptions.follow(prefix, start, answer, this.#deadline())
+  }
+
+  readonly subscribe: Access["subscribe"] = (channel, subscriber) => {
+    if (!this.#isClosing) {
+      return this.#subscriptions.subscribe(channel, subscriber, this.#deadline())
+    }
+    this.#parts.defer(() => {
+      subscriber.begun()
+      subscriber.lost()
+    })
+    return () => {}
+  }
+
+  /** The cluster knows the leases of a client by its row, whatever process they name. */
+  readonly watchLeases: Access["watchLeases"] = (_, watcher) =>
+    this.#registration.addWatcher(watcher)
+
+  readonly commitIndex = (): number =>
+    Math.max(this.#failover.seen, this.#failover.welcome?.commitIndex ?? 0)
+
+  readonly name = (): string => this.#parts.name
+
+  /** No lease is granted before a node has said this. */
+  readonly clockDriftPercent = (): number => this.#failover.welcome?.clockDriftPercent ?? 0
+
+  /** Connects, checks the connection, and answers the requests whose deadline has passed. */
+  tick(): void {
+    const { nowMillis, timeoutMillis, wakeAt } = this.#parts
+    this.#failover.tick()
+    const now = nowMillis()
+    const { busyMillis, refusal } = this.#failover
+    if (now >= this.#connectByMillis) {
+      const message = refusal.message ?? "no node has answered in time. Check the addresses"
+      this.#connected({ reason: "NoAnswer", message })
+    }
+    const parts = [this.#writes, this.#reads, this.#subscriptions]
+    const deadlines = parts.map((part) => part.expire(now - busyMillis, refusal) + busyMillis)
+    // A request that is made from now on has no earlier deadline, so it need not set the timer.
+    wakeAt(Math.min(now + timeoutMillis, this.#connectByMillis, ...deadlines))
+    if (this.#drained === undefined) return
+    if (this.#writes.size + this.#reads.size === 0) this.#drained()
+    else wakeAt(now + CLOSING_CHECK_MILLIS)
+  }
+
+  /**
+   * Refuses further requests, lets the pending ones finish, and ends the row with its leases. Calls
+   * `done` when the connection is closed and `tick` is not needed any more.
+   */
+  close(done: () => void): void {
+    const { nowMillis, timeoutMillis, wakeAt } = this.#parts
+    this.#isClosing = true
+    const finish = (): void => {
+      this.#failover.close()
+      this.#subscriptions.expire(Infinity, CLOSED)
+      this.#connected({ reason: "NoAnswer", message: CLOSED.message! })
+      done()
+    }
+    this.#drained = () => {
+      this.#drained = undefined
+      const { row } = this.#registration
+      this.#writes.refuse(CLOSED)
+      this.#registration.forget()
+      if (row === undefined) return finish()
+      const command = ClientCommand.encode({ _tag: "CloseClient", ...row })
+      const farewellMillis = Math.min(timeoutMillis, FAREWELL_MILLIS)
+      const deadlineAtMillis = this.#deadline(farewellMillis)
+      wakeAt(nowMillis() + farewellMillis)
+      // It does no harm to send this twice, so it is repeated like a read.
+      const asked = () => ({ _tag: "Submit", command } as const)
+      this.#reads.add({ asked, answer: finish, deadlineAtMillis })
+    }
+    wakeAt(nowMillis())
+  }
+
+  /** By a clock that stands still while the node is busy. */
+  #deadline(millis = this.#parts.timeoutMillis): number {
+    return this.#parts.nowMillis() - this.#failover.busyMillis + millis
+  }
+
+  #connected(failure?: LinkFailure): void {
+    if (this.#connectByMillis === Infinity) return
+    this.#connectByMillis = Infinity
+    this.#parts.connected(failure)
+  }
+
+  /** Whether a request may be made. If not, it is answered soon. */
+  #accepts(contents: Contents, hasRoom: boolean, answer: (failure: Failure) => void): boolean {
+    const isTooLong = sizeOf(contents) > REQUEST_LIMIT_BYTES
+    const failure = this.#isClosing ? CLOSED : isTooLong ? TOO_LONG : hasRoom ? undefined : FULL
+    if (failure !== undefined) this.#parts.defer(() => answer(failure))
+    return failure === undefined
+  }
+
+  #read<A>(
+    contents: Contents,
+    asked: Read["asked"],
+    answer: Answer<A>,
+    resultOf: (told: Told) => A
+  ): void {
+    if (!this.#accepts(contents, this.#reads.size < PENDING_READS, answer)) return
+    this.#reads.add({
+      asked,
+      deadlineAtMillis: this.#deadline(),
+      answer: (told) =>
+        answer(
+          told._tag === "Refused" || told._tag === "Rejected"
+            ? told
+            : { _tag: "Answered", result: resultOf(told) }
+        )
+    })
+  }
+}

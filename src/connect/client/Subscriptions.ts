@@ -1,0 +1,154 @@
+/**
+ * A client's feeds of changes and its subscriptions. A feed goes on through the next node, from its
+ * last `Synced`. A subscription cannot, because messages have no position.
+ */
+import type { Answer, Cancel, Changes, Failure } from "../../access/Access.js"
+import type { Feed, Start, Subscriber } from "../../access/Access.js"
+import type { Key } from "../../kv/Key.js"
+import type { Told } from "../Protocol.js"
+import type { Connection } from "./Connection.js"
+import type { Failover } from "./Failover.js"
+
+interface Stream {
+  /** Infinity once it has begun. */
+  deadlineAtMillis: number
+  /** Makes its request on a connection, and returns the id. */
+  readonly open: (connection: Connection) => number
+  readonly lost: () => void
+  /** It has not begun in time, and has been removed. */
+  readonly expired: (failure: Failure) => void
+  /** Where its request is open. */
+  at?: { readonly connection: Connection; readonly id: number } | undefined
+}
+
+/** Where a feed goes on that began at `start`, and has delivered these changes. */
+const after = (start: Start, { changes, history }: Changes): Start =>
+  changes.reduce((position: Start, change): Start => {
+    if (change._tag === "Synced") return { _tag: "After", index: change.revision, history }
+    return change._tag === "Reset" ? { _tag: "AllKeys" } : position
+  }, start)
+
+export class Subscriptions {
+  readonly #failover: Pick<Failover, "connection">
+  readonly #all = new Set<Stream>()
+
+  constructor(failover: Pick<Failover, "connection">) {
+    this.#failover = failover
+  }
+
+  follow(prefix: Key, start: Start, opened: Answer<Feed>, deadlineAtMillis: number): void {
+    let position = start
+    let isFollowing = false
+    let waiting: Answer<Changes> | undefined
+    let isRejected = false
+    const answer: Answer<Changes> = (outcome) => {
+      const caller = waiting
+      waiting = undefined
+      caller?.(outcome)
+    }
+    const askNext = (): void => {
+      if (isFollowing && waiting) stream.at?.connection.send(stream.at.id, { _tag: "Next" })
+    }
+    const next: Feed["next"] = (caller) => {
+      waiting = caller
+      // A node that has rejected the feed is asked again, so that the answer comes later.
+      if (isRejected) this.#add(stream)
+      isRejected = false
+      askNext()
+    }
+    const close = (): void => this.#remove(stream)
+    const handle = (told: Told): void => {
+      const isFirst = stream.deadlineAtMillis < Infinity
+      if (told._tag === "Following") {
+        stream.deadlineAtMillis = Infinity
+        position = told.start
+        isFollowing = true
+        if (isFirst) opened({ _tag: "Answered", result: { start: position, next, close } })
+        else askNext()
+      } else if (told._tag === "Changes") {
+        position = after(position, told)
+        answer({ _tag: "Answered", result: told })
+      } else if (told._tag === "Rejected") {
+        isRejected = true
+        isFollowing = false
+        this.#remove(stream)
+        if (isFirst) opened(told)
+        else answer(told)
+      }
+    }
+    const stream: Stream = {
+      deadlineAtMillis,
+      open: (connection) => connection.stream({ _tag: "Follow", prefix, start: position }, handle),
+      lost: () => void (isFollowing = false),
+      expired: opened
+    }
+    this.#add(stream)
+  }
+
+  subscribe(channel: Uint8Array, subscriber: Subscriber, deadlineAtMillis: number): Cancel {
+    const lose = (): void => {
+      this.#remove(stream)
+      if (stream.deadlineAtMillis < Infinity) subscriber.begun()
+      subscriber.lost()
+    }
+    const handle = (told: Told): void => {
+      if (told._tag === "Message") {
+        subscriber.message(told.payload)
+      } else if (told._tag === "Subscribed") {
+        stream.deadlineAtMillis = Infinity
+        subscriber.begun()
+      } else if (told._tag === "Rejected" && stream.deadlineAtMillis < Infinity) {
+        this.#remove(stream)
+        subscriber.begun(told)
+      } else if (told._tag !== "Refused") {
+        lose()
+      }
+    }
+    const stream: Stream = {
+      deadlineAtMillis,
+      open: (connection) => connection.stream({ _tag: "Subscribe", channel }, handle),
+      lost: () => stream.deadlineAtMillis === Infinity ? lose() : undefined,
+      expired: lose
+    }
+    this.#add(stream)
+    return () => this.#remove(stream)
+  }
+
+  send(): void {
+    for (const stream of this.#all) this.#open(stream)
+  }
+
+  lost(): void {
+    for (const stream of Array.from(this.#all)) {
+      stream.at = undefined
+      if (this.#all.has(stream)) stream.lost()
+    }
+  }
+
+  /** Ends the streams that have not begun by their deadline. Returns the next deadline. */
+  expire(nowMillis: number, failure: Failure): number {
+    for (const stream of this.#all) {
+      if (stream.deadlineAtMillis === Infinity) continue
+      if (stream.deadlineAtMillis > nowMillis) return stream.deadlineAtMillis
+      this.#remove(stream)
+      stream.expired(failure)
+    }
+    return Infinity
+  }
+
+  #add(stream: Stream): void {
+    this.#all.add(stream)
+    this.#open(stream)
+  }
+
+  #open(stream: Stream): void {
+    const { connection } = this.#failover
+    if (connection !== undefined) stream.at ??= { connection, id: stream.open(connection) }
+  }
+
+  #remove(stream: Stream): void {
+    this.#all.delete(stream)
+    stream.at?.connection.cancel(stream.at.id)
+    stream.at = undefined
+  }
+}

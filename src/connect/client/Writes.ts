@@ -1,0 +1,266 @@
+/**
+ * A client's writes, from the call to the answer. Each gets the next sequence number of the
+ * client's row, and is sent again on every new connection until the cluster has said what became of
+ * it. The row applies the numbers in order and each only once (kv/clients/ClientTable.ts).
+ *
+ * A number cannot be skipped. So a write whose deadline passes is from then on sent without its
+ * command.
+ *
+ * Each copy is an entry of the log, and a slow node looks like a broken one. If clients sent their
+ * whole windows again and again, a backlog would never clear. So, like TCP, a client halves what it
+ * has under way whenever it must send again, and adds one for each answer.
+ */
+import type { Failure, WriteOutcome } from "../../access/Access.js"
+import * as ClientCommand from "../../kv/clients/ClientCommand.js"
+import * as Outcome from "../../kv/clients/Outcome.js"
+import { SequenceMap } from "../../node/requests/SequenceMap.js"
+import { PENDING_BYTES, PENDING_WRITES } from "../../node/requests/Writes.js"
+import type { Told } from "../Protocol.js"
+import type { Failover } from "./Failover.js"
+import type { Registration } from "./Registration.js"
+
+/** While the commands in the window have this many bytes, no further write enters it. */
+const WINDOW_BYTES = 4 << 20
+
+const NO_COMMAND = new Uint8Array(0)
+
+const UNKNOWN: WriteOutcome = { _tag: "UnknownOutcome" }
+
+const SKIPPED: WriteOutcome = {
+  _tag: "Rejected",
+  message: "ERR a node has rejected the write, and its reason was lost with the connection. " +
+    "Send it again"
+}
+
+interface Write {
+  command: Uint8Array
+  /** Undefined once the caller has been answered. */
+  answer: ((outcome: WriteOutcome) => void) | undefined
+  readonly deadlineAtMillis: number
+  /** The copies that were sent with the command, and of which it is not known that they failed. */
+  copies: number
+  /** Whether the cluster has said what became of the sequence number. */
+  isSettled: boolean
+}
+
+export class Writes {
+  readonly #failover: Pick<Failover, "connection">
+  readonly #registration: Registration
+  /** The writes without a sequence number, from `#firstWaiting` on in the order of the calls. */
+  readonly #waiting = new SequenceMap<Write>()
+  #firstWaiting = 0
+  /** The writes with the sequence numbers from `#settled + 1` on. */
+  #window: Array<Write> = []
+  #settled = 0
+  /** How many of the window's writes the current connection has got. */
+  #sent = 0
+  /** The most that `#sent` may reach. */
+  #congestionWindow = ClientCommand.UNANSWERED_LIMIT
+  #inFlight = 0
+  /** What to do before more is sent, once the replies that are due have come. */
+  #repair: "Resend" | "Register" | undefined
+  #unanswered = 0
+  #bytes = 0
+  #windowBytes = 0
+
+  constructor(failover: Pick<Failover, "connection">, registration: Registration) {
+    this.#failover = failover
+    this.#registration = registration
+  }
+
+  /** The number of writes whose callers wait. */
+  get size(): number {
+    return this.#unanswered
+  }
+
+  hasRoomFor({ length }: Uint8Array): boolean {
+    return this.#unanswered < PENDING_WRITES && this.#bytes + length <= PENDING_BYTES
+  }
+
+  add(command: Uint8Array, answer: Write["answer"], deadlineAtMillis: number): void {
+    this.#unanswered++
+    this.#bytes += command.length
+    this.#waiting.add(this.#firstWaiting + this.#waiting.size, {
+      command,
+      answer,
+      deadlineAtMillis,
+      copies: 0,
+      isSettled: false
+    })
+    this.send()
+  }
+
+  send(): void {
+    if (this.#registration.isForeign) this.#rowEnded()
+    if (this.#repair !== undefined) {
+      if (this.#inFlight > 0) return
+      this.#rewind()
+    }
+    const { connection } = this.#failover
+    if (connection === undefined) return
+    this.#registration.watch(connection)
+    // A write that no node has got can still be refused for certain.
+    if (!connection.hasLeader || this.#window.length + this.#waiting.size === this.#sent) return
+    const row = this.#registration.prepare(connection)
+    if (row === undefined) return
+    while (this.#sent < this.#congestionWindow) {
+      if (this.#sent === this.#window.length && !this.#admit()) return
+      const write = this.#window[this.#sent++]!
+      if (write.isSettled) continue
+      const isCopy = write.command !== NO_COMMAND
+      if (isCopy) write.copies++
+      this.#inFlight++
+      const command = ClientCommand.encode({
+        _tag: "Once",
+        client: row.client,
+        secret: row.secret,
+        sequence: this.#settled + this.#sent,
+        answered: this.#settled,
+        command: write.command
+      })
+      connection.ask({ _tag: "Submit", command }, (told) => this.#told(write, isCopy, told))
+    }
+  }
+
+  /**
+   * Gives up a row that has probably expired. If the next write went to it and lost its reply, its
+   * outcome would be unknown. That is likely in a process that was frozen, as its link was, too.
+   */
+  retireRow(): void {
+    if (this.#registration.row !== undefined && this.#window.length === 0) this.#rowEnded()
+  }
+
+  lost(): void {
+    this.#inFlight = 0
+    this.#repair ??= "Resend"
+  }
+
+  /** Answers the writes whose deadline has passed. Returns the next deadline. */
+  expire(nowMillis: number, failure: Failure): number {
+    for (const write of this.#window.filter(({ answer }) => answer !== undefined)) {
+      if (write.deadlineAtMillis > nowMillis) return write.deadlineAtMillis
+      this.#giveUp(write, failure)
+    }
+    // Not those that the callers add meanwhile.
+    for (let left = this.#waiting.size; left > 0; left--) {
+      const write = this.#waiting.get(this.#firstWaiting)
+      if (write === undefined) break
+      if (write.deadlineAtMillis > nowMillis) return write.deadlineAtMillis
+      this.#waiting.take(this.#firstWaiting++)
+      this.#bytes -= write.command.length
+      this.#answer(write, failure)
+    }
+    return Infinity
+  }
+
+  /** Fails all writes and drops their sequence numbers, because the client has no row. */
+  refuse(failure: Failure): void {
+    const writes = this.#window
+    this.#window = []
+    this.#sent = 0
+    for (let write = this.#takeWaiting(); write !== undefined; write = this.#takeWaiting()) {
+      writes.push(write)
+    }
+    for (const write of writes) this.#giveUp(write, failure)
+  }
+
+  /** Gives the oldest waiting write the next sequence number, if the window has room. */
+  #admit(): boolean {
+    const write = this.#windowBytes < WINDOW_BYTES ? this.#takeWaiting() : undefined
+    if (write !== undefined) this.#window.push(write)
+    return write !== undefined
+  }
+
+  #takeWaiting(): Write | undefined {
+    const write = this.#waiting.take(this.#firstWaiting)
+    if (write === undefined) return undefined
+    this.#firstWaiting++
+    this.#windowBytes += write.command.length
+    return write
+  }
+
+  #told(write: Write, isCopy: boolean, told: Told): void {
+    const outcome = told._tag === "Applied" ? Outcome.decode(told.answer) : undefined
+    const tag = outcome?._tag ?? told._tag
+    const hasFailed = tag === "Refused" || tag === "Gap" ||
+      tag === "UnknownClient"
+    if (hasFailed && isCopy) write.copies--
+    if (outcome?._tag === "Applied") {
+      const { index, reply: answer, revision } = outcome
+      this.#settle(
+        write,
+        answer === undefined
+          ? { _tag: "ReplyLost", index }
+          : { _tag: "Done", answer, index, revision }
+      )
+    } else if (told._tag === "Rejected") {
+      this.#settle(write, told)
+    } else if (tag === "Skipped") {
+      // The caller still waits only if another node has rejected the write, and its reply was lost.
+      this.#settle(write, SKIPPED)
+    } else if (tag === "Forgotten") {
+      this.#settle(write, UNKNOWN)
+    } else if (tag === "Gap" && write !== this.#window[0]) {
+      this.#repair ??= "Resend"
+    } else if (tag !== "Refused" && tag !== "UnknownOutcome") {
+      // The row is gone, or lacks a sequence number that is settled.
+      this.#rowEnded()
+    }
+    // Only now, so that a write that a callback has made could not rewind the window.
+    this.#inFlight--
+    this.send()
+  }
+
+  #settle(write: Write, outcome: WriteOutcome): void {
+    write.isSettled = true
+    this.#dropCommand(write)
+    while (this.#window[0]?.isSettled === true) {
+      this.#window.shift()
+      this.#settled++
+      // An earlier connection may have settled a write that this one has not reached.
+      if (this.#sent > 0) this.#sent--
+    }
+    if (this.#congestionWindow < ClientCommand.UNANSWERED_LIMIT) this.#congestionWindow++
+    this.#answer(write, outcome)
+  }
+
+  #rowEnded(): void {
+    if (this.#repair === "Register") return
+    this.#repair = "Register"
+    this.#registration.forget()
+  }
+
+  #rewind(): void {
+    const isNewRow = this.#repair === "Register"
+    this.#repair = undefined
+    if (this.#sent > 0) this.#congestionWindow = Math.ceil(this.#sent / 2)
+    this.#sent = 0
+    if (!isNewRow) return
+    // Only a write that the old row surely has not applied may be sent to the new one.
+    const isFresh = ({ command, copies }: Write): boolean => copies === 0 && command !== NO_COMMAND
+    const others = this.#window.filter((write) => !isFresh(write))
+    this.#window = this.#window.filter(isFresh)
+    this.#settled = 0
+    for (const write of others) this.#giveUp(write, UNKNOWN)
+  }
+
+  /** `outcome` applies only if no copy may have been applied. */
+  #giveUp(write: Write, outcome: WriteOutcome): void {
+    this.#dropCommand(write)
+    this.#answer(write, write.copies === 0 ? outcome : UNKNOWN)
+  }
+
+  #dropCommand(write: Write): void {
+    this.#bytes -= write.command.length
+    this.#windowBytes -= write.command.length
+    write.command = NO_COMMAND
+  }
+
+  #answer(write: Write, outcome: WriteOutcome): void {
+    const { answer } = write
+    if (answer === undefined) return
+    write.answer = undefined
+    this.#unanswered--
+    answer(outcome)
+  }
+}

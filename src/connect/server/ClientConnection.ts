@@ -1,0 +1,303 @@
+/**
+ * A node's end of the link with one client (Protocol.ts). The Redis server and the simulator pass
+ * it the messages that arrive, and take its replies. All that it keeps is bounded, and ends with
+ * `close`.
+ */
+import type { Access, Failure, Fetched, Freshness, Scanned } from "../../access/Access.js"
+import * as NodeAccess from "../../access/NodeAccess.js"
+import * as Permissions from "../../kv/acl/Permissions.js"
+import * as ClientCommand from "../../kv/clients/ClientCommand.js"
+import * as Outcome from "../../kv/clients/Outcome.js"
+import * as Submission from "../../kv/clients/Submission.js"
+import type { ScriptSettings } from "../../kv/Command.js"
+import { fits } from "../../kv/commands/DataCommand.js"
+import * as CommandTable from "../../kv/CommandTable.js"
+import * as Key from "../../kv/Key.js"
+import * as Levels from "../../kv/Levels.js"
+import { ReplyEncoder } from "../../kv/replies/ReplyEncoder.js"
+import type { Store } from "../../kv/store/Store.js"
+import { PLACES } from "../../kv/values/HashOrderedMap.js"
+import * as FeatureLevels from "../../node/FeatureLevels.js"
+import type { Node, WriteOutcome } from "../../node/Node.js"
+import type { Index } from "../../raft/EntryId.js"
+import * as Protocol from "../Protocol.js"
+import type { Asked, Told } from "../Protocol.js"
+import * as Permits from "./Permits.js"
+import { Pushes } from "./Pushes.js"
+import { ReplyQueue } from "./ReplyQueue.js"
+
+/** From this number of unanswered requests on, or this size of them, the connection `isFull`. */
+export const UNANSWERED_LIMIT = 4_096
+export const UNANSWERED_LIMIT_BYTES = 16 * 1024 * 1024
+
+export type Source = NodeAccess.Source & Pick<Node["Type"], "features">
+
+/** What the owner of the link knows. */
+export interface Host {
+  /** Called when there is a reply to `take`, perhaps while an entry is being applied. */
+  readonly onReply: () => void
+  /** `Welcome.addresses`. */
+  readonly addresses: () => ReadonlyArray<string>
+  /** The present rights of the client's user. Call `authorize` when they change. */
+  readonly rights: () => Permissions.Rights
+  /** The settings for the user's scripts: undefined for the default ones, or the error to reply. */
+  readonly settings: () => ScriptSettings | undefined | string
+}
+
+type Of<Tag extends Asked["_tag"]> = Extract<Asked, { readonly _tag: Tag }>
+
+type Answer = (told: Told) => void
+
+const STOPPING: Failure = { _tag: "Refused", reason: "Stopping" }
+
+const MALFORMED = Protocol.rejected(
+  `ERR the request is malformed, or has more than ${Submission.ARGUMENTS_LIMIT} keys or ` +
+    "arguments. Send fewer at once, with a version of connect() that the server knows"
+)
+
+const NOT_A_READ = Protocol.rejected("ERR the request is not a valid command that only reads")
+
+const NAME_TOO_LONG = Protocol.rejected(
+  `ERR the prefix or channel is longer than ${Key.LIMIT_BYTES} bytes. Use a shorter one`
+)
+
+const REPLY_TOO_LONG = Protocol.rejected(
+  `ERR the reply is longer than ${Protocol.REPLY_LIMIT_BYTES} bytes. Read less at once`
+)
+
+const READS = new Set(CommandTable.all.filter(({ kind }) => kind === "Read"))
+
+const toldOf = (outcome: WriteOutcome): Told =>
+  outcome._tag === "Done" ? { _tag: "Applied", at: outcome.index, answer: outcome.answer } : outcome
+
+const sizeOf = ({ found }: Fetched): number =>
+  found.reduce((sum, each) => sum + (each?.value.length ?? 0), 0)
+
+export class ClientConnection {
+  readonly #node: Source
+  readonly #store: Store
+  readonly #host: Host
+  readonly #replies: ReplyQueue
+  readonly #access: Access
+  readonly #pushes: Pushes
+  #unanswered = 0
+  #unansweredBytes = 0
+  /** Whether the reply to a command is being written over several turns. One is at a time. */
+  #isInLongReply = false
+  #isLeaving = false
+
+  constructor(node: Source, store: Store, host: Host) {
+    this.#node = node
+    this.#store = store
+    this.#host = host
+    this.#replies = new ReplyQueue(node, store, host.onReply)
+    this.#access = NodeAccess.make({ ...node, read: this.#replies.reader() }, store)
+    this.#pushes = new Pushes(this.#access, store, this.#replies, host.rights)
+  }
+
+  /** Whether further messages should wait. It ends only with `onReply` or `take`. */
+  get isFull(): boolean {
+    return this.#unanswered >= UNANSWERED_LIMIT ||
+      this.#unansweredBytes >= UNANSWERED_LIMIT_BYTES || !this.#replies.hasRoom
+  }
+
+  /** Whether the replies to all requests were taken, apart from those that wait for events. */
+  get isIdle(): boolean {
+    return this.#unanswered === 0 && this.#replies.isEmpty
+  }
+
+  /** Removes and returns the replies that wait. Call it whenever the link can carry more. */
+  take(): ReadonlyArray<Uint8Array> {
+    return this.#replies.take()
+  }
+
+  /** Applies new rights to what is open. Reads under way are checked again by themselves. */
+  authorize(): void {
+    this.#pushes.authorize()
+  }
+
+  /** Tells the client that the node stops, and refuses further requests. */
+  leave(): void {
+    if (this.#isLeaving) return
+    this.#isLeaving = true
+    this.#replies.add(Protocol.NOTICE, { _tag: "Leaving" })
+  }
+
+  close(): void {
+    this.#replies.close()
+    this.#pushes.close()
+  }
+
+  /** Never throws. The message must not be modified afterwards. */
+  received(message: Uint8Array): void {
+    if (this.#replies.isClosed) return
+    const request = Protocol.decodeRequest(message)
+    if (request === undefined) return this.#replies.add(Protocol.idOf(message), MALFORMED)
+    const { asked, id } = request
+    if (asked._tag === "Next") return this.#pushes.next(id)
+    if (asked._tag === "Cancel") return this.#pushes.cancel(id)
+    const hindrance = this.#hindrance()
+    if (hindrance !== undefined) return this.#replies.add(id, hindrance)
+    const { length } = message
+    this.#unanswered++
+    this.#unansweredBytes += length
+    this.#start(id, asked, (told) => {
+      this.#unanswered--
+      this.#unansweredBytes -= length
+      if (told === undefined) this.#host.onReply()
+      else this.#replies.add(id, told)
+    })
+  }
+
+  /** `settle` is called once, with the reply unless `Pushes` sends it. */
+  #start(id: number, asked: Exclude<Asked, Of<"Cancel" | "Next">>, settle: (told?: Told) => void) {
+    switch (asked._tag) {
+      case "Hello":
+        return settle(this.#welcome())
+      case "Submit":
+        return this.#submit(asked.command, settle)
+      case "Read":
+        return this.#read(asked, settle)
+      case "Command":
+        return this.#command(asked, settle)
+      case "Follow":
+        if (asked.prefix.length > Key.LIMIT_BYTES) return settle(NAME_TOO_LONG)
+        return this.#pushes.follow(id, asked.prefix, asked.start, settle)
+      case "Subscribe":
+        if (asked.channel.length > Key.LIMIT_BYTES) return settle(NAME_TOO_LONG)
+        return this.#pushes.subscribe(id, asked.channel, settle)
+      case "WatchLeases": {
+        const freshness = this.#freshness({ mode: "stale" }, asked.seen)
+        return this.#pushes.watchLeases(id, asked.process, freshness, settle)
+      }
+    }
+  }
+
+  /** Why the node serves no client now, if that is so. */
+  #hindrance(): Failure | undefined {
+    if (this.#isLeaving) return STOPPING
+    const { features, status } = this.#node
+    if (features.level() >= Levels.CLIENTS) return undefined
+    // A node that has not caught up since its start does not know the level of the cluster.
+    if (status().leader === undefined) return { _tag: "Refused", reason: "NoLeader" }
+    const isImminent = features.logged() >= Levels.CLIENTS ||
+      features.membersBlocking(Levels.CLIENTS).length === 0
+    return isImminent
+      ? { _tag: "Refused", reason: "Behind" }
+      : Protocol.rejected(`ERR ${FeatureLevels.refusal("connect()", Levels.CLIENTS, features)}`)
+  }
+
+  /**
+   * A notice goes first if the client's timeouts should stand still. Clients of 0.2.0 ignore it.
+   */
+  #welcome(): Protocol.Welcome {
+    const { busy, commitIndex, id, leader, suspendsTimeouts } = this.#node.status()
+    if (suspendsTimeouts === true) this.#replies.add(Protocol.NOTICE, Protocol.rejected(busy!))
+    return {
+      _tag: "Welcome",
+      node: id,
+      history: this.#node.historyId(),
+      hasLeader: leader !== undefined,
+      commitIndex,
+      clockDriftPercent: this.#access.clockDriftPercent(),
+      addresses: this.#host.addresses()
+    }
+  }
+
+  /**
+   * What a client has seen is committed. So if this node lacks it, a linearizable read waits for
+   * it, within the node's time limit for requests.
+   */
+  #freshness(wanted: Freshness, seen: Index): Freshness {
+    const hasSeen = seen <= this.#store.index || seen <= this.#node.status().appliedIndex
+    return hasSeen ? wanted : { mode: "linearizable" }
+  }
+
+  #submit(bytes: Uint8Array, answer: Answer): void {
+    const submission = Submission.decode(bytes)
+    const logged = typeof submission === "string" ? submission : this.#toLog(submission, bytes)
+    if (typeof logged !== "string") return this.#node.write(logged, (done) => answer(toldOf(done)))
+    const write = ClientCommand.decode(bytes)
+    if (write?._tag === "Once") this.#giveUp(write, Protocol.rejected(logged), answer)
+    else answer(Protocol.rejected(logged))
+  }
+
+  /** Returns the command for the log, or the error to reply. */
+  #toLog(submission: Submission.Submission, bytes: Uint8Array): Uint8Array | string {
+    const { command, hasScripts } = submission
+    const refusal = Permits.toSubmit(this.#host.rights(), submission)
+    if (refusal !== undefined || !hasScripts || command._tag !== "Once") return refusal ?? bytes
+    const settings = this.#host.settings()
+    return typeof settings === "string" ? settings : Submission.withSettings(command, settings)
+  }
+
+  /**
+   * Logs only the sequence number of a write that is rejected. Later writes would otherwise meet a
+   * gap, and only the table knows whether a node with other users has accepted an earlier copy.
+   */
+  #giveUp(write: ClientCommand.Once, rejected: Failure, answer: Answer): void {
+    const empty = ClientCommand.encode({ ...write, command: new Uint8Array() })
+    if (typeof Submission.decode(empty) === "string") return answer(rejected)
+    this.#node.write(empty, (outcome) => {
+      const isSkipped = outcome._tag === "Done" &&
+        Outcome.decode(outcome.answer)?._tag === "Skipped"
+      answer(isSkipped ? rejected : toldOf(outcome))
+    })
+  }
+
+  #read(asked: Of<"Read">, answer: Answer): void {
+    const { query, seen } = asked
+    const rights = this.#host.rights()
+    const refusal = Permits.toRead(rights, query)
+    if (refusal !== undefined) return answer(Protocol.rejected(refusal))
+    this.#access.read(query, this.#freshness(asked, seen), (outcome) => {
+      if (outcome._tag !== "Answered") return answer(outcome)
+      if (this.#host.rights() !== rights) return this.#read(asked, answer)
+      let value = outcome.result
+      if (query._tag === "Fetch" && sizeOf(value as Fetched) > Protocol.REPLY_LIMIT_BYTES) {
+        return answer(REPLY_TOO_LONG)
+      }
+      if (query._tag === "Scan") {
+        const { found, next } = value as Scanned
+        value = { found: found.filter(({ key }) => Permissions.showsKey(rights, key)), next }
+      }
+      answer({ _tag: "Result", result: { _tag: query._tag, value } as Protocol.Result })
+    })
+  }
+
+  #command(asked: Of<"Command">, answer: Answer): void {
+    const { draw, seen, words } = asked
+    const command = words.length === 0 ? undefined : CommandTable.find(words)
+    if (command === undefined || !READS.has(command) || !fits(command.arity, words)) {
+      return answer(NOT_A_READ)
+    }
+    const rights = this.#host.rights()
+    const refusal = Permits.toCall(rights, words)
+    if (refusal !== undefined) return answer(Protocol.rejected(refusal))
+    const reply = new ReplyEncoder()
+    let [isAsked, isLong] = [false, false]
+    const end = (told: Told): void => {
+      if (isLong) this.#isInLongReply = false
+      if (this.#host.rights() === rights) return answer(told)
+      this.#command(asked, answer)
+    }
+    const begin = this.#replies.reader(() => !this.#isInLongReply)
+    // Once the reply has begun, a read only waits for the next turn. Steps that are dropped release
+    // their view of the store when they are collected.
+    const read: Source["read"] = (granted, mode, keys) => {
+      const hasBegun = isAsked && mode !== "timed"
+      isAsked = true
+      if (!hasBegun) return begin(granted, mode, keys)
+      if (reply.lengthBytes > Protocol.REPLY_LIMIT_BYTES) return end(REPLY_TOO_LONG)
+      this.#isInLongReply = isLong = true
+      if (!this.#replies.isClosed) this.#node.read(granted, mode)
+    }
+    const { mode } = this.#freshness(asked, seen)
+    const run = NodeAccess.readCommand({ ...this.#node, read }, this.#store, rights.visibleKeys)
+    run({ words, mode, draw: draw % PLACES }, reply, (outcome) => {
+      if (outcome._tag !== "Answered") return end(outcome)
+      const isTooLong = reply.lengthBytes > Protocol.REPLY_LIMIT_BYTES
+      end(isTooLong ? REPLY_TOO_LONG : { _tag: "Replied", answer: reply.take() })
+    })
+  }
+}

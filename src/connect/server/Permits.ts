@@ -1,0 +1,94 @@
+/**
+ * Decides whether a user's rights allow a request of a client. A request needs what the Redis
+ * command needs that does the same, and the name of a lease counts as a key (docs/permissions.md).
+ * Each function returns the error to reply, or undefined.
+ */
+import type { Query } from "../../access/Access.js"
+import * as Latin1 from "../../base/bytes/Latin1.js"
+import * as Denials from "../../kv/acl/Denials.js"
+import * as Permissions from "../../kv/acl/Permissions.js"
+import type { Rights } from "../../kv/acl/Permissions.js"
+import type { Submission } from "../../kv/clients/Submission.js"
+import type * as Command from "../../kv/Command.js"
+import * as CommandTable from "../../kv/CommandTable.js"
+
+type Refusal = string | undefined
+
+const refusalOf = (denial: Denials.Denial | undefined): Refusal =>
+  denial && `NOPERM this user ${Denials.describe(denial, true)}`
+
+const toRun = ({ commands }: Rights, command: string): Refusal =>
+  commands.has(command) ? undefined : refusalOf({ _tag: "Command", command })
+
+const toAccess = (
+  { keys }: Rights,
+  access: Permissions.Access,
+  names: ReadonlyArray<string>
+): Refusal =>
+  keys[access].matchesAll
+    ? undefined
+    : refusalOf(Denials.denialOfNames("Key", names.map(Latin1.encode), () => keys[access]))
+
+/** The name of a lease in the log is a letter, and then its own name or a key (Leases.ts). */
+const toUseLease = (rights: Rights, access: Permissions.Access, name: string | undefined) =>
+  name === undefined ? undefined : toAccess(rights, access, [name.slice(1)])
+
+export const toRead = (rights: Rights, query: Query): Refusal => {
+  switch (query._tag) {
+    case "Fetch":
+      return toRun(rights, "get") ?? toAccess(rights, "read", query.keys) ??
+        toUseLease(rights, "none", query.lease?.name)
+    case "Scan":
+      return toRun(rights, "scan")
+    case "Holders":
+      return toUseLease(rights, "none", query.name)
+    case "Status":
+      return undefined
+  }
+}
+
+/** `CommandTable.find` must know the command. */
+export const toCall = (rights: Rights, words: Command.Words): Refusal =>
+  refusalOf(Denials.denialOf(rights, CommandTable.find(words)!, words))
+
+/** A feed leaves out the keys that the user may not read. */
+export const toFollow = (rights: Rights): Refusal => toRun(rights, "scan") ?? toRun(rights, "get")
+
+export const toSubscribe = (rights: Rights, channel: Uint8Array): Refusal =>
+  toRun(rights, "subscribe") ??
+    refusalOf(Denials.denialOfNames("Channel", [channel], () => rights.channels))
+
+const toChangeLeases = (rights: Rights, { lease }: Submission): Refusal => {
+  switch (lease?._tag) {
+    case "TakeLease":
+      return toRun(rights, "set") ?? toUseLease(rights, "write", lease.name)
+    case "EndClaims":
+      return toRun(rights, "del") ?? (rights.keys.write.coversPrefix(lease.prefix)
+        ? undefined
+        : `NOPERM this user may not write all keys that begin with '${lease.prefix}'`)
+    default:
+      return undefined
+  }
+}
+
+const toLog = (rights: Rights, calls: Command.Calls): Refusal => {
+  let steps = 0
+  for (const words of calls) {
+    const command = CommandTable.find(words)!
+    if (Denials.wouldListHiddenKeys(rights, command)) {
+      return `NOPERM this user has key patterns, so '${command.name}' cannot enter the log`
+    }
+    const denial = Denials.denialOf(rights, command, words, (more) => steps += more)
+    if (denial !== undefined) return refusalOf(denial)
+    if (steps > Denials.STEPS_LIMIT) return refusalOf({ _tag: "TooLong" })
+  }
+  return undefined
+}
+
+export const toSubmit = (rights: Rights, submission: Submission): Refusal =>
+  rights === Permissions.ALL
+    ? undefined
+    : toLog(rights, submission.calls) ??
+      toAccess(rights, "none", submission.watched.map(({ key }) => key)) ??
+      toUseLease(rights, "none", submission.guard) ??
+      toChangeLeases(rights, submission)

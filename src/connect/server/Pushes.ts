@@ -1,0 +1,157 @@
+/** The feeds, subscriptions and watches of leases that one client has open on a node. */
+import type { Access, Cancel, Feed, Freshness, Start } from "../../access/Access.js"
+import * as NodeAccess from "../../access/NodeAccess.js"
+import type { Rights } from "../../kv/acl/Permissions.js"
+import type { Key } from "../../kv/Key.js"
+import type { Change } from "../../kv/store/ChangeReader.js"
+import type { Store } from "../../kv/store/Store.js"
+import * as Protocol from "../Protocol.js"
+import * as Permits from "./Permits.js"
+import type { ReplyQueue } from "./ReplyQueue.js"
+
+/** Maximum number of feeds, subscriptions and watches of one connection. */
+export const OPEN_LIMIT = 1_024
+
+const TOO_MANY = Protocol.rejected(
+  `ERR a client can have at most ${OPEN_LIMIT} subscriptions and streams of changes. ` +
+    "End those that it does not need"
+)
+
+const PATTERNS_CHANGED = "NOPERM the key patterns of this user have changed, so a copy of the " +
+  "keys would be wrong. Begin a new stream with all keys"
+
+interface Open {
+  /** The error with which it ends if the user has these rights. */
+  readonly refusal: (rights: Rights) => string | undefined
+  cancel?: Cancel
+  /** Set while a feed waits for a `Next`. */
+  next?: (() => void) | undefined
+}
+
+const readPatternsOf = ({ keys }: Rights): string => [...keys.read.sources].sort().join(" ")
+
+export class Pushes {
+  readonly #access: Access
+  readonly #store: Store
+  readonly #replies: ReplyQueue
+  readonly #rights: () => Rights
+  readonly #open = new Map<number, Open>()
+
+  constructor(access: Access, store: Store, replies: ReplyQueue, rights: () => Rights) {
+    this.#access = access
+    this.#store = store
+    this.#replies = replies
+    this.#rights = rights
+  }
+
+  /** `settled` is called when the node has no request of its own under way for it any more. */
+  follow(id: number, prefix: Key, start: Start, settled: () => void): void {
+    const patterns = readPatternsOf(this.#rights())
+    const open = this.#add(id, (rights) =>
+      Permits.toFollow(rights) ??
+        (readPatternsOf(rights) === patterns ? undefined : PATTERNS_CHANGED))
+    if (open === undefined) return settled()
+    this.#access.follow(prefix, start, (outcome) => {
+      settled()
+      if (this.#open.get(id) !== open) return
+      if (outcome._tag !== "Answered") return this.#end(id, outcome)
+      open.cancel = outcome.result.close
+      open.next = () => this.#read(id, open, outcome.result)
+      this.#replies.add(id, { _tag: "Following", start: outcome.result.start })
+    })
+  }
+
+  /** Is ignored if the feed has ended, which the client is about to learn. */
+  next(id: number): void {
+    this.#open.get(id)?.next?.()
+  }
+
+  #read(id: number, open: Open, feed: Feed): void {
+    open.next = undefined
+    feed.next((outcome) => {
+      if (outcome._tag !== "Answered") return this.#end(id, outcome)
+      const { read } = this.#rights().keys
+      const isShown = (change: Change): boolean => !("key" in change) || read.isMatch(change.key)
+      const changes = outcome.result.changes.filter(isShown)
+      if (changes.length === 0) return this.#read(id, open, feed)
+      open.next = () => this.#read(id, open, feed)
+      this.#replies.add(id, { _tag: "Changes", history: outcome.result.history, changes })
+    })
+  }
+
+  subscribe(id: number, given: Uint8Array, settled: () => void): void {
+    // A view would keep all requests that arrived with it.
+    const channel = given.slice()
+    const open = this.#add(id, (rights) => Permits.toSubscribe(rights, channel))
+    if (open === undefined) return settled()
+    const cancel = this.#access.subscribe(channel, {
+      begun: () => {
+        settled()
+        if (this.#open.get(id) !== open) return cancel()
+        open.cancel = cancel
+        this.#replies.add(id, { _tag: "Subscribed" })
+      },
+      message: (payload) => this.#push(id, { _tag: "Message", payload }),
+      lost: () => this.#end(id, { _tag: "Lost" })
+    })
+  }
+
+  /** Needs no permission: numbers and tokens tell nothing about names. */
+  watchLeases(id: number, process: number, freshness: Freshness, settled: () => void): void {
+    const open = this.#add(id, () => undefined)
+    if (open === undefined) return settled()
+    const listed = (tokens: ReadonlyMap<number, number>): void => {
+      const requests = Array.from(tokens, ([number, token]) => ({ number, token }))
+      this.#push(id, { _tag: "Leases", requests })
+    }
+    this.#access.read({ _tag: "Status" }, freshness, (outcome) => {
+      settled()
+      if (this.#open.get(id) !== open) return
+      if (outcome._tag !== "Answered") return this.#end(id, outcome)
+      open.cancel = this.#access.watchLeases(process, {
+        changed: (number, token, isOver) =>
+          this.#push(id, { _tag: "LeaseChanged", number, token, isOver }),
+        listed
+      })
+      listed(NodeAccess.tokensOf(this.#store, process))
+    })
+  }
+
+  cancel(id: number): void {
+    this.#open.get(id)?.cancel?.()
+    this.#open.delete(id)
+  }
+
+  /** Ends what the user may not have any more. */
+  authorize(): void {
+    for (const [id, { refusal }] of this.#open) {
+      const message = refusal(this.#rights())
+      if (message !== undefined) this.#end(id, Protocol.rejected(message))
+    }
+  }
+
+  close(): void {
+    for (const id of this.#open.keys()) this.cancel(id)
+  }
+
+  /** Replies and returns undefined if it may not be opened. */
+  #add(id: number, refusal: Open["refusal"]): Open | undefined {
+    this.cancel(id)
+    const message = refusal(this.#rights())
+    if (message !== undefined) return void this.#replies.add(id, Protocol.rejected(message))
+    if (this.#open.size >= OPEN_LIMIT) return void this.#replies.add(id, TOO_MANY)
+    const open: Open = { refusal }
+    this.#open.set(id, open)
+    return open
+  }
+
+  #push(id: number, told: Protocol.Told): void {
+    if (this.#replies.isOverflowing) this.#end(id, { _tag: "Lost" })
+    else this.#replies.add(id, told)
+  }
+
+  #end(id: number, told: Protocol.Told): void {
+    this.cancel(id)
+    this.#replies.add(id, told)
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * The replies that wait to be sent to one client. While they fill the queue, reads are put off, so
+ * that a client that does not read costs little memory.
+ */
+import type { Store } from "../../kv/store/Store.js"
+import type { Node, ReadOutcome } from "../../node/Node.js"
+import * as Protocol from "../Protocol.js"
+
+/** From this size of the waiting replies on, no read is executed. */
+export const ROOM_BYTES = 1024 * 1024
+
+/** Messages cannot be put off. Beyond this size of the waiting replies, they are lost. */
+export const QUEUE_LIMIT_BYTES = 2 * Protocol.REPLY_LIMIT_BYTES
+
+/** What a reply takes in memory besides its bytes. */
+const OVERHEAD_BYTES = 100
+
+const STOPPING: ReadOutcome = { _tag: "Refused", reason: "Stopping" }
+
+export class ReplyQueue {
+  readonly #node: Pick<Node["Type"], "read">
+  readonly #store: Store
+  readonly #onReply: () => void
+  #replies: Array<Uint8Array> = []
+  #bytes = 0
+  #putOff: Array<() => void> = []
+  #isClosed = false
+
+  constructor(node: Pick<Node["Type"], "read">, store: Store, onReply: () => void) {
+    this.#node = node
+    this.#store = store
+    this.#onReply = onReply
+  }
+
+  get isEmpty(): boolean {
+    return this.#replies.length === 0
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  get hasRoom(): boolean {
+    return this.#bytes < ROOM_BYTES
+  }
+
+  get isOverflowing(): boolean {
+    return this.#bytes > QUEUE_LIMIT_BYTES
+  }
+
+  /** Encodes the reply at once, because it may refer to values of the store. */
+  add(id: number, told: Protocol.Told): void {
+    if (this.#isClosed) return
+    const reply = Protocol.encodeReply({ id, index: this.#store.index, told })
+    this.#replies.push(reply)
+    this.#bytes += reply.length + OVERHEAD_BYTES
+    this.#onReply()
+  }
+
+  take(): ReadonlyArray<Uint8Array> {
+    const [replies, putOff] = [this.#replies, this.#putOff]
+    this.#replies = []
+    this.#bytes = 0
+    this.#putOff = []
+    for (const resume of putOff) resume()
+    return replies
+  }
+
+  /**
+   * Returns a `Node.read` that grants a read only while the queue has room and `isFree` holds,
+   * which may become true only together with a reply. A read that was granted stays valid while it
+   * is put off, because the store never returns to an older state.
+   */
+  reader(isFree: () => boolean = () => true): Node["Type"]["read"] {
+    return (answer, mode, keys) => {
+      const decide = (granted: ReadOutcome): void => {
+        if (this.#isClosed) return answer(STOPPING)
+        if (granted._tag === "Refused" || (this.hasRoom && isFree())) return answer(granted)
+        // A stale read waits for a moment at which no entry is partly applied.
+        this.#putOff.push(() =>
+          this.#node.read((now) => decide(now._tag === "Refused" ? now : granted), "stale")
+        )
+      }
+      this.#node.read(decide, mode, keys)
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#replies = []
+    this.#putOff = []
+  }
+}

@@ -1,0 +1,14 @@
+/** The event loop of this process, as a service. */
+import * as Background from "../node/Background.js"
+import type { EventLoop } from "../service/EventLoop.js"
+import { scheduler } from "./ImmediateScheduler.js"
+import { after, afterIo, monotonicMillis, nowMillis, soon } from "./SystemTime.js"
+
+export const service: EventLoop["Type"] = {
+  nowMillis,
+  monotonicMillis,
+  soon,
+  afterIo,
+  background: (work) => scheduler.scheduleTask(work, Background.PRIORITY),
+  after
+}

@@ -1,0 +1,188 @@
+/**
+ * The links of a client (service/ClientNetwork.ts) in production: connections to the nodes' Redis
+ * ports, with the command RAFT LINK (redis/server/ClientLink.ts).
+ */
+import { Deferred, Effect, Either, FiberId, FiberSet } from "effect"
+import type { Scope } from "effect"
+import * as Protocol from "../connect/Protocol.js"
+import { VALUE_LIMIT_BYTES } from "../kv/Command.js"
+import * as Members from "../node/Members.js"
+import type { ClientNetwork, Link, LinkFailure, LinkHandlers } from "../service/ClientNetwork.js"
+import * as ErrorReason from "../wire/ErrorReason.js"
+import { Writer } from "../wire/RespReply.js"
+import * as RespValue from "../wire/RespValue.js"
+import * as RedisClient from "./RedisClient.js"
+import * as SystemTime from "./SystemTime.js"
+import * as HostName from "./tcp/HostName.js"
+import * as RedisUrl from "./tls/RedisUrl.js"
+import * as TlsFiles from "./tls/TlsFiles.js"
+
+export interface Options {
+  /** Each `host:port` or a URL, as a list or separated by commas. */
+  readonly at: string | ReadonlyArray<string>
+  readonly user?: string | undefined
+  readonly password?: string | undefined
+  /** Makes addresses without a scheme use TLS, even if it names no file. */
+  readonly tls?: TlsFiles.Files | undefined
+}
+
+/** The time limits of a connection must not depend on a clock that a test has put in place. */
+const CLOCK = SystemTime.clockOf(SystemTime.nowMillis)
+
+const COMMAND = ["RAFT", "LINK"]
+
+/** A batch ends before the message that would make it longer than this. */
+const BATCH_BYTES = 64 * 1024
+
+/** What it means if a server refuses the login or RAFT LINK. */
+const MEANINGS: Partial<Record<ErrorReason.ErrorReason, string>> = {
+  UnknownCommand: "is not raftcache, and connect() needs its replicated log. For Redis itself, " +
+    "use a Redis client",
+  UnknownSubcommand: "runs raftcache 0.1.0, which cannot serve connect(). Upgrade all members",
+  NoPassword: "needs a password. Give the option `password`, and `user` unless it is \"default\"",
+  WrongPassword: "has refused the user or the password. Check the options `user` and `password`",
+  Forbidden: "does not permit connect() to this user. Add +raft|link to the user's rules"
+}
+
+type Failure = LinkFailure & Pick<RedisClient.RedisClientError, "reply">
+
+/** RedisClient.ts names the flags of the command, such as `--tls-ca`. */
+const withOptions = (message: string): string =>
+  message.replace(/--tls-(ca|cert|key)/g, "`tls.$1File`")
+
+const failureOf = (at: string, { message, reason, reply = "Other" }: Failure): LinkFailure => {
+  const meaning = MEANINGS[reply]
+  if (meaning !== undefined) return { reason, message: `${at} ${meaning}` }
+  return {
+    reason: reply === "Unavailable" || reply === "NotReady" ? "NoAnswer" : reason,
+    message: message.includes(at) ? withOptions(message) : `${at} has answered: ${message}`
+  }
+}
+
+const writeBatch = (messages: ReadonlyArray<Uint8Array>, out: Writer): void => {
+  const batch = Protocol.pack(messages)
+  out.array(COMMAND.length + Math.ceil(batch.length / VALUE_LIMIT_BYTES))
+  for (const word of COMMAND) out.text(word)
+  for (let at = 0; at < batch.length; at += VALUE_LIMIT_BYTES) {
+    out.bulk(batch.subarray(at, at + VALUE_LIMIT_BYTES))
+  }
+}
+
+const writeAll = (messages: ReadonlyArray<Uint8Array>, out: Writer): void => {
+  let from = 0
+  let bytes = 0
+  messages.forEach(({ length }, at) => {
+    if (at > from && (bytes + length > BATCH_BYTES || at - from === Protocol.BATCH_LIMIT)) {
+      writeBatch(messages.slice(from, at), out)
+      from = at
+      bytes = 0
+    }
+    bytes += length
+  })
+  writeBatch(messages.slice(from), out)
+}
+
+const repliesOf = ([batch]: ReadonlyArray<RespValue.Value>) => {
+  if (typeof batch !== "string") return undefined
+  const { buffer, byteOffset, length } = Buffer.from(batch, "latin1")
+  return Protocol.unpack(new Uint8Array(buffer, byteOffset, length))
+}
+
+type Fork = (effect: Effect.Effect<void>) => void
+
+const open = (address: RedisClient.Address, handlers: LinkHandlers, fork: Fork): Link => {
+  const out = new Writer()
+  let connection: RedisClient.Connection | undefined
+  let queued: Array<Uint8Array> = []
+  let isClosed = false
+  const ended = Deferred.unsafeMake<void>(FiberId.none)
+  const flush = (): void => {
+    if (connection === undefined || queued.length === 0) return
+    writeAll(queued, out)
+    queued = []
+    connection.post(out.written())
+    out.clear(true)
+  }
+  const close = (): void => {
+    isClosed = true
+    queued = []
+    Deferred.unsafeDone(ended, Effect.void)
+  }
+  const fail = (failure: Failure): void => {
+    if (isClosed) return
+    close()
+    handlers.closed(failureOf(Members.formatAddress(address), failure))
+  }
+  const takePush = (value: RespValue.Value): boolean => {
+    if (connection === undefined) return false
+    const replies = Array.isArray(value) ? repliesOf(value) : undefined
+    const message = RespValue.isError(value) ? value.message : "something that is not a reply"
+    if (replies === undefined) fail({ reason: "Refused", message, reply: ErrorReason.of(message) })
+    for (const reply of replies ?? []) if (!isClosed) handlers.received(reply)
+    return true
+  }
+  const run = Effect.gen(function*() {
+    // Requests wait for the login. After a wrong password they would run as the user "default".
+    const opened = yield* RedisClient.open(address, { takePush })
+    yield* opened.ask(COMMAND)
+    connection = opened
+    flush()
+    return yield* opened.failed
+  })
+  fork(
+    Effect.scoped(run).pipe(
+      Effect.catchAll((error) => Effect.sync(() => fail(error))),
+      Effect.raceFirst(Deferred.await(ended))
+    )
+  )
+  return {
+    send: (message) => {
+      if (!isClosed && queued.push(message) === 1) SystemTime.afterIo(flush)
+    },
+    close
+  }
+}
+
+/** The left side of the result is an error message. It never quotes a password. */
+const addressesOf = ({ at, password, tls, user }: Options) =>
+  Either.gen(function*() {
+    const { urls, warnings } = yield* RedisUrl.parseList([at].flat().join(","))
+    if (urls.some(({ database }) => database !== undefined)) {
+      return yield* Either.left("raftcache has only the database 0. Leave the number out")
+    }
+    const [first] = urls
+    if (!HostName.isValid(first.host)) return yield* Either.left(warnings[0]!)
+    // What the first address says holds for the others, too, unless they say it themselves.
+    const isTls = first.isTls ?? tls !== undefined
+    if (urls.some((url) => (url.isTls ?? isTls) !== isTls) || (tls !== undefined && !isTls)) {
+      return yield* Either.left("redis:// does not go with TLS. Write rediss:// in each address")
+    }
+    const login = { user: first.user ?? user, password: first.password ?? password }
+    if (login.user !== undefined && login.password === undefined) {
+      return yield* Either.left("a user is given, but no password. Give the option `password`")
+    }
+    const shared = { ...login, isTls } as Partial<RedisUrl.RedisUrl>
+    return { all: urls.map((url) => RedisUrl.addressOf({ ...shared, ...url }, { tls })), warnings }
+  })
+
+/**
+ * Fails with a message if the options are wrong. Members that a node names are reached like the
+ * first address. Closing the scope closes all links.
+ */
+export const make = (options: Options): Effect.Effect<ClientNetwork["Type"], string, Scope.Scope> =>
+  Effect.gen(function*() {
+    const { all, warnings } = yield* Either.mapLeft(addressesOf(options), (why) => `at: ${why}`)
+    for (const why of warnings) yield* Effect.logWarning(`at: an address is ignored: ${why}`)
+    yield* Effect.mapError(TlsFiles.read(options.tls ?? {}), (why) => `tls: ${why}`)
+    const given = new Map(all.map((address) => [Members.formatAddress(address), address]))
+    const run = yield* FiberSet.makeRuntime<never, void, never>()
+    const fork: Fork = (effect) => run(Effect.withClock(effect, CLOCK), { immediate: false })
+    return {
+      addresses: [...given.keys()],
+      open: (at, handlers) => {
+        const named = Either.getOrElse(Members.parseAddress(at), () => all[0]!)
+        const address = given.get(at) ?? { ...all[0]!, host: named.host, port: named.port }
+        return open(address, handlers, fork)
+      }
+    }
+  })

@@ -1,0 +1,38 @@
+/**
+ * The settings that this node writes into an entry with scripts (`ScriptSettings` in
+ * kv/Command.ts): its limit of work, and the rights of the client's user at that moment.
+ */
+import * as EncodedRights from "../../kv/acl/EncodedRights.js"
+import * as Permissions from "../../kv/acl/Permissions.js"
+import type { ScriptSettings } from "../../kv/Command.js"
+import { defaultTermsAt } from "../../kv/commands/ScriptBudget.js"
+import * as CommandTable from "../../kv/CommandTable.js"
+import { TIME } from "../../kv/scripts/Caller.js"
+import type { Client, Runnable, Server } from "../commands/Command.js"
+
+const CALLABLE = [...CommandTable.all, TIME].map(({ name }) => name)
+
+const TOO_LONG = `NOPERM the rules of this user take more than ${EncodedRights.LIMIT_BYTES} ` +
+  "bytes, so it cannot run scripts. Use fewer and wider patterns"
+
+const encoded = new WeakMap<Permissions.Permissions, Uint8Array>([
+  [Permissions.ALL, new Uint8Array()]
+])
+
+export const areNeeded = ({ group, kind }: Runnable): boolean =>
+  group === "scripting" && kind === "Write"
+
+/**
+ * Returns the settings, undefined if they are the default ones, or the error to reply. The entry is
+ * applied at the node's present level or a higher one, so it never lacks a limit that it needs.
+ */
+export const of = (
+  { permissions }: Client,
+  { features, scriptWorkBytes }: Server
+): ScriptSettings | undefined | string => {
+  if (permissions === Permissions.ALL && scriptWorkBytes === undefined) return undefined
+  const workBytes = scriptWorkBytes ?? defaultTermsAt(features.level()).workBytes
+  const rights = encoded.get(permissions) ?? EncodedRights.encode(permissions, CALLABLE)
+  encoded.set(permissions, rights)
+  return rights.length > EncodedRights.LIMIT_BYTES ? TOO_LONG : { workBytes, rights }
+}

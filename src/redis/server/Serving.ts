@@ -1,0 +1,254 @@
+/**
+ * The Redis server from its connections on. It gets its time and its sockets from services, so it
+ * runs in production (Server.ts) and in the simulator (sim/redis) alike.
+ */
+import { Deferred, Effect, Exit, Option, Runtime } from "effect"
+import type { Scope } from "effect"
+import { Cache } from "../../access/Cache.js"
+import * as Waiters from "../../access/waiters/Waiters.js"
+import * as Latin1 from "../../base/bytes/Latin1.js"
+import type * as Events from "../../kv/store/Events.js"
+import * as Figure from "../../live/metrics/Figure.js"
+import * as Monitor from "../../live/metrics/Monitor.js"
+import * as Warnings from "../../live/Warnings.js"
+import { Node } from "../../node/Node.js"
+import { Endpoints } from "../../service/Endpoints.js"
+import { EventLoop } from "../../service/EventLoop.js"
+import { Listener } from "../../service/Socket.js"
+import type { Acceptor, Bound, ListenError } from "../../service/Socket.js"
+import * as RespReply from "../../wire/RespReply.js"
+import type { Server } from "../commands/Command.js"
+import { CommandStats } from "../metrics/CommandStats.js"
+import * as ServerFigures from "../metrics/ServerFigures.js"
+import { Downloads } from "../state/Downloads.js"
+import * as EncodingSettings from "../state/EncodingSettings.js"
+import { Notifications } from "../state/Notifications.js"
+import { SlowLog } from "../state/SlowLog.js"
+import { isFedByLog, Subscriptions } from "../state/Subscriptions.js"
+import * as Totals from "../state/Totals.js"
+import { Tracking } from "../state/Tracking.js"
+import { Watches } from "../state/Watches.js"
+import { Connection } from "./Connection.js"
+import { ConnectionTurns } from "./ConnectionTurns.js"
+import type { Shared } from "./ServerContext.js"
+import type { Checked } from "./ServerOptions.js"
+import * as SwitchMaster from "./SwitchMaster.js"
+import { TimeSlices } from "./TimeSlices.js"
+
+/**
+ * How long a closing server keeps its connections open after the node has handed over, so that
+ * clients of Sentinel learn of the new leader, and those of `connect` can leave first.
+ */
+export const LINGER_MILLIS = 250
+
+/** How long a closing server waits for pending replies. */
+export const CLOSE_GRACE_MILLIS = 2_000
+
+const TOO_MANY = Latin1.encode("-ERR max number of clients reached\r\n")
+
+export type Options = Checked & Pick<Server, "certificate" | "draw">
+
+type Needs = Node | Cache | Endpoints | EventLoop | Listener
+
+/** Serves clients until the scope closes. */
+export const make = (options: Options): Effect.Effect<Server, ListenError, Needs | Scope.Scope> =>
+  Effect.gen(function*() {
+    const [node, store, endpoints, loop] = yield* Effect.all([Node, Cache, Endpoints, EventLoop])
+    const monitor = yield* Monitor.current
+    const fork = Runtime.runFork(yield* Effect.runtime())
+    const connections = new Set<Connection>()
+    let { port } = options
+    const totals = Totals.make()
+    const subscriptions = new Subscriptions(endpoints.subscriptions)
+    const server: Server = {
+      store,
+      loop,
+      node,
+      draw: options.draw,
+      status: node.status,
+      features: node.features,
+      transfer: node.transfer,
+      snapshot: node.snapshot,
+      downloads: node.backup && new Downloads(node.backup, loop.after),
+      changeMembers: node.changeMembers,
+      ...settingsOf(options),
+      port: () => port,
+      endpoint: () => options.announce ?? { host: options.host, port },
+      certificate: options.certificate,
+      endpoints,
+      users: options.users,
+      tracking: new Tracking(store, loop),
+      watches: new Watches(store),
+      waiters: yield* Waiters.make(node, store, loop.afterIo),
+      subscriptions,
+      notifications: new Notifications(subscriptions, options.notifyKeyspaceEvents),
+      startedAtMillis: loop.nowMillis(),
+      connections,
+      connectionsLimit: options.connectionsLimit,
+      totals,
+      rates: new Totals.Rates(totals, loop.monotonicMillis()),
+      stats: new CommandStats(),
+      nodeFigures: monitor.own,
+      slowLog: new SlowLog(loop.nowMillis),
+      encodings: EncodingSettings.make(),
+      ...logsOf(fork)
+    }
+    yield* listenTo(server)
+    yield* monitor.addServer(Figure.bind(ServerFigures.table, { server }))
+    const acceptor = acceptorOf(connections, makeShared(connections, node, server, options), fork)
+    const bound = yield* Effect.acquireRelease(
+      (yield* Listener).listen(acceptor),
+      (listener) => close(node, server, listener, connections)
+    )
+    port = bound.port
+    endpoints.announce(server.endpoint())
+    return server
+  })
+
+const acceptorOf = (
+  connections: Set<Connection>,
+  shared: Shared,
+  fork: (effect: Effect.Effect<void>) => void
+): Acceptor => {
+  const { connectionsLimit, totals } = shared.server
+  const warn = Warnings.make()
+  const warning = (reason: string, message: string) =>
+    fork(warn({ reason, peer: "redis", message }))
+  const observe = observerOf(shared.server, fork)
+  let lastId = 0
+  return {
+    warning,
+    room: () => connectionsLimit - connections.size,
+    accept: (socket) => {
+      if (connections.size >= connectionsLimit) {
+        totals.rejectedConnections++
+        socket.writeAll([TOO_MANY])
+        socket.destroySoon()
+        const message = `${connectionsLimit} Redis clients are connected: more are refused`
+        return warning("connections", message)
+      }
+      totals.connections++
+      connections.add(new Connection(socket, ++lastId, shared))
+      observe()
+    }
+  }
+}
+
+/** The options that are passed to the commands unchanged. */
+const settingsOf = (
+  { clusterMode, groupName, host, protectedMode, scriptWorkLimit }: Options
+): Pick<Server, "groupName" | "host" | "isCluster" | "isProtected" | "scriptWorkBytes"> => ({
+  groupName,
+  host,
+  isCluster: clusterMode,
+  isProtected: protectedMode,
+  scriptWorkBytes: scriptWorkLimit
+})
+
+const logsOf = (fork: (effect: Effect.Effect<void>) => void): Pick<Server, "advise" | "warn"> => {
+  const advised = new Set<string>()
+  return {
+    warn: (message) => fork(Effect.logWarning(message)),
+    advise: (message) => {
+      if (!advised.has(message)) fork(Effect.logInfo(message))
+      advised.add(message)
+    }
+  }
+}
+
+/**
+ * Returns a function to call for each new connection. While any client is connected, the server
+ * checks ten times a second for a new leader, and samples the counters from which INFO computes
+ * rates. Effect's `Schedule` is not used: on an idle node, it would cost more CPU time than these
+ * two jobs.
+ */
+const observerOf = (server: Server, fork: (effect: Effect.Effect<void>) => void): () => void => {
+  const checkMaster = SwitchMaster.make(server)
+  let isObserving = false
+  const look: Effect.Effect<void> = Effect.suspend(() => {
+    checkMaster()
+    server.rates.sample(server.loop.monotonicMillis())
+    isObserving = server.connections.size > 0
+    return isObserving ? Effect.delay(look, SwitchMaster.CHECK_MILLIS) : Effect.void
+  })
+  return () => {
+    if (!isObserving) fork(look)
+  }
+}
+
+/** Makes the buffer for replies, which counts the errors among them. */
+const makeWriter = ({ stats, totals }: Server): RespReply.Writer => {
+  const out = new RespReply.Writer()
+  out.onError = (text) => {
+    totals.errors++
+    stats.countError(text)
+  }
+  return out
+}
+
+const makeShared = (
+  connections: Set<Pick<Connection, "client">>,
+  node: Node["Type"],
+  server: Server,
+  { reads }: Options
+): Shared => ({
+  node,
+  server,
+  loop: server.loop,
+  reads,
+  out: makeWriter(server),
+  turns: new ConnectionTurns(server.store, server.loop),
+  slices: new TimeSlices(server.loop),
+  closed: (connection) => {
+    connections.delete(connection)
+    server.subscriptions.removeAll(connection.client)
+    server.downloads?.end(connection.client.id)
+  }
+})
+
+/** Subscribes to events of the store until the scope closes. */
+const listenTo = (server: Server): Effect.Effect<void, never, Scope.Scope> => {
+  const { connections, notifications, store: { listeners }, subscriptions, totals } = server
+  const listener: Events.Listener = {
+    published: subscriptions.published,
+    notified: (kind, event, key) => {
+      if (kind === "expired") totals.expiredKeys++
+      notifications.notified(kind, event, key)
+    },
+    skipped: () => {
+      server.watches.skipped()
+      // Messages are lost. Only the end of its connection can tell a subscriber so.
+      for (const { client } of connections) if (isFedByLog(client)) client.kill(undefined)
+    }
+  }
+  return Effect.acquireRelease(
+    Effect.sync(() => void listeners.add(listener)),
+    () => Effect.sync(() => listeners.delete(listener))
+  )
+}
+
+/**
+ * Closes the server. Connections stay open while the node hands over its leadership, and for
+ * `LINGER_MILLIS` more, but new requests are left unanswered. The remaining connections then have
+ * `CLOSE_GRACE_MILLIS` to receive pending replies. After that, each pending write is answered with
+ * what is known of its outcome, and the connection is closed.
+ */
+const close = (
+  node: Node["Type"],
+  { waiters }: Server,
+  listener: Bound,
+  connections: ReadonlySet<Connection>
+): Effect.Effect<void> =>
+  Effect.gen(function*() {
+    const closed = yield* Deferred.make<void>()
+    const closedWithin = (millis: number) =>
+      Effect.timeoutOption(Effect.interruptible(Deferred.await(closed)), millis)
+    listener.close(() => Deferred.unsafeDone(closed, Exit.void))
+    for (const connection of connections) connection.dismiss()
+    waiters.close()
+    yield* node.drain
+    yield* closedWithin(LINGER_MILLIS)
+    for (const connection of connections) connection.drain()
+    if (Option.isSome(yield* closedWithin(CLOSE_GRACE_MILLIS))) return
+    for (const connection of connections) connection.abort()
+  })

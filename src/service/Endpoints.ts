@@ -1,0 +1,44 @@
+/**
+ * Stores where each member serves Redis clients. The log only has the addresses at which nodes
+ * reach each other, so each node sends its client address to its peers (wire/Note.ts). Any member
+ * can then tell a client about all members.
+ */
+import { Context } from "effect"
+import type { NodeId } from "../raft/Event.js"
+import type { Kind } from "../wire/SubscriptionCounts.js"
+
+/** The numbers of subscribers that nodes exchange. */
+export interface PeerSubscriptions {
+  /** Tells the peers how many clients of this node subscribe to the name. */
+  set(kind: Kind, name: string, clients: number): void
+  /** The subscribers of this name at all peers. */
+  count(kind: Kind, name: string): number
+  names(kind: Kind): Iterable<string>
+  /** The clients of all peers that receive a message in this channel. */
+  receivers(reach: Exclude<Kind, "pattern">, channel: string): number
+}
+
+export interface Endpoint {
+  readonly host: string
+  readonly port: number
+}
+
+/**
+ * The addresses at which the other nodes serve Redis clients. The Redis server of this node
+ * (redis/server/Server.ts) reports them to its clients.
+ *
+ * ```ts
+ * const endpoints = yield* RaftCache.Endpoints
+ * const isReachable = endpoints.isConnected("n2")
+ * ```
+ */
+export class Endpoints extends Context.Tag("raftcache/Endpoints")<Endpoints, {
+  /** Sends this node's client address to every peer, now and on each new connection. */
+  readonly announce: (endpoint: Endpoint) => void
+  /** The client address that `peer` sent last. It is kept when the peer disconnects. */
+  readonly of: (peer: NodeId) => Endpoint | undefined
+  /** Whether this node has an open connection to `peer`. */
+  readonly isConnected: (peer: NodeId) => boolean
+  /** The subscription counts that peers exchange. */
+  readonly subscriptions: PeerSubscriptions
+}>() {}

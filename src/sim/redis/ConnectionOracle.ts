@@ -1,0 +1,204 @@
+/**
+ * Checks what one Redis client has seen against the log, when the run is over. The invariants are
+ * the promises of docs/redis-clients.md and docs/queues.md.
+ *
+ * A write has its index in the log. A read has none, so it gets the lowest index that explains its
+ * reply: if any order is right, this one is.
+ */
+import * as SimClock from "../engine/SimClock.js"
+import type { World } from "../engine/World.js"
+import type { LogView } from "./LogView.js"
+import { PushOracle } from "./PushOracle.js"
+import * as RedisRequests from "./RedisRequests.js"
+import * as Replies from "./Replies.js"
+import type { Answer, Call, Transcript } from "./Transcript.js"
+
+const STOPPING = "CLUSTERDOWN This node is stopping"
+
+/** A key whose watch has begun between two indexes. */
+interface Watch {
+  readonly key: string
+  readonly earliest: number
+  readonly latest: number
+}
+
+export interface Parts {
+  readonly world: World
+  readonly log: LogView
+  readonly clocks: ReadonlyArray<SimClock.SimClock>
+}
+
+export class ConnectionOracle {
+  readonly #parts: Parts
+  readonly #transcript: Transcript
+  readonly #pushes: PushOracle
+  #call: Call | undefined
+  /** The index at which the last request has taken effect. */
+  #index = 0
+  /** The node has applied this much, by the replies alone. A `local` read may be ahead of it. */
+  #shown = 0
+  #watches: Array<Watch> = []
+
+  constructor(parts: Parts, transcript: Transcript) {
+    this.#parts = parts
+    this.#transcript = transcript
+    this.#pushes = new PushOracle(parts.log, this.#violate)
+  }
+
+  check(): void {
+    const { calls, pushes } = this.#transcript
+    for (const call of calls) {
+      this.#call = call
+      for (const push of call.answer?.pushes ?? []) this.#pushes.received(push)
+      this.#checkEffects(call)
+      if (call.answer !== undefined) this.#checkAnswer(call, call.answer)
+    }
+    this.#call = calls.find(({ answer }) => answer === undefined)
+    for (const push of pushes) this.#pushes.received(push)
+    this.#checkEnding()
+  }
+
+  readonly #violate = (oracle: string, what: string): void => {
+    const { habits, name } = this.#transcript
+    const { answer, request, sent } = this.#call ?? {}
+    const reply = answer === undefined ? "no reply" : Replies.show(answer.reply)
+    const call = request === undefined
+      ? "its end"
+      : `${request.words.join(" ")}, sent at ${Math.floor(sent!.micros / 1_000)} ms, with ${reply}`
+    this.#parts.world.violate(oracle, `${name} (${habits.reads} reads), at ${call}: ${what}`)
+  }
+
+  /** The entries of a write that have had an effect. A pop that finds nothing is tried again. */
+  #effectsOf({ request }: Call): ReturnType<LogView["entriesOf"]> {
+    const entries = "tag" in request ? this.#parts.log.entriesOf(request.tag) : []
+    return request.kind === "write" ? entries : entries.filter(({ reply }) => reply !== null)
+  }
+
+  /** Also for a write whose outcome the client has not learned. */
+  #checkEffects(call: Call): void {
+    const [first, second] = this.#effectsOf(call)
+    if (second !== undefined) {
+      this.#violate("exactly-once", `it was applied at ${first!.index} and at ${second.index}`)
+    }
+    if (first === undefined) return
+    if (first.index <= this.#index) {
+      const earlier = `an earlier request has taken effect at ${this.#index}`
+      this.#violate("pipeline-order", `it was applied at index ${first.index}, but ${earlier}`)
+    }
+    const isDenied = call.answer === undefined
+      ? this.#transcript.ending === "Ended"
+      : Replies.isRefusal(call.answer.reply)
+    if (isDenied) this.#violate("not-executed", `it was applied all the same, at ${first.index}`)
+  }
+
+  #checkAnswer(call: Call, answer: Answer): void {
+    const { request, sent } = call
+    const { at, reply } = answer
+    const watches = this.#watches
+    if (request.kind === "exec") this.#watches = []
+    if (Replies.isError(reply, STOPPING)) this.#checkStopping(call)
+    if (Replies.isRefusal(reply) || Replies.isError(reply, "UNKNOWN")) return
+    if (request.kind === "local") this.#expect(request.expected ?? reply, answer)
+    else if (request.kind === "subscribe") this.#subscribed(call, answer)
+    else if (request.kind === "read") this.#checkRead(call, answer)
+    else if (request.kind === "watch") {
+      this.#expect("OK", answer)
+      this.#index = Math.max(this.#index, sent.committed)
+      watches.push({ key: request.words[1]!, earliest: this.#index, latest: at.committed })
+    } else {
+      if (request.kind === "exec") this.#checkWatches(call, answer, watches)
+      this.#checkWrite(call, answer)
+    }
+    if (this.#transcript.habits.tracking === "off") return
+    const isNothing = reply === null && request.kind === "exec"
+    for (const [at, key] of (isNothing ? [] : request.shows ?? []).entries()) {
+      this.#pushes.cached(key, Array.isArray(reply) ? reply[at] : reply)
+    }
+  }
+
+  #expect(right: Replies.Reply, { reply }: Answer): void {
+    if (Replies.show(reply) === Replies.show(right)) return
+    this.#violate("right-answers", `the right reply is ${Replies.show(right)}`)
+  }
+
+  /** A subscription may get earlier messages if it begins without the word of a leader. */
+  #subscribed({ sent }: Call, { at }: Answer): void {
+    const { requestTimeoutMillis } = this.#parts.world.scenario
+    const isLate = at.micros - sent.micros > 1_000 * requestTimeoutMillis / 2
+    const { habits, hasMetStop } = this.#transcript
+    const isConfirmed = !isLate && !hasMetStop && habits.reads !== "stale"
+    this.#pushes.subscribed(isConfirmed ? sent.committed : 0, at.committed)
+  }
+
+  #checkRead({ request: { words }, sent }: Call, { at, reply }: Answer): void {
+    const { clocks, log } = this.#parts
+    const recent = this.#transcript.habits.reads === "stale" ? 0 : sent.committed
+    const index = log.indexOf(words, reply, Math.max(this.#index, recent))
+    if (index > at.committed) {
+      const [oracle, least] = log.indexOf(words, reply, recent) <= at.committed
+        ? ["pipeline-order", this.#index]
+        : ["linearizable", recent]
+      return this.#violate(oracle, `no state from index ${least} to ${at.committed} has this reply`)
+    }
+    this.#index = index
+    this.#show(log.indexOf(words, reply, this.#shown))
+    const expiresAt = words[1] === RedisRequests.EXPIRING && /\d+$/.exec(String(reply))
+    if (expiresAt && Number(expiresAt[0]) < SimClock.earliestAt(clocks, sent.micros)) {
+      this.#violate("no-expired-read", "the key had expired when the request was sent")
+    }
+  }
+
+  #checkWrite(call: Call, answer: Answer): void {
+    const [entry] = this.#effectsOf(call)
+    const { kind } = call.request
+    if (entry === undefined) {
+      if (answer.reply === null && (kind === "pop" || kind === "exec")) return
+      return this.#violate("exactly-once", "it was never applied")
+    }
+    // The log does not know the number of subscribers.
+    if (kind !== "publish") this.#expect(entry.reply, answer)
+    // The invalidations of a write follow its reply.
+    this.#show(entry.index - 1)
+    this.#index = this.#shown = entry.index
+  }
+
+  #show(index: number): void {
+    this.#shown = Math.max(this.#shown, index)
+    this.#pushes.shown(this.#shown)
+  }
+
+  #checkWatches(call: Call, { at }: Answer, watches: ReadonlyArray<Watch>): void {
+    const { log } = this.#parts
+    const [entry] = this.#effectsOf(call)
+    if (entry === undefined) {
+      const isChanged = ({ earliest, key }: Watch) => log.changeAfter(key, earliest) <= at.committed
+      const mayHaveMissed = watches.length > 0 && this.#transcript.hasMetSnapshot
+      if (mayHaveMissed || watches.some(isChanged)) return
+      return this.#violate("watch", "the transaction is aborted, but no watched key has changed")
+    }
+    if (Replies.isError(entry.reply, "")) return
+    for (const { key, latest } of watches) {
+      // A key may be created and deleted again while EXEC is under way (redis/state/Watches.ts).
+      const changed = log.changeAfter(key, latest)
+      if (changed > (log.isAbsent(key, entry.index - 1) ? this.#shown : entry.index - 1)) continue
+      this.#violate("watch", `it was applied at ${entry.index}, but ${key} changed at ${changed}`)
+    }
+  }
+
+  /** A node that stops refuses a request only if a later one may have had an effect. */
+  #checkStopping(call: Call): void {
+    const { calls, ending, hasMetStop } = this.#transcript
+    const later = calls.slice(calls.indexOf(call) + 1)
+    const mayBeBegun = ({ answer }: Call): boolean => answer !== undefined || ending !== "Ended"
+    if (!hasMetStop || later.some((each) => "tag" in each.request && mayBeBegun(each))) return
+    this.#violate("planned-stop", "the node should have closed the connection without a reply")
+  }
+
+  /** A server leaves requests unanswered only when it stops, or ends a blocking command so. */
+  #checkEnding(): void {
+    const { ending, hasMetStop } = this.#transcript
+    const kind = this.#call?.request.kind
+    if (ending !== "Ended" || kind === undefined || kind === "pop" || hasMetStop) return
+    this.#violate("answered-once", "the server has closed the connection")
+  }
+}

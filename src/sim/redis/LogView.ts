@@ -1,0 +1,81 @@
+/** What the log of a finished run says about the requests of Redis clients (RedisRequests.ts). */
+import * as Command from "../../kv/Command.js"
+import type { Application, Committed } from "../Application.js"
+import type { Applied } from "../oracles/History.js"
+import * as RedisRequests from "./RedisRequests.js"
+import type { Words } from "./RedisRequests.js"
+import * as Replies from "./Replies.js"
+import type { Reply } from "./Replies.js"
+
+export interface Log {
+  readonly commands: ReadonlyArray<Applied>
+  /** The same, and those that no node has applied yet. */
+  readonly committed: ReadonlyArray<Committed>
+}
+
+export interface Entry {
+  readonly index: number
+  readonly reply: Reply
+}
+
+/** From this index on, until the next span, a read has this reply. */
+interface Span {
+  readonly from: number
+  readonly shown: string
+}
+
+export class LogView {
+  /** The published messages, in the order of the log. */
+  readonly messages: Array<{ readonly index: number; readonly tag: string }> = []
+  readonly #entries = new Map<string, Array<Entry>>()
+  readonly #spans = new Map<string, Array<Span>>()
+
+  constructor(application: Application, { commands, committed }: Log) {
+    const model = application.model()
+    model.foresee?.(committed)
+    const reads = RedisRequests.READS.map((words) => {
+      const spans: Array<Span> = []
+      this.#spans.set(words.join(), spans)
+      return { spans, query: Command.encodeCall(Command.words(...words)) }
+    })
+    const look = (from: number): void => {
+      for (const { query, spans } of reads) {
+        const shown = Replies.show(Replies.ofAnswer(model.read(query)))
+        if (shown !== spans.at(-1)?.shown) spans.push({ from, shown })
+      }
+    }
+    look(0)
+    for (const { answer, command, events, featureLevel, index } of commands) {
+      model.apply(command, index, featureLevel)
+      look(index)
+      const tag = RedisRequests.tagIn(command)
+      if (tag === undefined) continue
+      this.#entries.set(tag, [...this.entriesOf(tag), { index, reply: Replies.ofAnswer(answer) }])
+      if (events?.includes(tag) === true) this.messages.push({ index, tag })
+    }
+  }
+
+  entriesOf(tag: string): ReadonlyArray<Entry> {
+    return this.#entries.get(tag) ?? []
+  }
+
+  /** The first index, not below `least`, at which the read has this reply. Infinity if none has. */
+  indexOf(read: Words, reply: Reply, least: number): number {
+    const shown = Replies.show(reply)
+    const spans = this.#spans.get(read.join())!
+    const found = spans.find((span, at) =>
+      span.shown === shown && (spans[at + 1]?.from ?? Infinity) > least
+    )
+    return found === undefined ? Infinity : Math.max(least, found.from)
+  }
+
+  /** The index of the first change of the key after `index`. Infinity if there is none. */
+  changeAfter(key: string, index: number): number {
+    const spans = this.#spans.get(RedisRequests.get(key).join())!
+    return spans.find(({ from }) => from > index)?.from ?? Infinity
+  }
+
+  isAbsent(key: string, index: number): boolean {
+    return this.indexOf(RedisRequests.get(key), null, index) === index
+  }
+}

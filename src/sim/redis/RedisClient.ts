@@ -1,0 +1,147 @@
+/**
+ * A simulated Redis client, for the life of one connection. It sends pipelines, sometimes without
+ * waiting for the last, and leaves at any moment: by closing its sending side, or by a reset.
+ */
+import type { Dice } from "../engine/Dice.js"
+import { EPOCH_MILLIS } from "../engine/SimClock.js"
+import type { SimScheduler } from "../engine/SimScheduler.js"
+import { NO_NODE } from "../engine/Timeline.js"
+import type { World } from "../engine/World.js"
+import * as RedisRequests from "./RedisRequests.js"
+import type { Request } from "./RedisRequests.js"
+import * as Replies from "./Replies.js"
+import { SimSocket } from "./SimSocket.js"
+import type { Ending } from "./SimSocket.js"
+import type { Moment, Transcript } from "./Transcript.js"
+
+/** Mean times between two pipelines, and until a client leaves. */
+const GAPS_MICROS = [20_000, 80_000] as const
+const LIVES_MICROS = [200_000, 3_000_000] as const
+
+const PIPELINE_LENGTHS = [1, 1, 3, 8] as const
+
+/** A client that does not wait for replies still sends nothing while so many are missing. */
+const UNANSWERED_LIMIT = 12
+
+export interface Parts {
+  readonly world: World
+  readonly dice: Dice
+  readonly name: string
+  readonly scheduler: SimScheduler
+  readonly delayMicros: () => number
+  /** Returns a tag that is unique in the run. */
+  readonly nextTag: () => string
+  /** Called once, when the client has lost or given up its connection. */
+  readonly left: () => void
+}
+
+export class RedisClient {
+  readonly transcript: Transcript
+  readonly socket: SimSocket
+  readonly #parts: Parts
+  #state: "Sending" | "Reading" | "Gone" = "Sending"
+  #answered = 0
+  #unparsed = ""
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    this.transcript = {
+      name: parts.name,
+      habits: RedisRequests.drawHabits(parts.dice),
+      calls: [],
+      pushes: [],
+      hasMetStop: false,
+      hasMetSnapshot: false
+    }
+    this.socket = new SimSocket({
+      ...parts,
+      received: (text) => this.#received(text),
+      closed: (how) => this.#closed(how)
+    })
+  }
+
+  /** Describes what the client still waits for. */
+  get awaited(): string {
+    const { calls, name } = this.transcript
+    const words = calls[this.#answered]?.request.words.join(" ")
+    return `${name} still waits for ${words === undefined ? "the end" : `the reply to ${words}`}`
+  }
+
+  start(): void {
+    const { dice, world: { nowMicros, scenario } } = this.#parts
+    this.#send(RedisRequests.greeting(this.transcript.habits))
+    this.#work(dice.oneOf(GAPS_MICROS), dice.chance(500) ? 0 : UNANSWERED_LIMIT)
+    const lifeMicros = dice.exponential(dice.oneOf(LIVES_MICROS))
+    this.#after(Math.min(lifeMicros, scenario.safetyMicros - nowMicros), () => {
+      if (this.#state !== "Sending") return
+      this.#state = "Reading"
+      if (dice.chance(600)) return this.socket.client.end()
+      this.socket.client.reset()
+      this.#leave()
+    })
+  }
+
+  #after(micros: number, run: () => void): void {
+    this.#parts.world.timeline.after(micros, NO_NODE, "Redis client", run)
+  }
+
+  #now(): Moment {
+    const { known, nowMicros } = this.#parts.world
+    return { micros: nowMicros, committed: known.index }
+  }
+
+  #work(gapMicros: number, unansweredLimit: number): void {
+    const { dice, nextTag, world } = this.#parts
+    const { calls, habits } = this.transcript
+    this.#after(dice.exponential(gapMicros), () => {
+      if (this.#state !== "Sending") return
+      const nowMillis = EPOCH_MILLIS + Math.floor(world.nowMicros / 1_000)
+      const draw = () => RedisRequests.draw({ dice, habits, nowMillis, tag: nextTag() })
+      if (calls.length - this.#answered <= unansweredLimit) {
+        this.#send(Array.from({ length: dice.oneOf(PIPELINE_LENGTHS) }, draw).flat())
+      }
+      this.#work(gapMicros, unansweredLimit)
+    })
+  }
+
+  #send(requests: ReadonlyArray<Request>): void {
+    const sent = this.#now()
+    for (const request of requests) this.transcript.calls.push({ request, sent })
+    this.socket.client.write(requests.map(RedisRequests.encode).join(""))
+  }
+
+  #received(text: string): void {
+    if (this.#state === "Gone") return
+    this.#unparsed += text
+    for (let next; (next = Replies.parse(this.#unparsed, 0)) !== undefined;) {
+      this.#unparsed = this.#unparsed.slice(next.end)
+      this.#take(next)
+    }
+  }
+
+  #take({ isPush, reply }: Replies.Parsed): void {
+    const { transcript } = this
+    const { calls, name, pushes } = transcript
+    if (isPush && reply![0] !== "subscribe") return void pushes.push(reply)
+    const call = calls[this.#answered++]
+    const { world } = this.#parts
+    if (call === undefined) {
+      return world.violate("answered-once", `${name} gets ${Replies.show(reply)} for no request`)
+    }
+    call.answer = { reply, at: this.#now(), pushes }
+    transcript.pushes = []
+    world.progressed()
+  }
+
+  #closed(how: Ending): void {
+    if (this.#state === "Gone") return
+    if (this.#state === "Sending") this.socket.client.end()
+    this.transcript.ending = how
+    this.#leave()
+  }
+
+  #leave(): void {
+    this.#state = "Gone"
+    this.#parts.left()
+  }
+}

@@ -1,0 +1,193 @@
+/**
+ * Runs the production Redis server (redis/server/Serving.ts) in every process of a node, and keeps
+ * the scenario's number of clients connected to random nodes until the faults end.
+ */
+import { Context, Effect } from "effect"
+import type { Scope } from "effect"
+import { Cache } from "../../access/Cache.js"
+import type { Store } from "../../kv/store/Store.js"
+import { Node } from "../../node/Node.js"
+import type { Server } from "../../redis/commands/Command.js"
+import * as ServerOptions from "../../redis/server/ServerOptions.js"
+import * as Serving from "../../redis/server/Serving.js"
+import * as Users from "../../redis/state/Users.js"
+import { Endpoints } from "../../service/Endpoints.js"
+import { EventLoop } from "../../service/EventLoop.js"
+import { Listener } from "../../service/Socket.js"
+import type { Application } from "../Application.js"
+import type { Host } from "../cluster/Host.js"
+import * as Dice from "../engine/Dice.js"
+import { NO_NODE } from "../engine/Timeline.js"
+import type { World } from "../engine/World.js"
+import type { SimNetwork } from "../network/SimNetwork.js"
+import { ConnectionOracle } from "./ConnectionOracle.js"
+import { LogView } from "./LogView.js"
+import type { Log } from "./LogView.js"
+import { RedisClient } from "./RedisClient.js"
+import * as RedisRequests from "./RedisRequests.js"
+import * as SimEventLoop from "./SimEventLoop.js"
+import { SimListener } from "./SimListener.js"
+
+/** The mean time after which a client connects again. */
+const RECONNECT_MICROS = 30_000
+
+const OPTIONS: Serving.Options = {
+  host: "node",
+  port: 0,
+  users: Users.noAuthentication,
+  reads: "linearizable",
+  protectedMode: false,
+  connectionsLimit: ServerOptions.CONNECTIONS_LIMIT,
+  clusterMode: true,
+  groupName: ServerOptions.GROUP_NAME,
+  notifyKeyspaceEvents: "",
+  certificate: undefined,
+  draw: () => 0
+}
+
+/** Simulated nodes exchange neither addresses nor numbers of subscribers. */
+const ENDPOINTS: Endpoints["Type"] = {
+  announce: () => {},
+  of: () => undefined,
+  isConnected: () => false,
+  subscriptions: { set: () => {}, count: () => 0, names: () => [], receivers: () => 0 }
+}
+
+interface Process {
+  readonly listener: SimListener
+  readonly server: Server
+}
+
+export class RedisClients {
+  readonly #world: World
+  readonly #network: SimNetwork
+  readonly #hosts: ReadonlyArray<Host>
+  readonly #dice: Dice.Dice
+  readonly #processes = new Map<number, Process>()
+  readonly #all: Array<RedisClient> = []
+  /** The clients that have not left, with their nodes. */
+  readonly #connected = new Map<RedisClient, number>()
+  /** The client of each request, by its tag. */
+  readonly #senders = new Map<string, RedisClient>()
+
+  constructor(world: World, network: SimNetwork, hosts: ReadonlyArray<Host>) {
+    this.#world = world
+    this.#network = network
+    this.#hosts = hosts
+    this.#dice = Dice.make(world.scenario.seed, "Redis clients")
+  }
+
+  schedule(): void {
+    const { redisClients = 0 } = this.#world.scenario
+    for (let started = 0; started < redisClients; started++) this.#connectLater()
+  }
+
+  /** Runs the server of a process that has just started. */
+  readonly program = (
+    number: number,
+    node: Node["Type"],
+    store: Store | undefined
+  ): Effect.Effect<void, never, Scope.Scope> =>
+    Effect.gen(this, function*() {
+      if (store === undefined || this.#world.scenario.redisClients === undefined) return
+      const listener = new SimListener()
+      const services = Context.make(Node, { ...node, write: this.#watchWrites(node) }).pipe(
+        Context.add(Cache, store),
+        Context.add(Endpoints, ENDPOINTS),
+        Context.add(EventLoop, SimEventLoop.make(this.#world, this.#hosts[number]!, this.#dice)),
+        Context.add(Listener, listener)
+      )
+      const skipped = () => this.#note(number, "hasMetSnapshot")
+      store.listeners.add({ published: () => {}, notified: () => {}, skipped })
+      const server = yield* Effect.orDie(Effect.provide(Serving.make(OPTIONS), services))
+      this.#processes.set(number, { listener, server })
+      yield* Effect.addFinalizer(() => Effect.sync(() => this.#note(number, "hasMetStop")))
+    })
+
+  processEnded(node: number): void {
+    this.#processes.delete(node)
+    for (const [client, at] of this.#connected) if (at === node) client.socket.destroy()
+  }
+
+  /** Describes a client that these nodes still serve, or what they keep of those that have left. */
+  unfinished(nodes: ReadonlyArray<number>): string | undefined {
+    for (const [client, node] of this.#connected) if (nodes.includes(node)) return client.awaited
+    for (const node of nodes) {
+      const server = this.#processes.get(node)?.server
+      const kept = server && keptBy(server)
+      if (kept !== undefined) return `${this.#hosts[node]!.id} keeps ${kept} of a client that left`
+    }
+    return undefined
+  }
+
+  checkEnd(application: Application, log: Log): void {
+    if (this.#all.length === 0) return
+    const clocks = this.#hosts.map(({ clock }) => clock)
+    const parts = { world: this.#world, log: new LogView(application, log), clocks }
+    for (const { transcript } of this.#all) new ConnectionOracle(parts, transcript).check()
+  }
+
+  #note(node: number, what: "hasMetSnapshot" | "hasMetStop"): void {
+    for (const [{ transcript }, at] of this.#connected) if (at === node) transcript[what] = true
+  }
+
+  /** A client that has left must not take an item, nor have its later requests executed. */
+  #watchWrites(node: Node["Type"]): Node["Type"]["write"] {
+    return (command, ...rest) => {
+      const tag = RedisRequests.tagIn(command)!
+      const { socket, transcript } = this.#senders.get(tag)!
+      if (socket.isReleased) {
+        this.#world.violate("left-client", `${tag} is proposed after ${transcript.name} has left`)
+      }
+      return node.write(command, ...rest)
+    }
+  }
+
+  #connectLater(): void {
+    const world = this.#world
+    world.timeline.after(this.#dice.exponential(RECONNECT_MICROS), NO_NODE, "Redis client", () => {
+      if (world.nowMicros >= world.scenario.safetyMicros) return
+      const host = this.#hosts[this.#dice.below(this.#hosts.length)]!
+      const served = host.status === "Running" ? this.#processes.get(host.number) : undefined
+      if (served === undefined) this.#connectLater()
+      else this.#connect(host, served.listener)
+    })
+  }
+
+  #connect(host: Host, listener: SimListener): void {
+    const world = this.#world
+    const name = `connection ${this.#all.length + 1} to ${host.id}`
+    const client: RedisClient = new RedisClient({
+      world,
+      name,
+      dice: Dice.make(world.scenario.seed, name),
+      scheduler: host.process!.scheduler,
+      delayMicros: () => {
+        const { leastMicros, meanMicros } = this.#network.conditions.delay
+        return world.chooser.delay("network", leastMicros, meanMicros)
+      },
+      nextTag: () => {
+        const tag = RedisRequests.tagOf(this.#senders.size)
+        this.#senders.set(tag, client)
+        return tag
+      },
+      left: () => {
+        this.#connected.delete(client)
+        this.#connectLater()
+      }
+    })
+    this.#all.push(client)
+    this.#connected.set(client, host.number)
+    client.socket.client.connect(() => listener.accept(client.socket))
+    client.start()
+  }
+}
+
+const keptBy = (server: Server): string | undefined => {
+  const { connections, store, subscriptions, tracking, waiters, watches } = server
+  if (connections.size > 0) return "the connection"
+  if (waiters.size > 0) return "a blocking command"
+  if (subscriptions.size("channel") > 0) return "a subscription"
+  if (store.observers.has(tracking)) return "the tracking"
+  return store.observers.has(watches) ? "a watched key" : undefined
+}

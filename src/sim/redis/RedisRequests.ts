@@ -1,0 +1,144 @@
+/**
+ * What simulated Redis clients send. They share a few keys, so that they often meet. Each write has
+ * a tag of its own, by which the oracle finds it in the log, and which is the value that it writes.
+ */
+import * as Latin1 from "../../base/bytes/Latin1.js"
+import type { ReadMode } from "../../node/Node.js"
+import type { Dice } from "../engine/Dice.js"
+import type { Reply } from "./Replies.js"
+
+export type Words = ReadonlyArray<string>
+
+export type Request =
+  & {
+    readonly words: Words
+    /** The string keys that the reply shows: it is the value of one, or a list that begins so. */
+    readonly shows?: ReadonlyArray<string>
+  }
+  & (
+    | { readonly kind: "local"; readonly expected?: Reply }
+    | { readonly kind: "read" | "watch" | "subscribe" }
+    | { readonly kind: "write" | "exec" | "pop" | "publish"; readonly tag: string }
+  )
+
+const KEYS = ["r:a", "r:b", "r:c"] as const
+const QUEUE = "r:queue"
+const CHANNEL = "r:channel"
+
+/** Its value ends with the time at which it expires. */
+export const EXPIRING = "r:expiring"
+
+export const get = (key: string): Words => ["GET", key]
+
+/** All reads that clients send. KEYS is one that the server runs in time slices. */
+export const READS: ReadonlyArray<Words> = [
+  ...[...KEYS, EXPIRING].map(get),
+  ["MGET", ...KEYS],
+  ["LRANGE", QUEUE, "0", "2"],
+  ["KEYS", `${KEYS[0]}*`]
+]
+
+const TAG = /<redis \d+>/
+
+export const tagOf = (number: number): string => `<redis ${number}>`
+
+export const tagIn = (command: Uint8Array): string | undefined =>
+  TAG.exec(Latin1.decode(command, 0, command.length))?.[0]
+
+/** Loops so long that it waits for a verdict, if it is asked to. */
+const SCRIPT = "local old = redis.call('get', KEYS[1]) redis.call('set', KEYS[1], ARGV[1]) " +
+  "for i = 1, tonumber(ARGV[2]) do redis.call('get', KEYS[1]) end return old"
+
+const SCRIPT_LOOPS = ["0", "0", "3", "60"] as const
+const TTLS_MILLIS = [20, 100, 500] as const
+
+/** 0 waits for ever: the client leaves at some time. */
+const TIMEOUTS_SECONDS = ["0.02", "0.2", "1", "0"] as const
+
+/** How a client uses its connection. */
+export interface Habits {
+  readonly reads: ReadMode
+  readonly tracking: "off" | "keys" | "broadcast"
+  readonly subscribes: boolean
+  readonly blocks: boolean
+}
+
+export const drawHabits = (dice: Dice): Habits => ({
+  reads: dice.weighted<ReadMode>([["linearizable", 3], ["lease", 1], ["local", 1], ["stale", 1]]),
+  tracking: dice.weighted<Habits["tracking"]>([["off", 3], ["keys", 2], ["broadcast", 1]]),
+  subscribes: dice.chance(400),
+  blocks: dice.chance(400)
+})
+
+const local = (expected: Reply, ...words: Words): Request => ({ kind: "local", words, expected })
+
+/** The first requests of a connection. */
+export const greeting = ({ reads, subscribes, tracking }: Habits): ReadonlyArray<Request> => {
+  const requests = [local(reads, "RAFT", "READS", reads)]
+  if (subscribes || tracking !== "off") requests.push({ kind: "local", words: ["HELLO", "3"] })
+  if (tracking !== "off") {
+    const options = tracking === "broadcast" ? ["BCAST", "PREFIX", "r:"] : []
+    requests.push(local("OK", "CLIENT", "TRACKING", "ON", ...options))
+  }
+  if (subscribes) requests.push({ kind: "subscribe", words: ["SUBSCRIBE", CHANNEL] })
+  return requests
+}
+
+export interface Context {
+  readonly dice: Dice
+  readonly habits: Habits
+  readonly tag: string
+  readonly nowMillis: number
+}
+
+const read = ({ dice, habits }: Context): Request => {
+  const words = READS[dice.below(READS.length)]!
+  // A stale read hides what has expired by its node's clock, which the log does not show.
+  if (habits.reads === "stale" && words[1] === EXPIRING) return { kind: "read", words: READS[0]! }
+  return { kind: "read", words, shows: words[0]!.endsWith("GET") ? words.slice(1) : [] }
+}
+
+const change = (dice: Dice, key: string, tag: string): Words =>
+  dice.chance(300) ? ["DEL", key, tag] : ["SET", key, tag]
+
+const transaction = (dice: Dice, tag: string): ReadonlyArray<Request> => {
+  const key = dice.oneOf(KEYS)
+  return [
+    local("OK", "MULTI"),
+    local("QUEUED", ...get(key)),
+    local("QUEUED", ...change(dice, dice.oneOf(KEYS), tag)),
+    { kind: "exec", words: ["EXEC"], tag, shows: [key] }
+  ]
+}
+
+/** The next requests. A WATCH holds until the next transaction. */
+export const draw = (context: Context): ReadonlyArray<Request> => {
+  const { dice, habits, nowMillis, tag } = context
+  const key = dice.oneOf(KEYS)
+  const write = (words: Words): ReadonlyArray<Request> => [{ kind: "write", words, tag }]
+  const expiring = (atMillis: number): Words => [
+    "SET",
+    EXPIRING,
+    `${tag}${atMillis}`,
+    "PXAT",
+    String(atMillis)
+  ]
+  return dice.weighted<() => ReadonlyArray<Request>>([
+    [() => [read(context)], 16],
+    [() => write(change(dice, key, tag)), 6],
+    [() => write(expiring(nowMillis + dice.oneOf(TTLS_MILLIS))), 1],
+    [() => write(["EVAL", SCRIPT, "1", key, tag, dice.oneOf(SCRIPT_LOOPS)]), 1],
+    [() => write(["RPUSH", QUEUE, tag]), 1],
+    [() => [{ kind: "publish", words: ["PUBLISH", CHANNEL, tag], tag }], 2],
+    [() => [local(tag, "ECHO", tag)], 2],
+    [() => [{ kind: "watch", words: ["WATCH", key] }], 2],
+    [() => transaction(dice, tag), 3],
+    [
+      () => [{ kind: "pop", words: ["BLPOP", QUEUE, tag, dice.oneOf(TIMEOUTS_SECONDS)], tag }],
+      habits.blocks ? 3 : 0
+    ]
+  ])()
+}
+
+export const encode = ({ words }: Request): string =>
+  `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`

@@ -1,0 +1,37 @@
+/** What a simulated Redis client has sent and received on one connection, for the oracles. */
+import type { Habits, Request } from "./RedisRequests.js"
+import type { Reply } from "./Replies.js"
+import type { Ending } from "./SimSocket.js"
+
+export interface Moment {
+  readonly micros: number
+  /** The index of the last command that was committed by then. */
+  readonly committed: number
+}
+
+export interface Answer {
+  readonly reply: Reply
+  readonly at: Moment
+  /** The push messages between the previous reply and this one. */
+  readonly pushes: ReadonlyArray<Reply>
+}
+
+export interface Call {
+  readonly request: Request
+  readonly sent: Moment
+  answer?: Answer
+}
+
+export interface Transcript {
+  readonly name: string
+  readonly habits: Habits
+  readonly calls: Array<Call>
+  /** The push messages after the last reply. */
+  pushes: Array<Reply>
+  /** How the server has closed the connection. Undefined if the client has not seen that. */
+  ending?: Ending
+  /** Whether the node was asked to stop while the client was connected. */
+  hasMetStop: boolean
+  /** Whether the node has caught up by a snapshot while the client was connected. */
+  hasMetSnapshot: boolean
+}

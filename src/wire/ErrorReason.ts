@@ -1,0 +1,46 @@
+/**
+ * What an error reply of the Redis protocol means. The protocol has only texts, so this is the one
+ * place that reads them: those of raftcache, of Redis and Valkey, and of the proxies of managed
+ * services.
+ */
+
+/** The first match counts. */
+const PATTERNS = {
+  /** The cluster elects a leader or is busy. The request had no effect. */
+  Unavailable: /^(TRYAGAIN|CLUSTERDOWN) /,
+  UnknownOutcome: /^UNKNOWN /,
+  /** The server is starting, or has too many clients. */
+  NotReady: /^(LOADING |ERR max number of clients)/,
+  Moved: /^(MOVED|ASK) /,
+  NoPassword: /^NOAUTH/,
+  WrongPassword: /^WRONGPASS/,
+  KeyForbidden: /^NOPERM.* keys?\b/,
+  Forbidden: /^NOPERM/,
+  NeedsTls: /^ERR this port requires TLS/,
+  NeedsFeatureLevel: /^ERR .*feature level/,
+  UnknownSubcommand: /^ERR unknown subcommand/,
+  UnknownCommand: /unknown|unsupported|not supported/i,
+  WrongArity: /^ERR wrong number of arguments/,
+  /** The key has another type than the command needs, or lacks what the command names. */
+  OtherValue: /^(WRONGTYPE|NOGROUP|BUSYGROUP|ERR no such key)/,
+  /** Something else is wrong with this request. */
+  Invalid: /^ERR/
+} as const
+
+/** `Other` concerns the whole server, such as `OOM` or `READONLY`. */
+export type ErrorReason = keyof typeof PATTERNS | "Other"
+
+export const of = (message: string): ErrorReason =>
+  (Object.keys(PATTERNS) as Array<keyof typeof PATTERNS>)
+    .find((reason) => PATTERNS[reason].test(message)) ?? "Other"
+
+/** Whether a cluster will probably carry the request out if it is sent again. */
+export const isTransient = (reason: ErrorReason | undefined): boolean =>
+  reason === "Unavailable" || reason === "UnknownOutcome"
+
+/**
+ * Whether the server will probably carry out the same command for other keys, or other commands.
+ */
+export const isOfRequest = (reason: ErrorReason): boolean =>
+  !isTransient(reason) &&
+  !["NotReady", "Moved", "NoPassword", "WrongPassword", "NeedsTls", "Other"].includes(reason)

@@ -1,0 +1,221 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Deferred, Effect, Either, Option } from "effect"
+import { LeaseKeeper } from "../../../src/access/leases/LeaseKeeper.js"
+import type { Lease } from "../../../src/access/leases/LeaseKeeper.js"
+import * as NodeAccess from "../../../src/access/NodeAccess.js"
+import * as Command from "../../../src/kv/Command.js"
+import * as Machine from "../../../src/kv/Machine.js"
+import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
+import { Store } from "../../../src/kv/store/Store.js"
+import type { WriteOutcome } from "../../../src/node/Node.js"
+import { NEWEST } from "../../../src/raft/FeatureLevel.js"
+import * as State from "../../../src/raft/State.js"
+
+const TTL_MILLIS = 10_000
+
+/** How long a holder relies on a renewal, with the default drift of 25% and 50 ms for its timer. */
+const OWN_MILLIS = 7_950
+
+const wanted = { name: "la", ttlMillis: TTL_MILLIS, permits: 1, mode: "Wait" } as const
+
+/** Two processes of one cluster. Their writes are applied when the test says so. */
+const make = () => {
+  const store = new Store()
+  const clock = { millis: 0 }
+  let index = 0
+  const process = (id: number) => {
+    const sent: Array<
+      { command: Uint8Array; answer: (outcome: WriteOutcome) => void }
+    > = []
+    const wakes: Array<number> = []
+    const keeper = new LeaseKeeper({
+      access: {
+        write: (command, answer) => void sent.push({ command, answer }),
+        name: () => `n${id}`,
+        clockDriftPercent: () => State.defaultLimits.clockDriftPercent
+      },
+      store,
+      process: id,
+      nowMillis: () => clock.millis,
+      wakeAt: (millis) => void wakes.push(millis)
+    })
+    NodeAccess.make({} as never, store).watchLeases(id, keeper.watcher)
+    /** Applies everything that was sent, and returns the kinds of commands. */
+    const apply = () =>
+      sent.splice(0).map(({ answer, command }) => {
+        const reply = Machine.apply(store, command, ++index, NEWEST)
+        answer({ _tag: "Done", answer: reply, index })
+        return Command.decode(command)?._tag
+      })
+    return { keeper, apply, sent, wakes }
+  }
+  return { clock, store, one: process(1), other: process(2) }
+}
+
+const resultOf = <A, E>(deferred: Deferred.Deferred<A, E>) =>
+  Option.map(
+    Effect.runSync(Deferred.poll(deferred)),
+    (exit) => Either.merge(Effect.runSync(Effect.either(exit)))
+  )
+
+const tokenOf = ({ granted }: Lease) => Option.getOrUndefined(resultOf(granted))
+const isLost = ({ lost }: Lease) => Option.isSome(resultOf(lost))
+
+describe("the leases of a process", () => {
+  it("are renewed three times in their TTL, all in one log entry", () => {
+    const { clock, one } = make()
+    const leases = [1, 2, 3].map((at) => one.keeper.take({ ...wanted, name: `l${at}` }))
+    one.apply()
+    assert.deepStrictEqual(leases.map(tokenOf), [1, 2, 3])
+    assert.strictEqual(Math.min(...one.wakes), TTL_MILLIS / 3)
+    clock.millis = Math.ceil(TTL_MILLIS / 3)
+    one.keeper.tick()
+    assert.deepStrictEqual(one.apply(), ["RenewLeases"])
+  })
+
+  it("end before their TTL, counted from when the last successful renewal was sent", () => {
+    const { clock, one } = make()
+    const lease = one.keeper.take(wanted)
+    one.apply()
+    clock.millis = 4_000
+    one.keeper.tick()
+    clock.millis = 5_000
+    one.apply()
+    clock.millis = 4_000 + OWN_MILLIS - 1
+    one.keeper.tick()
+    assert.isFalse(isLost(lease))
+    clock.millis += 1
+    one.keeper.tick()
+    assert.isTrue(isLost(lease))
+  })
+
+  it("are not handed over while the process has not renewed its requests in time", () => {
+    const { clock, one, other } = make()
+    const first = one.keeper.take(wanted)
+    one.apply()
+    const second = other.keeper.take(wanted)
+    other.apply()
+    clock.millis = OWN_MILLIS
+    one.keeper.release(first)
+    one.apply()
+    assert.isUndefined(tokenOf(second))
+    other.keeper.tick()
+    other.apply()
+    assert.strictEqual(tokenOf(second), 2)
+  })
+
+  it("are released if the outcome of the request is not known, as it may still be applied", () => {
+    const { one, store } = make()
+    const lease = one.keeper.take(wanted)
+    const [{ answer, command }] = one.sent.splice(0) as [typeof one.sent[0]]
+    answer({ _tag: "UnknownOutcome" })
+    Machine.apply(store, command, 100, NEWEST)
+    assert.isFalse(store.leases.isEmpty)
+    assert.deepInclude(tokenOf(lease), { _tag: "UnknownOutcome" })
+    assert.deepStrictEqual(one.apply(), ["RenewLeases"])
+    assert.isTrue(store.leases.isEmpty)
+  })
+
+  it("are released again with the next renewal if a release has failed", () => {
+    const { one, store } = make()
+    const [first] = [one.keeper.take(wanted), one.keeper.take({ ...wanted, name: "lb" })]
+    one.apply()
+    one.keeper.release(first)
+    one.sent.splice(0)[0]!.answer({ _tag: "Refused", reason: "NoLeader" })
+    assert.isTrue(store.leases.isHeld("la", 1))
+    one.keeper.release(one.keeper.take({ ...wanted, name: "lc" }))
+    one.apply()
+    assert.deepStrictEqual([store.leases.isHeld("la", 1), store.leases.isHeld("lb", 2)], [
+      false,
+      true
+    ])
+  })
+
+  it("are released again after a failed release, also if the process has no other lease", () => {
+    const { clock, one, store } = make()
+    const lease = one.keeper.take(wanted)
+    one.apply()
+    one.keeper.release(lease)
+    one.wakes.length = 0
+    one.sent.splice(0)[0]!.answer({ _tag: "UnknownOutcome" })
+    clock.millis = one.wakes[0]!
+    assert.isBelow(clock.millis, TTL_MILLIS)
+    one.keeper.tick()
+    one.apply()
+    assert.isTrue(store.leases.isEmpty)
+  })
+
+  it("are each named once in the log if many are released at once", () => {
+    const { one } = make()
+    const leases = [1, 2, 3, 4].map((at) => one.keeper.take({ ...wanted, name: `l${at}` }))
+    one.apply()
+    for (const lease of leases) one.keeper.release(lease)
+    const released = one.sent.map(({ command }) => Command.decode(command))
+      .flatMap((command) => command?._tag === "RenewLeases" ? command.released : [])
+    assert.deepStrictEqual(released, [1, 2, 3, 4])
+  })
+
+  it("are lost if they are released after their time, although no timer has fired", () => {
+    const { clock, one } = make()
+    const [early, late] = [one.keeper.take(wanted), one.keeper.take({ ...wanted, name: "lb" })]
+    one.apply()
+    clock.millis = OWN_MILLIS - 1
+    one.keeper.release(early)
+    clock.millis += 1
+    one.keeper.release(late)
+    one.apply()
+    assert.deepStrictEqual([early, late].map(isLost), [false, true])
+  })
+
+  it("are lost if the log ends them before their release, whatever the clock says", () => {
+    const { one, store } = make()
+    const lease = one.keeper.take(wanted)
+    one.apply()
+    one.keeper.release(lease)
+    store.leases.end([{ process: 1, renewal: 1, ttlMillis: TTL_MILLIS }])
+    one.apply()
+    assert.isTrue(isLost(lease))
+  })
+
+  it("are refused when the process stops, and not requested any more", () => {
+    const { one, other } = make()
+    other.keeper.take(wanted)
+    other.apply()
+    const waiting = one.keeper.take(wanted)
+    one.apply()
+    one.keeper.close()
+    const later = one.keeper.take(wanted)
+    assert.deepStrictEqual(one.apply(), ["RenewLeases"])
+    const stopping = { _tag: "Refused", reason: "Stopping" } as const
+    assert.deepStrictEqual([waiting, later].map(tokenOf), [stopping, stopping])
+  })
+
+  it("are lost when the cluster has ended them, also if a snapshot says so", () => {
+    const { one, store } = make()
+    const leases = [one.keeper.take(wanted), one.keeper.take({ ...wanted, name: "lb" })]
+    one.apply()
+    store.leases.renew({ _tag: "RenewLeases", process: 1, released: [1] }, 9)
+    assert.deepStrictEqual(leases.map(isLost), [true, false])
+    store.load(new Store().freeze() as never, 10)
+    assert.deepStrictEqual(leases.map(isLost), [true, true])
+  })
+
+  it("follow a list of all requests that came before the answer to their write", () => {
+    const { one } = make()
+    const leases = ["la", "lb", "lc"].map((name) => one.keeper.take({ ...wanted, name }))
+    one.keeper.watcher.listed(new Map([[1, 7]]), 2)
+    one.sent.forEach(({ answer }, at) =>
+      answer({ _tag: "Done", answer: EncodedReply.integer(0), index: 1 + at })
+    )
+    assert.deepStrictEqual(leases.map(tokenOf), [7, { _tag: "Ended" }, undefined])
+  })
+
+  it("are all released in one log entry when the process stops", () => {
+    const { one, store } = make()
+    for (const name of ["la", "lb"]) one.keeper.take({ ...wanted, name })
+    one.apply()
+    one.keeper.close()
+    assert.deepStrictEqual(one.apply(), ["RenewLeases"])
+    assert.isTrue(store.leases.isEmpty)
+  })
+})

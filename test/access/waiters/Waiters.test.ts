@@ -1,0 +1,141 @@
+/** Waiters on a test's clock, over a node whose requests the test answers. */
+import { describe, expect, it } from "@effect/vitest"
+import { Effect, TestClock } from "effect"
+import * as Waiters from "../../../src/access/waiters/Waiters.js"
+import * as Command from "../../../src/kv/Command.js"
+import * as CommandTable from "../../../src/kv/CommandTable.js"
+import { Node } from "../../../src/node/Node.js"
+import { FakeNode } from "../../redis/FakeNode.js"
+
+const wordsOf = (line: string): Command.Words => Command.words(...line.split(" "))
+
+const setUp = Effect.gen(function*() {
+  const node = Object.assign(new FakeNode(), { held: true })
+  const waiters = yield* Waiters.make(yield* Effect.provide(Node, node.layer), node.store)
+  const outcomes: Array<string> = []
+  let looks = 0
+  const add = (line: string) => {
+    const words = wordsOf(line)
+    const command = CommandTable.find(words)!
+    const own = command.waits!(words)!
+    const available: typeof own.available = (...given) => {
+      looks++
+      return own.available(...given)
+    }
+    const request = { command, words, wait: { ...own, available }, pop: Command.encodeCall(words) }
+    return waiters.add(request, (outcome) => {
+      outcomes.push(outcome._tag === "Refused" ? outcome.reason : outcome._tag)
+    })
+  }
+  const apply = (line: string) => node.apply(Command.encodeCall(wordsOf(line)))
+  const kinds = () => node.calls.map(({ kind }) => kind)
+  return { add, apply, kinds, looks: () => looks, node, outcomes }
+})
+
+describe("at its timeout, a waiter", () => {
+  it.scoped("pops an item that its node had not applied yet", () =>
+    Effect.gen(function*() {
+      const { add, apply, kinds, node, outcomes } = yield* setUp
+      add("BZPOPMIN k 0.125")
+      yield* TestClock.adjust(125)
+      apply("ZADD k 1 a")
+      node.calls[0]!.answer()
+      node.calls[1]!.answer()
+      expect([kinds(), outcomes]).toEqual([["read", "write"], ["Done"]])
+    }))
+
+  it.scoped("awaits its pop", () =>
+    Effect.gen(function*() {
+      const { add, apply, node, outcomes } = yield* setUp
+      apply("ZADD k 1 a")
+      add("BZPOPMIN k 0.125")
+      yield* TestClock.adjust(875)
+      expect(outcomes).toEqual([])
+      apply("DEL k")
+      node.calls[0]!.answer()
+      expect(outcomes).toEqual(["Nothing"])
+    }))
+
+  it.scoped("gives up its last read, unless no read has succeeded since it arrived", () =>
+    Effect.gen(function*() {
+      const { add, node, outcomes } = yield* setUp
+      add("BZPOPMIN k 1.125")
+      yield* TestClock.adjust(Waiters.CHECK_MILLIS)
+      add("BZPOPMIN k 0.125")
+      node.calls[0]!.answer()
+      yield* TestClock.adjust(125 + Waiters.LAST_READ_MILLIS - 1)
+      expect(outcomes).toEqual([])
+      yield* TestClock.adjust(1)
+      expect(outcomes).toEqual(["Nothing"])
+    }))
+})
+
+describe("the waiters of a node", () => {
+  it.scoped("share one check for a leader, and end if it is refused", () =>
+    Effect.gen(function*() {
+      const { add, kinds, node, outcomes } = yield* setUp
+      add("BZPOPMIN k 0")
+      add("BZPOPMIN other 0")
+      yield* TestClock.adjust(Waiters.CHECK_MILLIS)
+      node.calls[0]!.answer({ _tag: "Refused", reason: "NoLeader" })
+      yield* TestClock.adjust(10 * Waiters.CHECK_MILLIS)
+      expect([kinds(), outcomes]).toEqual([["read"], ["NoLeader", "NoLeader"]])
+    }))
+
+  it.scoped("cost an entry nothing, and one look afterwards, however many they are", () =>
+    Effect.gen(function*() {
+      const { add, apply, kinds, looks } = yield* setUp
+      for (let count = 0; count < 1_000; count++) add("BZPOPMIN k 0")
+      const before = looks()
+      apply("ZADD k 1 a")
+      apply("ZADD k 1 b")
+      expect(looks()).toBe(before)
+      yield* TestClock.adjust(1)
+      expect([looks(), kinds()]).toEqual([before + 1, ["write", "write"]])
+    }))
+
+  it.scoped("are woken by a snapshot that brings an item", () =>
+    Effect.gen(function*() {
+      const { add, kinds, node } = yield* setUp
+      add("BZPOPMIN k 0")
+      const other = new FakeNode()
+      other.apply(Command.encodeCall(wordsOf("ZADD k 1 a")))
+      node.store.load(other.store, 1)
+      yield* TestClock.adjust(1)
+      expect(kinds()).toEqual(["write"])
+    }))
+
+  it.scoped("are offered an item whose pop for an older one was refused", () =>
+    Effect.gen(function*() {
+      const { add, apply, kinds, node, outcomes } = yield* setUp
+      apply("ZADD k 1 a")
+      add("BZPOPMIN k 0")
+      add("BZPOPMIN k 0")
+      node.calls[0]!.answer({ _tag: "Refused", reason: "Overloaded" })
+      yield* TestClock.adjust(1)
+      expect([kinds(), outcomes]).toEqual([["write", "write"], ["Overloaded"]])
+    }))
+
+  it.scoped("get no further pop once they have given up during one", () =>
+    Effect.gen(function*() {
+      const { add, apply, node, outcomes } = yield* setUp
+      apply("ZADD k 1 a")
+      add("BZPOPMIN k 0")()
+      expect(outcomes).toEqual([])
+      apply("DEL k")
+      node.calls[0]!.answer()
+      expect(outcomes).toEqual(["Nothing"])
+    }))
+
+  it.scoped("have a limit of keys, which one that ends makes room in", () =>
+    Effect.gen(function*() {
+      const { add, outcomes } = yield* setUp
+      const line = `BZPOPMIN ${"k ".repeat(Waiters.KEYS_LIMIT)}0`
+      const length = Waiters.TOTAL_KEYS_LIMIT / Waiters.KEYS_LIMIT
+      const [giveUp] = Array.from({ length }, () => add(line))
+      add("BZPOPMIN other 0")
+      giveUp!()
+      add("BZPOPMIN other 0")
+      expect(outcomes).toEqual(["Overloaded", "Nothing"])
+    }))
+})

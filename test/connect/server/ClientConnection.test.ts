@@ -1,0 +1,205 @@
+import { describe, expect, it } from "@effect/vitest"
+import * as Cache from "../../../src/access/Cache.js"
+import * as Protocol from "../../../src/connect/Protocol.js"
+import type { Asked } from "../../../src/connect/Protocol.js"
+import { ClientConnection, UNANSWERED_LIMIT } from "../../../src/connect/server/ClientConnection.js"
+import type { Source } from "../../../src/connect/server/ClientConnection.js"
+import { OPEN_LIMIT } from "../../../src/connect/server/Pushes.js"
+import { QUEUE_LIMIT_BYTES, ROOM_BYTES } from "../../../src/connect/server/ReplyQueue.js"
+import * as Permissions from "../../../src/kv/acl/Permissions.js"
+import * as Command from "../../../src/kv/Command.js"
+import * as Levels from "../../../src/kv/Levels.js"
+import * as Machine from "../../../src/kv/Machine.js"
+import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
+import type { Features } from "../../../src/node/Node.js"
+import { call, commandOf, fetchOf, keyOf } from "../../live/RawLink.js"
+import { FakeNode } from "../../redis/FakeNode.js"
+
+const SUBSCRIBE: Asked = { _tag: "Subscribe", channel: Buffer.from("news") }
+
+const OPENED: ReadonlyArray<Asked> = [
+  SUBSCRIBE,
+  { _tag: "WatchLeases", process: 1, seen: 0 },
+  { _tag: "Follow", prefix: keyOf("a"), start: { _tag: "AllKeys" } }
+]
+
+/** A connection to a node that grants reads when `grant` is called. */
+const connected = (features: Partial<Features> = {}) => {
+  const store = Cache.makeStore()
+  const status = new FakeNode().status()
+  const modes: Array<string | undefined> = []
+  const waiting: Array<() => void> = []
+  const node: Source = {
+    features: {
+      level: () => Levels.CLIENTS,
+      logged: () => 1,
+      membersBlocking: () => [],
+      ...features
+    },
+    historyId: () => "history",
+    status: () => ({ ...status, leader: "n1", appliedIndex: store.index }),
+    state: () => ({ config: { limits: { clockDriftPercent: 25 } }, log: { entries: [] } }) as never,
+    write: () => {},
+    read: (answer, mode) => {
+      modes.push(mode)
+      waiting.push(() => answer({ _tag: "Readable" }))
+    }
+  }
+  let rights = Permissions.ALL
+  const connection = new ClientConnection(node, store, {
+    onReply: () => {},
+    addresses: () => [],
+    rights: () => rights,
+    settings: () => undefined
+  })
+  let lastId = 0
+  return {
+    connection,
+    modes,
+    store,
+    apply: (...words: ReadonlyArray<string | Uint8Array>) =>
+      Machine.apply(
+        store,
+        Command.encodeCall(Command.words(...words)),
+        store.index + 1,
+        Levels.CLIENTS
+      ),
+    send: (asked: Asked, id = ++lastId) =>
+      connection.received(Protocol.encodeRequest({ id, asked })),
+    grant: () => {
+      while (waiting.length > 0) waiting.shift()!()
+    },
+    revoke: () => void (rights = Permissions.NONE),
+    take: () => connection.take().map((reply) => Protocol.decodeReply(reply)!.told)
+  }
+}
+
+describe("a node's connection with a client", () => {
+  it("names the members that hold the feature level back", () => {
+    const membersBlocking = () => [{ id: "n3", isDisconnected: false }]
+    const { send, take } = connected({ level: () => 5, membersBlocking })
+    send({ _tag: "Hello" })
+    expect(take()).toEqual([{ _tag: "Rejected", message: expect.stringMatching(/level 6.*n3/) }])
+  })
+
+  it("lets the client try again if the level is about to rise", () => {
+    const { send, take } = connected({ level: () => 5 })
+    send({ _tag: "Hello" })
+    expect(take()).toEqual([{ _tag: "Refused", reason: "Behind" }])
+  })
+
+  it("catches up before a stale read if the client has seen more than the node", () => {
+    const { apply, modes, send } = connected()
+    apply("SET", "a", "1")
+    for (const seen of [1, 2]) send({ ...fetchOf("a"), mode: "stale", seen })
+    for (const seen of [1, 2]) send({ ...fetchOf("a"), isCurrent: true, seen })
+    expect(modes).toEqual(["stale", "linearizable", "stale", "linearizable"])
+  })
+
+  it.each([fetchOf("a"), commandOf("GET a")])(
+    "checks a $_tag again if the rights have changed",
+    (asked) => {
+      const { grant, revoke, send, take } = connected()
+      send(asked)
+      revoke()
+      grant()
+      expect(take()).toMatchObject([{ _tag: "Rejected" }])
+    }
+  )
+
+  it.each([fetchOf("a"), commandOf("GET a")])(
+    "puts a $_tag off while replies are not taken",
+    (asked) => {
+      const { apply, connection, grant, send, take } = connected()
+      apply("SET", "a", new Uint8Array(ROOM_BYTES / 2))
+      for (let count = 0; count < 5; count++) send(asked)
+      const taken = [1, 2, 3].map(() => {
+        grant()
+        return [connection.isFull, take().length]
+      })
+      expect(taken).toEqual([[true, 2], [true, 2], [false, 1]])
+      expect(connection.isIdle).toBe(true)
+    }
+  )
+
+  it("stops a reply that grows past the limit, and answers the next command", () => {
+    const { apply, grant, send, take } = connected()
+    apply("SET", "a", new Uint8Array(64 * 1024))
+    send(commandOf(`MGET${" a".repeat(768)}`))
+    send(commandOf("STRLEN a"))
+    grant()
+    expect(take()).toMatchObject([{ _tag: "Rejected", message: expect.stringMatching(/longer/) }])
+    grant()
+    expect(take()).toMatchObject([{ _tag: "Replied" }])
+  })
+
+  it("is full while too many requests are unanswered", () => {
+    const { connection, grant, send, take } = connected()
+    for (let count = 0; count < UNANSWERED_LIMIT; count++) send(fetchOf())
+    expect(connection.isFull).toBe(true)
+    grant()
+    expect([take().length, connection.isFull]).toEqual([UNANSWERED_LIMIT, false])
+  })
+
+  it("has a limited number of subscriptions", () => {
+    const { grant, send, take } = connected()
+    for (let count = 0; count <= OPEN_LIMIT; count++) send(SUBSCRIBE)
+    expect(take()).toMatchObject([{ _tag: "Rejected" }])
+    send({ _tag: "Cancel" }, 1)
+    send(SUBSCRIBE)
+    grant()
+    expect(take()).toEqual(Array.from({ length: OPEN_LIMIT }, () => ({ _tag: "Subscribed" })))
+  })
+
+  it("ends a subscription whose messages are not taken", () => {
+    const { apply, grant, send, store, take } = connected()
+    send(SUBSCRIBE)
+    grant()
+    const message = new Uint8Array(Command.VALUE_LIMIT_BYTES)
+    for (let bytes = 0; bytes <= QUEUE_LIMIT_BYTES; bytes += message.length) {
+      apply("PUBLISH", "news", message)
+    }
+    expect([take().at(-1), store.listeners.size]).toEqual([{ _tag: "Lost" }, 0])
+  })
+
+  it("leaves nothing behind when it is closed", () => {
+    const { apply, connection, grant, modes, send, store, take } = connected()
+    for (const asked of OPENED) send(asked)
+    grant()
+    for (let count = 0; count < 2; count++) {
+      send({ _tag: "Next" }, OPENED.length)
+      grant()
+    }
+    expect(store.listeners.size).toBe(2)
+    send(OPENED[1]!)
+    connection.close()
+    grant()
+    const reads = modes.length
+    apply("SET", "a", "1")
+    expect([store.listeners.size, modes.length, take()]).toEqual([0, reads, []])
+  })
+
+  it("does not throw for damaged requests", () => {
+    const { apply, connection, grant, take } = connected()
+    apply("SET", "a", "1")
+    const draw = PseudoRandom.from(1)
+    const samples: ReadonlyArray<Asked> = [
+      ...OPENED,
+      fetchOf("a", "b"),
+      commandOf("GETRANGE a 0 1"),
+      { ...fetchOf(), query: { _tag: "Scan", prefix: keyOf("a"), cursor: 2 ** 40 } },
+      { _tag: "Submit", command: Command.encode(call("SET a 1")) }
+    ]
+    const tags = new Set<string>()
+    for (let count = 0; count < 3_000; count++) {
+      const message = Protocol.encodeRequest({ id: 1, asked: samples[draw(samples.length)]! })
+      message[draw(message.length)] = draw(draw(2) === 0 ? 8 : 256)
+      connection.received(message)
+      grant()
+      for (const { _tag } of take()) tags.add(_tag)
+    }
+    expect([...tags]).toEqual(
+      expect.arrayContaining(["Rejected", "Result", "Replied", "Following"])
+    )
+  })
+})
