@@ -4,12 +4,16 @@
  * arguments, `COMMAND` and the table in docs/redis-commands.md use this entry.
  */
 import type { Words } from "./Command.js"
+import * as DatabaseCommands from "./commands/DatabaseCommands.js"
 import { matches } from "./commands/DataCommand.js"
 import type { DataCommand } from "./commands/DataCommand.js"
 import * as ExpiryCommands from "./commands/ExpiryCommands.js"
 import * as KeyCommands from "./commands/KeyCommands.js"
 import * as MemoryCommand from "./commands/MemoryCommand.js"
 import * as PublishCommands from "./commands/PublishCommands.js"
+import * as SortCommand from "./commands/SortCommand.js"
+import * as DumpCommand from "./rdb/DumpCommand.js"
+import * as RestoreCommand from "./rdb/RestoreCommand.js"
 import * as ScriptCommands from "./scripts/ScriptCommands.js"
 import * as FieldAccessCommands from "./types/hash/commands/FieldAccessCommands.js"
 import * as FieldExpiryCommands from "./types/hash/commands/FieldExpiryCommands.js"
@@ -18,11 +22,13 @@ import * as ListCommands from "./types/list/commands/ListCommands.js"
 import * as SetCommands from "./types/set/commands/SetCommands.js"
 import * as StreamCommands from "./types/stream/commands/StreamCommands.js"
 import * as BitCommands from "./types/string/commands/BitCommands.js"
+import * as HyperLogLogCommands from "./types/string/commands/HyperLogLogCommands.js"
 import * as LcsCommand from "./types/string/commands/LcsCommand.js"
 import * as NumberCommands from "./types/string/commands/NumberCommands.js"
 import * as RateLimitCommand from "./types/string/commands/RateLimitCommand.js"
 import * as StringCommands from "./types/string/commands/StringCommands.js"
 import * as StringSetCommands from "./types/string/commands/StringSetCommands.js"
+import * as GeoCommands from "./types/zset/commands/GeoCommands.js"
 import * as SortedSetCommands from "./types/zset/commands/SortedSetCommands.js"
 
 /** The commands that Redis clients can send. */
@@ -33,7 +39,12 @@ export const all: ReadonlyArray<DataCommand> = [
   ...RateLimitCommand.commands,
   ...BitCommands.commands,
   ...LcsCommand.commands,
+  ...HyperLogLogCommands.commands,
   ...KeyCommands.commands,
+  ...DatabaseCommands.commands,
+  ...SortCommand.commands,
+  ...DumpCommand.commands,
+  ...RestoreCommand.commands,
   ...ExpiryCommands.commands,
   ...HashCommands.commands,
   ...FieldExpiryCommands.commands,
@@ -41,6 +52,7 @@ export const all: ReadonlyArray<DataCommand> = [
   ...ListCommands.commands,
   ...SetCommands.commands,
   ...SortedSetCommands.commands,
+  ...GeoCommands.commands,
   ...StreamCommands.commands,
   ...MemoryCommand.commands,
   ...ScriptCommands.commands((words) => findPublic(words)),

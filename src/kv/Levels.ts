@@ -62,3 +62,18 @@ export const TRIALS = 7
 
 /** From this level on, some writes may exceed the limit of cost (commands/LargeWrites.ts). */
 export const LARGE_WRITES = 7
+
+/** From this level on, there are the databases 1 to 15 (store/Database.ts). */
+export const DATABASES = 7
+
+/** From this level on, there are HyperLogLogs, geo, SORT, DUMP, RESTORE, DELIFEQ and MSETEX. */
+export const ALL_COMMANDS = 7
+
+/** From this level on, there are libraries of functions, and scripts have coroutines. */
+export const FUNCTIONS = 7
+
+/**
+ * From this level on, replies are corrected that scripts can see: ranges by name in a sorted set
+ * whose scores differ, the order of a small hash, and the lag of a group after a trim.
+ */
+export const CORRECTED_REPLIES = 7

@@ -19,6 +19,10 @@ export const STREAM = 8
 export const SCRIPT = 9
 /** A client, and the outcomes of its latest writes (clients/ClientTable.ts). */
 export const CLIENT = 10
+/** The number of the database that the following keys are in. Before the first, that is 0. */
+export const DATABASE = 11
+/** The text of a library of functions. */
+export const LIBRARY = 12
 
 /** The bits that a type may add to the kind of its part, with a meaning of its own. */
 export const FLAGS = 64 | 128
