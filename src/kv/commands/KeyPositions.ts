@@ -18,6 +18,19 @@ export type MovableKeys =
    * The search for the keyword begins at `index`.
    */
   | { readonly _tag: "AfterKeyword"; readonly index: number; readonly keyword: string }
+  | InOptions
+
+/** The words from `index` on are options in any order, as in `SORT key [BY p] [STORE key]`. */
+export interface InOptions {
+  readonly _tag: "InOptions"
+  readonly index: number
+  /** The number of words after each keyword. Such a word is no keyword, however it is spelt. */
+  readonly lengths: ReadonlyMap<string, number>
+  /** The keywords before the destination. Of several in one request, the last one counts. */
+  readonly destinations: ReadonlyArray<string>
+  /** The keywords before a pattern, from which the command makes the names of keys to read. */
+  readonly patterns: ReadonlyArray<string>
+}
 
 export interface KeyPositions {
   /** Absent or zeros if the command has no keys at fixed positions. */
@@ -50,20 +63,48 @@ const addIndexes = (indexes: Array<number>, [first, last, step]: Keys, { length 
 /** A longer word is neither a keyword nor a number of keys, and need not be decoded. */
 const SHORT_WORD_BYTES = 20
 
+const textAt = (words: Words, at: number): string => {
+  const word = words[at]
+  const isShort = word !== undefined && word.length <= SHORT_WORD_BYTES
+  return isShort ? Latin1.decode(word, 0, word.length).toUpperCase() : ""
+}
+
 const located = (movable: MovableKeys, words: Words): Keys => {
-  const textAt = (at: number): string => {
-    const word = words[at]
-    const isShort = word !== undefined && word.length <= SHORT_WORD_BYTES
-    return isShort ? Latin1.decode(word, 0, word.length) : ""
-  }
   const after = (at: number, count: number): Keys =>
     at + count < words.length ? [at + 1, at + count, 1] : NO_KEYS
   if (movable._tag === "Counted") {
-    const count = textAt(movable.index)
+    const count = textAt(words, movable.index)
     return /^[1-9]\d*$/.test(count) ? after(movable.index, Number(count)) : NO_KEYS
   }
+  if (movable._tag === "InOptions") {
+    const at = optionsAmong(movable.destinations, movable, words).at(-1)
+    return at === undefined ? NO_KEYS : after(at, 1)
+  }
   for (let at = movable.index; at < words.length; at++) {
-    if (textAt(at).toUpperCase() === movable.keyword) return after(at, (words.length - at - 1) >> 1)
+    if (textAt(words, at) === movable.keyword) return after(at, (words.length - at - 1) >> 1)
   }
   return NO_KEYS
 }
+
+/** The indexes of the options that begin with one of `keywords` and have a word after it. */
+const optionsAmong = (
+  keywords: ReadonlyArray<string>,
+  { index, lengths }: InOptions,
+  words: Words
+): ReadonlyArray<number> => {
+  const found: Array<number> = []
+  for (let at = index; at < words.length - 1; at++) {
+    const keyword = textAt(words, at)
+    if (keywords.includes(keyword)) found.push(at)
+    at += lengths.get(keyword) ?? 0
+  }
+  return found
+}
+
+const ASTERISK = 0x2a
+
+/** Whether the request may read keys that it does not name, as `SORT key BY weight:*` does. */
+export const readsByPattern = ({ movableKeys }: KeyPositions, words: Words): boolean =>
+  movableKeys?._tag === "InOptions" &&
+  optionsAmong(movableKeys.patterns, movableKeys, words)
+    .some((at) => words[at + 1]!.includes(ASTERISK))

@@ -21,6 +21,9 @@ export interface Argument {
   readonly arguments: ReadonlyArray<Argument>
 }
 
+/** The name of an argument from which a command makes the names of further keys. */
+const KEY_PATTERN = "key-pattern"
+
 const TYPES: Readonly<Record<string, string>> = {
   key: "key",
   key1: "key",
@@ -30,6 +33,7 @@ const TYPES: Readonly<Record<string, string>> = {
   source: "key",
   destination: "key",
   pattern: "pattern",
+  [KEY_PATTERN]: "pattern",
   "unix-time-seconds": "unix-time",
   "unix-time-milliseconds": "unix-time"
 }
@@ -66,13 +70,12 @@ export const arityOf = (nameWords: number, items: ReadonlyArray<Argument>): numb
   return isFixed ? nameWords + least : -(nameWords + least)
 }
 
+type Positions = KeyPositions & { readonly keys: Keys }
+
 /** The positions of the keys among the words of a request. */
-export const keysOf = (
-  nameWords: number,
-  items: ReadonlyArray<Argument>
-): KeyPositions & { readonly keys: Keys } => {
+export const keysOf = (nameWords: number, items: ReadonlyArray<Argument>): Positions => {
   const at = items.findIndex(({ name, token }) => name === "numkeys" || token === "STREAMS")
-  if (at < 0) return { keys: fixedKeysOf(nameWords, items) }
+  if (at < 0) return withOptions(nameWords, items)
   const before = items.slice(0, at)
   const index = nameWords + countOf(before).least
   const { token } = items[at]!
@@ -81,6 +84,23 @@ export const keysOf = (
     movableKeys: token === undefined
       ? { _tag: "Counted", index }
       : { _tag: "AfterKeyword", index, keyword: token }
+  }
+}
+
+/** Finds the options that name keys: `[STORE key]`, and `[BY key-pattern]`. */
+const withOptions = (nameWords: number, items: ReadonlyArray<Argument>): Positions => {
+  const options = items.filter(({ isOptional }) => isOptional)
+    .flatMap((item) => item.type === "oneof" && item.token === undefined ? item.arguments : item)
+    .filter(({ token }) => token !== undefined)
+  const destinations = options.filter(({ type }) => isKey(type)).map(({ token }) => token!)
+  const patterns = options.filter(({ name }) => name === KEY_PATTERN).map(({ token }) => token!)
+  if (destinations.length + patterns.length === 0) return { keys: fixedKeysOf(nameWords, items) }
+  const required = items.filter(({ isOptional }) => !isOptional)
+  const index = nameWords + countOf(required).least
+  const lengths = new Map(options.map((option) => [option.token!, leastOf(option) - 1]))
+  return {
+    keys: fixedKeysOf(nameWords, required),
+    movableKeys: { _tag: "InOptions", index, lengths, destinations, patterns }
   }
 }
 

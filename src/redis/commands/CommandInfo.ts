@@ -52,6 +52,7 @@ interface KeySpecification {
   readonly flags: ReadonlyArray<string>
   readonly begin: Search
   readonly find: Search
+  readonly notes?: string
 }
 
 export const keySpecificationsOf = (
@@ -60,7 +61,7 @@ export const keySpecificationsOf = (
   if (access === undefined) return []
   const [first, last, step] = keys
   const [ofFirst, ofOthers] = typeof access === "string" ? [access, access] : access
-  const movable = movableKeys === undefined ? [] : [ofMovable(ofOthers, movableKeys)]
+  const movable = movableKeys === undefined ? [] : ofMovable(ofOthers, movableKeys)
   if (first === 0) return movable
   if (typeof access === "string" || movable.length > 0) return [ofFixed(ofFirst, keys), ...movable]
   return [ofFixed(ofFirst, [first, first, step]), ofFixed(ofOthers, [first + 1, last, step])]
@@ -72,21 +73,53 @@ const ofFixed = (access: string, [first, last, step]: Keys): KeySpecification =>
   find: ["range", { lastkey: last < 0 ? last : last - first, keystep: step, limit: 0 }]
 })
 
-const ofMovable = (access: string, movable: MovableKeys): KeySpecification =>
-  movable._tag === "Counted"
-    ? {
-      flags: access.split(" "),
-      begin: ["index", { index: movable.index }],
-      find: ["keynum", { keynumidx: 0, firstkey: 1, keystep: 1 }]
-    }
-    : {
-      flags: access.split(" "),
-      begin: ["keyword", { keyword: movable.keyword, startfrom: movable.index }],
-      find: ["range", { lastkey: -1, keystep: 1, limit: 2 }]
-    }
+const ofMovable = (access: string, movable: MovableKeys): ReadonlyArray<KeySpecification> => {
+  const flags = access.split(" ")
+  const after = (keyword: string, lastkey: number, limit: number): KeySpecification => ({
+    flags,
+    begin: ["keyword", { keyword, startfrom: movable.index }],
+    find: ["range", { lastkey, keystep: 1, limit }]
+  })
+  switch (movable._tag) {
+    case "Counted":
+      return [{
+        flags,
+        begin: ["index", { index: movable.index }],
+        find: ["keynum", { keynumidx: 0, firstkey: 1, keystep: 1 }]
+      }]
+    case "AfterKeyword":
+      return [after(movable.keyword, -1, 2)]
+    case "InOptions":
+      // A search for the keyword could find a pattern that is spelt like it.
+      return movable.patterns.length === 0
+        ? movable.destinations.map((keyword) => after(keyword, 0, 0))
+        : [OF_PATTERNS, ...movable.destinations.map((keyword) => ofUnknown(flags, keyword))]
+  }
+}
 
-const writeKeySpecification = ({ begin, find, flags }: KeySpecification, out: Writer): void => {
-  out.map(3)
+const UNKNOWN = { begin: ["unknown", {}], find: ["unknown", {}] } as const
+
+const OF_PATTERNS: KeySpecification = {
+  ...UNKNOWN,
+  flags: ["RO", "access"],
+  notes: "For the optional BY/GET keyword. It is marked 'unknown' because the key names derive " +
+    "from the content of the key we sort"
+}
+
+const ofUnknown = (flags: ReadonlyArray<string>, keyword: string): KeySpecification => ({
+  ...UNKNOWN,
+  flags,
+  notes: `For the optional ${keyword} keyword. It is marked 'unknown' because the keyword can ` +
+    "appear anywhere in the argument array"
+})
+
+const writeKeySpecification = (specification: KeySpecification, out: Writer): void => {
+  const { begin, find, flags, notes } = specification
+  out.map(notes === undefined ? 3 : 4)
+  if (notes !== undefined) {
+    out.text("notes")
+    out.text(notes)
+  }
   out.text("flags")
   out.set(flags.length)
   for (const flag of flags) out.simple(flag)
