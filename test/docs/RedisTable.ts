@@ -15,6 +15,8 @@ const TITLES: Readonly<Record<Group, string>> = {
   list: "lists",
   set: "sets",
   "sorted-set": "sorted sets",
+  geo: "Geospatial indexes",
+  hyperloglog: "HyperLogLogs",
   stream: "streams",
   generic: "keys",
   transactions: "transactions",
