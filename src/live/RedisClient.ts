@@ -34,8 +34,6 @@ export interface Address {
   readonly port: number
   /** The user that sends the request. If omitted, it is "default", without a password. */
   readonly credentials?: Credentials
-  /** The database of a Redis server, if it is not 0. */
-  readonly database?: number
   /** Makes the connection use TLS. The files are read for each connection. */
   readonly tls?: TlsFiles.Files
 }
@@ -106,17 +104,8 @@ const failureOf = (address: Address, why: string, code = ""): RedisClientError =
     : refused(`TLS with ${Members.formatAddress(address)} has failed (${why}). ${advice}`)
 }
 
-/**
- * The commands with which a connection begins. The reply to each is "OK". Each byte of the UTF-8
- * encoding of a text becomes one character, as `encode` expects.
- */
-const openingOf = (
-  { credentials, database }: Address
-): ReadonlyArray<Command> =>
-  [
-    ...(credentials === undefined ? [] : [["AUTH", credentials.user, credentials.password]]),
-    ...(database === undefined ? [] : [["SELECT", String(database)]])
-  ].map((argv) => argv.map((text) => Buffer.from(text).toString("latin1")))
+/** Each byte of the UTF-8 encoding becomes one character, as `encode` expects. */
+const toWord = (text: string): string => Buffer.from(text).toString("latin1")
 
 /** Without `caFile`, Node.js verifies the server by the public authorities. */
 const tlsOf = ({ host }: Address, files: TlsFiles.Files) =>
@@ -254,14 +243,14 @@ export const open = (
     const ask: Connection["ask"] = (command, limitMillis) =>
       Effect.flatMap(sending.send([command], limitMillis), ([value = null]) =>
         RespValue.isError(value) ? errorOf(address, value) : Effect.succeed(value))
-    for (const command of openingOf(address)) {
-      const [name, user, password] = command
+    if (address.credentials !== undefined) {
+      const { password, user } = address.credentials
       yield* Effect.catchIf(
-        ask(command),
+        ask(["AUTH", toWord(user), toWord(password)]),
         // Redis 5 has no users.
         ({ reply }) =>
-          name === "AUTH" && user === "default" && reply === "WrongArity",
-        () => ask(["AUTH", password!])
+          user === "default" && reply === "WrongArity",
+        () => ask(["AUTH", toWord(password)])
       )
     }
     return { ...sending, ask }

@@ -147,8 +147,8 @@ const open = (address: RedisClient.Address, handlers: LinkHandlers, fork: Fork):
 const addressesOf = ({ at, password, tls, user }: Options) =>
   Either.gen(function*() {
     const { urls, warnings } = yield* RedisUrl.parseList([at].flat().join(","))
-    if (urls.some(({ database }) => database !== undefined)) {
-      return yield* Either.left("raftcache has only the database 0. Leave the number out")
+    if (urls.some(({ database }) => (database ?? 0) !== 0)) {
+      return yield* Either.left("connect() uses only the database 0. Leave the number out")
     }
     const [first] = urls
     if (!HostName.isValid(first.host)) return yield* Either.left(warnings[0]!)

@@ -1,63 +1,28 @@
 /** `raftcache import` from a real Redis server. */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { readFileSync, writeFileSync } from "node:fs"
+import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
-import type { TestContext } from "vitest"
 import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
 import { cleanUp, Cluster, freePorts, raftInfo, temporaryFolder } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
-import { contentOf, someOfEachType } from "./Contents.js"
+import { someOfEachType } from "./Contents.js"
 import { eventually } from "./Eventually.js"
+import {
+  assertSame,
+  FAR_MILLIS,
+  importing,
+  LIBRARY,
+  omissionsOf,
+  range,
+  start,
+  startRedis,
+  until
+} from "./Importing.js"
 import { Program } from "./Program.js"
-import { RespClient } from "./RespClient.js"
-import * as Tool from "./Tool.js"
 
 afterEach(cleanUp)
 
-const FAR_MILLIS = 4_102_444_800_000
-
 const FOLLOWING = /Following the source/
-
-const MANUAL = readFileSync(new URL("../../docs/operations.md", import.meta.url), "utf8")
-
-/** The rights that the manual names for the user of the source. */
-const RIGHTS = /Its user needs `([^`]*)`, and for\s+`--follow`\s+`([^`]*)`/.exec(MANUAL)!.slice(1)
-  .join(" ").split(/\s+/)
-
-const range = <A>(length: number, make: (n: number) => A): ReadonlyArray<A> =>
-  Array.from({ length }, (_, n) => make(n))
-
-const importing = (from: string, { redisPort }: Node, ...flags: ReadonlyArray<string>): Program =>
-  new Program(["import", "--from", from, "--at", `127.0.0.1:${redisPort}`, ...flags])
-
-const startRedis = async (...flags: ReadonlyArray<string>) => {
-  const [port, busPort] = await freePorts(2)
-  const words = ["--bind", "127.0.0.1", "--port", `${port}`, "--cluster-port", `${busPort}`]
-  const redis = new Program([...words, "--save", "", ...flags], {
-    command: "redis-server",
-    workingFolder: temporaryFolder()
-  })
-  await redis.said(/Ready to accept/)
-  const source = await RespClient.connect(port!)
-  await source.send("ACL", "SETUSER", "mover", "on", ">p@ss", ...RIGHTS)
-  const url = `redis://mover:p%40ss@127.0.0.1:${port}`
-  return { redis, source, url, port: String(port), busPort: String(busPort) }
-}
-
-const start = async (context: TestContext, size = 1, ...flags: ReadonlyArray<string>) => {
-  Tool.need(context, "redis-server")
-  const [cluster, server] = await Promise.all([Cluster.start({ size }), startRedis(...flags)])
-  const leader = await cluster.leader()
-  const node = cluster.nodes.find((each) => each !== leader) ?? leader
-  const run = (...flags: ReadonlyArray<string>): Program => importing(server.url, node, ...flags)
-  return { ...server, leader, node, target: await node.connect(), run }
-}
-
-const until = (client: RespClient, words: string, reply: RegExp) =>
-  eventually(async () => reply.test(String(await client.send(...words.split(" ")))) || undefined)
-
-const assertSame = async (source: RespClient, target: RespClient): Promise<void> =>
-  assert.deepStrictEqual(await contentOf(target), await contentOf(source))
 
 /** Write number `n` of a load that creates, changes, retypes and deletes keys. */
 const write = (n: number): ReadonlyArray<string> => {
@@ -139,7 +104,30 @@ describe("import --follow", () => {
     await program.said(FOLLOWING)
     await source.send("SWAPDB", "0", "1")
     await program.signal("SIGINT")
-    assert.deepStrictEqual(await target.send("KEYS", "*"), ["new"])
+    await assertSame(source, target)
+  })
+
+  it("follows keys into databases that were empty, and a flush of one", async (context) => {
+    const { run, source, target } = await start(context)
+    await source.sendAll([["MSET", "a", "0", "b", "0"], ["SELECT", "1"], [
+      "MSET",
+      "a",
+      "1",
+      "c",
+      "1"
+    ]])
+    const program = run("--follow")
+    await program.said(FOLLOWING)
+    await source.sendAll([["MOVE", "a", "7"], ["SELECT", "15"], ["RPUSH", "b", "15"]])
+    await until(target, "INFO keyspace", /db7:.*db15:/s)
+    await source.sendAll([["FLUSHDB"], ["SELECT", "0"], ["DEL", "a"], [
+      "FUNCTION",
+      "LOAD",
+      LIBRARY
+    ]])
+    assert.strictEqual((await program.signal("SIGINT")).code, 0, program.output)
+    await assertSame(source, target)
+    assert.strictEqual(await target.send("FCALL", "one", "0"), 1)
   })
 
   it("ends with success while keys expire, and with failure while clients write", async (context) => {
@@ -218,8 +206,21 @@ describe("import --follow", () => {
 })
 
 describe("import", () => {
+  it("copies only the database of the URL, into database 0", async (context) => {
+    const { node, source, target, url } = await start(context)
+    await source.sendAll([["SET", "zero", "0"], ["SELECT", "3"], ["SET", "three", "3"]])
+    for (const [database, key, other] of [[3, "three", 0], [0, "zero", 3]] as const) {
+      await target.send("FLUSHALL")
+      const program = importing(`${url}/${database}`, node)
+      assert.strictEqual((await program.ended).code, 1)
+      assert.deepStrictEqual(omissionsOf(program), [`database ${other}, with 1 keys`])
+      assert.include(program.output, "The cluster has 1 keys.")
+      assert.deepStrictEqual(await target.send("KEYS", "*"), [key])
+    }
+  })
+
   it("copies a hash that is larger than any command, and names what it cannot", async (context) => {
-    const { run, source, target } = await start(context)
+    const { run, source, target } = await start(context, 1, "--databases", "17")
     const tooLarge = "x".repeat((8 << 20) + 1)
     await source.sendAll([
       ...range(3_000, (n) => ["HSET", "huge", `f${n}`, String(n).repeat(1_000)]),
@@ -229,18 +230,22 @@ describe("import", () => {
       ...range(600, (n) => ["HSET", "field", `f${n}`, n === 0 ? tooLarge : "v"]),
       ["SET", "k".repeat(65_537), "1"],
       ["SELECT", "3"],
-      ["SET", "elsewhere", "1"],
+      ["MSET", "elsewhere", "1", "string", tooLarge],
+      ["SELECT", "16"],
+      ["SET", "beyond", "1"],
       ["SELECT", "0"]
     ])
     const program = run()
     assert.strictEqual((await program.ended).code, 1)
-    assert.sameMembers(program.output.match(/(?<=^not imported: ).*/gm)!, [
+    assert.sameMembers(omissionsOf(program), [
       String.raw`"a\x0a\"list": it has a value of more than 8 MiB`,
       `"string": it has a value of more than 8 MiB`,
       `"field": it has a value of more than 8 MiB`,
       `"${"k".repeat(200)}"...: its name has more than 64 KiB`,
-      "database 3, with 1 keys"
+      `"string" in database 3: it has a value of more than 8 MiB`,
+      "database 16, with 1 keys: the cluster refuses it: ERR DB index is out of range"
     ])
+    await source.sendAll([["SELECT", "3"], ["DEL", "string"], ["SELECT", "0"]])
     await source.send("DEL", "a\n\"list", "string", "field", "k".repeat(65_537))
     await assertSame(source, target)
   })
@@ -263,18 +268,17 @@ describe("import", () => {
     await source.sendAll([
       ["XGROUP", "CREATE", "odd", "g".repeat(1_100), "$", "MKSTREAM"],
       ["PFADD", "visitors", "a"],
-      ["FUNCTION", "LOAD", "#!lua name=mine\nredis.register_function('one', function() end)"],
+      ["FUNCTION", "LOAD", LIBRARY],
       ["XADD", "fatal", "1-1", "a", "1"],
       ["XGROUP", "CREATE", "fatal", "g", "$"],
       ["XCLAIM", "fatal", "g", "c", "0", "1-1", "FORCE", "RETRYCOUNT", `${2n ** 63n - 1n}`],
       ["SADD", "forbidden", "a"],
-      ["ACL", "SETUSER", "mover", "-sscan"]
+      ["ACL", "SETUSER", "mover", "-sscan", "-function"]
     ])
     const program = run()
     assert.strictEqual((await program.ended).code, 1)
     assert.sameMembers(program.output.match(/(?<=^not imported: )\S+ \w+ \w+ \w+/gm)!, [
       `"odd": the cluster refuses`,
-      `"visitors": it is a`,
       `"forbidden": the source refuses`,
       "1 libraries of functions"
     ])
@@ -396,6 +400,21 @@ describe("import from another cluster", () => {
     assert.strictEqual((await program.ended).code, 1)
     assert.include(program.output, `not imported: "list": its type is list`)
     assert.deepStrictEqual(await (await to.connect()).send("KEYS", "*"), ["hash"])
+  })
+
+  it("names the databases, HyperLogLogs and functions that its feature level lacks", async () => {
+    const { source, to, url } = await pair("--feature-level", "6")
+    await source.sendAll([["PFADD", "visitors", "a"], ["FUNCTION", "LOAD", LIBRARY]])
+    await source.sendAll([["SELECT", "1"], ["SET", "other", "1"]])
+    const program = importing(url, to)
+    assert.strictEqual((await program.ended).code, 1)
+    assert.sameMembers(omissionsOf(program).map((line) => line.split(":")[0]), [
+      `"visitors"`,
+      `the library of functions "mine"`,
+      "database 1, with 1 keys"
+    ])
+    const keys = await (await to.connect()).send("KEYS", "*") as Array<string>
+    assert.sameMembers(keys, ["hash", "visitors"])
   })
 
   it("fails if the cluster cannot store the TTL of a field", async () => {

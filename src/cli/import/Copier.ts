@@ -1,4 +1,4 @@
-/** Copies keys from the source to the cluster, and keeps account of those that it cannot copy. */
+/** Writes keys to one database of the cluster, and keeps account of those that it cannot copy. */
 import { Array as Arrays, Effect, Schedule } from "effect"
 import * as Key from "../../kv/Key.js"
 import type { Command } from "../../live/RedisClient.js"
@@ -14,7 +14,7 @@ import { WrittenKeys } from "./WrittenKeys.js"
 /** A key that the source lacks counts as expired if its copy has less time left than this. */
 const CLOCK_SKEW_MILLIS = 2_000
 
-const isTransient = (error: CommandError | string): boolean =>
+export const isTransient = (error: CommandError | string): boolean =>
   typeof error === "string" && ErrorReason.isTransient(ErrorReason.of(error))
 
 /** A command that the user may not send would be refused for every key. */
@@ -23,12 +23,12 @@ const isOfOneKey = ({ message }: ErrorReply): boolean => {
   return reason !== "Forbidden" && ErrorReason.isOfRequest(reason)
 }
 
-const toError = (error: CommandError | string): CommandError =>
+export const toError = (error: CommandError | string): CommandError =>
   typeof error === "string"
     ? new CommandError({ message: `the cluster refuses a write: ${error}` })
     : error
 
-const RETRIES = Schedule.upTo(Schedule.spaced("200 millis"), "30 seconds")
+export const RETRIES = Schedule.upTo(Schedule.spaced("200 millis"), "30 seconds")
 
 /** Number of refused keys that are kept until the end, because they may still be deleted. */
 const REFUSED_LIMIT = 10_000
@@ -37,7 +37,7 @@ const REFUSED_LIMIT = 10_000
 const SHOWN_BYTES = 200
 
 /** A key in quotes, with the escapes of `redis-cli`. */
-const quote = (key: string): string => {
+export const quote = (key: string): string => {
   const escape = (character: string): string =>
     `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`
   const shown = key.slice(0, SHOWN_BYTES).replace(/["\\]/g, "\\$&").replace(/[^ -~]/g, escape)
@@ -53,12 +53,13 @@ const isHyperLogLog = (piece: Piece.Piece): boolean =>
 const isDeletion = ({ _tag }: Piece.Piece): boolean => _tag === "Missing" || _tag === "Refused"
 
 export interface Parts {
-  readonly source: Source.Source
+  /** The connection, in the database that is written. */
   readonly cluster: Server
+  /** The number of that database. */
+  readonly database: number
+  readonly hasHyperLogLogs: boolean
   /** Called with a description of each key that was not copied. */
   readonly report: (omission: string) => void
-  /** Whether keys may be copied again later, so that it matters which ones were written. */
-  readonly isFollowing: boolean
 }
 
 export class Copier {
@@ -74,21 +75,16 @@ export class Copier {
   }
 
   /** Makes these keys what they are at the source. Deletes only keys that it has written. */
-  copy(names: ReadonlyArray<Value>): Effect.Effect<void, CommandError> {
+  copy(source: Source.Source, names: ReadonlyArray<Value>): Effect.Effect<void, CommandError> {
     return Effect.suspend(() => {
-      const { isFollowing, report, source } = this.#parts
-      if (!isFollowing) this.#written = new WrittenKeys()
       const keys = new Set<string>()
       for (const name of names) {
         if (typeof name === "string" && name.length <= Key.LIMIT_BYTES) keys.add(name)
-        else {
-          const key = typeof name === "string" ? quote(name) : "a key"
-          report(`${key}: its name has more than ${Key.LIMIT_BYTES >> 10} KiB`)
-        }
+        else this.#report(typeof name === "string" ? quote(name) : "a key", Piece.LONG_NAME)
       }
       // A page of a list must not be written twice, so after an election the keys are copied anew.
       // A node applies writes in order: one with an unknown outcome cannot take effect later.
-      return Source.read(source, [...keys], (pieces) => this.#write(pieces)).pipe(
+      return Source.read(source, [...keys], (pieces) => this.write(pieces)).pipe(
         Effect.retry({ while: isTransient }),
         Effect.mapError(toError)
       )
@@ -99,18 +95,26 @@ export class Copier {
     return typeof name === "string" && this.#written.has(name)
   }
 
+  /** Call it when no key that was written so far will be copied again. It frees their memory. */
+  forgetWritten(): void {
+    this.#written = new WrittenKeys()
+  }
+
   /** Call it before all keys are copied again. */
   forgetRefused(): void {
     this.#refused.clear()
   }
 
   reportRefused(): void {
-    for (const [key, why] of this.#refused) this.#parts.report(`${quote(key)}: ${why}`)
+    for (const [key, why] of this.#refused) this.#report(quote(key), why)
     this.#refused.clear()
   }
 
-  /** Returns the keys that the cluster has refused. What was written of them is deleted. */
-  #write(
+  /**
+   * Returns the keys that the cluster has refused. What was written of them is deleted. After a
+   * failure that `isTransient`, the cluster is back, and all these keys must be written anew.
+   */
+  write(
     all: ReadonlyArray<Piece.Piece>
   ): Effect.Effect<ReadonlySet<string>, CommandError | string> {
     return Effect.gen(this, function*() {
@@ -126,15 +130,20 @@ export class Copier {
         if (isDeletion(piece)) this.#note(refusalOf(key, error))
         else refusals.push(refusalOf(key, error))
       }
-      if (refusals.length > 0) yield* this.#write(refusals)
+      if (refusals.length > 0) yield* this.write(refusals)
       return new Set(refusals.map(({ key }) => key))
     })
+  }
+
+  #report(key: string, why: string): void {
+    const { database, report } = this.#parts
+    report(`${key}${database === 0 ? "" : ` in database ${database}`}: ${why}`)
   }
 
   #note(piece: Piece.Piece): void {
     const why = piece._tag === "Refused"
       ? piece.why
-      : isHyperLogLog(piece)
+      : !this.#parts.hasHyperLogLogs && isHyperLogLog(piece)
       ? HYPERLOGLOG
       : undefined
     if (!isDeletion(piece)) this.#written.add(piece.key)

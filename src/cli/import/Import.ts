@@ -14,6 +14,7 @@ import * as Target from "../Target.js"
 import * as Masters from "./Masters.js"
 import * as Server from "./Server.js"
 import * as Shard from "./Shard.js"
+import * as SourceInfo from "./SourceInfo.js"
 
 /** The number of shards that copy a batch at the same time. */
 const SHARDS_AT_ONCE = 4
@@ -73,12 +74,13 @@ const open = (options: Flags.Values<typeof CommandFlags.importing>) =>
     const source = yield* Server.open("the source", address)
     // This names a missing password.
     yield* source.ask("PING")
-    const ownKeys = yield* cluster.ask("DBSIZE")
+    const ownKeys = yield* SourceInfo.countKeys(cluster)
     const masters = yield* Masters.find(source, address)
     const isRaftcache = yield* requireOtherCluster(source, cluster)
     const all: Shard.Import = {
       cluster: target,
       shards: masters.addresses.length,
+      database: from.database,
       isFollowing: options.follow,
       isRaftcache,
       turns: yield* Effect.makeSemaphore(SHARDS_AT_ONCE),
@@ -128,7 +130,7 @@ const finish = (
     if ((yield* Masters.find(shards[0]!.source, address)).layout !== masters.layout) {
       doubts.add("slots of the source have moved meanwhile. Import again when they stand still")
     }
-    const size = yield* cluster.ask("DBSIZE")
+    const size = yield* SourceInfo.countKeys(cluster)
     const evicted = (yield* Server.evictionsOf(cluster)) - evictions
     if (evicted > 0) doubts.add(`the cluster has evicted ${evicted} keys. Raise its --max-memory`)
     const sources = masters.addresses.map(Members.formatAddress).join(", ")

@@ -2,6 +2,7 @@
  * What `raftcache import` has read about a key, and the commands that write it to the cluster.
  */
 import * as Limits from "../../kv/Command.js"
+import * as Key from "../../kv/Key.js"
 import type { Command } from "../../live/RedisClient.js"
 import { ARGUMENT_OVERHEAD_BYTES } from "../../wire/Resp.js"
 
@@ -37,6 +38,8 @@ export const NO_TTL = -1
 export const NO_KEY = -2
 
 export const TOO_LARGE = `it has a value of more than ${VALUE_LIMIT_BYTES >> 20} MiB`
+
+export const LONG_NAME = `its name has more than ${Key.LIMIT_BYTES >> 10} KiB`
 
 /** Size of the items in one command, such as `HSET`, unless it has only one item. */
 const ITEMS_BYTES = 512 * 1024

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import type { Scope } from "effect"
 import * as RedisClient from "../../live/RedisClient.js"
 import { isError, reasonOf } from "../../wire/RespValue.js"
-import type { Value } from "../../wire/RespValue.js"
+import type { ErrorReply, Value } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"
 import * as Target from "../Target.js"
 import { VALUE_LIMIT_BYTES } from "./Piece.js"
@@ -22,6 +22,10 @@ export interface Server {
   ) => Effect.Effect<ReadonlyArray<Value>, CommandError>
   /** Fails if the reply is an error. */
   readonly ask: (...command: RedisClient.Command) => Effect.Effect<Value, CommandError>
+  /** The same connection in another database. It fails if the server refuses that. */
+  readonly inDatabase: (database: number) => Server
+  /** Returns the error with which the server refuses the database, if it does. */
+  readonly select: (database: number) => Effect.Effect<ErrorReply | undefined, CommandError>
 }
 
 const SOURCE_LOGIN = "Give the user and the password in the URL of --from or RAFTCACHE_FROM: " +
@@ -46,10 +50,30 @@ export const open = (
     )
     const options = { stringLimitBytes: VALUE_LIMIT_BYTES, takePush }
     const { ask, send } = yield* named(RedisClient.open(address, options))
-    return {
-      send: (commands, roomBytes) => named(send(commands, BATCH_LIMIT_MILLIS, roomBytes)),
-      ask: (...command) => named(ask(command))
+    let selected = 0
+    const select: Server["select"] = (database) =>
+      Effect.gen(function*() {
+        if (database === selected) return undefined
+        const [reply] = yield* named(send([["SELECT", String(database)]]))
+        if (isError(reply)) return reply
+        selected = database
+        return undefined
+      })
+    const inDatabase = (database: number): Server => {
+      // Commands wait for the reply. After a refusal they would run in the wrong database.
+      const enter = Effect.flatMap(select(database), (refusal) =>
+        refusal === undefined
+          ? Effect.void
+          : new CommandError({ message: `${name}: database ${database}: ${refusal.message}` }))
+      return {
+        send: (commands, roomBytes) =>
+          Effect.flatMap(enter, () => named(send(commands, BATCH_LIMIT_MILLIS, roomBytes))),
+        ask: (...command) => Effect.flatMap(enter, () => named(ask(command))),
+        inDatabase,
+        select
+      }
     }
+    return inDatabase(0)
   })
 
 /** Passes each page of the server's keys to `take`. A name may be `RespValue.TOO_LONG`. */
@@ -79,10 +103,10 @@ export const clusterIdOf = ({ send }: Server): Effect.Effect<Value | undefined, 
     ([reply]) => isError(reply) ? reply : RedisClient.fieldsOf(reply!)["cluster_id"]
   )
 
-/** Whether a cluster has lists, sets, sorted sets and streams. It may lack their feature level. */
-export const hasDataTypes = ({ send }: Server): Effect.Effect<boolean, CommandError> =>
+/** Whether a cluster has a command that reads one key. It may lack its feature level. */
+export const has = ({ send }: Server, name: string): Effect.Effect<boolean, CommandError> =>
   Effect.map(
-    send([["LLEN", "probe"]]),
+    send([[name, "probe"]]),
     ([reply]) => !isUnknownCommand(reply) && reasonOf(reply) !== "NeedsFeatureLevel"
   )
 

@@ -1,13 +1,16 @@
 /** The import of one server: the whole source, or one master of a Redis Cluster. */
 import { Effect, Schedule } from "effect"
 import type { Scope } from "effect"
+import * as RedisClient from "../../live/RedisClient.js"
 import type { Address } from "../../live/RedisClient.js"
 import * as Members from "../../node/Members.js"
+import { isError } from "../../wire/RespValue.js"
 import type { Value } from "../../wire/RespValue.js"
 import type { CommandError } from "../CommandError.js"
 import { ChangedKeys, LIMIT_BYTES, track } from "./ChangedKeys.js"
 import * as Collections from "./Collections.js"
-import { Copier } from "./Copier.js"
+import type { Copier } from "./Copier.js"
+import * as Destination from "./Destination.js"
 import * as Server from "./Server.js"
 import * as Source from "./Source.js"
 import * as SourceInfo from "./SourceInfo.js"
@@ -25,6 +28,8 @@ const MASTER_SECONDS = 15
 export interface Import {
   readonly cluster: Address
   readonly shards: number
+  /** The one database that is copied, into database 0. Otherwise all are, with the functions. */
+  readonly database: number | undefined
   readonly isFollowing: boolean
   /** Whether the source is raftcache, whose followers are as current as its leader. */
   readonly isRaftcache: boolean
@@ -37,12 +42,25 @@ export interface Import {
   readonly doubts: Set<string>
 }
 
+/** A database of the source, and the one that it is copied into. */
+interface Database {
+  readonly source: Server.Server
+  readonly reading: Source.Source
+  readonly cluster: Server.Server
+  readonly copier: Copier
+}
+
 export interface Shard {
   readonly all: Import
   readonly address: Address
   readonly source: Server.Server
-  readonly cluster: Server.Server
-  readonly copier: Copier
+  readonly reading: Source.Source
+  readonly destination: Destination.Destination
+  /** The databases that are copied, by their number at the source. One that is emptied stays. */
+  readonly databases: Map<number, Database>
+  /** Why databases are not copied. */
+  readonly refusals: Map<number, string>
+  /** The source names a key without its database, so each is copied in all databases. */
   readonly changed: ChangedKeys
   /** Waits until `changed` covers all writes so far. */
   readonly awaitChanges: Effect.Effect<void, CommandError>
@@ -54,34 +72,82 @@ export const open = (
   address: Address
 ): Effect.Effect<Shard, CommandError, Scope.Scope> =>
   Effect.gen(function*() {
-    const cluster = yield* Server.open("the cluster", all.cluster)
-    const source = yield* Server.open("the source", address)
-    all.progress.total += Number(yield* source.ask("DBSIZE"))
-    const { isFollowing, omit: report } = all
-    const readers = (yield* Server.hasDataTypes(cluster)) ? Collections.readers : new Map()
+    const { database, isFollowing, omit, progress } = all
+    const destination = yield* Destination.open(all.cluster, omit)
+    const source = (yield* Server.open("the source", address)).inDatabase(database ?? 0)
+    progress.total += database === undefined
+      ? yield* SourceInfo.countKeys(source)
+      : Number(yield* source.ask("DBSIZE"))
+    const readers = destination.hasDataTypes ? Collections.readers : new Map()
     const reading = yield* Source.make(source, readers)
-    const copier = new Copier({ source: reading, cluster, report, isFollowing })
     const changed = new ChangedKeys(LIMIT_BYTES / all.shards)
     const awaitChanges = isFollowing ? (yield* track(address, changed)).awaitChanges : Effect.void
-    return { all, address, source, cluster, copier, changed, awaitChanges }
+    const parts = { all, address, source, reading, destination, changed, awaitChanges }
+    const self: Shard = { ...parts, databases: new Map(), refusals: new Map() }
+    addDatabase(self, database ?? 0, 0)
+    return self
+  })
+
+const addDatabase = (self: Shard, from: number, to: number): void => {
+  const source = self.source.inDatabase(from)
+  self.databases.set(from, {
+    source,
+    reading: { ...self.reading, send: source.send },
+    cluster: self.destination.cluster.inDatabase(to),
+    copier: Destination.copierOf(self.destination, to)
+  })
+}
+
+/** The databases that are copied, including those that have got their first keys by now. */
+const findDatabases = (self: Shard): Effect.Effect<ReadonlyArray<Database>, CommandError> =>
+  Effect.gen(function*() {
+    const { all, databases, destination, refusals, source } = self
+    if (all.database !== undefined) return [...databases.values()]
+    for (
+      const number of SourceInfo.databasesOf(yield* SourceInfo.read(source, "keyspace")).keys()
+    ) {
+      if (databases.has(number) || refusals.has(number)) continue
+      const unread = yield* source.select(number)
+      const why = unread === undefined
+        ? yield* Destination.refusalOf(destination, number)
+        : `the source refuses to read it: ${unread.message}`
+      if (why === undefined) addDatabase(self, number, number)
+      else refusals.set(number, why)
+    }
+    return [...databases.values()]
   })
 
 /** Imports the shard. With `--follow`, calls `copied` in between, and ends after `isEnding`. */
 export const run = (self: Shard, copied: () => void): Effect.Effect<void, CommandError> =>
   Effect.gen(function*() {
-    const { address, all, copier, source } = self
+    const { all, databases, refusals, source } = self
     if (!all.isFollowing) yield* awaitMaster(self)
     const before = yield* SourceInfo.read(source)
     yield* copyAll(self)
     copied()
     if (all.isFollowing) yield* follow(self, before)
+    const hasLibraries = all.database === undefined && (yield* copyLibraries(self))
     const after = yield* SourceInfo.read(source)
     if (!all.isFollowing && SourceInfo.wasWritten(before, after)) {
       all.doubts.add("the source was written meanwhile. Stop its writers first, or use --follow")
     }
     if (!all.isRaftcache && SourceInfo.isCutOff(after)) all.doubts.add(cutOff(self))
-    copier.reportRefused()
-    for (const other of SourceInfo.otherData(after, address.database ?? 0)) all.omit(other)
+    for (const { copier } of databases.values()) copier.reportRefused()
+    for (const [number, keys] of SourceInfo.databasesOf(after)) {
+      if (!databases.has(number)) all.omit(Destination.leftOut(number, keys, refusals.get(number)))
+    }
+    for (const other of SourceInfo.besidesKeys(after, hasLibraries)) all.omit(other)
+  })
+
+/** The source does not report their changes, so they come last. Returns whether it lists them. */
+const copyLibraries = ({ destination, source }: Shard): Effect.Effect<boolean, CommandError> =>
+  Effect.gen(function*() {
+    const [libraries] = yield* source.send([["FUNCTION", "LIST", "WITHCODE"]])
+    if (!Array.isArray(libraries)) return false
+    const codes = libraries.map((library) => RedisClient.fieldsOf(library)["library_code"])
+    if (codes.some(isError)) return false
+    for (const code of codes) yield* Destination.loadLibrary(destination, String(code))
+    return true
   })
 
 const cutOff = ({ address }: Shard): string =>
@@ -105,35 +171,57 @@ const awaitMaster = (self: Shard): Effect.Effect<void, CommandError> =>
     if (SourceInfo.isCutOff(last) || !isSettled(last)) self.all.doubts.add(cutOff(self))
   })
 
-const copy = ({ all, copier }: Shard, names: ReadonlyArray<Value>) =>
-  all.turns.withPermits(1)(copier.copy(names))
+const copy = ({ all }: Shard, { copier, reading }: Database, names: ReadonlyArray<Value>) =>
+  all.turns.withPermits(1)(Effect.suspend(() => {
+    if (!all.isFollowing) copier.forgetWritten()
+    return copier.copy(reading, names)
+  }))
+
+/** Copies a page of the changed keys. */
+const copyChanged = (self: Shard) =>
+  Effect.gen(function*() {
+    // The names are taken first, so that the databases include those in which they have changed.
+    const names = self.changed.take(Server.PAGE_KEYS)
+    if (names.length === 0) return
+    for (const database of yield* findDatabases(self)) yield* copy(self, database, names)
+  })
 
 /** Changed keys are copied in between, so that few wait. */
 const copyAll = (self: Shard) =>
-  Server.scan(self.source, (names) => {
-    self.all.progress.done += names.length
-    return copy(self, [...names, ...self.changed.take(Server.PAGE_KEYS)])
+  Effect.gen(function*() {
+    for (const database of yield* findDatabases(self)) {
+      yield* Server.scan(database.source, (names) => {
+        self.all.progress.done += names.length
+        return Effect.zipRight(copy(self, database, names), copyChanged(self))
+      })
+    }
   })
 
 /** Begins anew, because it is unknown which keys have changed. */
 const copyAgain = (self: Shard) =>
   Effect.gen(function*() {
-    const { all, changed, cluster, copier, source } = self
+    const { all, changed, databases } = self
     all.say("The source was flushed or swapped, or its changes were lost. Copying it again.")
     changed.clear()
-    copier.forgetRefused()
-    // This deletes the keys that the source lacks. PING keeps its connection from being idle.
-    yield* Server.scan(cluster, (names) =>
-      Effect.zipRight(
-        source.ask("PING"),
-        copy(self, names.filter((key) => copier.hasWritten(key)))
-      ))
+    for (const database of databases.values()) {
+      const { cluster, copier, source } = database
+      copier.forgetRefused()
+      // This deletes the keys that the source lacks. PING keeps its connection from being idle.
+      yield* Server.scan(cluster, (names) =>
+        Effect.zipRight(
+          source.ask("PING"),
+          copy(self, database, names.filter((key) => copier.hasWritten(key)))
+        ))
+    }
     yield* copyAll(self)
   })
 
+const changesOf = ({ databases }: Shard): number =>
+  [...databases.values()].reduce((sum, { copier }) => sum + copier.changes, 0)
+
 const follow = (self: Shard, first: SourceInfo.Info) =>
   Effect.gen(function*() {
-    const { all, awaitChanges, changed, copier, source } = self
+    const { all, awaitChanges, changed, source } = self
     let known = first
     /** Copies what has changed so far. Returns whether that was more than the expiry of keys. */
     const round = Effect.gen(function*() {
@@ -144,16 +232,16 @@ const follow = (self: Shard, first: SourceInfo.Info) =>
       known = info
       yield* awaitChanges
       if (changed.isIncomplete) return yield* Effect.as(copyAgain(self), true)
-      const { changes } = copier
-      for (let left = changed.size; left > 0; left -= Server.PAGE_KEYS) {
-        yield* copy(self, changed.take(Server.PAGE_KEYS))
-      }
-      return copier.changes > changes
+      const changes = changesOf(self)
+      for (let left = changed.size; left > 0; left -= Server.PAGE_KEYS) yield* copyChanged(self)
+      return changesOf(self) > changes
     })
     while (!all.progress.isEnding) if (!(yield* round)) yield* Effect.sleep(IDLE)
     yield* awaitMaster(self)
     // The source does not report the changes of consumer groups, such as XREADGROUP and XACK.
-    yield* Server.scan(source, (names) => copy(self, names), "TYPE", "stream")
+    for (const database of yield* findDatabases(self)) {
+      yield* Server.scan(database.source, (names) => copy(self, database, names), "TYPE", "stream")
+    }
     for (let rounds = 0; rounds < LAST_ROUNDS; rounds++) if (!(yield* round)) return
     all.doubts.add("the source is still being written. Stop its writers before you end --follow")
   })

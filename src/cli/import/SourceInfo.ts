@@ -55,19 +55,33 @@ export const wasWritten = (before: Info, after: Info): boolean => {
 
 const DATABASE = /^db(\d+)$/
 
+/** The number of keys in each database that has some. It is read from the section `keyspace`. */
+export const databasesOf = (info: Info): ReadonlyMap<number, number> =>
+  new Map([...info].flatMap(([name, value]) => {
+    const [, database] = DATABASE.exec(name) ?? []
+    return database === undefined ? [] : [[Number(database), Number(/\d+/.exec(value))] as const]
+  }))
+
+/** The keys of all databases, or of database 0 if the server refuses `INFO`. */
+export const countKeys = (server: Server): Effect.Effect<number, CommandError> =>
+  Effect.gen(function*() {
+    // A node of raftcache has caught up with its leader when it has answered this.
+    const first = Number(yield* server.ask("DBSIZE"))
+    const databases = databasesOf(yield* read(server, "keyspace"))
+    return [...databases].reduce((sum, [number, keys]) => number === 0 ? sum : sum + keys, first)
+  })
+
 /** Data that is not in keys, by the field that counts it. */
 const BESIDES_KEYS = {
   number_of_libraries: "libraries of functions (FUNCTION LIST)",
   search_number_of_indexes: "search indexes (FT._LIST)"
 }
 
-/** Describes the data of the source that is not in the keys of `database`. */
-export const otherData = (info: Info, database: number): ReadonlyArray<string> => {
+/** Describes the data of the source that is not in keys, and has not been copied. */
+export const besidesKeys = (info: Info, hasCopiedLibraries: boolean): ReadonlyArray<string> => {
   if (info.size === 0) return ["other databases and functions, if there are any: INFO is refused"]
-  const databases = [...info].flatMap(([name, value]) => {
-    const number = Number(DATABASE.exec(name)?.[1] ?? database)
-    return number === database ? [] : [`database ${number}, with ${/\d+/.exec(value)} keys`]
-  })
-  const besides = Object.entries(BESIDES_KEYS).filter(([name]) => Number(info.get(name)) > 0)
-  return [...databases, ...besides.map(([name, what]) => `${info.get(name)} ${what}`)]
+  return Object.entries(BESIDES_KEYS)
+    .filter(([name]) => Number(info.get(name)) > 0)
+    .filter(([name]) => !hasCopiedLibraries || name !== "number_of_libraries")
+    .map(([name, what]) => `${info.get(name)} ${what}`)
 }

@@ -15,6 +15,7 @@ export interface RedisUrl {
   readonly isTls?: boolean
   readonly user?: string
   readonly password?: string
+  /** Only `raftcache import` selects it. */
   readonly database?: number
 }
 
@@ -62,7 +63,7 @@ const read = (text: string): Option.Option<RedisUrl> =>
       isTls: scheme!.toLowerCase() === "rediss",
       ...(user === "" ? {} : { user: yield* decode(user) }),
       ...(password === "" ? {} : { password: yield* decode(password) }),
-      ...(Number(database) === 0 ? {} : { database: Number(database) })
+      ...(database === "" ? {} : { database: Number(database) })
     }
   })
 
@@ -108,14 +109,13 @@ export interface Access {
  * is given.
  */
 export const addressOf = (url: RedisUrl, { credentials, tls = {} }: Access = {}): Address => {
-  const { database, host, password = credentials?.password, port } = url
+  const { host, password = credentials?.password, port } = url
   const user = url.user ?? credentials?.user ?? DEFAULT_USER
   const isTls = url.isTls ?? (tls.caFile ?? tls.certFile ?? tls.keyFile) !== undefined
   return {
     host,
     port,
     ...(password === undefined ? {} : { credentials: { user, password } }),
-    ...(database === undefined ? {} : { database }),
     ...(isTls ? { tls } : {})
   }
 }

@@ -13,7 +13,7 @@ describe("the address of a Redis port", () => {
     ["tcp://a:1", { host: "a", port: 1 }],
     ["redis://a", { host: "a", port: 6379 }],
     [" REDISS://[::1]/0", { host: "::1", port: 6379, tls: {} }],
-    ["redis://[::1]:2/3", { host: "::1", port: 2, database: 3 }],
+    ["redis://[::1]:2/3", { host: "::1", port: 2 }],
     ["redis://:p@a:1/", { host: "a", port: 1, credentials: { user: "default", password: "p" } }],
     ["redis://u:%C3%A4:/@@a:1", {
       host: "a",
@@ -22,6 +22,12 @@ describe("the address of a Redis port", () => {
     }]
   ])("may be written %s", (text, address) => {
     assert.deepStrictEqual(addressOf(text), address)
+  })
+
+  it("tells database 0 from no database", () => {
+    const databaseOf = (text: string) => Either.getOrThrow(RedisUrl.parse(text)).database
+    const texts = ["redis://a", "redis://a/", "redis://a/0", "redis://a/3"]
+    assert.deepStrictEqual(texts.map(databaseOf), [undefined, undefined, 0, 3])
   })
 
   it("takes from the other options what the URL does not say", () => {
