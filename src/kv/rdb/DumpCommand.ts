@@ -1,4 +1,84 @@
-/** The commands of this file. */
-import type { DataCommand } from "../commands/DataCommand.js"
+/** DUMP: https://redis.io/docs/latest/commands/dump. The payload is described in Format.ts. */
+import * as Steps from "../../base/Steps.js"
+import type { CommandCost } from "../commands/CommandCost.js"
+import { entriesOf, keyAt, lookUp, UNCERTAIN } from "../commands/DataCommand.js"
+import type { Context, DataCommand, Run } from "../commands/DataCommand.js"
+import * as Levels from "../Levels.js"
+import { tooLong } from "../replies/Reply.js"
+import type { KeyRecord } from "../store/KeyRecord.js"
+import { Hash } from "../types/hash/Hash.js"
+import type { Value } from "../values/Value.js"
+import { Crc64 } from "./Crc64.js"
+import { CHECKSUM_BYTES, VERSION_BYTES } from "./Format.js"
+import { Output } from "./Output.js"
+import * as ValueWriter from "./ValueWriter.js"
 
-export const commands: ReadonlyArray<DataCommand> = []
+/** Encoding an item costs as much as reading this many bytes, and one of a stream even more. */
+const ITEM_BYTES = Steps.VISIT_BYTES
+const STREAM_ITEM_BYTES = 4 * ITEM_BYTES
+
+const workOf = ({ type, value }: KeyRecord): number =>
+  type.wordBytesOf(value) +
+  type.itemsOf(value) * (type.name === "stream" ? STREAM_ITEM_BYTES : ITEM_BYTES)
+
+const work: CommandCost = (words, store) => {
+  const record = store.find(keyAt(words, 1))
+  return record === undefined ? 0 : workOf(record)
+}
+
+const dump: Run = (words, context) => {
+  const { isScripted, reply, store } = context
+  const key = keyAt(words, 1)
+  const record = lookUp(context, key)
+  if (record === undefined) return reply.nil()
+  store.retain(key)
+  const found = store.valueOf(record)
+  // A script must get the same bytes on all replicas.
+  const value = isScripted === true && found instanceof Hash ? found.inScanOrder() : found
+  return workOf(record) > Steps.STEP_BYTES
+    ? replyPayload(record.type.copy(value), context)
+    : Steps.finish(replyPayload(value, context))
+}
+
+function* replyPayload(value: Value, { reply, store }: Context): Steps.Steps {
+  const { repliedBytes } = store.limits
+  const output = new Output()
+  const writing = ValueWriter.write(output, value)
+  let step = writing.next()
+  for (; step.done !== true && output.lengthBytes <= repliedBytes; step = writing.next()) yield
+  const end = output.lengthBytes + VERSION_BYTES
+  if (step.done !== true || end + CHECKSUM_BYTES > repliedBytes) {
+    return reply.error(tooLong(repliedBytes))
+  }
+  output.littleEndian(step.value, VERSION_BYTES)
+  output.bytes(new Uint8Array(CHECKSUM_BYTES))
+  const payload = output.join()
+  const checksum = new Crc64()
+  for (let from = 0; from < end; from += Steps.STEP_BYTES) {
+    if (from > 0) yield
+    checksum.add(payload, from, Math.min(from + Steps.STEP_BYTES, end))
+  }
+  payload.set(checksum.bytes(), end)
+  reply.bulk(payload)
+}
+
+const { read } = entriesOf("generic")
+
+export const commands: ReadonlyArray<DataCommand> = [
+  read(
+    "dump",
+    "key",
+    "string | nil",
+    "2.6.0",
+    dump,
+    "Returns the value of a key in the form that RESTORE takes.",
+    {
+      flags: ["readonly"],
+      tips: UNCERTAIN,
+      featureLevel: Levels.ALL_COMMANDS,
+      work,
+      differs: "The bytes are not those of Redis, but Redis 7.0 restores them. A hash with TTLs " +
+        "of fields needs Redis 7.4."
+    }
+  )
+]

@@ -1,0 +1,103 @@
+/**
+ * Writes values in RDB (Format.ts). A collection is a count and then so many items. The plain types
+ * are used, which all versions of Redis read, and convert to the encodings that they prefer.
+ */
+import * as Steps from "../../base/Steps.js"
+import { each } from "../commands/Items.js"
+import { NEVER } from "../types/hash/FieldValue.js"
+import { Hash } from "../types/hash/Hash.js"
+import { List } from "../types/list/Lists.js"
+import { Stream } from "../types/stream/Stream.js"
+import { isString } from "../types/Types.js"
+import { memberIn, scoreIn, SortedSet } from "../types/zset/SortedSet.js"
+import type { MemberSet } from "../values/Members.js"
+import type { Collection, Value } from "../values/Value.js"
+import { Type, Version } from "./Format.js"
+import type { Output } from "./Output.js"
+import * as StreamWriter from "./StreamWriter.js"
+
+/** A collection as Redis 7.0 can hold it: a hash has no TTLs of fields. */
+export interface Items {
+  readonly type: number
+  readonly count: number
+  /** Writes the items, without the type and the count. */
+  readonly steps: Steps.Steps
+}
+
+export const itemsOf = (output: Output, value: Collection): Items => {
+  if (value instanceof Hash) {
+    const steps = Steps.over(value.parts(), ([field, bytes]) => writeField(output, field, bytes))
+    return { type: Type.HASH, count: value.size, steps }
+  }
+  if (value instanceof List) {
+    const steps = each(value.elements.items(), (element) => output.string(element))
+    return { type: Type.LIST, count: value.elements.size, steps }
+  }
+  if (value instanceof SortedSet) {
+    const steps = each(value.byScore.items(), (item) => {
+      output.string(memberIn(item))
+      output.double(scoreIn(item))
+    })
+    return { type: Type.ZSET_2, count: value.size, steps }
+  }
+  if (value instanceof Stream) {
+    const steps = StreamWriter.writeNodes(output, value)
+    return { type: Type.STREAM_LISTPACKS_2, count: StreamWriter.nodeCountOf(value), steps }
+  }
+  const { members } = value as MemberSet
+  const steps = each(members.tree.items(), (item) => output.string(members.memberIn(item)))
+  return { type: Type.SET, count: members.size, steps }
+}
+
+/**
+ * Writes the type of a value and all of the value, which must not change meanwhile. Returns the
+ * oldest version of the format that has this type, from Redis 7.0 on.
+ */
+export function* write(output: Output, value: Value): Steps.StepsTo<number> {
+  if (isString(value)) {
+    output.byte(Type.STRING)
+    output.string(value)
+    return Version.REDIS_7_0
+  }
+  const firstMillis = value instanceof Hash ? yield* firstExpiryOf(value) : NEVER
+  if (firstMillis !== NEVER) {
+    yield* writeWithTtls(output, value as Hash, firstMillis)
+    return Version.REDIS_7_4
+  }
+  const { count, steps, type } = itemsOf(output, value)
+  output.byte(type)
+  output.length(count)
+  yield* steps
+  if (value instanceof Stream) {
+    yield* StreamWriter.writeEnd(output, value, StreamWriter.extentOf(value))
+  }
+  return Version.REDIS_7_0
+}
+
+/** Returns the number of bytes that it has read. */
+const writeField = (output: Output, field: string, value: Uint8Array): number => {
+  output.string(field)
+  output.string(value)
+  return field.length + value.length
+}
+
+/** `Hash.firstExpiryMillis` may be that of a field that has expired, and is only hidden. */
+function* firstExpiryOf(hash: Hash): Steps.StepsTo<number> {
+  let firstMillis = NEVER
+  if (hash.ttlCount === 0) return firstMillis
+  yield* Steps.over(hash.parts(), ([, , expiresAtMillis = NEVER]) => {
+    firstMillis = Math.min(firstMillis, expiresAtMillis)
+    return 0
+  })
+  return firstMillis
+}
+
+const writeWithTtls = (output: Output, hash: Hash, firstMillis: number): Steps.Steps => {
+  output.byte(Type.HASH_METADATA)
+  output.long(firstMillis)
+  output.length(hash.size)
+  return Steps.over(hash.parts(), ([field, value, expiresAtMillis]) => {
+    output.length(expiresAtMillis === undefined ? 0 : expiresAtMillis - firstMillis + 1)
+    return writeField(output, field, value)
+  })
+}
