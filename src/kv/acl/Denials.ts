@@ -6,7 +6,7 @@
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Words } from "../Command.js"
 import type { Description } from "../commands/Description.js"
-import { indexesOf, namesKeys } from "../commands/KeyPositions.js"
+import { indexesOf, namesKeys, patternIn } from "../commands/KeyPositions.js"
 import type { PatternList } from "./PatternList.js"
 import type { Access, Rights } from "./Permissions.js"
 
@@ -75,6 +75,12 @@ const denialOfKeys = (
   return denialOfNames("Key", names, (at) => at === 0 ? first : others, compared)
 }
 
+/** A pattern of SORT can refer to any key, depending on the elements. */
+const denialOfPatterns = ({ keys }: Rights, command: Description, words: Words) => {
+  const name = keys.read.matchesAll ? undefined : patternIn(command, words)
+  return name && { _tag: "Key", name } as const
+}
+
 const denialOfChannels = (
   { channels }: Rights,
   command: Description,
@@ -98,7 +104,7 @@ export const denialOf = (
   compared?: Compared
 ): Denial | undefined =>
   rights.commands.has(command.name) || command.flags.includes("no_auth")
-    ? denialOfKeys(rights, command, words, compared) ??
+    ? denialOfKeys(rights, command, words, compared) ?? denialOfPatterns(rights, command, words) ??
       denialOfChannels(rights, command, words, compared)
     : { _tag: "Command", command: command.name }
 

@@ -11,8 +11,11 @@ export type Keys = readonly [first: number, last: number, step: number]
 export const NO_KEYS: Keys = [0, 0, 0]
 
 export type MovableKeys =
-  /** The word at `index` says how many keys follow it, as in `ZUNION numkeys key [key ...]`. */
-  | { readonly _tag: "Counted"; readonly index: number }
+  /**
+   * The word at `index` says how many keys follow it, as in `ZUNION numkeys key [key ...]`. `step`
+   * is 2 if each has a value after it. Default 1.
+   */
+  | { readonly _tag: "Counted"; readonly index: number; readonly step?: number }
   /**
    * The first half of the words after `keyword`, as in `XREAD STREAMS key [key ...] id [id ...]`.
    * The search for the keyword begins at `index`.
@@ -70,11 +73,11 @@ const textAt = (words: Words, at: number): string => {
 }
 
 const located = (movable: MovableKeys, words: Words): Keys => {
-  const after = (at: number, count: number): Keys =>
-    at + count < words.length ? [at + 1, at + count, 1] : NO_KEYS
+  const after = (at: number, count: number, step = 1): Keys =>
+    at + count * step < words.length ? [at + 1, at + count * step, step] : NO_KEYS
   if (movable._tag === "Counted") {
     const count = textAt(words, movable.index)
-    return /^[1-9]\d*$/.test(count) ? after(movable.index, Number(count)) : NO_KEYS
+    return /^[1-9]\d*$/.test(count) ? after(movable.index, Number(count), movable.step) : NO_KEYS
   }
   if (movable._tag === "InOptions") {
     const at = optionsAmong(movable.destinations, movable, words).at(-1)
@@ -103,8 +106,14 @@ const optionsAmong = (
 
 const ASTERISK = 0x2a
 
-/** Whether the request may read keys that it does not name, as `SORT key BY weight:*` does. */
-export const readsByPattern = ({ movableKeys }: KeyPositions, words: Words): boolean =>
-  movableKeys?._tag === "InOptions" &&
-  optionsAmong(movableKeys.patterns, movableKeys, words)
-    .some((at) => words[at + 1]!.includes(ASTERISK))
+/** A pattern by which the request reads keys that it does not name, as in `SORT key BY rank:*`. */
+export const patternIn = ({ movableKeys }: KeyPositions, words: Words): Uint8Array | undefined =>
+  movableKeys?._tag === "InOptions"
+    ? optionsAmong(movableKeys.patterns, movableKeys, words)
+      .map((at) => words[at + 1]!)
+      .find((pattern) => pattern.includes(ASTERISK))
+    : undefined
+
+/** Whether a read looks at no other keys than those of `indexesOf`. */
+export const namesAllKeys = (positions: KeyPositions, words: Words): boolean =>
+  namesKeys(positions) && patternIn(positions, words) === undefined

@@ -79,10 +79,11 @@ export const keysOf = (nameWords: number, items: ReadonlyArray<Argument>): Posit
   const before = items.slice(0, at)
   const index = nameWords + countOf(before).least
   const { token } = items[at]!
+  const step = Math.max(1, items[at + 1]!.arguments.length)
   return {
     keys: fixedKeysOf(nameWords, before),
     movableKeys: token === undefined
-      ? { _tag: "Counted", index }
+      ? { _tag: "Counted", index, step }
       : { _tag: "AfterKeyword", index, keyword: token }
   }
 }

@@ -85,7 +85,7 @@ const ofMovable = (access: string, movable: MovableKeys): ReadonlyArray<KeySpeci
       return [{
         flags,
         begin: ["index", { index: movable.index }],
-        find: ["keynum", { keynumidx: 0, firstkey: 1, keystep: 1 }]
+        find: ["keynum", { keynumidx: 0, firstkey: 1, keystep: movable.step ?? 1 }]
       }]
     case "AfterKeyword":
       return [after(movable.keyword, -1, 2)]

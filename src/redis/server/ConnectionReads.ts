@@ -6,7 +6,7 @@
  */
 import * as Reading from "../../access/Reading.js"
 import { WORDS_AT_ONCE } from "../../base/Steps.js"
-import { namesKeys } from "../../kv/commands/KeyPositions.js"
+import { namesAllKeys } from "../../kv/commands/KeyPositions.js"
 import type { Key } from "../../kv/Key.js"
 import type { Node, ReadMode, ReadOutcome } from "../../node/Node.js"
 import type { Runnable, Words } from "../commands/Command.js"
@@ -80,7 +80,7 @@ const pendingRead = (mode: ReadMode, outcome: ReadOutcome | undefined): PendingR
  * many to list at once. Only commands on data qualify: the "keys" of SSUBSCRIBE are channels.
  */
 const keysRead = (command: Runnable | undefined, words: Words): ReadonlyArray<Key> | undefined =>
-  command?.kind === "Read" && command.isLoggable === true && namesKeys(command) &&
-    words.length <= WORDS_AT_ONCE
+  command?.kind === "Read" && command.isLoggable === true && words.length <= WORDS_AT_ONCE &&
+    namesAllKeys(command, words)
     ? keysOf(command, words)
     : undefined

@@ -1,9 +1,10 @@
 /**
  * SET and its relatives, which write strings under a condition or with a TTL. Arguments, options,
  * replies and errors are those of Redis 7.0, https://redis.io/docs/latest/commands/set. DELEX and
- * the conditions IFEQ and IFNE are those of Redis 8.4.
+ * the conditions IFEQ and IFNE are those of Redis 8.4, DELIFEQ and MSETEX those of Valkey 9.1.
  */
 import * as Integer from "../../../../base/bytes/Integer.js"
+import { inParts } from "../../../../base/Steps.js"
 import type { Words } from "../../../Command.js"
 import * as CommandCost from "../../../commands/CommandCost.js"
 import {
@@ -20,8 +21,11 @@ import {
   WRONG_TYPE,
   wrongArity
 } from "../../../commands/DataCommand.js"
-import type { DataCommand, Run } from "../../../commands/DataCommand.js"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as ExpiryOptions from "../../../commands/ExpiryOptions.js"
+import { andThen } from "../../../commands/Items.js"
+import type { Key } from "../../../Key.js"
+import * as Levels from "../../../Levels.js"
 import { isString } from "../../Types.js"
 import { put, stringAt } from "./StringAccess.js"
 
@@ -42,12 +46,12 @@ interface SetOptions {
 
 const CONDITIONS: ReadonlyArray<Condition> = ["nx", "xx", "ifeq", "ifne"]
 
-const setOptions = (words: Words): SetOptions | undefined => {
+const setOptions = (words: Words, first: number): SetOptions | undefined => {
   let condition: Condition | undefined
   let operand: Uint8Array = NOTHING
   let get = false
   let expiry: ExpiryOptions.Option | undefined
-  for (let at = 3; at < words.length; at++) {
+  for (let at = first; at < words.length; at++) {
     const word = words[at]!
     const named = CONDITIONS.find((each) => matches(word, each))
     if (named !== undefined) {
@@ -72,19 +76,26 @@ const setOptions = (words: Words): SetOptions | undefined => {
   return { condition, operand, get, expiry }
 }
 
+/** The expiration time that the options give, if any, or the error to reply. */
+const dueOf = ({ expiry }: SetOptions, { store }: Context, name: string) =>
+  expiry?._tag === "Due" ? ExpiryOptions.momentOf(expiry, store.timeMillis, name) : undefined
+
+const putKeepingTtl = ({ index, store }: Context, key: Key, value: Uint8Array): void => {
+  store.replace(key, value, index)
+  store.notify("string", "set", key)
+}
+
 const set: Run = (words, context) => {
-  const { index, reply, store } = context
+  const { reply, store } = context
   const key = keyAt(words, 1)
   if (words.length === 3) {
     put(context, key, words[2]!)
     return reply.simple("OK")
   }
-  const options = setOptions(words)
+  const options = setOptions(words, 3)
   if (options === undefined) return reply.error(SYNTAX_ERROR)
   const { condition, expiry, operand } = options
-  const due = expiry?._tag === "Due"
-    ? ExpiryOptions.momentOf(expiry, store.timeMillis, "set")
-    : undefined
+  const due = dueOf(options, context, "set")
   if (typeof due === "string") return reply.error(due)
   if (options.get) store.lookUp(key)
   const before = store.get(key)
@@ -98,9 +109,41 @@ const set: Run = (words, context) => {
   else reply.nil()
   if (holds) {
     if (expiry?._tag !== "Keep") return put(context, key, words[2]!, due)
-    store.replace(key, words[2]!, index)
-    store.notify("string", "set", key)
+    putKeepingTtl(context, key, words[2]!)
   }
+}
+
+const KEY_COUNT_LIMIT = 2 ** 31 - 1
+
+const setMany: Run = (words, context) => {
+  const { reply, store } = context
+  const count = Number(Integer.parse(words[1]!) ?? 0)
+  if (count < 1 || count > KEY_COUNT_LIMIT) {
+    return reply.error("ERR invalid numkeys value or out of range")
+  }
+  const pairs = { length: 2 + 2 * count }
+  const options = pairs.length <= words.length ? setOptions(words, pairs.length) : undefined
+  if (options === undefined || options.get) return reply.error(SYNTAX_ERROR)
+  const { condition, expiry } = options
+  if (condition === "ifeq" || condition === "ifne") return reply.error(SYNTAX_ERROR)
+  const due = dueOf(options, context, "msetex")
+  if (typeof due === "string") return reply.error(due)
+  let holds = true
+  const check = (from: number, to: number): void => {
+    for (let at = from; at < to && holds; at += 2) {
+      holds = (store.find(keyAt(words, at)) !== undefined) === (condition === "xx")
+    }
+  }
+  const putSome = (from: number, to: number): void => {
+    for (let at = from; at < to && holds; at += 2) {
+      if (expiry?._tag === "Keep") putKeepingTtl(context, keyAt(words, at), words[at + 1]!)
+      else put(context, keyAt(words, at), words[at + 1]!, due)
+    }
+  }
+  return andThen(
+    condition && inParts(pairs, 2, check, () => {}),
+    () => inParts(pairs, 2, putSome, () => reply.integer(holds ? 1 : 0))
+  )
 }
 
 const isMet = (
@@ -157,10 +200,14 @@ const deleteIf: Run = (words, context) => {
   if (words.length !== 4 || (condition !== "ifeq" && condition !== "ifne")) {
     return reply.error(words.length === 4 ? "ERR Invalid condition" : wrongArity("delex"))
   }
+  eraseIf(condition, key, words[3]!, context)
+}
+
+const eraseIf = (condition: Condition, key: Key, operand: Uint8Array, context: Context): void => {
   const value = stringAt(context, key)
-  if (typeof value === "string") return reply.error(value)
-  const holds = value !== undefined && isMet(condition, value, words[3]!, true)
-  reply.integer(holds && erase(context, key) ? 1 : 0)
+  if (typeof value === "string") return context.reply.error(value)
+  const holds = value !== undefined && isMet(condition, value, operand, true)
+  context.reply.integer(holds && erase(context, key) ? 1 : 0)
 }
 
 const revision: Run = (words, { reply, store }) => reply.integer(store.revision(keyAt(words, 1)))
@@ -171,8 +218,10 @@ const OVERWRITE = {
   access: OVERWRITES,
   work: CommandCost.little
 } as const
-const SET = "key value [NX | XX | IFEQ comparison | IFNE comparison] [GET] [EX seconds | " +
-  "PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]"
+const DELETE = { flags: ["write", "fast"], access: "RW access delete" } as const
+const TTL = "[EX seconds | PX milliseconds | EXAT unix-time-seconds | " +
+  "PXAT unix-time-milliseconds | KEEPTTL]"
+const SET = `key value [NX | XX | IFEQ comparison | IFNE comparison] [GET] ${TTL}`
 const FOR_SECONDS = "key seconds value"
 const FOR_MILLISECONDS = "key milliseconds value"
 
@@ -226,7 +275,34 @@ export const commands: ReadonlyArray<DataCommand> = [
     "8.4.0",
     deleteIf,
     "Deletes a key, optionally only if its value equals or differs from a given one.",
-    { flags: ["write", "fast"], access: "RW access delete" }
+    DELETE
+  ),
+  write(
+    "delifeq",
+    "key value",
+    "integer",
+    "9.0.0",
+    (words, context) => eraseIf("ifeq", keyAt(words, 1), words[2]!, context),
+    "Deletes a key only if it has the given value.",
+    {
+      ...DELETE,
+      featureLevel: Levels.ALL_COMMANDS,
+      differs: "From Valkey 9.0. The user must also be allowed to read the key."
+    }
+  ),
+  write(
+    "msetex",
+    `numkeys key value [key value ...] [NX | XX] ${TTL}`,
+    "integer",
+    "9.1.0",
+    setMany,
+    "Atomically sets several keys, with one condition and one expiration for all.",
+    {
+      ...OVERWRITE,
+      featureLevel: Levels.ALL_COMMANDS,
+      tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+      differs: "From Valkey 9.1."
+    }
   )
 ]
 

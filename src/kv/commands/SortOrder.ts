@@ -1,0 +1,155 @@
+/**
+ * Puts the elements of a list, set or sorted set into the order that SORT asks for. Each becomes an
+ * item that sorts by its bytes, and is inserted into a tree. So the work can pause after any
+ * element, needs little of the V8 heap, and has the same result on every engine.
+ */
+import * as Double from "../../base/bytes/Double.js"
+import * as Integer from "../../base/bytes/Integer.js"
+import * as Latin1 from "../../base/bytes/Latin1.js"
+import { VISIT_BYTES } from "../../base/Steps.js"
+import type { StepsTo } from "../../base/Steps.js"
+import { List } from "../types/list/Lists.js"
+import { integersIn } from "../types/set/Sets.js"
+import { numberIn } from "../types/zset/commands/SortedSetAccess.js"
+import { itemOf, memberIn, SortedSet } from "../types/zset/SortedSet.js"
+import { allocate, partOf } from "../values/Leaf.js"
+import { MemberSet, PLACE_BYTES } from "../values/Members.js"
+import { Tree } from "../values/Tree.js"
+import type { Value } from "../values/Value.js"
+import { lookUp } from "./DataCommand.js"
+import type { Context } from "./DataCommand.js"
+import * as Items from "./Items.js"
+import { valueFor } from "./SortRequest.js"
+import type { Request } from "./SortRequest.js"
+
+/** Elements in some order, one in each item of a tree that no write changes. */
+export interface Sequence {
+  readonly tree: Tree
+  readonly elementIn: (item: Uint8Array) => Uint8Array
+}
+
+const itself = (item: Uint8Array): Uint8Array => item
+
+/** The elements of a value, or none for no value. Undefined if SORT does not take its type. */
+export const sequenceOf = (value: Value | undefined): Sequence | undefined => {
+  if (value === undefined) return { tree: new Tree(), elementIn: itself }
+  if (value instanceof List) return { tree: value.elements.copy(), elementIn: itself }
+  if (value instanceof SortedSet) return { tree: value.byScore.copy(), elementIn: memberIn }
+  if (!(value instanceof MemberSet)) return undefined
+  const integers = integersIn(value.members.tree)
+  if (integers === undefined) {
+    const elementIn = (item: Uint8Array): Uint8Array => partOf(item, PLACE_BYTES, item.length)
+    return { tree: value.members.tree.copy(), elementIn }
+  }
+  // The order of SMEMBERS.
+  const tree = new Tree()
+  for (const integer of integers.sort((one, other) => one < other ? -1 : 1)) {
+    tree.push(Latin1.encode(String(integer)))
+  }
+  return { tree, elementIn: itself }
+}
+
+/** Inserting an item, or looking up a key, costs as much as reading this many bytes besides it. */
+export const SEARCH_BYTES = 2 * VISIT_BYTES
+
+const NOT_A_NUMBER = "ERR One or more scores can't be converted into double"
+
+const weightsTooLong = (limitBytes: number): string =>
+  `ERR the values that BY refers to are longer than ${limitBytes} bytes together. ` +
+  "Sort by shorter values"
+
+/** The C library reports a number between this one and 0 as out of range. */
+const LEAST_NORMAL = Double.powerOfTwo(-1022)
+
+/** Unlike a score, a weight may be empty or begin with spaces, as in Redis. */
+const numberOf = (weight: Uint8Array): number | undefined => {
+  const integer = Integer.parse(weight)
+  if (typeof integer === "number") return integer
+  const text = numberIn(weight)
+  const { end, isOutOfRange, value } = Double.scan(text)
+  const isWhole = end === text.length || text[end] === "\0"
+  const isInRange = !isOutOfRange && (value === 0 || Math.abs(value) >= LEAST_NORMAL)
+  return isWhole && isInRange ? value : undefined
+}
+
+const RANK_BYTES = 4
+
+/**
+ * An item that sorts by `weight`, a missing one first, and then by `rank`. The weight ends with two
+ * zeros, and has a one after each zero of its own, so that it sorts before all that it begins.
+ */
+const rankedItemOf = (weight: Uint8Array | undefined, rank: number): Uint8Array => {
+  const zeros = weight?.reduce((sum, byte) => sum + Number(byte === 0), 0) ?? 0
+  const item = allocate(1 + (weight?.length ?? 0) + zeros + 2 + RANK_BYTES)
+  let at = 0
+  item[at++] = Number(weight !== undefined)
+  for (const byte of weight ?? []) {
+    item[at++] = byte
+    if (byte === 0) item[at++] = 1
+  }
+  for (at = 1; at <= RANK_BYTES; at++) item[item.length - at] = rank >>> 8 * (at - 1)
+  return item
+}
+
+const rankIn = (item: Uint8Array): number =>
+  partOf(item, item.length - RANK_BYTES, item.length).reduce((rank, byte) => 256 * rank + byte, 0)
+
+interface Order extends Pick<Sequence, "elementIn"> {
+  /** Undefined if the weight is invalid. */
+  readonly itemFor: (
+    element: Uint8Array,
+    weight: Uint8Array | undefined,
+    rank: number
+  ) => Uint8Array | undefined
+}
+
+const orderOf = ({ elementIn, tree }: Sequence, { by, isAlpha, isDescending }: Request): Order => {
+  if (!isAlpha) {
+    return {
+      itemFor: (element, weight) => {
+        const score = weight === undefined ? 0 : numberOf(weight)
+        return score === undefined ? undefined : itemOf(score, element)
+      },
+      elementIn: memberIn
+    }
+  }
+  if (by === "Element") return { itemFor: itself, elementIn: itself }
+  // Elements of equal weight keep their order, even if the result is read backwards.
+  const turned = (rank: number): number => isDescending ? tree.size - 1 - rank : rank
+  return {
+    itemFor: (_, weight, rank) => rankedItemOf(weight, turned(rank)),
+    elementIn: (item) => elementIn(tree.get(turned(rankIn(item))))
+  }
+}
+
+/**
+ * Returns the elements in ascending order, without those that come after the request's limit, or
+ * else the error to reply.
+ */
+export function* sort(
+  source: Sequence,
+  request: Request,
+  context: Context
+): StepsTo<Sequence | string> {
+  const { by, count, isDescending, offset, patternBytes } = request
+  const { repliedBytes } = context.store.limits
+  const { elementIn, itemFor } = orderOf(source, request)
+  const tree = new Tree()
+  let [rank, weightBytes, areValid] = [0, 0, true]
+  yield* Items.each(source.tree.items(), (held) => {
+    if (weightBytes > repliedBytes) return 0
+    const element = source.elementIn(held)
+    const weight = valueFor(by, element, context, lookUp)
+    // The cost of the command cannot foresee these. Short ones are left out, to limit no size.
+    const moreBytes = by === "Element" ? 0 : Math.max(0, (weight?.length ?? 0) - VISIT_BYTES)
+    weightBytes += moreBytes
+    context.charge?.(moreBytes)
+    const item = itemFor(element, weight, rank++)
+    if (item === undefined) areValid = false
+    else tree.insert(tree.rankOf(item), item)
+    if (tree.size > offset + count) tree.remove(isDescending ? 0 : tree.size - 1)
+    return SEARCH_BYTES + patternBytes + moreBytes
+  })
+  if (weightBytes > repliedBytes) return weightsTooLong(repliedBytes)
+  return areValid ? { tree, elementIn } : NOT_A_NUMBER
+}
