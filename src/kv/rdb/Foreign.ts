@@ -7,7 +7,7 @@ import type { Input, Reading } from "./Input.js"
 
 const NAME_CHARACTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
-/** The id of a module's type is a name of nine characters in six bits each, and a version in ten. */
+/** The id of a module's type is a name of nine characters of six bits, and then a version. */
 export function* readModuleName(input: Input): Reading<string> {
   const id = yield* input.unsigned()
   let name = ""

@@ -55,7 +55,7 @@ class EntriesReader {
 
   /**
    * A node is an id and a listpack. The listpack begins with the numbers of live and of deleted
-   * entries, and with fields that its entries may share. Their ids are relative to that of the node.
+   * entries, and with fields that its entries may share. Their ids are relative to the node's.
    */
   *#node(): Reading<void, Part> {
     const input: Input = this.#input
@@ -186,6 +186,7 @@ function* readGroup(input: Input, type: number): Reading<void, Part> {
   const lastId = yield* readId(input)
   const hasCounter = type >= Type.STREAM_LISTPACKS_2
   const entriesRead = hasCounter ? BigInt.asIntN(64, yield* input.unsigned()) : UNKNOWN
+  input.spend(group.length)
   yield { _tag: "Group", name: group, progress: { lastId, entriesRead } }
   const unowned = new Unowned(input)
   yield* input.repeat(() => unowned.read())
