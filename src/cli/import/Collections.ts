@@ -89,6 +89,9 @@ const fieldsOf = (reply: Value): Readonly<Record<string, Value | undefined>> =>
 const option = (name: string, value: Value | undefined): Command =>
   value === undefined || value === null ? [] : [name, String(value)]
 
+/** A stream without entries exists, too. Redis makes it in this way when it rewrites its log. */
+export const emptyStream = (key: string): Command => ["XADD", key, "MAXLEN", "0", "0-1", "", ""]
+
 function* stream(copy: Copy): Reader {
   const { key, writes } = copy
   let entries = 0
@@ -103,8 +106,7 @@ function* stream(copy: Copy): Reader {
   const info = fieldsOf(yield () => ["XINFO", "STREAM", key])
   const lastId = String(info["last-generated-id"])
   if (numberOf(lastId) < last || Number(info["entries-added"]) < entries) return false
-  // A stream without entries exists, too. Redis makes it in this way when it rewrites its log.
-  if (entries === 0) writes.push(["XADD", key, "MAXLEN", "0", "0-1", "", ""])
+  if (entries === 0) writes.push(emptyStream(key))
   const added = option("ENTRIESADDED", info["entries-added"])
   const deleted = option("MAXDELETEDID", info["max-deleted-entry-id"])
   writes.push(["XSETID", key, lastId, ...added, ...deleted])

@@ -44,6 +44,9 @@ export const quote = (key: string): string => {
   return `"${shown}"${key.length > SHOWN_BYTES ? "..." : ""}`
 }
 
+export const nameOf = (key: string, database: number): string =>
+  database === 0 ? quote(key) : `${quote(key)} in database ${database}`
+
 const HYPERLOGLOG = "it is a HyperLogLog. Its bytes are copied, but the cluster has no PFCOUNT"
 
 /** The head of a HyperLogLog has its name, its encoding, and three unused bytes. */
@@ -77,10 +80,13 @@ export class Copier {
   /** Makes these keys what they are at the source. Deletes only keys that it has written. */
   copy(source: Source.Source, names: ReadonlyArray<Value>): Effect.Effect<void, CommandError> {
     return Effect.suspend(() => {
+      const { database, report } = this.#parts
       const keys = new Set<string>()
       for (const name of names) {
         if (typeof name === "string" && name.length <= Key.LIMIT_BYTES) keys.add(name)
-        else this.#report(typeof name === "string" ? quote(name) : "a key", Piece.LONG_NAME)
+        else {report(
+            `${typeof name === "string" ? nameOf(name, database) : "a key"}: ${Piece.LONG_NAME}`
+          )}
       }
       // A page of a list must not be written twice, so after an election the keys are copied anew.
       // A node applies writes in order: one with an unknown outcome cannot take effect later.
@@ -106,7 +112,8 @@ export class Copier {
   }
 
   reportRefused(): void {
-    for (const [key, why] of this.#refused) this.#report(quote(key), why)
+    const { database, report } = this.#parts
+    for (const [key, why] of this.#refused) report(`${nameOf(key, database)}: ${why}`)
     this.#refused.clear()
   }
 
@@ -133,11 +140,6 @@ export class Copier {
       if (refusals.length > 0) yield* this.write(refusals)
       return new Set(refusals.map(({ key }) => key))
     })
-  }
-
-  #report(key: string, why: string): void {
-    const { database, report } = this.#parts
-    report(`${key}${database === 0 ? "" : ` in database ${database}`}: ${why}`)
   }
 
   #note(piece: Piece.Piece): void {

@@ -1,6 +1,7 @@
 /**
- * `raftcache import`: copies the keys of a Redis server into a cluster. With `--follow`, it then
- * copies each key that changes again, until a signal ends it (docs/adr/0029-backup-and-import.md).
+ * `raftcache import`: copies the keys of a Redis server or of an RDB file (FileImport.ts) into a
+ * cluster. With `--follow`, it then copies each key that changes at the server again, until a signal
+ * ends it (docs/adr/0029-backup-and-import.md).
  */
 import { Effect, Fiber } from "effect"
 import * as RedisUrl from "../../live/tls/RedisUrl.js"
@@ -11,20 +12,23 @@ import * as CommandFlags from "../CommandFlags.js"
 import * as Flags from "../Flags.js"
 import * as ProgressBar from "../ProgressBar.js"
 import * as Target from "../Target.js"
+import * as Account from "./Account.js"
+import * as Destination from "./Destination.js"
+import * as FileImport from "./FileImport.js"
 import * as Masters from "./Masters.js"
+import * as RdbFile from "./RdbFile.js"
 import * as Server from "./Server.js"
 import * as Shard from "./Shard.js"
-import * as SourceInfo from "./SourceInfo.js"
 
 /** The number of shards that copy a batch at the same time. */
 const SHARDS_AT_ONCE = 4
 
 type Import = Effect.Effect.Success<ReturnType<typeof open>>
 
-const print = (stream: NodeJS.WriteStream, line: string): void => {
-  ProgressBar.status(process.stderr).show("")
-  stream.write(`${line}\n`)
-}
+type Options = Flags.Values<typeof CommandFlags.importing>
+
+const beforeWrites = failOnSignal("Nothing was changed")
+const amidWrites = failOnSignal("The cluster has only a part of the keys")
 
 /** Runs `work` in a fiber that a signal does not interrupt, but in which time limits work. */
 const shielded = (work: Effect.Effect<void, CommandError>) =>
@@ -33,7 +37,35 @@ const shielded = (work: Effect.Effect<void, CommandError>) =>
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.scoped(Effect.gen(function*() {
     const options = yield* Flags.ofCommand(argv, CommandFlags.importing)
-    const self = yield* failOnSignal("Nothing was changed")(open(options))
+    const { at, from } = options
+    if ((at.database ?? 0) !== 0) {
+      return yield* new Flags.UsageError({
+        message: "--at: an import cannot choose the database that it fills. Leave the number out"
+      })
+    }
+    yield* typeof from === "string" ? fromFile(from, options) : fromServer(from, options)
+  }))
+
+const fromFile = (path: string, options: Options) =>
+  Effect.gen(function*() {
+    const file = yield* beforeWrites(RdbFile.open(path))
+    if (options.follow) {
+      return yield* new Flags.UsageError({
+        message: `--follow needs a server, and ${file.name} is a file. Leave --follow out`
+      })
+    }
+    const target = yield* beforeWrites(Target.of(options))
+    const account = yield* beforeWrites(
+      Effect.flatMap(Server.open("the cluster", target), Account.open)
+    )
+    const destination = yield* beforeWrites(Destination.open(target, account.omit))
+    yield* amidWrites(FileImport.run(file, destination))
+    yield* Fiber.join(yield* shielded(account.close(file.name)))
+  })
+
+const fromServer = (url: RedisUrl.RedisUrl, options: Options) =>
+  Effect.gen(function*() {
+    const self = yield* beforeWrites(open(url, options))
     const { all: { isFollowing, progress }, shards } = self
     const areCopied = yield* Effect.makeLatch()
     let copying = shards.length
@@ -43,16 +75,14 @@ export const run = (argv: ReadonlyArray<string>) =>
     const work = yield* shielded(
       Effect.forEach(shards, (shard) => Shard.run(shard, copied), { concurrency: "unbounded" })
     )
-    yield* failOnSignal("The cluster has only a part of the keys")(
-      Effect.raceFirst(Fiber.join(work), areCopied.await)
-    )
+    yield* amidWrites(Effect.raceFirst(Fiber.join(work), areCopied.await))
     if (isFollowing) {
-      print(process.stdout, "Following the source. Stop its writers, then press Ctrl-C.")
+      Account.print(process.stdout, "Following the source. Stop its writers, then press Ctrl-C.")
       const end = Effect.sync(() => void (progress.isEnding = true))
       yield* onSignal(Fiber.join(work), Effect.zipRight(end, Fiber.join(work)))
     }
     yield* Fiber.join(yield* shielded(finish(self)))
-  }))
+  })
 
 const ofCopying = ({ done, total }: Shard.Import["progress"]): ProgressBar.Position => ({
   fraction: done / Math.max(1, total),
@@ -65,38 +95,30 @@ const ofFollowing = (shards: ReadonlyArray<Shard.Shard>): ProgressBar.Position =
 })
 
 /** Connects to all servers, and checks all that can be checked before the first write. */
-const open = (options: Flags.Values<typeof CommandFlags.importing>) =>
+const open = (from: RedisUrl.RedisUrl, options: Options) =>
   Effect.gen(function*() {
-    const { from, fromTlsCa: caFile, fromTlsCert: certFile, fromTlsKey: keyFile } = options
+    const { fromTlsCa: caFile, fromTlsCert: certFile, fromTlsKey: keyFile } = options
     const address = RedisUrl.addressOf(from, { tls: { caFile, certFile, keyFile } })
     const target = yield* Target.of(options)
     const cluster = yield* Server.open("the cluster", target)
     const source = yield* Server.open("the source", address)
     // This names a missing password.
     yield* source.ask("PING")
-    const ownKeys = yield* SourceInfo.countKeys(cluster)
+    const account = yield* Account.open(cluster)
     const masters = yield* Masters.find(source, address)
     const isRaftcache = yield* requireOtherCluster(source, cluster)
     const all: Shard.Import = {
+      ...account,
       cluster: target,
       shards: masters.addresses.length,
       database: from.database,
       isFollowing: options.follow,
       isRaftcache,
       turns: yield* Effect.makeSemaphore(SHARDS_AT_ONCE),
-      progress: { done: 0, total: 0, isEnding: false },
-      say: (line) => print(process.stderr, line),
-      omit: (omission) => {
-        all.doubts.add(`what is listed as "not imported" is missing`)
-        all.say(`not imported: ${omission}`)
-      },
-      doubts: new Set()
+      progress: { done: 0, total: 0, isEnding: false }
     }
     const shards = yield* Effect.forEach(masters.addresses, (each) => Shard.open(all, each))
-    if (ownKeys !== 0) {
-      all.say(`The cluster has ${ownKeys} keys. Those whose names the source lacks will stay.`)
-    }
-    return { address, all, cluster, evictions: yield* Server.evictionsOf(cluster), masters, shards }
+    return { address, all, masters, shards }
   })
 
 /**
@@ -107,9 +129,6 @@ const requireOtherCluster = (source: Server.Server, cluster: Server.Server) =>
   Effect.gen(function*() {
     const id = yield* Server.clusterIdOf(cluster)
     const sourceId = yield* Server.clusterIdOf(source)
-    if (Server.isUnknownCommand(id)) {
-      return yield* new CommandError({ message: "--at is not a node of raftcache. Check it" })
-    }
     if (Server.isUnknownCommand(sourceId)) return false
     if (id === sourceId) {
       return yield* new CommandError({ message: "--from and --at are the same cluster" })
@@ -123,17 +142,12 @@ const requireOtherCluster = (source: Server.Server, cluster: Server.Server) =>
   })
 
 const finish = (
-  { address, all: { doubts, omit }, cluster, evictions, masters, shards }: Import
+  { address, all: { close, doubts, omit }, masters, shards }: Import
 ): Effect.Effect<void, CommandError> =>
   Effect.gen(function*() {
     if (masters.missing !== undefined) omit(masters.missing)
     if ((yield* Masters.find(shards[0]!.source, address)).layout !== masters.layout) {
       doubts.add("slots of the source have moved meanwhile. Import again when they stand still")
     }
-    const size = yield* SourceInfo.countKeys(cluster)
-    const evicted = (yield* Server.evictionsOf(cluster)) - evictions
-    if (evicted > 0) doubts.add(`the cluster has evicted ${evicted} keys. Raise its --max-memory`)
-    const sources = masters.addresses.map(Members.formatAddress).join(", ")
-    print(process.stdout, `Imported ${sources}. The cluster has ${size} keys.`)
-    if (doubts.size > 0) return yield* new CommandError({ message: [...doubts].join("; ") })
+    yield* close(masters.addresses.map(Members.formatAddress).join(", "))
   })

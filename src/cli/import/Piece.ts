@@ -9,7 +9,7 @@ import { ARGUMENT_OVERHEAD_BYTES } from "../../wire/Resp.js"
 export interface Field {
   readonly name: string
   readonly value: string
-  readonly expiresAtMillis?: number
+  readonly expiresAtMillis?: number | undefined
 }
 
 interface Content {
@@ -25,7 +25,7 @@ export type Piece =
     readonly fields: ReadonlyArray<Field>
     readonly isFirst: boolean
   }
-  /** A page of another type (Collections.ts). The first one deletes the key. */
+  /** A page of any collection. The first one deletes the key. */
   | Content & { readonly _tag: "Commands"; readonly commands: ReadonlyArray<Command> }
   | { readonly _tag: "Missing"; readonly key: string }
   /** The cluster cannot store the key. */
@@ -44,7 +44,7 @@ export const LONG_NAME = `its name has more than ${Key.LIMIT_BYTES >> 10} KiB`
 /** Size of the items in one command, such as `HSET`, unless it has only one item. */
 const ITEMS_BYTES = 512 * 1024
 
-const costOf = (words: Command): number =>
+export const costOf = (words: Command): number =>
   words.reduce((sum, { length }) => sum + length + ARGUMENT_OVERHEAD_BYTES, 0)
 
 /** Whether the cluster takes a command of this length. */
@@ -61,15 +61,15 @@ export const toCommands = (piece: Piece): ReadonlyArray<Command> => {
   }
   const expiry = time === undefined ? [] : [["PEXPIREAT", key, time]]
   if (piece._tag === "Commands") return [...piece.commands, ...expiry]
-  return [
-    ...(piece.isFirst ? [["DEL", key]] : []),
-    ...inCommands(["HSET", key], piece.fields.map(({ name, value }) => [name, value])),
-    ...piece.fields.flatMap(({ expiresAtMillis: at, name }) =>
-      at === undefined ? [] : [["HPEXPIREAT", key, timeOf(at), "FIELDS", "1", name]]
-    ),
-    ...expiry
-  ]
+  return [...(piece.isFirst ? [["DEL", key]] : []), ...ofFields(key, piece.fields), ...expiry]
 }
+
+export const ofFields = (key: string, fields: ReadonlyArray<Field>): ReadonlyArray<Command> => [
+  ...inCommands(["HSET", key], fields.map(({ name, value }) => [name, value])),
+  ...fields.flatMap(({ expiresAtMillis: at, name }) =>
+    at === undefined ? [] : [["HPEXPIREAT", key, timeOf(at), "FIELDS", "1", name]]
+  )
+]
 
 /** Redis takes times up to 2^63, and a number is exact up to 2^53: for 285,000 years. */
 const timeOf = (millis: number): string => String(Math.min(millis, Number.MAX_SAFE_INTEGER))

@@ -7,6 +7,7 @@ import * as Members from "../../node/Members.js"
 import { isError } from "../../wire/RespValue.js"
 import type { Value } from "../../wire/RespValue.js"
 import type { CommandError } from "../CommandError.js"
+import type { Account } from "./Account.js"
 import { ChangedKeys, LIMIT_BYTES, track } from "./ChangedKeys.js"
 import * as Collections from "./Collections.js"
 import type { Copier } from "./Copier.js"
@@ -25,7 +26,7 @@ const LAST_ROUNDS = 10
 const MASTER_SECONDS = 15
 
 /** What all shards of an import share. */
-export interface Import {
+export interface Import extends Account {
   readonly cluster: Address
   readonly shards: number
   /** The one database that is copied, into database 0. Otherwise all are, with the functions. */
@@ -36,10 +37,6 @@ export interface Import {
   /** Bounds the memory of all shards together. */
   readonly turns: Effect.Semaphore
   readonly progress: { done: number; total: number; isEnding: boolean }
-  readonly say: (line: string) => void
-  readonly omit: (omission: string) => void
-  /** What is known to differ from the source, besides the omissions. */
-  readonly doubts: Set<string>
 }
 
 /** A database of the source, and the one that it is copied into. */

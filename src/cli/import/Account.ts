@@ -1,0 +1,50 @@
+/** What an import tells its user, whatever its source is, and from which its exit code follows. */
+import { Effect } from "effect"
+import { CommandError } from "../CommandError.js"
+import * as ProgressBar from "../ProgressBar.js"
+import * as Server from "./Server.js"
+import * as SourceInfo from "./SourceInfo.js"
+
+export interface Account {
+  readonly say: (line: string) => void
+  readonly omit: (omission: string) => void
+  /** What is known to differ from the source, besides the omissions. */
+  readonly doubts: Set<string>
+  /** Prints the result. Fails if there are omissions or doubts. */
+  readonly close: (source: string) => Effect.Effect<void, CommandError>
+}
+
+export const print = (stream: NodeJS.WriteStream, line: string): void => {
+  ProgressBar.status(process.stderr).show("")
+  stream.write(`${line}\n`)
+}
+
+/** Call it before the first write. */
+export const open = (cluster: Server.Server): Effect.Effect<Account, CommandError> =>
+  Effect.gen(function*() {
+    const ownKeys = yield* SourceInfo.countKeys(cluster)
+    if (Server.isUnknownCommand(yield* Server.clusterIdOf(cluster))) {
+      return yield* new CommandError({ message: "--at is not a node of raftcache. Check it" })
+    }
+    const evictions = yield* Server.evictionsOf(cluster)
+    const doubts = new Set<string>()
+    const say = (line: string): void => print(process.stderr, line)
+    const omit = (omission: string): void => {
+      doubts.add(`what is listed as "not imported" is missing`)
+      say(`not imported: ${omission}`)
+    }
+    const close = (source: string) =>
+      Effect.gen(function*() {
+        const size = yield* SourceInfo.countKeys(cluster)
+        const evicted = (yield* Server.evictionsOf(cluster)) - evictions
+        if (evicted > 0) {
+          doubts.add(`the cluster has evicted ${evicted} keys. Raise its --max-memory`)
+        }
+        print(process.stdout, `Imported ${source}. The cluster has ${size} keys.`)
+        if (doubts.size > 0) return yield* new CommandError({ message: [...doubts].join("; ") })
+      })
+    if (ownKeys !== 0) {
+      say(`The cluster has ${ownKeys} keys. Those whose names the source lacks will stay.`)
+    }
+    return { say, omit, doubts, close }
+  })

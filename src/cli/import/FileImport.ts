@@ -1,0 +1,179 @@
+/**
+ * The import of an RDB file. As from a server, a key whose writes an election has interrupted is
+ * written anew from its beginning: from memory if it is in one batch, and otherwise from the file.
+ */
+import { Clock, Effect } from "effect"
+import type { Scope } from "effect"
+import { FileReader, RdbError } from "../../kv/rdb/FileReader.js"
+import { codeOf } from "../../live/SystemError.js"
+import { CommandError } from "../CommandError.js"
+import * as ProgressBar from "../ProgressBar.js"
+import { isTransient, toError } from "./Copier.js"
+import type { Copier } from "./Copier.js"
+import * as Destination from "./Destination.js"
+import { FileBatches } from "./FileBatches.js"
+import type { Batch } from "./FileBatches.js"
+import type { RdbFile } from "./RdbFile.js"
+
+/** The length of the mark that `redis-cli --rdb -` leaves after the end. */
+const MARK_BYTES = 40
+
+/** A database of the file, and its copier or why the cluster does not take it. */
+interface Database {
+  readonly copier: Copier | string
+  keys: number
+}
+
+/** A string is an error reply of the cluster. */
+type Writing = Effect.Effect<void, CommandError | string>
+
+export const run = (
+  file: RdbFile,
+  destination: Destination.Destination
+): Effect.Effect<void, CommandError, Scope.Scope> =>
+  Effect.gen(function*() {
+    const self = new FileImport(file, destination, yield* Clock.currentTimeMillis)
+    yield* ProgressBar.follow(process.stderr, Effect.sync(() => self.position()))
+    yield* self.run()
+  })
+
+class FileImport {
+  readonly #file: RdbFile
+  readonly #destination: Destination.Destination
+  readonly #nowMillis: number
+  readonly #databases = new Map<number, Database>()
+  #readBytes = 0
+  #keys = 0
+  /** Number of batches that were written at least once. */
+  #counted = 0
+  /** Number of batches up to the last written one that ends with a key. */
+  #settled = 0
+  /** The keys that the cluster has refused since then. */
+  readonly #refused = new Set<string>()
+
+  constructor(file: RdbFile, destination: Destination.Destination, nowMillis: number) {
+    this.#file = file
+    this.#destination = destination
+    this.#nowMillis = nowMillis
+  }
+
+  position(): ProgressBar.Position {
+    const { lengthBytes } = this.#file
+    return lengthBytes === undefined
+      ? { fraction: 0, text: `${this.#keys} keys` }
+      : ProgressBar.ofBytes(`${this.#keys} keys,`, this.#readBytes, Math.max(1, lengthBytes))
+  }
+
+  run(): Effect.Effect<void, CommandError> {
+    const isPipe = this.#file.lengthBytes === undefined
+    return this.#pass().pipe(
+      Effect.catchIf((error) => isPipe && isTransient(error), () =>
+        new CommandError({
+          message: "an election has interrupted a large key, and a pipe cannot be read again. " +
+            "Import again, best from a file"
+        })),
+      Effect.retry({ while: isTransient }),
+      Effect.mapError(toError),
+      Effect.ensuring(Effect.sync(() => this.#report()))
+    )
+  }
+
+  #report(): void {
+    for (const [number, { copier, keys }] of this.#databases) {
+      if (typeof copier !== "string") copier.reportRefused()
+      else this.#destination.report(Destination.leftOut(number, keys, copier))
+    }
+  }
+
+  /** Reads the file from its beginning, and writes the batches that are not settled. */
+  #pass(): Writing {
+    return Effect.gen(this, function*() {
+      const reader = new FileReader(this.#file.lengthBytes)
+      const batches = new FileBatches(this.#nowMillis)
+      const chunks = this.#file.read()
+      let count = 0
+      const write = (batch: Batch): Writing =>
+        ++count > this.#settled ? this.#write(batch, count) : Effect.void
+      this.#readBytes = 0
+      const reading = Effect.gen(this, function*() {
+        for (let chunk; (chunk = yield* this.#next(chunks)) !== undefined;) {
+          this.#readBytes += chunk.length
+          const found = batches.of(reader.feed(chunk))
+          for (let next; (next = yield* orDamage(() => found.next().value)) !== undefined;) {
+            yield* write(next)
+          }
+        }
+        yield* orDamage(() => reader.end())
+      })
+      const damage = yield* Effect.catchIf(reading, isDamage, Effect.succeed)
+      yield* write(batches.end())
+      if (damage !== undefined) return yield* this.#damaged(damage)
+      const rest = this.#readBytes - reader.offset
+      if (rest !== 0 && rest !== MARK_BYTES) {
+        this.#destination.report(`${rest} bytes after the end of RDB, such as commands of an AOF`)
+      }
+    })
+  }
+
+  #next(
+    chunks: AsyncIterator<Uint8Array>
+  ): Effect.Effect<Uint8Array | undefined, RdbError> {
+    return Effect.tryPromise({
+      try: async () => (await chunks.next()).value,
+      catch: (cause) => new RdbError(this.#readBytes, `a read has failed (${codeOf(cause)})`)
+    })
+  }
+
+  #damaged({ message }: RdbError): CommandError {
+    const advice = this.#keys === 0
+      ? "No key was imported. Check the file"
+      : `The import came as far as ${this.#keys} keys, which may be wrong, too. ` +
+        "Import a sound copy of the file into an empty cluster"
+    return new CommandError({ message: `${this.#file.name}: ${message}. ${advice}` })
+  }
+
+  /** `count` is the number of the batch, from 1 on. */
+  #write(batch: Batch, count: number): Writing {
+    return Effect.gen(this, function*() {
+      const database = yield* this.#databaseOf(batch.database)
+      const { copier } = database
+      if (typeof copier !== "string") {
+        const pieces = batch.pieces.filter(({ key }) => !this.#refused.has(key))
+        const refused = yield* Effect.retry(copier.write(pieces), {
+          while: (error) => isTransient(error) && count === this.#settled + 1
+        })
+        if (batch.isOpen) refused.forEach((key) => this.#refused.add(key))
+        else copier.forgetWritten()
+      }
+      if (count > this.#counted) {
+        this.#counted = count
+        this.#keys += batch.keys
+        database.keys += batch.keys
+        for (const code of batch.libraries) yield* Destination.loadLibrary(this.#destination, code)
+        for (const omission of batch.omissions) this.#destination.report(omission)
+      }
+      if (batch.isOpen) return
+      this.#settled = count
+      this.#refused.clear()
+    })
+  }
+
+  #databaseOf(number: number): Effect.Effect<Database, CommandError> {
+    return Effect.gen(this, function*() {
+      if (!this.#databases.has(number)) {
+        const refusal = yield* Destination.refusalOf(this.#destination, number)
+        const copier = refusal ?? Destination.copierOf(this.#destination, number)
+        this.#databases.set(number, { copier, keys: 0 })
+      }
+      return this.#databases.get(number)!
+    })
+  }
+}
+
+const isDamage = (error: unknown): error is RdbError => error instanceof RdbError
+
+const orDamage = <A>(read: () => A): Effect.Effect<A, RdbError> =>
+  Effect.catchAllDefect(
+    Effect.sync(read),
+    (defect) => isDamage(defect) ? Effect.fail(defect) : Effect.die(defect)
+  )

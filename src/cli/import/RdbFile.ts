@@ -1,0 +1,66 @@
+/** The file that `--from` names instead of an address. */
+import { Effect, Either } from "effect"
+import type { Scope } from "effect"
+import * as Files from "node:fs/promises"
+import * as InputFile from "../../live/InputFile.js"
+import { codeOf } from "../../live/SystemError.js"
+import * as RedisUrl from "../../live/tls/RedisUrl.js"
+import { UsageError } from "../Flags.js"
+
+const CHUNK_BYTES = 64 * 1024
+
+export interface RdbFile {
+  readonly name: string
+  /** Undefined for a pipe, which can be read only once. */
+  readonly lengthBytes: number | undefined
+  /** Reads from the beginning. */
+  readonly read: () => AsyncIterator<Uint8Array>
+}
+
+/** Without this, a text is a mistyped address. It may have a password, which no error may show. */
+const PATH = /^[^:@=]*$|^\.|^\/(?!\/)|^(?!.*:\/\/).*\.rdb$/s
+
+/** Reads the value of `--from`: an address if it is one, or else the path of a file. */
+export const parseSource = (text: string): Either.Either<RedisUrl.RedisUrl | string, string> =>
+  Either.orElse(
+    RedisUrl.parse(text),
+    (why) => text !== "" && PATH.test(text) ? Either.right(text) : Either.left(why)
+  )
+
+/** All reads use one handle, because Redis replaces its file with each save. */
+async function* chunksOf(handle: Files.FileHandle): AsyncGenerator<Uint8Array> {
+  for (let position = 0;;) {
+    const buffer = new Uint8Array(CHUNK_BYTES)
+    const { bytesRead } = await handle.read({ buffer, position })
+    if (bytesRead === 0) return
+    position += bytesRead
+    yield buffer.subarray(0, bytesRead)
+  }
+}
+
+const unreadable = (path: string, code: string | undefined): UsageError => {
+  const problem = code === "ENOENT"
+    ? `"${path}" is not host:port, and there is no such file. Give a URL or an RDB file`
+    : code === "EISDIR"
+    ? `${path} is a folder. Give the RDB file in it, such as dump.rdb`
+    : `${path} cannot be read (${code}). Check that this user may read it`
+  return new UsageError({ message: `--from: ${problem}` })
+}
+
+export const open = (path: string): Effect.Effect<RdbFile, UsageError, Scope.Scope> =>
+  Effect.gen(function*() {
+    const attempt = <A>(action: () => Promise<A>): Effect.Effect<A, UsageError> =>
+      Effect.tryPromise({ try: action, catch: (cause) => unreadable(path, codeOf(cause)) })
+    if (yield* attempt(() => InputFile.isStream(path))) {
+      const name = InputFile.isStandardInput(path) ? "the standard input" : path
+      const read = () => InputFile.open(path)[Symbol.asyncIterator]()
+      return { name, lengthBytes: undefined, read }
+    }
+    const handle = yield* Effect.acquireRelease(
+      attempt(() => Files.open(path)),
+      (opened) => Effect.promise(() => opened.close())
+    )
+    const found = yield* attempt(() => handle.stat())
+    if (found.isDirectory()) return yield* unreadable(path, "EISDIR")
+    return { name: path, lengthBytes: found.size, read: () => chunksOf(handle) }
+  })
