@@ -7,8 +7,8 @@ import type { Words } from "../kv/Command.js"
 import type { KeyPositions } from "../kv/commands/KeyPositions.js"
 import * as OverdueKeys from "../kv/commands/OverdueKeys.js"
 import type { Key } from "../kv/Key.js"
+import type { Database } from "../kv/store/Database.js"
 import type { Overdue } from "../kv/store/Overdue.js"
-import type { Store } from "../kv/store/Store.js"
 import type { Node, ReadMode, ReadOutcome } from "../node/Node.js"
 import type { Answer, Freshness } from "./Access.js"
 
@@ -35,14 +35,15 @@ export const repeat = (
  * Whether a command would need the time. It cannot be tried, because it writes its reply at once.
  */
 export const needsTime = (
-  store: Store,
+  store: Database,
   mode: ReadMode,
   nowMillis: number | undefined,
   positions: KeyPositions,
   words: Words
 ): boolean =>
   OverdueKeys.exist(store, nowMillis) &&
-  attempt(store.overdue, mode, nowMillis, () => OverdueKeys.meet(store, positions, words)) ===
+  attempt(store.shared.overdue, mode, nowMillis, () =>
+      OverdueKeys.meet(store, positions, words)) ===
     NEEDS_TIME
 
 /** Calls `look` whenever the node grants the read, until it needs no time. */
@@ -88,7 +89,7 @@ export interface Command<A> {
 /** Like `read`, for a command that may run only once. */
 export const command = <A>(
   node: Pick<Node["Type"], "read">,
-  store: Store,
+  store: Database,
   { keys, mode, positions, run, words }: Command<A>,
   answer: Answer<A>
 ): void =>
@@ -97,6 +98,8 @@ export const command = <A>(
     { mode },
     keys,
     (now) =>
-      needsTime(store, mode, now, positions, words) ? NEEDS_TIME : store.overdue.hide(now, run),
+      needsTime(store, mode, now, positions, words)
+        ? NEEDS_TIME
+        : store.shared.overdue.hide(now, run),
     answer
   )

@@ -5,8 +5,8 @@
  * after the log entry was applied, so that they do not delay the log (DeferredReply.ts).
  *
  * The reply of a command shows the state at the time of the call, even if other commands write
- * between its steps. So the command reads from a frozen view (`Store.freeze`, `Hash.copy`,
- * `Hash.parts`). To read a string, it calls `Store.retain`: later writes then modify a copy.
+ * between its steps. So the command reads from a frozen view (`Database.freeze`, `Hash.copy`,
+ * `Hash.parts`). To read a string, it calls `Database.retain`: later writes then modify a copy.
  */
 
 /**

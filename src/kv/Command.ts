@@ -26,6 +26,9 @@ export const VALUE_LIMIT_BYTES = 8 * 1024 * 1024
  */
 export const LIMIT_BYTES = VALUE_LIMIT_BYTES + 1024 * 1024
 
+/** The number of databases. */
+export const DATABASES = 16
+
 /** The arguments of a request. The first is the command name. */
 export type Words = ReadonlyArray<Uint8Array>
 
@@ -46,6 +49,8 @@ export interface Call {
   readonly _tag: "Call"
   readonly words: Words
   readonly settings?: ScriptSettings | undefined
+  /** Absent for 0, here and below. */
+  readonly database?: number | undefined
 }
 
 /**
@@ -55,6 +60,7 @@ export interface Call {
 export interface Watched {
   readonly key: Key.Key
   readonly revision: number
+  readonly database?: number | undefined
 }
 
 /**
@@ -69,6 +75,8 @@ export interface Transaction {
   readonly watched: ReadonlyArray<Watched>
   readonly calls: Calls
   readonly settings?: ScriptSettings | undefined
+  /** The database of the first request. A request SELECT changes it for those after it. */
+  readonly database?: number | undefined
 }
 
 /** The time of the leader's clock, in milliseconds since 1970. */
@@ -129,6 +137,11 @@ const MEMORY = 10
  */
 const WITH_SETTINGS = 16
 const VERDICT = 21
+/**
+ * The database of a command, one byte for that of each key that it watches or evicts, and the
+ * command. It is written only if any of these is not 0.
+ */
+const IN_DATABASE = 22
 
 /**
  * Size of a buffer that several encoded requests share. A buffer for each request would cost more.
@@ -142,9 +155,11 @@ export const words = (...all: ReadonlyArray<string | Uint8Array>): Words =>
 export const encode = (command: Command): Uint8Array => {
   switch (command._tag) {
     case "Call":
-      return withSettings(encodeCall(command.words), command.settings)
-    case "Transaction":
-      return withSettings(encodeTransaction(command), command.settings)
+      return inDatabase(withSettings(encodeCall(command.words), command.settings), command.database)
+    case "Transaction": {
+      const { database, settings, watched } = command
+      return inDatabase(withSettings(encodeTransaction(command), settings), database, watched)
+    }
     case "Time": {
       const bytes = new Uint8Array(1 + VarInt.sizeOf(command.millis))
       bytes[0] = TIME
@@ -152,7 +167,7 @@ export const encode = (command: Command): Uint8Array => {
       return bytes
     }
     case "Memory":
-      return encodeMemory(command)
+      return inDatabase(encodeMemory(command), 0, command.evicted)
     case "Verdict": {
       const { index, ordinal, ruling, sha } = command
       return Fields.encode(VERDICT, [RULINGS.indexOf(ruling), index, ordinal, sha])
@@ -188,6 +203,38 @@ export const withSettings = (
   settings === undefined
     ? request
     : Fields.encode(WITH_SETTINGS, [settings.workBytes, settings.rights, request])
+
+/** Adds the databases, unless all are 0, to an encoded command. */
+export const inDatabase = (
+  command: Uint8Array,
+  database = 0,
+  keys: ReadonlyArray<Watched> = NO_KEYS
+): Uint8Array =>
+  database === 0 && !keys.some(isElsewhere)
+    ? command
+    : Fields.encode(IN_DATABASE, [
+      database,
+      Uint8Array.from(keys, (each) => each.database ?? 0),
+      command
+    ])
+
+const NO_KEYS: ReadonlyArray<Watched> = []
+
+const isElsewhere = ({ database = 0 }: Watched): boolean => database > 0
+
+/** Whether a command concerns a database other than 0. */
+export const leavesDatabase0 = (command: Command | undefined): boolean => {
+  switch (command?._tag) {
+    case "Call":
+      return command.database !== undefined
+    case "Transaction":
+      return command.database !== undefined || command.watched.some(isElsewhere)
+    case "Memory":
+      return command.evicted.some(isElsewhere)
+    default:
+      return false
+  }
+}
 
 const encodeTransaction = ({ calls, watched }: Transaction): Uint8Array => {
   let size = 1 + sizeOfWatched(watched)
@@ -270,6 +317,8 @@ export const decode = (bytes: Uint8Array): Command | undefined => {
       return decodeMemory(cursor)
     case WITH_SETTINGS:
       return decodeWithSettings(bytes)
+    case IN_DATABASE:
+      return decodeInDatabase(bytes)
     case VERDICT:
       return decodeVerdict(bytes)
     default:
@@ -314,6 +363,24 @@ const decodeWithSettings = (bytes: Uint8Array): Command | undefined => {
   const decoded = reader.isComplete && isRequest(request) ? decode(request) : undefined
   return decoded && { ...decoded as Call | Transaction, settings }
 }
+
+const decodeInDatabase = (bytes: Uint8Array): Command | undefined => {
+  const reader = new Fields.Reader(bytes)
+  const [database, ofKeys, inner] = [reader.below(DATABASES), reader.bytes(), reader.bytes()]
+  const mayBeInner = isRequest(inner) || inner[0] === WITH_SETTINGS || inner[0] === MEMORY
+  if (!reader.isComplete || !mayBeInner || ofKeys.some((each) => each >= DATABASES)) return
+  const command = decode(inner) as Call | Transaction | Memory | undefined
+  if (command === undefined || (command._tag === "Memory" && database > 0)) return undefined
+  const given = command._tag === "Call" ? NO_KEYS : keysOf(command)
+  const keys = given.map((each, at) => ofKeys[at]! > 0 ? { ...each, database: ofKeys[at] } : each)
+  if (ofKeys.length !== keys.length || (database === 0 && !keys.some(isElsewhere))) return undefined
+  if (command._tag === "Memory") return { ...command, evicted: keys }
+  const placed = database > 0 ? { ...command, database } : command
+  return placed._tag === "Call" ? placed : { ...placed, watched: keys }
+}
+
+const keysOf = (command: Transaction | Memory): ReadonlyArray<Watched> =>
+  command._tag === "Memory" ? command.evicted : command.watched
 
 const decodeVerdict = (bytes: Uint8Array): Verdict | undefined => {
   const reader = new Fields.Reader(bytes)

@@ -11,6 +11,7 @@ import type { DataCommand } from "./commands/DataCommand.js"
 import { WRITES_TOO_MUCH } from "./commands/EntryBudget.js"
 import type { EntryBudget } from "./commands/EntryBudget.js"
 import { namesKeys } from "./commands/KeyPositions.js"
+import * as Selection from "./commands/Selection.js"
 import * as CommandTable from "./CommandTable.js"
 import type { LeaseCommand } from "./leases/LeaseCommand.js"
 import * as Levels from "./Levels.js"
@@ -18,6 +19,7 @@ import { mix } from "./PseudoRandom.js"
 import type { DeferredReply } from "./replies/DeferredReply.js"
 import type { ReplyEncoder } from "./replies/ReplyEncoder.js"
 import { isKill } from "./scripts/Trial.js"
+import type { Database } from "./store/Database.js"
 import type { Store } from "./store/Store.js"
 import { placeOf } from "./values/HashOrderedMap.js"
 
@@ -47,6 +49,9 @@ const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps
     if (entry.featureLevel < Levels.DATA_TYPES) return writer.error(NOT_UNDERSTOOD)
     entry.costs.scripts.settings = command.settings
   }
+  if (entry.featureLevel < Levels.DATABASES && Command.leavesDatabase0(command)) {
+    return writer.error(NOT_UNDERSTOOD)
+  }
   switch (command?._tag) {
     case undefined:
       return writer.error(NOT_UNDERSTOOD)
@@ -54,7 +59,9 @@ const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps
       store.advance(command.millis, entry.index)
       return writer.simple("OK")
     case "Memory": {
-      const evicted = command.evicted.filter((each) => store.evict(each))
+      const evicted = command.evicted.filter((each) =>
+        store.database(each.database ?? 0).evict(each)
+      )
       store.limitBytes = command.limitBytes
       return writer.integer(evicted.length)
     }
@@ -65,7 +72,7 @@ const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps
       if (store.isFull && needsMemory(findWellFormed(entry, command.words))) {
         return writer.error(OUT_OF_MEMORY)
       }
-      return run(entry, command.words)
+      return run(entry, store.database(command.database ?? 0), command.words)
     case "Transaction":
       return transact(entry, command)
     case "TakeLease":
@@ -116,21 +123,25 @@ const applyLease = (entry: Entry, command: LeaseCommand): Steps.Steps | void => 
   }
 }
 
-function* transact(entry: Entry, { calls, watched }: Command.Transaction): Steps.Steps {
+function* transact(entry: Entry, transaction: Command.Transaction): Steps.Steps {
   const { store, writer } = entry
-  const refusal = yield* refusalOf(entry, calls)
+  const { calls, watched } = transaction
+  let database = store.database(transaction.database ?? 0)
+  const refusal = yield* refusalOf(entry, database, calls)
   if (refusal === OUT_OF_MEMORY) return writer.error(`${DISCARDED} ${OUT_OF_MEMORY}`)
-  if (watched.some(({ key, revision }) => store.revision(key) !== revision)) {
-    return writer.nilArray()
-  }
+  const hasChanged = ({ database = 0, key, revision }: Command.Watched): boolean =>
+    store.database(database).revision(key) !== revision
+  if (watched.some(hasChanged)) return writer.nilArray()
   if (refusal !== undefined) return writer.error(refusal.replace(/^ERR/, DISCARDED))
   const deferred: Array<DeferredReply> = []
   store.deferred = deferred
   writer.transaction(calls.length, store.limits.gatheredBytes, deferred)
   let at = 0
   for (const words of calls) {
-    const steps = run(entry, words, at)
+    const selected = Selection.selectedBy(words, database)
+    const steps = selected === undefined ? run(entry, database, words, at) : writer.simple("OK")
     if (steps !== undefined) yield* steps
+    database = selected ?? database
     if (++at % store.limits.callsAtOnce === 0) yield
   }
 }
@@ -139,14 +150,20 @@ function* transact(entry: Entry, { calls, watched }: Command.Transaction): Steps
  * Checks a transaction before its first request is executed. Returns the error if the whole
  * transaction is refused, otherwise undefined.
  */
-function* refusalOf(entry: Entry, calls: Command.Calls): Steps.StepsTo<string | undefined> {
+function* refusalOf(
+  entry: Entry,
+  first: Database,
+  calls: Command.Calls
+): Steps.StepsTo<string | undefined> {
   const { costs, store } = entry
+  let database = first
   let areAllowed = true
   let passed = 0
   for (const words of calls) {
+    database = Selection.selectedBy(words, database) ?? database
     const command = findWellFormed(entry, words)
     if (store.isFull && needsMemory(command)) return OUT_OF_MEMORY
-    if (command?.kind === "Write") areAllowed &&= costs.expects(store, command, words)
+    if (command?.kind === "Write") areAllowed &&= costs.expects(database, command, words)
     if (++passed % store.limits.callsAtOnce === 0) yield
   }
   return areAllowed ? undefined : WRITES_TOO_MUCH
@@ -176,8 +193,13 @@ const needsMemory = (command: DataCommand | undefined): boolean =>
  * Executes one request. `at` is the position of the request in its transaction. The seed for random
  * choices includes it, so that equal requests of a transaction can choose differently.
  */
-const run = (entry: Entry, words: Command.Words, at?: number): Steps.Steps | void => {
-  const { costs, featureLevel, index, store, writer } = entry
+const run = (
+  entry: Entry,
+  store: Database,
+  words: Command.Words,
+  at?: number
+): Steps.Steps | void => {
+  const { costs, featureLevel, index, writer } = entry
   const command = find(entry, words)
   if (command === undefined) return writer.error(NOT_UNDERSTOOD)
   if (!fits(command.arity, words)) return writer.error(wrongArity(command.name))
@@ -202,7 +224,7 @@ const run = (entry: Entry, words: Command.Words, at?: number): Steps.Steps | voi
   const draw = placeOf(at === undefined ? String(index) : `${index} ${at}`)
   // Execute the read on every replica, even where no client waits for the reply. All replicas must
   // refuse the same writes, and a read can cause a refusal: reading a long string freezes it
-  // (`Store.freeze`), so the next edit, such as SETBIT, must copy the string. That edit is refused
+  // (`Database.freeze`), so the next edit, such as SETBIT, must copy the string. That edit is refused
   // if it exceeds the log entry's limit on copied bytes (commands/EntryBudget.ts).
   return read(command, words, bytes, { ...context, draw }, writer)
 }

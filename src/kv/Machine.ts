@@ -98,9 +98,9 @@ export const trials = (store: Store) => ({
   isVerdict
 })
 
-const wordsOf = (query: Uint8Array): Command.Words => {
+const callOf = (query: Uint8Array): Command.Call => {
   const call = Command.decode(query)
-  return call?._tag === "Call" ? call.words : []
+  return call?._tag === "Call" ? call : { _tag: "Call", words: [] }
 }
 
 /**
@@ -108,21 +108,23 @@ const wordsOf = (query: Uint8Array): Command.Words => {
  * `nowMillis` (store/Overdue.ts).
  */
 export const read = (store: Store, query: Uint8Array, nowMillis?: number): Uint8Array => {
-  const words = wordsOf(query)
+  const { database: number = 0, words } = callOf(query)
+  const database = store.database(number)
   const command = words.length === 0 ? undefined : CommandTable.find(words)
   if (command?.kind !== "Read") return EncodedReply.error(NOT_UNDERSTOOD)
   if (!fits(command.arity, words)) return EncodedReply.error(wrongArity(command.name))
   const { writer } = tools
-  const context = { store, index: 0, featureLevel: Infinity, reply: writer, draw: 0 }
+  const context = { store: database, index: 0, featureLevel: Infinity, reply: writer, draw: 0 }
   Steps.finish(store.overdue.hide(nowMillis, () => command.run(words, context)))
   return writer.take()
 }
 
 /** Whether a read, encoded as a `Call`, may meet something that is overdue (store/Overdue.ts). */
 export const meetsOverdue = (store: Store, query: Uint8Array, nowMillis?: number): boolean => {
-  const words = wordsOf(query)
+  const { database: number = 0, words } = callOf(query)
+  const database = store.database(number)
   const command = words.length === 0 ? undefined : CommandTable.find(words)
-  store.overdue.hide(nowMillis, () => command && OverdueKeys.meet(store, command, words))
+  store.overdue.hide(nowMillis, () => command && OverdueKeys.meet(database, command, words))
   return store.overdue.wasMet
 }
 

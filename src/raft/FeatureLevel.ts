@@ -24,7 +24,8 @@
  *   new addresses into the log (node/OwnAddress.ts). Followers hold read leases
  *   (reads/ReadLease.ts).
  * - 7: a script that is stopped changes nothing, and a verdict in the log decides a long one
- *   (kv/scripts/Trial.ts). Writes that visit their collections once have no limit of size.
+ *   (kv/scripts/Trial.ts). Writes that visit their collections once have no limit of size. Databases
+ *   1 to 15, functions, and the other commands of Redis 7.0 that kv/Levels.ts names.
  */
 export const FIRST = 1
 
@@ -42,6 +43,9 @@ export const READ_LEASES = 6
 
 /** From this level on, snapshots have format 5 (wire/SnapshotRecord.ts). */
 export const SNAPSHOT_FORMAT_5 = 6
+
+/** From this level on, snapshots have format 6, with databases and libraries of functions. */
+export const SNAPSHOT_FORMAT_6 = 7
 
 /** The highest level that this version supports. */
 export const NEWEST = 7

@@ -18,13 +18,14 @@ import * as LogFrame from "./LogFrame.js"
 
 /**
  * Format versions of the file. Version 2 is the oldest. Version 3 is written if the configuration
- * has a feature level above 1, version 4 if it has a sync mode, and version 5 from feature level 6
- * on. A release rejects files with a version that it does not support.
+ * has a feature level above 1, version 4 if it has a sync mode, version 5 at feature level 6, and
+ * version 6 from level 7 on. A release rejects files with a version that it does not support.
  */
 export const FORMAT_VERSION_MIN = 2
-export const FORMAT_VERSION_MAX = 5
+export const FORMAT_VERSION_MAX = 6
 
 const formatOf = ({ featureLevel, sync }: Configuration): number => {
+  if (featureLevel !== undefined && featureLevel >= FeatureLevel.SNAPSHOT_FORMAT_6) return 6
   if (featureLevel !== undefined && featureLevel >= FeatureLevel.SNAPSHOT_FORMAT_5) return 5
   if (sync !== undefined) return 4
   return featureLevel === undefined ? FORMAT_VERSION_MIN : 3

@@ -15,7 +15,7 @@ const TITLES: Readonly<Record<Group, string>> = {
   list: "lists",
   set: "sets",
   "sorted-set": "sorted sets",
-  geo: "Geospatial indexes",
+  geo: "geospatial indexes",
   hyperloglog: "HyperLogLogs",
   stream: "streams",
   generic: "keys",

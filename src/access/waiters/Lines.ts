@@ -5,7 +5,7 @@
 import type { Wait } from "../../kv/commands/Wait.js"
 import type { Key } from "../../kv/Key.js"
 
-type Place = Pick<Wait, "keys" | "line">
+export type Place = Pick<Wait, "keys" | "line">
 
 /** The waiters for the same thing in one key, the oldest first. */
 export interface Line<A> {

@@ -14,6 +14,7 @@ import type { DataCommand } from "../../kv/commands/DataCommand.js"
 import type { KeyPositions } from "../../kv/commands/KeyPositions.js"
 import type { Wait } from "../../kv/commands/Wait.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import type { Database } from "../../kv/store/Database.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
 import * as Background from "../../node/Background.js"
@@ -22,7 +23,7 @@ import type { AfterIo } from "../../node/requests/DirectReads.js"
 import * as Ticker from "../../node/Ticker.js"
 import * as Reading from "../Reading.js"
 import { Lines } from "./Lines.js"
-import type { Line } from "./Lines.js"
+import type { Line, Place } from "./Lines.js"
 
 /** Maximum number of keys of one waiter. The caller of `add` checks it. */
 export const KEYS_LIMIT = 10_000
@@ -46,6 +47,8 @@ export interface Request {
   readonly command: KeyPositions & Pick<DataCommand, "waits">
   readonly words: Words
   readonly wait: Wait
+  /** Default: 0. */
+  readonly database?: number
   /** The command, encoded for the log. Undefined if it only reads. */
   readonly pop: Uint8Array | undefined
 }
@@ -98,6 +101,12 @@ const OVERLOADED: Refused = { _tag: "Refused", reason: "Overloaded" }
 
 const isNil = ([kind]: Uint8Array): boolean =>
   kind === EncodedReply.nil[0] || kind === EncodedReply.nilArray[0]
+
+/** Waiters in different databases stand in different lines of the same key. */
+const placeOf = ({ database = 0, wait: { keys, line } }: Waiter): Place => ({
+  keys,
+  line: `${database} ${line}`
+})
 
 export class Waiters {
   readonly #parts: Parts
@@ -159,7 +168,7 @@ export class Waiters {
     }
     if (waiter.pop === undefined) this.#readFirst(waiter)
     else {
-      const lines = this.#lines.join(waiter, waiter.wait)
+      const lines = this.#lines.join(waiter, placeOf(waiter))
       if (runsAtOnce === true) this.#serve(waiter)
       else if (store.isChanging) this.#examineAgain(waiter)
       else for (const line of lines) this.#examine(line)
@@ -200,7 +209,7 @@ export class Waiters {
    */
   #examine({ key, waiters }: Line<Waiter>): number {
     const [oldest] = waiters
-    let spare = oldest?.wait.available(this.#parts.store, key) ?? 0
+    let spare = oldest?.wait.available(this.#databaseOf(oldest), key) ?? 0
     let keyCount = 1
     for (const waiter of waiters) {
       if (spare <= 0 || keyCount > STEP_KEYS) break
@@ -216,8 +225,13 @@ export class Waiters {
     this.#schedule()
   }
 
-  #hasAny({ wait }: Waiter): boolean {
-    return wait.keys.some((key) => wait.available(this.#parts.store, key) > 0)
+  #databaseOf({ database = 0 }: Waiter): Database {
+    return this.#parts.store.database(database)
+  }
+
+  #hasAny(waiter: Waiter): boolean {
+    const { available, keys } = waiter.wait
+    return keys.some((key) => available(this.#databaseOf(waiter), key) > 0)
   }
 
   #serve(waiter: Waiter): void {
@@ -235,7 +249,8 @@ export class Waiters {
 
   /** A read must not miss what was acknowledged before it arrived, nor take that for new. */
   #readFirst(waiter: Waiter): void {
-    const { node, nowMillis, store } = this.#parts
+    const { node, nowMillis } = this.#parts
+    const store = this.#databaseOf(waiter)
     const { command: positions, words } = waiter
     waiter.busySinceMillis = nowMillis()
     const read = { positions, words, mode: "linearizable", run: () => {} } as const
@@ -244,7 +259,7 @@ export class Waiters {
       waiter.words = waiter.wait.pinned?.(store) ?? waiter.words
       waiter.wait = waiter.command.waits?.(waiter.words) ?? waiter.wait
       if (this.#hasAny(waiter)) return this.#serve(waiter)
-      this.#lines.join(waiter, waiter.wait)
+      this.#lines.join(waiter, placeOf(waiter))
       this.#waitOn(waiter)
     })
   }
@@ -303,7 +318,7 @@ export class Waiters {
     const { answer, busySinceMillis, cancelTimer, wait } = waiter
     cancelTimer?.()
     this.#keyCount -= wait.keys.length
-    this.#lines.leave(waiter, wait)
+    this.#lines.leave(waiter, placeOf(waiter))
     // What it has not taken is there for the next waiter.
     this.#examineAgain(waiter)
     if (this.size === 0) store.observers.delete(this.#observer)

@@ -103,6 +103,7 @@ const isName = (name: string): boolean => name.length <= 1 + Key.LIMIT_BYTES
 const ofWrite = (bytes: Uint8Array): Contents | string => {
   if (Command.countItems(bytes) > ARGUMENTS_LIMIT) return TOO_MANY_ARGUMENTS
   const write = Command.decode(bytes)
+  if (Command.leavesDatabase0(write)) return MALFORMED
   switch (write?._tag) {
     case "Call": {
       // Outside of a transaction a long read is not deferred, and would block every replica.

@@ -13,11 +13,11 @@ import { VISIT_BYTES } from "../../base/Steps.js"
 import type { Words } from "../Command.js"
 import * as Key from "../Key.js"
 import * as Levels from "../Levels.js"
-import type { Store } from "../store/Store.js"
+import type { Database } from "../store/Database.js"
 import { indexesOf, namesKeys } from "./KeyPositions.js"
 import type { KeyPositions } from "./KeyPositions.js"
 
-export type CommandCost = (words: Words, store: Store) => number
+export type CommandCost = (words: Words, store: Database) => number
 
 /** The cost of a command that is not flagged "fast", but reads little. */
 export const little: CommandCost = () => 0
@@ -25,7 +25,7 @@ export const little: CommandCost = () => 0
 export const allKeys: CommandCost = (_, { keys }) => keys.size * VISIT_BYTES
 
 /** The cost of reading the key's value; 0 if the key does not exist. */
-export const ofKey = (store: Store, key: Key.Key): number => store.find(key)?.workBytes ?? 0
+export const ofKey = (store: Database, key: Key.Key): number => store.find(key)?.workBytes ?? 0
 
 /** The cost of reading the values of all keys at these positions of the arguments. */
 export const ofKeys = (positions: KeyPositions): CommandCost => (words, store) =>
@@ -38,7 +38,7 @@ export const FREE_DIGITS = 1_000
 export const DIGIT_BYTES = 32
 
 /** The cost of adding the floating-point number `by` to a value. */
-export const ofSum = (store: Store, value: Uint8Array | undefined, by: Uint8Array): number => {
+export const ofSum = (store: Database, value: Uint8Array | undefined, by: Uint8Array): number => {
   if (store.featureLevel < Levels.COUNTED_DIGITS) return 0
   const digits = (value === undefined ? 0 : LongDouble.digitsIn(value)) + LongDouble.digitsIn(by)
   return Math.max(0, digits - FREE_DIGITS) * DIGIT_BYTES

@@ -8,8 +8,8 @@ import type { Steps } from "../../base/Steps.js"
 import type { Words } from "../Command.js"
 import * as Key from "../Key.js"
 import type { Reply } from "../replies/Reply.js"
+import type { Database } from "../store/Database.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
-import type { Store } from "../store/Store.js"
 import type { Collection, CollectionType } from "../values/Value.js"
 import * as CommandCost from "./CommandCost.js"
 import type { Description, Group, ReplyTypes } from "./Description.js"
@@ -20,7 +20,8 @@ import * as Syntax from "./Syntax.js"
 import type { Waits } from "./Wait.js"
 
 export interface Context {
-  readonly store: Store
+  /** The database that the request has selected. */
+  readonly store: Database
   /**
    * Index of the log entry that carries the command. Keys that the command writes get this
    * revision. 0 if the command is not in the log.
@@ -81,7 +82,7 @@ export interface DataCommand extends Description {
   readonly work: CommandCost.CommandCost | undefined
   /** Present if the command runs in steps, so that its cost may exceed the limit of one write. */
   readonly ifLarge?: LargeWrites.Check
-  /** Whether the command changes a part of the string at its first key (`Store.edit`). */
+  /** Whether the command changes a part of the string at its first key (`Database.edit`). */
   readonly edits?: boolean
   /** For a blocking command: what a request waits for. `run` itself never waits. */
   readonly waits?: Waits

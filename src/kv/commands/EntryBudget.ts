@@ -8,9 +8,8 @@
  * older versions apply every write, and replicas must not diverge.
  */
 import type { Words } from "../Command.js"
-import * as Key from "../Key.js"
 import * as Levels from "../Levels.js"
-import type { Store } from "../store/Store.js"
+import type { Database } from "../store/Database.js"
 import { keyAt, OUT_OF_MEMORY } from "./DataCommand.js"
 import type { DataCommand } from "./DataCommand.js"
 import { indexesOf } from "./KeyPositions.js"
@@ -52,8 +51,8 @@ export class EntryBudget {
   #lookedBytes = 0
   readonly #copied = new Spent()
   readonly #expected = new Spent()
-  /** Keys of the strings whose first edit was already counted, by the method `expects`. */
-  readonly #edited = new Set<Key.Key>()
+  /** Databases and keys of the strings whose first edit was already counted, by the method `expects`. */
+  readonly #edited = new Set<string>()
 
   begin(featureLevel: number): void {
     this.#featureLevel = featureLevel
@@ -69,12 +68,12 @@ export class EntryBudget {
    * limit. Called for each write in turn, before the transaction is executed. The estimate can be
    * wrong, because earlier requests of the transaction may change the store.
    */
-  expects(store: Store, command: DataCommand, words: Words): boolean {
+  expects(store: Database, command: DataCommand, words: Words): boolean {
     const { edits, work } = command
     if (work === undefined || this.#featureLevel < Levels.LIMITED_WRITES) return true
     if (edits === true) {
       // Count each string once, because only its first edit copies it.
-      const key = Key.fromBytes(words[1]!)
+      const key = `${store.number} ${keyAt(words, 1)}`
       if (this.#edited.has(key)) return true
       this.#edited.add(key)
     }
@@ -86,7 +85,7 @@ export class EntryBudget {
    * Adds the cost of the next command, `bytes`, to the budget. Returns the error to reply if the
    * command exceeds the limits, otherwise undefined.
    */
-  refusal(store: Store, command: DataCommand, words: Words, bytes: number): string | undefined {
+  refusal(store: Database, command: DataCommand, words: Words, bytes: number): string | undefined {
     const { kind } = command
     if (bytes === 0) return undefined
     if (kind === "Read") {
@@ -107,7 +106,7 @@ export class EntryBudget {
 
   #take(
     spent: Spent,
-    store: Store,
+    store: Database,
     command: DataCommand,
     words: Words,
     bytes: number

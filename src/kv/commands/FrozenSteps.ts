@@ -3,16 +3,16 @@
  * change.
  */
 import type { Steps } from "../../base/Steps.js"
-import type { Store } from "../store/Store.js"
+import type { Database } from "../store/Database.js"
 
 /**
  * Freezes the store at once, and returns steps that execute `run` on the frozen view. The last step
  * releases the view.
  */
-export const onFrozen = (store: Store, run: (frozen: Store) => Steps | void): Steps =>
+export const onFrozen = (store: Database, run: (frozen: Database) => Steps | void): Steps =>
   finishOn(store.freeze(), run)
 
-function* finishOn(frozen: Store, run: (frozen: Store) => Steps | void): Steps {
+function* finishOn(frozen: Database, run: (frozen: Database) => Steps | void): Steps {
   try {
     const steps = run(frozen)
     if (steps !== undefined) yield* steps

@@ -8,7 +8,7 @@ import type { Steps } from "../../base/Steps.js"
 import type { Words } from "../Command.js"
 import type { Key } from "../Key.js"
 import { tooLong } from "../replies/Reply.js"
-import type { Store } from "../store/Store.js"
+import type { Database } from "../store/Database.js"
 import type { Tree } from "../values/Tree.js"
 import { workOf } from "../values/TreeType.js"
 import type { Collection, CollectionType } from "../values/Value.js"
@@ -23,7 +23,7 @@ import {
 } from "./DataCommand.js"
 import type { Context, Run } from "./DataCommand.js"
 
-/** `value` is undefined if the key does not exist. It must be modified only by `Store.change`. */
+/** `value` is undefined if the key does not exist. It must be modified only by `Database.change`. */
 type RunOn<A> = (value: A | undefined, words: Words, context: Context) => Steps | void
 
 const onFirstKey =
@@ -42,7 +42,7 @@ export const writing = onFirstKey(access)
 
 /** The key's value, for computing a cost; undefined if the key holds none of this type. */
 export const peek = <A extends Collection>(
-  store: Store,
+  store: Database,
   type: CollectionType<A>,
   key: Key
 ): A | undefined => {

@@ -2,28 +2,26 @@
  * The commands on keys of any type: https://redis.io/docs/latest/commands/?group=generic.
  * Arguments, options, replies and errors are those of Redis 7.0.
  */
-import * as Integer from "../../base/bytes/Integer.js"
 import * as Steps from "../../base/Steps.js"
 import type { Words } from "../Command.js"
 import type { Key } from "../Key.js"
 import * as Keys from "../Key.js"
+import type { Database } from "../store/Database.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
 import * as MemoryPolicy from "../store/MemoryPolicy.js"
-import type { Store } from "../store/Store.js"
 import type { Stored } from "../store/Stored.js"
 import * as Usage from "../store/Usage.js"
 import { typeOf, types } from "../types/Types.js"
 import * as Size from "../values/Size.js"
 import * as CommandCost from "./CommandCost.js"
+import { SAME_OBJECT } from "./DatabaseCommands.js"
 import {
   entriesOf,
   erase,
   INSERTS,
-  INT_OUT_OF_RANGE,
   keyAt,
   LOOKS,
   matches,
-  NOT_AN_INTEGER,
   OVERWRITES,
   READS_VALUE,
   SUMMED,
@@ -35,6 +33,7 @@ import type { Context, DataCommand, Run } from "./DataCommand.js"
 import type { ReplyTypes } from "./Description.js"
 import * as KeyReads from "./KeyReads.js"
 import * as Scanning from "./Scanning.js"
+import * as Selection from "./Selection.js"
 
 const NO_SUCH_KEY = "ERR no such key"
 
@@ -46,7 +45,12 @@ const remove: Run = (words, context) => {
 }
 
 /** Stores a value under the key `to`, and replaces whatever this key holds. */
-const move = (store: Store, to: Key, { expiresAtMillis, value }: Stored, index: number): void => {
+const move = (
+  store: Database,
+  to: Key,
+  { expiresAtMillis, value }: Stored,
+  index: number
+): void => {
   store.drop(to)
   store.put(to, value, index, expiresAtMillis)
 }
@@ -75,45 +79,35 @@ const renameIfAbsent: Run = (words, context) => {
   reply.integer(rename(words, context) === "Renamed" ? 1 : 0)
 }
 
-const copy: Run = (words, { index, reply, store }) => {
+const copy: Run = (words, { featureLevel, index, reply, store }) => {
   let replaces = false
+  let target = store
   for (let at = 3; at < words.length; at++) {
     if (matches(words[at]!, "replace")) {
       replaces = true
     } else if (matches(words[at]!, "db") && at + 1 < words.length) {
-      const database = Integer.parse(words[++at]!)
-      if (database === undefined) return reply.error(NOT_AN_INTEGER)
-      if (Number(database) !== (Number(database) | 0)) return reply.error(INT_OUT_OF_RANGE)
-      if (database !== 0) return reply.error("ERR DB index is out of range")
+      const number = Selection.numberOf(words[++at]!, featureLevel)
+      if (typeof number === "string") return reply.error(number)
+      target = store.shared.database(number)
     } else {
       return reply.error(SYNTAX_ERROR)
     }
   }
   const [from, to] = [keyAt(words, 1), keyAt(words, 2)]
-  if (from === to) return reply.error("ERR source and destination objects are the same")
+  if (from === to && target === store) return reply.error(SAME_OBJECT)
   store.lookUp(from)
   const stored = store.get(from)
-  if (stored === undefined || (!replaces && store.find(to) !== undefined)) return reply.integer(0)
+  if (stored === undefined || (!replaces && target.find(to) !== undefined)) return reply.integer(0)
   const { value } = stored
-  move(store, to, { ...stored, value: typeOf(value).copy(value) }, index)
-  store.notify("generic", "copy_to", to)
+  move(target, to, { ...stored, value: typeOf(value).copy(value) }, index)
+  target.notify("generic", "copy_to", to)
   reply.integer(1)
-}
-
-const size: Run = (_, { reply, store }) => reply.integer(store.keys.size)
-
-const flush: Run = (words, { reply, store }) => {
-  const how = words[1]
-  const isKnown = how === undefined || matches(how, "async") || matches(how, "sync")
-  if (!isKnown || words.length > 2) return reply.error(SYNTAX_ERROR)
-  store.clear()
-  reply.simple("OK")
 }
 
 const inspect =
   (describe: (record: KeyRecord, context: Context) => void): Run => (words, context) => {
     const record = context.store.find(keyAt(words, 2))
-    context.store.lookups.count(record !== undefined)
+    context.store.shared.lookups.count(record !== undefined)
     if (record === undefined) context.reply.nil()
     else describe(record, context)
   }
@@ -129,7 +123,7 @@ const NO_IDLE_TIME = `ERR An LFU maxmemory policy is selected, idle time not tra
  * because they differ between nodes, and a transaction must get the same reply on all nodes.
  */
 const hasFrequencies = ({ index, store }: Context): boolean =>
-  index === 0 && MemoryPolicy.rules[store.memory.policy].order === "frequency"
+  index === 0 && MemoryPolicy.rules[store.shared.memory.policy].order === "frequency"
 
 const idleTime = ({ usage }: KeyRecord, context: Context): void => {
   const { index, reply, store } = context
@@ -172,15 +166,6 @@ const SHARED_BYTES = 8
 
 /** Properties of RENAME and RENAMENX, which delete the first key and write the second. */
 const renamed = (access: string) => ({ access: ["RW access delete", access] }) as const
-
-/** Properties of the commands that delete all keys. They are in the group "server", as in Redis. */
-const FLUSH = {
-  ...TAKES,
-  group: "server",
-  categories: ["keyspace", "dangerous"],
-  tips: [EVERYWHERE, "response_policy:all_succeeded"]
-} as const
-const FLUSH_MODE = "[ASYNC | SYNC]"
 
 const object = (
   name: string,
@@ -251,11 +236,6 @@ export const commands: ReadonlyArray<DataCommand> = [
     ...READS,
     tips: [EVERYWHERE, ...UNCERTAIN]
   }),
-  read("dbsize", "", "integer", "1.0.0", size, "Returns the number of keys.", {
-    group: "server",
-    categories: ["keyspace"],
-    tips: [EVERYWHERE, "response_policy:agg_sum"]
-  }),
   write("rename", "key newkey", "OK", "1.0.0", renameAlways, "Renames a key.", {
     ...TAKES,
     ...renamed(OVERWRITES)
@@ -280,12 +260,9 @@ export const commands: ReadonlyArray<DataCommand> = [
       flags: ["write", "denyoom"],
       access: [READS_VALUE, OVERWRITES],
       work: added,
-      values: { "destination-db": ["0"] },
-      differs: "There is only database 0."
+      values: { "destination-db": ["0"] }
     }
   ),
-  write("flushdb", FLUSH_MODE, "OK", "1.0.0", flush, "Deletes all keys.", FLUSH),
-  write("flushall", FLUSH_MODE, "OK", "1.0.0", flush, "Deletes all keys.", FLUSH),
   object(
     "encoding",
     "string | nil",

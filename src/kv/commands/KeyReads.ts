@@ -12,7 +12,7 @@ import type { Key } from "../Key.js"
 import * as Keys from "../Key.js"
 import { tooLong } from "../replies/Reply.js"
 import type { Reply } from "../replies/Reply.js"
-import type { Store } from "../store/Store.js"
+import type { Database } from "../store/Database.js"
 import { keyAt } from "./DataCommand.js"
 import type { Context, Run } from "./DataCommand.js"
 import { onFrozen } from "./FrozenSteps.js"
@@ -31,13 +31,13 @@ const countKeys = (isAccess: boolean): Run => (words, { reply, store }) => {
   reply.integer(there)
 }
 
-const exists = (store: Store, key: Key, isAccess: boolean): boolean => {
+const exists = (store: Database, key: Key, isAccess: boolean): boolean => {
   const record = store.lookUp(key)
   if (record !== undefined && isAccess) store.countAccess(record)
   return record !== undefined
 }
 
-function* countMany(words: Words, store: Store, isAccess: boolean, reply: Reply): Steps.Steps {
+function* countMany(words: Words, store: Database, isAccess: boolean, reply: Reply): Steps.Steps {
   let there = 0
   yield* Steps.over([words.slice(1)], (word) => {
     if (exists(store, Keys.fromBytes(word), isAccess)) there++
@@ -147,7 +147,7 @@ function* findVisible(visible: Matcher, { charge, draw, reply, store }: Context)
  * Looks through all keys for one that has not expired. Needed if the store has many expired keys
  * that are not removed yet.
  */
-function* findAny(store: Store, reply: Reply): Steps.Steps {
+function* findAny(store: Database, reply: Reply): Steps.Steps {
   let passed = 0
   for (const record of store.keys.all()) {
     if (!store.isExpired(record)) return reply.text(record.name)

@@ -5,10 +5,10 @@
  */
 import type { Words } from "../Command.js"
 import type { Key } from "../Key.js"
-import type { Store } from "../store/Store.js"
+import type { Database } from "../store/Database.js"
 
 export interface LargeWrite {
-  readonly store: Store
+  readonly store: Database
   readonly words: Words
   readonly keys: ReadonlyArray<Key>
   /** Its cost (CommandCost.ts). */
@@ -21,7 +21,7 @@ export type Check = (write: LargeWrite) => "Allowed" | "TooMuch" | "Full"
 /** For a command that visits one collection, and has a short reply. */
 export const visiting: Check = () => "Allowed"
 
-const sizeOf = (store: Store, keys: ReadonlyArray<Key>): number =>
+const sizeOf = (store: Database, keys: ReadonlyArray<Key>): number =>
   keys.reduce((sum, key) => {
     const record = store.find(key)
     return sum + (record === undefined ? 0 : store.sizeOf(record))
@@ -34,7 +34,7 @@ export const popping: Check = ({ bytes, keys, store }) =>
 /** For a command that stores in its first key a result of the others. */
 export const storing: Check = ({ bytes, keys: [, ...sources], store }) => {
   if (new Set(sources).size < sources.length) return "TooMuch"
-  const { limitBytes, usedBytes } = store
+  const { limitBytes, usedBytes } = store.shared
   const fits = limitBytes === 0 || usedBytes + Math.min(bytes, sizeOf(store, sources)) <= limitBytes
   return fits ? "Allowed" : "Full"
 }

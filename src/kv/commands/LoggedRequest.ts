@@ -30,10 +30,12 @@ export const wordsOf = (command: Logged, words: Command.Words): Command.Words | 
 export const encode = (
   command: Logged,
   words: Command.Words,
-  settings?: Command.ScriptSettings
+  settings?: Command.ScriptSettings,
+  database?: number
 ): Uint8Array | string => {
   const logged = wordsOf(command, words)
   if (typeof logged === "string") return logged
-  const bytes = Command.withSettings(Command.encodeCall(logged), settings)
+  const call = Command.withSettings(Command.encodeCall(logged), settings)
+  const bytes = Command.inDatabase(call, database)
   return bytes.length > Command.LIMIT_BYTES ? COMMAND_TOO_LONG : bytes
 }

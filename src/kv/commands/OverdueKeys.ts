@@ -4,18 +4,18 @@
  */
 import { WORDS_AT_ONCE } from "../../base/Steps.js"
 import type { Words } from "../Command.js"
-import type { Store } from "../store/Store.js"
+import type { Database } from "../store/Database.js"
 import { keyAt } from "./DataCommand.js"
 import { indexesOf, namesKeys } from "./KeyPositions.js"
 import type { KeyPositions } from "./KeyPositions.js"
 
 /** Whether anything in the store may be overdue. Takes constant time. */
-export const exist = (store: Store, nowMillis = 0): boolean =>
-  nowMillis > store.timeMillis && store.nextExpiryMillis <= nowMillis
+export const exist = (store: Database, nowMillis = 0): boolean =>
+  nowMillis > store.timeMillis && store.shared.nextExpiryMillis <= nowMillis
 
 /** Makes the read that is running (`Overdue.hide`) count as one that may meet any key. */
-export const meetAll = (store: Store): void => {
-  if (exist(store, store.overdue.nowMillis)) store.overdue.wasMet = true
+export const meetAll = (store: Database): void => {
+  if (exist(store, store.shared.overdue.nowMillis)) store.shared.overdue.wasMet = true
 }
 
 /**
@@ -23,8 +23,8 @@ export const meetAll = (store: Store): void => {
  * will meet. A request that names no keys, such as SCAN, or too many to look up at once, may meet
  * any key.
  */
-export const meet = (store: Store, positions: KeyPositions, words: Words): void => {
-  if (!exist(store, store.overdue.nowMillis)) return
+export const meet = (store: Database, positions: KeyPositions, words: Words): void => {
+  if (!exist(store, store.shared.overdue.nowMillis)) return
   const indexes = indexesOf(positions, words)
   if (!namesKeys(positions) || indexes.length > WORDS_AT_ONCE) return meetAll(store)
   for (const at of indexes) store.find(keyAt(words, at))

@@ -7,7 +7,7 @@ import * as Integer from "../../base/bytes/Integer.js"
 import * as LongDouble from "../../base/bytes/LongDouble.js"
 import type { Words } from "../Command.js"
 import type { Key } from "../Key.js"
-import type { Store } from "../store/Store.js"
+import type { Database } from "../store/Database.js"
 import type { ValueType } from "../values/Value.js"
 
 export interface Wait {
@@ -25,7 +25,7 @@ export interface Wait {
    * as for a key of another type. Must be quick and have no side effects. It must be 0 exactly
    * if the command would find nothing in the key.
    */
-  readonly available: (store: Store, key: Key) => number
+  readonly available: (store: Database, key: Key) => number
   /** The most items that the request takes away from others. 0 if it only reads. */
   readonly takes: number
   /** Whether a write runs once even if nothing is available, so that it can be refused. */
@@ -34,7 +34,7 @@ export interface Wait {
    * For a read: the request with everything replaced that refers to the time of its arrival, such
    * as the id `$` of XREAD. It is called once, and the result waits in place of the request.
    */
-  readonly pinned?: (store: Store) => Words
+  readonly pinned?: (store: Database) => Words
 }
 
 /**

@@ -103,7 +103,14 @@ export const Encoding = { INT_8: 0, INT_16: 1, INT_32: 2, LZF: 3 } as const
 export const Container = { PLAIN: 1, PACKED: 2 } as const
 
 /** Precedes each datum of a module, so that a reader without the module can skip it. */
-export const ModuleOpcode = { END: 0, SIGNED: 1, UNSIGNED: 2, FLOAT: 3, DOUBLE: 4, STRING: 5 } as const
+export const ModuleOpcode = {
+  END: 0,
+  SIGNED: 1,
+  UNSIGNED: 2,
+  FLOAT: 3,
+  DOUBLE: 4,
+  STRING: 5
+} as const
 
 /** The flags of an entry in a listpack of a stream. */
 export const EntryFlag = { DELETED: 1, SAME_FIELDS: 2 } as const

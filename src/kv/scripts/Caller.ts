@@ -16,6 +16,7 @@ import type { Context, DataCommand } from "../commands/DataCommand.js"
 import { WRITES_TOO_MUCH } from "../commands/EntryBudget.js"
 import { namesKeys } from "../commands/KeyPositions.js"
 import * as LoggedRequest from "../commands/LoggedRequest.js"
+import * as Selection from "../commands/Selection.js"
 import * as Levels from "../Levels.js"
 import { Exhausted } from "../lua/Errors.js"
 import type { Meter } from "../lua/Meter.js"
@@ -33,12 +34,15 @@ const ARGUMENT_BYTES = 16
 const FRACTION_WORK = 512
 
 /** TIME is answered by a node itself, but a script must see the same time on every replica. */
-export const TIME = entriesOf("server").timed("time", "", "array", "2.6.0", (_, context) => {
+const TIME = entriesOf("server").timed("time", "", "array", "2.6.0", (_, context) => {
   const { reply, store: { timeMillis } } = context
   reply.array(2)
   reply.text(String(Math.floor(timeMillis / 1000)))
   reply.text(String(timeMillis % 1000 * 1000))
 }, "Returns the time of the log.")
+
+/** What scripts can call besides the commands on keys. */
+export const OF_SCRIPTS: ReadonlyArray<DataCommand> = [TIME, Selection.SELECT]
 
 /** Commands that concern a connection or a node, for a better error than "unknown". */
 const OF_NODES: ReadonlySet<string> = new Set([
@@ -81,12 +85,15 @@ export class Caller {
   readonly #draw: PseudoRandom.Draw
   readonly #isReadOnly: boolean
   #isFull: boolean
+  /** Changed by SELECT, until the script ends. */
+  #database: Context["store"]
   readonly #charge = (bytes: number): void => this.#meter.charge(bytes)
 
   /** `context` is that of the command that runs the script. */
   constructor(context: Context, find: Find, meter: Meter, { isFull, isReadOnly }: Mode) {
     this.reply = new ReplyToValue(meter)
     this.#context = context
+    this.#database = context.store
     this.#find = find
     this.#meter = meter
     this.#rights = EncodedRights.decode(context.scripts!.settings.rights)
@@ -98,7 +105,8 @@ export class Caller {
   /** Runs the command in `values`, or refuses it. Either way, `reply` receives one reply. */
   call(values: ReadonlyArray<Value>): Steps | void {
     const { reply } = this
-    const { featureLevel, index, store } = this.#context
+    const { featureLevel, index } = this.#context
+    const store = this.#database
     reply.isError = false
     const given = this.#wordsOf(values)
     if (typeof given === "string") return reply.error(given)
@@ -120,6 +128,7 @@ export class Caller {
     // As in Redis, a script that has begun to write can finish.
     if (command.flags.includes("write")) this.#isFull = false
     if (command.edits !== true) store.edited.endEdits(namesKeys(command) ? words : undefined)
+    if (command === Selection.SELECT) this.#database = Selection.selectedBy(words, store) ?? store
     return command.run(words, {
       store,
       index,
@@ -162,7 +171,7 @@ export class Caller {
   }
 
   #commandOf(words: Words): DataCommand | undefined {
-    const command = this.#find(words) ?? (nameOf(words) === TIME.name ? TIME : undefined)
+    const command = this.#find(words) ?? OF_SCRIPTS.find(({ name }) => name === nameOf(words))
     return this.#context.featureLevel >= (command?.featureLevel ?? 0) ? command : undefined
   }
 

@@ -125,7 +125,7 @@ function* compiled(
   meter: Meter
 ): StepsTo<Script.Script> {
   const isKept = context.scripts!.keeps(sha, sizeOf(text))
-  if (!isKept || !context.store.scripts.has(sha)) meter.charge(COMPILE_WORK * text.length)
+  if (!isKept || !context.store.shared.scripts.has(sha)) meter.charge(COMPILE_WORK * text.length)
   const cache = Script.cacheOf(context.store)
   const kept = cache.get(sha)
   if (kept !== undefined) return kept
@@ -140,7 +140,7 @@ export const load = (word: Uint8Array, context: Context): Steps =>
   metered(context, function*(meter) {
     const [sha, text] = identify(word, meter)
     yield* compiled(sha, text, context, meter)
-    if (!context.store.scripts.load(sha, text)) throw new LuaError(TABLE_FULL)
+    if (!context.store.shared.scripts.load(sha, text)) throw new LuaError(TABLE_FULL)
     context.reply.text(sha)
   })
 
@@ -190,7 +190,7 @@ function* attempt(
 ): StepsTo<Result | undefined> {
   const lua = new LuaContext(environment, meter, context.draw)
   try {
-    const mode = modeOf(script, request.isReadOnly, context.store.isFull)
+    const mode = modeOf(script, request.isReadOnly, context.store.shared.isFull)
     const caller = new Caller(context, find, meter, mode)
     lua.provide(callerOf, caller)
     lua.variables.set("KEYS", yield* tableOf(request.keys, meter))
@@ -219,10 +219,10 @@ function* run(request: Request, context: Context, find: Find, meter: Meter): Ste
   const named = request.isSha ? textOf(request.script).toLowerCase() : undefined
   const [sha, text] = named === undefined
     ? identify(request.script, meter)
-    : [named, store.scripts.use(named)]
+    : [named, store.shared.scripts.use(named)]
   if (text === undefined) throw new LuaError(NO_SCRIPT)
   const script = yield* compiled(sha, text, context, meter)
-  if (!request.isSha) store.scripts.remember(sha, text)
+  if (!request.isSha) store.shared.scripts.remember(sha, text)
   const once = () => attempt({ request, sha, script }, context, find, meter)
   const result = yield* featureLevel < Levels.TRIALS
     ? once()

@@ -5,8 +5,8 @@
 import { COMPILED_BYTES } from "../commands/ScriptBudget.js"
 import { LuaError } from "../lua/Errors.js"
 import * as Lua from "../lua/Lua.js"
+import type { Database, Shared } from "../store/Database.js"
 import { sizeOf } from "../store/ScriptTable.js"
-import type { Store } from "../store/Store.js"
 
 export interface Script {
   readonly program: Lua.Program
@@ -78,9 +78,9 @@ export class Cache {
 }
 
 /** A miss pauses the entry. With a cache of the process, a simulation could not be repeated. */
-const caches = new WeakMap<Store, Cache>()
+const caches = new WeakMap<Shared, Cache>()
 
-export const cacheOf = (store: Store): Cache => {
-  if (!caches.has(store)) caches.set(store, new Cache())
-  return caches.get(store)!
+export const cacheOf = ({ shared }: Database): Cache => {
+  if (!caches.has(shared)) caches.set(shared, new Cache())
+  return caches.get(shared)!
 }

@@ -40,7 +40,8 @@ const exists: Run = (words, { reply, store }) => {
   reply.array(words.length - 2)
   return Steps.inParts(words, 2, (from, to) => {
     for (const word of words.slice(from, to)) {
-      const isThere = word.length === SHA_BYTES && store.scripts.has(textOf(word).toLowerCase())
+      const isThere = word.length === SHA_BYTES &&
+        store.shared.scripts.has(textOf(word).toLowerCase())
       reply.integer(isThere ? 1 : 0)
     }
   }, () => {})
@@ -51,7 +52,7 @@ const flush: Run = ([, , mode, more], { reply, store }) => {
   if (!isKnown || more !== undefined) {
     return reply.error("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
   }
-  store.scripts.clear()
+  store.shared.scripts.clear()
   reply.simple("OK")
 }
 

@@ -38,13 +38,13 @@ export class Supervision {
     const meter = this.#meter
     const { scripts, store } = this.#context
     const { spent, surcharged } = meter
-    let result = yield* this.#guarded(attempt(), store.beginUndo())
+    let result = yield* this.#guarded(attempt(), store.shared.beginUndo())
     const finding = result === undefined ? stopBy(meter) : "Keep"
     const trial = this.#trial
     if (trial !== undefined) trial.finding = finding
     while (trial?.isWaiting === true) yield
     const outcome = trial?.outcome ?? finding
-    yield* store.endUndo(outcome === "Keep" && finding === "Keep")
+    yield* store.shared.endUndo(outcome === "Keep" && finding === "Keep")
     if (outcome === "Keep" && finding !== "Keep") {
       // The leader had the memory. This run needs less than that, because it saves nothing.
       meter.pauseAt = meter.spent = spent
@@ -53,7 +53,7 @@ export class Supervision {
       result = yield* attempt()
     }
     if (trial !== undefined) scripts!.triedBytes = meter.total
-    store.trials.current = undefined
+    store.shared.trials.current = undefined
     return outcome === "Keep" ? result! : outcome
   }
 
@@ -74,13 +74,13 @@ export class Supervision {
   /** A script that is not on trial always has room, because it must end alike on all replicas. */
   #hasRoom(bytes: number): boolean {
     if (this.#trialIfLong() === undefined) return true
-    this.#guard ??= this.#context.store.trials.guardMemory()
+    this.#guard ??= this.#context.store.shared.trials.guardMemory()
     this.#isShortOfMemory ||= !this.#guard(bytes)
     return !this.#isShortOfMemory
   }
 
   #trialIfLong(): Trial | undefined {
-    const { index, scripts, store: { limits, trials } } = this.#context
+    const { index, scripts, store: { limits, shared: { trials } } } = this.#context
     const isLong = this.#meter.total - scripts!.triedBytes > limits.trialBytes
     if (this.#trial !== undefined || !isLong) return this.#trial
     const ordinal = scripts!.trials++

@@ -10,10 +10,10 @@ import type { Words } from "../Command.js"
 import { ofKey } from "../commands/CommandCost.js"
 import { keyAt } from "../commands/DataCommand.js"
 import type { DataCommand } from "../commands/DataCommand.js"
-import type { Store } from "../store/Store.js"
+import type { Database } from "../store/Database.js"
 
 /** `bytes` is the cost of the command. Like that, the result must be the same on all replicas. */
-type Surcharge = (words: Words, store: Store, bytes: number) => number
+type Surcharge = (words: Words, store: Database, bytes: number) => number
 
 /** To find and replace a field, a write may pass and copy a part of the hash with this cost. */
 const PASSED_BYTES = 16 * 1024
@@ -43,7 +43,7 @@ const ofItems = (at: number): Surcharge => (words, store) => {
   return ofNames(Math.min(items, SORTED_NAMES), store.sizeOf(record) / items)
 }
 
-const ofKeyNames: Surcharge = (_, { keys: { size }, usedBytes }, bytes) =>
+const ofKeyNames: Surcharge = (_, { keys: { size }, shared: { usedBytes } }, bytes) =>
   size === 0
     ? 0
     : ofNames(Math.max(bytes / VISIT_BYTES, Math.min(size, SORTED_NAMES)), usedBytes / size)

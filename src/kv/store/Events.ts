@@ -37,7 +37,7 @@ export interface Message {
  */
 export interface Listener {
   readonly published: (message: Message) => void
-  readonly notified: (kind: Class, event: string, key: Key) => void
+  readonly notified: (kind: Class, event: string, key: Key, database: number) => void
   readonly leased?: OnChange
   /**
    * Called when a snapshot has replaced the store. The events of the log entries that the snapshot
@@ -55,9 +55,9 @@ export type Change = "Set" | Removal
  * must have the same effects with and without observers.
  */
 export interface Observer {
-  /** Called when the key has a new value, or was removed. */
+  /** Called when a key of this name, in any database, has a new value or was removed. */
   readonly touched: (key: Key) => void
-  /** Called when all keys were deleted or replaced at once. Any key may have changed then. */
+  /** Called when all keys of one or more databases were deleted or replaced at once. */
   readonly cleared: () => void
   /** Called when all changes of the command at `index` have been reported. */
   readonly applied: (index: number) => void

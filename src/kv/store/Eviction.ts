@@ -8,7 +8,8 @@
  * the other good candidates are kept in a pool for the next choices.
  */
 import * as Command from "../Command.js"
-import type { Key } from "../Key.js"
+import type { Database } from "./Database.js"
+import type { KeyRecord } from "./KeyRecord.js"
 import * as MemoryPolicy from "./MemoryPolicy.js"
 import type { Store } from "./Store.js"
 import * as Usage from "./Usage.js"
@@ -66,21 +67,24 @@ interface Excess {
   readonly heapBytes: number
 }
 
-const excessOf = ({ layout, memory, ownKeys, usedBytes }: Store): Excess => {
+const excessOf = (store: Store): Excess => {
+  const { layout, memory, usedBytes } = store
   const { heapLimitBytes = Infinity, limitBytes } = memory
   const overLimitBytes = limitBytes === 0 ? 0 : usedBytes - limitBytes
   return {
-    bytes: Math.max(overLimitBytes, ownKeys.heldBytes - layout.capacityBytes),
-    heapBytes: ownKeys.heapBytes - heapLimitBytes
+    bytes: Math.max(overLimitBytes, store.total("heldBytes") - layout.capacityBytes),
+    heapBytes: store.total("heapBytes") - heapLimitBytes
   }
 }
 
 const isTooMuch = ({ bytes, heapBytes }: Excess): boolean => bytes > 0 || heapBytes > 0
 
-const canEvict = ({ memory: { policy }, ownKeys: { ttlCount, size } }: Store): boolean => {
-  const { isVolatile, order } = MemoryPolicy.rules[policy]
-  return order !== undefined && (isVolatile ? ttlCount : size) > 0
-}
+/** The figure of a database that counts the keys which the policy may evict. */
+const evictable = ({ memory }: Store): "size" | "ttlCount" =>
+  MemoryPolicy.rules[memory.policy].isVolatile ? "ttlCount" : "size"
+
+const canEvict = (store: Store): boolean =>
+  store.order !== undefined && store.total(evictable(store)) > 0
 
 /**
  * Estimates the value of `Store.usedBytes` at which one memory area (the V8 heap or the memory
@@ -105,7 +109,8 @@ const fullAt = (
  * the policy evicts no keys, if no key is left to evict, or if eviction does not keep up.
  */
 const limitOf = (store: Store): number => {
-  const { layout: { capacityBytes }, memory, ownKeys: { heapBytes, heldBytes } } = store
+  const { layout: { capacityBytes }, memory } = store
+  const [heapBytes, heldBytes] = [store.total("heapBytes"), store.total("heldBytes")]
   const { heapLimitBytes = Infinity, limitBytes, policy } = memory
   const evicts = MemoryPolicy.rules[policy].order !== undefined
   const makesRoom = evicts && (!isTooMuch(excessOf(store)) || canEvict(store))
@@ -134,7 +139,7 @@ export const isRefusing = (store: Store): boolean => {
  * a script that may still be undone.
  */
 export const isDue = (store: Store): boolean =>
-  store.reports.undo === undefined &&
+  store.undo === undefined &&
   (limitOf(store) !== store.limitBytes || (isTooMuch(excessOf(store)) && canEvict(store)))
 
 /**
@@ -161,16 +166,17 @@ export const choose = (store: Store, wanted: Excess): ReadonlyArray<Command.Watc
     (freedBytes < wanted.bytes || freedHeapBytes < wanted.heapBytes) &&
     chosen.length + passed.length < EVICTIONS_LIMIT && namesBytes < NAMES_LIMIT_BYTES
   ) {
-    const { done, value: key } = candidates.next()
+    const { done, value: candidate } = candidates.next()
     if (done === true) break
-    const record = store.keys.get(key)!
-    const { heapBytes, revision } = record
+    const { database, record } = candidate
+    const { heapBytes, name: key, revision } = record
+    const watched = database === 0 ? { key, revision } : { key, revision, database }
     namesBytes += key.length
     if (freedBytes >= wanted.bytes && heapBytes === 0) {
-      passed.push({ key, revision })
+      passed.push(watched)
       continue
     }
-    chosen.push({ key, revision })
+    chosen.push(watched)
     freedBytes += store.sizeOf(record)
     freedHeapBytes += heapBytes
   }
@@ -179,64 +185,91 @@ export const choose = (store: Store, wanted: Excess): ReadonlyArray<Command.Watc
   return chosen.length > 0 ? chosen : passed
 }
 
-/** Yields each key once, in the order in which they should be evicted. */
-const candidatesOf = (store: Store): Iterator<Key, undefined> => {
-  const { order } = MemoryPolicy.rules[store.memory.policy]
-  if (order === undefined) return none()
-  return order === "due" ? all(store) : sampled(store, order)
-}
-
-function* none(): Generator<Key, undefined> {}
-
 interface Candidate {
-  readonly key: Key
-  /** The key with the greatest score is evicted first. */
-  readonly score: number
+  readonly database: number
+  readonly record: KeyRecord
 }
 
-function* sampled(store: Store, order: MemoryPolicy.Order): Generator<Key, undefined> {
-  const seen = new Set<Key>()
-  /** The candidates, in ascending order of their scores. */
-  const pool: Array<Candidate> = []
+const idOf = ({ database, record }: Candidate): string => `${database} ${record.ref}`
+
+/** Yields each key once, in the order in which they should be evicted. */
+const candidatesOf = (store: Store): Iterator<Candidate, undefined> => {
+  const { order } = store
+  if (order === undefined) return none()
+  return order === "due" ? byExpiry(store) : sampled(store, order)
+}
+
+function* none(): Generator<Candidate, undefined> {}
+
+function* sampled(store: Store, order: MemoryPolicy.Order): Generator<Candidate, undefined> {
+  const seen = new Set<string>()
+  /** The candidates, in ascending order of their scores. The last one is evicted first. */
+  const pool: Array<Candidate & { readonly score: number }> = []
   for (let fruitless = 0; fruitless < FRUITLESS_LIMIT;) {
-    for (const key of sample(store, order)) {
-      if (seen.has(key)) continue
-      seen.add(key)
-      const score = scoreOf(store, order, key)
+    for (const candidate of sample(store, order)) {
+      if (seen.has(idOf(candidate))) continue
+      seen.add(idOf(candidate))
+      const score = scoreOf(store, order, candidate.record)
       const place = pool.findIndex((each) => each.score > score)
-      pool.splice(place < 0 ? pool.length : place, 0, { key, score })
+      pool.splice(place < 0 ? pool.length : place, 0, { ...candidate, score })
     }
     // Let a key that is removed from the pool be sampled again, because it may be among the best
     // candidates later.
     if (pool.length > POOL_LIMIT) {
-      for (const { key } of pool.splice(0, pool.length - POOL_LIMIT)) seen.delete(key)
+      for (const each of pool.splice(0, pool.length - POOL_LIMIT)) seen.delete(idOf(each))
     }
     const best = pool.pop()
     fruitless = best === undefined ? fruitless + 1 : 0
-    if (best !== undefined) yield best.key
+    if (best !== undefined) yield best
   }
   // Iterate over the last few keys, because random samples rarely find them.
-  for (const key of all(store)) if (!seen.has(key)) yield key
+  for (const { number: database, ownKeys } of store.databases) {
+    for (const record of evictable(store) === "size" ? ownKeys.all() : ownKeys.allWithTtl()) {
+      if (!seen.has(idOf({ database, record }))) yield { database, record }
+    }
+  }
 }
 
-function* all({ memory: { policy }, ownKeys }: Store): Generator<Key, undefined> {
-  const { isVolatile } = MemoryPolicy.rules[policy]
-  for (const { name } of isVolatile ? ownKeys.allWithTtl() : ownKeys.all()) yield name
+/** Merges the expiry queues of the databases. */
+function* byExpiry({ databases }: Store): Generator<Candidate, undefined> {
+  const queues = databases.map(({ number: database, ownKeys }) => {
+    const rest = ownKeys.allWithTtl()
+    return { database, rest, first: rest.next().value }
+  })
+  const dueOf = ({ first }: typeof queues[number]): number => first?.expiresAtMillis ?? Infinity
+  for (;;) {
+    const queue = queues.reduce((one, other) => dueOf(other) < dueOf(one) ? other : one)
+    if (queue.first === undefined) return
+    yield { database: queue.database, record: queue.first }
+    queue.first = queue.rest.next().value
+  }
 }
 
-const sample = (
-  { draw, memory, ownKeys }: Store,
-  order: MemoryPolicy.Order
-): ReadonlyArray<Key> => {
+/** Draws a database so that every key that may be evicted has the same chance. */
+const drawDatabase = (store: Store): Database => {
+  const { databases, draw } = store
+  const figure = evictable(store)
+  const total = store.total(figure)
+  if (total === store.ownKeys[figure]) return store
+  let left = draw(total)
+  return databases.find(({ ownKeys }) => (left -= ownKeys[figure]) < 0)!
+}
+
+const sample = (store: Store, order: MemoryPolicy.Order): ReadonlyArray<Candidate> => {
+  const { draw, memory } = store
   const count = order === "random" ? 1 : Math.min(SAMPLES_LIMIT, memory.samples)
-  const found = MemoryPolicy.rules[memory.policy].isVolatile
-    ? ownKeys.sampleWithTtl(count, draw)
-    : ownKeys.sample(count, draw)
-  return found.map(({ name }) => name)
+  const { number: database, ownKeys } = drawDatabase(store)
+  const found = evictable(store) === "size"
+    ? ownKeys.sample(count, draw)
+    : ownKeys.sampleWithTtl(count, draw)
+  return found.map((record) => ({ database, record }))
 }
 
-const scoreOf = ({ keys, timeMillis }: Store, order: MemoryPolicy.Order, key: Key): number => {
-  const { usage } = keys.get(key)!
+const scoreOf = (
+  { timeMillis }: Store,
+  order: MemoryPolicy.Order,
+  { usage }: KeyRecord
+): number => {
   if (order === "frequency") return -Usage.frequency(usage, timeMillis)
   return order === "idle" ? Usage.idleSeconds(usage, timeMillis) : 0
 }

@@ -12,7 +12,7 @@ import type { Keys } from "./Keys.js"
 
 /**
  * Each time the log's clock advances, at most this many expired keys and this many expired hash
- * fields are removed. The others are removed the next time.
+ * fields are removed from each database. The others are removed the next time.
  */
 export const REMOVALS_LIMIT = 1_000
 
@@ -40,8 +40,8 @@ export const isExpired = (record: KeyRecord, timeMillis: number): boolean =>
   isDue(record, timeMillis) ||
   (hasExpiredFields(record, timeMillis) && record.type.itemExpiry!.isOver(record.value, timeMillis))
 
-/** The store from which expired keys and fields are removed (Store.ts). */
-interface Store {
+/** The database from which expired keys and fields are removed (Database.ts). */
+interface Database {
   readonly ownKeys: Keys
   readonly timeMillis: number
   notify(kind: Class, event: string, key: Key): void
@@ -50,13 +50,13 @@ interface Store {
 }
 
 /** Notifies the listeners that the key has expired, by its own TTL or with its last field. */
-export const announce = (store: Store, key: Key, record: KeyRecord): void => {
+export const announce = (store: Database, key: Key, record: KeyRecord): void => {
   if (isDue(record, store.timeMillis)) return store.notify("expired", "expired", key)
   store.notify(record.type.name, record.type.itemExpiry!.event, key)
   store.notify("generic", "del", key)
 }
 
-export const removeKeys = (store: Store): void => {
+export const removeKeys = (store: Database): void => {
   for (let removals = 0; removals < REMOVALS_LIMIT; removals++) {
     const first = store.ownKeys.firstToExpire
     if (first === undefined || !isDue(first, store.timeMillis)) return
@@ -68,7 +68,7 @@ export const removeKeys = (store: Store): void => {
  * Removes expired hash fields, up to the limit (`REMOVALS_LIMIT`). `revision` becomes the revision
  * of each hash that loses fields.
  */
-export const removeFields = (store: Store, revision: number): void => {
+export const removeFields = (store: Database, revision: number): void => {
   for (let left = REMOVALS_LIMIT; left > 0;) {
     const first = store.ownKeys.firstWithExpiringItem
     if (first === undefined || !hasExpiredFields(first, store.timeMillis)) return

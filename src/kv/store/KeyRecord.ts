@@ -95,6 +95,11 @@ export interface Memory {
   readonly outside: LargeValues
 }
 
+interface Owner {
+  readonly memory: Memory
+  readonly leastRevision: number
+}
+
 /**
  * Reads and writes the record of a key. A `KeyRecord` is valid until the next write to the store.
  * One from a frozen view of the keys (`Keys.freeze`) is valid until the view ends.
@@ -105,12 +110,12 @@ export class KeyRecord {
    * The record's owner: the store's keys, or a frozen view of them. If a view is garbage-collected,
    * its records are freed. This reference prevents that.
    */
-  readonly #owner: { readonly memory: Memory }
+  readonly #owner: Owner
   readonly #words: Uint32Array
   readonly #bytes: Uint8Array
   readonly #at: number
 
-  constructor(owner: { readonly memory: Memory }, ref: Ref) {
+  constructor(owner: Owner, ref: Ref) {
     const { pages } = owner.memory
     const page = pages.pageOf(ref)
     this.ref = ref
@@ -137,7 +142,13 @@ export class KeyRecord {
     return types[(this.#words[this.#at + 1]! >>> TYPE_SHIFT) & TYPE_MASK]!
   }
 
+  /** The index of the log entry that last wrote the key, or swapped it into its database. */
   get revision(): number {
+    return Math.max(this.writtenAt, this.#owner.leastRevision)
+  }
+
+  /** The index of the log entry that wrote the record. Replicas may differ in it. */
+  get writtenAt(): number {
     return this.#words[this.#at + 3]! + HIGH_WORD * this.#words[this.#at + 4]!
   }
 
@@ -243,7 +254,7 @@ export class KeyRecord {
 
   /**
    * The value. Later writes may modify it in two cases: if it is a long `Collection`, or if it is a
-   * long string and the reader has not called `Store.retain` (EditedStrings.ts).
+   * long string and the reader has not called `Database.retain` (EditedStrings.ts).
    */
   get value(): Value {
     const { outside } = this

@@ -89,7 +89,7 @@ export class Keys extends KeysView {
 
   constructor(layout: Layout) {
     const memory = { pages: new Pages(layout), outside: new LargeValues() }
-    const owner = { memory }
+    const owner = { memory, leastRevision: 0 }
     super(memory, new Index(layout.tables, (ref, name) => new KeyRecord(owner, ref).compare(name)))
     this.#packedLimitBytes = Math.min(PACKED_LIMIT, layout.packedBytes)
     const isBefore = (one: Ref, other: Ref) => this.#at(one).compare(this.#at(other).name) < 0
@@ -183,13 +183,15 @@ export class Keys extends KeysView {
     const view = this.#views.open(this.#lastRevision)
     const views = this.#views
     const index = this.index.copy()
-    return new FrozenKeys(this.memory, index, this.sizes.slice(), {
+    const frozen = new FrozenKeys(this.memory, index, this.sizes.slice(), {
       end: () => views.end(view),
       leaveBefore: (place) => {
         view.from = place
         index.dropBefore(place)
       }
     })
+    frozen.leastRevision = this.leastRevision
+    return frozen
   }
 
   /**
@@ -335,7 +337,7 @@ export class Keys extends KeysView {
     const before = this.#at(this.index.refAt(place, entry))
     this.#leaveQueues(before)
     this.#count(before, -1)
-    if (pages.fits(before.ref, lengthBytes) && !this.#views.shows(before.revision, place)) {
+    if (pages.fits(before.ref, lengthBytes) && !this.#views.shows(before.writtenAt, place)) {
       if (before.outside !== undefined) outside.remove(before.outside)
       return before.ref
     }
@@ -354,7 +356,7 @@ export class Keys extends KeysView {
   }
 
   #release(record: KeyRecord): void {
-    if (this.#views.shows(record.revision, record.place)) this.#views.keep(record.ref)
+    if (this.#views.shows(record.writtenAt, record.place)) this.#views.keep(record.ref)
     else this.#free(record)
   }
 

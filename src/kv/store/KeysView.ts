@@ -12,6 +12,8 @@ export type Sizes = Array<number>
 
 export class KeysView {
   readonly memory: Memory
+  /** The index of the last SWAPDB, which counts as a write of all keys (`KeyRecord.revision`). */
+  leastRevision = 0
   protected readonly index: Index<Key>
   protected readonly sizes: Sizes
 

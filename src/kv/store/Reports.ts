@@ -10,8 +10,10 @@ import type { ChangeHistory } from "./ChangeHistory.js"
 import type { Class, Listener, Message, Observer, Removal } from "./Events.js"
 import type { Undo } from "./Undo.js"
 
-/** The store whose writes are reported (Store.ts). */
-interface Store {
+/** Those who get the reports of all databases (Store.ts). */
+export interface Audience {
+  /** Receives the reports instead, while it is set. */
+  readonly undo: Undo | undefined
   readonly index: number
   readonly listeners: ReadonlySet<Listener>
   readonly observers: ReadonlySet<Observer>
@@ -19,13 +21,30 @@ interface Store {
   readonly leases: Leases
 }
 
-export class Reports {
-  /** Receives the reports instead, while it is set. */
-  undo: Undo | undefined
-  readonly #store: Store
+/** The database whose writes are reported (Database.ts). */
+interface Database {
+  readonly number: number
+  readonly shared: Audience
+}
 
-  constructor(store: Store) {
-    this.#store = store
+export class Reports {
+  readonly #database: Database
+
+  constructor(database: Database) {
+    this.#database = database
+  }
+
+  get #store(): Audience {
+    return this.#database.shared
+  }
+
+  /** Only database 0 has a history and claims. */
+  get #history(): ChangeHistory | undefined {
+    return this.#database.number === 0 ? this.#store.history : undefined
+  }
+
+  get #claims(): Leases | undefined {
+    return this.#database.number === 0 ? this.#store.leases : undefined
   }
 
   /** Makes `leases` notify the listeners whenever a lease request is granted or ends. */
@@ -40,7 +59,7 @@ export class Reports {
     const { listeners } = this.#store
     if (listeners.size === 0) return
     this.#make(() => {
-      for (const listener of listeners) listener.notified(kind, event, key)
+      for (const listener of listeners) listener.notified(kind, event, key, this.#database.number)
     })
   }
 
@@ -52,13 +71,13 @@ export class Reports {
 
   /** A command writes or deletes the key, whether or not that changes it. */
   written(key: Key): void {
-    const { leases } = this.#store
-    if (!leases.isEmpty) this.#make(() => leases.written(key))
+    const claims = this.#claims
+    if (claims?.isEmpty === false) this.#make(() => claims.written(key))
   }
 
   replaced(key: Key, before: Type | undefined, wasExpired: boolean, type: Type): void {
     this.#make(() => {
-      this.#store.history?.replaced(key, before, wasExpired, type, this.#store.index)
+      this.#history?.replaced(key, before, wasExpired, type, this.#store.index)
       this.#touch(key)
     })
   }
@@ -66,22 +85,22 @@ export class Reports {
   /** The key's value has changed in place. */
   edited(key: Key): void {
     this.#make(() => {
-      this.#store.history?.touched(key, "Set", this.#store.index)
+      this.#history?.touched(key, "Set", this.#store.index)
       this.#touch(key)
     })
   }
 
   removed(key: Key, type: Type, reason: Removal): void {
     this.#make(() => {
-      this.#store.history?.removed(key, type, reason, this.#store.index)
+      this.#history?.removed(key, type, reason, this.#store.index)
       this.#touch(key)
     })
   }
 
-  /** A command has deleted all keys. */
+  /** A command has deleted or replaced all keys. */
   flushed(): void {
     this.#make(() => {
-      this.#store.leases.endClaims()
+      this.#claims?.endClaims()
       this.#cleared()
     })
   }
@@ -93,12 +112,13 @@ export class Reports {
   }
 
   #make(report: () => void): void {
-    if (this.undo === undefined) report()
-    else this.undo.hold(report)
+    const { undo } = this.#store
+    if (undo === undefined) report()
+    else undo.hold(report)
   }
 
   #cleared(): void {
-    this.#store.history?.cleared(this.#store.index)
+    this.#history?.cleared(this.#store.index)
     for (const observer of this.#store.observers) observer.cleared()
   }
 

@@ -83,6 +83,11 @@ export class ScriptTable {
     ]
   }
 
+  /** The parts of a snapshot of this moment. They are encoded when they are asked for. */
+  parts(): Iterable<Uint8Array> {
+    return encodeAll(this.rows())
+  }
+
   /** Adds the snapshot part in `bytes[from, to)`, which `encode` has made. */
   restore(bytes: Uint8Array, from: number, to: number): void {
     const reader = new Fields.Reader(bytes, from, to)
@@ -103,6 +108,10 @@ export class ScriptTable {
       this.#recentBytes -= sizeOf(text)
     }
   }
+}
+
+function* encodeAll(rows: ReadonlyArray<Row>): Generator<Uint8Array> {
+  for (const row of rows) yield encode(row)
 }
 
 /** The part of a snapshot that stores one script. */

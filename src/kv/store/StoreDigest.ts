@@ -3,7 +3,6 @@ import { Digest } from "../../base/bytes/Digest.js"
 import * as ClientTable from "../clients/ClientTable.js"
 import * as LeaseSnapshot from "../leases/LeaseSnapshot.js"
 import { typeOf } from "../types/Types.js"
-import * as ScriptTable from "./ScriptTable.js"
 import type { Store } from "./Store.js"
 
 /**
@@ -12,7 +11,7 @@ import type { Store } from "./Store.js"
  * scripts and clients. The order in which the keys were written does not matter.
  */
 export const digest = (store: Store): string => {
-  const { clients, keys, leases, limitBytes, scripts, timeMillis, usedBytes } = store
+  const { clients, databases, leases, limitBytes, scripts, timeMillis, usedBytes } = store
   const digest = new Digest()
   digest.addText(`${timeMillis} ${limitBytes} ${usedBytes}`)
   if (leases.lastToken > 0) digest.addText(` ${leases.lastToken}`)
@@ -22,12 +21,15 @@ export const digest = (store: Store): string => {
     [row._tag === "Process" ? "" : row.request.name, LeaseSnapshot.encode(row)] as const
   )
   for (const [, row] of rows.sort(byName)) digest.addBytes(row)
-  for (const row of scripts.rows()) digest.addBytes(ScriptTable.encode(row))
+  for (const part of scripts.parts()) digest.addBytes(part)
   for (const row of clients.rows) digest.addBytes(ClientTable.encode(row))
-  const held = [...keys.all()].map((each) => [each.name, each] as const)
-  for (const [name, { expiresAtMillis, revision, value }] of held.sort(byName)) {
-    digest.addText(`${name.length} ${revision} ${expiresAtMillis ?? ""} ${name}`)
-    typeOf(value).addTo(digest, value)
+  for (const { keys, number } of databases) {
+    if (number > 0 && keys.size > 0) digest.addText(`database ${number} `)
+    const held = [...keys.all()].map((each) => [each.name, each] as const)
+    for (const [name, { expiresAtMillis, revision, value }] of held.sort(byName)) {
+      digest.addText(`${name.length} ${revision} ${expiresAtMillis ?? ""} ${name}`)
+      typeOf(value).addTo(digest, value)
+    }
   }
   return digest.toString()
 }

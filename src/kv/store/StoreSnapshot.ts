@@ -8,8 +8,10 @@
  * parts are the leases (leases/LeaseSnapshot.ts), the scripts (ScriptTable.ts) and the clients
  * (clients/ClientTable.ts). Each other part is one key: its kind (values/SnapshotKind.ts), its
  * revision, its expiration time, the length of its name, the name, then the value, as its type
- * encodes it. A large value may be divided into several parts.
+ * encodes it. A large value may be divided into several parts. The keys of database 0 come first.
+ * Each other database that has keys follows, after a part with its number.
  */
+import * as Fields from "../../base/bytes/Fields.js"
 import * as FixedIntegers from "../../base/bytes/FixedIntegers.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import { Slab } from "../../base/bytes/Slab.js"
@@ -21,8 +23,11 @@ import { Leases } from "../leases/Leases.js"
 import type { Row } from "../leases/Leases.js"
 import * as LeaseSnapshot from "../leases/LeaseSnapshot.js"
 import * as Levels from "../Levels.js"
+import type { Layout } from "../memory/Layout.js"
+import type { Type } from "../types/Types.js"
 import { types } from "../types/Types.js"
-import { CLIENT, FLAGS, SCRIPT, STRING } from "../values/SnapshotKind.js"
+import { CLIENT, DATABASE, FLAGS, LIBRARY, SCRIPT, STRING } from "../values/SnapshotKind.js"
+import type { Database } from "./Database.js"
 import type { KeyRecord } from "./KeyRecord.js"
 import { Keys } from "./Keys.js"
 import * as MemoryPolicy from "./MemoryPolicy.js"
@@ -49,8 +54,7 @@ const KEY_AT = LENGTH_AT + FixedIntegers.WORD_BYTES
 const PARTS_BYTES = 64 * 1024
 
 const encodeHead = (
-  { limitBytes, featureLevel: inForce, timeMillis }: Store,
-  lastToken: number,
+  { leases: { lastToken }, limitBytes, featureLevel: inForce, timeMillis }: Store,
   featureLevel: number
 ): Uint8Array => {
   const head = new Uint8Array(HEAD_BYTES)
@@ -63,38 +67,41 @@ const encodeHead = (
 }
 
 function* encodeAll(
-  frozen: Store,
-  lastToken: number,
+  head: Uint8Array,
   leases: ReadonlyArray<Row>,
-  scripts: ReadonlyArray<ScriptTable.Row>,
+  scripts: Iterable<Uint8Array>,
   clients: ReadonlyArray<ClientTable.Row>,
+  databases: ReadonlyArray<Database>,
   featureLevel: number
 ): Generator<Part, undefined> {
   try {
-    const { keys } = frozen
-    yield encodeHead(frozen, lastToken, featureLevel)
+    yield head
     if (featureLevel >= Levels.LEASES) { for (const row of leases) yield LeaseSnapshot.encode(row) }
-    for (const row of scripts) yield ScriptTable.encode(row)
+    yield* scripts
     for (const row of clients) yield ClientTable.encode(row)
     const pieces = new Slab(PARTS_BYTES)
-    for (const record of keys.all()) {
-      const { place, stringBytes } = record
-      frozen.leaveBefore(place)
-      if (stringBytes !== undefined) {
-        const part = pieces.take(KEY_AT + stringBytes.length)
-        writeHead(part, STRING, record)
-        part.set(stringBytes, KEY_AT)
-        yield part
-        continue
+    for (const frozen of databases) {
+      if (frozen.number > 0 && frozen.keys.size > 0) yield Fields.encode(DATABASE, [frozen.number])
+      for (const record of frozen.keys.all()) {
+        const { place, stringBytes } = record
+        frozen.leaveBefore(place)
+        if (stringBytes !== undefined) {
+          const part = pieces.take(KEY_AT + stringBytes.length)
+          writeHead(part, STRING, record)
+          part.set(stringBytes, KEY_AT)
+          yield part
+          continue
+        }
+        const begin = (kind: number, valueBytes: number) =>
+          beginPart(pieces, kind, record, valueBytes)
+        const parts = record.type.partsOf(record.value, begin, featureLevel)
+        if (ArrayBuffer.isView(parts) || parts instanceof LongPart) yield parts
+        else yield* parts
       }
-      const begin = (kind: number, valueBytes: number) =>
-        beginPart(pieces, kind, record, valueBytes)
-      const parts = record.type.partsOf(record.value, begin, featureLevel)
-      if (ArrayBuffer.isView(parts) || parts instanceof LongPart) yield parts
-      else yield* parts
+      frozen.end()
     }
   } finally {
-    frozen.end()
+    for (const frozen of databases) frozen.end()
   }
 }
 
@@ -123,9 +130,37 @@ const writeHead = (part: Uint8Array, kind: number, record: KeyRecord): void => {
 
 const typesByKind = new Map(types.flatMap((type) => type.partKinds.map((kind) => [kind, type])))
 
+/** What a part says about a key. A value in several parts has this in each of them. */
+export interface KeyPart {
+  readonly type: Type
+  /** With its flags, as `type.load` needs it. */
+  readonly kind: number
+  readonly name: Key
+  readonly revision: number
+  readonly expiresAtMillis: number | undefined
+  readonly valueBytes: Uint8Array
+}
+
+/** Undefined if the part holds no key. It must not be the first part of a snapshot. */
+export const keyIn = (part: Uint8Array): KeyPart | undefined => {
+  const kind = part[0]!
+  const type = typesByKind.get(kind & ~FLAGS)
+  if (type === undefined) return undefined
+  const valueAt = KEY_AT + FixedIntegers.readWord(part, LENGTH_AT)
+  return {
+    type,
+    kind,
+    name: Latin1.decode(part, KEY_AT, valueAt) as Key,
+    revision: FixedIntegers.readInteger(part, REVISION_AT),
+    expiresAtMillis: FixedIntegers.readInteger(part, EXPIRY_AT) || undefined,
+    valueBytes: part.subarray(valueAt)
+  }
+}
+
 /** Builds the contents of a store from the parts of a snapshot. */
 export class Loading {
-  readonly keys: Keys
+  /** By the number of their database. */
+  readonly keys = new Map<number, Keys>()
   readonly leases: Leases
   readonly scripts: ScriptTable.ScriptTable
   readonly clients = new ClientTable.ClientTable()
@@ -133,6 +168,9 @@ export class Loading {
   limitBytes = 0
   featureLevel = Levels.FIRST
   readonly #order: Order | undefined
+  readonly #layout: Layout
+  /** The keys of the database that is being loaded. */
+  #keys: Keys
   #isFirst = true
   /** The LRU or LFU value (Usage.ts) of a new key. Every loaded key starts with this value. */
   #usage = 0
@@ -145,10 +183,17 @@ export class Loading {
    * eviction treats all loaded keys as new.
    */
   constructor({ layout, limits, memory }: Store) {
-    this.keys = new Keys(layout)
+    this.#layout = layout
+    this.#keys = this.#begin(0)
     this.leases = new Leases(limits.leaseBytes)
     this.scripts = new ScriptTable.ScriptTable(limits)
     this.#order = MemoryPolicy.rules[memory.policy].order
+  }
+
+  #begin(database: number): Keys {
+    const keys = new Keys(this.#layout)
+    this.keys.set(database, keys)
+    return keys
   }
 
   /**
@@ -182,24 +227,27 @@ export class Loading {
       return
     }
     if (LeaseSnapshot.load(this.leases, bytes, from, to)) return
-    if (bytes[from] === SCRIPT) return this.scripts.restore(bytes, from, to)
-    if (bytes[from] === CLIENT) return this.clients.restore(bytes, from, to)
-    const view = this.#viewOf(bytes)
     const kind = bytes[from]!
+    if (kind === SCRIPT || kind === LIBRARY) return this.scripts.restore(bytes, from, to)
+    if (kind === CLIENT) return this.clients.restore(bytes, from, to)
+    if (kind === DATABASE) {
+      this.#keys = this.#begin(new Fields.Reader(bytes, from, to).number())
+      return
+    }
+    const keys = this.#keys
+    const view = this.#viewOf(bytes)
     const nameBytes = view.getUint32(from + LENGTH_AT, true)
     const state = {
       revision: FixedIntegers.integerAt(view, from + REVISION_AT),
       expiresAtMillis: FixedIntegers.integerAt(view, from + EXPIRY_AT) || undefined,
       usage: this.#usage
     }
-    if (kind === STRING && this.keys.appendString(view, from + KEY_AT, to, nameBytes, state)) return
-    const words = bytes.subarray(from + KEY_AT, to)
-    const name = Latin1.decode(words, 0, nameBytes) as Key
-    const type = typesByKind.get(kind & ~FLAGS)!
-    const value = type.load(kind, words.subarray(nameBytes), () => this.keys.get(name)!.value)
+    if (kind === STRING && keys.appendString(view, from + KEY_AT, to, nameBytes, state)) return
+    const { name, type, valueBytes } = keyIn(bytes.subarray(from, to))!
+    const value = type.load(kind, valueBytes, () => keys.get(name)!.value)
     // Replace the key if it exists: snapshots of the first released version contain some keys
     // twice, with the same value.
-    this.keys.set(name, value, state)
+    keys.set(name, value, state)
   }
 }
 
@@ -209,11 +257,11 @@ export class Loading {
  */
 export const snapshot = (self: Store, featureLevel: number): Generator<Part, undefined> =>
   encodeAll(
-    self.freeze(),
-    self.leases.lastToken,
+    encodeHead(self, featureLevel),
     self.leases.rows(),
-    self.scripts.rows(),
+    self.scripts.parts(),
     self.clients.copyRows(),
+    self.databases.map((each) => each.freeze()),
     featureLevel
   )
 

@@ -1,4 +1,4 @@
-/** A key's value and attributes at the time when the key was read (`Store.get`). */
+/** A key's value and attributes at the time when the key was read (`Database.get`). */
 import type { Value } from "../values/Value.js"
 
 export interface Stored {

@@ -24,39 +24,51 @@ interface Saved extends State {
 }
 
 export class Undo {
-  /** The keys that the script began with. FLUSHALL replaces them, and leaves them as they are. */
-  readonly keys: Keys
-  /** Each key as it was before its first change; undefined if it did not exist. */
-  readonly #before = new Map<Key, Saved | undefined>()
+  /**
+   * Each key as it was before its first change; undefined if it did not exist. FLUSHALL leaves
+   * these `Keys` as they are, and makes new ones, of which nothing need be saved.
+   */
+  readonly #before = new Map<Keys, Map<Key, Saved | undefined>>()
+  #savedKeys = 0
+  /** For each database whose `Keys` were replaced, the function that gives them back. */
+  readonly #wholes = new Map<object, () => void>()
   readonly #patches: Array<() => void> = []
   readonly #reports: Array<() => void> = []
 
-  constructor(keys: Keys) {
-    this.keys = keys
-  }
-
   /** Whether the script must be given up, because there is soon no room for more. */
   get isFull(): boolean {
-    return this.#before.size >= KEYS_LIMIT ||
+    return this.#savedKeys >= KEYS_LIMIT ||
       this.#patches.length + this.#reports.length >= ITEMS_LIMIT
+  }
+
+  /** Makes `save` keep the changes of these keys. */
+  cover(keys: Keys): void {
+    this.#before.set(keys, new Map())
   }
 
   /** Called before the key is set or deleted in `keys`. */
   save(keys: Keys, key: Key, record: KeyRecord | undefined): void {
-    if (keys !== this.keys || this.#before.has(key)) return
-    if (record === undefined) return void this.#before.set(key, undefined)
-    const { expiresAtMillis, revision, usage, value } = record
-    this.#before.set(key, { value, revision, expiresAtMillis, usage })
+    const before = this.#before.get(keys)
+    if (before === undefined || before.has(key)) return
+    this.#savedKeys++
+    if (record === undefined) return void before.set(key, undefined)
+    const { expiresAtMillis, usage, value, writtenAt: revision } = record
+    before.set(key, { value, revision, expiresAtMillis, usage })
   }
 
   /** Called before `spans` of `value`, which is the key's string or a copy, are overwritten. */
   saveBytes(keys: Keys, key: Key, value: Uint8Array, spans: ReadonlyArray<Span>): void {
     this.save(keys, key, keys.get(key))
-    if (this.#before.get(key)?.value !== value) return
+    if (this.#before.get(keys)?.get(key)?.value !== value) return
     for (const [from, to] of spans) {
       const bytes = new Uint8Array(value.subarray(from, to))
       this.#patches.push(() => value.set(bytes, from))
     }
+  }
+
+  /** Called before a database gets other `Keys`. */
+  saveWhole(database: object, giveBack: () => void): void {
+    if (!this.#wholes.has(database)) this.#wholes.set(database, giveBack)
   }
 
   /** Puts off a report of a change until `commit`. */
@@ -69,13 +81,16 @@ export class Undo {
     return each(this.#reports, (report) => report())
   }
 
-  /** Puts back into `keys` what was saved. */
+  /** Puts back what was saved. */
   *rollBack(): Steps {
+    for (const giveBack of this.#wholes.values()) giveBack()
     yield* each(this.#patches.toReversed(), (patch) => patch())
-    yield* each(this.#before, ([key, saved]) => {
-      if (saved === undefined) this.keys.delete(key)
-      else this.keys.set(key, saved.value, saved)
-    })
+    for (const [keys, before] of this.#before) {
+      yield* each(before, ([key, saved]) => {
+        if (saved === undefined) keys.delete(key)
+        else keys.set(key, saved.value, saved)
+      })
+    }
   }
 }
 

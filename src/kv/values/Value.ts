@@ -7,13 +7,13 @@ import type { Part } from "../../base/LongPart.js"
 import type { Account } from "./Size.js"
 import type { Shape } from "./Tree.js"
 
-/** Writes may modify a string in place, unless `Store.retain` is called. */
+/** Writes may modify a string in place, unless `Database.retain` is called. */
 export type Value = Uint8Array | Collection
 
-/** A value that consists of items, such as a hash. It is modified in place, by `Store.change`. */
+/** A value that consists of items, such as a hash. It is modified in place, by `Database.change`. */
 export interface Collection {
   /**
-   * The number of `Store.freeze` calls before this value was made. After another call, a frozen
+   * The number of `Database.freeze` calls before this value was made. After another call, a frozen
    * view of the store may share this value. A write must then copy the value first. Starts as 0,
    * and is set by the store.
    */
@@ -123,7 +123,7 @@ export interface ValueType<A extends Value = Value, Name extends string = string
   load(kind: number, bytes: Uint8Array, earlier: () => A): A
 }
 
-/** A type whose values `Store.change` creates and modifies. */
+/** A type whose values `Database.change` creates and modifies. */
 export interface CollectionType<A extends Collection, Name extends string = string>
   extends ValueType<A, Name>
 {

@@ -142,7 +142,7 @@ export const layer: Layer.Layer<never, never, Cache> = Layer.scopedDiscard(
       return guard()
     }
     yield* observe(() => {
-      if (!hasSeenScript) setLimit(Heap.statistics().usedBytes - store.ownKeys.heapBytes)
+      if (!hasSeenScript) setLimit(Heap.statistics().usedBytes - store.total("heapBytes"))
       hasSeenScript = store.trials.current !== undefined
     })
   })

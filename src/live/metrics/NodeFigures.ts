@@ -52,6 +52,10 @@ const diskBytes = (blocks: "bavail" | "blocks") => ({ folder }: Source): number 
   }
 }
 
+const databasesWithKeys = ({ store }: Source) =>
+  store.databases.filter(({ keys }) => keys.size > 0)
+    .map(({ number, ownKeys }) => [String(number), ownKeys] as const)
+
 const memory: Rows = [
   ...size(
     "used_memory",
@@ -76,14 +80,14 @@ const memory: Rows = [
     "allocator_allocated",
     "",
     "Used part of the pages that hold keys and short values.",
-    ({ store }) => store.ownKeys.takenBytes
+    ({ store }) => store.total("takenBytes")
   ),
-  gauge("allocator_active", "", "Size of these pages.", ({ store }) => store.ownKeys.heldBytes),
+  gauge("allocator_active", "", "Size of these pages.", ({ store }) => store.total("heldBytes")),
   gauge(
     "allocator_frag_ratio",
     "",
     "Their size, divided by the used part.",
-    ({ store: { ownKeys } }) => ownKeys.heldBytes / Math.max(1, ownKeys.takenBytes),
+    ({ store }) => store.total("heldBytes") / Math.max(1, store.total("takenBytes")),
     decimals(2)
   ),
   gauge(
@@ -389,13 +393,17 @@ export const table: Table<Source> = {
   ],
   Raft: raft,
   Keyspace: [
-    gauge("", "keys", "Number of keys.", ({ store }) => store.ownKeys.size),
-    gauge("", "keys_expiring", "Number of keys with a TTL.", ({ store }) => store.ownKeys.ttlCount),
-    text(
-      "db0",
-      "Both numbers, unless there is no key.",
-      ({ store: { ownKeys: { size, ttlCount } } }) =>
-        size === 0 ? undefined : `keys=${size},expires=${ttlCount},avg_ttl=0`
-    )
+    gauge("", "keys", "Number of keys.", ({ store }) => store.total("size")),
+    gauge(
+      "",
+      "keys_expiring",
+      "Number of keys with a TTL.",
+      ({ store }) => store.total("ttlCount")
+    ),
+    group("db", "database", databasesWithKeys, [
+      gauge("keys", "database_keys", "Number of keys in a database.", ({ size }) => size),
+      gauge("expires", "", "Number of those with a TTL.", ({ ttlCount }) => ttlCount),
+      text("avg_ttl", "Always 0.", () => 0)
+    ])
   ]
 }

@@ -7,10 +7,10 @@ import * as Permissions from "../../kv/acl/Permissions.js"
 import type { ScriptSettings } from "../../kv/Command.js"
 import { defaultTermsAt } from "../../kv/commands/ScriptBudget.js"
 import * as CommandTable from "../../kv/CommandTable.js"
-import { TIME } from "../../kv/scripts/Caller.js"
+import { OF_SCRIPTS } from "../../kv/scripts/Caller.js"
 import type { Client, Runnable, Server } from "../commands/Command.js"
 
-const CALLABLE = [...CommandTable.all, TIME].map(({ name }) => name)
+const CALLABLE = [...CommandTable.all, ...OF_SCRIPTS].map(({ name }) => name)
 
 const TOO_LONG = `NOPERM the rules of this user take more than ${EncodedRights.LIMIT_BYTES} ` +
   "bytes, so it cannot run scripts. Use fewer and wider patterns"

@@ -51,9 +51,10 @@ const getName: Run = (_words, out, client) => {
   else out.text(client.name)
 }
 
-const flagsOf = (client: Client): string => {
+const flagsOf = (client: Client, isMonitor: boolean): string => {
   const { caching } = client
   const flags = [
+    ...isMonitor ? ["O"] : [],
     ...Subscriptions.isSubscribed(client) ? ["P"] : [],
     ...client.blocked === undefined ? [] : ["b"],
     ...caching?.mode === undefined ? [] : ["t"],
@@ -67,7 +68,7 @@ const flagsOf = (client: Client): string => {
  * The line of CLIENT LIST for a client. The fields have the order of Redis 7.0, followed by the
  * library fields of Redis 7.2.
  */
-const describe = (client: Client, { loop }: Server): string => {
+const describe = (client: Client, { loop, monitors }: Server): string => {
   const secondsSince = (millis: number): number => Math.floor((loop.nowMillis() - millis) / 1000)
   const { channel, pattern, shard } = client.subscribed
   const usage = client.usage()
@@ -80,8 +81,8 @@ const describe = (client: Client, { loop }: Server): string => {
     name: client.name,
     age: secondsSince(client.connectedAtMillis),
     idle: secondsSince(client.lastReceivedAtMillis),
-    flags: flagsOf(client),
-    db: 0,
+    flags: flagsOf(client, monitors.has(client)),
+    db: client.database,
     sub: channel.size,
     psub: pattern.size,
     ssub: shard.size,

@@ -9,7 +9,7 @@ import * as Steps from "../../base/Steps.js"
 import { onFrozen } from "../../kv/commands/FrozenSteps.js"
 import type { Key } from "../../kv/Key.js"
 import * as Keys from "../../kv/Key.js"
-import type { Store } from "../../kv/store/Store.js"
+import type { Database } from "../../kv/store/Database.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as KeySlot from "../state/KeySlot.js"
 import * as MemberRoles from "../state/MemberRoles.js"
@@ -130,7 +130,7 @@ const info: Run = (_words, out, client, server) => {
 function* findKeys(
   slot: number,
   limit: number,
-  store: Store,
+  store: Database,
   { permissions: { visibleKeys } }: Client,
   found: Array<Key>
 ): Steps.Steps {
@@ -147,7 +147,7 @@ function* findKeys(
   })
 }
 
-function* countKeysOf(slot: number, store: Store, client: Client, out: Writer): Steps.Steps {
+function* countKeysOf(slot: number, store: Database, client: Client, out: Writer): Steps.Steps {
   const found: Array<Key> = []
   yield* findKeys(slot, Infinity, store, client, found)
   out.integer(found.length)
@@ -156,7 +156,7 @@ function* countKeysOf(slot: number, store: Store, client: Client, out: Writer): 
 function* getKeysOf(
   slot: number,
   limit: number,
-  store: Store,
+  store: Database,
   client: Client,
   out: Writer
 ): Steps.Steps {

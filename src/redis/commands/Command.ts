@@ -22,6 +22,7 @@ import type { Writer, WriteReply } from "../../wire/RespReply.js"
 import type { CommandStats } from "../metrics/CommandStats.js"
 import type { Client } from "../state/ConnectedClient.js"
 import type { Downloads } from "../state/Downloads.js"
+import type { Monitors } from "../state/Monitors.js"
 import type { Notifications } from "../state/Notifications.js"
 import type { Setting } from "../state/Settings.js"
 import type { SlowLog } from "../state/SlowLog.js"
@@ -78,6 +79,7 @@ export interface Server {
   readonly notifications: Notifications
   readonly tracking: Tracking
   readonly watches: Watches
+  readonly monitors: Monitors
   readonly waiters: Waiters
   readonly startedAtMillis: number
   readonly connections: Iterable<{ readonly client: Client }> & { readonly size: number }
@@ -100,7 +102,7 @@ export interface Server {
 
 interface CommandDefinition extends Description {
   readonly subcommands?: ReadonlyArray<RedisCommand>
-  /** Hides passwords among the arguments, for the slow log. Absent if the command takes none. */
+  /** Hides passwords among the arguments, for the slow log and MONITOR. Absent if the command takes none. */
   readonly conceal?: (words: Words) => Words
   /**
    * Whether the command changes how later requests are handled. If so, they are not parsed until
@@ -116,6 +118,8 @@ interface CommandDefinition extends Description {
   readonly waits?: Waits
   /** Runs in place of the command while the cluster is below its `featureLevel`. */
   readonly belowLevel?: Local
+  /** For a command whose `featureLevel` depends on its arguments: the one for this request. */
+  readonly refine?: (words: Words) => Runnable | undefined
 }
 
 /**
@@ -175,7 +179,11 @@ export interface Prefixed {
 export interface Write extends CommandDefinition {
   readonly kind: "Write"
   /** Encodes the command for the Raft log, or returns the error to reply. */
-  readonly encode: (words: Words, settings?: ScriptSettings) => Uint8Array | string
+  readonly encode: (
+    words: Words,
+    settings?: ScriptSettings,
+    database?: number
+  ) => Uint8Array | string
   /**
    * Returns the arguments for the Raft log, if they differ from the client's
    * (kv/commands/DataCommand.ts).

@@ -82,7 +82,7 @@ export const find = (words: Words): Runnable | string => {
     return findSubcommand(command.name, command.subcommands, words)
   }
   return fits(command.arity, words) && command.kind !== "Container"
-    ? command
+    ? command.refine?.(words) ?? command
     : wrongArity(command.name)
 }
 

@@ -1,16 +1,12 @@
 /**
  * Commands that concern the connection and not the data, such as PING, SELECT, RESET and QUIT.
  */
-import * as Integer from "../../base/bytes/Integer.js"
+import * as Selection from "../../kv/commands/Selection.js"
+import * as Levels from "../../kv/Levels.js"
 import * as Login from "../acl/Login.js"
 import * as Subscriptions from "../state/Subscriptions.js"
-import { entriesOf, NOT_AN_INTEGER, ok, wrongArity } from "./Command.js"
+import { entriesOf, ok, wrongArity } from "./Command.js"
 import type { RedisCommand, Run } from "./Command.js"
-
-const OUT_OF_RANGE = "ERR value is out of range, value must between -2147483648 and 2147483647"
-
-const ONLY_DATABASE_0 = "ERR DB index is out of range: there is only database 0. Set the " +
-  "client's database to 0, as in redis://host:6379/0, and separate applications by key prefixes"
 
 /**
  * Replies PONG, or the argument. A RESP2 client with subscriptions receives the reply in the form
@@ -30,15 +26,17 @@ const NOTHING = new Uint8Array(0)
 
 const echo: Run = (words, out) => out.bulk(words[1]!)
 
-const select: Run = (words, out) => {
-  const database = Integer.parse(words[1]!)
-  if (database === undefined) out.error(NOT_AN_INTEGER)
-  else if (Number(database) !== (Number(database) | 0)) out.error(OUT_OF_RANGE)
-  else if (database !== 0) out.error(ONLY_DATABASE_0)
-  else out.simple("OK")
+const select: Run = (words, out, client) => {
+  const database = Selection.numberOf(words[1]!)
+  if (typeof database === "string") return out.error(database)
+  client.database = database
+  out.simple("OK")
 }
 
-const reset: Run = (_, out, client, { subscriptions, tracking, users }) => {
+const reset: Run = (_, out, client, { monitors, subscriptions, tracking, users }) => {
+  monitors.remove(client)
+  client.database = 0
+  client.lacksDatabase = false
   subscriptions.removeAll(client)
   client.protocol = 2
   out.protocol = 2
@@ -63,15 +61,26 @@ const NO_AUTH = {
 
 const CLUSTER = { group: "cluster", categories: ["connection"] } as const
 
+/** A barrier, because a write is encoded, with its database, as soon as it is parsed. */
+const SELECT = local("select", "index", 2, "1.0.0", select, "Selects the database, from 0 to 15.", {
+  isBarrier: true
+})
+
+const SELECT_FURTHER = { ...SELECT, featureLevel: Levels.DATABASES }
+
+const isFurther = (database: number | string): boolean =>
+  typeof database === "number" && database > 0
+
 export const commands: ReadonlyArray<RedisCommand> = [
   local("ping", "[message]", -1, "1.0.0", ping, "Returns PONG, or the given message.", {
     flags: ["fast"],
     tips: ["request_policy:all_shards", "response_policy:all_succeeded"]
   }),
   local("echo", "message", 2, "1.0.0", echo, "Returns the given message."),
-  local("select", "index", 2, "1.0.0", select, "Selects the database.", {
-    differs: "There is only database 0."
-  }),
+  {
+    ...SELECT,
+    refine: ([, word]) => isFurther(Selection.numberOf(word!)) ? SELECT_FURTHER : undefined
+  },
   local("reset", "", 1, "6.2.0", reset, "Resets the connection to its initial state.", {
     ...NO_AUTH,
     isBarrier: true

@@ -23,7 +23,7 @@ export const keysOf = (positions: KeyPositions, words: Words): ReadonlyArray<Key
  * placeholders. This runs for every read, so it avoids the slower spread syntax (`...`).
  */
 const contextOf = (reply: Reply, client: Client, { draw, store }: Server): Context => ({
-  store,
+  store: store.database(client.database),
   index: 0,
   featureLevel: Infinity,
   reply,
@@ -44,8 +44,8 @@ const trackScript =
 
 const toRunnable = (command: DataCommand): Runnable => {
   const { kind, run, ...described } = command
-  const encode = (words: Words, settings?: ScriptSettings) =>
-    LoggedRequest.encode(command, words, settings)
+  const encode = (words: Words, settings?: ScriptSettings, database?: number) =>
+    LoggedRequest.encode(command, words, settings, database)
   switch (kind) {
     case "Write": {
       const write: Runnable = { ...described, kind: "Write", encode }

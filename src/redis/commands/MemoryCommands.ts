@@ -7,8 +7,8 @@ import type { RedisCommand, Run, Server } from "./Command.js"
 import { subcommandsOf } from "./DataCommands.js"
 
 const describe = ({ store }: Server): string => {
-  const { keys, memory: { limitBytes }, usedBytes } = store
-  const taken = `${keys.size} keys use about ${usedBytes} bytes`
+  const { memory: { limitBytes }, usedBytes } = store
+  const taken = `${store.total("size")} keys use about ${usedBytes} bytes`
   if (limitBytes === 0) return `${taken}. There is no memory limit (maxmemory is 0).\n`
   return usedBytes > limitBytes
     ? `${taken}, more than maxmemory (${limitBytes}): writes fail unless keys can be evicted.\n`
@@ -17,12 +17,13 @@ const describe = ({ store }: Server): string => {
 
 const doctor: Run = (_words, out, _client, server) => out.verbatim(describe(server))
 
-const stats: Run = (_words, out, _client, { store: { keys, usedBytes } }) => {
+const stats: Run = (_words, out, _client, { store }) => {
+  const [keyCount, usedBytes] = [store.total("size"), store.usedBytes]
   const { arrayBuffers, heapUsed, rss } = process.memoryUsage()
   const fields = {
     "total.allocated": heapUsed + arrayBuffers,
-    "keys.count": keys.size,
-    "keys.bytes-per-key": keys.size === 0 ? 0 : Math.floor(usedBytes / keys.size),
+    "keys.count": keyCount,
+    "keys.bytes-per-key": keyCount === 0 ? 0 : Math.floor(usedBytes / keyCount),
     "dataset.bytes": usedBytes,
     "allocator.resident": rss
   }

@@ -64,6 +64,11 @@ const role: Run = (_words, out, client, server) => {
   }
 }
 
+const monitor: Run = (_words, out, client, { monitors }) => {
+  monitors.add(client)
+  out.simple("OK")
+}
+
 const { local } = entriesOf({ group: "server", flags: ["loading", "stale", "fast"] })
 const UNSURE = { tips: ["nondeterministic_output"] } as const
 
@@ -82,6 +87,10 @@ export const commands: ReadonlyArray<RedisCommand> = [
       differs: "Fewer fields, and a section for Raft."
     }
   ),
+  local("monitor", "", 1, "1.0.0", monitor, "Shows the requests of this node's clients.", {
+    flags: ["admin", "noscript", "loading", "stale"],
+    differs: "Shows a request when it arrives, and not the calls of scripts. Long ones are cut."
+  }),
   local("role", "", 1, "2.8.12", role, "Returns the role of this node, and the leader.", {
     flags: ["noscript", "loading", "stale", "fast"],
     categories: ["admin", "dangerous"]

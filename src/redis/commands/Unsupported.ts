@@ -38,7 +38,6 @@ const everyFamily: ReadonlyArray<Family> = [
     "function|stats"
   ),
   family("a script runs on all nodes, so it cannot wait for a debugger", "script|debug"),
-  family("there is only database 0", "move swapdb"),
   family(
     "values are not stored in the format of Redis; use COPY, or the commands of the key's type",
     "dump migrate restore"
@@ -78,7 +77,6 @@ const everyFamily: ReadonlyArray<Family> = [
   ),
   family("nodes do not load modules", "module"),
   family("a node is stopped with SIGTERM", "shutdown"),
-  family("use SLOWLOG or INFO", "monitor"),
   family("use INFO server for the version", "lolwut")
 ]
 

@@ -57,7 +57,14 @@ export const begin = ({ plan: { command, pop, wait }, words }: WaitRequest, host
   }
   // As in Redis, a full store refuses BLMOVE at once, and not only when an item has come.
   const isRefused = server.store.isFull && command.flags.includes("denyoom")
-  const request = { command, words, pop, wait: isRefused ? { ...wait, runsAtOnce: true } : wait }
+  const { database } = client
+  const request = {
+    command,
+    words,
+    database,
+    pop,
+    wait: isRefused ? { ...wait, runsAtOnce: true } : wait
+  }
   giveUp = server.waiters.add(request, (outcome, busyMillis) => {
     client.blocked = undefined
     host.resolve(outcomeOf(outcome), busyMillis)

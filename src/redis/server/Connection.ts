@@ -33,6 +33,7 @@ import type { Client, Runnable, Words, WriteReply } from "../commands/Command.js
 import * as Commands from "../commands/Commands.js"
 import * as SubscribeCommands from "../commands/SubscribeCommands.js"
 import * as ConnectedClient from "../state/ConnectedClient.js"
+import * as Accounting from "./Accounting.js"
 import * as Blocking from "./Blocking.js"
 import * as ClientLink from "./ClientLink.js"
 import { ConnectionReads } from "./ConnectionReads.js"
@@ -403,7 +404,11 @@ export class Connection {
       this.socket.destroy()
       return undefined
     }
-    if (typeof command !== "string") server.totals.commands++
+    if (typeof command !== "string") Accounting.received(command, words, client, server)
+    // The next requests are meant for a database that this connection could not select.
+    else if (caughtUp?._tag === "Refused" && this.parsedName === "select") {
+      this.phase = Phase.drain(this.phase)
+    }
     // Until the client has authenticated, MULTI is refused and must not start a transaction.
     const taken = isAuthenticated
       ? this.transaction.intercept(command, words, client, server)
@@ -426,12 +431,12 @@ export class Connection {
     let answered = false
     while (!this.delayed && this.unanswered.length > 0 && output.hasRoom) {
       const first = this.unanswered.first!
-      const { name, pending, request, sinceMillis } = first
+      const { pending, request, sinceMillis } = first
       if (Reply.needsStore(request, pending, client, server)) break
       const errorsBefore = out.errors
       const isSlow = Requests.isSlow(request)
       if (!output.isWithinReply) {
-        if (Reply.needsTime(request, pending, server)) this.reads.awaitTime(pending)
+        if (Reply.needsTime(request, pending, client, server)) this.reads.awaitTime(pending)
         if (pending.outcome === undefined) break
         if (Phase.isDismissed(this.phase) && this.unanswered.areRefusedByStop) {
           this.unanswered.clear()
@@ -453,13 +458,7 @@ export class Connection {
       if (request === this.barrier) this.barrier = undefined
       if (isSlow || takesSteps) this.nowMillis = this.shared.loop.monotonicMillis()
       const tookMillis = Math.max(0, this.nowMillis - sinceMillis)
-      if (name !== undefined) {
-        if (request.isRejected) server.stats.rejected(name)
-        else server.stats.answered(name, Math.round(tookMillis * 1_000), out.errors > errorsBefore)
-      }
-      if (tookMillis >= server.slowLog.limitMillis) {
-        server.slowLog.add(request, Requests.encodedOf(request), client, tookMillis)
-      }
+      Accounting.answered(first, tookMillis, out.errors > errorsBefore, client, server)
       this.unanswered.shift()
     }
     return answered

@@ -4,8 +4,9 @@
  * It is refused until the cluster's feature level (raft/FeatureLevel.ts), a version number that all
  * members support, is high enough.
  */
+import { OUT_OF_RANGE } from "../../kv/commands/Selection.js"
 import * as FeatureLevels from "../../node/FeatureLevels.js"
-import type { Runnable, Server } from "../commands/Command.js"
+import type { Client, Runnable, Server } from "../commands/Command.js"
 
 /** How long a command waits for a level that all members support, and how often it looks. */
 const RAISE_LIMIT_MILLIS = 2_000
@@ -42,9 +43,22 @@ export const whenSettled = (
   look()
 }
 
+const NO_FLUSH = "ERR FLUSHDB is refused, because SELECT was refused on this connection: it " +
+  "would delete database 0. Connect again when the cluster has been upgraded, or SELECT 0"
+
 /** Returns the command, or the error to reply if the cluster cannot execute it yet. */
-export const supported = (command: Runnable | string, server: Server): Runnable | string => {
-  if (typeof command === "string" || !isAhead(command, server)) return command
+export const supported = (
+  command: Runnable | string,
+  client: Client,
+  server: Server
+): Runnable | string => {
+  if (typeof command === "string") return command
   const { belowLevel, featureLevel: needed, name } = command
-  return belowLevel ?? `ERR ${FeatureLevels.refusal(name.toUpperCase(), needed!, server.features)}`
+  const isRefused = isAhead(command, server)
+  // Clients such as ioredis go on in database 0, and would clear that in place of their own.
+  if (name === "select") client.lacksDatabase = isRefused
+  if (client.lacksDatabase && name === "flushdb") return NO_FLUSH
+  if (!isRefused) return command
+  const refusal = FeatureLevels.refusal(name.toUpperCase(), needed!, server.features)
+  return belowLevel ?? (name === "select" ? `${OUT_OF_RANGE}: ${refusal}` : `ERR ${refusal}`)
 }

@@ -35,11 +35,18 @@ const WATCHED: KeyPositions = { keys: [1, -1, 1] }
 export const needsTime = (
   request: Request,
   { mode, outcome }: PendingReply,
+  { database }: Client,
   { store }: Server
 ): boolean => {
   const { command, kind, words } = request
   if (kind !== "Read" || outcome?._tag !== "Readable" || isNeverRefused(request)) return false
-  return Reading.needsTime(store, mode, outcome.nowMillis, command ?? WATCHED, words)
+  return Reading.needsTime(
+    store.database(database),
+    mode,
+    outcome.nowMillis,
+    command ?? WATCHED,
+    words
+  )
 }
 
 /**

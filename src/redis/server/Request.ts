@@ -58,7 +58,7 @@ interface Plans {
   }
   readonly Task: Pick<Task, "begin">
   /** A blocking command that may have to wait (Blocking.ts). */
-  readonly Wait: Omit<Waiters.Request, "words"> & {
+  readonly Wait: Omit<Waiters.Request, "database" | "words"> & {
     readonly command: Read | Write
     readonly writeReply: WriteLoggedReply
   }
@@ -177,7 +177,9 @@ export const make = (command: Runnable, words: Words, client: Client, server: Se
       const settings = ScriptSettings.areNeeded(command)
         ? ScriptSettings.of(client, server)
         : undefined
-      const encoded = typeof settings === "string" ? settings : command.encode(words, settings)
+      const encoded = typeof settings === "string"
+        ? settings
+        : command.encode(words, settings, client.database)
       if (typeof encoded === "string") return failed(encoded, command.flags.includes("no_auth"))
       const wait = command.waits?.(words)
       if (wait !== undefined) return waiting(command, words, wait, encoded)

@@ -22,6 +22,7 @@ import { CommandStats } from "../metrics/CommandStats.js"
 import * as ServerFigures from "../metrics/ServerFigures.js"
 import { Downloads } from "../state/Downloads.js"
 import * as EncodingSettings from "../state/EncodingSettings.js"
+import { Monitors } from "../state/Monitors.js"
 import { Notifications } from "../state/Notifications.js"
 import { SlowLog } from "../state/SlowLog.js"
 import { isFedByLog, Subscriptions } from "../state/Subscriptions.js"
@@ -79,6 +80,7 @@ export const make = (options: Options): Effect.Effect<Server, ListenError, Needs
       users: options.users,
       tracking: new Tracking(store, loop),
       watches: new Watches(store),
+      monitors: new Monitors(loop.nowMillis),
       waiters: yield* Waiters.make(node, store, loop.afterIo),
       subscriptions,
       notifications: new Notifications(subscriptions, options.notifyKeyspaceEvents),
@@ -202,6 +204,7 @@ const makeShared = (
   closed: (connection) => {
     connections.delete(connection)
     server.subscriptions.removeAll(connection.client)
+    server.monitors.remove(connection.client)
     server.downloads?.end(connection.client.id)
   }
 })
@@ -211,9 +214,9 @@ const listenTo = (server: Server): Effect.Effect<void, never, Scope.Scope> => {
   const { connections, notifications, store: { listeners }, subscriptions, totals } = server
   const listener: Events.Listener = {
     published: subscriptions.published,
-    notified: (kind, event, key) => {
+    notified: (kind, event, key, database) => {
       if (kind === "expired") totals.expiredKeys++
-      notifications.notified(kind, event, key)
+      notifications.notified(kind, event, key, database)
     },
     skipped: () => {
       server.watches.skipped()

@@ -9,7 +9,9 @@ import { over, STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
 import * as Command from "../../kv/Command.js"
 import { OUT_OF_MEMORY } from "../../kv/commands/DataCommand.js"
+import * as Selection from "../../kv/commands/Selection.js"
 import * as Key from "../../kv/Key.js"
+import * as Levels from "../../kv/Levels.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import { ReplyDecoder } from "../../kv/replies/ReplyDecoder.js"
 import * as Eviction from "../../kv/store/Eviction.js"
@@ -50,7 +52,7 @@ const TOO_LONG = `ERR the transaction is longer than ${Command.LIMIT_BYTES} byte
  */
 type Queued =
   | Call & { readonly _tag: "Logged"; readonly countsReceivers: boolean }
-  | Call & { readonly _tag: "Local"; readonly run: Run; readonly isBarrier: boolean }
+  | Call & { readonly _tag: "Local"; readonly run: Run }
   | StartedTask
 
 interface Call {
@@ -103,7 +105,8 @@ export class Transaction {
    * keys are added to `#watched` later, when the reply to WATCH is written.
    */
   #isWatching = false
-  readonly #watched = new Map<Key.Key, Watched>()
+  /** By database and key. */
+  readonly #watched = new Map<string, Watched>()
   /** Where `#watched` is registered; undefined until the first WATCH. */
   #watches: Watches | undefined
 
@@ -147,7 +150,7 @@ export class Transaction {
     if (this.#queue !== undefined) {
       return name === "watch"
         ? Requests.failed(WATCH_INSIDE, false)
-        : this.#add(command, words, client)
+        : this.#add(command, words, client, server)
     }
     if (name === "watch") return this.#watch(words)
     return name === "unwatch" ? this.#unwatch() : undefined
@@ -160,10 +163,10 @@ export class Transaction {
     return this.#local(() => {})
   }
 
-  #add(command: Runnable | string, words: Words, client: Client): Request {
+  #add(command: Runnable | string, words: Words, client: Client, server: Server): Request {
     const queued = typeof command === "string"
       ? command
-      : Authorization.refusalInTransaction(client, command, words) ?? queue(command, words)
+      : Authorization.refusalInTransaction(client, command, words) ?? queue(command, words, server)
     if (typeof queued === "string") {
       this.#isFailed = true
       return Requests.failed(queued, false)
@@ -200,7 +203,7 @@ export class Transaction {
       const refusal = Authorization.refusalInTransaction(client, each.command, each.words)
       if (refusal !== undefined) return this.#abort(refusal)
       if (each._tag === "Logged") calls.push(each.words)
-      else isBarrier ||= each._tag === "StartedTask" || each.isBarrier
+      isBarrier ||= each._tag === "StartedTask" || each.command.isBarrier === true
       if (each._tag === "StartedTask") tasks.push(each)
     }
     const hasScripts = queue.some(({ command }) => ScriptSettings.areNeeded(command))
@@ -218,15 +221,22 @@ export class Transaction {
       EncodedReply.isList(done.answer)
         ? writeReplies(queue, done, ...others)
         : EncodedReply.writeTo(done.answer, others[1])
+    const { database } = client
     if (isIndependent) {
-      const encoded = Command.encode({ _tag: "Transaction", watched: [], calls, settings })
+      const encoded = Command.encode({
+        _tag: "Transaction",
+        watched: [],
+        calls,
+        settings,
+        database
+      })
       return Requests.of("Write", { encoded, writeReply }, { isBarrier })
     }
     const encode = () => {
       const watched = [...this.#watched.values()]
       this.unwatchAll()
       if (refusals.count > 0 || watched.some(({ wasCreated }) => wasCreated)) return undefined
-      return Command.encode({ _tag: "Transaction", watched, calls, settings })
+      return Command.encode({ _tag: "Transaction", watched, calls, settings, database })
     }
     return Requests.of("Exec", {
       encode,
@@ -276,17 +286,18 @@ export class Transaction {
    */
   #watch(words: Words): Request {
     this.#isWatching = true
-    const run: Run = (_, out, _client, { watches }) => {
+    const run: Run = (_, out, { database }, { watches }) => {
       this.#watches = watches
-      return this.#watchAll(words.slice(1), watches, out)
+      return this.#watchAll(words.slice(1), database, watches, out)
     }
     return Requests.of("Read", { run, reads: "linearizable" }, { words })
   }
 
-  *#watchAll(words: Words, watches: Watches, out: Writer): Steps {
+  *#watchAll(words: Words, database: number, watches: Watches, out: Writer): Steps {
     yield* over([words], (word) => {
       const key = Key.fromBytes(word)
-      if (!this.#watched.has(key)) this.#watched.set(key, watches.watch(key))
+      const id = `${database} ${key}`
+      if (!this.#watched.has(id)) this.#watched.set(id, watches.watch(key, database))
       return word.length
     })
     out.simple("OK")
@@ -318,11 +329,16 @@ const local = (command: Local | Read, words: Words): Queued => ({
   run: (_, out, client, server) => {
     const refusal = Authorization.refusalOf(client, command, words)
     return refusal === undefined ? command.run(words, out, client, server) : out.error(refusal)
-  },
-  isBarrier: command.isBarrier === true
+  }
 })
 
-const queue = (command: Runnable, words: Words): Queued | string => {
+/** The database that a request selects; undefined unless it is a valid SELECT. */
+const selectedBy = ({ command, words }: Call): number | undefined => {
+  const database = command.name === "select" ? Selection.numberOf(words[1]!) : undefined
+  return typeof database === "number" ? database : undefined
+}
+
+const queue = (command: Runnable, words: Words, { features }: Server): Queued | string => {
   switch (command.kind) {
     case "Read":
       // A read that can enter the log is executed as part of the transaction. Any other read is
@@ -343,6 +359,9 @@ const queue = (command: Runnable, words: Words): Queued | string => {
       }
     }
     case "Local":
+      if (selectedBy({ command, words }) !== undefined && features.level() >= Levels.DATABASES) {
+        return { _tag: "Logged", command, words, countsReceivers: false }
+      }
       return command.flags.includes("no_multi") ? NOT_ALLOWED : local(command, words)
     case "Task": {
       const { begin, mayQueue } = command
@@ -393,6 +412,7 @@ function* writeReplies(
     if (each._tag === "StartedTask") each.write(out)
     else if (each._tag === "Local") yield* each.run(each.words, out, client, server) ?? []
     else {
+      client.database = selectedBy(each) ?? client.database
       const item = answers.take()
       if (item === undefined) yield* answers.rest(out)
       else if (each.countsReceivers) Requests.writeCount(item, receivers?.[message++], out)

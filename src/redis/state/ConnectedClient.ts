@@ -53,6 +53,10 @@ export interface Client extends Subscriptions.Subscriber {
   /** Closes the connection. A client that kills its own connection receives the reply first. */
   readonly kill: (requester: Client | undefined) => void
   protocol: Protocol
+  /** The number of the selected database. */
+  database: number
+  /** Whether its last SELECT was refused for the feature level (server/FeatureLevel.ts). */
+  lacksDatabase: boolean
   /**
    * Whether the client's reads count as accesses to the keys. Eviction selects keys by their
    * accesses. False after CLIENT NO-TOUCH ON.
@@ -113,6 +117,8 @@ export const make = (
   replies: "on",
   subscribed: Subscriptions.nothing(),
   protocol: 2,
+  database: 0,
+  lacksDatabase: false,
   countsAccess: true,
   isReadOnly: false,
   name: "",

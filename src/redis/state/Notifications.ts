@@ -65,11 +65,11 @@ export class Notifications {
     return [...isAll ? "A" : chosenOf(`${ALL}n`), ...chosenOf(`${KEYSPACE}${KEYEVENT}m`)].join("")
   }
 
-  readonly notified = (kind: Class, event: string, key: Key): void => {
+  readonly notified = (kind: Class, event: string, key: Key, database: number): void => {
     if (!this.#chosen.has(LETTERS[kind])) return
     const publish = (channel: string, payload: string) =>
       this.#subscriptions.publish("channel", channel, Latin1.encode(payload), key)
-    if (this.#chosen.has(KEYSPACE)) publish(`__keyspace@0__:${key}`, event)
-    if (this.#chosen.has(KEYEVENT)) publish(`__keyevent@0__:${event}`, key)
+    if (this.#chosen.has(KEYSPACE)) publish(`__keyspace@${database}__:${key}`, event)
+    if (this.#chosen.has(KEYEVENT)) publish(`__keyevent@${database}__:${event}`, key)
   }
 }

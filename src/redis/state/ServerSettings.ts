@@ -3,6 +3,7 @@
  * Others are fixed by the options of the node or by the design of this server, and are listed
  * because tools read them. Redis settings that do not apply to this server are omitted.
  */
+import { DATABASES } from "../../kv/Command.js"
 import * as Command from "../../kv/Command.js"
 import type { Server } from "../commands/Command.js"
 import { KEEP_ALIVE_MILLIS, PUSHED_LIMIT_BYTES } from "../server/ServerContext.js"
@@ -37,7 +38,7 @@ export const make = (server: Server): ReadonlyArray<Setting> => [
   // There is neither an RDB file nor an AOF: the Raft log provides durability.
   fixed("save", () => ""),
   fixed("appendonly", () => "no"),
-  fixed("databases", () => 1),
+  fixed("databases", () => DATABASES),
   // The same as `cluster_enabled` in INFO (ServerFigures.ts).
   fixed("cluster-enabled", () => yesOrNo(server.isCluster)),
   // Without a majority of the members, no slot is served.

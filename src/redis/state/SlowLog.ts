@@ -47,9 +47,12 @@ interface Kept extends Omit<Entry, "words"> {
   readonly words: Words | Uint8Array
 }
 
+/** The part of a command (commands/Command.ts) that decides how its requests are shown. */
+export type Shown = Description & { readonly conceal?: (words: Words) => Words }
+
 /** The part of a request (server/Request.ts) that an entry shows. */
 interface Request {
-  readonly command: Description & { readonly conceal?: (words: Words) => Words } | undefined
+  readonly command: Shown | undefined
   readonly words: Words
 }
 
@@ -134,22 +137,26 @@ const shown = ({ words }: Kept): Words => {
   return decoded?._tag === "Call" ? shorten(decoded.words) : []
 }
 
-const shorten = (words: Words): Words => {
-  if (words.length <= WORDS_LIMIT) return words.map(shortenWord)
-  const shown = words.slice(0, WORDS_LIMIT - 1)
+export const shorten = (
+  words: Words,
+  limits = { words: WORDS_LIMIT, wordBytes: WORD_LIMIT_BYTES }
+): Words => {
+  const isWhole = words.length <= limits.words
+  const shown = (isWhole ? words : words.slice(0, limits.words - 1))
+    .map((word) => shortenWord(word, limits.wordBytes))
   const left = words.length - shown.length
-  return [...shown.map(shortenWord), Latin1.encode(`... (${left} more arguments)`)]
+  return isWhole ? shown : [...shown, Latin1.encode(`... (${left} more arguments)`)]
 }
 
 /**
  * Shortens an argument. Always copies it, because the original is a view of a larger buffer, which
  * would stay in memory as a whole.
  */
-const shortenWord = (word: Uint8Array): Uint8Array => {
-  if (word.length <= WORD_LIMIT_BYTES) return word.slice()
-  const left = Latin1.encode(`... (${word.length - WORD_LIMIT_BYTES} more bytes)`)
-  const shown = new Uint8Array(WORD_LIMIT_BYTES + left.length)
-  shown.set(word.subarray(0, WORD_LIMIT_BYTES))
-  shown.set(left, WORD_LIMIT_BYTES)
+const shortenWord = (word: Uint8Array, limitBytes: number): Uint8Array => {
+  if (word.length <= limitBytes) return word.slice()
+  const left = Latin1.encode(`... (${word.length - limitBytes} more bytes)`)
+  const shown = new Uint8Array(limitBytes + left.length)
+  shown.set(word.subarray(0, limitBytes))
+  shown.set(left, limitBytes)
   return shown
 }

@@ -234,11 +234,13 @@ export class Tracking implements Observer {
   /**
    * Whether it is certain that the key has not changed since the log entry at `index`. The store
    * does not record when an absent key was deleted. So an absent key counts as changed if any key
-   * has changed since then.
+   * has changed since then. As in Redis, a key is tracked by its name in all databases.
    */
   #isKnownSince(key: Key, index: number): boolean {
     if (!this.#isChanging && this.#lastChange.index <= index) return true
-    const revision = this.#store.revision(key)
-    return revision > 0 && revision <= index
+    return this.#store.databases.every((database) => {
+      const revision = database.revision(key)
+      return revision > 0 && revision <= index
+    })
   }
 }

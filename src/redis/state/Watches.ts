@@ -13,6 +13,7 @@ import type { Store } from "../../kv/store/Store.js"
 
 export interface Watched {
   readonly key: Key
+  readonly database: number
   /** Revision of the key when the watch began; 0 if the key was absent. */
   readonly revision: number
   /** For a key that was absent: whether it has been created since. */
@@ -21,7 +22,7 @@ export interface Watched {
 
 export class Watches implements Observer {
   readonly #store: Store
-  /** Watched keys that have not been created yet. */
+  /** Watched keys that have not been created yet, in any database. */
   readonly #absent = new Map<Key, Set<Watched>>()
 
   constructor(store: Store) {
@@ -29,8 +30,9 @@ export class Watches implements Observer {
   }
 
   /** Starts to watch the key in its current state. The caller must end the watch with `unwatch`. */
-  watch(key: Key): Watched {
-    const watched = { key, revision: this.#store.revision(key), wasCreated: false }
+  watch(key: Key, database: number): Watched {
+    const revision = this.#store.database(database).revision(key)
+    const watched = { key, database, revision, wasCreated: false }
     if (watched.revision > 0) return watched
     if (this.#absent.size === 0) this.#store.observers.add(this)
     const others = this.#absent.get(key)
@@ -43,31 +45,32 @@ export class Watches implements Observer {
     const { key } = watched
     const all = this.#absent.get(key)
     if (all === undefined || !all.delete(watched)) return
-    if (all.size === 0) this.#drop(key)
+    if (all.size === 0) this.#absent.delete(key)
+    if (this.#absent.size === 0) this.#store.observers.delete(this)
   }
 
   readonly touched = (key: Key): void => {
     // Ignore deletions. A key that expired before the watch began counts as absent, but the store
     // may delete it later.
-    if (this.#absent.has(key) && this.#store.get(key) !== undefined) this.#created(key)
+    for (const watched of this.#absent.get(key) ?? []) {
+      if (this.#store.database(watched.database).find(key) !== undefined) this.#created(watched)
+    }
   }
 
   /** A snapshot has replaced the store, and does not tell which keys have existed meanwhile. */
   skipped(): void {
-    for (const key of this.#absent.keys()) this.#created(key)
+    for (const all of this.#absent.values()) for (const watched of all) this.#created(watched)
   }
 
-  readonly cleared = (): void => {}
+  /** SWAPDB creates keys. */
+  readonly cleared = (): void => {
+    for (const key of this.#absent.keys()) this.touched(key)
+  }
 
   readonly applied = (): void => {}
 
-  #created(key: Key): void {
-    for (const watched of this.#absent.get(key)!) watched.wasCreated = true
-    this.#drop(key)
-  }
-
-  #drop(key: Key): void {
-    this.#absent.delete(key)
-    if (this.#absent.size === 0) this.#store.observers.delete(this)
+  #created(watched: Watched): void {
+    watched.wasCreated = true
+    this.unwatch(watched)
   }
 }

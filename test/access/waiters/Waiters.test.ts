@@ -4,6 +4,7 @@ import { Effect, TestClock } from "effect"
 import * as Waiters from "../../../src/access/waiters/Waiters.js"
 import * as Command from "../../../src/kv/Command.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
+import * as StoreSnapshot from "../../../src/kv/store/StoreSnapshot.js"
 import { Node } from "../../../src/node/Node.js"
 import { FakeNode } from "../../redis/FakeNode.js"
 
@@ -100,7 +101,9 @@ describe("the waiters of a node", () => {
       add("BZPOPMIN k 0")
       const other = new FakeNode()
       other.apply(Command.encodeCall(wordsOf("ZADD k 1 a")))
-      node.store.load(other.store, 1)
+      const loading = StoreSnapshot.restore(node.store, 1)
+      for (const part of StoreSnapshot.snapshot(other.store, Infinity)) loading.add(part)
+      loading.done()
       yield* TestClock.adjust(1)
       expect(kinds()).toEqual(["write"])
     }))

@@ -11,6 +11,7 @@ import type { Client, Server } from "../../../src/redis/commands/Command.js"
 import * as Commands from "../../../src/redis/commands/Commands.js"
 import * as Unsupported from "../../../src/redis/commands/Unsupported.js"
 import { CommandStats } from "../../../src/redis/metrics/CommandStats.js"
+import { Monitors } from "../../../src/redis/state/Monitors.js"
 import { Notifications } from "../../../src/redis/state/Notifications.js"
 import { SlowLog } from "../../../src/redis/state/SlowLog.js"
 import * as Subscriptions from "../../../src/redis/state/Subscriptions.js"
@@ -51,6 +52,7 @@ const connection = () => {
     notifications: new Notifications(subscriptions),
     tracking: new Tracking(node.store, EventLoopLive.service),
     watches: new Watches(node.store),
+    monitors: new Monitors(() => 0),
     waiters: new Waiters(undefined as never),
     startedAtMillis: 0,
     connections: new Set([1, 2, 3].map(() => ({ client: undefined as never }))),
@@ -88,6 +90,8 @@ const connection = () => {
     protocol: 2,
     countsAccess: true,
     isReadOnly: false,
+    database: 0,
+    lacksDatabase: false,
     user: "default",
     permissions: Permissions.ALL,
     reads: "linearizable",

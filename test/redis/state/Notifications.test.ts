@@ -20,7 +20,7 @@ const classes: ReadonlyArray<Class> = [
 describe("notify-keyspace-events", () => {
   it("selects no events by default", () => {
     const { notifications: none, published } = notifications()
-    for (const kind of classes) none.notified(kind, "e", "k" as Key.Key)
+    for (const kind of classes) none.notified(kind, "e", "k" as Key.Key, 0)
     expect(published).toEqual([])
     expect(none.letters).toBe("")
   })
@@ -61,14 +61,14 @@ describe("notify-keyspace-events", () => {
     ["gx", ["generic", "expired"]]
   ])("selects for %s the events %j", (letters, chosen) => {
     const { notifications: some, published } = notifications(`E${letters}`)
-    for (const kind of classes) some.notified(kind, kind, "k" as Key.Key)
+    for (const kind of classes) some.notified(kind, kind, "k" as Key.Key, 0)
     expect(published).toEqual(chosen.map((kind) => `__keyevent@0__:${kind} k`))
   })
 
   it("selects the channel of the key, of the event, or both", () => {
     const told = (letters: string) => {
       const { notifications: some, published } = notifications(letters)
-      some.notified("string", "set", "k" as Key.Key)
+      some.notified("string", "set", "k" as Key.Key, 0)
       return published
     }
     expect(told("A")).toEqual([])

@@ -18,7 +18,7 @@ const open = () => {
 describe("a watched key", () => {
   it("that was absent counts as created even if it is deleted again", () => {
     const { apply, watches } = open()
-    const [one, other] = [watches.watch(a), watches.watch(a)]
+    const [one, other] = [watches.watch(a, 0), watches.watch(a, 0)]
     apply("set b 1")
     assert.isFalse(one.wasCreated)
     apply("set a 1")
@@ -32,7 +32,7 @@ describe("a watched key", () => {
     store.advance(5, 2)
     apply("set a 1 px 10")
     store.timeMillis = 20
-    const watched = watches.watch(a)
+    const watched = watches.watch(a, 0)
     assert.strictEqual(watched.revision, 0)
     store.advance(21, 3)
     assert.isFalse(watched.wasCreated)
@@ -43,7 +43,7 @@ describe("a watched key", () => {
     ["no client watches it any more", () => {}]
   ])("that was absent is no longer observed once %s", (_, end) => {
     const { apply, store, watches } = open()
-    const watched = watches.watch(a)
+    const watched = watches.watch(a, 0)
     assert.strictEqual(store.observers.size, 1)
     end(apply)
     watches.unwatch(watched)
@@ -54,7 +54,7 @@ describe("a watched key", () => {
   it("that exists is not observed", () => {
     const { apply, store, watches } = open()
     apply("set a 1")
-    assert.strictEqual(watches.watch(a).revision, 1)
+    assert.strictEqual(watches.watch(a, 0).revision, 1)
     assert.strictEqual(store.observers.size, 0)
   })
 })

@@ -1,6 +1,6 @@
 /**
  * The value of a key that holds a hash: a value for each field name. Names have one character for
- * each byte. A hash is modified in place, but only by `Store.change`.
+ * each byte. A hash is modified in place, but only by `Database.change`.
  *
  * Up to `ORDERED_LIMIT` fields are returned in the order in which they were added, as in Redis.
  * Once a hash has exceeded this limit, its fields are always ordered by the hash codes of their
@@ -150,7 +150,7 @@ export class Hash implements Collection {
     return at < 0 ? NEVER : this.#fields.expiryAt(at)
   }
 
-  /** Calls `write`, and returns whether it has changed the hash (see `Store.change`). */
+  /** Calls `write`, and returns whether it has changed the hash (see `Database.change`). */
   change(write: (hash: Hash) => boolean | void, featureLevel: number): boolean {
     if (featureLevel < Levels.LASTING_ORDER) return write(this) !== false
     if (!this.#isOrderLasting && this.#fields instanceof FieldTable && this.size <= ORDERED_LIMIT) {

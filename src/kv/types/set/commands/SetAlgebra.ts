@@ -20,7 +20,7 @@ import type { Context, Run } from "../../../commands/DataCommand.js"
 import { onFrozen } from "../../../commands/FrozenSteps.js"
 import * as Items from "../../../commands/Items.js"
 import * as Key from "../../../Key.js"
-import type { Store } from "../../../store/Store.js"
+import type { Database } from "../../../store/Database.js"
 import { MemberSet } from "../../../values/Members.js"
 import { Tree } from "../../../values/Tree.js"
 import { NO_HEAD, workOf } from "../../../values/TreeType.js"
@@ -102,7 +102,7 @@ const firstOf = ({ prefers }: Operation, costs: ReadonlyArray<number>): number =
 const SHARED = 1 / 8
 
 /** `ofFirst` is the fraction of the first set that counts. */
-const workFor = (operation: Operation, keys: Words, store: Store, ofFirst = 1): number => {
+const workFor = (operation: Operation, keys: Words, store: Database, ofFirst = 1): number => {
   const costs = keys.map((word) => ofKey(store, Key.fromBytes(word)))
   const first = firstOf(operation, costs)
   const workAt = (bytes: number, at: number): number =>
@@ -148,7 +148,7 @@ const read = (
   context: Context,
   done: (result: Tree) => Steps.Steps | void
 ): Steps.Steps | void => {
-  function* run(store: Store): Steps.Steps {
+  function* run(store: Database): Steps.Steps {
     const result = yield* compute(operation, keys, limit, { ...context, store })
     const rest = typeof result === "string" ? context.reply.error(result) : done(result)
     if (rest !== undefined) yield* rest

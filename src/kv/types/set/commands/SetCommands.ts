@@ -26,7 +26,7 @@ import * as Scanning from "../../../commands/Scanning.js"
 import type { Key } from "../../../Key.js"
 import * as Levels from "../../../Levels.js"
 import * as PseudoRandom from "../../../PseudoRandom.js"
-import type { Store } from "../../../store/Store.js"
+import type { Database } from "../../../store/Database.js"
 import type { Members } from "../../../values/Members.js"
 import type { Tree } from "../../../values/Tree.js"
 import { workOf } from "../../../values/TreeType.js"
@@ -109,7 +109,7 @@ const all = Items.reading(
     set === undefined ? context.reply.set(0) : replyAll(set.members.tree, context)
 )
 
-const membersAt = (words: Words, store: Store): Members | undefined =>
+const membersAt = (words: Words, store: Database): Members | undefined =>
   Items.peek(store, sets, keyAt(words, 1))?.members
 
 const scan: Run = (words, context) => {

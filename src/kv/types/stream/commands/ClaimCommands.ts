@@ -5,7 +5,7 @@ import type { Words } from "../../../Command.js"
 import { matches, quotable, SYNTAX_ERROR, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
 import type { Reply } from "../../../replies/Reply.js"
-import type { Store } from "../../../store/Store.js"
+import type { Database } from "../../../store/Database.js"
 import type { Entry } from "../Stream.js"
 import * as StreamId from "../StreamId.js"
 import type { Id } from "../StreamId.js"
@@ -51,7 +51,7 @@ const claimOf = (words: Words, command: string): Claim | string => {
 }
 
 /** Claims entries, and forgets the pending entries among them that the stream no longer has. */
-function* claimAll(store: Store, found: Found, ids: ReadonlyArray<Id>, claim: Claim) {
+function* claimAll(store: Database, found: Found, ids: ReadonlyArray<Id>, claim: Claim) {
   const { consumer, deliveredMillis = store.timeMillis, idleMillis, isForced, isJustId } = claim
   const claimed: Array<Entry> = []
   const deleted: Array<Id> = []

@@ -7,7 +7,7 @@ import type { Context } from "../../../commands/DataCommand.js"
 import type { Waits } from "../../../commands/Wait.js"
 import type { Key } from "../../../Key.js"
 import type { Reply } from "../../../replies/Reply.js"
-import type { Store } from "../../../store/Store.js"
+import type { Database } from "../../../store/Database.js"
 import { Lag } from "../Lag.js"
 import type { Entry } from "../Stream.js"
 import type { Id } from "../StreamId.js"
@@ -38,7 +38,7 @@ import {
 const parseRead = parser(true)
 
 /** Undefined if the key holds no stream, or the stream has no such group. */
-const find = (store: Store, key: Key, name: string): Found | undefined => {
+const find = (store: Database, key: Key, name: string): Found | undefined => {
   const stream = peek(store, key)
   if (typeof stream !== "object") return undefined
   const group = stream.group(name)
@@ -108,7 +108,7 @@ const readCost: CommandCost = (words, store) => {
 }
 
 function* deliverNew(
-  store: Store,
+  store: Database,
   found: Found,
   { consumer, needsAcknowledgement }: ReadRequest,
   deliveries: ReadonlyArray<Delivery>
@@ -130,7 +130,7 @@ function* deliverNew(
 }
 
 function* deliverAgain(
-  store: Store,
+  store: Database,
   found: Found,
   { consumer }: ReadRequest,
   deliveries: ReadonlyArray<Delivery>

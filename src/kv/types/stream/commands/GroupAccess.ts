@@ -6,7 +6,7 @@ import type { CommandCost } from "../../../commands/CommandCost.js"
 import { keyAt, quotable } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
 import type { Key } from "../../../Key.js"
-import type { Store } from "../../../store/Store.js"
+import type { Database } from "../../../store/Database.js"
 import type { Group } from "../Group.js"
 import { streams } from "../Stream.js"
 import type { Entry, Stream } from "../Stream.js"
@@ -40,7 +40,7 @@ export const lookUpGroup = (context: Context, words: Words): Found | string => {
 /** The cost of a command on the group that follows the key at `keyIndex`; 0 if there is none. */
 export const groupCostAt = (
   keyIndex: number,
-  cost: (found: Found, words: Words, store: Store) => number
+  cost: (found: Found, words: Words, store: Database) => number
 ): CommandCost =>
   costAt(keyIndex, (stream, words, store) => {
     const name = nameOf(words[keyIndex + 1]!)
@@ -51,7 +51,7 @@ export const groupCostAt = (
 
 /** The key keeps its revision, because in Redis only a change of the entries ends a WATCH. */
 export const changeGroup = (
-  store: Store,
+  store: Database,
   { group, key }: Found,
   write: (group: Group) => boolean | void
 ): void =>
@@ -59,7 +59,7 @@ export const changeGroup = (
 
 /** Like `changeGroup`, for each item and in steps. Returns how many have changed the group. */
 export const changeGroupForEach = <A>(
-  store: Store,
+  store: Database,
   { group: { name }, key }: Found,
   items: ReadonlyArray<A>,
   write: (group: Group, item: A, stream: Stream) => boolean | void
@@ -73,7 +73,7 @@ export const changeGroupForEach = <A>(
   )
 
 /** Records that the consumer is active, and creates it if need be. */
-export const see = (store: Store, found: Found, consumer: string): void => {
+export const see = (store: Database, found: Found, consumer: string): void => {
   let isNew = false
   changeGroup(store, found, (group) => {
     isNew = group.see(consumer, store.timeMillis)

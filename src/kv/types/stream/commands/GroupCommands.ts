@@ -11,7 +11,7 @@ import {
 } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
-import type { Store } from "../../../store/Store.js"
+import type { Database } from "../../../store/Database.js"
 import { UNKNOWN } from "../Group.js"
 import { streams } from "../Stream.js"
 import * as StreamId from "../StreamId.js"
@@ -31,14 +31,14 @@ const KEY_REQUIRED = "ERR The XGROUP subcommand requires the key to exist. Note 
   "you may want to use the MKSTREAM option to create an empty stream automatically."
 
 /** Like `findGroup`, but the group need not exist, and with `makesStream` nor need the stream. */
-const findPlace = (store: Store, words: Words, makesStream = false): Found | string => {
+const findPlace = (store: Database, words: Words, makesStream = false): Found | string => {
   const [key, name] = [keyAt(words, 2), nameOf(words[3]!)]
   const stream = peek(store, key) ?? (makesStream ? streams.create() : KEY_REQUIRED)
   if (typeof stream === "string") return stream
   return name === undefined ? NAME_TOO_LONG : { key, stream, group: stream.group(name) }
 }
 
-const findGroup = (store: Store, words: Words): Found | string => {
+const findGroup = (store: Database, words: Words): Found | string => {
   const found = findPlace(store, words)
   return typeof found === "string" || found.group.exists
     ? found

@@ -15,7 +15,7 @@ import {
 import type { Context, Run } from "../../../commands/DataCommand.js"
 import type { Key } from "../../../Key.js"
 import type { Reply } from "../../../replies/Reply.js"
-import type { Store } from "../../../store/Store.js"
+import type { Database } from "../../../store/Database.js"
 import { streams } from "../Stream.js"
 import type { Entry, Stream } from "../Stream.js"
 import * as StreamId from "../StreamId.js"
@@ -82,7 +82,7 @@ export const nameOf = (word: Uint8Array): string | undefined =>
   word.length > NAME_LIMIT_BYTES ? undefined : Latin1.decode(word, 0, word.length)
 
 /** The key's stream, undefined if the key does not exist, or the error to reply. Not an access. */
-export const peek = (store: Store, key: Key): Stream | undefined | string => {
+export const peek = (store: Database, key: Key): Stream | undefined | string => {
   const record = store.find(key)
   if (record === undefined) return undefined
   return record.type.code === streams.code ? record.value as Stream : WRONG_TYPE
@@ -94,7 +94,10 @@ export const lookUpStream = (context: Context, key: Key): Stream | undefined | s
 
 /** The cost of a command on the stream at `keyIndex`; 0 if there is none. */
 export const costAt =
-  (keyIndex: number, cost: (stream: Stream, words: Words, store: Store) => number): CommandCost =>
+  (
+    keyIndex: number,
+    cost: (stream: Stream, words: Words, store: Database) => number
+  ): CommandCost =>
   (words, store) => {
     const stream = peek(store, keyAt(words, keyIndex))
     return typeof stream === "object" ? cost(stream, words, store) : 0
@@ -118,7 +121,7 @@ const CHANGED_AT_ONCE = 256
  * key gets this revision if there is one.
  */
 export function* changeEach<A>(
-  store: Store,
+  store: Database,
   key: Key,
   revision: number,
   items: ReadonlyArray<A>,

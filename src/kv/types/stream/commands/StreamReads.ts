@@ -15,7 +15,7 @@ import type { Waits } from "../../../commands/Wait.js"
 import type { Key } from "../../../Key.js"
 import { tooLong } from "../../../replies/Reply.js"
 import type { Reply } from "../../../replies/Reply.js"
-import type { Store } from "../../../store/Store.js"
+import type { Database } from "../../../store/Database.js"
 import { streams } from "../Stream.js"
 import type { Entry, Stream } from "../Stream.js"
 import * as StreamId from "../StreamId.js"
@@ -85,7 +85,7 @@ type Found = ReadonlyArray<readonly [Key, Span<Entry>]>
 /**
  * The streams that have entries to return, with these entries, which later writes do not change.
  */
-const find = ({ count, sources }: ReadRequest.ReadRequest, store: Store): Found =>
+const find = ({ count, sources }: ReadRequest.ReadRequest, store: Database): Found =>
   sources.flatMap(({ after, key }) => {
     const stream = peek(store, key)
     if (typeof stream !== "object" || typeof after !== "bigint") return []
@@ -126,7 +126,7 @@ const readCost: CommandCost = (words, store) => {
 }
 
 /** The request with each "$" replaced by the last id of its stream. */
-const pin = (words: Words, { sources }: ReadRequest.ReadRequest, store: Store): Words =>
+const pin = (words: Words, { sources }: ReadRequest.ReadRequest, store: Database): Words =>
   words.map((word, at) => {
     const source = sources[at - (words.length - sources.length)]
     if (source === undefined || source.after !== undefined) return word

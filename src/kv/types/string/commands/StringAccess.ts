@@ -3,8 +3,8 @@ import type { Words } from "../../../Command.js"
 import { access, lookUp, WRONG_TYPE } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
 import * as Key from "../../../Key.js"
+import type { Database } from "../../../store/Database.js"
 import type { KeyRecord } from "../../../store/KeyRecord.js"
-import type { Store } from "../../../store/Store.js"
 import { strings } from "../Strings.js"
 
 type Text = Uint8Array | undefined
@@ -52,26 +52,26 @@ export const put = (context: Context, key: Key.Key, word: Uint8Array, due?: numb
 }
 
 /** The string that the key holds, if any, for computing a cost. Does not count as an access. */
-export const peek = (store: Store, key: Key.Key): Text => {
+export const peek = (store: Database, key: Key.Key): Text => {
   const text = stringIn(store.find(key))
   return typeof text === "string" ? undefined : text
 }
 
 /** Length of the string that the key holds; 0 if it holds none. */
-export const lengthOf = (store: Store, key: Key.Key): number => {
+export const lengthOf = (store: Database, key: Key.Key): number => {
   const record = store.find(key)
   return record?.type === strings ? record.workBytes : 0
 }
 
 /** Length of the string at the first key; 0 if the key holds none. */
-export const lengthAt = (words: Words, store: Store): number =>
+export const lengthAt = (words: Words, store: Database): number =>
   lengthOf(store, Key.fromBytes(words[1]!))
 
 /**
  * The cost of editing the string at the first key. The first edit in a log entry copies the string,
  * and pads the copy to at least `leastBytes`. Later edits that fit into this copy cost 0.
  */
-export const toEdit = (words: Words, store: Store, leastBytes: number): number =>
+export const toEdit = (words: Words, store: Database, leastBytes: number): number =>
   store.edited.ofEntry(Key.fromBytes(words[1]!), leastBytes) !== undefined
     ? 0
     : Math.max(leastBytes, lengthAt(words, store))

@@ -11,7 +11,7 @@ import type { Context, Run } from "../../../commands/DataCommand.js"
 import * as Items from "../../../commands/Items.js"
 import type { Key } from "../../../Key.js"
 import type { Reply } from "../../../replies/Reply.js"
-import type { Store } from "../../../store/Store.js"
+import type { Database } from "../../../store/Database.js"
 import { memberIn, scoreIn, sortedSets } from "../SortedSet.js"
 import type { SortedSet } from "../SortedSet.js"
 
@@ -31,7 +31,7 @@ export const writing = (run: RunOn): Run =>
   Items.writing(sortedSets, (set, words, context) => run(set ?? NO_MEMBERS, words, context))
 
 /** The sorted set in the key at `at`, for computing a cost. */
-export const peek = (store: Store, words: Words, at: number): SortedSet =>
+export const peek = (store: Database, words: Words, at: number): SortedSet =>
   Items.peek(store, sortedSets, keyAt(words, at)) ?? NO_MEMBERS
 
 /** Maximum length of a score as text. Redis has none, but parsing cannot be done in steps. */
@@ -78,7 +78,7 @@ export const workOn = ({ byScore }: SortedSet, { from, to }: Items.Range): numbe
   (to - from) * MEMBER_BYTES + byScore.bytesIn(from, to)
 
 /** An empty set, for a command that fills it before it stores or returns it. */
-export const create = ({ layout }: Store): SortedSet => {
+export const create = ({ layout }: Database): SortedSet => {
   const set = sortedSets.create()
   for (const tree of set.trees) tree.shape = layout.trees
   return set
@@ -88,7 +88,7 @@ export const create = ({ layout }: Store): SortedSet => {
 export function* extract(
   { byScore }: SortedSet,
   ranges: ReadonlyArray<Items.Range>,
-  store: Store
+  store: Database
 ): Steps.StepsTo<SortedSet> {
   const part = create(store)
   for (const { from, to } of ranges) {

@@ -1,0 +1,25 @@
+/** Lets operators see a request: in the figures of INFO, in MONITOR and in the slow log. */
+import type { Client, Runnable, Server, Words } from "../commands/Command.js"
+import * as Requests from "./Request.js"
+import type { Waiting } from "./UnansweredRequests.js"
+
+export const received = (command: Runnable, words: Words, client: Client, server: Server): void => {
+  server.totals.commands++
+  server.monitors.show(command, words, client)
+}
+
+export const answered = (
+  { name, request }: Waiting,
+  tookMillis: number,
+  hasFailed: boolean,
+  client: Client,
+  { slowLog, stats }: Server
+): void => {
+  if (name !== undefined) {
+    if (request.isRejected) stats.rejected(name)
+    else stats.answered(name, Math.round(tookMillis * 1_000), hasFailed)
+  }
+  if (tookMillis >= slowLog.limitMillis) {
+    slowLog.add(request, Requests.encodedOf(request), client, tookMillis)
+  }
+}
