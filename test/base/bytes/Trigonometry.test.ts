@@ -1,0 +1,24 @@
+/** The fast functions of geo commands, compared with the exact ones of scripts. */
+import { describe, expect, it } from "@effect/vitest"
+import * as Elementary from "../../../src/base/bytes/Elementary.js"
+import * as Trigonometry from "../../../src/base/bytes/Trigonometry.js"
+import { runs } from "../../Long.js"
+import { Dice } from "../../raft/Dice.js"
+
+const dice = new Dice(1)
+
+/** From 0 to 1, many of them near either end. */
+const fractions = Array.from({ length: runs(2_000) }, () => {
+  const small = dice.below(2 ** 30) / (2 ** 30 - 1) / 2 ** dice.pick([0, 0, 5, 10, 20, 40])
+  return dice.chance(0.7) ? small : 1 - small
+})
+
+describe("a result is rounded correctly", () => {
+  it.each([["sin", -Math.PI], ["cos", Math.PI / 2], ["cos", 7], ["asin", 1]] as const)(
+    "by %s, from 0 to %d",
+    (name, end) => {
+      const all = [0, 1, 1 - 2 ** -53, ...fractions].map((fraction) => fraction * end + 0)
+      expect(all.map(Trigonometry[name])).toEqual(all.map(Elementary[name]))
+    }
+  )
+})

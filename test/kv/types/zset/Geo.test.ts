@@ -1,0 +1,101 @@
+/** What the comparisons with Redis cannot show of geo commands: steps, limits and exact scores. */
+import { describe, expect, it } from "@effect/vitest"
+import * as Steps from "../../../../src/base/Steps.js"
+import * as Command from "../../../../src/kv/Command.js"
+import { OUT_OF_MEMORY } from "../../../../src/kv/commands/DataCommand.js"
+import { indexesOf } from "../../../../src/kv/commands/KeyPositions.js"
+import * as CommandTable from "../../../../src/kv/CommandTable.js"
+import * as Limits from "../../../../src/kv/Limits.js"
+import * as Layout from "../../../../src/kv/memory/Layout.js"
+import * as EncodedReply from "../../../../src/kv/replies/EncodedReply.js"
+import { tooLong } from "../../../../src/kv/replies/Reply.js"
+import { ReplyEncoder } from "../../../../src/kv/replies/ReplyEncoder.js"
+import { last, Replica, shown } from "../Replica.js"
+
+const SIZE = 600
+
+const members = Array.from({ length: SIZE }, (_, at) => `m${at}`)
+
+const places = members.map((member, at) => `${at / 100} 0 ${member}`).join(" ")
+
+/** The key `g`, whose members lie along the equator from west to east. */
+const filled = (limits = Limits.standard): Replica => {
+  const replica = new Replica(Layout.small, limits)
+  replica.run(`geoadd g ${places}`)
+  return replica
+}
+
+const ALL = "fromlonlat 0 0 byradius 1000 km"
+
+describe("GEOADD", () => {
+  it("adds nothing if the last of many positions is invalid", () => {
+    expect(last(`geoadd g ${places} 0 86 x`, "exists g").reply).toBe(0)
+  })
+})
+
+describe("a long read", () => {
+  it.each([`geosearch g ${ALL} desc withdist`, `geopos g ${members.join(" ")}`])(
+    "pauses, and does not see later writes: %#",
+    (request) => {
+      const replica = filled()
+      const words = Command.words(...request.split(" "))
+      const expected = replica.run(request)
+      const reply = new ReplyEncoder()
+      const context = { store: replica.store, index: 0, featureLevel: Infinity, reply, draw: 0 }
+      const steps = CommandTable.find(words)!.run(words, context) as Steps.Steps
+      replica.run("zpopmin g 3")
+      expect(steps.next().done).toBe(false)
+      replica.run("zpopmax g 3")
+      Steps.finish(steps)
+      expect(shown(EncodedReply.read(reply.take()))).toEqual(expected)
+    }
+  )
+
+  it("gets an error in place of a reply that is too long", () => {
+    const replica = filled({ ...Limits.standard, repliedBytes: 1_000 })
+    expect(replica.run(`geosearch g ${ALL}`)).toBe(tooLong(1_000))
+    expect(replica.run(`geosearch g ${ALL} count 2`)).toEqual(["m0", "m1"])
+  })
+})
+
+describe("a search that costs more than one write may", () => {
+  const limits = { ...Limits.standard, copied: { one: 100 * Steps.VISIT_BYTES, others: 0 } }
+
+  it.each([`geosearchstore g g ${ALL}`, "georadius g 0 0 1000 km storedist d"])(
+    "is stored if there is memory for the result: %s",
+    (request) => {
+      const replica = filled(limits)
+      expect(replica.run(request)).toBe(SIZE)
+      replica.store.limitBytes = replica.store.usedBytes + 1
+      expect(replica.run(request)).toBe(OUT_OF_MEMORY)
+    }
+  )
+
+  it("is answered by GEORADIUS without STORE", () => {
+    expect(filled(limits).run("georadius g 0 0 1000 km asc")).toEqual(members)
+  })
+})
+
+describe("the keys of GEORADIUS", () => {
+  it.each([
+    ["georadius g 0 0 1 km", "g"],
+    ["georadius g 0 0 1 km store a count 1 any storedist b", "g b"],
+    ["georadius g 0 0 1 km store store asc", "g store"],
+    ["georadiusbymember g store 1 km storedist a", "g a"]
+  ])("are its source and the key that it writes: %s", (request, keys) => {
+    const texts = request.split(" ")
+    const words = Command.words(...texts)
+    expect(indexesOf(CommandTable.find(words)!, words).map((at) => texts[at]).join(" ")).toBe(keys)
+  })
+})
+
+describe("STOREDIST", () => {
+  it("writes the same digits in every engine", () => {
+    const { reply } = last(
+      "geoadd g 13.361389 38.115556 Palermo 15.087269 37.502669 Catania",
+      "georadius g 15 37 200 km storedist d",
+      "zrange d 0 -1 withscores"
+    )
+    expect(reply).toEqual(["Catania", "56.441257870158204", "Palermo", "190.44242984775784"])
+  })
+})
