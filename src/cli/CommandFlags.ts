@@ -97,7 +97,7 @@ export const ofTls = Flags.ofOptions(TlsOptions.server)
 
 export const node: Flags.Table = Flags.byName(ofOptions, ofJoin, ofProcess, ofServer, ofTls)
 
-/** For `status`, `members`, `transfer`, `snapshot` and `doctor`. */
+/** For `status`, `members`, `transfer`, `snapshot`, `backup`, `export` and `doctor`. */
 export const operate = {
   at: {
     ...redisAddress,
@@ -174,8 +174,9 @@ export const importing = {
   from: {
     ...Flag.refine(Flag.anyText("URL"), RedisUrl.parse),
     isRequired: true,
-    help: "the source: redis://USER:PASSWORD@HOST:PORT/DATABASE, or rediss:// for TLS. Set " +
-      "RAFTCACHE_FROM instead to hide the password from other users"
+    help: "the source: redis://USER:PASSWORD@HOST:PORT/DATABASE, rediss:// for TLS, or the " +
+      "path of an RDB file. Without /DATABASE, all databases are copied. Set RAFTCACHE_FROM " +
+      "instead to hide the password from other users"
   },
   fromTlsCa: { ...file, help: "the authority of the source's certificate" },
   fromTlsCert: { ...file, help: "a certificate to show to the source" },

@@ -22,7 +22,8 @@ Operate a cluster
 Copy data
   raftcache backup                  save the data of a running cluster
   raftcache restore                 make a new cluster from a backup
-  raftcache import                  copy the keys of a Redis server
+  raftcache import                  copy the keys of a Redis server or file
+  raftcache export                  write an RDB file, from which Redis starts
 
 When something is broken
   raftcache doctor                  say why there is no leader, or all is well
@@ -147,9 +148,10 @@ Example:
   raftcache restore cache.backup --data ./data/n1 --id n1 --listen 10.0.0.1:7101
 `
 
-const importing = `Copy the keys of a Redis server, with their TTLs
+const importing = `Copy the keys of a Redis server or an RDB file, with their TTLs
 
   raftcache import --from URL [options]
+  raftcache import --from FILE.rdb [options]
 
 Keys of the same name are replaced. Exit code 1: something was not copied, and
 is named in the output.
@@ -159,6 +161,21 @@ ${FlagsHelp.of(CommandFlags.importing)}
 Example:
 
   raftcache import --from redis://10.0.0.9:6379 --at 10.0.0.1:6379 --follow
+  raftcache import --from dump.rdb --at 10.0.0.1:6379
+`
+
+const exporting = `Write the data of a running cluster to an RDB file, from which Redis starts
+
+  raftcache export FILE.rdb [options]
+
+The file is for Redis 7.0 or later. It has all databases and functions, with
+every write that was acknowledged before the command began. An older RDB file
+is replaced only when the new one is complete. Exit code 1: no file was
+written, or it lacks the TTLs of fields, as the output says.
+${CONNECTION}
+Example:
+
+  raftcache export dump.rdb --at 10.0.0.1:6379
 `
 
 const hashPassword = `Hash a password for the file that a node reads with --users
@@ -262,6 +279,7 @@ export const texts: Readonly<Record<string, string>> = {
   backup,
   restore,
   import: importing,
+  export: exporting,
   "hash-password": hashPassword,
   doctor,
   wal,

@@ -13,6 +13,7 @@ import * as Restore from "./backup/Restore.js"
 import * as CommandFlags from "./CommandFlags.js"
 import * as Dev from "./Dev.js"
 import * as Doctor from "./doctor/Doctor.js"
+import * as Export from "./export/Export.js"
 import * as Flags from "./Flags.js"
 import { UsageError } from "./Flags.js"
 import * as Help from "./Help.js"
@@ -40,6 +41,7 @@ export const command = (
   if (first === "backup") return Backup.run(rest)
   if (first === "restore") return Restore.run(rest)
   if (first === "import") return Import.run(rest)
+  if (first === "export") return Export.run(rest)
   if (first === "hash-password") return Effect.interruptible(Secrets.hash)
   if (first === "sim") return Effect.flatMap(simulator, ({ run }) => run(rest))
   if (first === "demo") return Effect.flatMap(demo, ({ run }) => run(rest))

@@ -17,6 +17,7 @@ const specs: Readonly<Record<string, Flags.Table>> = {
   transfer: CommandFlags.operate,
   snapshot: CommandFlags.operate,
   backup: CommandFlags.operate,
+  export: CommandFlags.operate,
   restore: CommandFlags.restore,
   import: CommandFlags.importing,
   "hash-password": {},

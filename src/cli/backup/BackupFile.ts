@@ -20,7 +20,7 @@ export interface BackupFile {
   readonly disk: Disk["Type"]
 }
 
-const read = ({ read }: Source, offset: number, lengthBytes: number) => {
+export const read = ({ read }: Source, offset: number, lengthBytes: number) => {
   const bytes = new Uint8Array(lengthBytes)
   return Effect.map(read(offset, bytes), (length) => bytes.subarray(0, length))
 }
@@ -40,11 +40,23 @@ const tooNew = ({ name }: Source, what: string): CommandError =>
 export const isBackup = (source: Source): Effect.Effect<boolean, CommandError> =>
   Effect.map(read(source, 0, BackupHead.BYTES), BackupHead.hasMarker)
 
+/** What is done with the parts of the snapshot. Each is passed as a range of `bytes`. */
+export interface Use {
+  /** For the progress bar, such as "verified". */
+  readonly verb: string
+  readonly addSlice: (bytes: Uint8Array, from: number, to: number) => void
+}
+
+const NO_USE: Use = { verb: "verified", addSlice: () => {} }
+
 /** Verifies all of a backup, in one pass. */
-export const verify = (source: Source): Effect.Effect<BackupFile, CommandError> =>
+export const verify = (
+  source: Source,
+  use: Use = NO_USE
+): Effect.Effect<BackupFile, CommandError> =>
   Effect.gen(function*() {
     const head = yield* readHead(source)
-    const contents = yield* Effect.either(readContents(source, head))
+    const contents = yield* Effect.either(readContents(source, head, use))
     // The length goes first, because the checksums of a backup that is cut off are wrong, too.
     const totalBytes = BackupHead.BYTES + head.sizeBytes
     const { length } = yield* read(source, totalBytes - 1, 2)
@@ -68,7 +80,7 @@ const readHead = (source: Source): Effect.Effect<BackupHead.BackupHead, CommandE
     return typeof head === "number" ? yield* tooNew(source, `format ${head}`) : head
   })
 
-const readContents = (source: Source, head: BackupHead.BackupHead) =>
+const readContents = (source: Source, head: BackupHead.BackupHead, { addSlice, verb }: Use) =>
   Effect.scoped(Effect.gen(function*() {
     const { checksum, clusterId, id, sizeBytes } = head
     const configuration = yield* configurationOf(source, head)
@@ -85,10 +97,10 @@ const readContents = (source: Source, head: BackupHead.BackupHead) =>
         })
       }
     }
-    const position = Effect.sync(() => ProgressBar.ofBytes("verified", readBytes, sizeBytes))
+    const position = Effect.sync(() => ProgressBar.ofBytes(verb, readBytes, sizeBytes))
     yield* ProgressBar.follow(process.stderr, position)
     yield* Effect.mapError(
-      SnapshotFiles.make(disk, clusterId, SnapshotFiles.BLOCK_BYTES).load(snapshot, () => {}),
+      SnapshotFiles.make(disk, clusterId, SnapshotFiles.BLOCK_BYTES).load(snapshot, addSlice),
       () => failure ?? damaged(source)
     )
     return { head, disk, data: { clusterId, term: id.term, snapshot, entries: [], last: id } }

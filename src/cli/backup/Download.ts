@@ -1,0 +1,40 @@
+/** Fetches a backup from a running node (`RAFT BACKUP`), piece by piece. */
+import { Effect } from "effect"
+import * as RedisClient from "../../live/RedisClient.js"
+import { CommandError } from "../CommandError.js"
+import * as ProgressBar from "../ProgressBar.js"
+import * as Target from "../Target.js"
+
+/** Time limit for the node to write its snapshot. */
+const SNAPSHOT_LIMIT_MILLIS = 30 * 60_000
+
+/** Returns an effect that fetches the next piece, or undefined after the last. */
+export const open = (address: RedisClient.Address) =>
+  Effect.gen(function*() {
+    const { ask } = yield* RedisClient.open(address)
+    // A node that hangs is noticed here, and not only after the long limit.
+    yield* ask(["PING"])
+    const progress = ProgressBar.status(process.stderr)
+    progress.show("the node writes a snapshot")
+    const taken = Effect.ensuring(ask(["RAFT", "BACKUP"], SNAPSHOT_LIMIT_MILLIS), progress.erase)
+    const sizeBytes = Number(yield* taken)
+    let offset = 0
+    return Effect.gen(function*() {
+      if (offset >= sizeBytes) return undefined
+      const piece = Buffer.from(String(yield* ask(["RAFT", "BACKUP", String(offset)])), "latin1")
+      offset += piece.length
+      return piece.length === 0 ? undefined : piece
+    }).pipe(Effect.mapError(explain))
+  }).pipe(Effect.mapError(explain))
+
+const explain = (error: RedisClient.RedisClientError): CommandError => {
+  if (error.reply !== "UnknownCommand" && error.reply !== "UnknownSubcommand") {
+    return new CommandError({ message: Target.forOperators(error).message })
+  }
+  return new CommandError({
+    message: error.reply === "UnknownCommand"
+      ? "the server is not a node of raftcache. Check --at"
+      : "the node runs a version before 0.2.0, which cannot take a backup. Upgrade it, or stop " +
+        "it and copy its data folder"
+  })
+}
