@@ -14,6 +14,7 @@ import * as PublishCommands from "./commands/PublishCommands.js"
 import * as SortCommand from "./commands/SortCommand.js"
 import * as DumpCommand from "./rdb/DumpCommand.js"
 import * as RestoreCommand from "./rdb/RestoreCommand.js"
+import * as FunctionCommands from "./scripts/FunctionCommands.js"
 import * as ScriptCommands from "./scripts/ScriptCommands.js"
 import * as FieldAccessCommands from "./types/hash/commands/FieldAccessCommands.js"
 import * as FieldExpiryCommands from "./types/hash/commands/FieldExpiryCommands.js"
@@ -56,6 +57,7 @@ export const all: ReadonlyArray<DataCommand> = [
   ...StreamCommands.commands,
   ...MemoryCommand.commands,
   ...ScriptCommands.commands((words) => findPublic(words)),
+  ...FunctionCommands.commands((words) => findPublic(words)),
   ...PublishCommands.commands
 ]
 

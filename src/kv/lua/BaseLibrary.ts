@@ -147,6 +147,7 @@ const refused = (name: string, advice: string): Body => () => {
 
 const NO_LOADING = "send the code with EVAL or SCRIPT LOAD"
 
+/** For hosts that do not offer Coroutines.ts. */
 const coroutine = library(Object.fromEntries(
   ["create", "resume", "running", "status", "wrap", "yield"]
     .map((name) => [name, refused(`coroutine.${name}`, "use closures instead of coroutines")])

@@ -5,8 +5,8 @@
  */
 import type { Value } from "./Value.js"
 
-/** How messages name every script. */
-export const CHUNK_NAME = "user_script"
+/** How messages name the text of a script. */
+export const SCRIPT_CHUNK = "user_script"
 
 /** As a number of values: as many as there are. They are in `Frame.rest`, not in registers. */
 export const ALL = -1

@@ -2,11 +2,10 @@
  * The calls in progress of one run. They are data, not calls of JavaScript, so a run can pause at
  * any depth, and overflows at the same depth on every replica.
  */
-import { CHUNK_NAME } from "./Bytecode.js"
+import { Op } from "./Bytecode.js"
 import type { Variable } from "./Bytecode.js"
 import type { Context } from "./Context.js"
-import { ArgumentError, runtimeError } from "./Errors.js"
-import type { LuaError } from "./Errors.js"
+import { ArgumentError, LuaError, runtimeError } from "./Errors.js"
 import { Closure, Frame, isList } from "./Frame.js"
 import { metamethodOf, typeError } from "./Metamethods.js"
 import { INSTRUCTION_WORK } from "./Meter.js"
@@ -36,6 +35,32 @@ class TaskFrame {
   constructor(task: Task, isInstruction: boolean) {
     this.task = task
     this.isInstruction = isInstruction
+  }
+}
+
+/** The call by which a task runs a coroutine (Coroutines.ts). It also ends when that yields. */
+export class Resumption implements Call {
+  readonly callee: Value
+  readonly args: ReadonlyArray<Value>
+  readonly isProtected = true
+  results: Array<Value> = []
+  hasFailed = false
+  /** The frames of the coroutine, if it has yielded. */
+  frames: Array<Frame> | undefined = undefined
+
+  constructor(callee: Value, args: ReadonlyArray<Value>) {
+    this.callee = callee
+    this.args = args
+  }
+}
+
+/** A function that moves frames, and so decides which of them receives its results. */
+export class StackFunction extends LuaFunction {
+  readonly body: (stack: CallStack, args: Array<Value>) => void
+
+  constructor(body: StackFunction["body"]) {
+    super()
+    this.body = body
   }
 }
 
@@ -77,6 +102,7 @@ export class CallStack {
       this.#isInNative = false
       return isTask(results) ? this.#start(results, false) : this.#deliver(results)
     }
+    if (callee instanceof StackFunction) return callee.body(this, args)
     const handler = metamethodOf(callee, "__call", this.context)
     if (!(handler instanceof LuaFunction)) throw typeError("call", callee, variable)
     this.call(handler, [callee, ...args])
@@ -115,6 +141,32 @@ export class CallStack {
       this.call(callee, args.slice())
     }
     return true
+  }
+
+  /**
+   * Takes the frames of the running coroutine off the stack. As in Lua 5.1, it cannot yield from
+   * within a library function, a metamethod or an iterator, so none of these frames is a task.
+   */
+  suspend(results: Array<Value>): void {
+    const all = this.#frames
+    const at = all.findLastIndex((each) =>
+      each instanceof TaskFrame || each.current.op === Op.ITERATE
+    )
+    this.meter.charge((all.length - at) * INSTRUCTION_WORK)
+    const resumer = all[at]
+    if (!(resumer instanceof TaskFrame && resumer.call instanceof Resumption)) {
+      throw new LuaError("attempt to yield across metamethod/C-call boundary")
+    }
+    resumer.call.frames = all.splice(at + 1) as Array<Frame>
+    this.top = resumer
+    this.#deliver(results)
+  }
+
+  /** Puts the frames of a coroutine back. Its call of `yield` returns `results`. */
+  restore(frames: ReadonlyArray<Frame>, results: Array<Value>): void {
+    this.meter.charge(frames.length * INSTRUCTION_WORK)
+    for (const frame of frames) this.#push(frame)
+    this.#deliver(results)
   }
 
   /** Ends all frames above the innermost protected call, and lets that call fail. */
@@ -175,7 +227,8 @@ export class CallStack {
     const { level, value } = error
     if (level === undefined || typeof value !== "string") return value
     const frame = this.#frameAt(level)
-    const position = frame === undefined ? "" : `${CHUNK_NAME}:${frame.current.line}: `
+    const { chunkName } = this.context.environment
+    const position = frame === undefined ? "" : `${chunkName}:${frame.current.line}: `
     this.meter.charge(value.length * INSTRUCTION_WORK)
     return position + (error instanceof ArgumentError ? this.#blame(error.position, value) : value)
   }
@@ -186,6 +239,7 @@ export class CallStack {
     for (let at = this.#frames.length - 1; at >= 0 && left >= 0; at--) {
       const frame = this.#frames[at]!
       this.meter.spent++
+      if (frame instanceof TaskFrame && frame.call instanceof Resumption) break
       if (frame instanceof TaskFrame) left -= frame.isInstruction ? 0 : 1
       else if (left === 0) return frame
       else left -= 1 + frame.tailCalls

@@ -12,6 +12,10 @@ import type { Reference, Value } from "./Value.js"
 export interface Environment {
   readonly globals: Table
   readonly stringMetatable: Table
+  /** How messages name the text that runs. */
+  readonly chunkName: string
+  /** Whether there is a global `_G`. */
+  readonly showsGlobals: boolean
 }
 
 export class Context {

@@ -11,7 +11,9 @@ import type { Value } from "./Value.js"
 /** The most arguments or results of any call. */
 export const LIST_LIMIT = 2 * VALUES_LIMIT
 
+/** Estimates of the memory in V8. */
 const VALUE_BYTES = 8
+const FRAME_BYTES = 160
 
 const NONE: ReadonlyArray<Value> = []
 
@@ -71,6 +73,11 @@ export class Frame {
   /** The instruction that is running, or whose call is. */
   get current(): Instruction {
     return this.closure.prototype.code[Math.max(0, this.next - 1)]!
+  }
+
+  /** Counted only if the frame waits in a coroutine, because the stack has a limit of its own. */
+  get sizeBytes(): number {
+    return FRAME_BYTES + this.registers.length * VALUE_BYTES
   }
 
   operand(operand: number): Value {

@@ -12,7 +12,8 @@ import type { Value } from "./Value.js"
 const missing = (name: string, level: number): LuaError =>
   new LuaError(`Script attempted to access nonexistent global variable '${name}'`, level)
 
-const guard = library({
+/** The metatable of a table whose missing fields are errors. */
+export const guard = library({
   __index: (args, { meter }) => {
     const name = toText(args.at(2), meter)
     if (name !== undefined) throw missing(name, 1)
@@ -33,6 +34,6 @@ const tableOfGlobals = ({ environment, meter, variables }: Context): Table => {
 export const globalOf = (name: string, context: Context): Value => {
   const value = context.variables.get(name) ?? context.environment.globals.get(name)
   if (value !== undefined) return value
-  if (name === "_G") return context.state(tableOfGlobals)
+  if (name === "_G" && context.environment.showsGlobals) return context.state(tableOfGlobals)
   throw missing(name, 0)
 }

@@ -5,6 +5,7 @@
  */
 import type { StepsTo } from "../../base/Steps.js"
 import { base } from "./BaseLibrary.js"
+import { SCRIPT_CHUNK } from "./Bytecode.js"
 import type { Prototype } from "./Bytecode.js"
 import { CallStack } from "./CallStack.js"
 import type { Context, Environment } from "./Context.js"
@@ -30,12 +31,22 @@ export type Outcome =
 /** The base library and these read-only ones. The methods of strings are those of `string`. */
 export const environmentOf = (libraries: Readonly<Record<string, Value>>): Environment => ({
   globals: library({ ...base, ...libraries }),
-  stringMetatable: Table.shared({ __index: libraries["string"] })
+  stringMetatable: Table.shared({ __index: libraries["string"] }),
+  chunkName: SCRIPT_CHUNK,
+  showsGlobals: true
 })
 
 /** Runs a program in steps. Afterwards `context.meter.spent` is its work. */
-export function* run(program: Program, context: Context): StepsTo<Outcome> {
-  const call = callOf(new Closure(program, []), [], true)
+export const run = (program: Program, context: Context): StepsTo<Outcome> =>
+  runFunction(new Closure(program, []), [], context)
+
+/** The same for a function that an earlier run has made, with the same meter. */
+export function* runFunction(
+  callee: Value,
+  args: ReadonlyArray<Value>,
+  context: Context
+): StepsTo<Outcome> {
+  const call = callOf(callee, args, true)
   const stack = new CallStack(context, only(call))
   try {
     for (step(stack); stack.top !== undefined; step(stack)) yield* context.meter.pause()

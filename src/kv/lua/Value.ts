@@ -1,13 +1,13 @@
 /**
  * The values of Lua 5.1. `undefined` is nil. A string has one character for each byte
- * (base/bytes/Latin1.ts). Tables, functions and userdata are objects, which are compared by
- * identity.
+ * (base/bytes/Latin1.ts). Tables, functions, coroutines and userdata are objects, which are
+ * compared by identity.
  */
 
 export type Value = undefined | boolean | number | string | Reference
 
 export abstract class Reference {
-  abstract get type(): "table" | "function" | "userdata"
+  abstract get type(): "table" | "function" | "thread" | "userdata"
 }
 
 /** A function of a script (Frame.ts) or of a library (Native.ts). */

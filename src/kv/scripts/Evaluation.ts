@@ -12,6 +12,8 @@ import { OUT_OF_MEMORY } from "../commands/DataCommand.js"
 import type { Context } from "../commands/DataCommand.js"
 import * as Levels from "../Levels.js"
 import { Context as LuaContext } from "../lua/Context.js"
+import type { Environment } from "../lua/Context.js"
+import { coroutine } from "../lua/Coroutines.js"
 import { Exhausted, LuaError } from "../lua/Errors.js"
 import { libraries } from "../lua/library/Libraries.js"
 import * as Lua from "../lua/Lua.js"
@@ -26,11 +28,13 @@ import type { Find, Mode } from "./Caller.js"
 import { callerOf, HASH_WORK, redis } from "./RedisLibrary.js"
 import * as Script from "./Script.js"
 import { stopBy, Supervision } from "./Supervision.js"
-import type { Stop } from "./Supervision.js"
+import type { Attempt, Stop } from "./Supervision.js"
+import type { Subject } from "./Trial.js"
 import * as ValueToReply from "./ValueToReply.js"
 import { lineOf } from "./ValueToReply.js"
 
-const environment = Lua.environmentOf({ ...libraries, redis })
+const withoutCoroutines = Lua.environmentOf({ ...libraries, redis })
+const withCoroutines = Lua.environmentOf({ ...libraries, redis, coroutine })
 
 /** The work of starting a script, of each of its arguments, and of compiling one byte. */
 const START_WORK = 1024
@@ -53,7 +57,7 @@ const STOPS: Readonly<Record<Exclude<Stop, "Work">, string>> = {
   Memory: "it needed more memory than the leader has free, or exceeded a limit of size. Do less " +
     "in one request",
   Copy: "an earlier run of the same script was stopped while this one waited. Send it again",
-  Kill: "it was ended by SCRIPT KILL"
+  Kill: "it was ended by SCRIPT KILL or FUNCTION KILL"
 }
 
 /** The error names no line, because replicas stop the script at different ones. */
@@ -69,10 +73,10 @@ const replyStopped = (stop: Stop, meter: Meter, { reply, scripts }: Context): vo
 
 export const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 
-export interface Request {
-  /** The text of the script, or its SHA-1. */
-  readonly script: Uint8Array
-  readonly isSha: boolean
+/** A request that runs a script or a function. */
+export interface Input {
+  /** The second word is the text of the script, its SHA-1, or the name of the function. */
+  readonly words: Words
   readonly isReadOnly: boolean
   readonly keys: Words
   readonly args: Words
@@ -82,7 +86,7 @@ export interface Request {
  * Runs `work` with a meter that continues the count of the entry. `work` replies as its last
  * action, or throws a `LuaError` with the text of the error to reply.
  */
-function* metered(context: Context, work: (meter: Meter) => Steps): Steps {
+export function* metered(context: Context, work: (meter: Meter) => Steps): Steps {
   const { featureLevel, reply } = context
   const budget = context.scripts!
   if (budget.stop !== undefined) return reply.error(budget.stop)
@@ -113,23 +117,37 @@ const identify = (word: Uint8Array, meter: Meter): readonly [sha: string, text: 
   return [sha1(text), text]
 }
 
+interface Source {
+  readonly id: string
+  readonly text: string
+  /** Whether the store has it already. */
+  readonly isKnown: boolean
+  readonly compile: Script.Compile
+}
+
+const sourceOf = (sha: string, text: string, { store }: Context): Source => ({
+  id: sha,
+  text,
+  isKnown: store.shared.scripts.has(sha),
+  compile: Script.compile
+})
+
 /**
  * Whether a node has to compile a script depends on its cache, but the cost must not. A script that
  * is new to the table pays. A known one pays only if the entry's scripts are too long together for
  * the cache, so that each call can miss it.
  */
-function* compiled(
-  sha: string,
-  text: string,
+export function* compiled(
+  { compile, id, isKnown, text }: Source,
   context: Context,
   meter: Meter
 ): StepsTo<Script.Script> {
-  const isKept = context.scripts!.keeps(sha, sizeOf(text))
-  if (!isKept || !context.store.shared.scripts.has(sha)) meter.charge(COMPILE_WORK * text.length)
+  const isKept = context.scripts!.keeps(id, sizeOf(text))
+  if (!isKept || !isKnown) meter.charge(COMPILE_WORK * text.length)
   const cache = Script.cacheOf(context.store)
-  const kept = cache.get(sha)
+  const kept = cache.get(id)
   if (kept !== undefined) return kept
-  const script = cache.add(sha, text)
+  const script = cache.add(id, text, compile)
   if (typeof script === "string") throw new LuaError(script)
   yield
   return script
@@ -139,12 +157,12 @@ function* compiled(
 export const load = (word: Uint8Array, context: Context): Steps =>
   metered(context, function*(meter) {
     const [sha, text] = identify(word, meter)
-    yield* compiled(sha, text, context, meter)
+    yield* compiled(sourceOf(sha, text, context), context, meter)
     if (!context.store.shared.scripts.load(sha, text)) throw new LuaError(TABLE_FULL)
     context.reply.text(sha)
   })
 
-const modeOf = ({ flags }: Script.Script, isReadOnly: boolean, isFull: boolean): Mode => {
+const modeOf = (flags: Prepared["flags"], isReadOnly: boolean, isFull: boolean): Mode => {
   if (flags === undefined) return { isReadOnly, isFull }
   if (flags.has("no-writes")) return { isReadOnly: true, isFull: false }
   if (isReadOnly) throw new LuaError(NOT_READ_ONLY)
@@ -163,17 +181,19 @@ function* tableOf(words: Words, meter: Meter): StepsTo<Table> {
 }
 
 /** The text of what a script has raised. */
-const messageOf = (error: Value, meter: Meter): string => {
+export const messageOf = (error: Value, meter: Meter): string => {
   if (error instanceof Table) return toText(error.get("err"), meter) ?? "ERR unknown error"
   const text = toText(error, meter)
   return `ERR ${text ?? (typeof error === "boolean" ? String(error) : typeOf(error))}`
 }
 
-/** A script that is ready to run. */
+/** A script or a function that is ready to run. */
 interface Prepared {
-  readonly request: Request
-  readonly sha: string
-  readonly script: Script.Script
+  readonly input: Input
+  readonly subject: Subject
+  readonly flags: Script.Script["flags"]
+  readonly environment: Environment
+  readonly start: (lua: LuaContext, keys: Table, args: Table) => StepsTo<Lua.Outcome>
 }
 
 /** How a script has ended by itself. */
@@ -183,19 +203,18 @@ type Result =
 
 /** Runs the script once, and changes nothing but the store's keys and the count of `meter`. */
 function* attempt(
-  { request, script, sha }: Prepared,
+  { environment, flags, input, start, subject }: Prepared,
   context: Context,
   find: Find,
   meter: Meter
 ): StepsTo<Result | undefined> {
   const lua = new LuaContext(environment, meter, context.draw)
   try {
-    const mode = modeOf(script, request.isReadOnly, context.store.shared.isFull)
+    const mode = modeOf(flags, input.isReadOnly, context.store.shared.isFull)
     const caller = new Caller(context, find, meter, mode)
     lua.provide(callerOf, caller)
-    lua.variables.set("KEYS", yield* tableOf(request.keys, meter))
-    lua.variables.set("ARGV", yield* tableOf(request.args, meter))
-    const outcome = yield* Lua.run(script.program, lua)
+    const keys = yield* tableOf(input.keys, meter)
+    const outcome = yield* start(lua, keys, yield* tableOf(input.args, meter))
     if (outcome.kind === "returned") {
       const flat = new ValueToReply.Flat(meter)
       yield* ValueToReply.flatten([outcome.value], flat)
@@ -205,7 +224,8 @@ function* attempt(
     const message = outcome.kind === "failed"
       ? messageOf(outcome.error, meter)
       : exhausted(meter.limit)
-    return { error: `${lineOf(message)} script: ${sha}, on @user_script:${outcome.line}.` }
+    const place = `@${environment.chunkName}:${outcome.line}`
+    return { error: `${lineOf(message)} script: ${subject.sha}, on ${place}.` }
   } catch (thrown) {
     if (thrown instanceof LuaError) return { error: lineOf(String(thrown.value)) }
     if (thrown instanceof Exhausted) return undefined
@@ -213,26 +233,50 @@ function* attempt(
   }
 }
 
+/** Returns the result of `once`. If that is stopped instead, replies so and returns undefined. */
+export function* supervised<A extends object>(
+  subject: Subject,
+  once: Attempt<A>,
+  context: Context,
+  meter: Meter
+): StepsTo<A | undefined> {
+  const result = yield* context.featureLevel < Levels.TRIALS
+    ? once()
+    : new Supervision(subject, meter, context).run(once)
+  if (result === undefined) throw new Exhausted()
+  if (typeof result !== "string") return result
+  replyStopped(result, meter, context)
+  return undefined
+}
+
+/** Runs a script or a function, and replies. */
+export function* execute(prepared: Prepared, context: Context, find: Find, meter: Meter): Steps {
+  const once = () => attempt(prepared, context, find, meter)
+  const result = yield* supervised(prepared.subject, once, context, meter)
+  if (result === undefined) return
+  if ("error" in result) return context.reply.error(result.error)
+  yield* ValueToReply.write(result.items, result.protocol, context.reply)
+}
+
 // Not a closure: V8 makes a prototype for each new generator function, which is slow.
-function* run(request: Request, context: Context, find: Find, meter: Meter): Steps {
-  const { featureLevel, reply, store } = context
-  const named = request.isSha ? textOf(request.script).toLowerCase() : undefined
+function* run(input: Input, isSha: boolean, context: Context, find: Find, meter: Meter): Steps {
+  const { featureLevel, store } = context
+  const word = input.words[1]!
+  const named = isSha ? textOf(word).toLowerCase() : undefined
   const [sha, text] = named === undefined
-    ? identify(request.script, meter)
+    ? identify(word, meter)
     : [named, store.shared.scripts.use(named)]
   if (text === undefined) throw new LuaError(NO_SCRIPT)
-  const script = yield* compiled(sha, text, context, meter)
-  if (!request.isSha) store.shared.scripts.remember(sha, text)
-  const once = () => attempt({ request, sha, script }, context, find, meter)
-  const result = yield* featureLevel < Levels.TRIALS
-    ? once()
-    : new Supervision(sha, meter, context).run(once)
-  if (result === undefined) throw new Exhausted()
-  if (typeof result === "string") return replyStopped(result, meter, context)
-  if ("error" in result) return reply.error(result.error)
-  yield* ValueToReply.write(result.items, result.protocol, reply)
+  const { flags, program } = yield* compiled(sourceOf(sha, text, context), context, meter)
+  if (!isSha) store.shared.scripts.remember(sha, text)
+  const environment = featureLevel < Levels.FUNCTIONS ? withoutCoroutines : withCoroutines
+  const start: Prepared["start"] = (lua, keys, args) => {
+    lua.variables.set("KEYS", keys).set("ARGV", args)
+    return Lua.run(program, lua)
+  }
+  yield* execute({ input, subject: { sha }, flags, environment, start }, context, find, meter)
 }
 
 /** EVAL and its relatives. */
-export const evaluate = (request: Request, context: Context, find: Find): Steps =>
-  metered(context, (meter) => run(request, context, find, meter))
+export const evaluate = (input: Input, isSha: boolean, context: Context, find: Find): Steps =>
+  metered(context, (meter) => run(input, isSha, context, find, meter))

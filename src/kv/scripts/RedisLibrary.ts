@@ -22,7 +22,8 @@ export const callerOf = (): Caller => {
 export const HASH_WORK = 4
 const DIGEST_WORK = 1024
 
-const failure = (meter: Meter, err: string): LuaError => new LuaError(Table.of(meter, { err }))
+export const failure = (meter: Meter, err: string): LuaError =>
+  new LuaError(Table.of(meter, { err }))
 
 /**
  * Always a generator, because starting one costs work. That cost must not depend on whether this
@@ -70,10 +71,10 @@ const sha1hex: Body = function*(args, { meter }) {
   return hash.finish()
 }
 
-const LOG_LEVELS = { LOG_DEBUG: 0, LOG_VERBOSE: 1, LOG_NOTICE: 2, LOG_WARNING: 3 }
+export const LOG_LEVELS = { LOG_DEBUG: 0, LOG_VERBOSE: 1, LOG_NOTICE: 2, LOG_WARNING: 3 }
 
 /** Writes nothing: every node would repeat the line, and again when it replays its log. */
-const log: Body = (args, { meter }) => {
+export const log: Body = (args, { meter }) => {
   if (args.count < 2) throw failure(meter, "ERR redis.log() requires two arguments or more.")
   const level = toNumber(args.at(1), meter)
   if (level === undefined) throw failure(meter, "ERR First argument must be a number (log level).")
@@ -108,7 +109,9 @@ const aclCheckCmd: Body = (args, context) => {
   return isPermitted
 }
 
-export const redis = library({
+export const VERSION = { REDIS_VERSION: "7.0.15", REDIS_VERSION_NUM: 0x07_00_0f }
+
+const FUNCTIONS = {
   call: call(true),
   pcall: call(false),
   error_reply: wrapping((text) => ({ err: errorOf(text) })),
@@ -117,12 +120,17 @@ export const redis = library({
   log,
   setresp,
   set_repl: setRepl,
-  acl_check_cmd: aclCheckCmd,
+  acl_check_cmd: aclCheckCmd
+}
+
+const CONSTANTS = { ...LOG_LEVELS, ...REPLICATION, ...VERSION }
+
+export const redisOfFunctions = library({ ...FUNCTIONS, ...CONSTANTS })
+
+export const redis = library({
+  ...FUNCTIONS,
   replicate_commands: () => true,
   breakpoint: () => false,
   debug: () => [],
-  ...LOG_LEVELS,
-  ...REPLICATION,
-  REDIS_VERSION: "7.0.15",
-  REDIS_VERSION_NUM: 0x07_00_0f
+  ...CONSTANTS
 })

@@ -12,17 +12,28 @@ export interface Script {
   readonly program: Lua.Program
   /** Undefined if the text does not begin with `#!lua`. */
   readonly flags: ReadonlySet<string> | undefined
-  readonly sizeBytes: number
 }
 
+/** Returns the script, or the error to reply. */
+export type Compile = (text: string) => Script | string
+
 /** Only the first two have an effect: a cluster has one shard, and no node runs a script alone. */
-const FLAGS = ["no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"]
+export const FLAGS = [
+  "no-writes",
+  "allow-oom",
+  "allow-stale",
+  "no-cluster",
+  "allow-cross-slot-keys"
+]
 
 const FLAGS_OPTION = "flags="
 
+export const wordsOf = (line: string): ReadonlyArray<string> =>
+  line.split(/[ \t-\r]+/).filter((word) => word !== "")
+
 /** Returns the flags in the first line, or the error to reply. */
 const flagsOf = (line: string): ReadonlySet<string> | string => {
-  const [engine, ...options] = line.split(/[ \t-\r]+/).filter((word) => word !== "")
+  const [engine, ...options] = wordsOf(line)
   if (engine !== "#!lua") return `ERR Unexpected engine in script shebang: ${engine!}`
   const flags = new Set<string>()
   for (const option of options) {
@@ -39,35 +50,43 @@ const flagsOf = (line: string): ReadonlySet<string> | string => {
   return flags
 }
 
-const compile = (text: string): Script | string => {
+/** Returns the program, or the message of its error of syntax. */
+export const programOf = (source: string, chunkName?: string): Lua.Program | string => {
+  try {
+    return Lua.compile(source, chunkName)
+  } catch (error) {
+    if (!(error instanceof LuaError)) throw error
+    return String(error.value)
+  }
+}
+
+export const compile: Compile = (text) => {
   // The line break stays in the source, so that errors name the right line.
   const from = text.startsWith("#!") ? text.indexOf("\n") : 0
   if (from < 0) return "ERR Invalid script shebang"
   const flags = from === 0 ? undefined : flagsOf(text.slice(0, from))
   if (typeof flags === "string") return flags
-  try {
-    return { program: Lua.compile(text.slice(from)), flags, sizeBytes: sizeOf(text) }
-  } catch (error) {
-    if (!(error instanceof LuaError)) throw error
-    return `ERR Error compiling script (new function): ${String(error.value)}`
-  }
+  const program = programOf(text.slice(from))
+  return typeof program === "string"
+    ? `ERR Error compiling script (new function): ${program}`
+    : { program, flags }
 }
 
-/** The programs that one replica has compiled last, by SHA-1. No reply or cost depends on it. */
+/** The programs that one replica has compiled last. No reply or cost depends on it. */
 export class Cache {
-  readonly #scripts = new Map<string, Script>()
+  readonly #scripts = new Map<string, Script & { readonly sizeBytes: number }>()
   #bytes = 0
 
-  get(sha: string): Script | undefined {
-    return this.#scripts.get(sha)
+  get(id: string): Script | undefined {
+    return this.#scripts.get(id)
   }
 
   /** Compiles a script that `get` does not have. Returns it, or the error to reply. */
-  add(sha: string, text: string): Script | string {
-    const script = compile(text)
+  add(id: string, text: string, compiler: Compile): Script | string {
+    const script = compiler(text)
     if (typeof script === "string") return script
-    this.#scripts.set(sha, script)
-    this.#bytes += script.sizeBytes
+    this.#scripts.set(id, { ...script, sizeBytes: sizeOf(text) })
+    this.#bytes += sizeOf(text)
     for (const [oldest, { sizeBytes }] of this.#scripts) {
       if (this.#bytes <= COMPILED_BYTES) break
       this.#scripts.delete(oldest)

@@ -5,6 +5,7 @@
  */
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Steps from "../../base/Steps.js"
+import type { Words } from "../Command.js"
 import { little } from "../commands/CommandCost.js"
 import {
   entriesOf,
@@ -17,23 +18,28 @@ import type { DataCommand, Run } from "../commands/DataCommand.js"
 import * as Levels from "../Levels.js"
 import type { Find } from "./Caller.js"
 import { evaluate, load, NO_SCRIPT, textOf } from "./Evaluation.js"
+import type { Input } from "./Evaluation.js"
 
 const SHA_BYTES = 40
 const KEYS_AT = 3
 
-const run = (isSha: boolean, isReadOnly: boolean, find: Find): Run => (words, context) => {
-  const { reply } = context
-  const script = words[1]!
-  if (isSha && script.length !== SHA_BYTES) return reply.error(NO_SCRIPT)
+/** Divides the arguments into keys and others, or returns the error to reply. */
+export const inputOf = (words: Words, isReadOnly: boolean, notANumber: string): Input | string => {
   const count = Integer.parse(words[2]!)
-  if (count === undefined) return reply.error(NOT_AN_INTEGER)
+  if (count === undefined) return notANumber
   if (count > words.length - KEYS_AT) {
-    return reply.error("ERR Number of keys can't be greater than number of args")
+    return "ERR Number of keys can't be greater than number of args"
   }
-  if (count < 0) return reply.error("ERR Number of keys can't be negative")
+  if (count < 0) return "ERR Number of keys can't be negative"
   const end = KEYS_AT + Number(count)
-  const [keys, args] = [words.slice(KEYS_AT, end), words.slice(end)]
-  return evaluate({ script, isSha, isReadOnly, keys, args }, context, find)
+  return { words, isReadOnly, keys: words.slice(KEYS_AT, end), args: words.slice(end) }
+}
+
+const run = (isSha: boolean, isReadOnly: boolean, find: Find): Run => (words, context) => {
+  if (isSha && words[1]!.length !== SHA_BYTES) return context.reply.error(NO_SCRIPT)
+  const input = inputOf(words, isReadOnly, NOT_AN_INTEGER)
+  if (typeof input === "string") return context.reply.error(input)
+  return evaluate(input, isSha, context, find)
 }
 
 const exists: Run = (words, { reply, store }) => {
@@ -47,9 +53,11 @@ const exists: Run = (words, { reply, store }) => {
   }, () => {})
 }
 
+export const isFlushMode = (word: Uint8Array | undefined): boolean =>
+  word === undefined || matches(word, "sync") || matches(word, "async")
+
 const flush: Run = ([, , mode, more], { reply, store }) => {
-  const isKnown = mode === undefined || matches(mode, "sync") || matches(mode, "async")
-  if (!isKnown || more !== undefined) {
+  if (!isFlushMode(mode) || more !== undefined) {
     return reply.error("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
   }
   store.shared.scripts.clear()
@@ -72,23 +80,41 @@ const COMMON = { featureLevel: Levels.DATA_TYPES, work: little, flags: ["noscrip
 const FLAGS = ["noscript", "stale", "skip_monitor", "no_mandatory_keys"]
 const EVERY_NODE = ["request_policy:all_nodes", "response_policy:all_succeeded"]
 
-const evaluating = (name: string, since: string, summary: string, find: Find): DataCommand => {
-  const [isSha, isReadOnly] = [name.includes("sha"), name.endsWith("_ro")]
-  return (isReadOnly ? timed : write)(
-    name,
-    `${isSha ? "sha1" : "script"} numkeys [key ...] [arg ...]`,
-    "any",
-    since,
-    run(isSha, isReadOnly, find),
-    summary,
-    {
-      ...COMMON,
-      flags: isReadOnly ? ["readonly", ...FLAGS] : FLAGS,
-      access: isReadOnly ? READS_VALUE : READS_AND_CHANGES,
-      differs: "At the limit of time, it is stopped and undone ([scripts](scripts.md))."
-    }
-  )
+/** A command that runs Lua. `what` names its first argument. */
+export const calling = (
+  name: string,
+  what: string,
+  since: string,
+  call: Run,
+  summary: string,
+  others: Partial<DataCommand>
+): DataCommand => {
+  const isReadOnly = name.endsWith("_ro")
+  const syntax = `${what} numkeys [key ...] [arg ...]`
+  return (isReadOnly ? timed : write)(name, syntax, "any", since, call, summary, {
+    ...COMMON,
+    flags: isReadOnly ? ["readonly", ...FLAGS] : FLAGS,
+    access: isReadOnly ? READS_VALUE : READS_AND_CHANGES,
+    ...others
+  })
 }
+
+const evaluating = (name: string, since: string, summary: string, find: Find): DataCommand => {
+  const isSha = name.includes("sha")
+  const call = run(isSha, name.endsWith("_ro"), find)
+  return calling(name, isSha ? "sha1" : "script", since, call, summary, {
+    differs: "At the limit of time, it is stopped and undone ([scripts](scripts.md))."
+  })
+}
+
+export const killing = (name: string, since: string): DataCommand =>
+  timed(name, "", "OK", since, kill, "Ends the running script or function, and undoes it.", {
+    ...COMMON,
+    featureLevel: Levels.TRIALS,
+    flags: ["noscript", "allow_busy"],
+    tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
+    differs: "Also ends a script that has written, and the long scripts that wait behind it."
+  })
 
 /** `find` looks up the commands that scripts call. */
 export const commands = (find: Find): ReadonlyArray<DataCommand> => [
@@ -109,13 +135,7 @@ export const commands = (find: Find): ReadonlyArray<DataCommand> => [
     ...COMMON,
     tips: EVERY_NODE
   }),
-  timed("script|kill", "", "OK", "2.6.0", kill, "Ends the running script, and undoes it.", {
-    ...COMMON,
-    featureLevel: Levels.TRIALS,
-    flags: ["noscript", "allow_busy"],
-    tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
-    differs: "Also ends a script that has written, and the long scripts that wait behind it."
-  }),
+  killing("script|kill", "2.6.0"),
   write(
     "script|load",
     "script",

@@ -8,7 +8,7 @@ import type { Context } from "../commands/DataCommand.js"
 import type { Meter } from "../lua/Meter.js"
 import type { Undo } from "../store/Undo.js"
 import { Trial } from "./Trial.js"
-import type { MemoryGuard, Outcome } from "./Trial.js"
+import type { MemoryGuard, Outcome, Subject } from "./Trial.js"
 
 export type Stop = Exclude<Outcome, "Keep">
 
@@ -20,15 +20,15 @@ export const stopBy = ({ limit, spent }: Meter): "Memory" | "Work" =>
   spent > limit ? "Work" : "Memory"
 
 export class Supervision {
-  readonly #sha: string
+  readonly #subject: Subject
   readonly #meter: Meter
   readonly #context: Context
   #trial: Trial | undefined
   #guard: MemoryGuard | undefined
   #isShortOfMemory = false
 
-  constructor(sha: string, meter: Meter, context: Context) {
-    this.#sha = sha
+  constructor(subject: Subject, meter: Meter, context: Context) {
+    this.#subject = subject
     this.#meter = meter
     this.#context = context
   }
@@ -84,6 +84,6 @@ export class Supervision {
     const isLong = this.#meter.total - scripts!.triedBytes > limits.trialBytes
     if (this.#trial !== undefined || !isLong) return this.#trial
     const ordinal = scripts!.trials++
-    return this.#trial = trials.current = new Trial(trials, { index, ordinal, sha: this.#sha })
+    return this.#trial = trials.current = new Trial(trials, { index, ordinal, ...this.#subject })
   }
 }

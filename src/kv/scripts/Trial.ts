@@ -27,14 +27,13 @@ export class Trials {
   lastKillIndex = 0
 }
 
-const KILL = ["script", "kill"]
+const is = (word: Uint8Array, name: string): boolean =>
+  word.length === name.length && Latin1.decode(word, 0, word.length).toLowerCase() === name
 
+/** SCRIPT KILL and FUNCTION KILL are the same: each ends scripts and functions. */
 export const isKill = (words: Command.Words): boolean =>
-  words.length === KILL.length &&
-  words.every((word, at) =>
-    word.length === KILL[at]!.length &&
-    Latin1.decode(word, 0, word.length).toLowerCase() === KILL[at]
-  )
+  words.length === 2 && is(words[1]!, "kill") &&
+  (is(words[0]!, "script") || is(words[0]!, "function"))
 
 const verdictIn = (bytes: Uint8Array): Command.Verdict | "Kill" | undefined => {
   const command = Command.decode(bytes)
@@ -46,22 +45,35 @@ const verdictIn = (bytes: Uint8Array): Command.Verdict | "Kill" | undefined => {
 /** Whether an encoded command can decide a trial. */
 export const isVerdict = (bytes: Uint8Array): boolean => verdictIn(bytes) !== undefined
 
+/** What is on trial. */
+export interface Subject {
+  /** The SHA-1 of a script, or the name of a function. */
+  readonly sha: string
+  /** The request, if it calls a function. */
+  readonly call?: Command.Words
+}
+
 /** Implements `Trial` of service/StateMachine.ts. */
 export class Trial {
   readonly index: number
   readonly ordinal: number
   readonly sha: string
+  readonly call: Command.Words | undefined
   millis = 0
   /** What this replica would rule. Undefined while it runs the script. */
   finding: Ruling | undefined
   outcome: Outcome | undefined
   readonly #trials: Trials
 
-  constructor(trials: Trials, { index, ordinal, sha }: Omit<Command.Verdict, "_tag" | "ruling">) {
+  constructor(
+    trials: Trials,
+    { call, index, ordinal, sha }: Subject & Omit<Command.Verdict, "_tag" | "ruling">
+  ) {
     this.#trials = trials
     this.index = index
     this.ordinal = ordinal
     this.sha = sha
+    this.call = call
   }
 
   get isDecided(): boolean {

@@ -5,7 +5,8 @@
  */
 import * as Fields from "../../base/bytes/Fields.js"
 import type { Limits } from "../Limits.js"
-import { SCRIPT } from "../values/SnapshotKind.js"
+import { LIBRARY, SCRIPT } from "../values/SnapshotKind.js"
+import * as Libraries from "./LibraryTable.js"
 
 /** Maximum length of a script. Compiling it takes one step. */
 export const TEXT_LIMIT_BYTES = 256 * 1024
@@ -20,6 +21,8 @@ export type Row = readonly [sha: string, text: string, isLoaded: boolean]
 export const sizeOf = (text: string): number => text.length + OVERHEAD_BYTES
 
 export class ScriptTable {
+  /** `clear` leaves them. */
+  readonly libraries = new Libraries.LibraryTable()
   /** The scripts of SCRIPT LOAD. They stay until SCRIPT FLUSH. */
   readonly #loaded = new Map<string, string>()
   #loadedBytes = 0
@@ -85,11 +88,12 @@ export class ScriptTable {
 
   /** The parts of a snapshot of this moment. They are encoded when they are asked for. */
   parts(): Iterable<Uint8Array> {
-    return encodeAll(this.rows())
+    return encodeAll(this.rows(), this.libraries.all())
   }
 
-  /** Adds the snapshot part in `bytes[from, to)`, which `encode` has made. */
+  /** Adds the snapshot part in `bytes[from, to)`, which `parts` has made. */
   restore(bytes: Uint8Array, from: number, to: number): void {
+    if (bytes[from] === LIBRARY) return this.libraries.restore(bytes, from, to)
     const reader = new Fields.Reader(bytes, from, to)
     const [sha, text] = [reader.text(), reader.text()]
     if (reader.number() === 1) this.load(sha, text)
@@ -110,8 +114,12 @@ export class ScriptTable {
   }
 }
 
-function* encodeAll(rows: ReadonlyArray<Row>): Generator<Uint8Array> {
+function* encodeAll(
+  rows: ReadonlyArray<Row>,
+  libraries: ReadonlyArray<Libraries.Library>
+): Generator<Uint8Array> {
   for (const row of rows) yield encode(row)
+  for (const library of libraries) yield Libraries.encode(library)
 }
 
 /** The part of a snapshot that stores one script. */

@@ -1,13 +1,14 @@
-/** SCRIPT. Its subcommands go through the log (kv/scripts/ScriptCommands.ts). */
+/** SCRIPT and FUNCTION. Nearly all of their subcommands are those of kv/scripts. */
 import * as CommandTable from "../../kv/CommandTable.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import { ENGINE } from "../../kv/scripts/FunctionCommands.js"
 import { NOT_BUSY } from "../../kv/scripts/ScriptCommands.js"
 import { Store } from "../../kv/store/Store.js"
-import { container } from "./Command.js"
+import { container, entriesOf } from "./Command.js"
 import type { RedisCommand, Run, Write } from "./Command.js"
 import { subcommandsOf } from "./DataCommands.js"
 
-/** Below the feature level of scripts there are none, so an empty store has the right reply. */
+/** Below their feature levels there are no scripts and no libraries, as in an empty store. */
 const withoutScripts: Run = (words, reply) =>
   CommandTable.find(words)!.run(words, {
     store: new Store(),
@@ -17,8 +18,15 @@ const withoutScripts: Run = (words, reply) =>
     draw: 0
   })
 
-/** Older versions answer these too, so they must work during a rolling upgrade. */
-const ALWAYS_ANSWERED = ["script|exists", "script|flush", "script|kill"]
+/** Tools send these routinely, so they must work during a rolling upgrade. */
+const ALWAYS_ANSWERED = [
+  "script|exists",
+  "script|flush",
+  "script|kill",
+  "function|flush",
+  "function|kill",
+  "function|list"
+]
 
 /**
  * The entry of SCRIPT KILL always replies OK, because a replica that has loaded a snapshot does not
@@ -27,12 +35,42 @@ const ALWAYS_ANSWERED = ["script|exists", "script|flush", "script|kill"]
 const answerOfKill: Write["answerOf"] = ({ answer, index }, { store }) =>
   store.trials.lastKillIndex >= index ? answer : EncodedReply.error(NOT_BUSY)
 
-const logged = subcommandsOf("script").map((command): RedisCommand => ({
+const completed = (command: RedisCommand): RedisCommand => ({
   ...command,
   ...ALWAYS_ANSWERED.includes(command.name) &&
     { belowLevel: { ...command, kind: "Local", run: withoutScripts } },
-  ...command.name === "script|kill" && { answerOf: answerOfKill }
-}))
+  ...command.name.endsWith("|kill") && { answerOf: answerOfKill }
+})
+
+/** Shows this node, without waiting for the function that runs. */
+const stats: Run = (_words, out, _client, { store: { scripts: { libraries }, trials } }) => {
+  const trial = trials.current
+  out.map(2)
+  out.text("running_script")
+  if (trial?.call === undefined) out.nil()
+  else {
+    out.map(3)
+    for (const each of ["name", trial.sha, "command"]) out.text(each)
+    out.array(trial.call.length)
+    for (const word of trial.call) out.bulk(word)
+    out.text("duration_ms")
+    out.integer(Math.floor(trial.millis))
+  }
+  out.text("engines")
+  out.map(1)
+  out.text(ENGINE)
+  out.map(2)
+  out.text("libraries_count")
+  out.integer(libraries.size)
+  out.text("functions_count")
+  out.integer(libraries.functionCount)
+}
+
+const { local } = entriesOf({
+  group: "scripting",
+  flags: ["noscript", "allow_busy"],
+  tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"]
+})
 
 export const commands: ReadonlyArray<RedisCommand> = [
   container({
@@ -41,5 +79,17 @@ export const commands: ReadonlyArray<RedisCommand> = [
     since: "2.6.0",
     helpSince: "5.0.0",
     summary: "Manages scripts in Lua."
-  }, logged)
+  }, subcommandsOf("script").map(completed)),
+  container({
+    name: "function",
+    group: "scripting",
+    since: "7.0.0",
+    helpSince: "7.0.0",
+    summary: "Manages libraries of functions in Lua."
+  }, [
+    ...subcommandsOf("function").map(completed),
+    local("function|stats", "", 2, "7.0.0", stats, "Shows the running function, and counts all.", {
+      differs: "Shows what this node has applied, also in a transaction."
+    })
+  ])
 ]

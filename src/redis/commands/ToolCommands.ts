@@ -1,10 +1,9 @@
 /**
- * WAIT, and the subcommands of LATENCY and FUNCTION that tools and frameworks send
- * routinely. This server has no latency samples and no functions, so there is nothing to show or
- * to delete. The replies have the format of Redis.
+ * WAIT, and the subcommands of LATENCY that tools and frameworks send routinely. This server has no
+ * latency samples, so there is nothing to show or to delete. The replies have the format of Redis.
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import { container, entriesOf, matches, NOT_AN_INTEGER, subcommandSyntaxError } from "./Command.js"
+import { container, entriesOf, NOT_AN_INTEGER } from "./Command.js"
 import type { RedisCommand, Run, Task } from "./Command.js"
 
 const EVERY_NODE = ["request_policy:all_nodes"] as const
@@ -28,14 +27,6 @@ const wait: Task["begin"] = (words, _client, server, done) => {
   done((out) => out.integer(Math.floor(voters / 2)))
 }
 
-/** Replies OK. There are no functions, so there is nothing to delete. */
-const flushFunctions: Run = (words, out) => {
-  const [, , mode] = words
-  if (words.length > 3) out.error(subcommandSyntaxError(words))
-  else if (mode === undefined || matches(mode, "sync") || matches(mode, "async")) out.simple("OK")
-  else out.error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option")
-}
-
 const none: Run = (_words, out) => out.array(0)
 
 const zero: Run = (_words, out) => out.integer(0)
@@ -56,25 +47,6 @@ const LATENCY: ReadonlyArray<RedisCommand> = [
   })
 ]
 
-const FLUSH_MODE = "[ASYNC | SYNC]"
-const ofScripts = entriesOf({ group: "scripting", flags: ["noscript"] })
-
-const FUNCTION: ReadonlyArray<RedisCommand> = [
-  ofScripts.local(
-    "function|flush",
-    FLUSH_MODE,
-    -2,
-    "7.0.0",
-    flushFunctions,
-    "Deletes all functions.",
-    {
-      differs: "Functions are not supported, so there are none.",
-      flags: ["write", "noscript"],
-      tips: [...EVERY_SHARD, "response_policy:all_succeeded"]
-    }
-  )
-]
-
 const { task } = entriesOf({ group: "generic", flags: ["noscript"] })
 const WAIT = "Returns how many other members certainly hold every acknowledged write."
 
@@ -91,12 +63,5 @@ export const commands: ReadonlyArray<RedisCommand> = [
     since: "2.8.13",
     helpSince: "2.8.13",
     summary: "Shows latency samples."
-  }, LATENCY),
-  container({
-    name: "function",
-    group: "scripting",
-    since: "7.0.0",
-    helpSince: "7.0.0",
-    summary: "Manages functions in Lua."
-  }, FUNCTION)
+  }, LATENCY)
 ]

@@ -262,6 +262,26 @@ export const table: Table<Source> = {
       ({ server }) => server.tracking.clients
     )
   ],
+  Memory: [
+    gauge(
+      "number_of_cached_scripts",
+      "scripts",
+      "Scripts that `EVALSHA` finds.",
+      ({ server }) => server.store.scripts.size
+    ),
+    gauge(
+      "number_of_functions",
+      "functions",
+      "Functions that `FCALL` finds.",
+      ({ server }) => server.store.scripts.libraries.functionCount
+    ),
+    gauge(
+      "number_of_libraries",
+      "libraries",
+      "The libraries of these functions.",
+      ({ server }) => server.store.scripts.libraries.size
+    )
+  ],
   Stats: stats,
   Replication: replication,
   Commandstats: [group<Source, Calls>("cmdstat_", "command", commands, [

@@ -247,3 +247,61 @@ export const examples: Readonly<Record<string, ReadonlyArray<readonly [string, s
     ["return a:b", "syntax: user_script:1: function arguments expected near '<eof>'"]
   ]
 }
+
+const BOUNDARY = "attempt to yield across metamethod/C-call boundary"
+
+const resuming = (body: string): string =>
+  `return all(coroutine.resume(coroutine.create(function() ${body} end)))`
+
+export const coroutineExamples: ReadonlyArray<readonly [string, string]> = [
+  [
+    `local c = coroutine.create(function(...) return all(...), coroutine.yield(1, nil, 2) end)
+     return all(all(coroutine.resume(c, "a", nil)), coroutine.status(c),
+       all(coroutine.resume(c, 3, 4)), coroutine.status(c), coroutine.resume(c))`,
+    "true 1 nil 2 suspended true a nil 3 4 dead false cannot resume dead coroutine"
+  ],
+  [
+    `local function walk(n) if n > 0 then walk(n - 1) coroutine.yield(n) walk(n - 1) end end
+     local s = "" for n in coroutine.wrap(function() walk(3) end) do s = s .. n end return s`,
+    "1213121"
+  ],
+  [
+    `local outer outer = coroutine.create(function()
+       local seen = coroutine.wrap(function()
+         coroutine.yield(all(coroutine.status(outer), coroutine.resume(outer)))
+       end)()
+       return seen, coroutine.running() == outer, coroutine.resume(outer)
+     end)
+     return all(type(outer), coroutine.running(), coroutine.resume(outer))`,
+    "thread nil true normal false cannot resume normal coroutine true false " +
+    "cannot resume running coroutine"
+  ],
+  [
+    `local next = coroutine.wrap(function()
+       local n = 0 coroutine.yield(function() n = n + 1 end) return coroutine.yield(n)
+     end)
+     local add = next() add() add() return all(next(), next(5, 6))`,
+    "2 5 6"
+  ],
+  [resuming(`error("a")`), "false user_script:1: a"],
+  [resuming(`error("a", 2)`), "false a"],
+  [resuming(`error("a", 3)`), "false a"],
+  [resuming("return pcall(coroutine.yield)"), `true false ${BOUNDARY}`],
+  [resuming("for _ in function() coroutine.yield() end do end"), `false ${BOUNDARY}`],
+  [resuming("return setmetatable({}, { __index = coroutine.yield }).a"), `false ${BOUNDARY}`],
+  [resuming("table.sort({ 1, 2 }, function() coroutine.yield() end)"), `false ${BOUNDARY}`],
+  ["return all(pcall(coroutine.yield))", `false ${BOUNDARY}`],
+  [
+    `return all(pcall(function() coroutine.wrap(function() error("a") end)() end))`,
+    "false user_script:1: user_script:1: a"
+  ],
+  [
+    "local function f() coroutine.wrap(f)() end return select(2, pcall(f)):sub(-16)",
+    "C stack overflow"
+  ],
+  [
+    "return all(pcall(coroutine.create, type)) .. all(pcall(coroutine.status, {}))",
+    "false bad argument #1 to '?' (Lua function expected)" +
+    "false bad argument #1 to '?' (coroutine expected)"
+  ]
+]

@@ -11,7 +11,7 @@ import { ScriptReplica } from "./ScriptReplica.js"
 
 const LONG = "redis.call('incr', 'a') for _ = 1, 600000 do end return redis.call('incr', 'a')"
 const ENDLESS = "redis.call('incr', 'a') while true do end"
-const KILLED = /^ERR the script was stopped and has changed nothing: it was ended by SCRIPT KILL$/
+const KILLED = /^ERR the script was stopped and has changed nothing: it was ended by SCRIPT KILL/
 
 /** A replica at which SCRIPT KILL ends every trial at once. */
 const impatient = (): ScriptReplica => {

@@ -1,9 +1,13 @@
 /**
- * Random requests for scripts: what `redis.*` does, and how values and replies are converted. The
- * language and its libraries have a comparison of their own.
+ * Random requests for scripts and functions: what `redis.*` does, and how values and replies are
+ * converted. The language and its libraries have a comparison of their own.
  */
 import { FastCheck as fc } from "effect"
+import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import { sha1 } from "../../../src/base/bytes/Sha1.js"
+import { finish } from "../../../src/base/Steps.js"
+import * as LibraryPayload from "../../../src/kv/scripts/LibraryPayload.js"
+import { coroutineExamples, PRELUDE } from "../../kv/lua/Examples.js"
 import { anyKey, phrase, shortValue, texts } from "./Grammar.js"
 import type { Vocabulary } from "./Grammar.js"
 
@@ -86,12 +90,82 @@ const firstLine = fc.oneof(
 
 const script = fc.oneof(
   { arbitrary: texts(...FREQUENT, "#!lua", "return +", ""), weight: 2 },
+  texts(...coroutineExamples.map(([program]) => PRELUDE + program)),
   {
     arbitrary: fc.tuple(firstLine, fc.oneof(returned, call))
       .map(([first, value]) => `${first}local value = ${value}\nreturn value`),
     weight: 8
   }
 )
+
+const flags = texts(
+  ..."{} {'no-writes'} {'Allow-OOM','no-cluster','no-writes'} {'allow-stale'} {'x'} {{}} 1".split(
+    " "
+  )
+)
+
+const callback = fc.oneof(returned, call, texts("{KEYS, ARGV}", "redis.debug", "_G.KEYS"))
+  .filter((value) => !value.includes("replicate_commands"))
+  .map((value) => `function(KEYS, ARGV) local value = ${value}\nreturn value end`)
+
+/**
+ * No two names differ only in case: Redis 7.0 crashes on a library that has both. And libraries
+ * share only one name (`libraryOf`), because Redis reports any of several collisions.
+ */
+const registration = fc.tuple(texts("f", "OWN"), callback, fc.option(flags, { freq: 2 }))
+  .map(([name, body, given]) =>
+    given === null
+      ? `redis.register_function('${name}', ${body})`
+      : `redis.register_function{function_name = '${name}', callback = ${body}, ` +
+        `flags = ${given}, description = 'of ${name}'}`
+  )
+
+const mistake = texts(
+  ..."( a=1 redis.a=1 redis.call() redis.log() type(1) _G.a() ('a'):rep()".split(" "),
+  ...[
+    "()",
+    "(1)",
+    "({}, 1)",
+    "('a', 1)",
+    "('-', redis.log)",
+    "('a', 1, 2)",
+    "{}",
+    "{1}",
+    "{[{}] = 1}",
+    "{function_name = {}}",
+    "{description = {}}",
+    "{callback = 1}",
+    "{FUNCTION_NAME = 'a'}"
+  ].map((rest) => `redis.register_function${rest}`)
+)
+
+const libraryOf = (first: fc.Arbitrary<string>, statement: fc.Arbitrary<string>) =>
+  fc.tuple(first, fc.array(statement, { minLength: 1, maxLength: 2 }))
+    .map(([line, statements]) =>
+      `${line}\n${statements.join(";\n").replaceAll("OWN", line.includes("B") ? "G" : "h")}`
+    )
+
+const library = libraryOf(texts("#!lua name=a", "#!LUA  Name='B'"), registration)
+
+const anyLibrary = fc.oneof(
+  { arbitrary: library, weight: 4 },
+  libraryOf(texts("#!lua name=a"), fc.oneof(registration, mistake)),
+  libraryOf(
+    texts(
+      ...["", "js name=a", "lua", "lua name=", "lua name=a name=a", "lua a", "lua name='a"]
+        .map((rest) => `#!${rest}`),
+      ""
+    ),
+    registration
+  ),
+  texts("#!lua name=a", "#!lua name=a\n", "")
+)
+
+const texted = (text: string) => ({ name: "", sha: "", text, functions: [] })
+
+const payload = fc.array(anyLibrary, { maxLength: 1 })
+  .map((some) => finish(LibraryPayload.write(some.map(texted))))
+  .map((bytes) => Latin1.decode(bytes, 0, bytes.length))
 
 const digests = FREQUENT.map(sha1)
 
@@ -102,7 +176,15 @@ export const vocabulary: Vocabulary = {
   words: {
     script,
     sha1: texts(...digests, digests[0]!.toUpperCase(), "0".repeat(40), "x", ""),
-    arg: shortValue
+    arg: shortValue,
+    function: texts("f", "f", "F", "g", "h", ""),
+    "serialized-value": fc.oneof({ arbitrary: payload, weight: 6 }, texts("", "x".repeat(12))),
+    "function-code": anyLibrary,
+    "library-name": texts("a", "B", "b", ""),
+    "library-name-pattern": texts("*", "A", "b*", "[ab]", "")
   },
-  openings: { "script|load": phrase("SCRIPT", "LOAD", texts(...FREQUENT)) }
+  openings: {
+    "script|load": phrase("SCRIPT", "LOAD", texts(...FREQUENT)),
+    "function|load": phrase("FUNCTION", "LOAD", "REPLACE", library)
+  }
 }

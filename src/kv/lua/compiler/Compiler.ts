@@ -2,7 +2,7 @@
  * Compiles Lua 5.1 to bytecode in one pass, in time and memory proportional to the text. This file
  * reads statements and functions.
  */
-import { Op } from "../Bytecode.js"
+import { Op, SCRIPT_CHUNK } from "../Bytecode.js"
 import type { Instruction, Prototype, Variable } from "../Bytecode.js"
 import { ExpressionParser, NESTING_LIMIT } from "./ExpressionParser.js"
 import { FunctionBuilder } from "./FunctionBuilder.js"
@@ -14,7 +14,8 @@ const BLOCK_ENDS = new Set(["else", "elseif", "end", "until", "<eof>"])
 const LOOP_STATE = ["(for generator)", "(for state)", "(for control)"] as const
 
 /** Throws a `LuaError` with a message if the text is no program. */
-export const compile = (source: string): Prototype => new Compiler(source).program()
+export const compile = (source: string, chunkName = SCRIPT_CHUNK): Prototype =>
+  new Compiler(source, chunkName).program()
 
 class Compiler extends ExpressionParser {
   program(): Prototype {

@@ -54,8 +54,8 @@ export abstract class ExpressionParser {
   protected builder: FunctionBuilder
   #depth = 0
 
-  constructor(source: string) {
-    this.lexer = new Lexer(source)
+  constructor(source: string, chunkName: string) {
+    this.lexer = new Lexer(source, chunkName)
     this.builder = new FunctionBuilder(this.lexer, undefined, 0)
   }
 

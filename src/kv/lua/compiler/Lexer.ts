@@ -1,7 +1,6 @@
 /**
  * Divides the text of a script into the tokens of Lua 5.1, and words errors of syntax as it does.
  */
-import { CHUNK_NAME } from "../Bytecode.js"
 import { LuaError } from "../Errors.js"
 import * as Numbers from "../Numbers.js"
 
@@ -53,11 +52,13 @@ export class Lexer {
   /** The line of the token before `token`. Instructions are attributed to it. */
   lastLine = 1
   readonly #source: string
+  readonly #chunkName: string
   #at = 0
   #ahead: Token | undefined = undefined
 
-  constructor(source: string) {
+  constructor(source: string, chunkName: string) {
     this.#source = source
+    this.#chunkName = chunkName
     this.advance()
   }
 
@@ -100,7 +101,7 @@ export class Lexer {
   }
 
   error(message: string): LuaError {
-    return new LuaError(`${CHUNK_NAME}:${this.line}: ${message}`)
+    return new LuaError(`${this.#chunkName}:${this.line}: ${message}`)
   }
 
   errorNear(message: string, text = this.token.text): LuaError {
