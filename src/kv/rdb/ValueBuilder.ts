@@ -58,10 +58,13 @@ export class ValueBuilder {
         })
       case "Consumer": {
         const { name, seenMillis } = part.consumer
-        return this.#group!.see(name, seenMillis) ? undefined : this.#failTwice("consumer")
+        const isNew = this.#group!.see(name, this.#past(seenMillis))
+        return isNew ? undefined : this.#failTwice("consumer")
       }
       case "Pending":
-        return part.items.forEach((pending) => this.#group!.assign(pending))
+        return part.items.forEach((pending) =>
+          this.#group!.assign({ ...pending, deliveredMillis: this.#past(pending.deliveredMillis) })
+        )
       case "Omitted":
         this.#input.refusal = part.what
     }
@@ -90,6 +93,11 @@ export class ValueBuilder {
   #change<A extends Collection>(type: CollectionType<A>, write: (value: A) => void): void {
     const { featureLevel, store } = this.#context
     type.change((this.value ??= type.create()) as A, write, featureLevel, store.layout.trees)
+  }
+
+  /** The clock of the source may be ahead, and an idle time must not be negative. */
+  #past(millis: number): number {
+    return Math.min(millis, this.#context.store.timeMillis)
   }
 
   #failTwice(item: string): never {

@@ -1,0 +1,136 @@
+import { assert, describe, it } from "@effect/vitest"
+import { FileReader, RdbError } from "../../../src/kv/rdb/FileReader.js"
+import type { Event } from "../../../src/kv/rdb/FileReader.js"
+import { Opcode, Type } from "../../../src/kv/rdb/Format.js"
+import { STRING_LIMIT_BYTES } from "../../../src/kv/rdb/Input.js"
+import { BATCH_ITEMS } from "../../../src/kv/rdb/Parts.js"
+import { bytesOf, compressed, eventsOf, fileOf, long, textOf } from "./Handmade.js"
+import type { Piece } from "./Handmade.js"
+import { EXPIRES_AT, LIBRARY, sampleOf, servers } from "./Samples.js"
+
+const wordsOf = (value: unknown): ReadonlyArray<string> => {
+  if (value instanceof Uint8Array) return [textOf(value)]
+  if (typeof value === "object") return Object.values(value!).flatMap(wordsOf)
+  return value === undefined ? [] : [`${value as string}`]
+}
+
+const lineOf = (event: Event): string => wordsOf(event).join(" ")
+
+const linesOf = (records: Piece, header?: string): ReadonlyArray<string> =>
+  eventsOf(fileOf(records, header)).map(lineOf)
+
+describe.each(servers)("a file of %s", (server) => {
+  it("yields each key with its database and expiry, and the libraries", async () => {
+    const { file, hasLibrary, payloads } = await sampleOf(server)
+    const events = eventsOf(file)
+    const lines = events.map(lineOf)
+    const keysOf = (tag: string) =>
+      events.flatMap((event) => event._tag === tag && "key" in event ? [textOf(event.key!)] : [])
+    const keys = [...payloads.keys(), "elsewhere"]
+    assert.sameMembers(keysOf("Key"), keys.filter((key) => !key.startsWith("foreign")))
+    assert.sameMembers(keysOf("Skipped"), keys.filter((key) => key.startsWith("foreign")))
+    assert.include(lines, `Key stringExpiring string ${EXPIRES_AT}`)
+    assert.include(lines, "Members -2 1")
+    assert.deepStrictEqual(lines.slice(-4), [
+      "Database 15",
+      "Key elsewhere string",
+      "String v",
+      "KeyEnd"
+    ])
+    assert.strictEqual(lines.includes(`Library ${LIBRARY}`), hasLibrary)
+  })
+
+  it("yields the same events in chunks of any length", async () => {
+    const { file } = await sampleOf(server)
+    const whole = eventsOf(file).map(lineOf)
+    for (const bytes of [1, 7, 100]) {
+      assert.deepStrictEqual(eventsOf(file, bytes).map(lineOf), whole)
+    }
+  })
+})
+
+describe("the reader of files", () => {
+  const key = [Type.STRING, "next", "v"]
+  const next = ["Key next string", "String v", "KeyEnd"]
+  /** "ReJSON-RL", version 3. */
+  const moduleId = 0x45e25238df912c03n
+  const moduleData = [2n, 7n, 5n, "text", 3n, [0, 0, 0, 0], 4n, long(0n), 0n]
+
+  it("names what modules have written, and goes on", () => {
+    assert.deepStrictEqual(
+      linesOf([
+        [Opcode.MODULE_AUX, moduleId, moduleData],
+        [Opcode.EXPIRE_MILLIS, long(5n), Type.MODULE_2, "json", moduleId, moduleData],
+        key,
+        [Opcode.KEY_META, 1n, [1, 2, 3, 4], moduleData, Type.STRING, "marked", "v"]
+      ]),
+      [
+        "Skipped data of the module type ReJSON-RL",
+        "Skipped data of the module type ReJSON-RL json",
+        ...next,
+        "Key marked string",
+        "Omitted metadata that modules have attached",
+        "String v",
+        "KeyEnd"
+      ]
+    )
+  })
+
+  it("skips a key with a string that is too long to hold, and goes on", () => {
+    const huge = compressed(Uint8Array.of(0), 1, Math.ceil(STRING_LIMIT_BYTES / 264), 0)
+    assert.deepStrictEqual(linesOf([Type.LIST, "list", 2n, "a", huge, key]), [
+      "Key list list",
+      "Skipped a string of 33554666 bytes list",
+      ...next
+    ])
+  })
+
+  it("reads the encodings of servers before Redis 5", () => {
+    const zipmap = textOf(bytesOf(1, "name", 1, 2, 0x76, 0, 0, 0xff))
+    const ziplist = textOf(bytesOf([16, 0, 0, 0, 13, 0, 0, 0, 2, 0], [0, "a"], [3, 0xf6], 0xff))
+    assert.deepStrictEqual(
+      linesOf([
+        [Opcode.EXPIRE_SECONDS, [9, 0, 0, 0], Type.HASH_ZIPMAP, "h", zipmap],
+        [Type.ZSET, "z", 2n, "a", "1.5", "b", 255],
+        [Type.LIST_ZIPLIST, "l", ziplist]
+      ], "REDIS0006").filter((line) => line !== "KeyEnd"),
+      ["Key h hash 9000", "Fields name v", "Key z zset", "Scores a 1.5 b -Infinity"]
+        .concat("Key l list", "Elements a 5")
+    )
+  })
+
+  it("gives numbers the meanings of Valkey in a file of Valkey", () => {
+    const hash = [Type.VALKEY_HASH_2, "h", 2n, "a", "1", long(-1n), "b", "2", long(9n)]
+    const slots = [Opcode.SLOT_INFO, 1n, 2n, 3n, Opcode.VALKEY_SLOT_IMPORT, "job", 1n, 5n, 9n]
+    assert.deepStrictEqual(linesOf([slots, hash], "VALKEY080"), [
+      "Skipped an unfinished import of slots, which may lack keys",
+      "Key h hash",
+      "Fields a 1 b 2 9",
+      "KeyEnd"
+    ])
+    assert.throws(() => linesOf(hash), "at byte 10: 22 is not a known type of value")
+  })
+
+  it("yields a collection in batches, before its end has arrived", () => {
+    const head = fileOf([Type.LIST, "l", 2n ** 40n]).subarray(0, -9)
+    const reader = new FileReader()
+    const events = [...reader.feed(bytesOf(head, Array(2 * BATCH_ITEMS + 1).fill("a")))]
+    const sizes = events.flatMap((event) => "items" in event ? [event.items.length] : [])
+    assert.deepStrictEqual(sizes, [BATCH_ITEMS, BATCH_ITEMS])
+    assert.throws(() => reader.end(), RdbError, /cut off/)
+  })
+
+  it("says what is wrong with a file, and where", () => {
+    const fails = (file: Uint8Array, message: string) =>
+      assert.throws(() => eventsOf(file, 4, new FileReader(file.length)), RdbError, message)
+    fails(fileOf([], "*1\r\n$4\r\nP"), "at byte 9: this is not an RDB file")
+    fails(fileOf([], "REDIS0099"), "at byte 9: version 99 of RDB is newer")
+    fails(fileOf(key).with(12, 0), "at byte 26: the checksum is wrong")
+    fails(fileOf([Type.STRING, "k", 2n ** 50n]), "at byte 21: the data is cut off or damaged")
+    fails(fileOf([Type.MODULE_PRE_GA, "k", moduleId]), "a value of the type ReJSON-RL")
+  })
+
+  it("accepts a file whose server has computed no checksum", () => {
+    assert.deepStrictEqual(eventsOf(fileOf(key).fill(0, -8)).map(lineOf), next)
+  })
+})

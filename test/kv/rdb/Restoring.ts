@@ -1,0 +1,38 @@
+/** A replica that takes payloads, which lines of words cannot hold. */
+import * as Command from "../../../src/kv/Command.js"
+import * as Machine from "../../../src/kv/Machine.js"
+import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
+import * as Store from "../../../src/kv/store/Store.js"
+import { digest } from "../../../src/kv/store/StoreDigest.js"
+import * as StoreSnapshot from "../../../src/kv/store/StoreSnapshot.js"
+import { NEWEST } from "../../../src/raft/FeatureLevel.js"
+import { Replica, shown } from "../types/Replica.js"
+import type { Shown } from "../types/Replica.js"
+
+export class Restoring extends Replica {
+  /** `options` begin with the TTL. */
+  restore(key: string, payload: Uint8Array, options = "0 replace", level = NEWEST): Shown {
+    const [ttl, ...rest] = options.split(" ")
+    const call = Command.encodeCall(Command.words("restore", key, ttl!, payload, ...rest))
+    return shown(EncodedReply.read(Machine.apply(this.store, call, this.store.index + 1, level)))
+  }
+
+  /** Outside the log. */
+  read(line: string): Shown {
+    const call = Command.encodeCall(Command.words(...line.split(" ")))
+    return shown(EncodedReply.read(Machine.read(this.store, call)))
+  }
+
+  get digest(): string {
+    return digest(this.store)
+  }
+
+  /** The digest of a store that has loaded a snapshot of this one. */
+  get loadedDigest(): string {
+    const store = new Store.Store()
+    const { add, done } = StoreSnapshot.restore(store)
+    for (const part of StoreSnapshot.snapshot(this.store, NEWEST)) add(part)
+    done()
+    return digest(store)
+  }
+}
