@@ -24,7 +24,6 @@ import * as ExpiryOptions from "../commands/ExpiryOptions.js"
 import * as LargeWrites from "../commands/LargeWrites.js"
 import * as Levels from "../Levels.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
-import * as MemoryPolicy from "../store/MemoryPolicy.js"
 import * as Usage from "../store/Usage.js"
 import { Hash } from "../types/hash/Hash.js"
 import type { Value } from "../values/Value.js"
@@ -99,7 +98,7 @@ const work: CommandCost = (words, { limits }) => {
 /** Returns the value, or the error to reply. */
 function* valueIn(payload: Uint8Array, context: Context): StepsTo<Value | string> {
   if (!(yield* hasValidFooter(payload))) return BAD_FOOTER
-  const { limitBytes, limits, usedBytes } = context.store
+  const { limits, shared: { limitBytes, usedBytes } } = context.store
   // As for other large writes, the result must fit below the memory limit (LargeWrites.ts).
   const roomBytes = limitBytes === 0
     ? Infinity
@@ -154,8 +153,7 @@ const optionsIn = (words: Words): Options | string => {
 /** As in Redis, only the option that suits this node's eviction policy has an effect. */
 const setUsage = (record: KeyRecord, options: Options, { store }: Context): void => {
   const { frequency, idleSeconds } = options
-  const { memory, timeMillis } = store
-  const { order } = MemoryPolicy.rules[memory.policy]
+  const { order, timeMillis } = store.shared
   if (order === "frequency" && frequency !== undefined) {
     record.usage += frequency - Usage.frequency(record.usage, timeMillis)
   } else if (order !== "frequency" && idleSeconds !== undefined) {
