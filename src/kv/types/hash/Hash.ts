@@ -75,6 +75,11 @@ const firstOf = (
 
 export class Hash implements Collection {
   generation = 0
+  /**
+   * Whether all replicas are known to have the fields in the same order, because the hash was made
+   * at `Levels.CORRECTED_REPLIES` or above. An older one may date from below `LASTING_ORDER`.
+   */
+  isOrderShared = false
   #fields: Fields
   /** Total length of all names and values. Only used if the fields are not in `PackedFields`. */
   #lengthBytes = 0
@@ -111,7 +116,7 @@ export class Hash implements Collection {
 
   /** All fields in one byte array; undefined if they are too many or too long for that. */
   get packed(): Uint8Array | undefined {
-    return this.#fields instanceof PackedFields ? this.#fields.bytes : undefined
+    return this.#fields instanceof PackedFields ? this.#fields.pack(this.isOrderShared) : undefined
   }
 
   /** Whether a snapshot must say that the fields are ordered by their places. */
@@ -153,6 +158,7 @@ export class Hash implements Collection {
   /** Calls `write`, and returns whether it has changed the hash (see `Database.change`). */
   change(write: (hash: Hash) => boolean | void, featureLevel: number): boolean {
     if (featureLevel < Levels.LASTING_ORDER) return write(this) !== false
+    if (this.size === 0) this.isOrderShared = featureLevel >= Levels.CORRECTED_REPLIES
     if (!this.#isOrderLasting && this.#fields instanceof FieldTable && this.size <= ORDERED_LIMIT) {
       // The hash has shrunk below that level. Become what a replica has loaded from a snapshot.
       const fields = new FieldList()
@@ -305,6 +311,7 @@ export class Hash implements Collection {
   /** A hash with other `fields`, and the total lengths of this one. */
   #with(fields: Fields): Hash {
     const other = new Hash(fields)
+    other.isOrderShared = this.isOrderShared
     other.#lengthBytes = this.#lengthBytes
     other.#longNameBytes = this.#longNameBytes
     return other

@@ -21,6 +21,9 @@ import { Hash } from "./Hash.js"
  */
 const WITH_TTLS = 64
 
+/** In place of `HASH`, if all replicas have the fields in this order (`Hash.isOrderShared`). */
+export const ORDERED_HASH = 13
+
 /** Added to `HASH` if the hash orders its fields by their hash codes, however few they are. */
 const BY_PLACE = 128
 
@@ -51,6 +54,7 @@ export const load = (kind: number, bytes: Uint8Array, earlier: () => Hash): Hash
     : (kind & BY_PLACE) !== 0
     ? Hash.byPlace()
     : new Hash()
+  if ((kind & ~FLAGS) === ORDERED_HASH) hash.isOrderShared = true
   read(hash, bytes, (kind & WITH_TTLS) !== 0)
   return hash
 }
@@ -68,7 +72,7 @@ const whole = (hash: Hash, begin: BeginPart): Part => {
 
 function* split(hash: Hash, begin: BeginPart): Generator<Uint8Array> {
   const hasTtls = hash.ttlCount > 0
-  let kind = hash.staysByPlace ? HASH | BY_PLACE : HASH
+  let kind = hash.staysByPlace ? HASH | BY_PLACE : hash.isOrderShared ? ORDERED_HASH : HASH
   for (const fields of groupsOf(hash)) {
     yield hasTtls
       ? encode(kind | WITH_TTLS, fields.map(withExpiry), begin)

@@ -11,7 +11,7 @@ import type { CollectionType } from "../../values/Value.js"
 import { Hash, ORDERED_LIMIT } from "./Hash.js"
 import type { Field } from "./Hash.js"
 import * as HashParts from "./HashParts.js"
-import { HEAD_BYTES, PACKED_LIMIT_BYTES, PackedFields, TTL_BYTES } from "./PackedFields.js"
+import { HEAD_BYTES, isMarked, PACKED_LIMIT_BYTES, PackedFields, TTL_BYTES } from "./PackedFields.js"
 
 /**
  * Limits for a hash that OBJECT ENCODING reports as "listpack" (Redis's defaults). With more
@@ -46,12 +46,17 @@ const OF_RECORDS: Overhead = { hashBytes: 0, fieldBytes: 8, fieldTtlBytes: 24 }
 export const overheadIn = (account: Size.Account): Overhead =>
   account === Size.ofObjects ? OF_OBJECTS : OF_RECORDS
 
+/** Whether Redis would keep the fields in one array, in the order in which they were added. */
+export const isListpack = (hash: Hash): boolean =>
+  hash.size <= LISTPACK_LIMIT_FIELDS &&
+  [...hash].every(([field, value]) => Math.max(field.length, value.length) <= LISTPACK_LIMIT_BYTES)
+
 const byName = ([one]: Field, [other]: Field): number => one < other ? -1 : 1
 
 export const hashes: CollectionType<Hash, "hash"> = {
   code: 1,
   name: "hash",
-  partKinds: [HASH, MORE_FIELDS],
+  partKinds: [HASH, HashParts.ORDERED_HASH, MORE_FIELDS],
   itemExpiry: {
     event: "hexpired",
     ttlsOf: ({ firstExpiryMillis, ttlCount }) =>
@@ -66,10 +71,7 @@ export const hashes: CollectionType<Hash, "hash"> = {
   change: (hash, write, featureLevel) => hash.change(write, featureLevel),
   isEmpty: ({ size }) => size === 0,
   encodingOf: (hash) => {
-    const isShort = (word: { readonly length: number }) => word.length <= LISTPACK_LIMIT_BYTES
-    const isListpack = hash.size <= LISTPACK_LIMIT_FIELDS &&
-      [...hash].every(([field, value]) => isShort(field) && isShort(value))
-    if (!isListpack) return "hashtable"
+    if (!isListpack(hash)) return "hashtable"
     return hash.ttlCount > 0 ? "listpackex" : "listpack"
   },
   itemsOf: ({ size }) => size,
@@ -85,7 +87,11 @@ export const hashes: CollectionType<Hash, "hash"> = {
     RUN_HEAP_BYTES * Math.ceil(size / RUN_FIELDS + lengthBytes / RUN_BYTES),
   pack: ({ packed, size, ttlCount }) =>
     packed === undefined ? undefined : { bytes: packed, items: size, ttlCount },
-  unpack: ({ bytes, items, ttlCount }) => new Hash(new PackedFields(bytes, items, ttlCount)),
+  unpack: ({ bytes, items, ttlCount }) => {
+    const hash = new Hash(new PackedFields(bytes, items, ttlCount))
+    hash.isOrderShared = isMarked(bytes)
+    return hash
+  },
   own: (hash) => hash,
   copy: (hash) => hash.copy(),
   addTo: (digest, hash) => {

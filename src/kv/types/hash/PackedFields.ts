@@ -26,6 +26,12 @@ export const TTL_BYTES = FixedIntegers.INTEGER_BYTES
 const HAS_TTL_SHIFT = 15
 const LENGTH_MASK = (1 << HAS_TTL_SHIFT) - 1
 
+/** The same bit in the length of the first value holds the mark of `pack`, in this byte. */
+const MARK_AT = HEAD_BYTES - 1
+const MARK = 0x80
+
+export const isMarked = (bytes: Uint8Array): boolean => (bytes[MARK_AT]! & MARK) !== 0
+
 const NONE = new Uint8Array(0)
 
 /**
@@ -39,7 +45,7 @@ const lengthAt = (bytes: Uint8Array, at: number): number => bytes[at]! | bytes[a
 
 const nameBytesAt = (bytes: Uint8Array, at: number): number => lengthAt(bytes, at) & LENGTH_MASK
 
-const valueBytesAt = (bytes: Uint8Array, at: number): number => lengthAt(bytes, at + 2)
+const valueBytesAt = (bytes: Uint8Array, at: number): number => lengthAt(bytes, at + 2) & LENGTH_MASK
 
 /** 1 if the field at this position has a TTL, otherwise 0. */
 const ttlsAt = (bytes: Uint8Array, at: number): number => lengthAt(bytes, at) >>> HAS_TTL_SHIFT
@@ -107,6 +113,12 @@ export class PackedFields {
   /** A view of all fields. The caller must copy it before the next change. */
   get bytes(): Uint8Array {
     return this.#bytes.subarray(0, this.#end)
+  }
+
+  /** Like `bytes`, with one bit for the caller (`isMarked`). */
+  pack(hasMark: boolean): Uint8Array {
+    if (this.#size > 0) this.#bytes[MARK_AT] = this.#bytes[MARK_AT]! & ~MARK | (hasMark ? MARK : 0)
+    return this.bytes
   }
 
   copy(): PackedFields {

@@ -3,6 +3,7 @@
  * `lag` of XINFO. The tree could count the latter exactly, but clients know the rules of Redis,
  * which derives both from counters and gives up where deleted entries make them unreliable.
  */
+import * as Levels from "../../Levels.js"
 import { UNKNOWN } from "./Group.js"
 import type { Progress } from "./Group.js"
 import type { History, Stream } from "./Stream.js"
@@ -14,17 +15,20 @@ export class Lag {
   readonly #history: History
   readonly #size: bigint
   readonly #firstId: Id
+  readonly #isCorrected: boolean
 
-  constructor({ entries, history }: Stream) {
+  constructor({ entries, history }: Stream, featureLevel: number) {
+    this.#isCorrected = featureLevel >= Levels.CORRECTED_REPLIES
     this.#history = history
     this.#size = BigInt(entries.size)
     this.#firstId = entries.first?.id ?? StreamId.MIN
   }
 
   /** The progress of a group after it has read its next entry, which has this id. */
-  advance({ entriesRead }: Progress, id: Id): Progress {
-    if (this.#isCounted(entriesRead, id)) return { lastId: id, entriesRead: entriesRead + 1n }
-    return { lastId: id, entriesRead: this.#addedUpTo(id) }
+  advance({ entriesRead, lastId }: Progress, id: Id): Progress {
+    const isCounted = this.#isCounted(entriesRead, id) &&
+      (!this.#isCorrected || this.#isCounted(entriesRead, lastId))
+    return { lastId: id, entriesRead: isCounted ? entriesRead + 1n : this.#addedUpTo(id) }
   }
 
   /** Undefined if it is not known. */
@@ -35,8 +39,13 @@ export class Lag {
     return read === UNKNOWN ? undefined : added - read
   }
 
-  /** Whether the counter of a group at `id` can be relied on. */
+  /**
+   * Whether the counter of a group at `id` can be relied on. Redis 7.0 relies on it even if entries
+   * were removed that the group had not read, and its lag then stays too high for good.
+   */
   #isCounted(entriesRead: bigint, id: Id): boolean {
+    const isAtAnEnd = this.#size === 0n || id < this.#firstId || id === this.#history.lastId
+    if (this.#isCorrected && isAtAnEnd) return false
     return entriesRead !== UNKNOWN && !(this.#hasGaps() && id <= this.#history.deletedId)
   }
 

@@ -17,9 +17,9 @@ import * as Levels from "../../../Levels.js"
 import * as PseudoRandom from "../../../PseudoRandom.js"
 import { tooLong } from "../../../replies/Reply.js"
 import type { Reply } from "../../../replies/Reply.js"
-import { Hash } from "../Hash.js"
+import { Hash, ORDERED_LIMIT } from "../Hash.js"
 import type { Field } from "../Hash.js"
-import { hashes } from "../Hashes.js"
+import { hashes, isListpack } from "../Hashes.js"
 
 /** An empty hash, which stands for the value of a key that does not exist. */
 export const NO_FIELDS = new Hash()
@@ -49,7 +49,7 @@ const ofOrdered: typeof ofHash = (run) =>
   ofHash((hash, words, context) => {
     if (context.isScripted !== true || hash === NO_FIELDS) return run(hash, words, context)
     context.charge?.(hash.longNameBytes)
-    return run(hash.inScanOrder(), words, context)
+    return run(hash.isOrderShared ? hash : hash.inScanOrder(), words, context)
   })
 
 export const getMany = ofHash((hash, words, context) => {
@@ -168,17 +168,26 @@ export const values = ofOrdered((hash, _, context) => replyAll(hash, VALUES, con
 const scanOptions = (words: Words, featureLevel: number): Scanning.Options | string =>
   Scanning.options(words, 3, featureLevel < Levels.DATA_TYPES ? undefined : "novalues")
 
-/** Returns the fields ordered by the hashes of their names, as SCAN does for keys. */
+const mayBeOnePage = ({ size }: Hash, featureLevel: number): boolean =>
+  featureLevel >= Levels.CORRECTED_REPLIES && size <= ORDERED_LIMIT
+
+/**
+ * Returns the fields ordered by the hashes of their names, as SCAN does for keys. As in Redis, a
+ * small hash is one page, in the order of HGETALL.
+ */
 export const scan: Run = (words, context) => {
   const cursor = Scanning.cursorOf(words[2]!)
   if (cursor === undefined) return context.reply.error(Scanning.INVALID_CURSOR)
-  return ofOrdered((hash, _, { reply }) => {
+  return ofOrdered((hash, _, { reply, store }) => {
     if (hash === NO_FIELDS) return Scanning.reply(reply, 0, [])
     const options = scanOptions(words, context.featureLevel)
     if (typeof options === "string") return reply.error(options)
     const { count, pattern, withValues } = options
+    const page = cursor === 0 && mayBeOnePage(hash, store.featureLevel) && isListpack(hash)
+      ? { found: Array.from(hash, ([name, held]) => ({ place: 0, name, held })), next: 0 }
+      : hash.scan(cursor, count)
     const { found, next, workBytes } = Scanning.select(
-      hash.scan(cursor, count),
+      page,
       pattern,
       (value) => withValues ? value.length : 0
     )
@@ -198,9 +207,9 @@ export const scan: Run = (words, context) => {
 export const scanned: CommandCost.CommandCost = (words, store) => {
   const options = scanOptions(words, store.featureLevel)
   const value = store.get(keyAt(words, 1))?.value
-  return typeof options !== "string" && value instanceof Hash
-    ? Scanning.visits(value.size, options.count)
-    : 0
+  if (typeof options === "string" || !(value instanceof Hash)) return 0
+  const count = mayBeOnePage(value, store.featureLevel) ? value.size : options.count
+  return Scanning.visits(value.size, count)
 }
 
 /**

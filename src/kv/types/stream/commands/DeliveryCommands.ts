@@ -113,7 +113,7 @@ function* deliverNew(
   { consumer, needsAcknowledgement }: ReadRequest,
   deliveries: ReadonlyArray<Delivery>
 ): Steps.Steps {
-  const lag = new Lag(found.stream)
+  const lag = new Lag(found.stream, store.featureLevel)
   const progress = deliveries.reduce((last, { id }) => lag.advance(last, id), found.group.progress)
   see(store, found, consumer)
   changeGroup(store, found, (group) => {

@@ -74,8 +74,8 @@ const progressOf = ({ progress }: Group, lag: Lag) => ({
   lag: lag.of(progress)
 })
 
-const groups = ofStream((stream, _, { reply }) => {
-  const lag = new Lag(stream)
+const groups = ofStream((stream, _, { reply, store }) => {
+  const lag = new Lag(stream, store.featureLevel)
   return replyMaps(reply, stream.groups, (group) => ({
     name: group.name,
     consumers: group.consumers.size,
@@ -125,8 +125,7 @@ const pendingFieldsOf = (reply: Reply, all: Span<Pending>, count: number, showsO
   }
 })
 
-const replyFull = (reply: Reply, stream: Stream, count: number): Steps.Steps => {
-  const lag = new Lag(stream)
+const replyFull = (reply: Reply, stream: Stream, lag: Lag, count: number): Steps.Steps => {
   const fieldsOf = (group: Group) => ({
     name: group.name,
     ...progressOf(group, lag),
@@ -159,12 +158,14 @@ const fullCountOf = (words: Words): number | undefined | string => {
   return count < 0 ? DEFAULT_COUNT : Number(count) || Infinity
 }
 
-const describe = ofStream((stream, words, { reply, store: { limits: { repliedBytes } } }) => {
+const describe = ofStream((stream, words, { reply, store }) => {
+  const { repliedBytes } = store.limits
   const count = fullCountOf(words)
   if (typeof count === "string") return reply.error(count)
   if (count !== undefined) {
     const isTooLong = stream.entries.take(count).lengthBytes > repliedBytes
-    return isTooLong ? reply.error(tooLong(repliedBytes)) : replyFull(reply, stream, count)
+    if (isTooLong) return reply.error(tooLong(repliedBytes))
+    return replyFull(reply, stream, new Lag(stream, store.featureLevel), count)
   }
   const fieldOf = (entry: Entry | undefined): Field =>
     entry && (() => Steps.spent(replyEntry(reply, entry)))
@@ -207,7 +208,8 @@ export const commands = [
     "Describes the consumer groups of a stream.",
     {
       flags,
-      work: costAt(2, (stream) => MAP_FACTOR * stream.groups.workBytes)
+      work: costAt(2, (stream) => MAP_FACTOR * stream.groups.workBytes),
+      differs: "Entries that were removed unread do not count as lag, as in later versions."
     }
   ),
   timed(

@@ -2,6 +2,8 @@
 import * as Double from "../../../../base/bytes/Double.js"
 import type { Words } from "../../../Command.js"
 import * as Items from "../../../commands/Items.js"
+import * as Levels from "../../../Levels.js"
+import { compareBytes } from "../../../values/Leaf.js"
 import { itemOf, SCORE_BYTES, scoreIn } from "../SortedSet.js"
 import type { SortedSet } from "../SortedSet.js"
 import { numberIn } from "./SortedSetAccess.js"
@@ -15,7 +17,7 @@ export type Interval = (set: SortedSet) => Items.Range
 type Cut = (set: SortedSet) => number
 
 /** Parses the lower or the upper end of an interval. */
-type CutOf = (word: Uint8Array, isUpper: boolean) => Cut | undefined
+type CutOf = (word: Uint8Array, isUpper: boolean, featureLevel: number) => Cut | undefined
 
 const [OPEN, CLOSED, LOWEST, HIGHEST] = Array.from("([-+", (sign) => sign.charCodeAt(0))
 
@@ -33,16 +35,38 @@ const cutAtScore: CutOf = (word, isUpper) => {
   return ({ byScore }) => byScore.rankOf(key)
 }
 
-/** Redis defines this only for sets whose scores are all equal. Here the lowest score counts. */
-const cutAtMember: CutOf = (word, isUpper) => {
+/** Like `Tree.search`, but compares only the members. */
+const searchMember = ({ byScore, size }: SortedSet, member: Uint8Array): number => {
+  let [low, high] = [0, size]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    const item = byScore.get(middle)
+    const order = compareBytes(item, SCORE_BYTES, item.length, member)
+    if (order === 0) return middle
+    if (order < 0) low = middle + 1
+    else high = middle
+  }
+  return ~low
+}
+
+/**
+ * Redis defines this only for sets whose scores are all equal, but it works wherever the members
+ * are in order. Below `Levels.CORRECTED_REPLIES`, only those with the lowest score are searched.
+ */
+const cutAtMember: CutOf = (word, isUpper, featureLevel) => {
   const sign = word[0]
   if (sign === LOWEST || sign === HIGHEST) {
     return (word[1] ?? 0) === 0 ? ({ size }) => sign === LOWEST ? 0 : size : undefined
   }
   if (sign !== OPEN && sign !== CLOSED) return undefined
-  return ({ byScore, size }) => {
+  return (set) => {
+    const { byScore, size } = set
     if (size === 0) return 0
-    const rank = byScore.search(itemOf(scoreIn(byScore.get(0)), word.subarray(1)))
+    const lowest = scoreIn(byScore.get(0))
+    const isOneScore = featureLevel < Levels.CORRECTED_REPLIES ||
+      lowest === scoreIn(byScore.get(size - 1))
+    const member = word.subarray(1)
+    const rank = isOneScore ? byScore.search(itemOf(lowest, member)) : searchMember(set, member)
     return rank < 0 ? ~rank : rank + Number((sign === OPEN) !== isUpper)
   }
 }
@@ -56,7 +80,13 @@ const BOUNDS = {
  * Parses the two arguments from `at` on, or returns the error to reply. If `isReversed`, ranks
  * count from the highest score, and the upper end comes first.
  */
-export const parse = (by: By, words: Words, at: number, isReversed = false): Interval | string => {
+export const parse = (
+  by: By,
+  words: Words,
+  at: number,
+  featureLevel: number,
+  isReversed = false
+): Interval | string => {
   if (by === "rank") {
     const indexes = Items.indexesAt(words, at)
     if (typeof indexes === "string") return indexes
@@ -66,8 +96,8 @@ export const parse = (by: By, words: Words, at: number, isReversed = false): Int
     }
   }
   const [cutOf, error] = BOUNDS[by]
-  const lower = cutOf(words[isReversed ? at + 1 : at]!, false)
-  const upper = cutOf(words[isReversed ? at : at + 1]!, true)
+  const lower = cutOf(words[isReversed ? at + 1 : at]!, false, featureLevel)
+  const upper = cutOf(words[isReversed ? at : at + 1]!, true, featureLevel)
   if (lower === undefined || upper === undefined) return error
   return (set) => {
     const from = lower(set)

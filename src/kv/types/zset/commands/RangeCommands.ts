@@ -42,7 +42,11 @@ interface Query {
 }
 
 /** Parses a request of any form, or returns the error to reply. */
-const queryOf = ({ by, isReversed, stores = false }: Form, words: Words): Query | string => {
+const queryOf = (
+  { by, isReversed, stores = false }: Form,
+  words: Words,
+  featureLevel: number
+): Query | string => {
   const boundsAt = stores ? 3 : 2
   let withScores = false
   let limit = [0, -1]
@@ -61,7 +65,7 @@ const queryOf = ({ by, isReversed, stores = false }: Form, words: Words): Query 
   isReversed ??= false
   if (by === "rank" && limit[1] !== -1) return LIMIT_OF_RANKS
   if (by === "lex" && withScores) return SCORES_OF_LEX
-  const all = Intervals.parse(by, words, boundsAt, isReversed)
+  const all = Intervals.parse(by, words, boundsAt, featureLevel, isReversed)
   if (typeof all === "string") return all
   const interval = by === "rank" ? all : Intervals.limited(all, limit[0]!, limit[1]!, isReversed)
   return { interval, isReversed, withScores }
@@ -69,7 +73,7 @@ const queryOf = ({ by, isReversed, stores = false }: Form, words: Words): Query 
 
 const ranging = (name: string, syntax: string, since: string, form: Form, summary: string) => {
   const run: Run = (words, context) => {
-    const query = queryOf(form, words)
+    const query = queryOf(form, words, context.store.featureLevel)
     if (typeof query === "string") return context.reply.error(query)
     const format = Access.formatOf(query.withScores, context.reply)
     return Access.reading((set) =>
@@ -79,7 +83,8 @@ const ranging = (name: string, syntax: string, since: string, form: Form, summar
   return read(name, syntax, "array", since, run, summary, {
     flags: ["readonly"],
     work: (words, store) => {
-      const [query, set] = [queryOf(form, words), Access.peek(store, words, 1)]
+      const query = queryOf(form, words, store.featureLevel)
+const set = Access.peek(store, words, 1)
       return typeof query === "string" ? 0 : Items.workIn(set.byScore, query.interval(set))
     }
   })
@@ -88,7 +93,7 @@ const ranging = (name: string, syntax: string, since: string, form: Form, summar
 const STORING: Form = { stores: true }
 
 function* storeRange(words: Words, context: Context): Steps {
-  const query = queryOf(STORING, words)
+  const query = queryOf(STORING, words, context.store.featureLevel)
   if (typeof query === "string") return context.reply.error(query)
   const source = lookUp(context, keyAt(words, 2))
   const set = collectionIn(context, sortedSets, source) ?? Access.NO_MEMBERS
@@ -98,7 +103,7 @@ function* storeRange(words: Words, context: Context): Steps {
 }
 
 const counting = (by: By): Run => (words, context) => {
-  const interval = Intervals.parse(by, words, 2)
+  const interval = Intervals.parse(by, words, 2, context.store.featureLevel)
   if (typeof interval === "string") return context.reply.error(interval)
   return Access.reading((set) => {
     const { from, to } = interval(set)
@@ -109,7 +114,7 @@ const counting = (by: By): Run => (words, context) => {
 const removing = (by: By, syntax: string, since: string, summary: string): DataCommand => {
   const name = `zremrangeby${by}`
   const run: Run = (words, context) => {
-    const interval = Intervals.parse(by, words, 2)
+    const interval = Intervals.parse(by, words, 2, context.store.featureLevel)
     if (typeof interval === "string") return context.reply.error(interval)
     return Access.writing((set) => {
       const range = interval(set)
@@ -121,7 +126,8 @@ const removing = (by: By, syntax: string, since: string, summary: string): DataC
     flags: ["write"],
     access: "RW delete",
     work: (words, store) => {
-      const [interval, set] = [Intervals.parse(by, words, 2), Access.peek(store, words, 1)]
+      const interval = Intervals.parse(by, words, 2, store.featureLevel)
+const set = Access.peek(store, words, 1)
       return typeof interval === "string" ? 0 : Access.removalWork(set, interval(set))
     },
     ifLarge: LargeWrites.visiting
@@ -188,7 +194,8 @@ export const commands: ReadonlyArray<DataCommand> = [
       flags: ["write", "denyoom"],
       access: [OVERWRITES, READS_VALUE],
       work: (words, store) => {
-        const [query, set] = [queryOf(STORING, words), Access.peek(store, words, 2)]
+        const query = queryOf(STORING, words, store.featureLevel)
+const set = Access.peek(store, words, 2)
         return typeof query === "string" ? 0 : Access.workOn(set, query.interval(set))
       },
       ifLarge: LargeWrites.storing
