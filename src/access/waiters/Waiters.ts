@@ -9,10 +9,13 @@
  */
 import { Duration, Effect, FiberRef, FiberSet } from "effect"
 import type { Scope } from "effect"
+import * as Command from "../../kv/Command.js"
 import type { Words } from "../../kv/Command.js"
 import type { DataCommand } from "../../kv/commands/DataCommand.js"
+import { withoutKeys } from "../../kv/commands/KeyPositions.js"
 import type { KeyPositions } from "../../kv/commands/KeyPositions.js"
 import type { Wait } from "../../kv/commands/Wait.js"
+import * as Key from "../../kv/Key.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import type { Database } from "../../kv/store/Database.js"
 import type { Observer } from "../../kv/store/Events.js"
@@ -77,6 +80,8 @@ interface Waiter extends Request {
   readonly answer: Answer
   /** Counts the waiters of this node, from 1. */
   readonly arrival: number
+  /** Whether it may still have to be refused for what its keys held when it arrived. */
+  isNew: boolean
   /** When its pop or its first read began; undefined if neither is in flight. */
   busySinceMillis: number | undefined
   /** How it ends if its pop or its first read finds nothing. Undefined if it then waits on. */
@@ -101,6 +106,12 @@ const OVERLOADED: Refused = { _tag: "Refused", reason: "Overloaded" }
 
 const isNil = ([kind]: Uint8Array): boolean =>
   kind === EncodedReply.nil[0] || kind === EncodedReply.nilArray[0]
+
+/** Whether the answer is an error that says that a key is not what the command needs. */
+const isAboutKey = (answer: Uint8Array): boolean =>
+  KEY_ERRORS.some((start) => start.every((byte, at) => answer[at] === byte))
+
+const KEY_ERRORS = ["WRONGTYPE ", "NOGROUP "].map(EncodedReply.error)
 
 /** Waiters in different databases stand in different lines of the same key. */
 const placeOf = ({ database = 0, wait: { keys, line } }: Waiter): Place => ({
@@ -155,6 +166,7 @@ export class Waiters {
       ...request,
       answer,
       arrival: ++this.#arrivals,
+      isNew: true,
       busySinceMillis: undefined,
       ending: undefined,
       cancelTimer: undefined
@@ -172,6 +184,7 @@ export class Waiters {
       if (runsAtOnce === true) this.#serve(waiter)
       else if (store.isChanging) this.#examineAgain(waiter)
       else for (const line of lines) this.#examine(line)
+      if (waiter.busySinceMillis === undefined) this.#checkTypes(waiter)
     }
     return () => this.#end(waiter, NOTHING)
   }
@@ -234,16 +247,57 @@ export class Waiters {
     return keys.some((key) => available(this.#databaseOf(waiter), key) > 0)
   }
 
+  #isOfOtherType(waiter: Waiter, key: Key.Key): boolean {
+    const { typeCode } = waiter.wait
+    return typeCode !== undefined &&
+      (this.#databaseOf(waiter).find(key)?.type.code ?? typeCode) !== typeCode
+  }
+
+  #hasOtherType(waiter: Waiter): boolean {
+    return waiter.wait.keys.some((key) => this.#isOfOtherType(waiter, key))
+  }
+
+  /** The request without the keys that have got another type while it waited, if there are any. */
+  #narrowed(waiter: Waiter): Words | undefined {
+    if (waiter.isNew || !this.#hasOtherType(waiter)) return undefined
+    const { command, words } = waiter
+    return withoutKeys(command, words, (word) => this.#isOfOtherType(waiter, Key.fromBytes(word)))
+  }
+
   #serve(waiter: Waiter): void {
     const { node, nowMillis } = this.#parts
+    const words = this.#narrowed(waiter)
     if (waiter.pop === undefined) {
-      return this.#finish(waiter, { _tag: "Ready", words: waiter.words })
+      return this.#finish(waiter, { _tag: "Ready", words: words ?? waiter.words })
     }
     waiter.busySinceMillis = nowMillis()
-    node.write(waiter.pop, (outcome) => {
-      if (outcome._tag !== "Done" || !isNil(outcome.answer)) return this.#finish(waiter, outcome)
+    const pop = words && Command.inDatabase(Command.encodeCall(words), waiter.database)
+    node.write(pop ?? waiter.pop, (given) => {
+      const outcome = this.#endOf(waiter, given)
+      if (outcome !== undefined) return this.#finish(waiter, outcome)
       this.#examineAgain(waiter)
       this.#waitOn(waiter)
+    })
+  }
+
+  /** How the outcome of a pop ends the wait; undefined if it does not. */
+  #endOf(waiter: Waiter, outcome: WriteOutcome): WriteOutcome | undefined {
+    if (outcome._tag !== "Done") return outcome
+    if (isNil(outcome.answer)) return undefined
+    if (waiter.isNew || !isAboutKey(outcome.answer)) return outcome
+    // A key has got another type while the pop was in flight.
+    if (this.#hasOtherType(waiter)) return undefined
+    const error = waiter.wait.errorIn?.(this.#databaseOf(waiter))
+    return error === undefined ? outcome : { ...outcome, answer: EncodedReply.error(error) }
+  }
+
+  /** This node may lag, so only after a linearizable read does it know the types of the keys. */
+  #checkTypes(waiter: Waiter): void {
+    this.#parts.node.read((outcome) => {
+      if (!this.#all.has(waiter) || waiter.busySinceMillis !== undefined || !waiter.isNew) return
+      if (outcome._tag === "Refused") this.#finish(waiter, outcome)
+      else if (this.#hasOtherType(waiter)) this.#serve(waiter)
+      else waiter.isNew = false
     })
   }
 
@@ -258,13 +312,14 @@ export class Waiters {
       if (outcome._tag !== "Answered") return this.#finish(waiter, outcome as Refused)
       waiter.words = waiter.wait.pinned?.(store) ?? waiter.words
       waiter.wait = waiter.command.waits?.(waiter.words) ?? waiter.wait
-      if (this.#hasAny(waiter)) return this.#serve(waiter)
+      if (this.#hasAny(waiter) || this.#hasOtherType(waiter)) return this.#serve(waiter)
       this.#lines.join(waiter, placeOf(waiter))
       this.#waitOn(waiter)
     })
   }
 
   #waitOn(waiter: Waiter): void {
+    waiter.isNew = false
     if (waiter.ending !== undefined) this.#finish(waiter, waiter.ending)
     else waiter.busySinceMillis = undefined
   }

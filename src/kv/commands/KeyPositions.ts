@@ -57,6 +57,24 @@ export const indexesOf = (
   return indexes
 }
 
+/** A well-formed request for several keys, such as BLMPOP or XREAD, without some of them. */
+export const withoutKeys = (
+  positions: KeyPositions,
+  words: Words,
+  isLeftOut: (key: Uint8Array) => boolean
+): Words => {
+  const { movableKeys } = positions
+  const indexes = indexesOf(positions, words)
+  const leftOut = new Set(indexes.filter((at) => isLeftOut(words[at]!)))
+  // After a keyword, the keys are followed by one more word for each.
+  const distance = movableKeys?._tag === "AfterKeyword" ? indexes.length : 0
+  const kept = words.filter((_, at) => !leftOut.has(at) && !leftOut.has(at - distance))
+  if (movableKeys?._tag === "Counted") {
+    kept[movableKeys.index] = Latin1.encode(String(indexes.length - leftOut.size))
+  }
+  return kept
+}
+
 const addIndexes = (indexes: Array<number>, [first, last, step]: Keys, { length }: Words): void => {
   if (first === 0) return
   const end = last < 0 ? length + last : last

@@ -76,7 +76,7 @@ function* refusalOf(
   request: Request,
   context: Context
 ): StepsTo<string | undefined> {
-  const { limitBytes, limits: { copied, repliedBytes }, usedBytes } = context.store
+  const { limits: { copied, repliedBytes }, shared: { limitBytes, usedBytes } } = context.store
   const { destination, gets } = request
   const isCopy = destination !== undefined && gets.length === 1 && gets[0] === "Element"
   const mostBytes = isCopy ? Infinity : repliedBytes

@@ -21,11 +21,15 @@ export interface Wait {
    */
   readonly line: string
   /**
-   * How many items of the key the command could return now; `Infinity` if it would reply an error,
-   * as for a key of another type. Must be quick and have no side effects. It must be 0 exactly
-   * if the command would find nothing in the key.
+   * How many items of the key the command could return now; `Infinity` if the wait must end with an
+   * error. Must be quick and have no side effects. It must be 0 exactly if the command would find
+   * nothing in the key, or if `typeCode` excludes the key.
    */
   readonly available: (store: Database, key: Key) => number
+  /** Keys of other types are an error for a new request, and ignored by one that waits already. */
+  readonly typeCode?: number
+  /** For a request that waits already: the error to reply in place of that of the command. */
+  readonly errorIn?: (store: Database) => string | undefined
   /** The most items that the request takes away from others. 0 if it only reads. */
   readonly takes: number
   /** Whether a write runs once even if nothing is available, so that it can be refused. */
@@ -53,11 +57,11 @@ export const forItems = (
   timeoutMillis,
   keys,
   line: name,
+  typeCode: code,
   takes,
   available: (store, key) => {
     const record = store.find(key)
-    if (record === undefined) return 0
-    return record.type.code === code ? record.type.itemsOf(record.value) : Infinity
+    return record?.type.code === code ? record.items : 0
   }
 })
 

@@ -188,6 +188,9 @@ const readAsGroup = parsed(parseRead, function*(request, context): Steps.Steps {
   }
 })
 
+const STREAM_IS_GONE = "UNBLOCKED the stream key no longer exists"
+const GROUP_IS_GONE = "NOGROUP the consumer group this client was blocked on no longer exists"
+
 const waits: Waits = (words) => {
   const request = parseRead(words)
   if (typeof request === "string" || request.timeoutMillis === undefined) return undefined
@@ -202,6 +205,10 @@ const waits: Waits = (words) => {
     available: (store, key) => {
       const found = find(store, key, group)
       return found === undefined ? Infinity : found.stream.after(found.group.progress.lastId).size
+    },
+    errorIn: (store) => {
+      const lost = sources.find(({ key }) => find(store, key, group) === undefined)
+      return lost && (typeof peek(store, lost.key) === "object" ? GROUP_IS_GONE : STREAM_IS_GONE)
     }
   }
 }

@@ -147,10 +147,11 @@ const waits: Waits = (words) => {
     timeoutMillis: request.timeoutMillis,
     keys: [...least.keys()],
     line: `entries ${Array.from(least, ([key, id]) => `${key.length} ${key} ${id}`).join(" ")}`,
+    typeCode: streams.code,
     takes: 0,
     available: (store, key) => {
       const stream = peek(store, key)
-      return typeof stream === "string" ? Infinity : stream?.after(least.get(key)!).size ?? 0
+      return typeof stream === "object" ? stream.after(least.get(key)!).size : 0
     },
     pinned: (store) => pin(words, request, store)
   }
