@@ -79,7 +79,7 @@ export const keysOf = (nameWords: number, items: ReadonlyArray<Argument>): Posit
   const before = items.slice(0, at)
   const index = nameWords + countOf(before).least
   const { token } = items[at]!
-  const step = Math.max(1, items[at + 1]!.arguments.length)
+  const step = Math.max(1, items[at + 1]?.arguments.length ?? 0)
   return {
     keys: fixedKeysOf(nameWords, before),
     movableKeys: token === undefined
