@@ -12,7 +12,7 @@ import * as LargeWrites from "../../../commands/LargeWrites.js"
 import * as Levels from "../../../Levels.js"
 import * as HyperLogLog from "../HyperLogLog.js"
 import { Editor, EMPTY, REGISTERS, SPARSE_LIMIT_BYTES } from "../HyperLogLog.js"
-import { lengthOf, peek, readString, stringAt } from "./StringAccess.js"
+import { peek, readString, stringAt } from "./StringAccess.js"
 
 const NO_HYPERLOGLOG = "WRONGTYPE Key is not a valid HyperLogLog string value."
 const CORRUPT = "INVALIDOBJ Corrupted HLL object detected"
@@ -120,15 +120,18 @@ const ofRaising = (registers: number): number =>
   (1 + Math.min(registers, SPARSE_LIMIT_BYTES)) * EDIT_BYTES
 
 const addWork: CommandCost = (words, store) =>
-  ofRaising(lengthOf(store, keyAt(words, 1)) > SPARSE_LIMIT_BYTES ? 0 : words.length - 2)
+  ofRaising(HyperLogLog.isDense(peek(store, keyAt(words, 1)) ?? EMPTY) ? 0 : words.length - 2)
 
 const countWork: CommandCost = (words) => (words.length - 1) * PASS_BYTES
 
 const mergeWork: CommandCost = (words, store) => {
-  const lengths = words.slice(1).map((_, at) => lengthOf(store, keyAt(words, at + 1)))
-  const isDense = lengths.some((length) => length > SPARSE_LIMIT_BYTES)
-  return words.length * PASS_BYTES +
-    ofRaising(isDense ? 0 : lengths.reduce((sum, length) => sum + length, 0))
+  let [lengthBytes, hasDense] = [0, false]
+  for (let at = 1; at < words.length; at++) {
+    const bytes = peek(store, keyAt(words, at)) ?? EMPTY
+    lengthBytes += bytes.length
+    hasDense ||= HyperLogLog.isDense(bytes)
+  }
+  return words.length * PASS_BYTES + ofRaising(hasDense ? 0 : lengthBytes)
 }
 
 const { read, write } = entriesOf("hyperloglog")
