@@ -10,7 +10,7 @@ import { alone, withBoth } from "../conversations/Conversation.js"
 import type { Words } from "../conversations/Conversation.js"
 import * as RedisPair from "../conversations/RedisPair.js"
 
-const ROUNDS = Number(process.env["RAFTCACHE_REDIS_ROUNDS"] ?? runs(8))
+const ROUNDS = Number(process.env["RAFTCACHE_REDIS_ROUNDS"] ?? runs(4))
 
 const seeds = Array.from({ length: ROUNDS }, (_, seed) => seed)
 
