@@ -181,7 +181,8 @@ export class Waiters {
     if (waiter.pop === undefined) this.#readFirst(waiter)
     else {
       const lines = this.#lines.join(waiter, placeOf(waiter))
-      if (runsAtOnce === true) this.#serve(waiter)
+      const isRefused = !store.isChanging && this.#hasOtherType(waiter)
+      if (runsAtOnce === true || isRefused) this.#serve(waiter)
       else if (store.isChanging) this.#examineAgain(waiter)
       else for (const line of lines) this.#examine(line)
       if (waiter.busySinceMillis === undefined) this.#checkTypes(waiter)

@@ -152,8 +152,8 @@ const work: CommandCost = (words, store) => {
 }
 
 /** With more patterns or longer ones, a sort costs far more than visiting its elements. */
-const GETS_LIMIT = 32
-const PATTERNS_LIMIT_BYTES = 4 * 1024
+export const GETS_LIMIT = 32
+export const PATTERNS_LIMIT_BYTES = 4 * 1024
 
 const ifLarge: LargeWrites.Check = ({ words }) => {
   const { gets, patternBytes } = parse(words, true) as Request

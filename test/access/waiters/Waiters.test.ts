@@ -15,7 +15,7 @@ const setUp = Effect.gen(function*() {
   const waiters = yield* Waiters.make(yield* Effect.provide(Node, node.layer), node.store)
   const outcomes: Array<string> = []
   let looks = 0
-  const add = (line: string) => {
+  const arrive = (line: string) => {
     const words = wordsOf(line)
     const command = CommandTable.find(words)!
     const own = command.waits!(words)!
@@ -28,9 +28,39 @@ const setUp = Effect.gen(function*() {
       outcomes.push(outcome._tag === "Refused" ? outcome.reason : outcome._tag)
     })
   }
+  /** Answers the read with which a waiter begins if it finds nothing, and forgets that read. */
+  const add = (line: string) => {
+    const giveUp = arrive(line)
+    if (node.calls.at(-1)?.kind === "read") node.calls.pop()!.answer()
+    return giveUp
+  }
   const apply = (line: string) => node.apply(Command.encodeCall(wordsOf(line)))
   const kinds = () => node.calls.map(({ kind }) => kind)
-  return { add, apply, kinds, looks: () => looks, node, outcomes }
+  return { add, apply, arrive, kinds, looks: () => looks, node, outcomes }
+})
+
+describe("a key of another type", () => {
+  it.scoped("ends a new waiter, even if its node had not applied that write yet", () =>
+    Effect.gen(function*() {
+      const { apply, arrive, kinds, node, outcomes } = yield* setUp
+      arrive("BLPOP k 0")
+      apply("SET k text")
+      node.calls[0]!.answer()
+      node.calls[1]!.answer()
+      expect([kinds(), outcomes]).toEqual([["read", "write"], ["Done"]])
+    }))
+
+  it.scoped("does not end a waiter whose pop it overtakes", () =>
+    Effect.gen(function*() {
+      const { add, apply, kinds, node, outcomes } = yield* setUp
+      add("BLPOP k 0")
+      apply("RPUSH k a")
+      yield* TestClock.adjust(1)
+      apply("SET k text")
+      node.calls[0]!.answer()
+      yield* TestClock.adjust(1)
+      expect([kinds(), outcomes]).toEqual([["write"], []])
+    }))
 })
 
 describe("at its timeout, a waiter", () => {

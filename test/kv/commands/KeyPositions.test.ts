@@ -8,6 +8,9 @@ const SYNTAX = {
   scan: "cursor [MATCH pattern]",
   eval: "script numkeys [key [key ...]] [arg [arg ...]]",
   zunionstore: "destination numkeys key [key ...] [WEIGHTS weight]",
+  msetex: "numkeys key value [key value ...] [NX]",
+  sort: "key [BY key-pattern] [LIMIT offset count] [STORE destination]",
+  georadius: "key radius [COUNT count [ANY]] [STORE key | STOREDIST key]",
   xread: "[COUNT count] STREAMS key [key ...] id [id ...]",
   xreadgroup: "GROUP group consumer [NOACK] STREAMS key [key ...] id [id ...]"
 }
@@ -29,6 +32,12 @@ describe("the keys of a request follow from the syntax of its command", () => {
     ["zunionstore to two a b", "to"],
     ["xread count 1 streams a b 0 0", "a b"],
     ["xread count 1", ""],
+    ["msetex 2 a 1 b 2 NX", "a b"],
+    ["sort a store b store c", "a c"],
+    ["sort a store b by store limit 0 1", "a b"],
+    ["sort a store store by x", "a store"],
+    ["sort a store", "a"],
+    ["georadius a store storedist b count 1 any store c", "a c"],
     ["xreadgroup GROUP streams streams STREAMS a >", "a"]
   ])("%s: %s", (line, keys) => {
     const texts = line.split(" ")

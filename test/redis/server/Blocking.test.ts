@@ -5,6 +5,7 @@ import * as Waiters from "../../../src/access/waiters/Waiters.js"
 import * as Command from "../../../src/kv/Command.js"
 import * as Levels from "../../../src/kv/Levels.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
+import type { FakeNode } from "../FakeNode.js"
 import { serve } from "../FakeServer.js"
 import { RawClient, request } from "../RawClient.js"
 
@@ -45,8 +46,12 @@ const receives = (client: RawClient, expected: string) =>
 
 const ended = (client: RawClient) => Effect.promise(() => client.ended())
 
-const called = (node: { called: (count: number) => Promise<unknown> }, count: number) =>
-  Effect.promise(() => node.called(count))
+const firstWrite = (node: FakeNode) =>
+  Effect.promise(async () => {
+    const find = () => node.calls.find(({ kind }) => kind === "write")
+    while (find() === undefined) await node.called(node.calls.length + 1)
+    return find()!
+  })
 
 const call = (line: string): Uint8Array => Command.encodeCall(Command.words(...line.split(" ")))
 
@@ -87,10 +92,10 @@ describe("a blocking pop", () => {
       const [first] = yield* Effect.replicateEffect(block("BLPOP k 0"), 2)
       node.held = true
       node.apply(call("rpush k a"))
-      yield* called(node, 1)
+      const pop = yield* firstWrite(node)
       node.apply(call("lpop k"))
       node.held = false
-      node.calls[0]!.answer()
+      pop.answer()
       yield* ask("RPUSH k b")
       yield* receives(first!, request("k", "b"))
     }))
@@ -110,6 +115,28 @@ describe("a blocking pop", () => {
       expect(yield* ask("BLPOP k -1")).toBe("-ERR timeout is negative\r\n")
       expect(yield* ask("SET k v", "BLPOP k 0")).toMatch(/^\+OK\r\n-WRONGTYPE /)
     }))
+
+  it.scoped.each(
+    [
+      ["BLPOP k 0", ["DEL k", "RPUSH k a"], request("k", "a")],
+      ["BLPOP k l 0", ["RPUSH l a"], request("l", "a")],
+      ["BZMPOP 0 2 k z MIN", ["ZADD z 1 a"], `*2\r\n$1\r\nz\r\n*1\r\n${request("a", "1")}`],
+      [
+        "XREAD BLOCK 0 STREAMS k s 9 0",
+        ["XADD s 1 f v"],
+        `*1\r\n*2\r\n$1\r\ns\r\n*1\r\n*2\r\n$3\r\n1-0\r\n${request("f", "v")}`
+      ]
+    ] as const
+  )(
+    "%s waits on if k gets another type",
+    ([waits, lines, reply]) =>
+      Effect.gen(function*() {
+        const { ask, block } = yield* setUp
+        const client = yield* block("SELECT 1", waits)
+        for (const line of ["SET k text", ...lines]) yield* ask("SELECT 1", line)
+        yield* receives(client, `+OK\r\n${reply}`)
+      })
+  )
 
   it.scoped("is refused below its feature level, and for too many keys", () =>
     Effect.gen(function*() {
@@ -160,8 +187,20 @@ describe("XREAD BLOCK", () => {
       yield* ask("XADD s 1-1 f v")
       yield* receives(ann, entry("1-1"))
       yield* ask("XGROUP DESTROY s g")
-      expect(yield* ended(bob)).toMatch(/^-NOGROUP /)
+      expect(yield* ended(bob)).toMatch(/^-NOGROUP the consumer group this client was blocked/)
     }))
+
+  it.scoped.each(["DEL s", "SET s text"])(
+    "in a group ends at %s",
+    (line) =>
+      Effect.gen(function*() {
+        const { ask, block } = yield* setUp
+        yield* ask("XGROUP CREATE s g $ MKSTREAM")
+        const client = yield* block("XREADGROUP GROUP g ann BLOCK 0 STREAMS s >")
+        yield* ask(line)
+        yield* receives(client, "-UNBLOCKED the stream key no longer exists\r\n")
+      })
+  )
 
   it.scoped("is refused in RAFT READ", () =>
     Effect.gen(function*() {
@@ -223,8 +262,8 @@ describe("a waiting client", () => {
       const client = yield* block("BLPOP k 0")
       node.held = true
       node.apply(call("rpush k a"))
-      yield* called(node, 1)
-      node.calls[0]!.answer({ _tag: "UnknownOutcome" })
+      const pop = yield* firstWrite(node)
+      pop.answer({ _tag: "UnknownOutcome" })
       yield* receives(client, "-UNKNOWN write outcome unknown\r\n")
     }))
 
@@ -234,8 +273,8 @@ describe("a waiting client", () => {
       const client = yield* block("BLPOP k 0", "PING")
       node.held = true
       node.apply(call("rpush k a"))
-      yield* called(node, 1)
-      node.calls[0]!.answer({ _tag: "Refused", reason: "NoLeader" })
+      const pop = yield* firstWrite(node)
+      pop.answer({ _tag: "Refused", reason: "NoLeader" })
       expect(yield* ended(client)).toBe("")
     }))
 

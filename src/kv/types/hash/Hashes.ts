@@ -11,7 +11,13 @@ import type { CollectionType } from "../../values/Value.js"
 import { Hash, ORDERED_LIMIT } from "./Hash.js"
 import type { Field } from "./Hash.js"
 import * as HashParts from "./HashParts.js"
-import { HEAD_BYTES, isMarked, PACKED_LIMIT_BYTES, PackedFields, TTL_BYTES } from "./PackedFields.js"
+import {
+  HEAD_BYTES,
+  isMarked,
+  PACKED_LIMIT_BYTES,
+  PackedFields,
+  TTL_BYTES
+} from "./PackedFields.js"
 
 /**
  * Limits for a hash that OBJECT ENCODING reports as "listpack" (Redis's defaults). With more

@@ -45,7 +45,8 @@ const lengthAt = (bytes: Uint8Array, at: number): number => bytes[at]! | bytes[a
 
 const nameBytesAt = (bytes: Uint8Array, at: number): number => lengthAt(bytes, at) & LENGTH_MASK
 
-const valueBytesAt = (bytes: Uint8Array, at: number): number => lengthAt(bytes, at + 2) & LENGTH_MASK
+const valueBytesAt = (bytes: Uint8Array, at: number): number =>
+  lengthAt(bytes, at + 2) & LENGTH_MASK
 
 /** 1 if the field at this position has a TTL, otherwise 0. */
 const ttlsAt = (bytes: Uint8Array, at: number): number => lengthAt(bytes, at) >>> HAS_TTL_SHIFT

@@ -93,15 +93,14 @@ export const lookUpStream = (context: Context, key: Key): Stream | undefined | s
   collectionIn(context, streams, lookUp(context, key))
 
 /** The cost of a command on the stream at `keyIndex`; 0 if there is none. */
-export const costAt =
-  (
-    keyIndex: number,
-    cost: (stream: Stream, words: Words, store: Database) => number
-  ): CommandCost =>
-  (words, store) => {
-    const stream = peek(store, keyAt(words, keyIndex))
-    return typeof stream === "object" ? cost(stream, words, store) : 0
-  }
+export const costAt = (
+  keyIndex: number,
+  cost: (stream: Stream, words: Words, store: Database) => number
+): CommandCost =>
+(words, store) => {
+  const stream = peek(store, keyAt(words, keyIndex))
+  return typeof stream === "object" ? cost(stream, words, store) : 0
+}
 
 /** A command that parses its arguments first, and replies the error that `parse` returns. */
 export const parsed = <A extends object>(

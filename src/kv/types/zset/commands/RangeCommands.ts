@@ -84,7 +84,7 @@ const ranging = (name: string, syntax: string, since: string, form: Form, summar
     flags: ["readonly"],
     work: (words, store) => {
       const query = queryOf(form, words, store.featureLevel)
-const set = Access.peek(store, words, 1)
+      const set = Access.peek(store, words, 1)
       return typeof query === "string" ? 0 : Items.workIn(set.byScore, query.interval(set))
     }
   })
@@ -127,7 +127,7 @@ const removing = (by: By, syntax: string, since: string, summary: string): DataC
     access: "RW delete",
     work: (words, store) => {
       const interval = Intervals.parse(by, words, 2, store.featureLevel)
-const set = Access.peek(store, words, 1)
+      const set = Access.peek(store, words, 1)
       return typeof interval === "string" ? 0 : Access.removalWork(set, interval(set))
     },
     ifLarge: LargeWrites.visiting
@@ -195,7 +195,7 @@ export const commands: ReadonlyArray<DataCommand> = [
       access: [OVERWRITES, READS_VALUE],
       work: (words, store) => {
         const query = queryOf(STORING, words, store.featureLevel)
-const set = Access.peek(store, words, 2)
+        const set = Access.peek(store, words, 2)
         return typeof query === "string" ? 0 : Access.workOn(set, query.interval(set))
       },
       ifLarge: LargeWrites.storing
