@@ -15,8 +15,8 @@ export const FAR_MILLIS = 4_102_444_800_000
 const MANUAL = readFileSync(new URL("../../docs/operations.md", import.meta.url), "utf8")
 
 /** The rights that the manual names for the user of the source. */
-const RIGHTS = /Its user needs `([^`]*)`, and for\s+`--follow`\s+`([^`]*)`/.exec(MANUAL)!.slice(1)
-  .join(" ").split(/\s+/)
+const RIGHTS = /Its user needs `(.*?)`, and for `--follow` `(.*?)`/
+  .exec(MANUAL.replace(/\s+/g, " "))!.slice(1).join(" ").split(" ")
 
 export const range = <A>(length: number, make: (n: number) => A): ReadonlyArray<A> =>
   Array.from({ length }, (_, n) => make(n))

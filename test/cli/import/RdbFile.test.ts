@@ -1,0 +1,20 @@
+/** How `--from` tells a file from an address. */
+import { assert, describe, it } from "@effect/vitest"
+import { Either } from "effect"
+import { parseSource } from "../../../src/cli/import/RdbFile.js"
+
+describe("the source of an import", () => {
+  it.each(["a:1", "dump.rdb:6379", "redis://dump.rdb", "[::1]:1"])("is the address %s", (text) => {
+    assert.isObject(Either.getOrThrow(parseSource(text)))
+  })
+
+  it.each(["dump.rdb", "backup", "-", "./a:1", "/home/a@b/dump", "10:00.rdb"])(
+    "is the file %s",
+    (text) => assert.strictEqual(Either.getOrThrow(parseSource(text)), text)
+  )
+
+  it.each(["redis://u:secret@a:x.rdb", "u:secret@a:1", "//u:secret@a:1", "password=secret"])(
+    "is refused as %s, without showing the password",
+    (text) => assert.notInclude(Either.getOrThrow(Either.flip(parseSource(text))), "secret")
+  )
+})
