@@ -1,7 +1,7 @@
 /**
- * A HyperLogLog in the format of Redis, which is a string: "HYLL", the encoding, three unused bytes,
- * a cached count, and the registers. The dense encoding has six bits for each register. The sparse
- * one has runs of equal registers:
+ * A HyperLogLog in the format of Redis, which is a string: "HYLL", the encoding, three unused
+ * bytes, a cached count, and the registers. The dense encoding has six bits for each register. The
+ * sparse one has runs of equal registers:
  *
  *     00llllll            1 to 64 zeros
  *     01llllll llllllll   1 to 16,384 zeros

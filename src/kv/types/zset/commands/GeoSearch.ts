@@ -21,7 +21,7 @@ const DISTANCE_PLACES = 4
 const DISTANCE_SCALE = 10_000
 const DEGREE_PLACES = 17
 
-/** A sum with this number has no fraction: it is rounded to an integer, in a tie to the even one. */
+/** A sum with this number is rounded to an integer, in a tie to the even one, as in Redis. */
 const ROUNDER = 1 / Number.EPSILON
 
 export const replyDistance = (distance: number, reply: Reply): void => {
