@@ -72,9 +72,14 @@ const convert = (address: RedisClient.Address, path: string, handle: FileHandle)
     const flush = OutputFile.attempt(path, () => writeAll(handle, writer.take()))
     // The next piece is fetched only when what came before is written, so nothing piles up.
     const next = Effect.zipRight(flush, yield* Download.open(address))
+    let isFirst = true
     const { head } = yield* BackupFile.verify(BackupSource.ofPieces("of the node", next, "once"), {
       verb: "converted",
-      addSlice: (bytes, from, to) => writer.add(bytes.subarray(from, to))
+      addSlice: (bytes, from, to) => {
+        // The parts of the store follow the node's table of sessions (node/Applier.ts).
+        if (!isFirst) writer.add(bytes.subarray(from, to))
+        isFirst = false
+      }
     })
     writer.end()
     yield* flush

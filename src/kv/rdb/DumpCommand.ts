@@ -34,7 +34,8 @@ const dump: Run = (words, context) => {
   store.retain(key)
   const found = store.valueOf(record)
   // A script must get the same bytes on all replicas.
-  const value = isScripted === true && found instanceof Hash ? found.inScanOrder() : found
+  const needsOrder = isScripted === true && found instanceof Hash && !found.isOrderShared
+  const value = needsOrder ? found.inScanOrder() : found
   return workOf(record) > Steps.STEP_BYTES
     ? replyPayload(record.type.copy(value), context)
     : Steps.finish(replyPayload(value, context))
