@@ -33,7 +33,7 @@ const valid = texts(...values.map((value) => textOf(payloadOf(value))))
 export const words: Readonly<Record<string, fc.Arbitrary<string>>> = {
   "restore serialized-value": fc.oneof(
     { arbitrary: valid, weight: 8 },
-    valid.map((payload) => payload.slice(1))
+    valid.map((payload) => `x${payload}`)
   ),
   "restore ttl": fc.oneof({ arbitrary: texts("0"), weight: 2 }, Expiry.millis),
   "restore seconds": texts("0", "0", "-1", "x"),
