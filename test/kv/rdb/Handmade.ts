@@ -6,7 +6,7 @@ import type { Event } from "../../../src/kv/rdb/FileReader.js"
 import { Opcode, Version } from "../../../src/kv/rdb/Format.js"
 import { Output } from "../../../src/kv/rdb/Output.js"
 
-/** A number is one byte, a bigint is a length, a text is a string, and bytes stand for themselves. */
+/** A number is one byte, a bigint is a length, a text is a string, and bytes are themselves. */
 export type Piece = number | bigint | string | Uint8Array | ReadonlyArray<Piece>
 
 export const bytesOf = (...pieces: ReadonlyArray<Piece>): Uint8Array => {

@@ -69,7 +69,7 @@ const expanding = (nodes: number): Uint8Array => {
   const runs = 8_000
   const head = bytesOf(long(BigInt(264 * runs + 9)).subarray(0, 4), 0xff, 0xff, 0, 1)
   const node = [BigInt(Container.PACKED), compressed(head, 2, runs, 0xff)]
-  return payloadOf([Type.LIST_QUICKLIST_2, counted(Array(nodes).fill(node))])
+  return payloadOf([Type.LIST_QUICKLIST_2, counted(Array.from({ length: nodes }, () => node))])
 }
 
 describe("RESTORE", () => {
