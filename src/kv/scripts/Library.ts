@@ -55,7 +55,7 @@ export const nameOf = (text: string): string => {
   return name
 }
 
-/** Compiles a text that `nameOf` accepts. The line break stays, so that lines keep their numbers. */
+/** Compiles a text that `nameOf` accepts. The line break stays, so lines keep their numbers. */
 export const compile: Script.Compile = (text) => {
   const program = Script.programOf(text.slice(text.indexOf("\n")), CHUNK_NAME)
   return typeof program === "string"
