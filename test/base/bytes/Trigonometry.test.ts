@@ -14,11 +14,13 @@ const fractions = Array.from({ length: runs(2_000) }, () => {
 })
 
 describe("a result is rounded correctly", () => {
-  it.each([["sin", -Math.PI], ["cos", Math.PI / 2], ["cos", 7], ["asin", 1]] as const)(
-    "by %s, from 0 to %d",
-    (name, end) => {
-      const all = [0, 1, 1 - 2 ** -53, ...fractions].map((fraction) => fraction * end + 0)
-      expect(all.map(Trigonometry[name])).toEqual(all.map(Elementary[name]))
-    }
-  )
+  it.each([
+    ["sin", -Math.PI, Trigonometry.sin, Elementary.sin],
+    ["cos", Math.PI / 2, Trigonometry.cos, Elementary.cos],
+    ["cos", 7, Trigonometry.cos, Elementary.cos],
+    ["asin", 1, Trigonometry.asin, Elementary.asin]
+  ])("by %s, from 0 to %d", (_, end, fast, exact) => {
+    const all = [0, 1, 1 - 2 ** -53, ...fractions].map((fraction) => fraction * end + 0)
+    expect(all.map(fast)).toEqual(all.map(exact))
+  })
 })

@@ -2,7 +2,7 @@
  * Compares HyperLogLogs and geo searches with a real Redis, on more data than random conversations
  * have. RAFTCACHE_REDIS_ROUNDS sets the number of rounds, each with another seed.
  */
-import { afterAll, beforeAll, describe, expect, it } from "@effect/vitest"
+import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import { runs } from "../../Long.js"
 import { Dice } from "../../raft/Dice.js"
@@ -30,7 +30,7 @@ describe.skipIf(!RedisPair.isInstalled)("compared with Redis", () => {
   const agree = async (requests: ReadonlyArray<Words>): Promise<void> => {
     const { ours, theirs } = await withBoth(pair, alone(...requests))
     for (const [at, words] of requests.entries()) {
-      expect(ours.replies[at]!.raw, words.slice(0, 16).join(" ")).toBe(theirs.replies[at]!.raw)
+      assert.equal(ours.replies[at]!.raw, theirs.replies[at]!.raw, words.slice(0, 16).join(" "))
     }
   }
 
@@ -70,7 +70,8 @@ describe.skipIf(!RedisPair.isInstalled)("compared with Redis", () => {
     const length = () => String(around(1, 1) * spread * dice.pick([1, 10, 100]))
     const member = () => `m${dice.below(300)}`
     const search = (): Words => [
-      ...["GEOSEARCH", "g"],
+      "GEOSEARCH",
+      "g",
       ...dice.pick([["FROMLONLAT", ...position()], ["FROMMEMBER", member()]]),
       ...dice.pick([["BYRADIUS", length()], ["BYBOX", length(), length()]]),
       dice.pick(["km", "mi"]),
