@@ -67,12 +67,12 @@ export class Elements {
 
   word(): Uint8Array {
     const element = this.#next()
-    return element instanceof Uint8Array ? element : Latin1.encode(`${element}`)
+    return typeof element === "object" ? element : Latin1.encode(`${element}`)
   }
 
   integer(): number | bigint {
     const element = this.#next()
-    return element instanceof Uint8Array ? Integer.parse(element) ?? this.#fail() : element
+    return typeof element === "object" ? Integer.parse(element) ?? this.#fail() : element
   }
 
   /** An integer that is not negative. */
