@@ -162,8 +162,7 @@ const ifLarge: LargeWrites.Check = ({ words }) => {
 
 const { read, write } = entriesOf("generic")
 
-const SYNTAX =
-  "key [BY key-pattern] [LIMIT offset count] [GET key-pattern [GET key-pattern ...]] " +
+const SYNTAX = "key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] " +
   "[ASC | DESC] [ALPHA]"
 
 const SHARED = {

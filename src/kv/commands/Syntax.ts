@@ -21,8 +21,9 @@ export interface Argument {
   readonly arguments: ReadonlyArray<Argument>
 }
 
-/** The name of an argument from which a command makes the names of further keys. */
-const KEY_PATTERN = "key-pattern"
+/** Whether the argument makes the names of further keys, unlike the pattern after MATCH. */
+export const isKeyPattern = ({ token, type }: Argument): boolean =>
+  type === "pattern" && (token === "BY" || token === "GET")
 
 const TYPES: Readonly<Record<string, string>> = {
   key: "key",
@@ -33,7 +34,6 @@ const TYPES: Readonly<Record<string, string>> = {
   source: "key",
   destination: "key",
   pattern: "pattern",
-  [KEY_PATTERN]: "pattern",
   "unix-time-seconds": "unix-time",
   "unix-time-milliseconds": "unix-time"
 }
@@ -88,13 +88,13 @@ export const keysOf = (nameWords: number, items: ReadonlyArray<Argument>): Posit
   }
 }
 
-/** Finds the options that name keys: `[STORE key]`, and `[BY key-pattern]`. */
+/** Finds the options that name keys: `[STORE key]`, and `[BY pattern]`. */
 const withOptions = (nameWords: number, items: ReadonlyArray<Argument>): Positions => {
   const options = items.filter(({ isOptional }) => isOptional)
     .flatMap((item) => item.type === "oneof" && item.token === undefined ? item.arguments : item)
     .filter(({ token }) => token !== undefined)
   const destinations = options.filter(({ type }) => isKey(type)).map(({ token }) => token!)
-  const patterns = options.filter(({ name }) => name === KEY_PATTERN).map(({ token }) => token!)
+  const patterns = options.filter(isKeyPattern).map(({ token }) => token!)
   if (destinations.length + patterns.length === 0) return { keys: fixedKeysOf(nameWords, items) }
   const required = items.filter(({ isOptional }) => !isOptional)
   const index = nameWords + countOf(required).least

@@ -9,7 +9,7 @@ const SYNTAX = {
   eval: "script numkeys [key [key ...]] [arg [arg ...]]",
   zunionstore: "destination numkeys key [key ...] [WEIGHTS weight]",
   msetex: "numkeys key value [key value ...] [NX]",
-  sort: "key [BY key-pattern] [LIMIT offset count] [STORE destination]",
+  sort: "key [BY pattern] [LIMIT offset count] [STORE destination]",
   georadius: "key radius [COUNT count [ANY]] [STORE key | STOREDIST key]",
   xread: "[COUNT count] STREAMS key [key ...] id [id ...]",
   xreadgroup: "GROUP group consumer [NOACK] STREAMS key [key ...] id [id ...]"
