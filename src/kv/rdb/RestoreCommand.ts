@@ -10,7 +10,6 @@ import type { Words } from "../Command.js"
 import type { CommandCost } from "../commands/CommandCost.js"
 import {
   entriesOf,
-  equals,
   erase,
   keyAt,
   matches,
@@ -27,13 +26,12 @@ import type { KeyRecord } from "../store/KeyRecord.js"
 import * as Usage from "../store/Usage.js"
 import { Hash } from "../types/hash/Hash.js"
 import type { Value } from "../values/Value.js"
-import { Crc64 } from "./Crc64.js"
-import { CHECKSUM_BYTES, VERSION_BYTES } from "./Format.js"
+import * as Footer from "./Footer.js"
 import { Input, RdbError } from "./Input.js"
 import type { Reading } from "./Input.js"
 import type { Part } from "./Parts.js"
 import { ValueBuilder } from "./ValueBuilder.js"
-import { isKnownVersion, readerOf } from "./ValueReader.js"
+import { readerOf } from "./ValueReader.js"
 
 /**
  * Maximum work for one payload (`Input.workBytes`). Compression and the shared fields of a stream
@@ -47,32 +45,15 @@ const BUSY = "BUSYKEY Target key name already exists."
 const NEGATIVE_TTL = "ERR Invalid TTL value, must be >= 0"
 const NEGATIVE_IDLE_TIME = "ERR Invalid IDLETIME value, must be >= 0"
 const BAD_FREQUENCY = `ERR Invalid FREQ value, must be >= 0 and <= ${FREQUENCY_LIMIT}`
-const BAD_FOOTER = "ERR DUMP payload version or checksum are wrong"
 const TOO_LARGE = "ERR the payload expands to more than RESTORE takes. Write the value in parts, " +
   "or use raftcache import"
 
-const FOOTER_BYTES = VERSION_BYTES + CHECKSUM_BYTES
-
-const versionOf = (payload: Uint8Array): number =>
-  payload.at(-FOOTER_BYTES)! | payload.at(1 - FOOTER_BYTES)! << 8
-
-function* hasValidFooter(payload: Uint8Array): StepsTo<boolean> {
-  if (payload.length < FOOTER_BYTES || !isKnownVersion(versionOf(payload))) return false
-  const end = payload.length - CHECKSUM_BYTES
-  const checksum = new Crc64()
-  for (let from = 0; from < end; from += STEP_BYTES) {
-    if (from > 0) yield
-    checksum.add(payload, from, Math.min(from + STEP_BYTES, end))
-  }
-  return equals(checksum.bytes(), payload.subarray(end))
-}
-
 const open = (payload: Uint8Array): { input: Input; parts: Reading<void, Part> } => {
-  const body = payload.subarray(0, -FOOTER_BYTES)
+  const body = payload.subarray(0, -Footer.BYTES)
   const input = new Input(body.length)
   input.feed(body)
   function* read(): Reading<void, Part> {
-    yield* readerOf(input, yield* input.byte(), versionOf(payload)).read(input)
+    yield* readerOf(input, yield* input.byte(), Footer.versionOf(payload)).read(input)
     if (input.offset < body.length) input.fail("more bytes follow the value")
   }
   return { input, parts: read() }
@@ -97,7 +78,7 @@ const work: CommandCost = (words, { limits }) => {
 
 /** Returns the value, or the error to reply. */
 function* valueIn(payload: Uint8Array, context: Context): StepsTo<Value | string> {
-  if (!(yield* hasValidFooter(payload))) return BAD_FOOTER
+  if (!(yield* Footer.isValid(payload))) return Footer.INVALID
   const { limits, shared: { limitBytes, usedBytes } } = context.store
   // As for other large writes, the result must fit below the memory limit (LargeWrites.ts).
   const roomBytes = limitBytes === 0
