@@ -18,7 +18,7 @@ const LIMIT_MILLIS = 120_000 + KEYS
 
 const DEBUG = ["--enable-debug-command", "local", "--busy-reply-threshold", String(LIMIT_MILLIS)]
 
-/** Writes `ARGV[2]` keys of all types to the database `ARGV[1]`. A few are too long to be packed. */
+/** Writes `ARGV[2]` keys of all types to the database `ARGV[1]`. A few are large. */
 const FILL = `
 redis.call('SELECT', ARGV[1])
 for n = 1, tonumber(ARGV[2]) do

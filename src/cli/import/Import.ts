@@ -1,7 +1,7 @@
 /**
  * `raftcache import`: copies the keys of a Redis server or of an RDB file (FileImport.ts) into a
- * cluster. With `--follow`, it then copies each key that changes at the server again, until a signal
- * ends it (docs/adr/0029-backup-and-import.md).
+ * cluster. With `--follow`, it then copies each key that changes at the server again, until a
+ * signal ends it (docs/adr/0029-backup-and-import.md).
  */
 import { Effect, Fiber } from "effect"
 import * as RedisUrl from "../../live/tls/RedisUrl.js"
