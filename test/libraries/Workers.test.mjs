@@ -1,22 +1,10 @@
 /** Workers in Python, with the settings of their quick starts, through a restart of their node. */
-import { execFileSync } from "node:child_process"
-import { join } from "node:path"
-import { afterAll, assert, beforeAll, it } from "vitest"
-import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.js"
-import { Program } from "../process/Program.js"
+import { afterAll, assert, it } from "vitest"
+import { cleanUp, Cluster } from "../process/Cluster.js"
 import { until } from "./Failover.mjs"
+import { installed } from "./Python.mjs"
 
-const INSTALL_MILLIS = 300_000
-
-let programs
-
-beforeAll(() => {
-  const folder = temporaryFolder()
-  programs = join(folder, "bin")
-  execFileSync("python3", ["-m", "venv", folder])
-  const requirements = join(import.meta.dirname, "requirements.txt")
-  execFileSync(join(programs, "pip"), ["install", "--quiet", "--requirement", requirements])
-}, INSTALL_MILLIS)
+const start = installed()
 
 afterAll(cleanUp)
 
@@ -29,12 +17,7 @@ it.each(Object.keys(WORKERS))("an idle worker of %s outlives a restart", async (
   const cluster = await Cluster.start()
   const node = await cluster.agreed()
   const url = `redis://127.0.0.1:${node.redisPort}`
-  const run = (program, ...words) =>
-    new Program(words, {
-      command: join(programs, program),
-      workingFolder: import.meta.dirname,
-      environment: { BROKER_URL: url, PYTHONDONTWRITEBYTECODE: "1" }
-    })
+  const run = (program, ...words) => start(program, words, { BROKER_URL: url })
   const worker = run(library, ...WORKERS[library](url))
   const work = async (number) => {
     const sender = run("python", "tasks.py", library, String(number))

@@ -56,8 +56,6 @@ const FLUSH = {
 } as const
 const FLUSH_MODE = "[ASYNC | SYNC]"
 
-const NUMBERS = ["0", "1", "2"]
-
 export const commands: ReadonlyArray<DataCommand> = [
   read("dbsize", "", "integer", "1.0.0", size, "Returns the number of keys in the database.", {
     categories: ["keyspace"],
@@ -86,13 +84,13 @@ export const commands: ReadonlyArray<DataCommand> = [
     featureLevel: Levels.DATABASES,
     flags: ["write", "fast"],
     access: READS_AND_CHANGES,
-    values: { db: NUMBERS }
+    values: { db: Selection.SOME_NUMBERS }
   }),
   write("swapdb", "index1:integer index2:integer", "OK", "4.0.0", swap, "Swaps two databases.", {
     featureLevel: Levels.DATABASES,
     flags: ["write", "fast"],
     categories: ["keyspace", "dangerous"],
-    values: { index1: NUMBERS, index2: NUMBERS },
+    values: { index1: Selection.SOME_NUMBERS, index2: Selection.SOME_NUMBERS },
     differs: "Empties the caches of clients that track keys."
   })
 ]

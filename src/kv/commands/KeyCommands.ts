@@ -260,7 +260,7 @@ export const commands: ReadonlyArray<DataCommand> = [
       flags: ["write", "denyoom"],
       access: [READS_VALUE, OVERWRITES],
       work: added,
-      values: { "destination-db": ["0"] }
+      values: { "destination-db": Selection.SOME_NUMBERS }
     }
   ),
   object(

@@ -11,6 +11,9 @@ import { entriesOf, INT_OUT_OF_RANGE, matches, NOT_AN_INTEGER } from "./DataComm
 
 export const OUT_OF_RANGE = "ERR DB index is out of range"
 
+/** For generating random requests (`Description.values`). */
+export const SOME_NUMBERS = ["0", "1", "2"]
+
 /** Parses an `int` of C, or returns the error to reply. */
 export const intOf = (word: Uint8Array): number | string => {
   const number = Integer.parse(word)

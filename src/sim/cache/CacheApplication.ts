@@ -32,6 +32,8 @@ import * as EntryModel from "./EntryModel.js"
 
 const textOf = (bytes: Uint8Array): string => Latin1.decode(bytes, 0, bytes.length)
 
+const where = (database = 0): string => database === 0 ? "" : ` in database ${database}`
+
 function* joinedParts(parts: Iterable<Part>): Iterable<Uint8Array> {
   for (const part of parts) yield joined(part)
 }
@@ -66,7 +68,7 @@ export const machineOf = (store: Store.Store): Machine => {
   let leased: Array<string> = []
   store.listeners.add({
     published: ({ channel, payload }) => void told.push(`${textOf(channel)}: ${textOf(payload)}`),
-    notified: (_, event, key) => void told.push(`${event} ${key}`),
+    notified: (_, event, key, database) => void told.push(`${event} ${key}${where(database)}`),
     leased: ({ name, token }, isOver) =>
       void leased.push(`${isOver ? "ended" : "granted"} ${name} ${token}`)
   })
@@ -89,7 +91,7 @@ export const machineOf = (store: Store.Store): Machine => {
     trials: CacheMachine.trials(store),
     keysRead,
     digest: () => {
-      store.ownKeys.check()
+      for (const { ownKeys } of store.databases) ownKeys.check()
       return StoreDigest.digest(store)
     },
     snapshot: (_, featureLevel) => joinedParts(StoreSnapshot.snapshot(store, featureLevel)),
@@ -101,7 +103,8 @@ export const machineOf = (store: Store.Store): Machine => {
 
 const keysRead = (query: Uint8Array): ReadonlyArray<string> | undefined => {
   const call = Command.decode(query)
-  if (call?._tag !== "Call") return undefined
+  // The oracles know the changes of keys only in database 0.
+  if (call?._tag !== "Call" || call.database !== undefined) return undefined
   const command = CommandTable.find(call.words)
   return command !== undefined && namesKeys(command)
     ? indexesOf(command, call.words).map((at) => textOf(call.words[at]!))
@@ -157,7 +160,7 @@ const describe = ({ bytes }: Request): string => {
     case "Time":
       return `time ${command.millis} ms`
     case "Memory": {
-      const evicted = command.evicted.map(({ key }) => key).join(" ")
+      const evicted = command.evicted.map(({ database, key }) => key + where(database)).join(" ")
       return `memory limit ${command.limitBytes || "none"}, evict ${evicted || "no key"}`
     }
     case "Verdict": {
@@ -165,7 +168,7 @@ const describe = ({ bytes }: Request): string => {
       return `verdict ${ruling.toLowerCase()} on trial ${ordinal} of entry ${index}`
     }
     case "Call":
-      return describeWords(command.words)
+      return describeWords(command.words) + where(command.database)
     case "TakeLease": {
       const { mode, name, node, number, permits, ttlMillis } = command
       return `take ${name} for ${node}, request ${number}, ${ttlMillis} ms, permits ${permits}, ` +
@@ -194,7 +197,8 @@ const describe = ({ bytes }: Request): string => {
     }
     case "Transaction": {
       const watched = command.watched.map(({ key, revision }) => `if ${key} is ${revision} `)
-      return `${watched.join("")}exec ${Array.from(command.calls, describeWords).join("; ")}`
+      const calls = Array.from(command.calls, describeWords).join("; ")
+      return `${watched.join("")}exec${where(command.database)} ${calls}`
     }
   }
 }

@@ -12,6 +12,6 @@ export const application: Application = {
   // Nothing but the clients may change their counter (Counter.ts).
   request: (id, draw) => {
     const request = types.request(id, draw)
-    return /flush(all|db)/.test(types.describe(request)) ? query("dbsize") : request
+    return /flush(all|db)|swapdb/.test(types.describe(request)) ? query("dbsize") : request
   }
 }

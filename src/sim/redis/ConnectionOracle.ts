@@ -18,6 +18,7 @@ const STOPPING = "CLUSTERDOWN This node is stopping"
 /** A key whose watch has begun between two indexes. */
 interface Watch {
   readonly key: string
+  readonly database: number
   readonly earliest: number
   readonly latest: number
 }
@@ -38,6 +39,7 @@ export class ConnectionOracle {
   /** The node has applied this much, by the replies alone. A `local` read may be ahead of it. */
   #shown = 0
   #watches: Array<Watch> = []
+  #database = 0
 
   constructor(parts: Parts, transcript: Transcript) {
     this.#parts = parts
@@ -100,11 +102,15 @@ export class ConnectionOracle {
     if (Replies.isRefusal(reply) || Replies.isError(reply, "UNKNOWN")) return
     if (request.kind === "local") this.#expect(request.expected ?? reply, answer)
     else if (request.kind === "subscribe") this.#subscribed(call, answer)
-    else if (request.kind === "read") this.#checkRead(call, answer)
+    else if (request.kind === "select") {
+      // Below its feature level, SELECT is refused.
+      if (reply === "OK") this.#database = Number(request.words[1])
+    } else if (request.kind === "read") this.#checkRead(call, answer)
     else if (request.kind === "watch") {
       this.#expect("OK", answer)
       this.#index = Math.max(this.#index, sent.committed)
-      watches.push({ key: request.words[1]!, earliest: this.#index, latest: at.committed })
+      const database = this.#database
+      watches.push({ key: request.words[1]!, database, earliest: this.#index, latest: at.committed })
     } else {
       if (request.kind === "exec") this.#checkWatches(call, answer, watches)
       this.#checkWrite(call, answer)
@@ -133,15 +139,16 @@ export class ConnectionOracle {
   #checkRead({ request: { words }, sent }: Call, { at, reply }: Answer): void {
     const { clocks, log } = this.#parts
     const recent = this.#transcript.habits.reads === "stale" ? 0 : sent.committed
-    const index = log.indexOf(words, reply, Math.max(this.#index, recent))
+    const firstFrom = (least: number): number => log.indexOf(words, reply, least, this.#database)
+    const index = firstFrom(Math.max(this.#index, recent))
     if (index > at.committed) {
-      const [oracle, least] = log.indexOf(words, reply, recent) <= at.committed
+      const [oracle, least] = firstFrom(recent) <= at.committed
         ? ["pipeline-order", this.#index]
         : ["linearizable", recent]
       return this.#violate(oracle, `no state from index ${least} to ${at.committed} has this reply`)
     }
     this.#index = index
-    this.#show(log.indexOf(words, reply, this.#shown))
+    this.#show(firstFrom(this.#shown))
     const expiresAt = words[1] === RedisRequests.EXPIRING && /\d+$/.exec(String(reply))
     if (expiresAt && Number(expiresAt[0]) < SimClock.earliestAt(clocks, sent.micros)) {
       this.#violate("no-expired-read", "the key had expired when the request was sent")
@@ -154,6 +161,9 @@ export class ConnectionOracle {
     if (entry === undefined) {
       if (answer.reply === null && (kind === "pop" || kind === "exec")) return
       return this.#violate("exactly-once", "it was never applied")
+    }
+    if (entry.database !== this.#database) {
+      this.#violate("pipeline-order", `it was applied in database ${entry.database}`)
     }
     // The log does not know the number of subscribers.
     if (kind !== "publish") this.#expect(entry.reply, answer)
@@ -171,16 +181,16 @@ export class ConnectionOracle {
     const { log } = this.#parts
     const [entry] = this.#effectsOf(call)
     if (entry === undefined) {
-      const isChanged = ({ earliest, key }: Watch) => log.changeAfter(key, earliest) <= at.committed
+      const isChanged = ({ database, earliest, key }: Watch) => log.changeAfter(key, earliest, database) <= at.committed
       const mayHaveMissed = watches.length > 0 && this.#transcript.hasMetSnapshot
       if (mayHaveMissed || watches.some(isChanged)) return
       return this.#violate("watch", "the transaction is aborted, but no watched key has changed")
     }
     if (Replies.isError(entry.reply, "")) return
-    for (const { key, latest } of watches) {
+    for (const { database, key, latest } of watches) {
       // A key may be created and deleted again while EXEC is under way (redis/state/Watches.ts).
-      const changed = log.changeAfter(key, latest)
-      if (changed > (log.isAbsent(key, entry.index - 1) ? this.#shown : entry.index - 1)) continue
+      const changed = log.changeAfter(key, latest, database)
+      if (changed > (log.isAbsent(key, entry.index - 1, database) ? this.#shown : entry.index - 1)) continue
       this.#violate("watch", `it was applied at ${entry.index}, but ${key} changed at ${changed}`)
     }
   }
@@ -194,9 +204,14 @@ export class ConnectionOracle {
     this.#violate("planned-stop", "the node should have closed the connection without a reply")
   }
 
-  /** A server leaves requests unanswered only when it stops, or ends a blocking command so. */
+  /**
+   * A server leaves requests unanswered only when it stops, ends a blocking command so, or cannot
+   * find out whether SELECT is allowed.
+   */
   #checkEnding(): void {
-    const { ending, hasMetStop } = this.#transcript
+    const { calls, ending, hasMetStop } = this.#transcript
+    const last = calls.findLast(({ answer }) => answer !== undefined)
+    if (last?.request.kind === "select" && Replies.isRefusal(last.answer!.reply)) return
     const kind = this.#call?.request.kind
     if (ending !== "Ended" || kind === undefined || kind === "pop" || hasMetStop) return
     this.#violate("answered-once", "the server has closed the connection")

@@ -15,6 +15,7 @@ export interface Log {
 
 export interface Entry {
   readonly index: number
+  readonly database: number
   readonly reply: Reply
 }
 
@@ -23,6 +24,8 @@ interface Span {
   readonly from: number
   readonly shown: string
 }
+
+const idOf = (read: Words, database: number): string => `${database} ${read.join()}`
 
 export class LogView {
   /** The published messages, in the order of the log. */
@@ -33,11 +36,14 @@ export class LogView {
   constructor(application: Application, { commands, committed }: Log) {
     const model = application.model()
     model.foresee?.(committed)
-    const reads = RedisRequests.READS.map((words) => {
-      const spans: Array<Span> = []
-      this.#spans.set(words.join(), spans)
-      return { spans, query: Command.encodeCall(Command.words(...words)) }
-    })
+    const reads = RedisRequests.DATABASES.flatMap((database) =>
+      RedisRequests.READS.map((words) => {
+        const spans: Array<Span> = []
+        this.#spans.set(idOf(words, database), spans)
+        const query = Command.inDatabase(Command.encodeCall(Command.words(...words)), database)
+        return { spans, query }
+      })
+    )
     const look = (from: number): void => {
       for (const { query, spans } of reads) {
         const shown = Replies.show(Replies.ofAnswer(model.read(query)))
@@ -50,7 +56,9 @@ export class LogView {
       look(index)
       const tag = RedisRequests.tagIn(command)
       if (tag === undefined) continue
-      this.#entries.set(tag, [...this.entriesOf(tag), { index, reply: Replies.ofAnswer(answer) }])
+      const { database = 0 } = Command.decode(command) as Command.Call | Command.Transaction
+      const entry = { index, database, reply: Replies.ofAnswer(answer) }
+      this.#entries.set(tag, [...this.entriesOf(tag), entry])
       if (events?.includes(tag) === true) this.messages.push({ index, tag })
     }
   }
@@ -60,9 +68,9 @@ export class LogView {
   }
 
   /** The first index, not below `least`, at which the read has this reply. Infinity if none has. */
-  indexOf(read: Words, reply: Reply, least: number): number {
+  indexOf(read: Words, reply: Reply, least: number, database = 0): number {
     const shown = Replies.show(reply)
-    const spans = this.#spans.get(read.join())!
+    const spans = this.#spans.get(idOf(read, database))!
     const found = spans.find((span, at) =>
       span.shown === shown && (spans[at + 1]?.from ?? Infinity) > least
     )
@@ -70,12 +78,12 @@ export class LogView {
   }
 
   /** The index of the first change of the key after `index`. Infinity if there is none. */
-  changeAfter(key: string, index: number): number {
-    const spans = this.#spans.get(RedisRequests.get(key).join())!
+  changeAfter(key: string, index: number, database = 0): number {
+    const spans = this.#spans.get(idOf(RedisRequests.get(key), database))!
     return spans.find(({ from }) => from > index)?.from ?? Infinity
   }
 
-  isAbsent(key: string, index: number): boolean {
-    return this.indexOf(RedisRequests.get(key), null, index) === index
+  isAbsent(key: string, index: number, database: number): boolean {
+    return this.indexOf(RedisRequests.get(key), null, index, database) === index
   }
 }

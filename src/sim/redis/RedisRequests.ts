@@ -17,13 +17,15 @@ export type Request =
   }
   & (
     | { readonly kind: "local"; readonly expected?: Reply }
-    | { readonly kind: "read" | "watch" | "subscribe" }
+    | { readonly kind: "read" | "watch" | "subscribe" | "select" }
     | { readonly kind: "write" | "exec" | "pop" | "publish"; readonly tag: string }
   )
 
 const KEYS = ["r:a", "r:b", "r:c"] as const
 const QUEUE = "r:queue"
 const CHANNEL = "r:channel"
+
+export const DATABASES = [0, 1] as const
 
 /** Its value ends with the time at which it expires. */
 export const EXPIRING = "r:expiring"
@@ -61,13 +63,15 @@ export interface Habits {
   readonly tracking: "off" | "keys" | "broadcast"
   readonly subscribes: boolean
   readonly blocks: boolean
+  readonly selects: boolean
 }
 
 export const drawHabits = (dice: Dice): Habits => ({
   reads: dice.weighted<ReadMode>([["linearizable", 3], ["lease", 1], ["local", 1], ["stale", 1]]),
   tracking: dice.weighted<Habits["tracking"]>([["off", 3], ["keys", 2], ["broadcast", 1]]),
   subscribes: dice.chance(400),
-  blocks: dice.chance(400)
+  blocks: dice.chance(400),
+  selects: dice.chance(400)
 })
 
 const local = (expected: Reply, ...words: Words): Request => ({ kind: "local", words, expected })
@@ -133,6 +137,11 @@ export const draw = (context: Context): ReadonlyArray<Request> => {
     [() => [local(tag, "ECHO", tag)], 2],
     [() => [{ kind: "watch", words: ["WATCH", key] }], 2],
     [() => transaction(dice, tag), 3],
+    [
+      () => [{ kind: "select", words: ["SELECT", String(dice.oneOf(DATABASES))] }],
+      // A client that caches knows keys by their names alone.
+      habits.selects && habits.tracking === "off" ? 4 : 0
+    ],
     [
       () => [{ kind: "pop", words: ["BLPOP", QUEUE, tag, dice.oneOf(TIMEOUTS_SECONDS)], tag }],
       habits.blocks ? 3 : 0

@@ -60,6 +60,7 @@ const choices: ReadonlyArray<readonly [weight: number, ReadonlyArray<MakeWords>]
   [18, where(({ group, kind }) => TYPES.includes(group) && kind === "Read")],
   [4, where((command) => command.group === "generic" && !isDangerous(command))],
   [3, where(({ group }) => group === "hash")],
+  [1, where(({ name }) => name === "move" || name === "swapdb")],
   [1, where(({ group }) => !TYPES.includes(group) && group !== "scripting")]
 ]
 
@@ -85,22 +86,27 @@ const settingsOf = (
     ? ScriptRequests.drawSettings(draw)
     : undefined
 
+/** Mostly 0, so that requests meet. MOVE and SWAPDB name the same three. */
+const drawDatabase = weighted([8, 0], [2, 1], [1, 2])
+
 const single: Make = (id, draw) => {
   const words = someCall(id, draw)
-  return CommandTable.find(words)?.kind === "Read"
-    ? { kind: "read", bytes: Command.encodeCall(words) }
-    : {
-      kind: "write",
-      bytes: Command.encode({ _tag: "Call", words, settings: settingsOf([words], draw) })
-    }
+  const settings = settingsOf([words], draw)
+  return {
+    kind: CommandTable.find(words)?.kind === "Read" ? "read" : "write",
+    bytes: Command.encode({ _tag: "Call", words, settings, database: drawDatabase(draw) })
+  }
 }
 
+const select: MakeWords = (_, draw) => Command.words("select", String(drawDatabase(draw)))
+
 const transaction: Make = (id, draw) => {
-  const calls = Array.from({ length: 2 + draw(4) }, () => someCall(id, draw))
-  const settings = settingsOf(calls, draw)
+  const call = () => (draw(8) === 7 ? select : someCall)(id, draw)
+  const calls = Array.from({ length: 2 + draw(4) }, call)
+  const [settings, database] = [settingsOf(calls, draw), drawDatabase(draw)]
   return {
     kind: "write",
-    bytes: Command.encode({ _tag: "Transaction", watched: [], calls, settings })
+    bytes: Command.encode({ _tag: "Transaction", watched: [], calls, settings, database })
   }
 }
 

@@ -11,7 +11,7 @@ const credentials = phrase(texts("default", "Default", "u", ""), value)
 export const commands: Family = () => ({
   ping: phrase("PING", maybe(phrase(value))),
   echo: phrase("ECHO", value),
-  select: phrase("SELECT", texts("0", "1", "-1", "x", "", "99999999999", "01")),
+  select: phrase("SELECT", texts("0", "1", "2", "15", "16", "-1", "x", "", "99999999999", "01")),
   auth: phrase("AUTH", maybe(phrase(value)), maybe(credentials)),
   hello: phrase(
     "HELLO",

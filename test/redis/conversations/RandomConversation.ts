@@ -113,6 +113,11 @@ const speaker = fc.oneof({ arbitrary: fc.constant(0), weight: 4 }, fc.constant(1
 const turn = (words: Phrase): fc.Arbitrary<ReadonlyArray<Turn>> =>
   fc.tuple(speaker, words).map(([client, words]) => [{ client, words }])
 
+/** COPY, MOVE and SWAPDB name the same databases. */
+const select: Phrase = fc.constantFrom("0", "1", "1", "2").map((number) => ["SELECT", number])
+
+const orSelect = (words: Phrase): Phrase => fc.oneof({ arbitrary: words, weight: 9 }, select)
+
 /** A transaction of one client, with or without a request of the other client before MULTI. */
 const transaction = (request: Phrase): fc.Arbitrary<ReadonlyArray<Turn>> => {
   const by = (client: number) => (words: Words): Turn => ({ client, words })
@@ -131,12 +136,12 @@ const transaction = (request: Phrase): fc.Arbitrary<ReadonlyArray<Turn>> => {
 }
 
 export const conversation = (has: Has): fc.Arbitrary<Conversation> => {
-  const single = turn(request(has))
+  const single = turn(orSelect(request(has)))
   const scene = has("multi")
-    ? fc.oneof({ arbitrary: single, weight: 8 }, transaction(request(has)))
+    ? fc.oneof({ arbitrary: single, weight: 8 }, transaction(orSelect(request(has))))
     : single
   const turns = fc.tuple(
-    fc.array(turn(opening(has)), { maxLength: OPENING_LIMIT }),
+    fc.array(turn(orSelect(opening(has))), { maxLength: OPENING_LIMIT }),
     fc.array(scene, { minLength: 1, maxLength: SCENES_LIMIT })
   ).map((scenes) => scenes.flat(2))
   return fc.record({ protocol: fc.constantFrom("2" as const, "3" as const), turns })
