@@ -48,7 +48,7 @@ const meanings: Readonly<Record<string, Meaning>> = {
   "cluster-require-full-coverage": { text: "without a majority, no key can be read or written" },
   "save": { text: "empty: the Raft log and its snapshots replace RDB files" },
   "appendonly": { text: "the Raft log replaces the AOF file" },
-  "databases": { text: "there is only database 0" },
+  "databases": { text: "the number of [databases](redis-clients.md#databases)" },
   "replica-read-only": { text: "every node accepts writes" },
   "slave-read-only": { text: "every node accepts writes" },
   "latency-monitor-threshold": { text: "latencies are not sampled" },

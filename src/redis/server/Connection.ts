@@ -37,7 +37,7 @@ import * as Accounting from "./Accounting.js"
 import * as Blocking from "./Blocking.js"
 import * as ClientLink from "./ClientLink.js"
 import { ConnectionReads } from "./ConnectionReads.js"
-import { isAhead, whenSettled } from "./FeatureLevel.js"
+import { isAhead, isStranded, whenSettled } from "./FeatureLevel.js"
 import { Output } from "./Output.js"
 import { IMMEDIATE, pendingReply, STOPPING } from "./PendingReply.js"
 import type { Outcome, PendingReply } from "./PendingReply.js"
@@ -365,7 +365,9 @@ export class Connection {
         this.phase = Phase.drain(this.phase)
         return Requests.failed(this.parser.message)
       case "Request":
-        return this.toRequest(this.parser.request)
+        if (!isStranded(this.client, this.shared.server)) return this.toRequest(this.parser.request)
+        this.phase = Phase.drain(this.phase)
+        return undefined
     }
   }
 

@@ -4,6 +4,7 @@
  * It is refused until the cluster's feature level (raft/FeatureLevel.ts), a version number that all
  * members support, is high enough.
  */
+import * as Levels from "../../kv/Levels.js"
 import { OUT_OF_RANGE } from "../../kv/commands/Selection.js"
 import * as FeatureLevels from "../../node/FeatureLevels.js"
 import type { Client, Runnable, Server } from "../commands/Command.js"
@@ -43,8 +44,15 @@ export const whenSettled = (
   look()
 }
 
+/**
+ * Whether a client is in database 0 only because its SELECT came too early. It must connect again,
+ * or it would use other keys than the clients of the same program that connect now.
+ */
+export const isStranded = ({ lacksDatabase }: Client, { features }: Server): boolean =>
+  lacksDatabase && features.level() >= Levels.DATABASES
+
 const NO_FLUSH = "ERR FLUSHDB is refused, because SELECT was refused on this connection: it " +
-  "would delete database 0. Connect again when the cluster has been upgraded, or SELECT 0"
+  "would delete database 0. Finish the upgrade of the cluster, or SELECT 0"
 
 /** Returns the command, or the error to reply if the cluster cannot execute it yet. */
 export const supported = (

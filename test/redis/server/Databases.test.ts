@@ -58,6 +58,18 @@ describe("below the feature level of databases", () => {
       ])
     }))
 
+  it.scopedLive("a client whose SELECT was refused must connect again once the level is there", () =>
+    Effect.gen(function*() {
+      const { ask, connect, node } = yield* older
+      const client = yield* connect
+      client.send(lines("SELECT 1"))
+      const refusal = yield* Effect.promise(() => client.until((text) => text.endsWith("\n")))
+      node.featureLevel = 7
+      client.send(lines("SET k v"))
+      expect(yield* Effect.promise(() => client.ended())).toBe(refusal)
+      expect(yield* ask("EXISTS", "k")).toBe(0)
+    }))
+
   it.scopedLive("a transaction with SELECT 1 is not executed in database 0", () =>
     Effect.gen(function*() {
       const { converse } = yield* older
