@@ -1,6 +1,7 @@
 /**
  * All bugs that the simulator must find.
  */
+import { mutants as databases } from "./DatabaseMutants.js"
 import { mutants as changes } from "./ChangesMutants.js"
 import { mutants as clients } from "./ClientsMutants.js"
 import { mutants as durability } from "./DurabilityMutants.js"
@@ -52,5 +53,6 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...transfers,
   ...trials,
   ...types,
+  ...databases,
   ...waiters
 ].sort((one, other) => (one.id < other.id ? -1 : 1))
