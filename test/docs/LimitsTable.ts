@@ -46,6 +46,7 @@ import * as GroupAccess from "../../src/kv/types/stream/commands/GroupAccess.js"
 import { STREAMS_LIMIT } from "../../src/kv/types/stream/commands/ReadRequest.js"
 import { NAME_LIMIT_BYTES } from "../../src/kv/types/stream/Tuples.js"
 import * as LcsCommand from "../../src/kv/types/string/commands/LcsCommand.js"
+import * as GeoSearch from "../../src/kv/types/zset/commands/GeoSearch.js"
 import * as SortedSetAccess from "../../src/kv/types/zset/commands/SortedSetAccess.js"
 import { ITEM_VISIT_BYTES } from "../../src/kv/values/TreeType.js"
 import * as ScriptMemory from "../../src/live/memory/ScriptMemory.js"
@@ -180,7 +181,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
   ],
   "sorted sets and hashes": [
     [
-      "length of a score or a weight",
+      "length of a score, a weight, a coordinate or a distance",
       bytes(SortedSetAccess.NUMBER_LIMIT_BYTES),
       "it is refused as not a float"
     ],
@@ -189,6 +190,12 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "part of the limit of writes, where each counts as its length plus about " +
       `${SortedSetAccess.MEMBER_BYTES} bytes. A removal counts the members that stay if they are fewer`,
       "as for the items of lists and sets"
+    ],
+    [
+      "members in and near the area of `GEOSEARCHSTORE`, `GEORADIUS` or `GEORADIUSBYMEMBER`",
+      "part of the limit of writes, where each counts as its length plus about " +
+      `${SortedSetAccess.MEMBER_BYTES + GeoSearch.POSITION_BYTES} bytes`,
+      "the same"
     ],
     ["values that `HGETEX` or `HGETDEL` returns", bytes(copied.one), "the command is refused"]
   ],

@@ -8,7 +8,7 @@ import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 
 export interface Family {
-  /** Completes the error message: "ERR PFADD is not supported: ...". */
+  /** Completes the error message: "ERR PFDEBUG is not supported: ...". */
   readonly why: string
   /** The commands, in lower case. A subcommand follows the name of its container: "script|load". */
   readonly names: ReadonlyArray<string>
@@ -22,15 +22,7 @@ const family = (why: string, ...names: ReadonlyArray<string>): Family => ({
 })
 
 const everyFamily: ReadonlyArray<Family> = [
-  family(
-    "there are no geospatial indexes",
-    "geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro",
-    "geosearch geosearchstore"
-  ),
-  family(
-    "there are no HyperLogLogs",
-    "pfadd pfcount pfdebug pfmerge pfselftest"
-  ),
+  family("it is for the tests of Redis itself", "pfdebug pfselftest"),
   family(
     "there are scripts, but no functions; use EVAL or SCRIPT LOAD",
     "fcall fcall_ro",

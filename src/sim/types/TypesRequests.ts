@@ -52,7 +52,7 @@ const where = (isWanted: (command: DataCommand) => boolean, mostTimes?: number) 
 const TYPES: ReadonlyArray<DataCommand["group"]> = ["list", "set", "sorted-set", "stream"]
 
 /** Most writes remove something. These are drawn so often that values grow all the same. */
-const ADDING: ReadonlyArray<string> = ["rpush", "sadd", "zadd", "xadd", "hset", "xgroup|create"]
+const ADDING: ReadonlyArray<string> = "rpush sadd zadd geoadd xadd hset xgroup|create".split(" ")
 
 const choices: ReadonlyArray<readonly [weight: number, ReadonlyArray<MakeWords>]> = [
   [20, where(({ name }) => ADDING.includes(name), 8)],
@@ -61,6 +61,7 @@ const choices: ReadonlyArray<readonly [weight: number, ReadonlyArray<MakeWords>]
   [4, where((command) => command.group === "generic" && !isDangerous(command))],
   [3, where(({ group }) => group === "hash")],
   [1, where(({ name }) => name === "move" || name === "swapdb")],
+  [3, where(({ group }) => group === "geo" || group === "hyperloglog")],
   [1, where(({ group }) => !TYPES.includes(group) && group !== "scripting")]
 ]
 

@@ -19,6 +19,8 @@ const KEYS: Partial<Record<DataCommand["group"], DrawKey>> = {
   list: weighted([3, "l1"], [1, "l2"]),
   set: weighted([3, "s1"], [2, "s2"], [1, "s3"]),
   "sorted-set": weighted([3, "z1"], [2, "z2"], [1, "z3"]),
+  geo: weighted([4, "g1"], [1, "z1"]),
+  hyperloglog: oneOf("p1", "p2"),
   stream: weighted([5, NUMBERED_STREAM], [1, "x2"]),
   hash: hashKey,
   string: oneOf("k1", "k2", "c1")
@@ -90,6 +92,11 @@ const WORDS: Readonly<Record<string, DrawWord>> = {
       [`${name} max`, highMember]
     ])
   ),
+  longitude: oneOf("13.4", "13.5", "-70", "180"),
+  latitude: oneOf("52.5", "52.4", "-33", "85"),
+  member1: member,
+  member2: member,
+  ...Object.fromEntries(["radius", "width", "height"].map((name) => [name, oneOf("20", "9e6")])),
   "stream id": entryId,
   "stream last-id": oneOf("1-60", "1-8"),
   "stream max-deleted-id": entryId,

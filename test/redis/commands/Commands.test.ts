@@ -150,8 +150,8 @@ describe("a command", () => {
 describe("a command that only Redis has", () => {
   it("is rejected with an error that names the unsupported feature", () => {
     const { ask } = connection()
-    expect(ask("Pfadd", "a", "b")).toBe(
-      "-ERR PFADD is not supported: there are no HyperLogLogs\r\n"
+    expect(ask("Pfdebug", "a", "b")).toBe(
+      "-ERR PFDEBUG is not supported: it is for the tests of Redis itself\r\n"
     )
     expect(ask("FCALL", "f", "0")).toBe(
       "-ERR FCALL is not supported: there are scripts, but no functions; use EVAL or SCRIPT LOAD\r\n"

@@ -10,6 +10,7 @@ import type { Argument } from "../../../src/kv/commands/Syntax.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
 import { REDIS_VERSION } from "../../../src/redis/metrics/ServerFigures.js"
 import * as Expiry from "./ExpiryTimes.js"
+import * as GeoWords from "./GeoWords.js"
 import {
   anyKey,
   field,
@@ -30,6 +31,7 @@ import {
   written
 } from "./Grammar.js"
 import type { Family, Phrase, Vocabulary } from "./Grammar.js"
+import * as HyperLogLogWords from "./HyperLogLogWords.js"
 import * as ListWords from "./ListWords.js"
 import * as ScriptWords from "./ScriptWords.js"
 import * as SetWords from "./SetWords.js"
@@ -41,6 +43,8 @@ export const vocabularies: ReadonlyArray<Vocabulary> = [
   ListWords.vocabulary,
   SetWords.vocabulary,
   SortedSetWords.vocabulary,
+  GeoWords.vocabulary,
+  HyperLogLogWords.vocabulary,
   StreamWords.vocabulary,
   ScriptWords.vocabulary
 ]

@@ -285,7 +285,7 @@ const different: ReadonlyArray<Difference> = [
   { why: "Redis adds notes to the flags of keys", words: [["COMMAND", "INFO", "set"]] },
   { why: "this server has other subcommands", words: [["CLIENT", "HELP"]] },
   { why: "INFO describes the state of each server", words: [["INFO", "server"]] },
-  { why: "the error says that there are no HyperLogLogs", words: [["PFADD", "a", "1"]] }
+  { why: "the error says why PFDEBUG is not supported", words: [["PFDEBUG", "ENCODING", "a"]] }
 ]
 
 /**

@@ -30,7 +30,18 @@ interface Difference {
 const differences: ReadonlyArray<Difference> = [
   { names: ["set"], why: "this server has IFEQ and IFNE, as Redis 8.4 does" },
   { names: ["hscan"], why: "this server has NOVALUES, as Redis 7.4 does" },
-  { names: ["zadd"], why: "Redis has other names for the options CH and INCR" },
+  { names: ["geoadd", "zadd"], why: "Redis has other names for the options CH and INCR" },
+  {
+    names: ["geohash", "geopos", "pfmerge"],
+    why: "Redis documents an argument as required, although it is not"
+  },
+  {
+    names: [
+      ..."georadius georadius_ro georadiusbymember georadiusbymember_ro".split(" "),
+      ..."geosearch geosearchstore".split(" ")
+    ],
+    why: "Redis puts the keyword COUNT inside of its group"
+  },
   {
     names: [
       ..."xadd xtrim xsetid xinfo|consumers xgroup|create xgroup|setid xgroup|destroy".split(" "),
