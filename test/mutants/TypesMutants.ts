@@ -51,8 +51,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "U06",
     "A script that this node has compiled before costs less work",
     "scripts/Evaluation.ts",
-    "!context.store.scripts.has(sha)) meter.charge",
-    "Script.cacheOf(context.store).get(sha) === undefined) meter.charge"
+    "!isKnown) meter.charge",
+    "Script.cacheOf(context.store).get(id) === undefined) meter.charge"
   ),
   own(
     "U07",

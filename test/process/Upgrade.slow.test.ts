@@ -22,7 +22,14 @@ const LIMIT_MILLIS = 300_000
 afterEach(cleanUp)
 
 /** The releases answer these for an empty table of scripts. */
-const ALWAYS_ANSWERED = ["script|exists", "script|flush", "script|kill"]
+const ALWAYS_ANSWERED = [
+  "script|exists",
+  "script|flush",
+  "script|kill",
+  "function|flush",
+  "function|kill",
+  "function|list"
+]
 
 /** Each release, a command that it lacks, and why it refuses the folder of an upgraded cluster. */
 const releases = [

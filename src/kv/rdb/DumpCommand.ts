@@ -8,8 +8,7 @@ import { tooLong } from "../replies/Reply.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
 import { Hash } from "../types/hash/Hash.js"
 import type { Value } from "../values/Value.js"
-import { Crc64 } from "./Crc64.js"
-import { CHECKSUM_BYTES, VERSION_BYTES } from "./Format.js"
+import * as Footer from "./Footer.js"
 import { Output } from "./Output.js"
 import * as ValueWriter from "./ValueWriter.js"
 
@@ -47,20 +46,10 @@ function* replyPayload(value: Value, { reply, store }: Context): Steps.Steps {
   const writing = ValueWriter.write(output, value)
   let step = writing.next()
   for (; step.done !== true && output.lengthBytes <= repliedBytes; step = writing.next()) yield
-  const end = output.lengthBytes + VERSION_BYTES
-  if (step.done !== true || end + CHECKSUM_BYTES > repliedBytes) {
+  if (step.done !== true || output.lengthBytes + Footer.BYTES > repliedBytes) {
     return reply.error(tooLong(repliedBytes))
   }
-  output.littleEndian(step.value, VERSION_BYTES)
-  output.bytes(new Uint8Array(CHECKSUM_BYTES))
-  const payload = output.join()
-  const checksum = new Crc64()
-  for (let from = 0; from < end; from += Steps.STEP_BYTES) {
-    if (from > 0) yield
-    checksum.add(payload, from, Math.min(from + Steps.STEP_BYTES, end))
-  }
-  payload.set(checksum.bytes(), end)
-  reply.bulk(payload)
+  reply.bulk(yield* Footer.add(output, step.value))
 }
 
 const { read } = entriesOf("generic")

@@ -23,12 +23,6 @@ const family = (why: string, ...names: ReadonlyArray<string>): Family => ({
 
 const everyFamily: ReadonlyArray<Family> = [
   family("it is for the tests of Redis itself", "pfdebug pfselftest"),
-  family(
-    "there are scripts, but no functions; use EVAL or SCRIPT LOAD",
-    "fcall fcall_ro",
-    "function|delete function|dump function|kill function|list function|load function|restore",
-    "function|stats"
-  ),
   family("a script runs on all nodes, so it cannot wait for a debugger", "script|debug"),
   family(
     "values are not stored in the format of Redis; use COPY, or the commands of the key's type",

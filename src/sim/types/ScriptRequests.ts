@@ -1,6 +1,6 @@
 /**
- * Requests that run, load, kill and flush scripts. The scripts turn what they see into data, so a
- * reply that differs between replicas makes their states differ.
+ * Requests that run, load, kill and flush scripts and functions. They turn what they see into data,
+ * so a reply that differs between replicas makes their states differ.
  */
 import { sha1 } from "../../base/bytes/Sha1.js"
 import * as Command from "../../kv/Command.js"
@@ -24,6 +24,10 @@ const SCRIPTS: ReadonlyArray<string> = [
    return redis.call("get", KEYS[1])`,
   `for _ = 1, 3 do redis.pcall(unpack(ARGV)) end
    error("the writes stay")`,
+  `local calls = coroutine.wrap(function()
+     while true do coroutine.yield(cmsgpack.pack(redis.pcall(unpack(ARGV)))) end
+   end)
+   return redis.call("set", KEYS[1], redis.sha1hex(calls() .. calls()))`,
   // These are on trial, and write in several steps, so replicas stop them after different writes.
   `for step = 1, 4 do
      redis.pcall(unpack(ARGV))
@@ -62,6 +66,20 @@ type Form = (script: string, call: Command.Words) => Command.Words
 const running = (name: string, nameOf = (script: string) => script): Form => (script, call) =>
   Command.words(name, nameOf(script), "1", "result", ...call)
 
+/** The variants of a script are the same library, so they replace each other. */
+const functionOf = (script: string): string =>
+  `f${SCRIPTS.findIndex((text) => script.startsWith(text))}`
+
+/** The function also writes a local of its library, which must not survive the call. */
+const libraryOf = (script: string): string =>
+  `#!lua name=${functionOf(script)}
+   local calls = 0
+   redis.register_function("${functionOf(script)}", function(KEYS, ARGV)
+     calls = calls + 1
+     redis.call("set", KEYS[1], calls)
+     ${script}
+   end)`
+
 const drawForm = weighted<Form>(
   [12, running("eval")],
   [12, running("evalsha", sha1)],
@@ -70,7 +88,14 @@ const drawForm = weighted<Form>(
   [3, (script) => Command.words("script", "load", script)],
   [2, (script) => Command.words("script", "exists", sha1(script))],
   [2, () => Command.words("script", "kill")],
-  [1, () => Command.words("script", "flush")]
+  [1, () => Command.words("script", "flush")],
+  [12, running("fcall", functionOf)],
+  [1, running("fcall_ro", functionOf)],
+  [8, (script) => Command.words("function", "load", "replace", libraryOf(script))],
+  [1, (script) => Command.words("function", "delete", functionOf(script))],
+  [1, () => Command.words("function", "list", "withcode")],
+  [1, () => Command.words("function", "dump")],
+  [1, () => Command.words("function", "kill")]
 )
 
 /** `call` is the command that the script gets as its arguments. */

@@ -20,7 +20,7 @@ const outcomeBy = (bytes: Uint8Array, trial: Trial): Outcome | undefined => {
       return outcomeBy(command.command, trial)
     case "Call": {
       const words = command.words.map((word) => Latin1.decode(word, 0, word.length))
-      return /^script,kill$/i.test(words.join()) ? "Kill" : undefined
+      return /^(script|function),kill$/i.test(words.join()) ? "Kill" : undefined
     }
     case "Verdict":
       if (command.index === trial.index && command.ordinal === trial.ordinal) return command.ruling

@@ -22,7 +22,7 @@ describe("a line of the users file", () => {
     expect(permissionsOf("on").shown).toEqual(Permissions.NONE.shown))
 
   it("may name commands that only Redis has", () =>
-    expect(permissionsOf("+geoadd -fcall +function|load -script|debug").commands).toEqual(
+    expect(permissionsOf("+migrate -bgsave +client|pause -script|debug").commands).toEqual(
       new Set()
     ))
 

@@ -153,9 +153,6 @@ describe("a command that only Redis has", () => {
     expect(ask("Pfdebug", "a", "b")).toBe(
       "-ERR PFDEBUG is not supported: it is for the tests of Redis itself\r\n"
     )
-    expect(ask("FCALL", "f", "0")).toBe(
-      "-ERR FCALL is not supported: there are scripts, but no functions; use EVAL or SCRIPT LOAD\r\n"
-    )
   })
 
   it("is not in the list of supported commands", () => {
@@ -304,11 +301,15 @@ describe("COMMAND", () => {
 
   it("HELP lists the syntax and the summary of each subcommand", () => {
     const { ask } = connection()
-    expect(ask("FUNCTION", "HELP")).toBe([
-      "*5",
-      "+FUNCTION <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-      "+FLUSH [ASYNC | SYNC]",
-      "+    Deletes all functions.",
+    expect(ask("LATENCY", "HELP")).toBe([
+      "*9",
+      "+LATENCY <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
+      "+HISTORY event",
+      "+    Returns nothing.",
+      "+LATEST",
+      "+    Returns nothing.",
+      "+RESET [event ...]",
+      "+    Returns 0.",
       "+HELP",
       "+    Prints this help.",
       ""

@@ -81,7 +81,9 @@ const hold = async (
   const greeting = ["HELLO", protocol]
   await Promise.all(
     clients.map((client, at) =>
-      client.ask(at === 0 ? [["FLUSHALL"], ["SCRIPT", "FLUSH"], greeting] : [greeting])
+      client.ask(
+        at === 0 ? [["FLUSHALL"], ["SCRIPT", "FLUSH"], ["FUNCTION", "FLUSH"], greeting] : [greeting]
+      )
     )
   )
   const replies: Array<Reply.Reply> = []

@@ -36,6 +36,8 @@ const unlessGiven =
 const sortedRaws = (items: ReadonlyArray<Reply.Reply>): string =>
   items.map(({ raw }) => raw).sort().join("")
 
+const sortedLines = ({ raw }: Reply.Reply): string => raw.split("\r\n").sort().join()
+
 const inAnyOrder: Difference["isSame"] = (ours, theirs) =>
   ours.text === theirs.text && sortedRaws(ours.items) === sortedRaws(theirs.items)
 
@@ -248,6 +250,21 @@ export const all: ReadonlyArray<Difference> = [
     isSame: (ours, theirs) =>
       ENCODINGS.some((some) => some.includes(ours.text) && some.includes(theirs.text)),
     witness: [["SET", "a", "x"], ["APPEND", "a", "y"], ["OBJECT", "ENCODING", "a"]]
+  },
+  {
+    names: ["function|list"],
+    why: "libraries and functions have no order",
+    isSame: (ours, theirs) => sortedLines(ours) === sortedLines(theirs)
+  },
+  {
+    names: ["function|dump"],
+    why: "only Redis compresses, and libraries have no order",
+    isSame: alike
+  },
+  {
+    names: ["function|stats"],
+    why: "this server answers at once, with its latest counts",
+    isSame: alike
   },
   {
     names: ["hello"],

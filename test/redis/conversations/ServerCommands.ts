@@ -9,8 +9,6 @@ const setting = texts("slowlog-max-len", "SLOWLOG-MAX-LEN", "databases", "nothin
 
 const settings = some(phrase(setting, texts("128", "x", "-1", "1.5")))
 
-const mode = maybe(phrase("SYNC"), phrase("ASYNC"), phrase("nope"))
-
 const event = texts("command", "fork", "")
 
 const nobody = fc.oneof(
@@ -60,6 +58,6 @@ export const commands: Family = () => ({
   "latency|history": phrase("LATENCY", "HISTORY", event),
   "latency|latest": phrase("LATENCY", "LATEST"),
   "latency|reset": phrase("LATENCY", "RESET", options(phrase(event))),
-  "function|flush": phrase("FUNCTION", "FLUSH", mode),
+  "function|stats": phrase("FUNCTION", "STATS"),
   "script|kill": phrase("SCRIPT", "KILL")
 })
