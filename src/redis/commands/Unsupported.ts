@@ -1,11 +1,9 @@
 /**
  * The commands of Redis 7.0 that this server does not support, grouped by the missing feature. The
  * error says what is missing, so that users do not look for a typing mistake. The page
- * docs/redis-commands.md has the same list. A command disappears from this list when it is added to
- * the command table (kv/CommandTable.ts).
+ * docs/redis-commands.md has the same list.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as CommandTable from "../../kv/CommandTable.js"
 
 export interface Family {
   /** Completes the error message: "ERR PFDEBUG is not supported: ...". */
@@ -14,23 +12,17 @@ export interface Family {
   readonly names: ReadonlyArray<string>
 }
 
-const supported = new Set(CommandTable.all.map(({ name }) => name))
-
 const family = (why: string, ...names: ReadonlyArray<string>): Family => ({
   why,
-  names: names.flatMap((line) => line.split(" ")).filter((name) => !supported.has(name))
+  names: names.flatMap((line) => line.split(" "))
 })
 
-const everyFamily: ReadonlyArray<Family> = [
+export const families: ReadonlyArray<Family> = [
   family("it is for the tests of Redis itself", "pfdebug pfselftest"),
   family("a script runs on all nodes, so it cannot wait for a debugger", "script|debug"),
+  family("a node does not connect to other servers; use DUMP and RESTORE", "migrate"),
   family(
-    "values are not stored in the format of Redis; use COPY, or the commands of the key's type",
-    "dump migrate restore"
-  ),
-  family("values are not sorted on request; use a sorted set", "sort sort_ro"),
-  family(
-    "the Raft log and its snapshots replace RDB and AOF files; use RAFT SNAPSHOT",
+    "the Raft log and its snapshots replace RDB and AOF files; use RAFT SNAPSHOT, or raftcache export",
     "bgrewriteaof bgsave save"
   ),
   family(
@@ -65,8 +57,6 @@ const everyFamily: ReadonlyArray<Family> = [
   family("a node is stopped with SIGTERM", "shutdown"),
   family("use INFO server for the version", "lolwut")
 ]
-
-export const families = everyFamily.filter(({ names }) => names.length > 0)
 
 const byName: ReadonlyMap<string, Family> = new Map(
   families.flatMap((each) => each.names.map((name) => [name, each] as const))
