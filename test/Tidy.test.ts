@@ -135,9 +135,9 @@ const kvFloors: ReadonlyArray<RegExp> = [
   /^kv\/types\/\w+\/\w+\.ts$/,
   /^kv\/types\/Types\.ts$/,
   /^kv\/store\//,
-  /^kv\/commands\//,
+  /^kv\/commands\/(?!Sort)/,
   /^kv\/acl\//,
-  /^kv\/(types\/\w+\/commands|scripts)\//,
+  /^kv\/(types\/\w+\/commands\/|scripts\/|commands\/Sort)/,
   /^kv\/(CommandTable|Entry|Footprint|Machine|clients\/\w+)\.ts$/
 ]
 
@@ -155,7 +155,7 @@ const kvImports = (isAllowed: (path: string, target: string) => boolean): Rule =
 /** The store keeps strings in its own ways (`Store.edit`, `Keys.appendString`), so it knows them. */
 const mayKnowType = (path: string, target: string): boolean => {
   const folder = /^kv\/types\/\w+\//.exec(target)?.[0]
-  return folder === undefined || path.startsWith(folder) ||
+  return folder === undefined || path.startsWith(folder) || path.startsWith("kv/commands/Sort") ||
     ["kv/types/Types.ts", "kv/CommandTable.ts"].includes(path) ||
     (path.startsWith("kv/store/") && target === "kv/types/string/Strings.ts")
 }

@@ -5,7 +5,7 @@
 import type { Matcher } from "../base/bytes/Pattern.js"
 import type { Steps } from "../base/Steps.js"
 import { keyAt } from "../kv/commands/DataCommand.js"
-import { indexesOf, namesKeys } from "../kv/commands/KeyPositions.js"
+import { indexesOf, namesAllKeys } from "../kv/commands/KeyPositions.js"
 import * as CommandTable from "../kv/CommandTable.js"
 import type { Listener } from "../kv/store/Events.js"
 import type { Store } from "../kv/store/Store.js"
@@ -83,7 +83,7 @@ export const readCommand =
   (node: Source, store: Store, visibleKeys?: Matcher): Access["readCommand"] =>
   ({ draw, mode, words }, reply, answer) => {
     const command = CommandTable.find(words)!
-    const keys = namesKeys(command)
+    const keys = namesAllKeys(command, words)
       ? indexesOf(command, words).map((at) => keyAt(words, at))
       : undefined
     const context = { store, index: 0, featureLevel: Infinity, reply, draw, visibleKeys }

@@ -19,6 +19,7 @@ import { DIGIT_BYTES, FREE_DIGITS } from "../../src/kv/commands/CommandCost.js"
 import { DRAWS_LIMIT } from "../../src/kv/commands/Drawing.js"
 import * as Scanning from "../../src/kv/commands/Scanning.js"
 import * as ScriptBudget from "../../src/kv/commands/ScriptBudget.js"
+import * as SortCommand from "../../src/kv/commands/SortCommand.js"
 import * as Key from "../../src/kv/Key.js"
 import { REQUEST_BYTES } from "../../src/kv/leases/Leases.js"
 import * as Limits from "../../src/kv/Limits.js"
@@ -126,6 +127,17 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "items requested from `HRANDFIELD`, `SRANDMEMBER` or `ZRANDMEMBER` with a negative count",
       number(DRAWS_LIMIT),
       "an error is returned"
+    ],
+    [
+      "values that `GET` of one `SORT` refers to, and those of `BY` beyond " +
+      `${VISIT_BYTES} bytes each`,
+      bytes(repliedBytes),
+      "an error is returned, and nothing is stored"
+    ],
+    [
+      `patterns of a \`SORT\` that costs more than ${bytes(copied.one)}`,
+      `${SortCommand.GETS_LIMIT} of \`GET\`, and ${bytes(SortCommand.PATTERNS_LIMIT_BYTES)} in all`,
+      "the command is refused: use `SORT_RO`, or `LIMIT`"
     ],
     [
       "strings compared by `LCS`",

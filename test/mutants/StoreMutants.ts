@@ -283,8 +283,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K38",
     "DELEX deletes the key although its condition does not hold",
     "kv/types/string/commands/StringSetCommands.ts",
-    "const holds = value !== undefined && isMet(condition, value, words[3]!, true)",
-    "const holds = value !== undefined || isMet(condition, value, words[3]!, true)"
+    "const holds = value !== undefined && isMet(condition, value, operand, true)",
+    "const holds = value !== undefined || isMet(condition, value, operand, true)"
   ),
   own(
     "K39",

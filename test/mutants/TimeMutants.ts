@@ -80,7 +80,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "Z10",
     "A read without keys, such as SCAN, does not wait for the leader's time",
     "kv/commands/OverdueKeys.ts",
-    "if (!namesKeys(positions) || indexes.length > WORDS_AT_ONCE) return meetAll(store)",
-    "if (!namesKeys(positions) || indexes.length > WORDS_AT_ONCE) return"
+    "if (!namesAllKeys(positions, words) || indexes.length > WORDS_AT_ONCE) return meetAll(store)",
+    "if (!namesAllKeys(positions, words) || indexes.length > WORDS_AT_ONCE) return"
   )
 ]

@@ -15,8 +15,8 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "W01",
     "A waiter whose pop finds nothing is answered nil",
-    `if (outcome._tag !== "Done" || !isNil(outcome.answer)) return this.#finish(waiter, outcome)`,
-    "if (outcome._tag !== undefined) return this.#finish(waiter, outcome)"
+    "if (isNil(outcome.answer)) return undefined",
+    "if (isNil(outcome.answer)) return outcome"
   ),
   own(
     "W02",
@@ -46,7 +46,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "W06",
     "A waiter that has ended stays in its lines",
-    "    this.#lines.leave(waiter, wait)\n",
+    "    this.#lines.leave(waiter, placeOf(waiter))\n",
     ""
   ),
   own(

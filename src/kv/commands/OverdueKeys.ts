@@ -6,7 +6,7 @@ import { WORDS_AT_ONCE } from "../../base/Steps.js"
 import type { Words } from "../Command.js"
 import type { Database } from "../store/Database.js"
 import { keyAt } from "./DataCommand.js"
-import { indexesOf, namesKeys } from "./KeyPositions.js"
+import { indexesOf, namesAllKeys } from "./KeyPositions.js"
 import type { KeyPositions } from "./KeyPositions.js"
 
 /** Whether anything in the store may be overdue. Takes constant time. */
@@ -20,12 +20,12 @@ export const meetAll = (store: Database): void => {
 
 /**
  * Makes the read that is running meet what the request `words`, with its keys at these positions,
- * will meet. A request that names no keys, such as SCAN, or too many to look up at once, may meet
- * any key.
+ * will meet. A request that does not name its keys, such as SCAN, or names too many to look up at
+ * once, may meet any key.
  */
 export const meet = (store: Database, positions: KeyPositions, words: Words): void => {
   if (!exist(store, store.shared.overdue.nowMillis)) return
   const indexes = indexesOf(positions, words)
-  if (!namesKeys(positions) || indexes.length > WORDS_AT_ONCE) return meetAll(store)
+  if (!namesAllKeys(positions, words) || indexes.length > WORDS_AT_ONCE) return meetAll(store)
   for (const at of indexes) store.find(keyAt(words, at))
 }

@@ -23,6 +23,8 @@ export const CLIENT = 10
 export const DATABASE = 11
 /** The text of a library of functions. */
 export const LIBRARY = 12
+/** In place of `HASH`, if all replicas have the fields in this order (`Hash.isOrderShared`). */
+export const ORDERED_HASH = 13
 
 /** The bits that a type may add to the kind of its part, with a meaning of its own. */
 export const FLAGS = 64 | 128

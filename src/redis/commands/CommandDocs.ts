@@ -52,7 +52,8 @@ const writeArgument = (argument: Argument, keys: Keys, out: Writer): void => {
     ...(isMultiple ? ["multiple"] : []),
     ...(isTokenMultiple ? ["multiple_token"] : [])
   ]
-  const isKey = type === "key"
+  const isPattern = Syntax.isKeyPattern(argument)
+  const isKey = type === "key" || isPattern
   const parts = [isKey, token !== undefined, flags.length > 0, inner.length > 0]
   out.map(2 + parts.filter((isPresent) => isPresent).length)
   out.text("name")
@@ -61,7 +62,8 @@ const writeArgument = (argument: Argument, keys: Keys, out: Writer): void => {
   out.text(type)
   if (isKey) {
     out.text("key_spec_index")
-    out.integer(keys.next)
+    // The patterns of SORT share the specification after that of its first key.
+    out.integer(isPattern ? 1 : keys.next)
     keys.next = Math.min(keys.last, keys.next + 1)
   }
   if (token !== undefined) {

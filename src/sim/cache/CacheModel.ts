@@ -32,6 +32,7 @@ export const make = (): Model => {
     nowMillis: 0,
     limitBytes: 0,
     account: Size.ofObjects,
+    featureLevel: FeatureLevel.FIRST,
     told: [],
     leases: LeaseModel.make()
   }
@@ -39,6 +40,7 @@ export const make = (): Model => {
     apply: (bytes, index, featureLevel = FeatureLevel.FIRST) => {
       state.told = []
       state.leases.events = []
+      state.featureLevel = featureLevel
       state.account = featureLevel < RECORD_SIZES_SINCE ? Size.ofObjects : Size.ofRecords
       const command = Command.decode(bytes)
       return command === undefined ? misunderstood : apply(state, command, { index, featureLevel })

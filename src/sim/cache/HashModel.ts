@@ -20,6 +20,10 @@ import {
 } from "./ModelState.js"
 import type { Call, Command, Commands } from "./ModelState.js"
 
+/** From this feature level on, HSCAN returns a hash with such short words at once. */
+const ONE_PAGE_SINCE = 7
+const ONE_PAGE_WORD_BYTES = 64
+
 export type Fields = ReadonlyMap<string, string>
 
 /**
@@ -91,9 +95,13 @@ const addFloat = changing((fields, call) => {
   return bulk(sum)
 })
 
-const scan = showing((fields, { words: [, cursor, ...options] }) => {
+const scan = showing((fields, { state, words: [, cursor, ...options] }) => {
   const { count, isWanted } = KeyPattern.scanOptions(options)
-  const { found, next } = KeyPattern.scan([...fields.keys()], Number(cursor), count)
+  const isOnePage = state.featureLevel >= ONE_PAGE_SINCE && Number(cursor) === 0 &&
+    [...fields].flat().every(({ length }) => length <= ONE_PAGE_WORD_BYTES)
+  const { found, next } = isOnePage
+    ? { found: [...fields.keys()], next: 0 }
+    : KeyPattern.scan([...fields.keys()], Number(cursor), count)
   return EncodedReply.array([
     bulk(String(next)),
     bulks(found.filter(isWanted).flatMap((name) => [name, fields.get(name)]))

@@ -40,6 +40,8 @@ export interface State {
    * command.
    */
   account: Size.Account
+  /** That of the last command. */
+  featureLevel: number
   /** Events that the last command has reported. */
   told: Array<string>
   readonly leases: LeaseModel.Leases

@@ -59,6 +59,7 @@ const choices: ReadonlyArray<readonly [weight: number, ReadonlyArray<MakeWords>]
   [18, where(({ group, kind }) => TYPES.includes(group) && kind !== "Read")],
   [18, where(({ group, kind }) => TYPES.includes(group) && kind === "Read")],
   [4, where((command) => command.group === "generic" && !isDangerous(command))],
+  [1, where(({ name }) => name.startsWith("sort"))],
   [3, where(({ group }) => group === "hash")],
   [1, where(({ name }) => name === "move" || name === "swapdb")],
   [3, where(({ group }) => group === "geo" || group === "hyperloglog")],

@@ -58,6 +58,8 @@ const entryId: DrawWord = (draw) => `1-${draw(12)}`
 const or = (usual: string, other: DrawWord): DrawWord => (draw, id, nth) =>
   draw(3) < 2 ? usual : other(draw, id, nth)
 
+const sortPattern: DrawWord = oneOf("nosort", "#", "k*", "*", "h*->f1")
+
 const small: DrawWord = (draw) => String(1 + draw(3))
 
 /** By "command argument", by "group argument", or by argument. The first that exists applies. */
@@ -71,6 +73,8 @@ const WORDS: Readonly<Record<string, DrawWord>> = {
   count: small,
   offset: oneOf("0", "1"),
   limit: oneOf("0", "2"),
+  "sort pattern": sortPattern,
+  "sort_ro pattern": sortPattern,
   "scan type": oneOf(...types.map(({ name }) => name)),
   "list start": oneOf("0", "1", "-9", "2"),
   "list stop": oneOf("-1", "-2", "12", "5"),

@@ -36,6 +36,7 @@ import * as ListWords from "./ListWords.js"
 import * as ScriptWords from "./ScriptWords.js"
 import * as SetWords from "./SetWords.js"
 import * as SortedSetWords from "./SortedSetWords.js"
+import * as SortWords from "./SortWords.js"
 import * as StreamWords from "./StreamWords.js"
 
 /** The groups that have a file of their own. It takes precedence over the tables below. */
@@ -45,6 +46,7 @@ export const vocabularies: ReadonlyArray<Vocabulary> = [
   SortedSetWords.vocabulary,
   GeoWords.vocabulary,
   HyperLogLogWords.vocabulary,
+  SortWords.vocabulary,
   StreamWords.vocabulary,
   ScriptWords.vocabulary
 ]

@@ -116,6 +116,12 @@ const sameButTimes = (pattern: RegExp): Difference["isSame"] => (ours, theirs) =
 /** The time of a pending entry is the only integer before another. */
 const STREAM_TIMES = /(?<=\n:)\d+(?=\r\n:)|(?<=\n(?:idle|seen-time|radix-tree-\w+)\r\n:)\d+/g
 
+/** test/kv/types/CorrectedReplies.test.ts checks the lag. */
+const withoutLag = (reply: Reply.Reply): Reply.Reply => ({
+  ...reply,
+  raw: reply.raw.replace(/(?<=\n(?:entries-read|lag)\r\n).*/g, "")
+})
+
 /** More than a node of Redis's radix tree holds. */
 const manyEntries = Array.from({ length: 102 }, () => ["XADD", "x", "1-*", "f", "v"])
 
@@ -223,9 +229,21 @@ export const all: ReadonlyArray<Difference> = [
   },
   { names: ["randomkey", "hrandfield", "zrandmember"], why: "the result is random", isSame: alike },
   {
-    names: ["xpending", "xinfo|consumers", "xinfo|stream"],
-    why: "the servers execute a request at different times, and only Redis has a radix tree",
+    names: ["xpending", "xinfo|consumers"],
+    why: "the servers execute a request at different times",
     isSame: sameButTimes(STREAM_TIMES)
+  },
+  {
+    names: ["xinfo|groups", "xinfo|stream"],
+    why: "times differ, only Redis has a radix tree, and it counts removed entries as lag",
+    isSame: (ours, theirs, words) =>
+      sameButTimes(STREAM_TIMES)(withoutLag(ours), withoutLag(theirs), words),
+    witness: [
+      ["XADD", "x", "1", "f", "v"],
+      ["XGROUP", "CREATE", "x", "g", "0", "ENTRIESREAD", "0"],
+      ["XTRIM", "x", "MAXLEN", "0"],
+      ["XINFO", "GROUPS", "x"]
+    ]
   },
   {
     names: ["xtrim"],
@@ -429,7 +447,13 @@ export const find = (
     else if (["discard", "exec", "reset"].includes(nameOf(words))) queues.delete(client)
   }
   const showsMisses = !turns.some(({ words }) => isWaitingRead(words))
+  // SORT looks up the keys of BY in the order in which each server keeps the members.
+  const isSorting = turns.some(({ words }) => nameOf(words).startsWith("sort"))
   const said = ({ pushes, told }: Heard) =>
-    JSON.stringify({ pushes, told: told.filter((words) => showsMisses || !isMiss(words)) })
+    JSON.stringify({
+      pushes,
+      told: told.filter((words) => (showsMisses && !isSorting) || !isMiss(words)),
+      misses: showsMisses && told.filter(isMiss).map(String).sort()
+    })
   return said(ours) === said(theirs) ? undefined : turns.length
 }

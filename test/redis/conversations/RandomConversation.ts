@@ -50,7 +50,6 @@ const families: ReadonlyArray<{ family: Family; groups: ReadonlyArray<Group>; we
   data(6, "string", "bitmap"),
   data(4, "hash"),
   ...Data.vocabularies.map(({ group, weight }) => data(weight, group)),
-  data(6, "generic"),
   data(1, "pubsub", "server"),
   { family: Connection.commands, groups: ["connection"], weight: 1 },
   { family: Server.commands, groups: ["server"], weight: 1 },

@@ -43,7 +43,6 @@ const SETTINGS = [
   ["--port", "0"],
   ["--save", ""],
   ["--appendonly", "no"],
-  ["--databases", "1"],
   // Redis notices the timeout of a blocking command only so many times a second.
   ["--hz", "500"],
   ["--proto-max-bulk-len", String(Command.VALUE_LIMIT_BYTES)]

@@ -8,7 +8,7 @@ import * as Latin1 from "../../../base/bytes/Latin1.js"
 import { LongPart } from "../../../base/LongPart.js"
 import type { Part } from "../../../base/LongPart.js"
 import * as Levels from "../../Levels.js"
-import { FLAGS, HASH, MORE_FIELDS } from "../../values/SnapshotKind.js"
+import { FLAGS, HASH, MORE_FIELDS, ORDERED_HASH } from "../../values/SnapshotKind.js"
 import type { BeginPart } from "../../values/Value.js"
 import { NEVER } from "./FieldValue.js"
 import type { Field } from "./Hash.js"
@@ -20,9 +20,6 @@ import { Hash } from "./Hash.js"
  * such parts.
  */
 const WITH_TTLS = 64
-
-/** In place of `HASH`, if all replicas have the fields in this order (`Hash.isOrderShared`). */
-export const ORDERED_HASH = 13
 
 /** Added to `HASH` if the hash orders its fields by their hash codes, however few they are. */
 const BY_PLACE = 128
