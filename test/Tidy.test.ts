@@ -135,9 +135,9 @@ const kvFloors: ReadonlyArray<RegExp> = [
   /^kv\/types\/\w+\/\w+\.ts$/,
   /^kv\/types\/Types\.ts$/,
   /^kv\/store\//,
-  /^kv\/commands\/(?!Sort)/,
+  /^kv\/commands\//,
   /^kv\/acl\//,
-  /^kv\/(types\/\w+\/commands\/|scripts\/|commands\/Sort)/,
+  /^kv\/(types\/\w+\/commands|rdb|scripts|sort)\//,
   /^kv\/(CommandTable|Entry|Footprint|Machine|clients\/\w+)\.ts$/
 ]
 
@@ -152,10 +152,10 @@ const kvImports = (isAllowed: (path: string, target: string) => boolean): Rule =
     return isAllowed(path, target) ? undefined : `must not import ${target}`
   })
 
-/** The store keeps strings in its own ways (`Store.edit`, `Keys.appendString`), so it knows them. */
+/** The store keeps strings in its own ways (`Database.edit`, `Keys.appendString`), so it knows them. */
 const mayKnowType = (path: string, target: string): boolean => {
   const folder = /^kv\/types\/\w+\//.exec(target)?.[0]
-  return folder === undefined || path.startsWith(folder) || path.startsWith("kv/commands/Sort") ||
+  return folder === undefined || path.startsWith(folder) || /^kv\/(rdb|sort)\//.test(path) ||
     ["kv/types/Types.ts", "kv/CommandTable.ts"].includes(path) ||
     (path.startsWith("kv/store/") && target === "kv/types/string/Strings.ts")
 }

@@ -47,8 +47,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "I05",
     "The history of database 0 has the changes of all databases",
     "kv/store/Reports.ts",
-    "this.#database.number === 0 ? this.#store.history : undefined",
-    "this.#store.history"
+    "this.#database.number === 0 ? this.#database.shared.history : undefined",
+    "this.#database.shared.history"
   ),
   inServer(
     "I06",

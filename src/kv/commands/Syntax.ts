@@ -40,7 +40,8 @@ const TYPES: Readonly<Record<string, string>> = {
 
 const INTEGERS = new Set(
   ("client-id count cursor decrement destination-db end increment index len milliseconds " +
-    "numfields numkeys numreplicas offset protover revision seconds slot start timeout").split(" ")
+    "numfields numkeys numreplicas offset protover revision seconds slot start timeout " +
+    "frequency ttl").split(" ")
 )
 
 /**

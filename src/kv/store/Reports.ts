@@ -34,29 +34,25 @@ export class Reports {
     this.#database = database
   }
 
-  get #store(): Audience {
-    return this.#database.shared
-  }
-
   /** Only database 0 has a history and claims. */
-  get #history(): ChangeHistory | undefined {
-    return this.#database.number === 0 ? this.#store.history : undefined
+  #history(): ChangeHistory | undefined {
+    return this.#database.number === 0 ? this.#database.shared.history : undefined
   }
 
-  get #claims(): Leases | undefined {
-    return this.#database.number === 0 ? this.#store.leases : undefined
+  #claims(): Leases | undefined {
+    return this.#database.number === 0 ? this.#database.shared.leases : undefined
   }
 
   /** Makes `leases` notify the listeners whenever a lease request is granted or ends. */
   watch(leases: Leases): Leases {
     leases.onChange = (request, isOver) => {
-      for (const { leased } of this.#store.listeners) leased?.(request, isOver)
+      for (const { leased } of this.#database.shared.listeners) leased?.(request, isOver)
     }
     return leases
   }
 
   notified(kind: Class, event: string, key: Key): void {
-    const { listeners } = this.#store
+    const { listeners } = this.#database.shared
     if (listeners.size === 0) return
     this.#make(() => {
       for (const listener of listeners) listener.notified(kind, event, key, this.#database.number)
@@ -65,19 +61,19 @@ export class Reports {
 
   published(message: Message): void {
     this.#make(() => {
-      for (const listener of this.#store.listeners) listener.published(message)
+      for (const listener of this.#database.shared.listeners) listener.published(message)
     })
   }
 
   /** A command writes or deletes the key, whether or not that changes it. */
   written(key: Key): void {
-    const claims = this.#claims
+    const claims = this.#claims()
     if (claims?.isEmpty === false) this.#make(() => claims.written(key))
   }
 
   replaced(key: Key, before: Type | undefined, wasExpired: boolean, type: Type): void {
     this.#make(() => {
-      this.#history?.replaced(key, before, wasExpired, type, this.#store.index)
+      this.#history()?.replaced(key, before, wasExpired, type, this.#database.shared.index)
       this.#touch(key)
     })
   }
@@ -85,14 +81,14 @@ export class Reports {
   /** The key's value has changed in place. */
   edited(key: Key): void {
     this.#make(() => {
-      this.#history?.touched(key, "Set", this.#store.index)
+      this.#history()?.touched(key, "Set", this.#database.shared.index)
       this.#touch(key)
     })
   }
 
   removed(key: Key, type: Type, reason: Removal): void {
     this.#make(() => {
-      this.#history?.removed(key, type, reason, this.#store.index)
+      this.#history()?.removed(key, type, reason, this.#database.shared.index)
       this.#touch(key)
     })
   }
@@ -100,7 +96,7 @@ export class Reports {
   /** A command has deleted or replaced all keys. */
   flushed(): void {
     this.#make(() => {
-      this.#claims?.endClaims()
+      this.#claims()?.endClaims()
       this.#cleared()
     })
   }
@@ -108,21 +104,21 @@ export class Reports {
   /** A snapshot has replaced all keys. */
   loaded(): void {
     this.#cleared()
-    for (const listener of this.#store.listeners) listener.skipped?.()
+    for (const listener of this.#database.shared.listeners) listener.skipped?.()
   }
 
   #make(report: () => void): void {
-    const { undo } = this.#store
+    const { undo } = this.#database.shared
     if (undo === undefined) report()
     else undo.hold(report)
   }
 
   #cleared(): void {
-    this.#history?.cleared(this.#store.index)
-    for (const observer of this.#store.observers) observer.cleared()
+    this.#history()?.cleared(this.#database.shared.index)
+    for (const observer of this.#database.shared.observers) observer.cleared()
   }
 
   #touch(key: Key): void {
-    for (const observer of this.#store.observers) observer.touched(key)
+    for (const observer of this.#database.shared.observers) observer.touched(key)
   }
 }

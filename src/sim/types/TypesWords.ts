@@ -4,6 +4,9 @@
  */
 import type { DataCommand } from "../../kv/commands/DataCommand.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
+import { Crc64 } from "../../kv/rdb/Crc64.js"
+import { Type, Version, VERSION_BYTES } from "../../kv/rdb/Format.js"
+import { Output } from "../../kv/rdb/Output.js"
 import { types } from "../../kv/types/Types.js"
 import type { Draw } from "../Application.js"
 import * as ArgumentDraws from "../cache/ArgumentDraws.js"
@@ -62,6 +65,21 @@ const sortPattern: DrawWord = oneOf("nosort", "#", "k*", "*", "h*->f1")
 
 const small: DrawWord = (draw) => String(1 + draw(3))
 
+/** A value of one or two members, which are sometimes the same, so that RESTORE refuses it. */
+const payload: DrawWord = (draw, id, nth) => {
+  const type = oneOf(Type.LIST, Type.SET, Type.HASH)(draw)
+  const output = new Output()
+  const count = 1 + draw(2)
+  output.byte(type)
+  output.length(count)
+  for (let at = type === Type.HASH ? -count : 0; at < count; at++) {
+    output.string(member(draw, id, nth))
+  }
+  output.littleEndian(Version.REDIS_7_0, VERSION_BYTES)
+  const body = output.join()
+  return Uint8Array.of(...body, ...new Crc64().add(body).bytes())
+}
+
 /** By "command argument", by "group argument", or by argument. The first that exists applies. */
 const WORDS: Readonly<Record<string, DrawWord>> = {
   element,
@@ -76,6 +94,9 @@ const WORDS: Readonly<Record<string, DrawWord>> = {
   "sort pattern": sortPattern,
   "sort_ro pattern": sortPattern,
   "scan type": oneOf(...types.map(({ name }) => name)),
+  "restore ttl": oneOf("0", "0", "300"),
+  "restore serialized-value": payload,
+  "restore frequency": small,
   "list start": oneOf("0", "1", "-9", "2"),
   "list stop": oneOf("-1", "-2", "12", "5"),
   "lrem element": member,

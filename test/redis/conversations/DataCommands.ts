@@ -33,6 +33,7 @@ import {
 import type { Family, Phrase, Vocabulary } from "./Grammar.js"
 import * as HyperLogLogWords from "./HyperLogLogWords.js"
 import * as ListWords from "./ListWords.js"
+import * as RestoreWords from "./RestoreWords.js"
 import * as ScriptWords from "./ScriptWords.js"
 import * as SetWords from "./SetWords.js"
 import * as SortedSetWords from "./SortedSetWords.js"
@@ -92,6 +93,7 @@ const NUMBERS: Readonly<Record<string, Text>> = {
 /** The arguments of particular commands. */
 const OF_COMMANDS: Readonly<Record<string, Text>> = {
   "setrange offset": place,
+  ...RestoreWords.words,
   // A negative count returns fields repeatedly.
   "hrandfield count": texts("0", "1", "2", "5", "-1", "-3", "x", "", "-9223372036854775808"),
   "expireat unix-time-seconds": Expiry.orPast(Expiry.momentSeconds),

@@ -6,7 +6,7 @@ import * as Latin1 from "../../../base/bytes/Latin1.js"
 import { VISIT_BYTES } from "../../../base/Steps.js"
 import { PART_LIMIT } from "../../values/HashOrderedMap.js"
 import * as Size from "../../values/Size.js"
-import { HASH, MORE_FIELDS } from "../../values/SnapshotKind.js"
+import { HASH, MORE_FIELDS, ORDERED_HASH } from "../../values/SnapshotKind.js"
 import type { CollectionType } from "../../values/Value.js"
 import { Hash, ORDERED_LIMIT } from "./Hash.js"
 import type { Field } from "./Hash.js"
@@ -62,7 +62,7 @@ const byName = ([one]: Field, [other]: Field): number => one < other ? -1 : 1
 export const hashes: CollectionType<Hash, "hash"> = {
   code: 1,
   name: "hash",
-  partKinds: [HASH, HashParts.ORDERED_HASH, MORE_FIELDS],
+  partKinds: [HASH, ORDERED_HASH, MORE_FIELDS],
   itemExpiry: {
     event: "hexpired",
     ttlsOf: ({ firstExpiryMillis, ttlCount }) =>

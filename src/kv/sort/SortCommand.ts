@@ -10,7 +10,7 @@ import * as Levels from "../Levels.js"
 import { tooLong } from "../replies/Reply.js"
 import { lists } from "../types/list/Lists.js"
 import { MemberSet } from "../values/Members.js"
-import type { CommandCost } from "./CommandCost.js"
+import type { CommandCost } from "../commands/CommandCost.js"
 import {
   bulkOrNil,
   entriesOf,
@@ -21,10 +21,10 @@ import {
   OVERWRITES,
   READS_VALUE,
   WRONG_TYPE
-} from "./DataCommand.js"
-import type { Context, DataCommand, Run } from "./DataCommand.js"
-import { onFrozen } from "./FrozenSteps.js"
-import type * as LargeWrites from "./LargeWrites.js"
+} from "../commands/DataCommand.js"
+import type { Context, DataCommand, Run } from "../commands/DataCommand.js"
+import { onFrozen } from "../commands/FrozenSteps.js"
+import type * as LargeWrites from "../commands/LargeWrites.js"
 import { SEARCH_BYTES, sequenceOf, sort } from "./SortOrder.js"
 import type { Sequence } from "./SortOrder.js"
 import { parse, valueFor } from "./SortRequest.js"

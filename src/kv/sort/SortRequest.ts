@@ -6,8 +6,8 @@ import type { Key } from "../Key.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
 import { Hash } from "../types/hash/Hash.js"
 import { strings } from "../types/string/Strings.js"
-import { keyAt, matches, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
-import type { Context } from "./DataCommand.js"
+import { keyAt, matches, NOT_AN_INTEGER, SYNTAX_ERROR } from "../commands/DataCommand.js"
+import type { Context } from "../commands/DataCommand.js"
 
 /** `prefix*suffix` names a string for each element, and `prefix*suffix->field` a hash field. */
 interface Reference {
