@@ -1,16 +1,17 @@
 /** Bugs that mix up databases, or forget those other than 0. */
 import type { Mutant } from "./Mutant.js"
 
-const of = (application: "redis" | "types") =>
-(id: string, title: string, file: string, find: string, replace: string): Mutant => ({
-  id,
-  title,
-  source: "analysis",
-  application,
-  file,
-  find,
-  replace
-})
+const of =
+  (application: "redis" | "types") =>
+  (id: string, title: string, file: string, find: string, replace: string): Mutant => ({
+    id,
+    title,
+    source: "analysis",
+    application,
+    file,
+    find,
+    replace
+  })
 
 const [inStore, inServer] = [of("types"), of("redis")]
 

@@ -1,9 +1,9 @@
 /**
  * All bugs that the simulator must find.
  */
-import { mutants as databases } from "./DatabaseMutants.js"
 import { mutants as changes } from "./ChangesMutants.js"
 import { mutants as clients } from "./ClientsMutants.js"
+import { mutants as databases } from "./DatabaseMutants.js"
 import { mutants as durability } from "./DurabilityMutants.js"
 import { mutants as featureLevels } from "./FeatureLevelMutants.js"
 import { mutants as fleet } from "./FleetMutants.js"

@@ -5,11 +5,6 @@
  */
 import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
 import type { Steps, StepsTo } from "../../base/Steps.js"
-import type { Key } from "../Key.js"
-import * as Levels from "../Levels.js"
-import { tooLong } from "../replies/Reply.js"
-import { lists } from "../types/list/Lists.js"
-import { MemberSet } from "../values/Members.js"
 import type { CommandCost } from "../commands/CommandCost.js"
 import {
   bulkOrNil,
@@ -25,6 +20,11 @@ import {
 import type { Context, DataCommand, Run } from "../commands/DataCommand.js"
 import { onFrozen } from "../commands/FrozenSteps.js"
 import type * as LargeWrites from "../commands/LargeWrites.js"
+import type { Key } from "../Key.js"
+import * as Levels from "../Levels.js"
+import { tooLong } from "../replies/Reply.js"
+import { lists } from "../types/list/Lists.js"
+import { MemberSet } from "../values/Members.js"
 import { SEARCH_BYTES, sequenceOf, sort } from "./SortOrder.js"
 import type { Sequence } from "./SortOrder.js"
 import { parse, valueFor } from "./SortRequest.js"

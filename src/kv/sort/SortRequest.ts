@@ -2,12 +2,12 @@
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Words } from "../Command.js"
+import { keyAt, matches, NOT_AN_INTEGER, SYNTAX_ERROR } from "../commands/DataCommand.js"
+import type { Context } from "../commands/DataCommand.js"
 import type { Key } from "../Key.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
 import { Hash } from "../types/hash/Hash.js"
 import { strings } from "../types/string/Strings.js"
-import { keyAt, matches, NOT_AN_INTEGER, SYNTAX_ERROR } from "../commands/DataCommand.js"
-import type { Context } from "../commands/DataCommand.js"
 
 /** `prefix*suffix` names a string for each element, and `prefix*suffix->field` a hash field. */
 interface Reference {

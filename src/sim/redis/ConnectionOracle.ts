@@ -110,7 +110,12 @@ export class ConnectionOracle {
       this.#expect("OK", answer)
       this.#index = Math.max(this.#index, sent.committed)
       const database = this.#database
-      watches.push({ key: request.words[1]!, database, earliest: this.#index, latest: at.committed })
+      watches.push({
+        key: request.words[1]!,
+        database,
+        earliest: this.#index,
+        latest: at.committed
+      })
     } else {
       if (request.kind === "exec") this.#checkWatches(call, answer, watches)
       this.#checkWrite(call, answer)
@@ -181,7 +186,8 @@ export class ConnectionOracle {
     const { log } = this.#parts
     const [entry] = this.#effectsOf(call)
     if (entry === undefined) {
-      const isChanged = ({ database, earliest, key }: Watch) => log.changeAfter(key, earliest, database) <= at.committed
+      const isChanged = ({ database, earliest, key }: Watch) =>
+        log.changeAfter(key, earliest, database) <= at.committed
       const mayHaveMissed = watches.length > 0 && this.#transcript.hasMetSnapshot
       if (mayHaveMissed || watches.some(isChanged)) return
       return this.#violate("watch", "the transaction is aborted, but no watched key has changed")
@@ -190,7 +196,9 @@ export class ConnectionOracle {
     for (const { database, key, latest } of watches) {
       // A key may be created and deleted again while EXEC is under way (redis/state/Watches.ts).
       const changed = log.changeAfter(key, latest, database)
-      if (changed > (log.isAbsent(key, entry.index - 1, database) ? this.#shown : entry.index - 1)) continue
+      if (
+        changed > (log.isAbsent(key, entry.index - 1, database) ? this.#shown : entry.index - 1)
+      ) continue
       this.#violate("watch", `it was applied at ${entry.index}, but ${key} changed at ${changed}`)
     }
   }
