@@ -15,6 +15,7 @@ import * as ServerOptions from "../redis/server/ServerOptions.js"
 import * as Users from "../redis/state/Users.js"
 import { APPLICATIONS } from "../sim/faults/Scenario.js"
 import * as Flags from "./Flags.js"
+import * as RdbFile from "./import/RdbFile.js"
 import * as Logs from "./Logs.js"
 
 const { file } = Flag
@@ -172,7 +173,7 @@ export const restore = {
 
 export const importing = {
   from: {
-    ...Flag.refine(Flag.anyText("URL"), RedisUrl.parse),
+    ...Flag.refine(Flag.anyText("URL"), RdbFile.parseSource),
     isRequired: true,
     help: "the source: redis://USER:PASSWORD@HOST:PORT/DATABASE, rediss:// for TLS, or the " +
       "path of an RDB file. Without /DATABASE, all databases are copied. Set RAFTCACHE_FROM " +
