@@ -1,4 +1,4 @@
-/** The failure of a command that copies data: `backup`, `restore` or `import`. */
+/** The failure of a command that copies data: `backup`, `restore`, `import` or `export`. */
 import { Cause, Data, Effect } from "effect"
 
 /** `message` says what happened, why and what to do. */

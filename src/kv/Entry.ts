@@ -224,8 +224,8 @@ const run = (
   const draw = placeOf(at === undefined ? String(index) : `${index} ${at}`)
   // Execute the read on every replica, even where no client waits for the reply. All replicas must
   // refuse the same writes, and a read can cause a refusal: reading a long string freezes it
-  // (`Database.freeze`), so the next edit, such as SETBIT, must copy the string. That edit is refused
-  // if it exceeds the log entry's limit on copied bytes (commands/EntryBudget.ts).
+  // (`Database.freeze`), so the next edit, such as SETBIT, must copy the string. That edit is
+  // refused if it exceeds the log entry's limit on copied bytes (commands/EntryBudget.ts).
   return read(command, words, bytes, { ...context, draw }, writer)
 }
 

@@ -24,8 +24,8 @@
  *   new addresses into the log (node/OwnAddress.ts). Followers hold read leases
  *   (reads/ReadLease.ts).
  * - 7: a script that is stopped changes nothing, and a verdict in the log decides a long one
- *   (kv/scripts/Trial.ts). Writes that visit their collections once have no limit of size. Databases
- *   1 to 15, functions, and the other commands of Redis 7.0 that kv/Levels.ts names.
+ *   (kv/scripts/Trial.ts). Writes that visit their collections once have no limit of size.
+ *   Databases 1 to 15, functions, and the other commands of Redis 7.0 that kv/Levels.ts names.
  */
 export const FIRST = 1
 

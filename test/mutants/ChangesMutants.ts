@@ -16,7 +16,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "H01",
     "The removal of a key is not reported to those who follow its changes",
     "Reports.ts",
-    "      this.#store.history?.removed(key, type, reason, this.#store.index)\n",
+    "      this.#history()?.removed(key, type, reason, this.#database.shared.index)\n",
     ""
   ),
   own(
@@ -58,8 +58,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "H07",
     "FLUSHALL is not reported to those who follow the changes of keys",
     "Reports.ts",
-    "      this.#store.leases.endClaims()\n      this.#cleared()\n",
-    "      this.#store.leases.endClaims()\n"
+    "      this.#claims()?.endClaims()\n      this.#cleared()\n",
+    "      this.#claims()?.endClaims()\n"
   ),
   own(
     "H08",

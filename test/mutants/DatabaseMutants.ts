@@ -69,7 +69,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "I08",
     "A read does not wait for the log to remove an expired key of database 1",
     "redis/server/Reply.ts",
-    "store.database(database), mode",
-    "store, mode"
+    "store.database(database)",
+    "store"
   )
 ]

@@ -64,7 +64,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "A08",
     "Deleting a key that does not exist invalidates no computation",
-    "kv/store/Store.ts",
+    "kv/store/Database.ts",
     "    this.reports.written(key)\n    return this.#remove(key)\n",
     "    if (this.keys.get(key) !== undefined) this.reports.written(key)\n" +
       "    return this.#remove(key)\n"

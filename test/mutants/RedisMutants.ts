@@ -37,8 +37,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "N04",
     "A read does not wait for the log to remove an expired key",
     "server/Reply.ts",
-    "return Reading.needsTime(store, mode, outcome.nowMillis, command ?? WATCHED, words)",
-    "return false"
+    "return Reading.needsTime(",
+    "return false && Reading.needsTime("
   ),
   own(
     "N05",

@@ -57,10 +57,10 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "K07",
     "FLUSHALL leaves one key behind",
-    "kv/store/Store.ts",
-    "    this.keys = new Keys(this.layout)\n",
+    "kv/store/Database.ts",
+    "    this.replaceKeys(new Keys(this.layout))\n",
     `    const [first] = Array.from(this.keys.all(), ({ name, value }) => [name, value] as const)
-    this.keys = new Keys(this.layout)
+    this.replaceKeys(new Keys(this.layout))
     const state = { revision: 1, expiresAtMillis: undefined, usage: 0 }
     if (first !== undefined) this.ownKeys.set(...first, state)
 `
@@ -124,15 +124,15 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "K16",
     "A hash is modified while a snapshot reads it",
-    "kv/store/Store.ts",
-    "isOfType && value.generation === this.#generation",
+    "kv/store/Database.ts",
+    "isOfType && value.generation === this.shared.generation",
     "isOfType"
   ),
   own(
     "K17",
     "A replica evicts the keys that it has used least itself",
     "kv/Entry.ts",
-    "const evicted = command.evicted.filter((each) => store.evict(each))",
+    "const evicted = command.evicted.filter((each) => store.database(each.database ?? 0).evict(each))",
     "const evicted = [...store.keys.all()].sort((one, other) => one.usage - other.usage)\n" +
       "      .slice(0, command.evicted.length).map(({ name, revision }) => ({ key: name, revision }))\n" +
       "      .filter((each) => store.evict(each))"
@@ -168,7 +168,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "K22",
     "A key is evicted although it was written after it had been chosen",
-    "kv/store/Store.ts",
+    "kv/store/Database.ts",
     "    if (this.keys.get(key)?.revision !== revision) return false\n",
     ""
   ),
@@ -190,13 +190,13 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K25",
     "A replica that loads a snapshot loses its notification listeners",
     "kv/store/Store.ts",
-    "    this.keys = loading.keys\n",
-    "    this.keys = loading.keys\n    this.listeners.clear()\n"
+    "    this.clients = loading.clients\n",
+    "    this.clients = loading.clients\n    this.listeners.clear()\n"
   ),
   own(
     "K26",
     "Expirations are reported by the local clock",
-    "kv/store/Store.ts",
+    "kv/store/Database.ts",
     "const isExpired = this.isExpired(record)",
     "const isExpired = (record.expiresAtMillis ?? Infinity) <= Date.now()"
   ),
@@ -311,7 +311,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K42",
     "Memory that a frozen view still reads is reused",
     "kv/store/Keys.ts",
-    "    if (this.#views.shows(record.revision, record.place)) this.#views.keep(record.ref)\n    else this.#free(record)\n",
+    "    if (this.#views.shows(record.writtenAt, record.place)) this.#views.keep(record.ref)\n    else this.#free(record)\n",
     "    this.#free(record)\n"
   ),
   own(
@@ -346,7 +346,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K47",
     "A value that a frozen view still reads is changed in place",
     "kv/store/Keys.ts",
-    " && !this.#views.shows(before.revision, place)",
+    " && !this.#views.shows(before.writtenAt, place)",
     ""
   ),
   own(
@@ -381,7 +381,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K52",
     "Expired fields of a hash are never removed",
     "kv/store/Store.ts",
-    "    Expiry.removeFields(this, revision)\n",
+    "      Expiry.removeFields(each, revision)\n",
     ""
   ),
   own(

@@ -23,28 +23,28 @@ export const mutants: ReadonlyArray<Mutant> = [
     "J02",
     "A script changes a collection in place, so it is not saved",
     "kv/store/Store.ts",
-    "beginUndo(): Undo {\n    this.#generation++\n",
+    "beginUndo(): Undo {\n    this.generation++\n",
     "beginUndo(): Undo {\n"
   ),
   own(
     "J03",
     "The bytes that a script overwrites are not saved",
-    "kv/store/Store.ts",
-    "    this.reports.undo?.saveBytes(this.ownKeys, key, value, spans)\n",
+    "kv/store/Database.ts",
+    "    this.shared.undo?.saveBytes(this.ownKeys, key, value, spans)\n",
     ""
   ),
   own(
     "J04",
     "The FLUSHALL of a stopped script stays",
-    "kv/store/Store.ts",
-    "      this.keys = undo.keys\n",
+    "kv/store/Undo.ts",
+    "    for (const giveBack of this.#wholes.values()) giveBack()\n",
     ""
   ),
   own(
     "J05",
     "The events of a script are not held back",
     "kv/store/Reports.ts",
-    "else this.undo.hold(report)",
+    "else undo.hold(report)",
     "else report()"
   ),
   own(

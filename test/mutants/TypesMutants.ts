@@ -16,7 +16,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "U01",
     "A snapshot lacks the scripts",
     "store/StoreSnapshot.ts",
-    "    for (const row of scripts) yield ScriptTable.encode(row)\n",
+    "    yield* scripts\n",
     ""
   ),
   own(
@@ -43,9 +43,9 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "U05",
     "A snapshot loses the order in which scripts were used",
-    "store/StoreSnapshot.ts",
-    "for (const row of scripts) yield",
-    "for (const row of scripts.toSorted()) yield"
+    "store/ScriptTable.ts",
+    "for (const row of rows) yield",
+    "for (const row of rows.toSorted()) yield"
   ),
   own(
     "U06",

@@ -51,7 +51,10 @@ export class EntryBudget {
   #lookedBytes = 0
   readonly #copied = new Spent()
   readonly #expected = new Spent()
-  /** Databases and keys of the strings whose first edit was already counted, by the method `expects`. */
+  /**
+   * Databases and keys of the strings whose first edit was already counted, by the method
+   * `expects`.
+   */
   readonly #edited = new Set<string>()
 
   begin(featureLevel: number): void {

@@ -23,7 +23,9 @@ import {
 } from "./DataCommand.js"
 import type { Context, Run } from "./DataCommand.js"
 
-/** `value` is undefined if the key does not exist. It must be modified only by `Database.change`. */
+/**
+ * `value` is undefined if the key does not exist. It must be modified only by `Database.change`.
+ */
 type RunOn<A> = (value: A | undefined, words: Words, context: Context) => Steps | void
 
 const onFirstKey =

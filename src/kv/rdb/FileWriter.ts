@@ -8,7 +8,9 @@ import * as Fields from "../../base/bytes/Fields.js"
 import * as FixedIntegers from "../../base/bytes/FixedIntegers.js"
 import { finish } from "../../base/Steps.js"
 import { keyIn } from "../store/StoreSnapshot.js"
-import { Hash } from "../types/hash/Hash.js"
+import type { KeyPart } from "../store/StoreSnapshot.js"
+import { NEVER } from "../types/hash/FieldValue.js"
+import * as HashParts from "../types/hash/HashParts.js"
 import { Stream } from "../types/stream/Stream.js"
 import { isString } from "../types/Types.js"
 import { DATABASE, LEASE, LIBRARY } from "../values/SnapshotKind.js"
@@ -37,12 +39,9 @@ export interface Tally {
 
 const NAMED_KEYS_LIMIT = 10
 
-type KeyPart = NonNullable<ReturnType<typeof keyIn>>
-
 /** A collection that the next part may continue. */
 interface Open {
-  /** The offset of its count; undefined as long as nothing of it is written. */
-  countOffset: number | undefined
+  readonly countOffset: number
   count: number
   hasFieldTtls: boolean
   /** A stream without the entries that are written, and their extent. */
@@ -113,6 +112,7 @@ export class FileWriter {
   #addKey(key: KeyPart, timeMillis: number): void {
     const { expiresAtMillis = Infinity, kind, type, valueBytes } = key
     if (expiresAtMillis <= timeMillis) return
+    if (type.name === "hash") return this.#addFields(key, timeMillis)
     let isContinued = false
     const value = type.load(kind, valueBytes, () => {
       isContinued = true
@@ -123,24 +123,33 @@ export class FileWriter {
       this.#writeName(key, Type.STRING)
       return this.#output.string(value)
     }
-    const open = this.#open ??= {
-      countOffset: undefined,
-      count: 0,
-      hasFieldTtls: false,
-      stream: undefined,
-      extent: { size: 0, firstId: undefined }
-    }
-    // A field that has expired but is not removed yet would otherwise come back for ever.
-    const live = value instanceof Hash ? value.after(timeMillis) : value
-    if (live instanceof Hash && live.size === 0) return
-    this.#writeItems(key, open, live)
-    if (live instanceof Hash) this.#countTtls(key, open, live)
-    if (live instanceof Stream) {
-      const { firstId, size } = StreamWriter.extentOf(live)
-      open.extent = { size: open.extent.size + size, firstId: open.extent.firstId ?? firstId }
-      open.stream = live
-      live.entries.remove()
-    }
+    const { count, steps, type: code } = ValueWriter.itemsOf(this.#output, value)
+    const open = this.#opened(key, code)
+    open.count += count
+    finish(steps)
+    if (!(value instanceof Stream)) return
+    const { firstId, size } = StreamWriter.extentOf(value)
+    open.extent = { size: open.extent.size + size, firstId: open.extent.firstId ?? firstId }
+    open.stream = value
+    value.entries.remove()
+  }
+
+  /** Makes no `Hash` of a part: its fields have neighbouring places, which would be slow. */
+  #addFields(key: KeyPart, timeMillis: number): void {
+    if (!HashParts.continues(key.kind)) this.#close()
+    HashParts.forEachField(key.kind, key.valueBytes, (field, value, expiresAtMillis) => {
+      // A field that has expired but is not removed yet would otherwise come back for ever.
+      if (expiresAtMillis <= timeMillis) return
+      const open = this.#opened(key, Type.HASH)
+      open.count++
+      ValueWriter.writeField(this.#output, field, value)
+      if (expiresAtMillis === NEVER) return
+      this.tally.fieldTtls++
+      const named = this.tally.keysWithFieldTtls
+      if (open.hasFieldTtls || named.length === NAMED_KEYS_LIMIT) return
+      open.hasFieldTtls = true
+      named.push({ database: this.#database, name: key.name })
+    })
   }
 
   #writeName({ expiresAtMillis, name }: KeyPart, type: number): void {
@@ -153,34 +162,20 @@ export class FileWriter {
     this.tally.keys++
   }
 
-  #writeItems(key: KeyPart, open: Open, value: Collection): void {
-    const { count, steps, type } = ValueWriter.itemsOf(this.#output, value)
-    if (open.countOffset === undefined) {
-      this.#writeName(key, type)
-      open.countOffset = this.#takenBytes + this.#output.lengthBytes
-      this.#output.bytes(wideLength(0))
-    }
-    open.count += count
-    finish(steps)
-  }
-
-  #countTtls({ name }: KeyPart, open: Open, hash: Hash): void {
-    if (hash.ttlCount === 0) return
-    const { tally } = this
-    const count = [...hash].filter(([, , expiresAtMillis]) => expiresAtMillis !== undefined).length
-    tally.fieldTtls += count
-    if (count === 0 || open.hasFieldTtls) return
-    open.hasFieldTtls = true
-    if (tally.keysWithFieldTtls.length < NAMED_KEYS_LIMIT) {
-      tally.keysWithFieldTtls.push({ database: this.#database, name })
-    }
+  /** Begins the collection of this key, unless an earlier part or field has. */
+  #opened(key: KeyPart, type: number): Open {
+    if (this.#open !== undefined) return this.#open
+    this.#writeName(key, type)
+    const countOffset = this.#takenBytes + this.#output.lengthBytes
+    this.#output.bytes(wideLength(0))
+    const extent = { size: 0, firstId: undefined }
+    return this.#open = { countOffset, count: 0, hasFieldTtls: false, stream: undefined, extent }
   }
 
   #close(): void {
-    const open = this.#open
+    if (this.#open === undefined) return
+    const { count, countOffset, extent, stream } = this.#open
     this.#open = undefined
-    if (open?.countOffset === undefined) return
-    const { count, countOffset, extent, stream } = open
     this.#patches.push({ offset: countOffset, bytes: wideLength(count) })
     if (stream !== undefined) finish(StreamWriter.writeEnd(this.#output, stream, extent))
   }

@@ -75,7 +75,7 @@ export function* write(output: Output, value: Value): Steps.StepsTo<number> {
 }
 
 /** Returns the number of bytes that it has read. */
-const writeField = (output: Output, field: string, value: Uint8Array): number => {
+export const writeField = (output: Output, field: string, value: Uint8Array): number => {
   output.string(field)
   output.string(value)
   return field.length + value.length

@@ -10,7 +10,9 @@ import type { Shape } from "./Tree.js"
 /** Writes may modify a string in place, unless `Database.retain` is called. */
 export type Value = Uint8Array | Collection
 
-/** A value that consists of items, such as a hash. It is modified in place, by `Database.change`. */
+/**
+ * A value that consists of items, such as a hash. It is modified in place, by `Database.change`.
+ */
 export interface Collection {
   /**
    * The number of `Database.freeze` calls before this value was made. After another call, a frozen

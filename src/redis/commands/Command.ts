@@ -102,7 +102,10 @@ export interface Server {
 
 interface CommandDefinition extends Description {
   readonly subcommands?: ReadonlyArray<RedisCommand>
-  /** Hides passwords among the arguments, for the slow log and MONITOR. Absent if the command takes none. */
+  /**
+   * Hides passwords among the arguments, for the slow log and MONITOR. Absent if the command takes
+   * none.
+   */
   readonly conceal?: (words: Words) => Words
   /**
    * Whether the command changes how later requests are handled. If so, they are not parsed until

@@ -22,7 +22,7 @@ export const families: ReadonlyArray<Family> = [
   family("a script runs on all nodes, so it cannot wait for a debugger", "script|debug"),
   family("a node does not connect to other servers; use DUMP and RESTORE", "migrate"),
   family(
-    "the Raft log and its snapshots replace RDB and AOF files; use RAFT SNAPSHOT, or raftcache export",
+    "the Raft log replaces RDB and AOF files; use RAFT SNAPSHOT, or raftcache export",
     "bgrewriteaof bgsave save"
   ),
   family(

@@ -4,6 +4,10 @@
  */
 import { sha1 } from "../../base/bytes/Sha1.js"
 import * as Command from "../../kv/Command.js"
+import * as Machine from "../../kv/Machine.js"
+import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import { Store } from "../../kv/store/Store.js"
+import { NEWEST } from "../../raft/FeatureLevel.js"
 import type { Draw } from "../Application.js"
 import { oneOf, weighted } from "../cache/CacheDraws.js"
 import * as Counter from "../clients/Counter.js"
@@ -28,6 +32,8 @@ const SCRIPTS: ReadonlyArray<string> = [
      while true do coroutine.yield(cmsgpack.pack(redis.pcall(unpack(ARGV)))) end
    end)
    return redis.call("set", KEYS[1], redis.sha1hex(calls() .. calls()))`,
+  `redis.pcall("select", #ARGV % 3)
+   return redis.call(unpack(ARGV))`,
   // These are on trial, and write in several steps, so replicas stop them after different writes.
   `for step = 1, 4 do
      redis.pcall(unpack(ARGV))
@@ -78,23 +84,39 @@ const libraryOf = (script: string): string =>
      calls = calls + 1
      redis.call("set", KEYS[1], calls)
      ${script}
-   end)`
+   end)
+   redis.register_function({
+     function_name = "${functionOf(script)}r",
+     flags = { "no-writes" },
+     callback = function(_, ARGV) return { calls, redis.pcall(unpack(ARGV)) } end
+   })`
+
+/** What FUNCTION DUMP replies if this is the only library. */
+const payloadOf = (script: string): Uint8Array => {
+  const store = new Store()
+  const run = (...words: ReadonlyArray<string>) =>
+    Machine.apply(store, Command.encodeCall(Command.words("function", ...words)), 1, NEWEST)
+  run("load", libraryOf(script))
+  return (EncodedReply.read(run("dump")) as { readonly value: Uint8Array }).value
+}
 
 const drawForm = weighted<Form>(
   [12, running("eval")],
   [12, running("evalsha", sha1)],
   [1, running("eval_ro")],
-  [1, running("evalsha_ro", sha1)],
+  [3, running("evalsha_ro", sha1)],
   [3, (script) => Command.words("script", "load", script)],
   [2, (script) => Command.words("script", "exists", sha1(script))],
   [2, () => Command.words("script", "kill")],
   [1, () => Command.words("script", "flush")],
   [12, running("fcall", functionOf)],
-  [1, running("fcall_ro", functionOf)],
+  [2, running("fcall_ro", (script) => `${functionOf(script)}r`)],
   [8, (script) => Command.words("function", "load", "replace", libraryOf(script))],
   [1, (script) => Command.words("function", "delete", functionOf(script))],
   [1, () => Command.words("function", "list", "withcode")],
   [1, () => Command.words("function", "dump")],
+  [1, (script) => Command.words("function", "restore", payloadOf(script), "replace")],
+  [1, () => Command.words("function", "flush")],
   [1, () => Command.words("function", "kill")]
 )
 

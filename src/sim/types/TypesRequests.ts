@@ -61,7 +61,7 @@ const choices: ReadonlyArray<readonly [weight: number, ReadonlyArray<MakeWords>]
   [4, where((command) => command.group === "generic" && !isDangerous(command))],
   [1, where(({ name }) => name.startsWith("sort"))],
   [3, where(({ group }) => group === "hash")],
-  [1, where(({ name }) => name === "move" || name === "swapdb")],
+  [1, where(({ name }) => ["move", "restore", "swapdb"].includes(name))],
   [3, where(({ group }) => group === "geo" || group === "hyperloglog")],
   [1, where(({ group }) => !TYPES.includes(group) && group !== "scripting")]
 ]

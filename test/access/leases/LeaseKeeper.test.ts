@@ -7,6 +7,7 @@ import * as Command from "../../../src/kv/Command.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
 import { Store } from "../../../src/kv/store/Store.js"
+import { Loading } from "../../../src/kv/store/StoreSnapshot.js"
 import type { WriteOutcome } from "../../../src/node/Node.js"
 import { NEWEST } from "../../../src/raft/FeatureLevel.js"
 import * as State from "../../../src/raft/State.js"
@@ -196,7 +197,7 @@ describe("the leases of a process", () => {
     one.apply()
     store.leases.renew({ _tag: "RenewLeases", process: 1, released: [1] }, 9)
     assert.deepStrictEqual(leases.map(isLost), [true, false])
-    store.load(new Store().freeze() as never, 10)
+    store.load(new Loading(store), 10)
     assert.deepStrictEqual(leases.map(isLost), [true, true])
   })
 

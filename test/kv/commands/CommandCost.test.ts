@@ -87,13 +87,13 @@ describe("the cost of a command", () => {
     assert.strictEqual(workOf(line), bytes)
   })
 
-  it("is low for commands flagged fast, except APPEND", () => {
+  it("is low for commands flagged fast, except APPEND and PFADD, which copy a string", () => {
     const thorough = CommandTable.all.filter(({ arity, flags, name }) => {
       const words = [...name.split("|"), "s", "s", "s", "s"]
       const line = words.slice(0, Math.max(Math.abs(arity), 2)).join(" ")
       return flags.includes("fast") && workOf(line) > VISIT_BYTES * 2
     })
-    assert.deepStrictEqual(thorough.map(({ name }) => name), ["append"])
+    assert.deepStrictEqual(thorough.map(({ name }) => name), ["append", "pfadd"])
   })
 })
 

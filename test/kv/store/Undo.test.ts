@@ -5,7 +5,6 @@
 import { describe, expect, it } from "@effect/vitest"
 import * as Command from "../../../src/kv/Command.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
-import * as Levels from "../../../src/kv/Levels.js"
 import * as Limits from "../../../src/kv/Limits.js"
 import * as Layout from "../../../src/kv/memory/Layout.js"
 import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
@@ -51,7 +50,7 @@ const watched = (layout?: Layout.Layout) => {
     applied: () => {}
   })
   const state = () => {
-    replica.store.ownKeys.check()
+    for (const { ownKeys } of replica.store.databases) ownKeys.check()
     return { digest: digest(replica.store), reports: reports.splice(0) }
   }
   return { replica, state }
@@ -91,12 +90,10 @@ describe.each(SEEDS)("a script of random commands, seed %i,", (seed) => {
       other.eval(SCRIPT)
     }))
 
-  it("that is given up at a random step and then kept is like one without undo", () =>
+  it("that is given up at a random step and then kept is like one that is kept at once", () =>
     compare(seed, (one, other, script, step) => {
       one.store.trials.guardMemory = () => () => one.pauses < step
       one.judge = (trial) => void (trial.outcome = trial.isWaiting ? "Keep" : undefined)
-      other.featureLevel = Levels.TRIALS - 1
       expect(one.apply(script)).toEqual(other.apply(script))
-      other.featureLevel = one.featureLevel
     }))
 })

@@ -60,7 +60,8 @@ const requestsOf = (
 ): ReadonlyArray<string> => {
   const words = name.split("|")
   const least = Math.abs(arity) - words.length
-  const counts = arity < 0 ? [least, least + 2] : [least]
+  // Redis checks no key of a PFMERGE without sources.
+  const counts = arity < 0 ? [name === "pfmerge" ? least + 1 : least, least + 2] : [least]
   // Redis checks no key at all if their number is invalid.
   const counted = (request: ReadonlyArray<string>) =>
     movableKeys?._tag === "Counted"

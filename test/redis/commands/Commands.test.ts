@@ -223,7 +223,7 @@ describe("CONFIG GET", () => {
     expect(ask("CONFIG", "GET", "MAX*ts", "max?lients")).toBe(
       "*2\r\n$10\r\nmaxclients\r\n$2\r\n10\r\n"
     )
-    expect(ask("CONFIG", "GET", "d*a*a*s")).toBe("*2\r\n$9\r\ndatabases\r\n$1\r\n1\r\n")
+    expect(ask("CONFIG", "GET", "d*a*a*s")).toBe("*2\r\n$9\r\ndatabases\r\n$2\r\n16\r\n")
     expect(ask("CONFIG", "GET", "sav", "saves", "?ave?")).toBe("*0\r\n")
     expect(ask("CONFIG", "GET", "*")).toContain("\r\nport\r\n$4\r\n6379\r\n")
     expect(ask("CONFIG", "GET", "requirepass")).toBe("*2\r\n$11\r\nrequirepass\r\n$0\r\n\r\n")

@@ -252,6 +252,12 @@ export const all: ReadonlyArray<Difference> = [
     witness: [...manyEntries, ["XTRIM", "x", "MAXLEN", "~", "1"]]
   },
   {
+    names: ["dump"],
+    why: "a value has several encodings (process/RdbWriting.test.ts restores ours in Redis)",
+    isSame: alike,
+    witness: [["RPUSH", "l", "a"], ["DUMP", "l"]]
+  },
+  {
     names: ["object|idletime"],
     why: "in Redis, keys with the same small number share one object",
     isSame: (ours, theirs) => [ours, theirs].every(({ text }) => Number(text) >= 0)
@@ -372,6 +378,7 @@ const uncompared: Readonly<Record<string, ReadonlyArray<string>>> = {
   ],
   "the replies are push messages (RedisSubscriptions.test.ts)":
     "subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe".split(" "),
+  "it turns the connection into a stream of lines (state/Monitors.test.ts)": ["monitor"],
   "it changes later push messages (TrackingDifferential.test.ts)":
     "client|caching client|tracking client|trackinginfo".split(" "),
   "the values describe the state of each server": ["info", "memory|doctor", "memory|stats"],

@@ -39,7 +39,7 @@ describe("a connection that has selected a database", () => {
 })
 
 describe("below the feature level of databases", () => {
-  const older = Effect.tap(serve(), ({ node }) => {
+  const older = Effect.tap(Effect.suspend(serve), ({ node }) => {
     Object.assign(node, { featureLevel: 6, membersBlocking: [{ id: "n3", isDisconnected: false }] })
   })
 

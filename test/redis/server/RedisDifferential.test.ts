@@ -254,7 +254,6 @@ interface Difference {
 }
 
 const different: ReadonlyArray<Difference> = [
-  { why: "the error says what to change", words: [["SELECT", "1"]] },
   {
     why: "current client libraries send it, and Redis 7.2 has it",
     words: [

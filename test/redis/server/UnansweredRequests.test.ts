@@ -35,7 +35,12 @@ const waitingFor = (line: string): Waiting => {
 const open = (value: string) => {
   const store = new Store.Store()
   Machine.apply(store, Command.encodeCall(Command.words("set", "a", value)), 1)
-  const client = { countsAccess: true, caching: undefined, permissions: Permissions.ALL } as Client
+  const client = {
+    database: 0,
+    countsAccess: true,
+    caching: undefined,
+    permissions: Permissions.ALL
+  } as Client
   const server = { store, draw: () => 0 } as Pick<Server, "draw" | "store"> as Server
   return { store, unanswered: new UnansweredRequests(client, server, () => 0) }
 }

@@ -45,14 +45,13 @@ export const partsOf = (
 ): Part | Iterable<Part> =>
   featureLevel >= Levels.SPLIT_HASHES ? split(hash, begin) : whole(hash, begin)
 
+/** Whether a part of this kind has more fields of the hash in the part before it. */
+export const continues = (kind: number): boolean => (kind & ~FLAGS) === MORE_FIELDS
+
 export const load = (kind: number, bytes: Uint8Array, earlier: () => Hash): Hash => {
-  const hash = (kind & ~FLAGS) === MORE_FIELDS
-    ? earlier()
-    : (kind & BY_PLACE) !== 0
-    ? Hash.byPlace()
-    : new Hash()
+  const hash = continues(kind) ? earlier() : (kind & BY_PLACE) !== 0 ? Hash.byPlace() : new Hash()
   if ((kind & ~FLAGS) === ORDERED_HASH) hash.isOrderShared = true
-  read(hash, bytes, (kind & WITH_TTLS) !== 0)
+  forEachField(kind, bytes, (field, value, millis) => hash.set(field, value, millis))
   return hash
 }
 
@@ -86,17 +85,21 @@ const withExpiry = ([field, value, expiresAtMillis = 0]: Field): Field => {
   return [field, bytes]
 }
 
-/** Adds the encoded fields in `bytes` to the hash. */
-const read = (hash: Hash, bytes: Uint8Array, hasTtls: boolean): void => {
+/** Visits the fields in a part. The expiration time of a field without a TTL is `NEVER`. */
+export const forEachField = (
+  kind: number,
+  bytes: Uint8Array,
+  visit: (field: string, value: Uint8Array, expiresAtMillis: number) => void
+): void => {
   for (let at = 0; at < bytes.length;) {
     const fieldAt = at + HEAD_BYTES
     const valueAt = fieldAt + FixedIntegers.readWord(bytes, at)
     at = valueAt + FixedIntegers.readWord(bytes, at + FixedIntegers.WORD_BYTES)
     const field = Latin1.decode(bytes, fieldAt, valueAt)
-    if (!hasTtls) hash.set(field, bytes.subarray(valueAt, at))
+    if ((kind & WITH_TTLS) === 0) visit(field, bytes.subarray(valueAt, at), NEVER)
     else {
       const value = bytes.subarray(valueAt + FixedIntegers.INTEGER_BYTES, at)
-      hash.set(field, value, FixedIntegers.readInteger(bytes, valueAt) || NEVER)
+      visit(field, value, FixedIntegers.readInteger(bytes, valueAt) || NEVER)
     }
   }
 }
