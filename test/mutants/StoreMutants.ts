@@ -132,7 +132,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K17",
     "A replica evicts the keys that it has used least itself",
     "kv/Entry.ts",
-    "const evicted = command.evicted.filter((each) => store.database(each.database ?? 0).evict(each))",
+    "const evicted = command.evicted.filter((each) =>\n" +
+      "        store.database(each.database ?? 0).evict(each)\n      )",
     "const evicted = [...store.keys.all()].sort((one, other) => one.usage - other.usage)\n" +
       "      .slice(0, command.evicted.length).map(({ name, revision }) => ({ key: name, revision }))\n" +
       "      .filter((each) => store.evict(each))"

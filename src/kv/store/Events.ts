@@ -55,8 +55,8 @@ export type Change = "Set" | Removal
  * must have the same effects with and without observers.
  */
 export interface Observer {
-  /** Called when a key of this name, in any database, has a new value or was removed. */
-  readonly touched: (key: Key) => void
+  /** Called when the key has a new value, or was removed. */
+  readonly touched: (key: Key, database: number) => void
   /** Called when all keys of one or more databases were deleted or replaced at once. */
   readonly cleared: () => void
   /** Called when all changes of the command at `index` have been reported. */

@@ -119,6 +119,8 @@ export class Reports {
   }
 
   #touch(key: Key): void {
-    for (const observer of this.#database.shared.observers) observer.touched(key)
+    for (const observer of this.#database.shared.observers) {
+      observer.touched(key, this.#database.number)
+    }
   }
 }

@@ -103,8 +103,7 @@ export const machineOf = (store: Store.Store): Machine => {
 
 const keysRead = (query: Uint8Array): ReadonlyArray<string> | undefined => {
   const call = Command.decode(query)
-  // The oracles know the changes of keys only in database 0.
-  if (call?._tag !== "Call" || call.database !== undefined) return undefined
+  if (call?._tag !== "Call") return undefined
   const command = CommandTable.find(call.words)
   return command !== undefined && namesKeys(command)
     ? indexesOf(command, call.words).map((at) => textOf(call.words[at]!))

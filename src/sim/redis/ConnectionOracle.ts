@@ -213,13 +213,13 @@ export class ConnectionOracle {
   }
 
   /**
-   * A server leaves requests unanswered only when it stops, ends a blocking command so, or cannot
-   * find out whether SELECT is allowed.
+   * A server leaves requests unanswered only when it stops, ends a blocking command so, or has
+   * refused a SELECT.
    */
   #checkEnding(): void {
     const { calls, ending, hasMetStop } = this.#transcript
-    const last = calls.findLast(({ answer }) => answer !== undefined)
-    if (last?.request.kind === "select" && Replies.isRefusal(last.answer!.reply)) return
+    const last = calls.findLast(({ answer, request }) => answer && request.kind === "select")
+    if (last !== undefined && last.answer!.reply !== "OK") return
     const kind = this.#call?.request.kind
     if (ending !== "Ended" || kind === undefined || kind === "pop" || hasMetStop) return
     this.#violate("answered-once", "the server has closed the connection")

@@ -30,7 +30,10 @@ interface Difference {
 const differences: ReadonlyArray<Difference> = [
   { names: ["set"], why: "this server has IFEQ and IFNE, as Redis 8.4 does" },
   { names: ["hscan"], why: "this server has NOVALUES, as Redis 7.4 does" },
-  { names: ["geoadd", "zadd"], why: "Redis has other names for the options CH and INCR" },
+  {
+    names: ["geoadd", "sort", "sort_ro", "zadd"],
+    why: "Redis has other names for the options ALPHA, CH and INCR"
+  },
   {
     names: ["geohash", "geopos", "pfmerge"],
     why: "Redis documents an argument as required, although it is not"

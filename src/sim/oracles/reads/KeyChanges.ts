@@ -6,18 +6,25 @@ import type { Key } from "../../../kv/Key.js"
 import * as Expiry from "../../../kv/store/Expiry.js"
 import type { Replica } from "../../cluster/ReplicaWatch.js"
 
+export interface Changed {
+  readonly key: Key
+  readonly database: number
+  /** The index of the command before the last one that has changed the key. */
+  readonly after: number
+}
+
 export class KeyChanges {
-  /** By key: the index of the command before the last one that has changed the key. */
-  readonly #changedAfter = new Map<Key, number>()
+  /** By database and key. */
+  readonly #changed = new Map<string, Changed>()
 
   /** Call this once for each replica. */
   watch(replica: Replica): void {
     replica.machine.cacheStore?.observers.add({
-      touched: (key) =>
-        void this.#changedAfter.set(
-          key,
-          Math.max(replica.appliedIndex, this.#changedAfter.get(key) ?? 0)
-        ),
+      touched: (key, database) => {
+        const id = `${database} ${key}`
+        const after = Math.max(replica.appliedIndex, this.#changed.get(id)?.after ?? 0)
+        this.#changed.set(id, { key, database, after })
+      },
       // A store is also cleared to load a snapshot, which may change nothing.
       cleared: () => {},
       applied: () => {}
@@ -25,17 +32,19 @@ export class KeyChanges {
   }
 
   /** The keys that another replica has changed by a command that this one has not applied. */
-  outdated({ appliedIndex }: Replica): ReadonlyArray<Key> {
-    const keys: Array<Key> = []
-    for (const [key, index] of this.#changedAfter) if (index >= appliedIndex) keys.push(key)
-    return keys
+  outdated({ appliedIndex }: Replica): ReadonlyArray<Changed> {
+    return [...this.#changed.values()].filter(({ after }) => after >= appliedIndex)
   }
 }
 
 /** Whether a read at `nowMillis` sees by itself that the key, or a field of it, has expired. */
-export const hasExpired = ({ machine }: Replica, key: Key, nowMillis: number): boolean => {
+export const hasExpired = (
+  { machine }: Replica,
+  { database, key }: Changed,
+  nowMillis: number
+): boolean => {
   const store = machine.cacheStore!
-  const record = store.keys.get(key)
+  const record = store.database(database).keys.get(key)
   const millis = Math.max(nowMillis, store.timeMillis)
   return record !== undefined &&
     (Expiry.isDue(record, millis) || Expiry.hasExpiredFields(record, millis))

@@ -68,12 +68,12 @@ export class LocalReadOracle {
 
   /** Checks a node that has not applied all committed commands. */
   #checkWrites(id: string, node: Node["Type"], replica: Replica): void {
-    const isWrong = (key: Key): boolean => {
-      const nowMillis = node.wouldReadNow?.("local", [key])
-      return nowMillis !== undefined && !KeyChanges.hasExpired(replica, key, nowMillis)
+    const isWrong = (changed: KeyChanges.Changed): boolean => {
+      const nowMillis = node.wouldReadNow?.("local", [changed.key])
+      return nowMillis !== undefined && !KeyChanges.hasExpired(replica, changed, nowMillis)
     }
     const key = node.wouldReadNow?.("local") === undefined
-      ? this.#changes.outdated(replica).find(isWrong)
+      ? this.#changes.outdated(replica).find(isWrong)?.key
       : "any key"
     if (key === undefined) return
     this.#world.violate(
