@@ -10,7 +10,7 @@ import type { StepsTo } from "../../base/Steps.js"
 import * as Command from "../../kv/Command.js"
 import { OUT_OF_MEMORY } from "../../kv/commands/DataCommand.js"
 import { READS_TOO_MUCH, WRITES_TOO_MUCH } from "../../kv/commands/EntryBudget.js"
-import { indexesOf, namesKeys } from "../../kv/commands/KeyPositions.js"
+import { indexesOf, namesAllKeys } from "../../kv/commands/KeyPositions.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import * as Footprint from "../../kv/Footprint.js"
@@ -105,7 +105,7 @@ const keysRead = (query: Uint8Array): ReadonlyArray<string> | undefined => {
   const call = Command.decode(query)
   if (call?._tag !== "Call") return undefined
   const command = CommandTable.find(call.words)
-  return command !== undefined && namesKeys(command)
+  return command !== undefined && namesAllKeys(command, call.words)
     ? indexesOf(command, call.words).map((at) => textOf(call.words[at]!))
     : undefined
 }
