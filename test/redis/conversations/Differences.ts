@@ -431,6 +431,15 @@ const isSameOfAll = (
 const isWaitingRead = (words: Words): boolean =>
   nameOf(words) === "xread" && words.some((word) => word.toLowerCase() === "block")
 
+/** Here, a write of bits that changes nothing aborts a transaction that watches its key. */
+const isAbortedByBits = (turns: ReadonlyArray<Turn>, ours: Reply.Reply): boolean => {
+  const named = (...names: Array<string>) =>
+    turns.filter(({ words }) => names.includes(nameOf(words))).map(({ words }) => words)
+  const watched = named("watch").flatMap((words) => words.slice(1))
+  return nameOf(turns.at(-1)!.words) === "exec" && ["*-1\r\n", "_\r\n"].includes(ours.raw) &&
+    named("setbit", "bitfield").some(([, key]) => watched.includes(key!))
+}
+
 const isMiss = ([channel, message]: Words): boolean =>
   message === "keymiss" || channel?.endsWith(":keymiss") === true
 
@@ -449,7 +458,8 @@ export const find = (
     const queue = queues.get(client) ?? []
     const agreed = isSame(words, our, their) ||
       (nameOf(words) === "exec" && isSameOfAll(queue, our, their))
-    if (!agreed) return at
+    // After that, the servers have different data.
+    if (!agreed) return isAbortedByBits(turns.slice(0, at + 1), our) ? undefined : at
     if (their.raw === QUEUED) queues.set(client, [...queue, words])
     else if (["discard", "exec", "reset"].includes(nameOf(words))) queues.delete(client)
   }

@@ -34,6 +34,8 @@ import { borrowString, isNoString, lengthOf, readString, toEdit } from "./String
 
 const BAD_BIT = "ERR bit is not an integer or out of range"
 
+const ALWAYS_WRITES = "Setting bits to what they are counts as a change, for WATCH and tracking."
+
 /**
  * Parses the offset of a bit. Returns undefined if the offset is invalid, or beyond the end of the
  * longest allowed string.
@@ -259,6 +261,7 @@ export const commands: ReadonlyArray<DataCommand> = [
       access: READS_AND_CHANGES,
       edits: true,
       values: { value: ["0", "1"] },
+      differs: ALWAYS_WRITES,
       work: (words, store) => {
         const offset = offsetAt(words, 2)
         return offset === undefined ? 0 : toEdit(words, store, (offset >> 3) + 1)
@@ -285,6 +288,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     {
       flags: ["write", "denyoom"],
       access: "RW access update variable_flags",
+      differs: ALWAYS_WRITES,
       accessIn: accessOfFields,
       edits: true,
       values: FIELDS,
