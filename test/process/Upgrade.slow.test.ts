@@ -6,6 +6,7 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { join } from "node:path"
 import * as CommandTable from "../../src/kv/CommandTable.js"
+import * as Levels from "../../src/kv/Levels.js"
 import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
 import { contentOf, someOfEachType } from "./Contents.js"
@@ -37,19 +38,19 @@ const releases = [
   { commit: "6a32a0df", command: "RATELIMIT new WINDOW 5 3600000 1", level: 6, refusal: /level 7/ }
 ]
 
-const NEW_GROUPS = ["list", "set", "sorted-set", "stream", "scripting"]
-
-/** Asks for every command of the types that no release has, and expects a refusal that names it. */
-const assertRefusesDataTypes = async (node: Node): Promise<void> => {
-  const commands = CommandTable.all.filter(({ group, name }) =>
-    NEW_GROUPS.includes(group) && !ALWAYS_ANSWERED.includes(name)
+/** Asks for every command that needs `level` or more, and expects a refusal that names it. */
+const assertRefusesFrom = async (level: number, node: Node): Promise<void> => {
+  const commands = CommandTable.all.filter(({ featureLevel = 1, name }) =>
+    featureLevel >= level && !ALWAYS_ANSWERED.includes(name)
   )
+  assert.isNotEmpty(commands)
   const client = await node.connect()
-  for (const { arity, name } of commands) {
+  for (const { arity, featureLevel, name } of commands) {
     const words = name.toUpperCase().split("|")
     const reply = await client.send(...words, ...Array(Math.abs(arity) - words.length).fill("1"))
     assert.instanceOf(reply, Refusal, name)
-    assert.match(reply.message, new RegExp(`^ERR ${words.join(".")} needs feature level 6 .*n3`))
+    const refusal = `^ERR ${words.join(".")} needs feature level ${featureLevel} .*n3`
+    assert.match(reply.message, new RegExp(refusal))
   }
   client.close()
 }
@@ -91,7 +92,7 @@ describe.each(releases)("a rolling upgrade from $commit", ({ command, commit, le
     await restart(first, undefined)
     await restart(second, undefined)
     assert.match(await tryNewCommand(second), /: n3 cannot execute the command\. Upgrade each/)
-    await assertRefusesDataTypes(second)
+    await assertRefusesFrom(Levels.DATA_TYPES, second)
     await restart(third, undefined)
     while (await tryNewCommand(third) !== "carried out") await load.more(1)
 
@@ -142,6 +143,7 @@ describe("a rolling upgrade from 729048f9", () => {
     }
     for (const node of cluster.nodes) {
       assert.match(await move(node), /its writes until then stay/)
+      if (node.id === "n3") await assertRefusesFrom(Levels.ALL_COMMANDS, cluster.nodes[0]!)
       const moving = Promise.all(cluster.others(node).map(move))
       await node.end("SIGTERM")
       node.script = undefined
