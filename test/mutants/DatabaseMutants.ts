@@ -24,13 +24,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "[self.freeze()]"
   ),
   inStore(
-    "I02",
-    "A node that loads a snapshot keeps the keys of a database that is empty there",
-    "kv/store/Store.ts",
-    "loading.keys.get(each.number) ?? new Keys(this.layout)",
-    "loading.keys.get(each.number) ?? each.ownKeys"
-  ),
-  inStore(
     "I03",
     "A snapshot has the revisions from before SWAPDB",
     "kv/store/Keys.ts",
@@ -43,13 +36,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "kv/store/Store.ts",
     "for (const { ownKeys } of this.databases) this.undo.cover(ownKeys)",
     "this.undo.cover(this.ownKeys)"
-  ),
-  inStore(
-    "I05",
-    "The history of database 0 has the changes of all databases",
-    "kv/store/Reports.ts",
-    "this.#database.number === 0 ? this.#database.shared.history : undefined",
-    "this.#database.shared.history"
   ),
   inServer(
     "I06",
@@ -64,12 +50,5 @@ export const mutants: ReadonlyArray<Mutant> = [
     "redis/server/Transaction.ts",
     "watches.watch(key, database)",
     "watches.watch(key, 0)"
-  ),
-  inServer(
-    "I08",
-    "A read does not wait for the log to remove an expired key of database 1",
-    "redis/server/Reply.ts",
-    "store.database(database)",
-    "store"
   )
 ]

@@ -4,6 +4,7 @@ import * as Submission from "../../../src/kv/clients/Submission.js"
 import * as Command from "../../../src/kv/Command.js"
 import { NOT_UNDERSTOOD } from "../../../src/kv/Entry.js"
 import type { Key } from "../../../src/kv/Key.js"
+import { ChangeHistory } from "../../../src/kv/store/ChangeHistory.js"
 import * as Eviction from "../../../src/kv/store/Eviction.js"
 import * as MemoryPolicy from "../../../src/kv/store/MemoryPolicy.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
@@ -51,6 +52,16 @@ describe("a database", () => {
     loading.done()
     expect(digest(other.store)).toBe(digest(replica.store))
     expect(other.values).toEqual(["zero", null, "two"])
+  })
+
+  it("is not in the history of changes, unless it is database 0", () => {
+    const replica = new Replica()
+    const history = replica.store.history = new ChangeHistory()
+    const before = history.end
+    replica.in(1, "SET k one")
+    expect(history.end).toEqual(before)
+    replica.in(0, "SET k zero")
+    expect(history.end).not.toEqual(before)
   })
 
   it("leaves no trace if it was only read", () => {
