@@ -38,6 +38,7 @@ import { ENTRIES_LIMIT } from "../../src/kv/lua/Table.js"
 import * as Layout from "../../src/kv/memory/Layout.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../../src/kv/scripts/Trial.js"
 import * as ValueToReply from "../../src/kv/scripts/ValueToReply.js"
+import * as SortCommand from "../../src/kv/sort/SortCommand.js"
 import * as ScriptTable from "../../src/kv/store/ScriptTable.js"
 import * as Undo from "../../src/kv/store/Undo.js"
 import { PASS_BYTES } from "../../src/kv/types/list/commands/ListSearches.js"
@@ -46,6 +47,7 @@ import * as GroupAccess from "../../src/kv/types/stream/commands/GroupAccess.js"
 import { STREAMS_LIMIT } from "../../src/kv/types/stream/commands/ReadRequest.js"
 import { NAME_LIMIT_BYTES } from "../../src/kv/types/stream/Tuples.js"
 import * as LcsCommand from "../../src/kv/types/string/commands/LcsCommand.js"
+import * as GeoSearch from "../../src/kv/types/zset/commands/GeoSearch.js"
 import * as SortedSetAccess from "../../src/kv/types/zset/commands/SortedSetAccess.js"
 import { ITEM_VISIT_BYTES } from "../../src/kv/values/TreeType.js"
 import * as ScriptMemory from "../../src/live/memory/ScriptMemory.js"
@@ -127,6 +129,17 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "an error is returned"
     ],
     [
+      "values that `GET` of one `SORT` refers to, and those of `BY` beyond " +
+      `${VISIT_BYTES} bytes each`,
+      bytes(repliedBytes),
+      "an error is returned, and nothing is stored"
+    ],
+    [
+      `patterns of a \`SORT\` that costs more than ${bytes(copied.one)}`,
+      `${SortCommand.GETS_LIMIT} of \`GET\`, and ${bytes(SortCommand.PATTERNS_LIMIT_BYTES)} in all`,
+      "the command is refused: use `SORT_RO`, or `LIMIT`"
+    ],
+    [
       "strings compared by `LCS`",
       `${number(LcsCommand.CELLS_LIMIT)} pairs of bytes, such as two strings of ` +
       `${number(Math.floor(Math.sqrt(LcsCommand.CELLS_LIMIT)) - 1)} bytes`,
@@ -180,7 +193,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
   ],
   "sorted sets and hashes": [
     [
-      "length of a score or a weight",
+      "length of a score, a weight, a coordinate or a distance",
       bytes(SortedSetAccess.NUMBER_LIMIT_BYTES),
       "it is refused as not a float"
     ],
@@ -189,6 +202,12 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "part of the limit of writes, where each counts as its length plus about " +
       `${SortedSetAccess.MEMBER_BYTES} bytes. A removal counts the members that stay if they are fewer`,
       "as for the items of lists and sets"
+    ],
+    [
+      "members in and near the area of `GEOSEARCHSTORE`, `GEORADIUS` or `GEORADIUSBYMEMBER`",
+      "part of the limit of writes, where each counts as its length plus about " +
+      `${SortedSetAccess.MEMBER_BYTES + GeoSearch.POSITION_BYTES} bytes`,
+      "the same"
     ],
     ["values that `HGETEX` or `HGETDEL` returns", bytes(copied.one), "the command is refused"]
   ],

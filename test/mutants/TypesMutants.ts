@@ -16,7 +16,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "U01",
     "A snapshot lacks the scripts",
     "store/StoreSnapshot.ts",
-    "    for (const row of scripts) yield ScriptTable.encode(row)\n",
+    "    yield* scripts\n",
     ""
   ),
   own(
@@ -43,16 +43,16 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "U05",
     "A snapshot loses the order in which scripts were used",
-    "store/StoreSnapshot.ts",
-    "for (const row of scripts) yield",
-    "for (const row of scripts.toSorted()) yield"
+    "store/ScriptTable.ts",
+    "for (const row of rows) yield",
+    "for (const row of rows.toSorted()) yield"
   ),
   own(
     "U06",
     "A script that this node has compiled before costs less work",
     "scripts/Evaluation.ts",
-    "!context.store.scripts.has(sha)) meter.charge",
-    "Script.cacheOf(context.store).get(sha) === undefined) meter.charge"
+    "!isKnown) meter.charge",
+    "Script.cacheOf(context.store).get(id) === undefined) meter.charge"
   ),
   own(
     "U07",

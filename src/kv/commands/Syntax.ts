@@ -21,6 +21,10 @@ export interface Argument {
   readonly arguments: ReadonlyArray<Argument>
 }
 
+/** Whether the argument makes the names of further keys, unlike the pattern after MATCH. */
+export const isKeyPattern = ({ token, type }: Argument): boolean =>
+  type === "pattern" && (token === "BY" || token === "GET")
+
 const TYPES: Readonly<Record<string, string>> = {
   key: "key",
   key1: "key",
@@ -36,7 +40,8 @@ const TYPES: Readonly<Record<string, string>> = {
 
 const INTEGERS = new Set(
   ("client-id count cursor decrement destination-db end increment index len milliseconds " +
-    "numfields numkeys numreplicas offset protover revision seconds slot start timeout").split(" ")
+    "numfields numkeys numreplicas offset protover revision seconds slot start timeout " +
+    "frequency ttl").split(" ")
 )
 
 /**
@@ -66,21 +71,38 @@ export const arityOf = (nameWords: number, items: ReadonlyArray<Argument>): numb
   return isFixed ? nameWords + least : -(nameWords + least)
 }
 
+type Positions = KeyPositions & { readonly keys: Keys }
+
 /** The positions of the keys among the words of a request. */
-export const keysOf = (
-  nameWords: number,
-  items: ReadonlyArray<Argument>
-): KeyPositions & { readonly keys: Keys } => {
+export const keysOf = (nameWords: number, items: ReadonlyArray<Argument>): Positions => {
   const at = items.findIndex(({ name, token }) => name === "numkeys" || token === "STREAMS")
-  if (at < 0) return { keys: fixedKeysOf(nameWords, items) }
+  if (at < 0) return withOptions(nameWords, items)
   const before = items.slice(0, at)
   const index = nameWords + countOf(before).least
   const { token } = items[at]!
+  const step = Math.max(1, items[at + 1]?.arguments.length ?? 0)
   return {
     keys: fixedKeysOf(nameWords, before),
     movableKeys: token === undefined
-      ? { _tag: "Counted", index }
+      ? { _tag: "Counted", index, step }
       : { _tag: "AfterKeyword", index, keyword: token }
+  }
+}
+
+/** Finds the options that name keys: `[STORE key]`, and `[BY pattern]`. */
+const withOptions = (nameWords: number, items: ReadonlyArray<Argument>): Positions => {
+  const options = items.filter(({ isOptional }) => isOptional)
+    .flatMap((item) => item.type === "oneof" && item.token === undefined ? item.arguments : item)
+    .filter(({ token }) => token !== undefined)
+  const destinations = options.filter(({ type }) => isKey(type)).map(({ token }) => token!)
+  const patterns = options.filter(isKeyPattern).map(({ token }) => token!)
+  if (destinations.length + patterns.length === 0) return { keys: fixedKeysOf(nameWords, items) }
+  const required = items.filter(({ isOptional }) => !isOptional)
+  const index = nameWords + countOf(required).least
+  const lengths = new Map(options.map((option) => [option.token!, leastOf(option) - 1]))
+  return {
+    keys: fixedKeysOf(nameWords, required),
+    movableKeys: { _tag: "InOptions", index, lengths, destinations, patterns }
   }
 }
 

@@ -10,7 +10,7 @@ import type { StepsTo } from "../../base/Steps.js"
 import * as Command from "../../kv/Command.js"
 import { OUT_OF_MEMORY } from "../../kv/commands/DataCommand.js"
 import { READS_TOO_MUCH, WRITES_TOO_MUCH } from "../../kv/commands/EntryBudget.js"
-import { indexesOf, namesKeys } from "../../kv/commands/KeyPositions.js"
+import { indexesOf, namesAllKeys } from "../../kv/commands/KeyPositions.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import * as Footprint from "../../kv/Footprint.js"
@@ -31,6 +31,8 @@ import * as CacheRequests from "./CacheRequests.js"
 import * as EntryModel from "./EntryModel.js"
 
 const textOf = (bytes: Uint8Array): string => Latin1.decode(bytes, 0, bytes.length)
+
+const where = (database = 0): string => database === 0 ? "" : ` in database ${database}`
 
 function* joinedParts(parts: Iterable<Part>): Iterable<Uint8Array> {
   for (const part of parts) yield joined(part)
@@ -66,7 +68,7 @@ export const machineOf = (store: Store.Store): Machine => {
   let leased: Array<string> = []
   store.listeners.add({
     published: ({ channel, payload }) => void told.push(`${textOf(channel)}: ${textOf(payload)}`),
-    notified: (_, event, key) => void told.push(`${event} ${key}`),
+    notified: (_, event, key, database) => void told.push(`${event} ${key}${where(database)}`),
     leased: ({ name, token }, isOver) =>
       void leased.push(`${isOver ? "ended" : "granted"} ${name} ${token}`)
   })
@@ -89,7 +91,7 @@ export const machineOf = (store: Store.Store): Machine => {
     trials: CacheMachine.trials(store),
     keysRead,
     digest: () => {
-      store.ownKeys.check()
+      for (const { ownKeys } of store.databases) ownKeys.check()
       return StoreDigest.digest(store)
     },
     snapshot: (_, featureLevel) => joinedParts(StoreSnapshot.snapshot(store, featureLevel)),
@@ -103,7 +105,7 @@ const keysRead = (query: Uint8Array): ReadonlyArray<string> | undefined => {
   const call = Command.decode(query)
   if (call?._tag !== "Call") return undefined
   const command = CommandTable.find(call.words)
-  return command !== undefined && namesKeys(command)
+  return command !== undefined && namesAllKeys(command, call.words)
     ? indexesOf(command, call.words).map((at) => textOf(call.words[at]!))
     : undefined
 }
@@ -157,7 +159,7 @@ const describe = ({ bytes }: Request): string => {
     case "Time":
       return `time ${command.millis} ms`
     case "Memory": {
-      const evicted = command.evicted.map(({ key }) => key).join(" ")
+      const evicted = command.evicted.map(({ database, key }) => key + where(database)).join(" ")
       return `memory limit ${command.limitBytes || "none"}, evict ${evicted || "no key"}`
     }
     case "Verdict": {
@@ -165,7 +167,7 @@ const describe = ({ bytes }: Request): string => {
       return `verdict ${ruling.toLowerCase()} on trial ${ordinal} of entry ${index}`
     }
     case "Call":
-      return describeWords(command.words)
+      return describeWords(command.words) + where(command.database)
     case "TakeLease": {
       const { mode, name, node, number, permits, ttlMillis } = command
       return `take ${name} for ${node}, request ${number}, ${ttlMillis} ms, permits ${permits}, ` +
@@ -194,7 +196,8 @@ const describe = ({ bytes }: Request): string => {
     }
     case "Transaction": {
       const watched = command.watched.map(({ key, revision }) => `if ${key} is ${revision} `)
-      return `${watched.join("")}exec ${Array.from(command.calls, describeWords).join("; ")}`
+      const calls = Array.from(command.calls, describeWords).join("; ")
+      return `${watched.join("")}exec${where(command.database)} ${calls}`
     }
   }
 }

@@ -1,9 +1,13 @@
 /**
- * Requests that run, load, kill and flush scripts. The scripts turn what they see into data, so a
- * reply that differs between replicas makes their states differ.
+ * Requests that run, load, kill and flush scripts and functions. They turn what they see into data,
+ * so a reply that differs between replicas makes their states differ.
  */
 import { sha1 } from "../../base/bytes/Sha1.js"
 import * as Command from "../../kv/Command.js"
+import * as Machine from "../../kv/Machine.js"
+import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import { Store } from "../../kv/store/Store.js"
+import { NEWEST } from "../../raft/FeatureLevel.js"
 import type { Draw } from "../Application.js"
 import { oneOf, weighted } from "../cache/CacheDraws.js"
 import * as Counter from "../clients/Counter.js"
@@ -24,6 +28,12 @@ const SCRIPTS: ReadonlyArray<string> = [
    return redis.call("get", KEYS[1])`,
   `for _ = 1, 3 do redis.pcall(unpack(ARGV)) end
    error("the writes stay")`,
+  `local calls = coroutine.wrap(function()
+     while true do coroutine.yield(cmsgpack.pack(redis.pcall(unpack(ARGV)))) end
+   end)
+   return redis.call("set", KEYS[1], redis.sha1hex(calls() .. calls()))`,
+  `redis.pcall("select", #ARGV % 3)
+   return redis.call(unpack(ARGV))`,
   // These are on trial, and write in several steps, so replicas stop them after different writes.
   `for step = 1, 4 do
      redis.pcall(unpack(ARGV))
@@ -62,15 +72,52 @@ type Form = (script: string, call: Command.Words) => Command.Words
 const running = (name: string, nameOf = (script: string) => script): Form => (script, call) =>
   Command.words(name, nameOf(script), "1", "result", ...call)
 
+/** The variants of a script are the same library, so they replace each other. */
+const functionOf = (script: string): string =>
+  `f${SCRIPTS.findIndex((text) => script.startsWith(text))}`
+
+/** The function also writes a local of its library, which must not survive the call. */
+const libraryOf = (script: string): string =>
+  `#!lua name=${functionOf(script)}
+   local calls = 0
+   redis.register_function("${functionOf(script)}", function(KEYS, ARGV)
+     calls = calls + 1
+     redis.call("set", KEYS[1], calls)
+     ${script}
+   end)
+   redis.register_function({
+     function_name = "${functionOf(script)}r",
+     flags = { "no-writes" },
+     callback = function(_, ARGV) return { calls, redis.pcall(unpack(ARGV)) } end
+   })`
+
+/** What FUNCTION DUMP replies if this is the only library. */
+const payloadOf = (script: string): Uint8Array => {
+  const store = new Store()
+  const run = (...words: ReadonlyArray<string>) =>
+    Machine.apply(store, Command.encodeCall(Command.words("function", ...words)), 1, NEWEST)
+  run("load", libraryOf(script))
+  return (EncodedReply.read(run("dump")) as { readonly value: Uint8Array }).value
+}
+
 const drawForm = weighted<Form>(
   [12, running("eval")],
   [12, running("evalsha", sha1)],
   [1, running("eval_ro")],
-  [1, running("evalsha_ro", sha1)],
+  [3, running("evalsha_ro", sha1)],
   [3, (script) => Command.words("script", "load", script)],
   [2, (script) => Command.words("script", "exists", sha1(script))],
   [2, () => Command.words("script", "kill")],
-  [1, () => Command.words("script", "flush")]
+  [1, () => Command.words("script", "flush")],
+  [12, running("fcall", functionOf)],
+  [2, running("fcall_ro", (script) => `${functionOf(script)}r`)],
+  [8, (script) => Command.words("function", "load", "replace", libraryOf(script))],
+  [1, (script) => Command.words("function", "delete", functionOf(script))],
+  [1, () => Command.words("function", "list", "withcode")],
+  [1, () => Command.words("function", "dump")],
+  [1, (script) => Command.words("function", "restore", payloadOf(script), "replace")],
+  [1, () => Command.words("function", "flush")],
+  [1, () => Command.words("function", "kill")]
 )
 
 /** `call` is the command that the script gets as its arguments. */

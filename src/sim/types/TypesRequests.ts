@@ -52,14 +52,17 @@ const where = (isWanted: (command: DataCommand) => boolean, mostTimes?: number) 
 const TYPES: ReadonlyArray<DataCommand["group"]> = ["list", "set", "sorted-set", "stream"]
 
 /** Most writes remove something. These are drawn so often that values grow all the same. */
-const ADDING: ReadonlyArray<string> = ["rpush", "sadd", "zadd", "xadd", "hset", "xgroup|create"]
+const ADDING: ReadonlyArray<string> = "rpush sadd zadd geoadd xadd hset xgroup|create".split(" ")
 
 const choices: ReadonlyArray<readonly [weight: number, ReadonlyArray<MakeWords>]> = [
   [20, where(({ name }) => ADDING.includes(name), 8)],
   [18, where(({ group, kind }) => TYPES.includes(group) && kind !== "Read")],
   [18, where(({ group, kind }) => TYPES.includes(group) && kind === "Read")],
   [4, where((command) => command.group === "generic" && !isDangerous(command))],
+  [1, where(({ name }) => name.startsWith("sort"))],
   [3, where(({ group }) => group === "hash")],
+  [1, where(({ name }) => ["move", "restore", "swapdb"].includes(name))],
+  [3, where(({ group }) => group === "geo" || group === "hyperloglog")],
   [1, where(({ group }) => !TYPES.includes(group) && group !== "scripting")]
 ]
 
@@ -85,22 +88,27 @@ const settingsOf = (
     ? ScriptRequests.drawSettings(draw)
     : undefined
 
+/** Mostly 0, so that requests meet. MOVE and SWAPDB name the same three. */
+const drawDatabase = weighted([8, 0], [2, 1], [1, 2])
+
 const single: Make = (id, draw) => {
   const words = someCall(id, draw)
-  return CommandTable.find(words)?.kind === "Read"
-    ? { kind: "read", bytes: Command.encodeCall(words) }
-    : {
-      kind: "write",
-      bytes: Command.encode({ _tag: "Call", words, settings: settingsOf([words], draw) })
-    }
+  const settings = settingsOf([words], draw)
+  return {
+    kind: CommandTable.find(words)?.kind === "Read" ? "read" : "write",
+    bytes: Command.encode({ _tag: "Call", words, settings, database: drawDatabase(draw) })
+  }
 }
 
+const select: MakeWords = (_, draw) => Command.words("select", String(drawDatabase(draw)))
+
 const transaction: Make = (id, draw) => {
-  const calls = Array.from({ length: 2 + draw(4) }, () => someCall(id, draw))
-  const settings = settingsOf(calls, draw)
+  const call = () => (draw(8) === 7 ? select : someCall)(id, draw)
+  const calls = Array.from({ length: 2 + draw(4) }, call)
+  const [settings, database] = [settingsOf(calls, draw), drawDatabase(draw)]
   return {
     kind: "write",
-    bytes: Command.encode({ _tag: "Transaction", watched: [], calls, settings })
+    bytes: Command.encode({ _tag: "Transaction", watched: [], calls, settings, database })
   }
 }
 

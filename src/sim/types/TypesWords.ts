@@ -4,6 +4,9 @@
  */
 import type { DataCommand } from "../../kv/commands/DataCommand.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
+import { Crc64 } from "../../kv/rdb/Crc64.js"
+import { Type, Version, VERSION_BYTES } from "../../kv/rdb/Format.js"
+import { Output } from "../../kv/rdb/Output.js"
 import { types } from "../../kv/types/Types.js"
 import type { Draw } from "../Application.js"
 import * as ArgumentDraws from "../cache/ArgumentDraws.js"
@@ -19,6 +22,8 @@ const KEYS: Partial<Record<DataCommand["group"], DrawKey>> = {
   list: weighted([3, "l1"], [1, "l2"]),
   set: weighted([3, "s1"], [2, "s2"], [1, "s3"]),
   "sorted-set": weighted([3, "z1"], [2, "z2"], [1, "z3"]),
+  geo: weighted([4, "g1"], [1, "z1"]),
+  hyperloglog: oneOf("p1", "p2"),
   stream: weighted([5, NUMBERED_STREAM], [1, "x2"]),
   hash: hashKey,
   string: oneOf("k1", "k2", "c1")
@@ -56,7 +61,24 @@ const entryId: DrawWord = (draw) => `1-${draw(12)}`
 const or = (usual: string, other: DrawWord): DrawWord => (draw, id, nth) =>
   draw(3) < 2 ? usual : other(draw, id, nth)
 
+const sortPattern: DrawWord = oneOf("nosort", "#", "k*", "*", "h*->f1")
+
 const small: DrawWord = (draw) => String(1 + draw(3))
+
+/** A value of one or two members, which are sometimes the same, so that RESTORE refuses it. */
+const payload: DrawWord = (draw, id, nth) => {
+  const type = oneOf(Type.LIST, Type.SET, Type.HASH)(draw)
+  const output = new Output()
+  const count = 1 + draw(2)
+  output.byte(type)
+  output.length(count)
+  for (let at = type === Type.HASH ? -count : 0; at < count; at++) {
+    output.string(member(draw, id, nth))
+  }
+  output.littleEndian(Version.REDIS_7_0, VERSION_BYTES)
+  const body = output.join()
+  return Uint8Array.of(...body, ...new Crc64().add(body).bytes())
+}
 
 /** By "command argument", by "group argument", or by argument. The first that exists applies. */
 const WORDS: Readonly<Record<string, DrawWord>> = {
@@ -69,7 +91,12 @@ const WORDS: Readonly<Record<string, DrawWord>> = {
   count: small,
   offset: oneOf("0", "1"),
   limit: oneOf("0", "2"),
+  "sort pattern": sortPattern,
+  "sort_ro pattern": sortPattern,
   "scan type": oneOf(...types.map(({ name }) => name)),
+  "restore ttl": oneOf("0", "0", "300"),
+  "restore serialized-value": payload,
+  "restore frequency": small,
   "list start": oneOf("0", "1", "-9", "2"),
   "list stop": oneOf("-1", "-2", "12", "5"),
   "lrem element": member,
@@ -90,6 +117,11 @@ const WORDS: Readonly<Record<string, DrawWord>> = {
       [`${name} max`, highMember]
     ])
   ),
+  longitude: oneOf("13.4", "13.5", "-70", "180"),
+  latitude: oneOf("52.5", "52.4", "-33", "85"),
+  member1: member,
+  member2: member,
+  ...Object.fromEntries(["radius", "width", "height"].map((name) => [name, oneOf("20", "9e6")])),
   "stream id": entryId,
   "stream last-id": oneOf("1-60", "1-8"),
   "stream max-deleted-id": entryId,

@@ -11,6 +11,7 @@ import type { Client, Server } from "../../../src/redis/commands/Command.js"
 import * as Commands from "../../../src/redis/commands/Commands.js"
 import * as Unsupported from "../../../src/redis/commands/Unsupported.js"
 import { CommandStats } from "../../../src/redis/metrics/CommandStats.js"
+import { Monitors } from "../../../src/redis/state/Monitors.js"
 import { Notifications } from "../../../src/redis/state/Notifications.js"
 import { SlowLog } from "../../../src/redis/state/SlowLog.js"
 import * as Subscriptions from "../../../src/redis/state/Subscriptions.js"
@@ -51,6 +52,7 @@ const connection = () => {
     notifications: new Notifications(subscriptions),
     tracking: new Tracking(node.store, EventLoopLive.service),
     watches: new Watches(node.store),
+    monitors: new Monitors(() => 0),
     waiters: new Waiters(undefined as never),
     startedAtMillis: 0,
     connections: new Set([1, 2, 3].map(() => ({ client: undefined as never }))),
@@ -88,6 +90,8 @@ const connection = () => {
     protocol: 2,
     countsAccess: true,
     isReadOnly: false,
+    database: 0,
+    lacksDatabase: false,
     user: "default",
     permissions: Permissions.ALL,
     reads: "linearizable",
@@ -146,11 +150,8 @@ describe("a command", () => {
 describe("a command that only Redis has", () => {
   it("is rejected with an error that names the unsupported feature", () => {
     const { ask } = connection()
-    expect(ask("Pfadd", "a", "b")).toBe(
-      "-ERR PFADD is not supported: there are no HyperLogLogs\r\n"
-    )
-    expect(ask("FCALL", "f", "0")).toBe(
-      "-ERR FCALL is not supported: there are scripts, but no functions; use EVAL or SCRIPT LOAD\r\n"
+    expect(ask("Pfdebug", "a", "b")).toBe(
+      "-ERR PFDEBUG is not supported: it is for the tests of Redis itself\r\n"
     )
   })
 
@@ -222,7 +223,7 @@ describe("CONFIG GET", () => {
     expect(ask("CONFIG", "GET", "MAX*ts", "max?lients")).toBe(
       "*2\r\n$10\r\nmaxclients\r\n$2\r\n10\r\n"
     )
-    expect(ask("CONFIG", "GET", "d*a*a*s")).toBe("*2\r\n$9\r\ndatabases\r\n$1\r\n1\r\n")
+    expect(ask("CONFIG", "GET", "d*a*a*s")).toBe("*2\r\n$9\r\ndatabases\r\n$2\r\n16\r\n")
     expect(ask("CONFIG", "GET", "sav", "saves", "?ave?")).toBe("*0\r\n")
     expect(ask("CONFIG", "GET", "*")).toContain("\r\nport\r\n$4\r\n6379\r\n")
     expect(ask("CONFIG", "GET", "requirepass")).toBe("*2\r\n$11\r\nrequirepass\r\n$0\r\n\r\n")
@@ -300,11 +301,15 @@ describe("COMMAND", () => {
 
   it("HELP lists the syntax and the summary of each subcommand", () => {
     const { ask } = connection()
-    expect(ask("FUNCTION", "HELP")).toBe([
-      "*5",
-      "+FUNCTION <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-      "+FLUSH [ASYNC | SYNC]",
-      "+    Deletes all functions.",
+    expect(ask("LATENCY", "HELP")).toBe([
+      "*9",
+      "+LATENCY <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
+      "+HISTORY event",
+      "+    Returns nothing.",
+      "+LATEST",
+      "+    Returns nothing.",
+      "+RESET [event ...]",
+      "+    Returns 0.",
       "+HELP",
       "+    Prints this help.",
       ""

@@ -10,6 +10,7 @@ import type { Argument } from "../../../src/kv/commands/Syntax.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
 import { REDIS_VERSION } from "../../../src/redis/metrics/ServerFigures.js"
 import * as Expiry from "./ExpiryTimes.js"
+import * as GeoWords from "./GeoWords.js"
 import {
   anyKey,
   field,
@@ -30,10 +31,13 @@ import {
   written
 } from "./Grammar.js"
 import type { Family, Phrase, Vocabulary } from "./Grammar.js"
+import * as HyperLogLogWords from "./HyperLogLogWords.js"
 import * as ListWords from "./ListWords.js"
+import * as RestoreWords from "./RestoreWords.js"
 import * as ScriptWords from "./ScriptWords.js"
 import * as SetWords from "./SetWords.js"
 import * as SortedSetWords from "./SortedSetWords.js"
+import * as SortWords from "./SortWords.js"
 import * as StreamWords from "./StreamWords.js"
 
 /** The groups that have a file of their own. It takes precedence over the tables below. */
@@ -41,6 +45,9 @@ export const vocabularies: ReadonlyArray<Vocabulary> = [
   ListWords.vocabulary,
   SetWords.vocabulary,
   SortedSetWords.vocabulary,
+  GeoWords.vocabulary,
+  HyperLogLogWords.vocabulary,
+  SortWords.vocabulary,
   StreamWords.vocabulary,
   ScriptWords.vocabulary
 ]
@@ -86,6 +93,7 @@ const NUMBERS: Readonly<Record<string, Text>> = {
 /** The arguments of particular commands. */
 const OF_COMMANDS: Readonly<Record<string, Text>> = {
   "setrange offset": place,
+  ...RestoreWords.words,
   // A negative count returns fields repeatedly.
   "hrandfield count": texts("0", "1", "2", "5", "-1", "-3", "x", "", "-9223372036854775808"),
   "expireat unix-time-seconds": Expiry.orPast(Expiry.momentSeconds),

@@ -36,6 +36,8 @@ const unlessGiven =
 const sortedRaws = (items: ReadonlyArray<Reply.Reply>): string =>
   items.map(({ raw }) => raw).sort().join("")
 
+const sortedLines = ({ raw }: Reply.Reply): string => raw.split("\r\n").sort().join()
+
 const inAnyOrder: Difference["isSame"] = (ours, theirs) =>
   ours.text === theirs.text && sortedRaws(ours.items) === sortedRaws(theirs.items)
 
@@ -113,6 +115,12 @@ const sameButTimes = (pattern: RegExp): Difference["isSame"] => (ours, theirs) =
 
 /** The time of a pending entry is the only integer before another. */
 const STREAM_TIMES = /(?<=\n:)\d+(?=\r\n:)|(?<=\n(?:idle|seen-time|radix-tree-\w+)\r\n:)\d+/g
+
+/** test/kv/types/CorrectedReplies.test.ts checks the lag. */
+const withoutLag = (reply: Reply.Reply): Reply.Reply => ({
+  ...reply,
+  raw: reply.raw.replace(/(?<=\n(?:entries-read|lag)\r\n).*/g, "")
+})
 
 /** More than a node of Redis's radix tree holds. */
 const manyEntries = Array.from({ length: 102 }, () => ["XADD", "x", "1-*", "f", "v"])
@@ -221,15 +229,33 @@ export const all: ReadonlyArray<Difference> = [
   },
   { names: ["randomkey", "hrandfield", "zrandmember"], why: "the result is random", isSame: alike },
   {
-    names: ["xpending", "xinfo|consumers", "xinfo|stream"],
-    why: "the servers execute a request at different times, and only Redis has a radix tree",
+    names: ["xpending", "xinfo|consumers"],
+    why: "the servers execute a request at different times",
     isSame: sameButTimes(STREAM_TIMES)
+  },
+  {
+    names: ["xinfo|groups", "xinfo|stream"],
+    why: "times differ, only Redis has a radix tree, and it counts removed entries as lag",
+    isSame: (ours, theirs, words) =>
+      sameButTimes(STREAM_TIMES)(withoutLag(ours), withoutLag(theirs), words),
+    witness: [
+      ["XADD", "x", "1", "f", "v"],
+      ["XGROUP", "CREATE", "x", "g", "0", "ENTRIESREAD", "0"],
+      ["XTRIM", "x", "MAXLEN", "0"],
+      ["XINFO", "GROUPS", "x"]
+    ]
   },
   {
     names: ["xtrim"],
     why: "with ~, Redis removes only whole nodes of its radix tree",
     isSame: (ours, theirs, words) => words.includes("~") && Number(ours.text) > Number(theirs.text),
     witness: [...manyEntries, ["XTRIM", "x", "MAXLEN", "~", "1"]]
+  },
+  {
+    names: ["dump"],
+    why: "a value has several encodings (process/RdbWriting.test.ts restores ours in Redis)",
+    isSame: alike,
+    witness: [["RPUSH", "l", "a"], ["DUMP", "l"]]
   },
   {
     names: ["object|idletime"],
@@ -248,6 +274,21 @@ export const all: ReadonlyArray<Difference> = [
     isSame: (ours, theirs) =>
       ENCODINGS.some((some) => some.includes(ours.text) && some.includes(theirs.text)),
     witness: [["SET", "a", "x"], ["APPEND", "a", "y"], ["OBJECT", "ENCODING", "a"]]
+  },
+  {
+    names: ["function|list"],
+    why: "libraries and functions have no order",
+    isSame: (ours, theirs) => sortedLines(ours) === sortedLines(theirs)
+  },
+  {
+    names: ["function|dump"],
+    why: "only Redis compresses, and libraries have no order",
+    isSame: alike
+  },
+  {
+    names: ["function|stats"],
+    why: "this server answers at once, with its latest counts",
+    isSame: alike
   },
   {
     names: ["hello"],
@@ -337,6 +378,7 @@ const uncompared: Readonly<Record<string, ReadonlyArray<string>>> = {
   ],
   "the replies are push messages (RedisSubscriptions.test.ts)":
     "subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe".split(" "),
+  "it turns the connection into a stream of lines (state/Monitors.test.ts)": ["monitor"],
   "it changes later push messages (TrackingDifferential.test.ts)":
     "client|caching client|tracking client|trackinginfo".split(" "),
   "the values describe the state of each server": ["info", "memory|doctor", "memory|stats"],
@@ -389,6 +431,15 @@ const isSameOfAll = (
 const isWaitingRead = (words: Words): boolean =>
   nameOf(words) === "xread" && words.some((word) => word.toLowerCase() === "block")
 
+/** Here, a write of bits that changes nothing aborts a transaction that watches its key. */
+const isAbortedByBits = (turns: ReadonlyArray<Turn>, ours: Reply.Reply): boolean => {
+  const named = (...names: Array<string>) =>
+    turns.filter(({ words }) => names.includes(nameOf(words))).map(({ words }) => words)
+  const watched = named("watch").flatMap((words) => words.slice(1))
+  return nameOf(turns.at(-1)!.words) === "exec" && ["*-1\r\n", "_\r\n"].includes(ours.raw) &&
+    named("setbit", "bitfield").some(([, key]) => watched.includes(key!))
+}
+
 const isMiss = ([channel, message]: Words): boolean =>
   message === "keymiss" || channel?.endsWith(":keymiss") === true
 
@@ -407,12 +458,19 @@ export const find = (
     const queue = queues.get(client) ?? []
     const agreed = isSame(words, our, their) ||
       (nameOf(words) === "exec" && isSameOfAll(queue, our, their))
-    if (!agreed) return at
+    // After that, the servers have different data.
+    if (!agreed) return isAbortedByBits(turns.slice(0, at + 1), our) ? undefined : at
     if (their.raw === QUEUED) queues.set(client, [...queue, words])
     else if (["discard", "exec", "reset"].includes(nameOf(words))) queues.delete(client)
   }
   const showsMisses = !turns.some(({ words }) => isWaitingRead(words))
+  // SORT looks up the keys of BY in the order in which each server keeps the members.
+  const isSorting = turns.some(({ words }) => nameOf(words).startsWith("sort"))
   const said = ({ pushes, told }: Heard) =>
-    JSON.stringify({ pushes, told: told.filter((words) => showsMisses || !isMiss(words)) })
+    JSON.stringify({
+      pushes,
+      told: told.filter((words) => (showsMisses && !isSorting) || !isMiss(words)),
+      misses: showsMisses && told.filter(isMiss).map(String).sort()
+    })
   return said(ours) === said(theirs) ? undefined : turns.length
 }

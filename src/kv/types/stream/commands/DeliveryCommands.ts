@@ -7,7 +7,7 @@ import type { Context } from "../../../commands/DataCommand.js"
 import type { Waits } from "../../../commands/Wait.js"
 import type { Key } from "../../../Key.js"
 import type { Reply } from "../../../replies/Reply.js"
-import type { Store } from "../../../store/Store.js"
+import type { Database } from "../../../store/Database.js"
 import { Lag } from "../Lag.js"
 import type { Entry } from "../Stream.js"
 import type { Id } from "../StreamId.js"
@@ -38,7 +38,7 @@ import {
 const parseRead = parser(true)
 
 /** Undefined if the key holds no stream, or the stream has no such group. */
-const find = (store: Store, key: Key, name: string): Found | undefined => {
+const find = (store: Database, key: Key, name: string): Found | undefined => {
   const stream = peek(store, key)
   if (typeof stream !== "object") return undefined
   const group = stream.group(name)
@@ -108,12 +108,12 @@ const readCost: CommandCost = (words, store) => {
 }
 
 function* deliverNew(
-  store: Store,
+  store: Database,
   found: Found,
   { consumer, needsAcknowledgement }: ReadRequest,
   deliveries: ReadonlyArray<Delivery>
 ): Steps.Steps {
-  const lag = new Lag(found.stream)
+  const lag = new Lag(found.stream, store.featureLevel)
   const progress = deliveries.reduce((last, { id }) => lag.advance(last, id), found.group.progress)
   see(store, found, consumer)
   changeGroup(store, found, (group) => {
@@ -130,7 +130,7 @@ function* deliverNew(
 }
 
 function* deliverAgain(
-  store: Store,
+  store: Database,
   found: Found,
   { consumer }: ReadRequest,
   deliveries: ReadonlyArray<Delivery>
@@ -188,6 +188,9 @@ const readAsGroup = parsed(parseRead, function*(request, context): Steps.Steps {
   }
 })
 
+const STREAM_IS_GONE = "UNBLOCKED the stream key no longer exists"
+const GROUP_IS_GONE = "NOGROUP the consumer group this client was blocked on no longer exists"
+
 const waits: Waits = (words) => {
   const request = parseRead(words)
   if (typeof request === "string" || request.timeoutMillis === undefined) return undefined
@@ -202,6 +205,10 @@ const waits: Waits = (words) => {
     available: (store, key) => {
       const found = find(store, key, group)
       return found === undefined ? Infinity : found.stream.after(found.group.progress.lastId).size
+    },
+    errorIn: (store) => {
+      const lost = sources.find(({ key }) => find(store, key, group) === undefined)
+      return lost && (typeof peek(store, lost.key) === "object" ? GROUP_IS_GONE : STREAM_IS_GONE)
     }
   }
 }

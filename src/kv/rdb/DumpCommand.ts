@@ -1,0 +1,74 @@
+/** DUMP: https://redis.io/docs/latest/commands/dump. The payload is described in Format.ts. */
+import * as Steps from "../../base/Steps.js"
+import type { CommandCost } from "../commands/CommandCost.js"
+import { entriesOf, keyAt, lookUp, UNCERTAIN } from "../commands/DataCommand.js"
+import type { Context, DataCommand, Run } from "../commands/DataCommand.js"
+import * as Levels from "../Levels.js"
+import { tooLong } from "../replies/Reply.js"
+import type { KeyRecord } from "../store/KeyRecord.js"
+import { Hash } from "../types/hash/Hash.js"
+import type { Value } from "../values/Value.js"
+import * as Footer from "./Footer.js"
+import { Output } from "./Output.js"
+import * as ValueWriter from "./ValueWriter.js"
+
+/** Encoding an item costs as much as reading this many bytes, and one of a stream even more. */
+const ITEM_BYTES = Steps.VISIT_BYTES
+const STREAM_ITEM_BYTES = 4 * ITEM_BYTES
+
+const workOf = ({ type, value }: KeyRecord): number =>
+  type.wordBytesOf(value) +
+  type.itemsOf(value) * (type.name === "stream" ? STREAM_ITEM_BYTES : ITEM_BYTES)
+
+const work: CommandCost = (words, store) => {
+  const record = store.find(keyAt(words, 1))
+  return record === undefined ? 0 : workOf(record)
+}
+
+const dump: Run = (words, context) => {
+  const { isScripted, reply, store } = context
+  const key = keyAt(words, 1)
+  const record = lookUp(context, key)
+  if (record === undefined) return reply.nil()
+  store.retain(key)
+  const found = store.valueOf(record)
+  // A script must get the same bytes on all replicas.
+  const needsOrder = isScripted === true && found instanceof Hash && !found.isOrderShared
+  const value = needsOrder ? found.inScanOrder() : found
+  return workOf(record) > Steps.STEP_BYTES
+    ? replyPayload(record.type.copy(value), context)
+    : Steps.finish(replyPayload(value, context))
+}
+
+function* replyPayload(value: Value, { reply, store }: Context): Steps.Steps {
+  const { repliedBytes } = store.limits
+  const output = new Output()
+  const writing = ValueWriter.write(output, value)
+  let step = writing.next()
+  for (; step.done !== true && output.lengthBytes <= repliedBytes; step = writing.next()) yield
+  if (step.done !== true || output.lengthBytes + Footer.BYTES > repliedBytes) {
+    return reply.error(tooLong(repliedBytes))
+  }
+  reply.bulk(yield* Footer.add(output, step.value))
+}
+
+const { read } = entriesOf("generic")
+
+export const commands: ReadonlyArray<DataCommand> = [
+  read(
+    "dump",
+    "key",
+    "string | nil",
+    "2.6.0",
+    dump,
+    "Returns the value of a key in the form that RESTORE takes.",
+    {
+      flags: ["readonly"],
+      tips: UNCERTAIN,
+      featureLevel: Levels.ALL_COMMANDS,
+      work,
+      differs: "The bytes are not those of Redis, but Redis 7.0 restores them. A hash with TTLs " +
+        "of fields needs Redis 7.4."
+    }
+  )
+]
