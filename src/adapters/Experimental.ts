@@ -2,6 +2,7 @@
  * `raftcache/experimental`: the cache as the store of `Persistence`, `PersistedCache`,
  * `RateLimiter` and `PersistedQueue` of `@effect/experimental`.
  */
+import * as Requests from "../cache/Requests.js"
 import * as Persistence from "@effect/experimental/Persistence"
 import { RateLimiterStore, RateLimitStoreError } from "@effect/experimental/RateLimiter"
 import { Duration, Effect, Layer, Option, Schema } from "effect"
@@ -30,7 +31,7 @@ const makeStore = (
   const values = RaftCache.collection(Schema.Unknown, { prefix })
   const run = <A, E>(method: string, request: Request<A, E>) =>
     request.pipe(
-      Effect.provideService(RaftCache.RaftCache, cache),
+      Requests.provideAtNode(cache),
       Effect.mapError((error) => Persistence.PersistenceBackingError.make(method, error))
     )
   const optionsOf = (ttl: Option.Option<Duration.Duration>) => ({ ttl: Option.getOrUndefined(ttl) })

@@ -1,6 +1,7 @@
 /**
  * `raftcache/platform`: the cache as the `KeyValueStore` of `@effect/platform`.
  */
+import * as Requests from "../cache/Requests.js"
 import { SystemError } from "@effect/platform/Error"
 import type { PlatformError } from "@effect/platform/Error"
 import { KeyValueStore, make } from "@effect/platform/KeyValueStore"
@@ -30,7 +31,7 @@ const bytesIn = (tx: RaftCache.Transaction, key: string) =>
 const makeStore = (cache: RaftCache.Service, prefix: string): KeyValueStore => {
   const run = <A>(method: string, request: Request<A>): Effect.Effect<A, PlatformError> =>
     request.pipe(
-      Effect.provideService(RaftCache.RaftCache, cache),
+      Requests.provideAtNode(cache),
       Effect.mapError((cause) =>
         new SystemError({
           module: "KeyValueStore",

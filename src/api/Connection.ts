@@ -23,6 +23,17 @@ export interface Connection<D, S = string> {
   } | undefined
   /** How current the result of a read must be. Default `linearizable`. */
   readonly reads?: ReadMode | undefined
+  /**
+   * Keeps the keys that were read in the memory of this process. A read that names no mode may then
+   * return a state that was current up to `maxAge` before its call, but none that lacks a write of
+   * this client, or is older than one that it has seen. Default: no near cache.
+   */
+  readonly near?: {
+    /** The limit for the keys and their values, such as `"100mb"`. Default 64 MB. */
+    readonly maxBytes?: number | string | undefined
+    /** Default 100 milliseconds. */
+    readonly maxAge?: D | undefined
+  } | undefined
   /** Time limit for a request, and for connecting. Default 5 seconds. */
   readonly requestTimeout?: D | undefined
 }

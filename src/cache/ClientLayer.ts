@@ -1,4 +1,5 @@
 /** A client in production: the service `RaftCache` over connections to the Redis ports of nodes. */
+import { afterIo } from "../live/SystemTime.js"
 import { Effect, Layer } from "effect"
 import { randomBytes } from "node:crypto"
 import * as Isolation from "../live/Isolation.js"
@@ -17,9 +18,9 @@ export const of = (
 ): Layer.Layer<RaftCache, Invalid | RedisClientError> =>
   Effect.gen(function*() {
     for (const warning of warnings) yield* Effect.logWarning(warning)
-    const { reads, requestTimeout, ...link } = yield* options
+    const { near, reads, requestTimeout, ...link } = yield* options
     const network = Layer.succeed(ClientNetwork, yield* RedisLinks.make(link))
-    const settings = { reads, requestTimeoutMillis: requestTimeout, randomBytes }
+    const settings = { reads, requestTimeoutMillis: requestTimeout, randomBytes, near: near && { ...near, reads, afterIo } }
     return Layer.provide(ClientService.layer(settings), network)
   }).pipe(
     Effect.mapError((message) => new Invalid({ message })),

@@ -2,6 +2,7 @@
  * Makes the service `RaftCache` from a client (connect/client/), for a process that is not a
  * member. The client may run in production or in a test.
  */
+import * as NearFigures from "../live/metrics/NearFigures.js"
 import { Effect, Layer } from "effect"
 import * as Client from "../connect/client/Client.js"
 import { RedisClientError } from "../live/RedisClient.js"
@@ -25,12 +26,13 @@ export const layer = (
   Layer.scoped(
     RaftCache,
     Effect.gen(function*() {
-      const { access, connected } = yield* Client.make(settings)
+      const { access, connected, near } = yield* Client.make(settings)
       yield* Effect.mapError(connected, (failure) => new RedisClientError(failure))
       // A client can connect only at a feature level that has all that it may ask for.
       const backend: Requests.Backend = {
         access,
         local: undefined,
+        near,
         level: () => Infinity,
         whenSupported: () => Effect.void
       }
@@ -39,7 +41,7 @@ export const layer = (
       return RaftCache.of({
         ...KeyRequests.make(requests),
         status,
-        metrics: Effect.succeed(""),
+        metrics: Effect.sync(() => near === undefined ? "" : NearFigures.metrics(near)),
         members: Effect.map(status, ({ membership }) => membership),
         changeMembers: () => new Invalid({ message: NO_MEMBER }),
         stopped: yield* Lifetime.untilClosed(stopped),

@@ -168,13 +168,12 @@ const getOrCompute = <A, E, R>(
   Effect.gen(function*() {
     const { codec: { decode, encode }, key, maxWaitMillis, name } = call
     yield* requests.whenSupported(Levels.LEASES, "getOrSet")
+    const { reads } = yield* Requests.currentOptions
     const look = (isLater: boolean) =>
       Effect.flatMap(
-        requests.read(
-          { _tag: "Fetch", keys: [key], purpose: isLater ? "Use" : "Lookup" },
-          undefined,
-          isLater
-        ),
+        isLater
+          ? requests.read({ _tag: "Fetch", keys: [key], purpose: "Use" }, undefined, true)
+          : requests.lookUp({ _tag: "Fetch", keys: [key], purpose: "Lookup" }, reads),
         (fetched) => foundIn(requests, call, fetched, clock)
       )
     // The caller that computes gets the value as it is read back, like all other callers.

@@ -29,15 +29,16 @@ export const andThen = <A, E, B, E2>(
     finish: (fetched) => Either.flatMap(finish(fetched), convert)
   }))
 
-/** Reads directly if the node allows it, and otherwise like `Requests.read`. */
+/** Reads directly if the node allows it, and otherwise like `Requests.lookUp`. */
 export const run = <A, E>(
-  { read, readNow }: Requests.Requests,
+  { lookUp, readNow }: Requests.Requests,
   { finish, query }: Lookup<A, E>,
   reads?: ReadMode
 ): Effect.Effect<A, E | ReadError> =>
   Effect.flatMap(Requests.currentOptions, (options) => {
-    const fetched = readNow(query, reads ?? options.reads)
-    return fetched === undefined ? Effect.flatMap(read(query, reads), finish) : finish(fetched)
+    const named = reads ?? options.reads
+    const fetched = readNow(query, named)
+    return fetched === undefined ? Effect.flatMap(lookUp(query, named), finish) : finish(fetched)
   })
 
 /** Checks the arguments of a lookup, and runs it on the service `RaftCache`. */

@@ -2,6 +2,7 @@
  * How the typed API sends requests to the cluster (access/Access.ts): with the options of the
  * calling effect, and with the errors of CacheError.ts.
  */
+import type { NearCache } from "../connect/client/NearCache.js"
 import { Context, Effect, Either } from "effect"
 import type { Clock, Duration, Scope } from "effect"
 import type {
@@ -73,6 +74,8 @@ export interface Backend {
   readonly access: Access
   /** The node of this process and its replica. Undefined for a client. */
   readonly local: { readonly node: Node["Type"]; readonly store: Store } | undefined
+  /** Answers the lookups that name no mode, if a client has a near cache. */
+  readonly near?: Pick<NearCache, "now" | "read"> | undefined
   /** The feature level of the cluster, as far as this process knows. */
   readonly level: () => number
   /**
@@ -97,10 +100,12 @@ export interface Requests extends Backend {
   ) => Effect.Effect<Results[Q["_tag"]], ReadError>
   /** Waits like `read` for any request that changes nothing. It gets the mode of the read. */
   readonly ask: <A>(request: Asking<A>, reads?: ReadMode) => Effect.Effect<A, ReadError>
-  /** A direct read. Returns undefined if `read` is needed, which it may always do. */
+  /** Like `read`, for the application's own reads of keys, which a near cache may keep. */
+  readonly lookUp: (query: Fetch, reads: ReadMode | undefined) => Effect.Effect<Fetched, ReadError>
+  /** A direct read. Returns undefined if `lookUp` is needed, which it may always do. */
   readonly readNow: (query: Fetch, reads: ReadMode | undefined) => Fetched | undefined
   /**
-   * Like `read`, without a fiber. `answer` runs in the node's turn and context, so it must not
+   * Like `lookUp`, without a fiber. `answer` runs in the node's turn and context, so it must not
    * throw or call the application.
    */
   readonly readThen: (
@@ -113,6 +118,8 @@ export interface Requests extends Backend {
     command: Uint8Array,
     answer: (result: Either.Either<Applied, WriteError>) => void
   ) => void
+  /** The layer's `reads`. */
+  readonly reads: ReadMode
   /** The layer's `requestTimeout`. */
   readonly timeoutMillis: number
   /** Lets only one transaction at a time retry after a conflict. */
@@ -233,13 +240,18 @@ export const make = (
   clock: Clock.Clock
 ): Effect.Effect<Requests, never, Scope.Scope> =>
   Effect.gen(function*() {
-    const { access, local } = backend
+    const { access, local, near } = backend
     const leases = yield* LeaseKeeper.make(access, local?.store, clock)
     const lifetime = yield* Lifetime.make(stopped)
     lifetime.onEnd(() => leases.close())
     const asked = ask(local?.node, reads)
+    const fetch = (query: Fetch, named: ReadMode | undefined, answer: Answer<Fetched>): void =>
+      near === undefined || named !== undefined
+        ? access.read(query, { mode: named ?? reads }, answer)
+        : near.read(query, answer)
     return {
       ...backend,
+      reads,
       whenSupported: (level, what) =>
         Effect.suspend(() =>
           backend.level() >= level
@@ -254,10 +266,12 @@ export const make = (
           given
         ),
       ask: asked,
-      readNow: (query, mode) =>
-        local && NodeAccess.fetchNow(local.node, local.store, query, mode ?? reads),
-      readThen: (query, mode, answer) =>
-        access.read(query, { mode: mode ?? reads }, (outcome) => answer(resultOf(outcome))),
+      lookUp: (query, named) => asked((_, answer) => fetch(query, named, answer)),
+      readNow: (query, named) => {
+        if (local === undefined) return named === undefined ? near?.now(query) : undefined
+        return NodeAccess.fetchNow(local.node, local.store, query, named ?? reads)
+      },
+      readThen: (query, named, answer) => fetch(query, named, (outcome) => answer(resultOf(outcome))),
       writeThen: writeThen(access),
       timeoutMillis: requestTimeoutMillis,
       repeating: yield* Effect.makeSemaphore(1),
@@ -287,6 +301,18 @@ export const ofService: Effect.Effect<Requests, never, CacheService.RaftCache> =
       : Effect.succeed(requests)
   }
 )
+
+/** Provides the service to an adapter, whose reads must not come from a near cache. */
+export const provideAtNode =
+  (service: CacheService.Service) =>
+  <A, E>(self: Effect.Effect<A, E, CacheService.RaftCache>): Effect.Effect<A, E> => {
+    const { near, reads } = service[CacheService.node] as Requests | undefined ?? {}
+    const provided = Effect.provideService(self, CacheService.RaftCache, service)
+    return near === undefined ? provided : Effect.flatMap(
+      CurrentOptions,
+      (outer) => withRequestOptions({ reads: outer.reads ?? reads })(provided)
+    )
+  }
 
 /** Encodes a request. Strings must be Latin-1, like a `Key`: each character is one byte. */
 export const call = (...words: ReadonlyArray<string | Uint8Array>): Uint8Array =>

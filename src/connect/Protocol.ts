@@ -61,6 +61,11 @@ export type Asked =
   | { readonly _tag: "WatchLeases"; readonly process: number } & Seen
   /** Has the id of a feed, a subscription or a watch, and ends it. There is no reply. */
   | { readonly _tag: "Cancel" }
+  /**
+   * A linearizable `Read`, after which the node tells of the next change of each key by
+   * `Invalidated`. Nodes before 0.3.0 reject it.
+   */
+  | { readonly _tag: "Track" } & Pick<Access.Fetch, "keys" | "purpose">
 
 export interface Request {
   /** Above 0, and used once on a link, except by `Next` and `Cancel`. */
@@ -110,6 +115,11 @@ export type Told =
    * for a short time.
    */
   | { readonly _tag: "Leaving" }
+  /**
+   * Has the id `NOTICE`. These keys have changed, or without `keys` any. It comes before each reply
+   * that shows the change or a later one, and after each that has the old value.
+   */
+  | { readonly _tag: "Invalidated"; readonly keys?: ReadonlyArray<Key> | undefined }
 
 export interface LeaseRequest {
   readonly number: number
@@ -140,10 +150,14 @@ const start = union<Access.Start>({
   After: { index: number, history: optional(text) }
 })
 
+const fetched = {
+  keys: list(key, ARGUMENTS_LIMIT),
+  purpose: oneOf<Access.Fetch["purpose"]>(["Lookup", "Use", "Peek"])
+}
+
 const query = union<Access.Query>({
   Fetch: {
-    keys: list(key, ARGUMENTS_LIMIT),
-    purpose: oneOf(["Lookup", "Use", "Peek"]),
+    ...fetched,
     lease: optional(struct<{ name: string; token: number }>({ name: text, token: number }))
   },
   Scan: { prefix: key, cursor: number },
@@ -162,7 +176,8 @@ const request = struct<Request>({
     Next: {},
     Subscribe: { channel: bytes },
     WatchLeases: { process: number, seen: number },
-    Cancel: {}
+    Cancel: {},
+    Track: fetched
   })
 })
 
@@ -234,7 +249,8 @@ const reply = struct<Reply>({
     Leases: { requests: list(struct<LeaseRequest>({ number, token: number })) },
     LeaseChanged: { number, token: number, isOver: boolean },
     Lost: {},
-    Leaving: {}
+    Leaving: {},
+    Invalidated: { keys: optional(list(key)) }
   })
 })
 

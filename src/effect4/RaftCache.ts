@@ -344,7 +344,8 @@ export const layerClient = (
     RaftCache,
     Effect.gen(function*() {
       const settings: Promised.ClientOptions = {
-        ...Secrets.reveal<Omit<Promised.ClientOptions, Timeout>>(options),
+        ...Secrets.reveal<Omit<Promised.ClientOptions, Timeout | "near">>(options),
+        near: options.near && { ...options.near, maxAge: Calls.millis(options.near.maxAge) },
         requestTimeout: Calls.millis(options.requestTimeout),
         log: yield* logger
       }

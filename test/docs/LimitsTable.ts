@@ -62,7 +62,7 @@ import {
   UNANSWERED_LIMIT_BYTES
 } from "../../src/redis/server/UnansweredRequests.js"
 import { READ_AT_ONCE_LIMIT } from "../../src/redis/state/Tracking.js"
-import * as TrackingTable from "../../src/redis/state/TrackingTable.js"
+import * as TrackingTable from "../../src/access/TrackingTable.js"
 import * as Resp from "../../src/wire/Resp.js"
 
 const KIBIBYTE = 1024

@@ -3,6 +3,8 @@
  * is not a member. It takes its connections, time and chance from services, so that the simulator
  * runs the same code as an application.
  */
+import type { NearCache } from "./NearCache.js"
+import type { Near } from "./Session.js"
 import { Deferred, Duration, Effect, FiberHandle, Random, Runtime } from "effect"
 import type { Scope } from "effect"
 import type { Access } from "../../access/Access.js"
@@ -20,11 +22,13 @@ export interface Settings {
   readonly idleMillis?: number | undefined
   /** The source of secrets. The default is derived from Effect's `Random`, and can be guessed. */
   readonly randomBytes?: ((length: number) => Uint8Array) | undefined
+  readonly near?: Omit<Near, "wallMillis"> | undefined
 }
 
 export interface Client {
   /** May be used at once: requests wait for a connection. */
   readonly access: Access
+  readonly near: NearCache | undefined
   /**
    * Succeeds when a node serves this client for the first time. Fails if all given addresses refuse
    * it, or none answers within the request timeout. The client keeps trying nevertheless.
@@ -60,6 +64,7 @@ export const make = (
     const session = new Session({
       network: yield* ClientNetwork,
       timeoutMillis: settings.requestTimeoutMillis,
+      near: settings.near && { ...settings.near, wallMillis: () => clock.unsafeCurrentTimeMillis() },
       idleMillis: settings.idleMillis ?? ClientCommand.IDLE_MILLIS,
       name: `client-${hex.join("")}`,
       secret: () => String.fromCharCode(...randomBytes(ClientCommand.SECRET_BYTES)),
@@ -82,5 +87,5 @@ export const make = (
       Effect.async<void>((resume) => session.close(() => resume(Effect.void)))
     )
     session.tick()
-    return { access: session, connected: Deferred.await(connected) }
+    return { access: session, near: session.near, connected: Deferred.await(connected) }
   })

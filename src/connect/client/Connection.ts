@@ -2,6 +2,7 @@
  * A client's link to one node. It matches replies with requests, and finds out when the node is of
  * no use any more: when it refuses a request, is silent, has no leader, or makes no progress.
  */
+import type { Key } from "../../kv/Key.js"
 import type { Refused } from "../../node/Node.js"
 import { explain } from "../../node/requests/Refusal.js"
 import { SequenceMap } from "../../node/requests/SequenceMap.js"
@@ -36,6 +37,7 @@ export interface Events {
   /** Precedes the handler of each reply. */
   readonly saw: (index: number) => void
   readonly welcomed: (welcome: Welcome) => void
+  readonly invalidated: (keys: ReadonlyArray<Key> | undefined) => void
   /** The last call. There is none after `close`. */
   readonly ended: (trouble: Trouble) => void
 }
@@ -207,6 +209,7 @@ export class Connection {
     this.#events.saw(index)
     if (told._tag === "Refused") this.leave(told.reason)
     else if (told._tag === "UnknownOutcome") this.leave("NoLeader")
+    else if (told._tag === "Invalidated") this.#events.invalidated(told.keys)
     else if (told._tag === "Leaving") this.leave("Stopping")
     else if (told._tag === "Rejected" && id === Protocol.NOTICE) this.#nextBusy = told.message
     const handler = this.#awaited.take(id)?.handler ?? this.#streams.get(id)

@@ -8,7 +8,7 @@ import type { ClientNetwork, LinkFailure } from "../../service/ClientNetwork.js"
 import type { Welcome } from "../Protocol.js"
 import { Addresses } from "./Addresses.js"
 import { Connection } from "./Connection.js"
-import type { Trouble } from "./Connection.js"
+import type { Events, Trouble } from "./Connection.js"
 
 /**
  * The patience is the time for which a node may be silent. It is this part of the request timeout,
@@ -26,7 +26,7 @@ const EAGER_CHECK_MILLIS = 50
 const FIRST_BACKOFF_MILLIS = 25
 const MOST_BACKOFF_MILLIS = 1_000
 
-export interface Parts {
+export interface Parts extends Pick<Events, "invalidated"> {
   readonly network: ClientNetwork["Type"]
   readonly timeoutMillis: number
   readonly draw: Draw
@@ -154,6 +154,7 @@ export class Failover {
       welcomed: (welcome) => {
         if (this.#isReady) this.#learn(welcome)
       },
+      invalidated: this.#parts.invalidated,
       ended: (trouble) => this.#ended(address, trouble)
     })
     this.#current = connection

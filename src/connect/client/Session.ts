@@ -3,6 +3,9 @@
  * and hands it to the part that carries it through failovers. It has one timer, whatever the number
  * of requests.
  */
+import { NearCache } from "./NearCache.js"
+import type { Parts as NearParts, Settings as NearSettings } from "./NearCache.js"
+import type { ReadMode } from "../../node/Node.js"
 import type { Access, Answer, Failure, Unserved } from "../../access/Access.js"
 import * as ClientCommand from "../../kv/clients/ClientCommand.js"
 import * as LeaseCommand from "../../kv/leases/LeaseCommand.js"
@@ -40,10 +43,18 @@ const TOO_LONG: Failure = {
 
 type Contents = ReadonlyArray<{ readonly length: number }>
 
+const resultIn = (told: Told): unknown => told._tag === "Result" ? told.result.value : undefined
+
 const sizeOf = (contents: Contents): number =>
   contents.reduce((sum, { length }) => sum + LENGTH_BYTES + length, FRAME_BYTES)
 
-export interface Parts extends Omit<FailoverParts, "usable" | "lost" | "refused"> {
+export interface Near extends NearSettings, Pick<NearParts, "afterIo" | "wallMillis"> {
+  /** The mode of reads at a node that cannot track keys. */
+  readonly reads: ReadMode
+}
+
+export interface Parts extends Omit<FailoverParts, "invalidated" | "lost" | "refused" | "usable"> {
+  readonly near: Near | undefined
   readonly name: string
   readonly idleMillis: number
   readonly secret: () => string
@@ -54,6 +65,7 @@ export interface Parts extends Omit<FailoverParts, "usable" | "lost" | "refused"
 }
 
 export class Session implements Access {
+  readonly near: NearCache | undefined
   readonly #parts: Parts
   readonly #failover: Failover
   readonly #registration: Registration
@@ -79,7 +91,9 @@ export class Session implements Access {
         this.#reads.send()
         this.#subscriptions.send()
       },
+      invalidated: (keys) => this.near?.invalidate(keys),
       lost: () => {
+        this.near?.lost()
         this.#registration.lost()
         this.#writes.lost()
         this.#reads.lost()
@@ -96,6 +110,7 @@ export class Session implements Access {
     this.#writes = new Writes(failover, this.#registration)
     this.#reads = new Reads(failover)
     this.#subscriptions = new Subscriptions(failover)
+    this.near = parts.near && this.#nearCache(parts.near)
     this.#connectByMillis = parts.nowMillis() + parts.timeoutMillis
     this.#rowMillis = parts.idleMillis
   }
@@ -120,7 +135,7 @@ export class Session implements Access {
       query._tag === "Fetch" ? [...query.keys, query.lease?.name ?? ""] : [],
       (seen) => ({ _tag: "Read", query, mode, isCurrent, seen }),
       answer as Answer<unknown>,
-      (told) => told._tag === "Result" ? told.result.value : undefined
+      resultIn
     )
 
   readonly readCommand: Access["readCommand"] = (command, reply, answer) =>
@@ -187,6 +202,7 @@ export class Session implements Access {
     this.#isClosing = true
     const finish = (): void => {
       this.#failover.close()
+      this.near?.lost()
       this.#subscriptions.expire(Infinity, CLOSED)
       this.#connected({ reason: "NoAnswer", message: CLOSED.message! })
       done()
@@ -206,6 +222,21 @@ export class Session implements Access {
       this.#reads.add({ asked, answer: finish, deadlineAtMillis })
     }
     wakeAt(nowMillis())
+  }
+
+  #nearCache(near: Near): NearCache {
+    return new NearCache(near, {
+      ...near,
+      nowMillis: this.#parts.nowMillis,
+      fetch: (query, answer) => this.read(query, { mode: near.reads }, answer),
+      track: ({ keys, purpose }, sending, answer) => {
+        const asked: Read["asked"] = () => {
+          sending()
+          return { _tag: "Track", keys, purpose }
+        }
+        this.#read(keys, asked, answer as Answer<unknown>, resultIn)
+      }
+    })
   }
 
   /** By a clock that stands still while the node is busy. */

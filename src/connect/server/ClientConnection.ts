@@ -3,6 +3,7 @@
  * it the messages that arrive, and take its replies. All that it keeps is bounded, and ends with
  * `close`.
  */
+import { Invalidations } from "./Invalidations.js"
 import type { Access, Failure, Fetched, Freshness, Scanned } from "../../access/Access.js"
 import * as NodeAccess from "../../access/NodeAccess.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
@@ -79,6 +80,7 @@ export class ClientConnection {
   readonly #host: Host
   readonly #replies: ReplyQueue
   readonly #access: Access
+  readonly #invalidations: Invalidations
   readonly #pushes: Pushes
   #unanswered = 0
   #unansweredBytes = 0
@@ -92,7 +94,8 @@ export class ClientConnection {
     this.#host = host
     this.#replies = new ReplyQueue(node, store, host.onReply)
     this.#access = NodeAccess.make({ ...node, read: this.#replies.reader() }, store)
-    this.#pushes = new Pushes(this.#access, store, this.#replies, host.rights)
+    this.#invalidations = new Invalidations(store, this.#replies)
+    this.#pushes = new Pushes(this.#access, store, this.#replies, this.#invalidations, host.rights)
   }
 
   /** Whether further messages should wait. It ends only with `onReply` or `take`. */
@@ -113,6 +116,7 @@ export class ClientConnection {
 
   /** Applies new rights to what is open. Reads under way are checked again by themselves. */
   authorize(): void {
+    this.#invalidations.invalidateAll()
     this.#pushes.authorize()
   }
 
@@ -125,6 +129,7 @@ export class ClientConnection {
 
   close(): void {
     this.#replies.close()
+    this.#invalidations.close()
     this.#pushes.close()
   }
 
@@ -158,6 +163,8 @@ export class ClientConnection {
         return this.#submit(asked.command, settle)
       case "Read":
         return this.#read(asked, settle)
+      case "Track":
+        return this.#track(asked, settle)
       case "Command":
         return this.#command(asked, settle)
       case "Follow":
@@ -262,6 +269,14 @@ export class ClientConnection {
         value = { found: found.filter(({ key }) => Permissions.showsKey(rights, key)), next }
       }
       answer({ _tag: "Result", result: { _tag: query._tag, value } as Protocol.Result })
+    })
+  }
+
+  #track({ keys, purpose }: Of<"Track">, answer: Answer): void {
+    const query = { _tag: "Fetch", keys, purpose } as const
+    this.#read({ _tag: "Read", query, mode: "linearizable", seen: 0 }, (told) => {
+      answer(told)
+      if (told._tag === "Result") this.#invalidations.track(keys)
     })
   }
 

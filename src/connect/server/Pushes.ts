@@ -1,4 +1,5 @@
 /** The feeds, subscriptions and watches of leases that one client has open on a node. */
+import type { Invalidations } from "./Invalidations.js"
 import type { Access, Cancel, Feed, Freshness, Start } from "../../access/Access.js"
 import * as NodeAccess from "../../access/NodeAccess.js"
 import type { Rights } from "../../kv/acl/Permissions.js"
@@ -34,10 +35,12 @@ export class Pushes {
   readonly #access: Access
   readonly #store: Store
   readonly #replies: ReplyQueue
+  readonly #invalidations: Invalidations
   readonly #rights: () => Rights
   readonly #open = new Map<number, Open>()
 
-  constructor(access: Access, store: Store, replies: ReplyQueue, rights: () => Rights) {
+  constructor(access: Access, store: Store, replies: ReplyQueue, invalidations: Invalidations, rights: () => Rights) {
+    this.#invalidations = invalidations
     this.#access = access
     this.#store = store
     this.#replies = replies
@@ -147,7 +150,8 @@ export class Pushes {
 
   #push(id: number, told: Protocol.Told): void {
     if (this.#replies.isOverflowing) this.#end(id, { _tag: "Lost" })
-    else this.#replies.add(id, told)
+    else if (told._tag === "Leases") this.#replies.add(id, told)
+    else this.#invalidations.push(id, told)
   }
 
   #end(id: number, told: Protocol.Told): void {

@@ -15,6 +15,8 @@ export const QUEUE_LIMIT_BYTES = 2 * Protocol.REPLY_LIMIT_BYTES
 /** What a reply takes in memory besides its bytes. */
 const OVERHEAD_BYTES = 100
 
+const sizeOf = ({ length }: Uint8Array): number => length + OVERHEAD_BYTES
+
 const STOPPING: ReadOutcome = { _tag: "Refused", reason: "Stopping" }
 
 export class ReplyQueue {
@@ -22,6 +24,7 @@ export class ReplyQueue {
   readonly #store: Store
   readonly #onReply: () => void
   #replies: Array<Uint8Array> = []
+  #held: Array<Uint8Array> = []
   #bytes = 0
   #putOff: Array<() => void> = []
   #isClosed = false
@@ -48,19 +51,35 @@ export class ReplyQueue {
     return this.#bytes > QUEUE_LIMIT_BYTES
   }
 
-  /** Encodes the reply at once, because it may refer to values of the store. */
   add(id: number, told: Protocol.Told): void {
     if (this.#isClosed) return
-    const reply = Protocol.encodeReply({ id, index: this.#store.index, told })
-    this.#replies.push(reply)
-    this.#bytes += reply.length + OVERHEAD_BYTES
+    this.#replies.push(this.#encode(id, told))
     this.#onReply()
+  }
+
+  /** Like `add`, but the reply enters the queue only at `release`. */
+  hold(id: number, told: Protocol.Told): void {
+    if (!this.#isClosed) this.#held.push(this.#encode(id, told))
+  }
+
+  release(): void {
+    if (this.#held.length === 0) return
+    for (const reply of this.#held) this.#replies.push(reply)
+    this.#held = []
+    this.#onReply()
+  }
+
+  /** A reply is encoded at once, because it may refer to values of the store. */
+  #encode(id: number, told: Protocol.Told): Uint8Array {
+    const reply = Protocol.encodeReply({ id, index: this.#store.index, told })
+    this.#bytes += sizeOf(reply)
+    return reply
   }
 
   take(): ReadonlyArray<Uint8Array> {
     const [replies, putOff] = [this.#replies, this.#putOff]
     this.#replies = []
-    this.#bytes = 0
+    for (const reply of replies) this.#bytes -= sizeOf(reply)
     this.#putOff = []
     for (const resume of putOff) resume()
     return replies
@@ -88,6 +107,7 @@ export class ReplyQueue {
   close(): void {
     this.#isClosed = true
     this.#replies = []
+    this.#held = []
     this.#putOff = []
   }
 }

@@ -7,6 +7,7 @@
  * its docs. The options of the Redis server have such rows in redis/server/ServerOptions.ts, and
  * the flags that only the command has are in cli/CommandFlags.ts.
  */
+import type { Settings as NearSettings } from "../../connect/client/NearCache.js"
 import { Either } from "effect"
 import type { Join, NodeOptions } from "../../api/NodeOptions.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../../kv/scripts/Trial.js"
@@ -272,6 +273,12 @@ export interface Client extends Pick<Checked, "requestTimeout" | "reads" | "log"
   readonly user?: string
   readonly password?: string
   readonly tls?: Files
+  readonly near?: NearSettings
+}
+
+const near: Table<NearSettings> = {
+  maxBytes: { kind: Kinds.bytes, default: 64 * 1024 * 1024, ifWrong: "refuse" },
+  maxAge: { kind: Kinds.duration, default: 100, ifWrong: "refuse" }
 }
 
 export const client: Table<Client> = {
@@ -281,6 +288,7 @@ export const client: Table<Client> = {
   tls: { kind: group(TlsOptions.client), ifWrong: "refuse" },
   reads: { kind: Kinds.choice(readModes), default: "linearizable", ifWrong: "refuse" },
   requestTimeout: { ...table.requestTimeout, ifWrong: "refuse" },
+  near: { kind: group(near), ifWrong: "refuse" },
   log: { kind: Kinds.callback(), ifWrong: "refuse", only: ["connect"] }
 }
 

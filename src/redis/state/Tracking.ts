@@ -23,7 +23,7 @@ import type { Change, Mode } from "./ClientCaching.js"
 import type { Client } from "./ConnectedClient.js"
 import * as Settings from "./Settings.js"
 import type { Setting } from "./Settings.js"
-import { LIMITS, TrackingTable } from "./TrackingTable.js"
+import { LIMITS, TrackingTable } from "../../access/TrackingTable.js"
 
 /**
  * Maximum number of keys that are removed at once from the table of tracked keys. Notifying the
@@ -49,7 +49,7 @@ const hasReadTooMuch = (caching: ClientCaching, count: number): boolean => {
 export class Tracking implements Observer {
   readonly #store: Store
   readonly #loop: EventLoop["Type"]
-  readonly #table: TrackingTable
+  readonly #table: TrackingTable<ClientCaching>
   readonly #broadcasts = new Broadcasts()
   /** Connected clients that have ever sent CLIENT TRACKING ON. */
   readonly #clients = new Set<ClientCaching>()

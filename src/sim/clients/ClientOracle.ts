@@ -9,6 +9,9 @@ import type { Applied, Call } from "../oracles/History.js"
 import { clientId } from "./ClientHost.js"
 import * as Counter from "./Counter.js"
 
+/** A client measures the age of its near cache by its own clock, which may be 10 % slow. */
+const SLOWEST_CLOCK = 1 / 0.9
+
 export type Ending =
   | { readonly outcome: "done"; readonly index: number; readonly answer: Uint8Array }
   | { readonly outcome: "refused" | "unknown"; readonly why: string }
@@ -26,6 +29,8 @@ export class ClientOracle {
   readonly #world: World
   readonly #application: Application
   readonly #calls: Array<Call> = []
+  /** Each time at which an answer has shown a higher index than all before it. */
+  readonly #shown: Array<{ readonly micros: number; readonly index: number }> = []
 
   constructor(world: World, application: Application) {
     this.#world = world
@@ -49,6 +54,20 @@ export class ClientOracle {
     return { request, ended: (ending) => this.#ended(caller, call, seenIndex, ending) }
   }
 
+  /**
+   * Returns the check for the answer to a read of a near cache that is called now. A state is
+   * outdated once any process has been shown a later one.
+   */
+  calledNear({ client }: Caller, maxAgeMillis: number): (index: number) => void {
+    const fromMicros = this.#world.nowMicros - 1_000 * maxAgeMillis * SLOWEST_CLOCK
+    const least = this.#shown.findLast(({ micros }) => micros < fromMicros)?.index ?? 0
+    return (index) => {
+      if (index >= least) return
+      const what = `shows index ${index}, but ${least} was known more than ${maxAgeMillis} ms before`
+      this.#world.violate("near-age", `the near cache of ${clientId(client - 1)} ${what}`)
+    }
+  }
+
   checkEnd(log: ReadonlyArray<Applied>): void {
     if (this.#calls.length === 0) return
     const wrong = Counter.check(this.#calls, log, this.#application)
@@ -70,6 +89,7 @@ export class ClientOracle {
       world.violate("client-order", `${name} shows index ${index}, after it had seen ${seenIndex}`)
     }
     caller.seenIndex = Math.max(caller.seenIndex, index)
+    if (index > (this.#shown.at(-1)?.index ?? 0)) this.#shown.push({ micros: world.nowMicros, index })
     if (call.request.kind === "read") return
     const { lastWrite = call } = caller
     if (call.id < lastWrite.id !== index < lastWrite.index!) {

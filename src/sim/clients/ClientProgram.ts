@@ -1,11 +1,12 @@
 /**
  * What a process of the fleet does with its client. It adds to the counter, several writes at a
- * time, reads it in all modes, follows its changes, and competes for a lease. When the faults have
+ * time, reads it in all modes and from a near cache, follows its changes, and competes for a lease. When the faults have
  * ended, one more write must succeed, and its change must arrive.
  */
+import type { NearCache } from "../../connect/client/NearCache.js"
 import { Deferred, Effect, Either } from "effect"
 import type { Scope } from "effect"
-import type { Access, Changes, Feed, Outcome, WriteOutcome } from "../../access/Access.js"
+import type { Access, Answer, Changes, Feed, Fetched, Outcome, WriteOutcome } from "../../access/Access.js"
 import * as LeaseKeeper from "../../access/leases/LeaseKeeper.js"
 import * as Leases from "../../kv/leases/Leases.js"
 import { readModes } from "../../node/Node.js"
@@ -25,6 +26,7 @@ export interface Parts {
   /** The number of the machine. */
   readonly number: number
   readonly access: Access
+  readonly near: { readonly cache: NearCache; readonly maxAgeMillis: number } | undefined
   readonly dice: Dice
   readonly calls: ClientOracle
   readonly leases: LeaseOracle
@@ -36,6 +38,14 @@ const endingOf = (outcome: WriteOutcome): Ending => {
   if (outcome._tag === "Done") return { ...outcome, outcome: "done" }
   const isRefused = outcome._tag === "Refused" || outcome._tag === "Rejected"
   return { outcome: isRefused ? "refused" : "unknown", why: JSON.stringify(outcome) }
+}
+
+const QUERY = { _tag: "Fetch", keys: [Counter.KEY], purpose: "Use" } as const
+
+const endingOfRead = (outcome: Outcome<Fetched>): Ending => {
+  if (outcome._tag !== "Answered") return { outcome: "refused", why: JSON.stringify(outcome) }
+  const { revision = 0, value } = outcome.result.found[0] ?? {}
+  return { outcome: "done", index: revision, answer: Counter.answerOf(value) }
 }
 
 export class ClientProgram {
@@ -65,6 +75,7 @@ export class ClientProgram {
     yield* Effect.all([
       ...Array.from({ length: dice.between(1, 3) }, () => repeat(this.#write, writeGapMillis)),
       repeat(this.#read, 300),
+      ...this.#parts.near === undefined ? [] : [repeat(this.#readNear, dice.oneOf([40, 300]))],
       ...dice.chance(600) ? [repeat(this.#hold(keeper), 300)] : []
     ], { concurrency: "unbounded" })
     while (!(yield* this.#write)) yield* Effect.sleep(RETRY_MILLIS)
@@ -84,14 +95,29 @@ export class ClientProgram {
     const { access, calls, dice } = this.#parts
     const mode = readModes[dice.below(readModes.length)]!
     const { ended } = calls.called(this.#caller, () => Counter.read, mode === "stale")
-    const query = { _tag: "Fetch", keys: [Counter.KEY], purpose: "Use" } as const
-    access.read(query, { mode, isCurrent: mode === "stale" }, (outcome) => {
-      if (outcome._tag === "Answered") {
-        const { revision = 0, value } = outcome.result.found[0] ?? {}
-        ended({ outcome: "done", index: revision, answer: Counter.answerOf(value) })
-      } else ended({ outcome: "refused", why: JSON.stringify(outcome) })
+    access.read(QUERY, { mode, isCurrent: mode === "stale" }, (outcome) => {
+      ended(endingOfRead(outcome))
       resume(Effect.void)
     })
+  })
+
+  readonly #readNear: Effect.Effect<void> = Effect.async((resume) => {
+    const { calls, near } = this.#parts
+    const { cache, maxAgeMillis } = near!
+    // The cache must not lag behind the feed either.
+    const seenIndex = Math.max(this.#caller.seenIndex, this.#followedIndex)
+    const caller = Object.assign(this.#caller, { seenIndex })
+    const checkAge = calls.calledNear(caller, maxAgeMillis)
+    const { ended } = calls.called(caller, () => Counter.read, true)
+    const answer: Answer<Fetched> = (outcome) => {
+      const ending = endingOfRead(outcome)
+      ended(ending)
+      if (ending.outcome === "done") checkAge(ending.index)
+      resume(Effect.void)
+    }
+    const result = cache.now(QUERY)
+    if (result === undefined) cache.read(QUERY, answer)
+    else answer({ _tag: "Answered", result })
   })
 
   /** Once it is open, the feed must outlive every node. */

@@ -30,6 +30,9 @@ const FAULT_GAP_MICROS = 1_000_000
 /** The mean durations of faults. A long one outlasts leases and rows. */
 const FAULT_MICROS = [300_000, 3_000_000] as const
 
+/** 0: no near cache. */
+const NEAR_AGES_MILLIS = [0, 50, 200, 2_000] as const
+
 const FAULTS = [["crash", 2], ["stop", 1], ["pause", 2], ["cut", 4], ["reset", 4]] as const
 
 export class Fleet {
@@ -110,11 +113,21 @@ export class Fleet {
     const { requestTimeoutMillis, seed } = this.#world.scenario
     const dice = Dice.make(seed, `client process ${this.#processes++}`)
     const isOver = () => this.#isOver()
+    const { scheduler, scope } = machine.process!
     const program = Effect.gen(this, function*() {
       const idleMillis = dice.oneOf([1, 1, 3]) * LEAST_IDLE_MILLIS
-      const { access } = yield* Client.make({ requestTimeoutMillis, idleMillis })
       const { number } = machine
-      const parts = { number, access, dice, calls: this.calls, leases: this.#leases, isOver }
+      const maxAgeMillis = dice.oneOf(NEAR_AGES_MILLIS)
+      const afterIo = (work: () => void) => scheduler.scheduleTask(work, 0)
+      const { access, near: cache } = yield* Client.make({
+        requestTimeoutMillis,
+        idleMillis,
+        near: maxAgeMillis === 0
+          ? undefined
+          : { maxAge: maxAgeMillis, maxBytes: Infinity, reads: "linearizable", afterIo }
+      })
+      const near = cache && { cache, maxAgeMillis }
+      const parts = { number, access, near, dice, calls: this.calls, leases: this.#leases, isOver }
       yield* Effect.raceFirst(new ClientProgram(parts).run, this.#unsupported)
     }).pipe(
       Effect.andThen(() =>
@@ -128,7 +141,6 @@ export class Fleet {
       ),
       Effect.provideService(ClientNetwork, this.links.of(machine))
     )
-    const { scope } = machine.process!
     machine.run(Effect.asVoid(Effect.forkIn(Scope.extend(program, scope), scope)))
   }
 

@@ -11,7 +11,7 @@ import { NEWEST } from "../../../src/raft/FeatureLevel.js"
 import { TransactionReads } from "../../../src/redis/server/TransactionReads.js"
 import type { Mode } from "../../../src/redis/state/ClientCaching.js"
 import { EVICTED_AT_ONCE_LIMIT, Tracking } from "../../../src/redis/state/Tracking.js"
-import { LIMITS } from "../../../src/redis/state/TrackingTable.js"
+import { LIMITS } from "../../../src/access/TrackingTable.js"
 import { FakeClient } from "../FakeClient.js"
 
 const key = (name: string): Key => name as Key

@@ -9,9 +9,8 @@
  * the number of a key's readers doubles, disconnected clients are removed, so that they do not
  * accumulate.
  */
-import type { Key } from "../../kv/Key.js"
-import { HashOrderedMap } from "../../kv/values/HashOrderedMap.js"
-import type { ClientCaching } from "./ClientCaching.js"
+import type { Key } from "../kv/Key.js"
+import { HashOrderedMap } from "../kv/values/HashOrderedMap.js"
 
 export interface Limits {
   readonly keys: number
@@ -23,18 +22,18 @@ export interface Limits {
 export const LIMITS: Limits = { keys: 1_000_000, bytes: 256 * 1024 * 1024 }
 
 /** A key that was removed because of the limits, and the clients that had read it. */
-export interface EvictedKey {
+export interface EvictedKey<Reader> {
   readonly key: Key
-  readonly readers: ReadonlySet<ClientCaching>
+  readonly readers: ReadonlySet<Reader>
 }
 
-const noReaders: ReadonlySet<ClientCaching> = new Set()
+const noReaders: ReadonlySet<never> = new Set()
 
-export class TrackingTable {
+export class TrackingTable<Reader extends { readonly client: { readonly isClosed: () => boolean } }> {
   readonly #bytesLimit: number
   /** Maximum number of keys; 0 means no limit. */
   keysLimit: number
-  #rows = new HashOrderedMap<Set<ClientCaching>>((rows) => new Map(rows))
+  #rows = new HashOrderedMap<Set<Reader>>((rows) => new Map(rows))
   /** Iterates over the table, again and again, to select keys to remove. */
   #walk = this.#rows.entries()
   #bytes = 0
@@ -54,7 +53,7 @@ export class TrackingTable {
     return this.#items
   }
 
-  add(key: Key, reader: ClientCaching): void {
+  add(key: Key, reader: Reader): void {
     const row = this.#rows.get(key) ?? this.#begin(key)
     if (row.has(reader)) return
     row.add(reader)
@@ -63,7 +62,7 @@ export class TrackingTable {
   }
 
   /** Removes a key and returns the clients that have read it. */
-  take(key: Key): ReadonlySet<ClientCaching> {
+  take(key: Key): ReadonlySet<Reader> {
     const row = this.#rows.get(key)
     if (row === undefined) return noReaders
     this.#rows.delete(key)
@@ -73,7 +72,7 @@ export class TrackingTable {
   }
 
   /** Removes one key if the table exceeds its limits. */
-  evict(): EvictedKey | undefined {
+  evict(): EvictedKey<Reader> | undefined {
     const hasFreeKeys = this.keysLimit === 0 || this.size <= this.keysLimit
     if (hasFreeKeys && this.#bytes <= this.#bytesLimit) return undefined
     let next = this.#walk.next()
@@ -81,7 +80,7 @@ export class TrackingTable {
       this.#walk = this.#rows.entries()
       next = this.#walk.next()
     }
-    const [key] = next.value as [Key, Set<ClientCaching>]
+    const [key] = next.value as [Key, Set<Reader>]
     return { key, readers: this.take(key) }
   }
 
@@ -92,14 +91,14 @@ export class TrackingTable {
     this.#items = 0
   }
 
-  #begin(key: Key): Set<ClientCaching> {
-    const row = new Set<ClientCaching>()
+  #begin(key: Key): Set<Reader> {
+    const row = new Set<Reader>()
     this.#rows.set(key, row)
     this.#bytes += key.length
     return row
   }
 
-  #sweep(row: Set<ClientCaching>): void {
+  #sweep(row: Set<Reader>): void {
     for (const reader of row) {
       if (reader.client.isClosed() && row.delete(reader)) this.#items--
     }

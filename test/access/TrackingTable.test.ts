@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Key } from "../../../src/kv/Key.js"
-import { ClientCaching } from "../../../src/redis/state/ClientCaching.js"
-import { TrackingTable } from "../../../src/redis/state/TrackingTable.js"
-import { FakeClient } from "../FakeClient.js"
+import type { Key } from "../../src/kv/Key.js"
+import { ClientCaching } from "../../src/redis/state/ClientCaching.js"
+import { TrackingTable } from "../../src/access/TrackingTable.js"
+import { FakeClient } from "../redis/FakeClient.js"
 
 const key = (name: string): Key => name as Key
 

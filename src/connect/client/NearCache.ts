@@ -1,0 +1,150 @@
+/**
+ * Answers reads from the memory of the process, with a bound on their age
+ * (docs/adr/0040-near-cache.md).
+ *
+ * The node tells of each change of a fetched key, in order with its replies. So the entries always
+ * show one state of that node: the one at its last reply. The reply to a linearizable request is a
+ * *proof* that this state was current at some moment after the request was sent.
+ */
+import type { Answer, Fetch, Fetched, Found } from "../../access/Access.js"
+import type { Key } from "../../kv/Key.js"
+import { ReadSlices } from "../../node/requests/ReadSlices.js"
+import type { AfterIo } from "../../node/requests/ReadSlices.js"
+import { NearEntries } from "./NearEntries.js"
+
+export interface Settings {
+  readonly maxBytes: number
+  /** In milliseconds. */
+  readonly maxAge: number
+}
+
+export interface Parts {
+  readonly nowMillis: () => number
+  readonly wallMillis: () => number
+  readonly afterIo: AfterIo
+  /** Sends a `Track`. Calls `sending` each time before it does, and `answer` in order. */
+  readonly track: (query: Fetch, sending: () => void, answer: Answer<Fetched>) => void
+  /** Reads as a client without a near cache does. */
+  readonly fetch: (query: Fetch, answer: Answer<Fetched>) => void
+}
+
+/** When a request was sent, by both clocks. */
+interface Sent {
+  readonly millis: number
+  readonly wallMillis: number
+}
+
+interface Proof extends Sent {
+  /** The node's time at its reply, which is not before the request was sent. */
+  readonly nodeMillis: number
+}
+
+/** A hit asks for a new proof when this part of `maxAge` has passed. */
+const RENEWAL_SHARE = 1 / 2
+
+/** Clocks are read in whole milliseconds. */
+const GRAIN_MILLIS = 1
+
+const NO_KEYS: Fetch = { _tag: "Fetch", keys: [], purpose: "Peek" }
+
+export class NearCache {
+  hits = 0
+  misses = 0
+  readonly entries: NearEntries
+  readonly #maxAgeMillis: number
+  readonly #parts: Parts
+  readonly #slices: ReadSlices
+  /** The reads that wait for the event loop to turn. */
+  #waiting: Array<() => void> = []
+  #proof: Proof | undefined
+  #isRenewing = false
+  /** Whether the node of this connection cannot track keys. */
+  #isOff = false
+
+  constructor({ maxAge, maxBytes }: Settings, parts: Parts) {
+    this.entries = new NearEntries(maxBytes)
+    this.#maxAgeMillis = maxAge
+    this.#parts = parts
+    this.#slices = new ReadSlices(parts.afterIo, () => {
+      for (const resume of this.#waiting.splice(0)) resume()
+    })
+  }
+
+  /** Undefined if `read` is needed. Nobody may modify the values. */
+  now({ keys }: Fetch): Fetched | undefined {
+    const proof = this.#proof
+    if (proof === undefined || this.#slices.isSpent) return undefined
+    const wallMillis = this.#parts.wallMillis()
+    // The monotonic clock stands still while the machine is suspended, and the other can be set.
+    const ageMillis = GRAIN_MILLIS +
+      Math.max(this.#parts.nowMillis() - proof.millis, wallMillis - proof.wallMillis)
+    if (ageMillis > this.#maxAgeMillis) return undefined
+    const timeMillis = proof.nodeMillis + ageMillis
+    const found: Array<Found | undefined> = []
+    for (const key of keys) {
+      const entry = this.entries.get(key)
+      // Only the log can say that a key has expired: a write may have extended its TTL.
+      if (entry === undefined || (entry.found?.expiresAtMillis ?? Infinity) <= timeMillis) return
+      found.push(entry.found)
+    }
+    if (!this.#slices.spend(wallMillis)) return undefined
+    if (ageMillis > RENEWAL_SHARE * this.#maxAgeMillis) this.#renew()
+    this.hits++
+    return { found, timeMillis, isHeld: true }
+  }
+
+  /** Call it when `now` has no answer. */
+  read(query: Fetch, answer: Answer<Fetched>): void {
+    if (!this.#slices.isSpent) return this.#fetch(query, answer)
+    this.#waiting.push(() => {
+      const result = this.now(query)
+      if (result === undefined) this.read(query, answer)
+      else answer({ _tag: "Answered", result })
+    })
+  }
+
+  /** Without `keys`, any may have changed. */
+  invalidate(keys: ReadonlyArray<Key> | undefined): void {
+    if (keys === undefined) this.entries.clear()
+    else for (const key of keys) this.entries.delete(key)
+  }
+
+  /** The connection has ended, and with it the node's promise to tell of changes. */
+  lost(): void {
+    this.entries.clear()
+    this.#proof = undefined
+    this.#isOff = false
+  }
+
+  #fetch(query: Fetch, answer: Answer<Fetched>): void {
+    this.misses++
+    if (this.#isOff) return this.#parts.fetch(query, answer)
+    this.#track(query, (outcome) => {
+      if (outcome._tag !== "Rejected") return answer(outcome)
+      this.#parts.fetch(query, (plain) => {
+        this.#isOff ||= plain._tag === "Answered"
+        answer(plain)
+      })
+    })
+  }
+
+  #renew(): void {
+    if (this.#isRenewing) return
+    this.#isRenewing = true
+    this.#track(NO_KEYS, () => void (this.#isRenewing = false))
+  }
+
+  #track(query: Fetch, answer: Answer<Fetched>): void {
+    const { nowMillis, track, wallMillis } = this.#parts
+    let sent: Sent
+    track(query, () => void (sent = { millis: nowMillis(), wallMillis: wallMillis() }), (outcome) => {
+      if (outcome._tag === "Answered") this.#learn(query, outcome.result, sent)
+      answer(outcome)
+    })
+  }
+
+  #learn({ keys }: Fetch, { found, timeMillis: nodeMillis }: Fetched, sent: Sent): void {
+    if (sent.millis >= (this.#proof?.millis ?? -Infinity)) this.#proof = { ...sent, nodeMillis }
+    for (const [at, key] of keys.entries()) this.entries.set(key, found[at])
+  }
+}

@@ -1,0 +1,114 @@
+/**
+ * Tells a client when keys change that its near cache has fetched (client/NearCache.ts). The
+ * clients of a node share one table, so a write costs nothing for those that have not read its key.
+ */
+import { LIMITS, TrackingTable } from "../../access/TrackingTable.js"
+import type { Key } from "../../kv/Key.js"
+import type { Observer } from "../../kv/store/Events.js"
+import type { Store } from "../../kv/store/Store.js"
+import * as Protocol from "../Protocol.js"
+import type { ReplyQueue } from "./ReplyQueue.js"
+
+/** If one entry changes keys of a client whose names are longer together, all are invalidated. */
+export const NAMES_LIMIT_BYTES = 1024 * 1024
+
+/** Observes the store while any of its clients tracks keys. */
+class Trackers implements Observer {
+  readonly table = new TrackingTable<Invalidations>(LIMITS)
+  readonly clients = new Set<Invalidations>()
+  /** Those that have something to send when the entry ends. */
+  readonly due = new Set<Invalidations>()
+
+  readonly touched = (key: Key): void => {
+    for (const client of this.table.take(key)) client.add(key)
+  }
+
+  readonly cleared = (): void => {
+    this.table.clear()
+    for (const client of this.clients) client.invalidateAll()
+  }
+
+  readonly applied = (): void => {
+    for (const client of this.due) client.send()
+  }
+}
+
+const trackersOf = new WeakMap<Store, Trackers>()
+
+export class Invalidations {
+  readonly client = { isClosed: (): boolean => this.#replies.isClosed }
+  readonly #store: Store
+  readonly #replies: ReplyQueue
+  readonly #trackers: Trackers
+  #keys: Array<Key> = []
+  #namesBytes = 0
+  /** Whether the client may have cached anything. */
+  #isCaching = false
+
+  constructor(store: Store, replies: ReplyQueue) {
+    this.#store = store
+    this.#replies = replies
+    this.#trackers = trackersOf.get(store) ?? new Trackers()
+    trackersOf.set(store, this.#trackers)
+  }
+
+  /** Called right after the reply that shows these keys. */
+  track(keys: ReadonlyArray<Key>): void {
+    if (this.#replies.isClosed) return
+    const trackers = this.#trackers
+    const { clients, table } = trackers
+    this.#isCaching = true
+    clients.add(this)
+    this.#store.observers.add(trackers)
+    for (const key of keys) table.add(key, this)
+    for (let evicted = table.evict(); evicted !== undefined; evicted = table.evict()) {
+      for (const client of evicted.readers) client.add(evicted.key)
+    }
+    trackers.applied()
+  }
+
+  /**
+   * Sends an event of the entry that is being applied, such as a message. It waits for the entry's
+   * invalidations, because whoever gets it may look at the keys that the entry writes.
+   */
+  push(id: number, told: Protocol.Told): void {
+    if (!this.#isCaching) return this.#replies.add(id, told)
+    this.#replies.hold(id, told)
+    this.#trackers.due.add(this)
+  }
+
+  add(key: Key): void {
+    if (!this.#isCaching) return
+    this.#namesBytes += key.length + 1
+    if (this.#namesBytes > NAMES_LIMIT_BYTES || this.#replies.isOverflowing) {
+      return this.invalidateAll()
+    }
+    this.#keys.push(key)
+    this.#trackers.due.add(this)
+  }
+
+  invalidateAll(): void {
+    if (this.#isCaching) this.#replies.add(Protocol.NOTICE, { _tag: "Invalidated" })
+    this.#isCaching = false
+    this.#keys = []
+    this.send()
+  }
+
+  send(): void {
+    const keys = this.#keys
+    if (keys.length > 0) this.#replies.add(Protocol.NOTICE, { _tag: "Invalidated", keys })
+    this.#keys = []
+    this.#namesBytes = 0
+    this.#trackers.due.delete(this)
+    this.#replies.release()
+  }
+
+  close(): void {
+    const { clients, due, table } = this.#trackers
+    this.#isCaching = false
+    due.delete(this)
+    if (!clients.delete(this) || clients.size > 0) return
+    this.#store.observers.delete(this.#trackers)
+    table.clear()
+  }
+}

@@ -1,0 +1,16 @@
+/** The figures of a client's near cache. */
+import type { NearCache } from "../../connect/client/NearCache.js"
+import { bind, counter, gauge } from "./Figure.js"
+import type { Table } from "./Figure.js"
+import * as Prometheus from "./Prometheus.js"
+
+const table: Table<NearCache> = {
+  Stats: [
+    counter("", "near_hits_total", "Reads that the near cache has answered.", ({ hits }) => hits),
+    counter("", "near_misses_total", "Reads that it has passed on.", ({ misses }) => misses),
+    gauge("", "near_keys", "Keys in the near cache.", ({ entries }) => entries.size),
+    gauge("", "near_bytes", "Their estimated size.", ({ entries }) => entries.sizeBytes)
+  ]
+}
+
+export const metrics = (near: NearCache): string => Prometheus.render([bind(table, near)])
