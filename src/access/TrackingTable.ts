@@ -29,7 +29,9 @@ export interface EvictedKey<Reader> {
 
 const noReaders: ReadonlySet<never> = new Set()
 
-export class TrackingTable<Reader extends { readonly client: { readonly isClosed: () => boolean } }> {
+export class TrackingTable<
+  Reader extends { readonly client: { readonly isClosed: () => boolean } }
+> {
   readonly #bytesLimit: number
   /** Maximum number of keys; 0 means no limit. */
   keysLimit: number

@@ -2,7 +2,6 @@
  * `raftcache/experimental`: the cache as the store of `Persistence`, `PersistedCache`,
  * `RateLimiter` and `PersistedQueue` of `@effect/experimental`.
  */
-import * as Requests from "../cache/Requests.js"
 import * as Persistence from "@effect/experimental/Persistence"
 import { RateLimiterStore, RateLimitStoreError } from "@effect/experimental/RateLimiter"
 import { Duration, Effect, Layer, Option, Schema } from "effect"
@@ -10,6 +9,7 @@ import * as Arguments from "../cache/Arguments.js"
 import * as Keys from "../cache/Keys.js"
 import * as RaftCache from "../cache/RaftCache.js"
 import * as RateLimits from "../cache/RateLimits.js"
+import * as Requests from "../cache/Requests.js"
 import * as Names from "./Names.js"
 import * as Options from "./Options.js"
 

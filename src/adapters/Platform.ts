@@ -1,7 +1,6 @@
 /**
  * `raftcache/platform`: the cache as the `KeyValueStore` of `@effect/platform`.
  */
-import * as Requests from "../cache/Requests.js"
 import { SystemError } from "@effect/platform/Error"
 import type { PlatformError } from "@effect/platform/Error"
 import { KeyValueStore, make } from "@effect/platform/KeyValueStore"
@@ -10,6 +9,7 @@ import { Effect, Either, Layer, Option, Schema } from "effect"
 import * as Arguments from "../cache/Arguments.js"
 import * as Keys from "../cache/Keys.js"
 import * as RaftCache from "../cache/RaftCache.js"
+import * as Requests from "../cache/Requests.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Options from "./Options.js"
 

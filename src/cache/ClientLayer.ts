@@ -1,5 +1,4 @@
 /** A client in production: the service `RaftCache` over connections to the Redis ports of nodes. */
-import { afterIo } from "../live/SystemTime.js"
 import { Effect, Layer } from "effect"
 import { randomBytes } from "node:crypto"
 import * as Isolation from "../live/Isolation.js"
@@ -7,6 +6,7 @@ import type { Outcome } from "../live/options/OptionCheck.js"
 import type * as OptionTable from "../live/options/OptionTable.js"
 import type { RedisClientError } from "../live/RedisClient.js"
 import * as RedisLinks from "../live/RedisLinks.js"
+import { afterIo } from "../live/SystemTime.js"
 import { ClientNetwork } from "../service/ClientNetwork.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache } from "./CacheService.js"
@@ -20,7 +20,12 @@ export const of = (
     for (const warning of warnings) yield* Effect.logWarning(warning)
     const { near, reads, requestTimeout, ...link } = yield* options
     const network = Layer.succeed(ClientNetwork, yield* RedisLinks.make(link))
-    const settings = { reads, requestTimeoutMillis: requestTimeout, randomBytes, near: near && { ...near, reads, afterIo } }
+    const settings = {
+      reads,
+      requestTimeoutMillis: requestTimeout,
+      randomBytes,
+      near: near && { ...near, reads, afterIo }
+    }
     return Layer.provide(ClientService.layer(settings), network)
   }).pipe(
     Effect.mapError((message) => new Invalid({ message })),

@@ -2,9 +2,9 @@
  * Makes the service `RaftCache` from a client (connect/client/), for a process that is not a
  * member. The client may run in production or in a test.
  */
-import * as NearFigures from "../live/metrics/NearFigures.js"
 import { Effect, Layer } from "effect"
 import * as Client from "../connect/client/Client.js"
+import * as NearFigures from "../live/metrics/NearFigures.js"
 import { RedisClientError } from "../live/RedisClient.js"
 import type { ClientNetwork } from "../service/ClientNetwork.js"
 import { Invalid } from "./CacheError.js"

@@ -2,7 +2,6 @@
  * How the typed API sends requests to the cluster (access/Access.ts): with the options of the
  * calling effect, and with the errors of CacheError.ts.
  */
-import type { NearCache } from "../connect/client/NearCache.js"
 import { Context, Effect, Either } from "effect"
 import type { Clock, Duration, Scope } from "effect"
 import type {
@@ -20,6 +19,7 @@ import * as LeaseKeeper from "../access/leases/LeaseKeeper.js"
 import { SharedComputations } from "../access/leases/SharedComputations.js"
 import * as NodeAccess from "../access/NodeAccess.js"
 import type * as Options from "../api/Options.js"
+import type { NearCache } from "../connect/client/NearCache.js"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import * as EncodedReply from "../kv/replies/EncodedReply.js"
@@ -271,7 +271,8 @@ export const make = (
         if (local === undefined) return named === undefined ? near?.now(query) : undefined
         return NodeAccess.fetchNow(local.node, local.store, query, named ?? reads)
       },
-      readThen: (query, named, answer) => fetch(query, named, (outcome) => answer(resultOf(outcome))),
+      readThen: (query, named, answer) =>
+        fetch(query, named, (outcome) => answer(resultOf(outcome))),
       writeThen: writeThen(access),
       timeoutMillis: requestTimeoutMillis,
       repeating: yield* Effect.makeSemaphore(1),

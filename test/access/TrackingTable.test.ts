@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
+import { TrackingTable } from "../../src/access/TrackingTable.js"
 import type { Key } from "../../src/kv/Key.js"
 import { ClientCaching } from "../../src/redis/state/ClientCaching.js"
-import { TrackingTable } from "../../src/access/TrackingTable.js"
 import { FakeClient } from "../redis/FakeClient.js"
 
 const key = (name: string): Key => name as Key
@@ -14,7 +14,7 @@ const reader = () => {
 }
 
 /** Adds each key with its own reader. */
-const addAll = (table: TrackingTable, ...names: ReadonlyArray<string>): void => {
+const addAll = (table: TrackingTable<ClientCaching>, ...names: ReadonlyArray<string>): void => {
   for (const name of names) table.add(key(name), reader().caching)
 }
 

@@ -1,4 +1,5 @@
 /** The table of docs/limits.md, generated from the constants that it describes. */
+import * as TrackingTable from "../../src/access/TrackingTable.js"
 import * as Waiters from "../../src/access/waiters/Waiters.js"
 import * as Pattern from "../../src/base/bytes/Pattern.js"
 import { VISIT_BYTES } from "../../src/base/Steps.js"
@@ -62,7 +63,6 @@ import {
   UNANSWERED_LIMIT_BYTES
 } from "../../src/redis/server/UnansweredRequests.js"
 import { READ_AT_ONCE_LIMIT } from "../../src/redis/state/Tracking.js"
-import * as TrackingTable from "../../src/access/TrackingTable.js"
 import * as Resp from "../../src/wire/Resp.js"
 
 const KIBIBYTE = 1024

@@ -3,8 +3,6 @@
  * is not a member. It takes its connections, time and chance from services, so that the simulator
  * runs the same code as an application.
  */
-import type { NearCache } from "./NearCache.js"
-import type { Near } from "./Session.js"
 import { Deferred, Duration, Effect, FiberHandle, Random, Runtime } from "effect"
 import type { Scope } from "effect"
 import type { Access } from "../../access/Access.js"
@@ -13,6 +11,8 @@ import * as PseudoRandom from "../../kv/PseudoRandom.js"
 import * as Ticker from "../../node/Ticker.js"
 import { ClientNetwork } from "../../service/ClientNetwork.js"
 import type { LinkFailure } from "../../service/ClientNetwork.js"
+import type { NearCache } from "./NearCache.js"
+import type { Near } from "./Session.js"
 import { Session } from "./Session.js"
 
 export interface Settings {
@@ -64,7 +64,8 @@ export const make = (
     const session = new Session({
       network: yield* ClientNetwork,
       timeoutMillis: settings.requestTimeoutMillis,
-      near: settings.near && { ...settings.near, wallMillis: () => clock.unsafeCurrentTimeMillis() },
+      near: settings.near &&
+        { ...settings.near, wallMillis: () => clock.unsafeCurrentTimeMillis() },
       idleMillis: settings.idleMillis ?? ClientCommand.IDLE_MILLIS,
       name: `client-${hex.join("")}`,
       secret: () => String.fromCharCode(...randomBytes(ClientCommand.SECRET_BYTES)),

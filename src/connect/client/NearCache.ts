@@ -137,10 +137,14 @@ export class NearCache {
   #track(query: Fetch, answer: Answer<Fetched>): void {
     const { nowMillis, track, wallMillis } = this.#parts
     let sent: Sent
-    track(query, () => void (sent = { millis: nowMillis(), wallMillis: wallMillis() }), (outcome) => {
-      if (outcome._tag === "Answered") this.#learn(query, outcome.result, sent)
-      answer(outcome)
-    })
+    track(
+      query,
+      () => void (sent = { millis: nowMillis(), wallMillis: wallMillis() }),
+      (outcome) => {
+        if (outcome._tag === "Answered") this.#learn(query, outcome.result, sent)
+        answer(outcome)
+      }
+    )
   }
 
   #learn({ keys }: Fetch, { found, timeMillis: nodeMillis }: Fetched, sent: Sent): void {

@@ -47,7 +47,9 @@ export class NearEntries {
     const sizeBytes = ENTRY_BYTES + key.length + (value?.length ?? 0)
     // The fields of a hash may expire, and reading another type is an error anyway.
     if (typeof value === "string" || sizeBytes > this.#limitBytes) return
-    while (this.sizeBytes + sizeBytes > this.#limitBytes || this.size >= ENTRIES_LIMIT) this.#evict()
+    while (this.sizeBytes + sizeBytes > this.#limitBytes || this.size >= ENTRIES_LIMIT) {
+      this.#evict()
+    }
     const found = given && { ...given, value: new Uint8Array(value!) }
     this.#entries.set(key, { found, sizeBytes, isUsed: false })
     this.sizeBytes += sizeBytes

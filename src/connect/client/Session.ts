@@ -3,18 +3,18 @@
  * and hands it to the part that carries it through failovers. It has one timer, whatever the number
  * of requests.
  */
-import { NearCache } from "./NearCache.js"
-import type { Parts as NearParts, Settings as NearSettings } from "./NearCache.js"
-import type { ReadMode } from "../../node/Node.js"
 import type { Access, Answer, Failure, Unserved } from "../../access/Access.js"
 import * as ClientCommand from "../../kv/clients/ClientCommand.js"
 import * as LeaseCommand from "../../kv/leases/LeaseCommand.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import type { ReadMode } from "../../node/Node.js"
 import type { LinkFailure } from "../../service/ClientNetwork.js"
 import { REQUEST_LIMIT_BYTES } from "../Protocol.js"
 import type { Told } from "../Protocol.js"
 import { Failover } from "./Failover.js"
 import type { Parts as FailoverParts } from "./Failover.js"
+import { NearCache } from "./NearCache.js"
+import type { Parts as NearParts, Settings as NearSettings } from "./NearCache.js"
 import { PENDING_READS, Reads } from "./Reads.js"
 import type { Read } from "./Reads.js"
 import { Registration } from "./Registration.js"

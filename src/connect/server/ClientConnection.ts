@@ -3,7 +3,6 @@
  * it the messages that arrive, and take its replies. All that it keeps is bounded, and ends with
  * `close`.
  */
-import { Invalidations } from "./Invalidations.js"
 import type { Access, Failure, Fetched, Freshness, Scanned } from "../../access/Access.js"
 import * as NodeAccess from "../../access/NodeAccess.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
@@ -23,6 +22,7 @@ import type { Node, WriteOutcome } from "../../node/Node.js"
 import type { Index } from "../../raft/EntryId.js"
 import * as Protocol from "../Protocol.js"
 import type { Asked, Told } from "../Protocol.js"
+import { Invalidations } from "./Invalidations.js"
 import * as Permits from "./Permits.js"
 import { Pushes } from "./Pushes.js"
 import { ReplyQueue } from "./ReplyQueue.js"

@@ -1,5 +1,4 @@
 /** The feeds, subscriptions and watches of leases that one client has open on a node. */
-import type { Invalidations } from "./Invalidations.js"
 import type { Access, Cancel, Feed, Freshness, Start } from "../../access/Access.js"
 import * as NodeAccess from "../../access/NodeAccess.js"
 import type { Rights } from "../../kv/acl/Permissions.js"
@@ -7,6 +6,7 @@ import type { Key } from "../../kv/Key.js"
 import type { Change } from "../../kv/store/ChangeReader.js"
 import type { Store } from "../../kv/store/Store.js"
 import * as Protocol from "../Protocol.js"
+import type { Invalidations } from "./Invalidations.js"
 import * as Permits from "./Permits.js"
 import type { ReplyQueue } from "./ReplyQueue.js"
 
@@ -39,7 +39,13 @@ export class Pushes {
   readonly #rights: () => Rights
   readonly #open = new Map<number, Open>()
 
-  constructor(access: Access, store: Store, replies: ReplyQueue, invalidations: Invalidations, rights: () => Rights) {
+  constructor(
+    access: Access,
+    store: Store,
+    replies: ReplyQueue,
+    invalidations: Invalidations,
+    rights: () => Rights
+  ) {
     this.#invalidations = invalidations
     this.#access = access
     this.#store = store

@@ -7,9 +7,9 @@
  * its docs. The options of the Redis server have such rows in redis/server/ServerOptions.ts, and
  * the flags that only the command has are in cli/CommandFlags.ts.
  */
-import type { Settings as NearSettings } from "../../connect/client/NearCache.js"
 import { Either } from "effect"
 import type { Join, NodeOptions } from "../../api/NodeOptions.js"
+import type { Settings as NearSettings } from "../../connect/client/NearCache.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../../kv/scripts/Trial.js"
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
 import * as Members from "../../node/Members.js"

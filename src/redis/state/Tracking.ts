@@ -13,6 +13,7 @@
  * log shows the state at its own log index, but its reply is written later. If a key changes in
  * between, the client is notified directly after the reply.
  */
+import { LIMITS, TrackingTable } from "../../access/TrackingTable.js"
 import type { Key } from "../../kv/Key.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
@@ -23,7 +24,6 @@ import type { Change, Mode } from "./ClientCaching.js"
 import type { Client } from "./ConnectedClient.js"
 import * as Settings from "./Settings.js"
 import type { Setting } from "./Settings.js"
-import { LIMITS, TrackingTable } from "../../access/TrackingTable.js"
 
 /**
  * Maximum number of keys that are removed at once from the table of tracked keys. Notifying the

@@ -63,7 +63,8 @@ export class ClientOracle {
     const least = this.#shown.findLast(({ micros }) => micros < fromMicros)?.index ?? 0
     return (index) => {
       if (index >= least) return
-      const what = `shows index ${index}, but ${least} was known more than ${maxAgeMillis} ms before`
+      const what =
+        `shows index ${index}, but ${least} was known more than ${maxAgeMillis} ms before`
       this.#world.violate("near-age", `the near cache of ${clientId(client - 1)} ${what}`)
     }
   }
@@ -89,7 +90,9 @@ export class ClientOracle {
       world.violate("client-order", `${name} shows index ${index}, after it had seen ${seenIndex}`)
     }
     caller.seenIndex = Math.max(caller.seenIndex, index)
-    if (index > (this.#shown.at(-1)?.index ?? 0)) this.#shown.push({ micros: world.nowMicros, index })
+    if (index > (this.#shown.at(-1)?.index ?? 0)) {
+      this.#shown.push({ micros: world.nowMicros, index })
+    }
     if (call.request.kind === "read") return
     const { lastWrite = call } = caller
     if (call.id < lastWrite.id !== index < lastWrite.index!) {

@@ -3,11 +3,19 @@
  * time, reads it in all modes and from a near cache, follows its changes, and competes for a lease. When the faults have
  * ended, one more write must succeed, and its change must arrive.
  */
-import type { NearCache } from "../../connect/client/NearCache.js"
 import { Deferred, Effect, Either } from "effect"
 import type { Scope } from "effect"
-import type { Access, Answer, Changes, Feed, Fetched, Outcome, WriteOutcome } from "../../access/Access.js"
+import type {
+  Access,
+  Answer,
+  Changes,
+  Feed,
+  Fetched,
+  Outcome,
+  WriteOutcome
+} from "../../access/Access.js"
 import * as LeaseKeeper from "../../access/leases/LeaseKeeper.js"
+import type { NearCache } from "../../connect/client/NearCache.js"
 import * as Leases from "../../kv/leases/Leases.js"
 import { readModes } from "../../node/Node.js"
 import type { Dice } from "../engine/Dice.js"

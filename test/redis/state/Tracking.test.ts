@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { setImmediate } from "node:timers/promises"
+import { LIMITS } from "../../../src/access/TrackingTable.js"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Command from "../../../src/kv/Command.js"
 import type { Key } from "../../../src/kv/Key.js"
@@ -11,7 +12,6 @@ import { NEWEST } from "../../../src/raft/FeatureLevel.js"
 import { TransactionReads } from "../../../src/redis/server/TransactionReads.js"
 import type { Mode } from "../../../src/redis/state/ClientCaching.js"
 import { EVICTED_AT_ONCE_LIMIT, Tracking } from "../../../src/redis/state/Tracking.js"
-import { LIMITS } from "../../../src/access/TrackingTable.js"
 import { FakeClient } from "../FakeClient.js"
 
 const key = (name: string): Key => name as Key
