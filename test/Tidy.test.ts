@@ -105,7 +105,7 @@ const packages: Readonly<Record<string, RegExp>> = {
   redis: /^(effect|node:.*)$/,
   cache: /^(effect|node:.*)$/,
   promise: /^effect$/,
-  effect4: /^effect-4$/,
+  effect4: /^effect-4(\/persistence\/\w+)?$/,
   adapters: /^(effect|node:crypto|@effect\/(cluster|experimental|platform)(\/\w+)?)$/,
   machine: /^effect$/,
   testing: /^(effect|node:.*)$/,

@@ -68,7 +68,14 @@ const APPLICATIONS = {
     modules: {
       effect: [...EFFECT, "Result"],
       "effect/testing": ["TestClock"],
-      "raftcache/effect4": ["Keys", "Lease", "Messages", "RaftCache"],
+      "raftcache/effect4": [
+        "Keys",
+        "Lease",
+        "Messages",
+        "RaftCache",
+        "layerKeyValueStore",
+        "layerRedis"
+      ],
       vitest: ["assert", "it"]
     },
     packages: ["@types/node", "effect-4", "vitest"]

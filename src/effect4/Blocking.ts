@@ -1,0 +1,109 @@
+/**
+ * Lets blocking commands wait, which `command` does not. It polls with a read, and repeats the
+ * command only when there is something to take, so that waiting adds nothing to the log.
+ */
+import { Clock, Effect } from "effect-4"
+import type { Reply } from "../promise/index.js"
+import type { RaftCache, WriteError } from "./CacheService.js"
+import { command } from "./RaftCache.js"
+
+const POLL_MILLIS = 50
+
+type Words = ReadonlyArray<string>
+
+type Request<A> = Effect.Effect<A, WriteError, RaftCache>
+
+interface Blocking {
+  /** Zero means no limit. */
+  readonly timeoutMillis: number
+  readonly words: Words
+  /** Runs before each attempt. Returns a read that finds something when another may succeed. */
+  readonly probe: Request<Words>
+}
+
+const pop = (words: Words, keys: Words, seconds: string | undefined): Request<Blocking> =>
+  Effect.succeed({
+    timeoutMillis: Number(seconds) * 1000,
+    words,
+    probe: Effect.succeed(["EXISTS", ...keys])
+  })
+
+const lastId = (key: string): Request<string> =>
+  Effect.map(
+    command(["XREVRANGE", key, "+", "-", "COUNT", 1]),
+    (entries) => (entries as Array<[id: string]>)[0]?.[0] ?? "0-0"
+  )
+
+/** The number of arguments of the options of `XREAD` and `XREADGROUP`, which may be any word. */
+const ARGUMENTS: Readonly<Record<string, number>> = { GROUP: 2, COUNT: 1, BLOCK: 1 }
+
+const streamRead = (words: Words, isOfGroup: boolean): Request<Blocking | undefined> =>
+  Effect.gen(function*() {
+    let [at, timeoutMillis] = [1, NaN]
+    while (at < words.length) {
+      const option = String(words[at++]).toUpperCase()
+      if (option === "STREAMS") break
+      if (option === "BLOCK") timeoutMillis = Number(words[at])
+      at += ARGUMENTS[option] ?? 0
+    }
+    const count = (words.length - at) / 2
+    if (Number.isNaN(timeoutMillis) || !Number.isInteger(count)) return undefined
+    const keys = words.slice(at, at + count)
+    // `$` is the last entry at the time of the call, not at the time of each attempt.
+    const ids = yield* Effect.forEach(
+      words.slice(at + count),
+      (id, index) => id === "$" && !isOfGroup ? lastId(keys[index]!) : Effect.succeed(id)
+    )
+    return {
+      timeoutMillis,
+      words: [...words.slice(0, at), ...keys, ...ids],
+      probe: Effect.map(
+        Effect.forEach(keys, lastId),
+        (last) => ["XREAD", "COUNT", "1", "STREAMS", ...keys, ...last]
+      )
+    }
+  })
+
+/** Does not check the arguments: the first attempt fails if they are wrong. */
+const parse = (words: Words): Request<Blocking | undefined> => {
+  switch (String(words[0]).toUpperCase()) {
+    case "BLPOP":
+    case "BRPOP":
+    case "BZPOPMIN":
+    case "BZPOPMAX":
+      return pop(words, words.slice(1, -1), words.at(-1))
+    case "BLMOVE":
+    case "BRPOPLPUSH":
+      return pop(words, words.slice(1, 2), words.at(-1))
+    case "BLMPOP":
+    case "BZMPOP":
+      return pop(words, words.slice(3, 3 + Number(words[2])), words[1])
+    case "XREAD":
+      return streamRead(words, false)
+    case "XREADGROUP":
+      return streamRead(words, true)
+    default:
+      return Effect.undefined
+  }
+}
+
+/**
+ * Like `command`, but a blocking command waits. If `closed` fails, so does the wait. Neither that
+ * nor the timeout interrupts an attempt, which may have taken an element.
+ */
+export const send = (words: Words, closed: Request<never>): Request<Reply> =>
+  Effect.gen(function*() {
+    const blocking = yield* parse(words)
+    if (blocking === undefined) return yield* command(words)
+    const endMillis = (yield* Clock.currentTimeMillis) + (blocking.timeoutMillis || Infinity)
+    while (true) {
+      const probe = yield* blocking.probe
+      const reply = yield* command(blocking.words)
+      if (reply !== null) return reply
+      do {
+        const leftMillis = endMillis - (yield* Clock.currentTimeMillis)
+        if (leftMillis <= 0) return null
+        yield* Effect.raceFirst(closed, Effect.sleep(Math.min(POLL_MILLIS, leftMillis)))
+      } while (!(yield* command(probe)))
+    }
+  })

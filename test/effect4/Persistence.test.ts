@@ -1,0 +1,169 @@
+/** The services of `effect/persistence` on the cache. */
+import { Effect, Fiber, Layer, Option, Queue } from "effect-4"
+import type { Scope } from "effect-4"
+import { KeyValueStore } from "effect-4/persistence/KeyValueStore"
+import { Redis, script } from "effect-4/persistence/Redis"
+import { TestClock } from "effect-4/testing"
+import { describe, expect, it } from "vitest"
+import { layerKeyValueStore, layerRedis, RaftCache } from "../../src/effect4/index.js"
+import { serve } from "../entrances/Connected.js"
+
+type Services = Redis | KeyValueStore | RaftCache.RaftCache | Scope.Scope
+
+const layers = Layer.merge(layerRedis, layerKeyValueStore({ prefix: "s:" }))
+
+const run = (
+  body: () => Generator<Effect.Effect<unknown, unknown, Services>, void, never>,
+  cache: Layer.Layer<RaftCache.RaftCache, unknown> = RaftCache.layerMemory
+): Promise<void> =>
+  Effect.runPromise(
+    Effect.provide(Effect.scoped(Effect.gen(body)), Layer.provideMerge(layers, cache))
+  )
+
+const send = (line: string) =>
+  Redis.use((redis) => redis.send(...line.split(" ") as [string, ...Array<string>]))
+
+const withTestClock = Layer.merge(RaftCache.layerMemory, TestClock.layer())
+
+/** Starts a command, and returns when it waits. Requests to one node are answered in order. */
+const waiting = <A, E, R>(command: Effect.Effect<A, E, R>) =>
+  Effect.tap(
+    Effect.forkDetach(command, { startImmediately: true }),
+    () => Effect.repeat(send("DEL other"), { times: 5 })
+  )
+
+const appliedIndex = RaftCache.RaftCache.use(({ status }) =>
+  Effect.map(status, (status) => status.appliedIndex)
+)
+
+describe("Redis", () => {
+  it("loads a script again after SCRIPT FLUSH", () =>
+    run(function*() {
+      const one = (yield* Redis).eval(script(() => [], { lua: "return 1", numberOfKeys: 0 }))
+      expect(yield* Effect.all([one(), send("SCRIPT FLUSH"), one()])).toEqual([1, "OK", 1])
+    }))
+
+  it.for(["MULTI", "WAIT 1 0", "BLPOP k soon", "BLMPOP", "XREAD BLOCK", "XREAD BLOCK 0 STREAMS k"])(
+    "%s fails with a RedisError",
+    (line) =>
+      run(function*() {
+        expect(yield* Effect.flip(send(line)))
+          .toMatchObject({ _tag: "RedisError", cause: { _tag: "Invalid" } })
+      })
+  )
+
+  it.for(
+    [
+      ["blpop other k 0", "RPUSH k a", ["k", "a"]],
+      ["BLMOVE k to LEFT LEFT 0", "RPUSH k a", "a"],
+      ["BZMPOP 0 2 other k MIN", "ZADD k 1 a", ["k", [["a", "1"]]]],
+      ["XREAD BLOCK 0 STREAMS x $", "XADD x 2-0 f b", [["x", [["2-0", ["f", "b"]]]]]],
+      ["XREADGROUP GROUP streams c BLOCK 0 STREAMS x >", "XADD x 2-0 f b", [["x", [["2-0", [
+        "f",
+        "b"
+      ]]]]]]
+    ] as const
+  )("%s waits for %s, without writes", ([line, write, reply]) =>
+    run(function*() {
+      yield* Effect.all([send("XADD x 1-0 f a"), send("XGROUP CREATE x streams $")])
+      const fiber = yield* waiting(send(line))
+      const before = yield* appliedIndex
+      yield* Effect.repeat(Effect.andThen(TestClock.adjust(50), send("GET other")), { times: 3 })
+      expect([fiber.pollUnsafe(), yield* appliedIndex]).toEqual([undefined, before])
+      yield* send(write)
+      yield* Effect.forkScoped(Effect.forever(TestClock.adjust(50)))
+      expect(yield* Fiber.join(fiber)).toEqual(reply)
+    }, withTestClock))
+
+  it("a blocking command returns null after its timeout", () =>
+    run(function*() {
+      expect(yield* Effect.all([send("BLPOP k 0.001"), send("XREAD BLOCK 1 STREAMS k $")]))
+        .toEqual([null, null])
+    }))
+
+  it("reserves any number of connections, and fails their commands when it is closed", () =>
+    run(function*() {
+      const fibers = yield* Effect.gen(function*() {
+        const connections = yield* Effect.replicateEffect((yield* Redis).reserve, 11)
+        return yield* Effect.forEach(connections, (each) => waiting(each.send("BLPOP", "k", "0")))
+      }).pipe(Effect.scoped, Effect.provide(Layer.fresh(layerRedis)))
+      for (const fiber of fibers) {
+        expect((yield* Effect.flip(Fiber.join(fiber))).cause).toMatchObject({ reason: "Stopping" })
+      }
+    }))
+
+  it("a subscription gets what is published after it has returned", () =>
+    run(function*() {
+      const messages = yield* (yield* Redis).subscribe("news")
+      yield* send("PUBLISH news hello")
+      expect(yield* Queue.take(messages)).toEqual({ channel: "news", message: "hello" })
+    }))
+
+  it("a subscription continues after it has lost messages", () =>
+    run(function*() {
+      const messages = yield* (yield* Redis).subscribe("news")
+      yield* send(`EVAL for\ti=1,10001\tdo\tredis.call('publish','news','many')\tend 0`)
+      yield* Effect.forkScoped(Effect.forever(Effect.delay(send("PUBLISH news later"), 1)))
+      yield* Effect.repeat(Queue.take(messages), { until: ({ message }) => message === "later" })
+    }))
+
+  it("a subscription that is refused fails with a RedisError", () =>
+    run(function*() {
+      const messages = yield* (yield* Redis).subscribe(undefined as never)
+      expect((yield* Effect.flip(Queue.take(messages)))._tag).toBe("RedisError")
+    }))
+})
+
+describe("KeyValueStore", () => {
+  it("sees and clears only the keys with its prefix", () =>
+    run(function*() {
+      const [store, cache] = [yield* KeyValueStore, yield* RaftCache.RaftCache]
+      yield* RaftCache.setMany([["other", "0"], ["s:a1", "1"], ["s:b", "2"], ["s:c", "3"]])
+      yield* Effect.all([store.clearPrefix("a"), store.remove("c")])
+      expect(yield* Effect.all([store.keys, store.size, store.get("b"), store.get("c")]))
+        .toEqual([["b"], 1, "2", undefined])
+      yield* store.clear
+      expect([yield* store.isEmpty, yield* cache.get("other")]).toEqual([true, Option.some("0")])
+    }))
+
+  it("keeps bytes", () =>
+    run(function*() {
+      const store = yield* KeyValueStore
+      yield* store.set("a", Uint8Array.of(255, 0))
+      yield* store.modifyUint8Array("a", (bytes) => bytes.toReversed())
+      expect(yield* store.getUint8Array("a")).toEqual(Uint8Array.of(0, 255))
+    }))
+
+  it("modify loses no change, keeps the TTL and creates no key", () =>
+    run(function*() {
+      const store = yield* KeyValueStore
+      yield* send("SET s:n 0 EX 1000")
+      const add = (key: string) => store.modify(key, (text) => String(Number(text) + 1))
+      yield* Effect.replicateEffect(add("n"), 20, { concurrency: "unbounded" })
+      expect(yield* Effect.all([store.get("n"), add("m"), store.has("m")]))
+        .toEqual(["20", undefined, false])
+      expect(yield* send("TTL s:n")).toBeGreaterThan(0)
+    }))
+
+  it("refuses a key that is no string, and wrong options", () =>
+    run(function*() {
+      expect(yield* Effect.flip((yield* KeyValueStore).get(undefined as never)))
+        .toMatchObject({ _tag: "KeyValueStoreError", method: "get", cause: { _tag: "Invalid" } })
+      for (const options of [undefined, "s:", { prefix: "s:", ttl: 1 }]) {
+        const built = Layer.build(layerKeyValueStore(options as never))
+        expect((yield* Effect.flip(built))._tag).toBe("Invalid")
+      }
+    }))
+})
+
+it("no read of these services reaches a near cache", async () =>
+  run(function*() {
+    const [store, cache] = [yield* KeyValueStore, yield* RaftCache.RaftCache]
+    yield* store.set("a", "1")
+    const figures = Effect.map(RaftCache.metrics, (text) => text.match(/^\w+(hits|misses).*/gm))
+    const before = yield* figures
+    yield* Effect.all([store.get("a"), store.getUint8Array("a"), store.has("a"), send("GET s:a")])
+    expect(yield* figures).toEqual(before)
+    yield* cache.get("s:a")
+    expect(yield* figures).not.toEqual(before)
+  }, RaftCache.layerClient({ at: await serve(), near: { maxAge: "1 second" } })))
