@@ -46,6 +46,12 @@ export interface ReplyLost {
 
 export type WriteOutcome = Written | ReplyLost | UnknownOutcome | Failure
 
+/**
+ * Takes a write back if no node has got it, and returns why none has. It is then not answered.
+ * Otherwise the write goes on.
+ */
+export type Withdraw = () => Unserved | undefined
+
 /** How current a read must be. */
 export interface Freshness {
   readonly mode: ReadMode
@@ -175,7 +181,7 @@ export interface Access {
     command: Uint8Array,
     answer: (outcome: WriteOutcome) => void,
     watched?: Key
-  ) => void
+  ) => Withdraw | void
   readonly read: <Q extends Query>(
     query: Q,
     freshness: Freshness,

@@ -8,6 +8,7 @@ import { keyAt } from "../kv/commands/DataCommand.js"
 import { indexesOf, namesAllKeys } from "../kv/commands/KeyPositions.js"
 import * as CommandTable from "../kv/CommandTable.js"
 import type { Listener } from "../kv/store/Events.js"
+import { isOn } from "../kv/store/MessageHistory.js"
 import type { Store } from "../kv/store/Store.js"
 import type { Node, ReadMode } from "../node/Node.js"
 import * as Log from "../raft/Log.js"
@@ -99,14 +100,11 @@ export const readCommand =
     )
   }
 
-const listen = ({ listeners }: Store, given: Partial<Listener>): Cancel => {
+export const listen = ({ listeners }: Store, given: Partial<Listener>): Cancel => {
   const listener: Listener = { published: () => {}, notified: () => {}, ...given }
   listeners.add(listener)
   return () => void listeners.delete(listener)
 }
-
-const isSame = (one: Uint8Array, other: Uint8Array): boolean =>
-  one.length === other.length && one.every((byte, at) => byte === other[at])
 
 /** Returns a function that tells by its index whether an entry is in the node's log now. */
 const loggedNow = (node: Source): (index: number) => boolean => {
@@ -127,9 +125,8 @@ const subscribe = (node: Source, store: Store): Access["subscribe"] => (wanted, 
     if (isCancelled) return
     const isOld = _tag === "Refused" || isUrgent ? loggedNow(node) : () => false
     cancel = listen(store, {
-      published: ({ channel, index, payload, reach }) => {
-        if (reach !== "channel" || !isSame(channel, wanted) || isOld(index)) return
-        subscriber.message(payload)
+      published: (message) => {
+        if (isOn(message, wanted) && !isOld(message.index)) subscriber.message(message.payload)
       },
       skipped: subscriber.lost
     })

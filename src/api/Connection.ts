@@ -1,6 +1,24 @@
 /** The options of a client: of `connect`, and of `layerClient` for Effect 3 and 4. */
 import type { ReadMode } from "./Data.js"
 
+/** A text in the PEM format, or its bytes. */
+type Pem = string | Uint8Array
+
+/** Each of `ca`, `cert` and `key` may be a file instead, which is read for each connection. */
+export interface Tls {
+  /** The authorities by which the client verifies the nodes. Default: those of Node.js. */
+  readonly ca?: Pem | ReadonlyArray<Pem> | undefined
+  readonly caFile?: string | undefined
+  /** The certificate that the client shows, if the nodes ask for one. */
+  readonly cert?: Pem | undefined
+  readonly certFile?: string | undefined
+  /** The private key of that certificate. */
+  readonly key?: Pem | undefined
+  readonly keyFile?: string | undefined
+  /** The name that the certificates of all nodes must have. Default: the host of each address. */
+  readonly servername?: string | undefined
+}
+
 /** `D` is what an entrance takes as a duration, and `S` as a secret. */
 export interface Connection<D, S = string> {
   /**
@@ -12,15 +30,10 @@ export interface Connection<D, S = string> {
   /** Default `"default"`. The user and the password of a URL take precedence. */
   readonly user?: string | undefined
   readonly password?: S | undefined
-  /** The paths of PEM files. The option makes the client use TLS, as does `rediss://`. */
-  readonly tls?: {
-    /** The authorities by which the client verifies the nodes. Default: those of Node.js. */
-    readonly caFile?: string | undefined
-    /** The certificate that the client shows, if the nodes ask for one. */
-    readonly certFile?: string | undefined
-    /** The private key of that certificate. */
-    readonly keyFile?: string | undefined
-  } | undefined
+  /** Shows in `CLIENT LIST` and in the slow log. Printable ASCII without spaces. */
+  readonly name?: string | undefined
+  /** Makes the client use TLS, as does `rediss://`. */
+  readonly tls?: boolean | Tls | undefined
   /** How current the result of a read must be. Default `linearizable`. */
   readonly reads?: ReadMode | undefined
   /**

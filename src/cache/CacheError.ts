@@ -116,11 +116,14 @@ const withoutCode = (message: string): string => message.replace(/^ERR /, "")
 export const isLeaseLost = ({ message }: { readonly message: string }): boolean =>
   message === withoutCode(LEASE_LOST)
 
-/** The error for a write to which the state machine replied with the error `message`. */
+/**
+ * The error for a write to which the state machine replied with the error `message`. Each of its
+ * characters is one byte of UTF-8.
+ */
 export const ofAnswer = (message: string): Unavailable | Invalid =>
   message.endsWith(OUT_OF_MEMORY)
     ? unavailable({ reason: "OutOfMemory" })
-    : new Invalid({ message: withoutCode(message) })
+    : new Invalid({ message: Buffer.from(withoutCode(message), "latin1").toString() })
 
 export const ofFailure = (failure: Failure): Unavailable | Invalid =>
   failure._tag === "Refused" ? unavailable(failure) : ofAnswer(failure.message)

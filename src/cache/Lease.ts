@@ -22,6 +22,9 @@ import * as Requests from "./Requests.js"
 
 export type { Grant }
 
+/** The pause of a singleton after the cluster was unavailable. */
+const ASK_AGAIN_MILLIS = 100
+
 /** A lease that this process holds. */
 export interface Held extends Grant {
   /** Never succeeds. Fails when the lease ends before it is released. */
@@ -286,13 +289,13 @@ export const hold = <A, E, R>(
  * job, and another one takes over when that process has stopped, died or was cut off. When a
  * process has lost the lease, it waits for the lease again, and then starts the job anew.
  *
- * Returns the result of the job, or undefined if the node is closed first. Fails with `Unavailable`
- * if the node stops by itself, or if no leader is found while it asks for the lease, so retry it:
+ * It keeps asking through an outage of the cluster, however long. Returns the result of the job, or
+ * undefined if the node is closed first. Fails if the job does, or if the node stops by itself.
  *
  * ```ts
  * const RemindersLive = Layer.scopedDiscard(
  *   Lease.singleton("reminders", () => Effect.repeat(sendReminders, Schedule.spaced("1 minute")))
- *     .pipe(Effect.retry(Schedule.spaced("1 second")), Effect.forkScoped)
+ *     .pipe(Effect.forkScoped)
  * )
  * ```
  */
@@ -304,14 +307,24 @@ export const singleton = <A, E, R>(
   Effect.gen(function*() {
     const { lifetime } = yield* Requests.ofService
     yield* lifetime.check
+    let hasWarned = false
     while (true) {
-      const result = yield* Effect.either(hold(name, job, options))
+      let isAsking = true
+      const begin = (lease: Held): Effect.Effect<A, E, R> => {
+        isAsking = hasWarned = false
+        return job(lease)
+      }
+      const result = yield* Effect.either(hold(name, begin, options))
       if (Either.isRight(result)) return result.right
       // The type has no `undefined`, because programs that use the result must keep compiling.
       if (lifetime.end !== undefined) return yield* Effect.as(lifetime.end, undefined as A)
       const error = result.left
-      const wasLost = error instanceof LeaseLost && error.lease === name
-      if (!wasLost) return yield* Effect.fail(error as E | ReadError)
+      if (error instanceof LeaseLost && error.lease === name) continue
+      const isOutage = isAsking && error instanceof Unavailable
+      if (!isOutage) return yield* Effect.fail(error as E | ReadError)
+      if (!hasWarned) yield* Effect.logWarning(`the singleton ${name} waits: ${error.message}`)
+      hasWarned = true
+      yield* Effect.sleep(ASK_AGAIN_MILLIS)
     }
   })
 

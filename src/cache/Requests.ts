@@ -12,6 +12,7 @@ import type {
   Outcome,
   Query,
   Results,
+  Withdraw,
   WriteOutcome,
   Written
 } from "../access/Access.js"
@@ -180,20 +181,22 @@ const doneOf = (outcome: WriteOutcome): Either.Either<Written, WriteError> => {
  * as soon as it is known.
  */
 export const replicate = <A>(
-  write: (command: Uint8Array, answer: (outcome: WriteOutcome) => void) => void,
+  write: (command: Uint8Array, answer: (outcome: WriteOutcome) => void) => Withdraw | void,
   command: Uint8Array,
   applied: (outcome: Written) => Effect.Effect<A, WriteError>
-): Effect.Effect<A, WriteError> => {
-  const request = Effect.async<A, WriteError>((resume) => {
-    const answer = (outcome: WriteOutcome): void =>
-      resume(Either.match(doneOf(outcome), { onLeft: Effect.fail, onRight: applied }))
-    write(command, AsyncContext.bind(answer))
+): Effect.Effect<A, WriteError> =>
+  tooLong(command) ?? Effect.flatMap(CurrentOptions, (options) => {
+    let withdraw: Withdraw | void
+    const request = Effect.async<A, WriteError>((resume) => {
+      const answer = (outcome: WriteOutcome): void =>
+        resume(Either.match(doneOf(outcome), { onLeft: Effect.fail, onRight: applied }))
+      withdraw = write(command, AsyncContext.bind(answer))
+    })
+    return within(request, options, () => {
+      const refusal = withdraw?.()
+      return refusal ? CacheError.unavailable(refusal) : new UnknownOutcome({ message: LATE })
+    })
   })
-  return tooLong(command) ?? Effect.flatMap(
-    CurrentOptions,
-    (options) => within(request, options, () => new UnknownOutcome({ message: LATE }))
-  )
-}
 
 const decoded = (written: Written): Either.Either<Applied, WriteError> => {
   const answer = EncodedReply.read(written.answer)

@@ -10,6 +10,7 @@ import { ARGUMENTS_LIMIT } from "../kv/clients/Submission.js"
 import * as Command from "../kv/Command.js"
 import type { Key } from "../kv/Key.js"
 import type { Change } from "../kv/store/ChangeReader.js"
+import type { Position } from "../kv/store/MessageHistory.js"
 import { readModes } from "../node/Node.js"
 import type { Refused, Status, UnknownOutcome } from "../node/Node.js"
 import type { Index } from "../raft/EntryId.js"
@@ -66,6 +67,11 @@ export type Asked =
    * `Invalidated`. Nodes before 0.3.0 reject it.
    */
   | { readonly _tag: "Track" } & Pick<Access.Fetch, "keys" | "purpose">
+  /**
+   * Like `Subscribe`, but the messages after `position` come before `Subscribed`. Nodes before 0.3.0
+   * reject it.
+   */
+  | { readonly _tag: "Resume"; readonly channel: Uint8Array; readonly position: Position }
 
 export interface Request {
   /** Above 0, and used once on a link, except by `Next` and `Cancel`. */
@@ -104,6 +110,7 @@ export type Told =
   | { readonly _tag: "Following"; readonly start: Access.Start }
   | { readonly _tag: "Changes" } & Access.Changes
   | { readonly _tag: "Subscribed" }
+  /** `Reply.index` is that of its entry. */
   | { readonly _tag: "Message"; readonly payload: Uint8Array }
   /** `LeaseWatcher.listed`, as of `Reply.index`. */
   | { readonly _tag: "Leases"; readonly requests: ReadonlyArray<LeaseRequest> }
@@ -177,7 +184,8 @@ const request = struct<Request>({
     Subscribe: { channel: bytes },
     WatchLeases: { process: number, seen: number },
     Cancel: {},
-    Track: fetched
+    Track: fetched,
+    Resume: { channel: bytes, position: struct<Position>({ index: number, count: number }) }
   })
 })
 

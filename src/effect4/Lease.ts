@@ -122,12 +122,13 @@ export const hold = <A, E, R>(
  * job, and another one takes over when that process has stopped or died. A process that has lost
  * the lease waits until it gets the lease again, and then starts the job anew.
  *
- * Returns the result of the job, or undefined if the node is closed first.
+ * It keeps asking through an outage of the cluster, however long. Returns the result of the job, or
+ * undefined if the node is closed first.
  *
  * ```ts
  * const RemindersLive = Layer.effectDiscard(
  *   Lease.singleton("reminders", () => Effect.repeat(sendReminders, Schedule.spaced("1 minute")))
- *     .pipe(Effect.retry(Schedule.spaced("1 second")), Effect.forkScoped)
+ *     .pipe(Effect.forkScoped)
  * )
  * ```
  */

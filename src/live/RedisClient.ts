@@ -35,7 +35,7 @@ export interface Address {
   /** The user that sends the request. If omitted, it is "default", without a password. */
   readonly credentials?: Credentials
   /** Makes the connection use TLS. The files are read for each connection. */
-  readonly tls?: TlsFiles.Files
+  readonly tls?: TlsFiles.Given
 }
 
 export interface Credentials {
@@ -108,13 +108,14 @@ const failureOf = (address: Address, why: string, code = ""): RedisClientError =
 const toWord = (text: string): string => Buffer.from(text).toString("latin1")
 
 /** Without `caFile`, Node.js verifies the server by the public authorities. */
-const tlsOf = ({ host }: Address, files: TlsFiles.Files) =>
-  Effect.mapBoth(TlsFiles.read(files), {
+const tlsOf = ({ host }: Address, given: TlsFiles.Given) =>
+  Effect.mapBoth(TlsFiles.read(given), {
     onFailure: refused,
     onSuccess: ({ pem }): Transport.ConnectTls => ({
       ...pem,
       rejectUnauthorized: true,
-      ...(HostName.isName(host) ? { servername: host } : {})
+      ...(HostName.isName(host) ? { servername: host } : {}),
+      ...(given.servername === undefined ? {} : { servername: given.servername })
     })
   })
 
@@ -133,9 +134,12 @@ const connect = <A>(
       (why) => noAnswer(address, why)
     )
     const { result } = yield* Effect.acquireRelease(
-      Effect.sync(() => {
-        const socket = Transport.connect(address, found, tls)
-        return { socket, result: use(socket) }
+      Effect.try({
+        try: () => {
+          const socket = Transport.connect(address, found, tls)
+          return { socket, result: use(socket) }
+        },
+        catch: (cause) => noAnswer(address, (cause as Error).message)
       }),
       ({ socket }) => Effect.sync(() => socket.destroy())
     )
@@ -147,6 +151,8 @@ export interface Options {
   readonly stringLimitBytes?: number
   /** Sees each value first. Returns true if it is a message of the server, and not a reply. */
   readonly takePush?: ((value: RespValue.Value) => boolean) | undefined
+  /** Called after each piece of bytes that has arrived. */
+  readonly onBytes?: (() => void) | undefined
 }
 
 type Reply = Exclude<RespValue.Value, RespValue.ErrorReply>
@@ -173,7 +179,7 @@ export interface Connection {
 const sender = (
   address: Address,
   socket: Transport.Socket,
-  { stringLimitBytes, takePush }: Options
+  { onBytes, stringLimitBytes, takePush }: Options
 ): Omit<Connection, "ask"> => {
   const failed = Deferred.unsafeMake<never, RedisClientError>(FiberId.none)
   const replies: Array<RespValue.Value> = []
@@ -195,8 +201,11 @@ const sender = (
   }, stringLimitBytes)
   socket.read({
     received: (chunk) => {
-      if (reader.add(chunk)) return notify()
-      fail(noAnswer(address, "the server does not speak the Redis protocol", WRONG_PORT))
+      if (!reader.add(chunk)) {
+        return fail(noAnswer(address, "the server does not speak the Redis protocol", WRONG_PORT))
+      }
+      onBytes?.()
+      notify()
     },
     failed: (why, code) => fail(hasReplied ? lost(why) : failureOf(address, why, code)),
     closed: () => {

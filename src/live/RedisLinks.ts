@@ -22,9 +22,15 @@ export interface Options {
   readonly at: string | ReadonlyArray<string>
   readonly user?: string | undefined
   readonly password?: string | undefined
+  /** The name of each connection, as by CLIENT SETNAME. */
+  readonly name?: string | undefined
   /** Makes addresses without a scheme use TLS, even if it names no file. */
-  readonly tls?: TlsFiles.Files | undefined
+  readonly tls?: TlsFiles.Given | boolean | undefined
 }
+
+const NAME = /^[!-~]*$/
+
+const BAD_NAME = "name: use only printable ASCII characters, without spaces"
 
 /** The time limits of a connection must not depend on a clock that a test has put in place. */
 const CLOCK = SystemTime.clockOf(SystemTime.nowMillis)
@@ -90,11 +96,17 @@ const repliesOf = ([batch]: ReadonlyArray<RespValue.Value>) => {
 
 type Fork = (effect: Effect.Effect<void>) => void
 
-const open = (address: RedisClient.Address, handlers: LinkHandlers, fork: Fork): Link => {
+const open = (
+  address: RedisClient.Address,
+  name: string | undefined,
+  handlers: LinkHandlers,
+  fork: Fork
+): Link => {
   const out = new Writer()
   let connection: RedisClient.Connection | undefined
   let queued: Array<Uint8Array> = []
   let isClosed = false
+  let hasDelivered = false
   const ended = Deferred.unsafeMake<void>(FiberId.none)
   const flush = (): void => {
     if (connection === undefined || queued.length === 0) return
@@ -118,12 +130,21 @@ const open = (address: RedisClient.Address, handlers: LinkHandlers, fork: Fork):
     const replies = Array.isArray(value) ? repliesOf(value) : undefined
     const message = RespValue.isError(value) ? value.message : "something that is not a reply"
     if (replies === undefined) fail({ reason: "Refused", message, reply: ErrorReason.of(message) })
-    for (const reply of replies ?? []) if (!isClosed) handlers.received(reply)
+    for (const reply of replies ?? []) {
+      hasDelivered = true
+      if (!isClosed) handlers.received(reply)
+    }
     return true
+  }
+  const onBytes = (): void => {
+    if (connection !== undefined && !hasDelivered && !isClosed) handlers.progressed()
+    hasDelivered = false
   }
   const run = Effect.gen(function*() {
     // Requests wait for the login. After a wrong password they would run as the user "default".
-    const opened = yield* RedisClient.open(address, { takePush })
+    const opened = yield* RedisClient.open(address, { takePush, onBytes })
+    // Unlike CLIENT SETNAME, this needs no permission.
+    if (name !== undefined) yield* opened.ask(["HELLO", "2", "SETNAME", name])
     yield* opened.ask(COMMAND)
     connection = opened
     flush()
@@ -144,7 +165,7 @@ const open = (address: RedisClient.Address, handlers: LinkHandlers, fork: Fork):
 }
 
 /** The left side of the result is an error message. It never quotes a password. */
-const addressesOf = ({ at, password, tls, user }: Options) =>
+const addressesOf = ({ at, password, user }: Options, tls: TlsFiles.Given | undefined) =>
   Either.gen(function*() {
     const { urls, warnings } = yield* RedisUrl.parseList([at].flat().join(","))
     if (urls.some(({ database }) => (database ?? 0) !== 0)) {
@@ -171,9 +192,15 @@ const addressesOf = ({ at, password, tls, user }: Options) =>
  */
 export const make = (options: Options): Effect.Effect<ClientNetwork["Type"], string, Scope.Scope> =>
   Effect.gen(function*() {
-    const { all, warnings } = yield* Either.mapLeft(addressesOf(options), (why) => `at: ${why}`)
+    const { name } = options
+    if (!NAME.test(name ?? "")) return yield* Effect.fail(BAD_NAME)
+    const tls = options.tls === true ? {} : options.tls || undefined
+    const { all, warnings } = yield* Either.mapLeft(
+      addressesOf(options, tls),
+      (why) => `at: ${why}`
+    )
     for (const why of warnings) yield* Effect.logWarning(`at: an address is ignored: ${why}`)
-    yield* Effect.mapError(TlsFiles.read(options.tls ?? {}), (why) => `tls: ${why}`)
+    yield* Effect.mapError(TlsFiles.read(tls ?? {}), (why) => `tls: ${why}`)
     const given = new Map(all.map((address) => [Members.formatAddress(address), address]))
     const run = yield* FiberSet.makeRuntime<never, void, never>()
     const fork: Fork = (effect) => run(Effect.withClock(effect, CLOCK), { immediate: false })
@@ -182,7 +209,7 @@ export const make = (options: Options): Effect.Effect<ClientNetwork["Type"], str
       open: (at, handlers) => {
         const named = Either.getOrElse(Members.parseAddress(at), () => all[0]!)
         const address = given.get(at) ?? { ...all[0]!, host: named.host, port: named.port }
-        return open(address, handlers, fork)
+        return open(address, name, handlers, fork)
       }
     }
   })

@@ -62,8 +62,12 @@ export type ConnectTls = Tls.ConnectionOptions
  * OpenSSL refuses the options in `tls`.
  */
 export const connect = ({ host, port }: Address, found: Found, tls?: ConnectTls): Socket => {
+  // Later, as a real lookup. If the network is down, `Tls.connect` would otherwise throw, and leave
+  // a socket behind whose error nobody handles.
   const lookup: Net.LookupFunction = (_, { all }, done) =>
-    all === true ? done(null, [...found]) : done(null, found[0]!.address, found[0]!.family)
+    process.nextTick(() =>
+      all === true ? done(null, [...found]) : done(null, found[0]!.address, found[0]!.family)
+    )
   const options = { host, port, lookup, onread: readOptions(() => stream) }
   const stream: Net.Socket = tls === undefined
     ? Net.connect(options)

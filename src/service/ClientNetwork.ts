@@ -21,6 +21,8 @@ export interface LinkFailure {
 export interface LinkHandlers {
   /** The receiver may keep the message, which may share its memory with others. */
   readonly received: (message: Uint8Array) => void
+  /** A part of a long message has arrived, at this end or at the other. */
+  readonly progressed: () => void
   /** The last call. Any message that was sent may or may not have arrived. */
   readonly closed: (failure: LinkFailure) => void
 }

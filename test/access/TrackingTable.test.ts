@@ -20,7 +20,7 @@ const addAll = (table: TrackingTable<ClientCaching>, ...names: ReadonlyArray<str
 
 describe("the table of tracked keys", () => {
   it("contains each reader of a key once, and returns them when the key is taken", () => {
-    const table = new TrackingTable(WIDE)
+    const table = new TrackingTable<ClientCaching>(WIDE)
     const [one, other] = [reader().caching, reader().caching]
     table.add(key("a"), one)
     table.add(key("a"), other)
@@ -33,13 +33,13 @@ describe("the table of tracked keys", () => {
   })
 
   it("evicts no key within its limits", () => {
-    const table = new TrackingTable({ keys: 2, bytes: 4 })
+    const table = new TrackingTable<ClientCaching>({ keys: 2, bytes: 4 })
     addAll(table, "aa", "bb")
     assert.isUndefined(table.evict())
   })
 
   it("evicts one key for each key beyond the limit", () => {
-    const table = new TrackingTable({ keys: 2, bytes: 1_000 })
+    const table = new TrackingTable<ClientCaching>({ keys: 2, bytes: 1_000 })
     addAll(table, "a", "b")
     for (const name of ["c", "d", "e", "f"]) {
       addAll(table, name)
@@ -52,7 +52,7 @@ describe("the table of tracked keys", () => {
   })
 
   it("evicts the keys beyond a lowered limit, and none if there is no limit", () => {
-    const table = new TrackingTable(WIDE)
+    const table = new TrackingTable<ClientCaching>(WIDE)
     addAll(table, "a", "b", "c")
     table.keysLimit = 1
     while (table.evict() !== undefined);
@@ -63,7 +63,7 @@ describe("the table of tracked keys", () => {
   })
 
   it("evicts keys until their total length is within the limit", () => {
-    const table = new TrackingTable({ keys: 1_000, bytes: 10 })
+    const table = new TrackingTable<ClientCaching>({ keys: 1_000, bytes: 10 })
     addAll(table, "a".repeat(5), "b".repeat(5), "c".repeat(6))
     let given = 0
     while (table.evict() !== undefined) given++
@@ -71,7 +71,7 @@ describe("the table of tracked keys", () => {
   })
 
   it("removes disconnected readers each time that the readers of a key double", () => {
-    const table = new TrackingTable(WIDE)
+    const table = new TrackingTable<ClientCaching>(WIDE)
     for (let count = 0; count < 1_000; count++) {
       const { caching, go } = reader()
       table.add(key("a"), caching)
@@ -86,7 +86,7 @@ describe("the table of tracked keys", () => {
   })
 
   it("is empty after it is cleared", () => {
-    const table = new TrackingTable({ keys: 1, bytes: 1_000 })
+    const table = new TrackingTable<ClientCaching>({ keys: 1, bytes: 1_000 })
     addAll(table, "a", "b")
     table.clear()
     assert.deepStrictEqual([table.size, table.items], [0, 0])

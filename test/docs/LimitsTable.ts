@@ -40,6 +40,7 @@ import * as Layout from "../../src/kv/memory/Layout.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../../src/kv/scripts/Trial.js"
 import * as ValueToReply from "../../src/kv/scripts/ValueToReply.js"
 import * as SortCommand from "../../src/kv/sort/SortCommand.js"
+import * as MessageHistory from "../../src/kv/store/MessageHistory.js"
 import * as ScriptTable from "../../src/kv/store/ScriptTable.js"
 import * as Undo from "../../src/kv/store/Undo.js"
 import { PASS_BYTES } from "../../src/kv/types/list/commands/ListSearches.js"
@@ -295,6 +296,11 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "messages and replies that a client has not read",
       bytes(ReplyQueue.QUEUE_LIMIT_BYTES),
       "a subscription that gets a further message fails with `MessagesLost`"
+    ],
+    [
+      "messages that a node keeps for clients that change their node",
+      `${bytes(MessageHistory.LIMIT_BYTES)}, with ${MessageHistory.OVERHEAD_BYTES} bytes for each`,
+      "a subscription that has missed older ones fails with `MessagesLost`"
     ]
   ],
   "clients of one node": [

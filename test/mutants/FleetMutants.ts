@@ -74,5 +74,61 @@ export const mutants: ReadonlyArray<Mutant> = [
     "connect/client/Writes.ts",
     "this.#congestionWindow = Math.ceil(this.#sent / 2)",
     "this.#congestionWindow = ClientCommand.UNANSWERED_LIMIT"
+  ),
+  own(
+    "E10",
+    "A near cache counts the age of a proof from its arrival",
+    "connect/client/NearCache.ts",
+    "this.#proof = { ...sent, nodeMillis }",
+    "this.#proof = { millis: this.#parts.nowMillis(), wallMillis: this.#parts.wallMillis(), nodeMillis }"
+  ),
+  own(
+    "E11",
+    "A near cache answers without a recent proof",
+    "connect/client/NearCache.ts",
+    "    if (ageMillis > this.#maxAgeMillis) return undefined\n",
+    ""
+  ),
+  own(
+    "E12",
+    "A near cache keeps its entries when the node changes",
+    "connect/client/NearCache.ts",
+    "    this.entries.clear()\n    this.#proof = undefined\n",
+    "    this.#proof = undefined\n"
+  ),
+  own(
+    "E13",
+    "A snapshot invalidates no near cache",
+    "connect/server/Invalidations.ts",
+    "    for (const client of this.clients) client.invalidateAll()\n",
+    ""
+  ),
+  own(
+    "E14",
+    "Invalidations wait for the next fetch",
+    "connect/server/Invalidations.ts",
+    "    this.#keys.push(key)\n    this.#trackers.due.add(this)\n",
+    "    this.#keys.push(key)\n"
+  ),
+  own(
+    "E15",
+    "A resumed subscription repeats the messages of its last entry",
+    "kv/store/MessageHistory.ts",
+    ".slice(count)",
+    ""
+  ),
+  own(
+    "E16",
+    "A node that has loaded a snapshot claims to have all messages",
+    "kv/store/MessageHistory.ts",
+    "    if (index <= this.#forgottenIndex) return undefined\n",
+    ""
+  ),
+  own(
+    "E17",
+    "A subscription advances its position before the node has sent what it missed",
+    "connect/client/Subscriptions.ts",
+    "if (isLive && index >",
+    "if (index >"
   )
 ]

@@ -21,7 +21,7 @@ export class ReplyBuilder implements Reply {
   }
 
   error(message: string): void {
-    this.failure ??= textOf({ value: Latin1.encode(message) })
+    this.failure ??= message
     this.nil()
   }
 

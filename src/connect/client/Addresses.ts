@@ -55,8 +55,13 @@ export class Addresses {
   spread(current: string): boolean {
     if (this.#given.length >= this.#members.length) return false
     const drawn = this.#members[this.#draw(this.#members.length)]!
-    if (drawn !== current) this.#round = [drawn, current]
+    if (drawn !== current) this.prefer(drawn, current)
     return drawn !== current
+  }
+
+  /** Makes these the next addresses. */
+  prefer(...addresses: Array<string>): void {
+    this.#round = addresses
   }
 
   #shuffled(addresses: ReadonlyArray<string>): Array<string> {

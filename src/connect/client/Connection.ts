@@ -15,15 +15,16 @@ const IDLE_HELLO_MILLIS = 5_000
 
 /** Why a node was left. `Silent` includes a node that answers some requests but not the oldest. */
 export interface Trouble {
-  readonly reason: LinkFailure["reason"] | Refused["reason"] | "Silent"
+  readonly reason: LinkFailure["reason"] | keyof typeof TROUBLES
   readonly message: string
 }
 
-const TROUBLES: Record<Refused["reason"] | "Silent", string> = {
+const TROUBLES: Record<Refused["reason"] | "Moving" | "Silent", string> = {
   NoLeader: "has no leader. Check that a majority of the nodes runs and is reachable",
   Overloaded: "has too many requests waiting. Try again later",
   Behind: "is behind the leader",
   Stopping: "is stopping",
+  Moving: "is left for the first node of this client",
   Silent: "does not answer in time. Check that it runs and is reachable"
 }
 
@@ -36,7 +37,7 @@ export type Handler = (told: Told, index: number) => void
 export interface Events {
   /** Precedes the handler of each reply. */
   readonly saw: (index: number) => void
-  readonly welcomed: (welcome: Welcome) => void
+  readonly welcomed: (welcome: Welcome, index: number) => void
   readonly invalidated: (keys: ReadonlyArray<Key> | undefined) => void
   /** The last call. There is none after `close`. */
   readonly ended: (trouble: Trouble) => void
@@ -64,6 +65,8 @@ export class Connection {
   /** Whether a reply has come since the last check, and the oldest request at that check. */
   #wasHeard = false
   #oldestId: number | undefined
+  /** Whether a long message was under way since the last check. The others wait behind it. */
+  #hasProgressed = false
   /** For how long each state has lasted, in milliseconds, as `check` has counted. */
   readonly #lasted = { silent: 0, stalled: 0, leaderless: 0, idle: 0, sound: 0 }
 
@@ -72,6 +75,7 @@ export class Connection {
     this.#events = events
     this.#link = network.open(address, {
       received: (message) => this.#received(message),
+      progressed: () => void (this.#hasProgressed = true),
       closed: (failure) => this.end(this.#trouble ?? failure)
     })
   }
@@ -126,7 +130,7 @@ export class Connection {
   /** Asks how the node is. If it does not serve this client, the connection ends instead. */
   hello(then?: (welcome: Welcome) => void): void {
     this.#hellos++
-    this.ask({ _tag: "Hello" }, (told) => {
+    this.ask({ _tag: "Hello" }, (told, index) => {
       this.#hellos--
       if (told._tag === "Rejected") return this.end({ reason: "Refused", message: told.message })
       if (told._tag !== "Welcome") return
@@ -134,7 +138,7 @@ export class Connection {
       this.#hadLeader ||= told.hasLeader
       this.#busy = this.#nextBusy
       this.#nextBusy = undefined
-      this.#events.welcomed(told)
+      this.#events.welcomed(told, index)
       then?.(told)
     })
   }
@@ -147,7 +151,8 @@ export class Connection {
   check(millis: number, patienceMillis: number): void {
     if (this.#trouble !== undefined) return this.end(this.#trouble)
     const lasted = this.#lasted
-    const isStalled = this.#oldestId !== undefined && this.#oldest() === this.#oldestId
+    const isStalled = this.#oldestId !== undefined && this.#oldest() === this.#oldestId &&
+      !this.#hasProgressed
     lasted.stalled = isStalled && !this.isBusy ? lasted.stalled + millis : 0
     lasted.silent = isStalled && !this.#wasHeard ? lasted.silent + millis : 0
     if (this.#hasLeader) lasted.leaderless = 0
@@ -166,12 +171,12 @@ export class Connection {
       lasted.idle = 0
       this.hello()
     }
-    this.#wasHeard = false
+    this.#wasHeard = this.#hasProgressed = false
     this.#oldestId = this.#oldest()
   }
 
   /** Ends the connection when the replies that are due have come, or at the next check. */
-  leave(reason: Refused["reason"]): void {
+  leave(reason: keyof typeof TROUBLES): void {
     this.#trouble ??= this.#troubleOf(reason)
   }
 

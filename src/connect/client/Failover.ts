@@ -9,6 +9,9 @@ import type { Welcome } from "../Protocol.js"
 import { Addresses } from "./Addresses.js"
 import { Connection } from "./Connection.js"
 import type { Events, Trouble } from "./Connection.js"
+import { Homing } from "./Homing.js"
+import { Journal } from "./Journal.js"
+import type { Log } from "./Journal.js"
 
 /**
  * The patience is the time for which a node may be silent. It is this part of the request timeout,
@@ -34,8 +37,12 @@ export interface Parts extends Pick<Events, "invalidated"> {
   readonly nowMillis: () => number
   /** Makes sure that `tick` is called at this time or earlier. */
   readonly wakeAt: (millis: number) => void
-  /** There is a `connection`, or news from its node: what waits may be sent. */
-  readonly usable: () => void
+  readonly log?: Log | undefined
+  /**
+   * There is a `connection`, or news from its node: what waits may be sent. The node has sent all
+   * events of the entries before `index`.
+   */
+  readonly usable: (index: number) => void
   /** The connection has ended, and no request that was made on it gets a further reply. */
   readonly lost: () => void
   /** All given addresses have refused this client, in a row. */
@@ -45,6 +52,8 @@ export interface Parts extends Pick<Events, "invalidated"> {
 export class Failover {
   readonly #parts: Parts
   readonly #addresses: Addresses
+  readonly #homing: Homing
+  readonly #journal: Journal
   /** The connection, also while it is being opened. Undefined during a pause. */
   #current: Connection | undefined
   #isReady = false
@@ -65,6 +74,8 @@ export class Failover {
   constructor(parts: Parts) {
     this.#parts = parts
     this.#addresses = new Addresses(parts.network.addresses, parts.draw)
+    this.#homing = new Homing(parts.network, parts.draw)
+    this.#journal = new Journal(parts.log)
     this.#shortestMillis = parts.timeoutMillis
   }
 
@@ -111,14 +122,26 @@ export class Failover {
       this.#addresses.endRound()
       this.#rounds = this.#silences = 0
       this.#left = undefined
+      if (this.#isReady) this.#stay(current)
     }
     this.#planCheck()
   }
 
   close(): void {
+    this.#homing.close()
     this.#current?.close()
     this.#current = undefined
     this.#dueAtMillis = Infinity
+  }
+
+  #stay(current: Connection): void {
+    this.#homing.stayed(current.address, this.#intervalMillis, this.#welcome!.history, (home) => {
+      if (current !== this.connection) return
+      this.#addresses.prefer(home, current.address)
+      current.leave("Moving")
+      // Its reply ends the connection, if no other is due.
+      current.hello()
+    })
   }
 
   /** It grows while no node works, because the network may be slow, or the requests long. */
@@ -151,8 +174,8 @@ export class Failover {
       saw: (index) => {
         if (this.#isReady && index > this.#seen) this.#seen = index
       },
-      welcomed: (welcome) => {
-        if (this.#isReady) this.#learn(welcome)
+      welcomed: (welcome, index) => {
+        if (this.#isReady) this.#learn(address, welcome, index)
       },
       invalidated: this.#parts.invalidated,
       ended: (trouble) => this.#ended(address, trouble)
@@ -203,20 +226,25 @@ export class Failover {
       }
     }
     this.#isReady = true
-    this.#learn(welcome)
+    this.#homing.arrived(connection.address)
+    this.#learn(connection.address, welcome, 0)
   }
 
-  #learn(welcome: Welcome): void {
+  #learn(address: string, welcome: Welcome, index: number): void {
     this.#welcome = welcome
-    // A node that is cut off names only itself.
-    if (welcome.hasLeader) this.#addresses.learn(welcome.addresses)
-    this.#parts.usable()
+    if (welcome.hasLeader) {
+      // A node that is cut off names only itself.
+      this.#addresses.learn(welcome.addresses)
+      if (this.connection !== undefined) this.#journal.found(address, welcome.node)
+    }
+    this.#parts.usable(index)
   }
 
   #ended(address: string, trouble: Trouble): void {
     const { draw, lost, network, refused } = this.#parts
     const wasReady = this.#isReady
     if (wasReady && trouble.reason === "Silent") this.#silences++
+    this.#journal.left(address, trouble, wasReady)
     const isFirst = this.#left === undefined
     this.#current = undefined
     this.#isReady = false

@@ -54,7 +54,7 @@ export interface Near extends NearSettings, Pick<NearParts, "afterIo" | "wallMil
 }
 
 export interface Parts extends Omit<FailoverParts, "invalidated" | "lost" | "refused" | "usable"> {
-  readonly near: Near | undefined
+  readonly near?: Near | undefined
   readonly name: string
   readonly idleMillis: number
   readonly secret: () => string
@@ -85,11 +85,11 @@ export class Session implements Access {
     this.#parts = parts
     const failover = this.#failover = new Failover({
       ...parts,
-      usable: () => {
+      usable: (index) => {
         this.#connected()
         this.#writes.send()
         this.#reads.send()
-        this.#subscriptions.send()
+        this.#subscriptions.send(index)
       },
       invalidated: (keys) => this.near?.invalidate(keys),
       lost: () => {
@@ -116,7 +116,7 @@ export class Session implements Access {
   }
 
   readonly write: Access["write"] = (command, answer) => {
-    if (!this.#accepts([command], this.#writes.hasRoomFor(command), answer)) return
+    if (!this.#accepts([command], this.#writes.hasRoomFor(command), answer)) return undefined
     const now = this.#parts.nowMillis()
     const idleMillis = now - this.#lastWriteAtMillis
     this.#lastWriteAtMillis = now
@@ -127,7 +127,8 @@ export class Session implements Access {
       this.#failover.mind(forLeases.ttlMillis)
       this.#rowMillis = Math.max(this.#rowMillis, forLeases.ttlMillis)
     }
-    this.#writes.add(command, answer, this.#deadline())
+    const withdraw = this.#writes.add(command, answer, this.#deadline())
+    return () => withdraw() ? this.#failover.refusal : undefined
   }
 
   readonly read: Access["read"] = (query, { isCurrent, mode }, answer) =>

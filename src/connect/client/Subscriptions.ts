@@ -1,12 +1,13 @@
 /**
- * A client's feeds of changes and its subscriptions. A feed goes on through the next node, from its
- * last `Synced`. A subscription cannot, because messages have no position.
+ * A client's feeds of changes and its subscriptions. Both go on through the next node: a feed from
+ * its last `Synced`, and a subscription from its position in the log, if that node has the messages.
  */
 import type { Answer, Cancel, Changes, Failure } from "../../access/Access.js"
 import type { Feed, Start, Subscriber } from "../../access/Access.js"
 import type { Key } from "../../kv/Key.js"
+import type { Position } from "../../kv/store/MessageHistory.js"
 import type { Told } from "../Protocol.js"
-import type { Connection } from "./Connection.js"
+import type { Connection, Handler } from "./Connection.js"
 import type { Failover } from "./Failover.js"
 
 interface Stream {
@@ -15,6 +16,8 @@ interface Stream {
   /** Makes its request on a connection, and returns the id. */
   readonly open: (connection: Connection) => number
   readonly lost: () => void
+  /** The node has sent all events of the entries before `index`. */
+  readonly reached?: (index: number) => void
   /** It has not begun in time, and has been removed. */
   readonly expired: (failure: Failure) => void
   /** Where its request is open. */
@@ -29,10 +32,10 @@ const after = (start: Start, { changes, history }: Changes): Start =>
   }, start)
 
 export class Subscriptions {
-  readonly #failover: Pick<Failover, "connection">
+  readonly #failover: Pick<Failover, "connection" | "welcome">
   readonly #all = new Set<Stream>()
 
-  constructor(failover: Pick<Failover, "connection">) {
+  constructor(failover: Pick<Failover, "connection" | "welcome">) {
     this.#failover = failover
   }
 
@@ -86,18 +89,33 @@ export class Subscriptions {
   }
 
   subscribe(channel: Uint8Array, subscriber: Subscriber, deadlineAtMillis: number): Cancel {
+    /** Both are undefined until it has begun. */
+    let position: Position | undefined
+    let history: string | undefined
+    /** Whether the node has sent all that was missed, and now sends messages as they come. */
+    let isLive = false
     const lose = (): void => {
       this.#remove(stream)
-      if (stream.deadlineAtMillis < Infinity) subscriber.begun()
+      if (position === undefined) subscriber.begun()
       subscriber.lost()
     }
-    const handle = (told: Told): void => {
-      if (told._tag === "Message") {
+    const reached = (index: number): void => {
+      if (isLive && index > (position?.index ?? 0)) position = { index, count: 0 }
+    }
+    const handle: Handler = (told, index) => {
+      if (position !== undefined && history !== this.#failover.welcome?.history) {
+        lose()
+      } else if (told._tag === "Message") {
+        position = { index, count: index === position?.index ? position.count + 1 : 1 }
         subscriber.message(told.payload)
       } else if (told._tag === "Subscribed") {
+        const isFirst = position === undefined
         stream.deadlineAtMillis = Infinity
-        subscriber.begun()
-      } else if (told._tag === "Rejected" && stream.deadlineAtMillis < Infinity) {
+        history = this.#failover.welcome?.history
+        isLive = true
+        reached(index + 1)
+        if (isFirst) subscriber.begun()
+      } else if (told._tag === "Rejected" && position === undefined) {
         this.#remove(stream)
         subscriber.begun(told)
       } else if (told._tag !== "Refused") {
@@ -106,22 +124,31 @@ export class Subscriptions {
     }
     const stream: Stream = {
       deadlineAtMillis,
-      open: (connection) => connection.stream({ _tag: "Subscribe", channel }, handle),
-      lost: () => stream.deadlineAtMillis === Infinity ? lose() : undefined,
+      open: (connection) =>
+        connection.stream(
+          position ? { _tag: "Resume", channel, position } : { _tag: "Subscribe", channel },
+          handle
+        ),
+      lost: () => void (isLive = false),
+      reached,
       expired: lose
     }
     this.#add(stream)
     return () => this.#remove(stream)
   }
 
-  send(): void {
-    for (const stream of this.#all) this.#open(stream)
+  /** `index` is as for `Stream.reached`. */
+  send(index: number): void {
+    for (const stream of this.#all) {
+      stream.reached?.(index)
+      this.#open(stream)
+    }
   }
 
   lost(): void {
-    for (const stream of Array.from(this.#all)) {
+    for (const stream of this.#all) {
       stream.at = undefined
-      if (this.#all.has(stream)) stream.lost()
+      stream.lost()
     }
   }
 

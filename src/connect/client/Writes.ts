@@ -39,8 +39,8 @@ interface Write {
   readonly deadlineAtMillis: number
   /** The copies that were sent with the command, and of which it is not known that they failed. */
   copies: number
-  /** Whether the cluster has said what became of the sequence number. */
-  isSettled: boolean
+  /** `Settled`: the cluster has said what became of its sequence number. */
+  place: "Waiting" | "Window" | "Settled"
 }
 
 export class Writes {
@@ -77,17 +77,19 @@ export class Writes {
     return this.#unanswered < PENDING_WRITES && this.#bytes + length <= PENDING_BYTES
   }
 
-  add(command: Uint8Array, answer: Write["answer"], deadlineAtMillis: number): void {
+  /** Returns a function that ends the write without an answer, if it surely has had no effect. */
+  add(command: Uint8Array, answer: Write["answer"], deadlineAtMillis: number): () => boolean {
     this.#unanswered++
     this.#bytes += command.length
-    this.#waiting.add(this.#firstWaiting + this.#waiting.size, {
-      command,
-      answer,
-      deadlineAtMillis,
-      copies: 0,
-      isSettled: false
-    })
+    const write: Write = { command, answer, deadlineAtMillis, copies: 0, place: "Waiting" }
+    this.#waiting.add(this.#firstWaiting + this.#waiting.size, write)
     this.send()
+    return () => {
+      if (write.copies > 0 || write.answer === undefined) return false
+      write.answer = () => {}
+      this.#giveUp(write, UNKNOWN)
+      return true
+    }
   }
 
   send(): void {
@@ -106,7 +108,7 @@ export class Writes {
     while (this.#sent < this.#congestionWindow) {
       if (this.#sent === this.#window.length && !this.#admit()) return
       const write = this.#window[this.#sent++]!
-      if (write.isSettled) continue
+      if (write.place === "Settled") continue
       const isCopy = write.command !== NO_COMMAND
       if (isCopy) write.copies++
       this.#inFlight++
@@ -147,8 +149,7 @@ export class Writes {
       if (write === undefined) break
       if (write.deadlineAtMillis > nowMillis) return write.deadlineAtMillis
       this.#waiting.take(this.#firstWaiting++)
-      this.#bytes -= write.command.length
-      this.#answer(write, failure)
+      this.#giveUp(write, failure)
     }
     return Infinity
   }
@@ -172,11 +173,15 @@ export class Writes {
   }
 
   #takeWaiting(): Write | undefined {
-    const write = this.#waiting.take(this.#firstWaiting)
-    if (write === undefined) return undefined
-    this.#firstWaiting++
-    this.#windowBytes += write.command.length
-    return write
+    while (this.#waiting.size > 0) {
+      const write = this.#waiting.take(this.#firstWaiting++)!
+      // It was withdrawn.
+      if (write.answer === undefined) continue
+      write.place = "Window"
+      this.#windowBytes += write.command.length
+      return write
+    }
+    return undefined
   }
 
   #told(write: Write, isCopy: boolean, told: Told): void {
@@ -212,9 +217,9 @@ export class Writes {
   }
 
   #settle(write: Write, outcome: WriteOutcome): void {
-    write.isSettled = true
+    write.place = "Settled"
     this.#dropCommand(write)
-    while (this.#window[0]?.isSettled === true) {
+    while (this.#window[0]?.place === "Settled") {
       this.#window.shift()
       this.#settled++
       // An earlier connection may have settled a write that this one has not reached.
@@ -252,7 +257,7 @@ export class Writes {
 
   #dropCommand(write: Write): void {
     this.#bytes -= write.command.length
-    this.#windowBytes -= write.command.length
+    if (write.place !== "Waiting") this.#windowBytes -= write.command.length
     write.command = NO_COMMAND
   }
 

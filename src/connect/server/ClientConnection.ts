@@ -9,7 +9,7 @@ import * as Permissions from "../../kv/acl/Permissions.js"
 import * as ClientCommand from "../../kv/clients/ClientCommand.js"
 import * as Outcome from "../../kv/clients/Outcome.js"
 import * as Submission from "../../kv/clients/Submission.js"
-import type { ScriptSettings } from "../../kv/Command.js"
+import type * as Command from "../../kv/Command.js"
 import { fits } from "../../kv/commands/DataCommand.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import * as Key from "../../kv/Key.js"
@@ -22,6 +22,7 @@ import type { Node, WriteOutcome } from "../../node/Node.js"
 import type { Index } from "../../raft/EntryId.js"
 import * as Protocol from "../Protocol.js"
 import type { Asked, Told } from "../Protocol.js"
+import * as Calls from "./Calls.js"
 import { Invalidations } from "./Invalidations.js"
 import * as Permits from "./Permits.js"
 import { Pushes } from "./Pushes.js"
@@ -33,6 +34,9 @@ export const UNANSWERED_LIMIT_BYTES = 16 * 1024 * 1024
 
 export type Source = NodeAccess.Source & Pick<Node["Type"], "features">
 
+/** Shows a request to operators, as at least one command. Returns what to call at its reply. */
+export type Account = (calls: Command.Calls) => (told: Told | undefined, error?: string) => void
+
 /** What the owner of the link knows. */
 export interface Host {
   /** Called when there is a reply to `take`, perhaps while an entry is being applied. */
@@ -42,12 +46,16 @@ export interface Host {
   /** The present rights of the client's user. Call `authorize` when they change. */
   readonly rights: () => Permissions.Rights
   /** The settings for the user's scripts: undefined for the default ones, or the error to reply. */
-  readonly settings: () => ScriptSettings | undefined | string
+  readonly settings: () => Command.ScriptSettings | undefined | string
+  readonly account?: Account
 }
 
 type Of<Tag extends Asked["_tag"]> = Extract<Asked, { readonly _tag: Tag }>
 
 type Answer = (told: Told) => void
+
+/** Is called once, with the reply unless `Pushes` sends it. */
+type Settle = (told?: Told) => void
 
 const STOPPING: Failure = { _tag: "Refused", reason: "Stopping" }
 
@@ -146,21 +154,28 @@ export class ClientConnection {
     const { length } = message
     this.#unanswered++
     this.#unansweredBytes += length
-    this.#start(id, asked, (told) => {
+    const settle = (told?: Told): void => {
       this.#unanswered--
       this.#unansweredBytes -= length
       if (told === undefined) this.#host.onReply()
       else this.#replies.add(id, told)
-    })
+    }
+    if (asked._tag === "Submit") this.#submit(asked, settle)
+    else this.#start(id, asked, this.#accounted(asked, Calls.of(asked), settle))
   }
 
-  /** `settle` is called once, with the reply unless `Pushes` sends it. */
-  #start(id: number, asked: Exclude<Asked, Of<"Cancel" | "Next">>, settle: (told?: Told) => void) {
+  #accounted(asked: Asked, calls: Command.Calls, settle: Settle): Settle {
+    const ended = calls.length === 0 ? undefined : this.#host.account?.(calls)
+    return ended === undefined ? settle : (told) => {
+      ended(told, Calls.errorOf(asked, told))
+      settle(told)
+    }
+  }
+
+  #start(id: number, asked: Exclude<Asked, Of<"Cancel" | "Next" | "Submit">>, settle: Settle) {
     switch (asked._tag) {
       case "Hello":
         return settle(this.#welcome())
-      case "Submit":
-        return this.#submit(asked.command, settle)
       case "Read":
         return this.#read(asked, settle)
       case "Track":
@@ -171,8 +186,11 @@ export class ClientConnection {
         if (asked.prefix.length > Key.LIMIT_BYTES) return settle(NAME_TOO_LONG)
         return this.#pushes.follow(id, asked.prefix, asked.start, settle)
       case "Subscribe":
+      case "Resume": {
         if (asked.channel.length > Key.LIMIT_BYTES) return settle(NAME_TOO_LONG)
-        return this.#pushes.subscribe(id, asked.channel, settle)
+        const from = asked._tag === "Resume" ? asked.position : undefined
+        return this.#pushes.subscribe(id, asked.channel, from, settle)
+      }
       case "WatchLeases": {
         const freshness = this.#freshness({ mode: "stale" }, asked.seen)
         return this.#pushes.watchLeases(id, asked.process, freshness, settle)
@@ -220,8 +238,11 @@ export class ClientConnection {
     return hasSeen ? wanted : { mode: "linearizable" }
   }
 
-  #submit(bytes: Uint8Array, answer: Answer): void {
+  #submit(asked: Of<"Submit">, settle: Settle): void {
+    const bytes = asked.command
     const submission = Submission.decode(bytes)
+    const calls = typeof submission === "string" ? [] : submission.calls
+    const answer = this.#accounted(asked, calls, settle)
     const logged = typeof submission === "string" ? submission : this.#toLog(submission, bytes)
     if (typeof logged !== "string") return this.#node.write(logged, (done) => answer(toldOf(done)))
     const write = ClientCommand.decode(bytes)

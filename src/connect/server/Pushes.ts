@@ -4,6 +4,8 @@ import * as NodeAccess from "../../access/NodeAccess.js"
 import type { Rights } from "../../kv/acl/Permissions.js"
 import type { Key } from "../../kv/Key.js"
 import type { Change } from "../../kv/store/ChangeReader.js"
+import { isOn } from "../../kv/store/MessageHistory.js"
+import type { Position } from "../../kv/store/MessageHistory.js"
 import type { Store } from "../../kv/store/Store.js"
 import * as Protocol from "../Protocol.js"
 import type { Invalidations } from "./Invalidations.js"
@@ -88,20 +90,28 @@ export class Pushes {
     })
   }
 
-  subscribe(id: number, given: Uint8Array, settled: () => void): void {
+  /** Begins between two entries, so the index of `Subscribed` is a position. */
+  subscribe(id: number, given: Uint8Array, from: Position | undefined, settled: () => void): void {
     // A view would keep all requests that arrived with it.
     const channel = given.slice()
     const open = this.#add(id, (rights) => Permits.toSubscribe(rights, channel))
     if (open === undefined) return settled()
-    const cancel = this.#access.subscribe(channel, {
-      begun: () => {
-        settled()
-        if (this.#open.get(id) !== open) return cancel()
-        open.cancel = cancel
-        this.#replies.add(id, { _tag: "Subscribed" })
-      },
-      message: (payload) => this.#push(id, { _tag: "Message", payload }),
-      lost: () => this.#end(id, { _tag: "Lost" })
+    this.#access.read({ _tag: "Status" }, { mode: "linearizable" }, (outcome) => {
+      settled()
+      if (this.#open.get(id) !== open) return
+      if (outcome._tag !== "Answered") return this.#end(id, outcome)
+      const missed = from === undefined ? [] : this.#store.messages.after(channel, from)
+      if (missed === undefined) return this.#end(id, { _tag: "Lost" })
+      for (const { index, payload } of missed) {
+        this.#replies.add(id, { _tag: "Message", payload }, index)
+      }
+      open.cancel = NodeAccess.listen(this.#store, {
+        published: (message) => {
+          if (isOn(message, channel)) this.#push(id, { _tag: "Message", payload: message.payload })
+        },
+        skipped: () => this.#end(id, { _tag: "Lost" })
+      })
+      this.#replies.add(id, { _tag: "Subscribed" })
     })
   }
 

@@ -51,9 +51,9 @@ export class ReplyQueue {
     return this.#bytes > QUEUE_LIMIT_BYTES
   }
 
-  add(id: number, told: Protocol.Told): void {
+  add(id: number, told: Protocol.Told, index?: number): void {
     if (this.#isClosed) return
-    this.#replies.push(this.#encode(id, told))
+    this.#replies.push(this.#encode(id, told, index))
     this.#onReply()
   }
 
@@ -70,8 +70,8 @@ export class ReplyQueue {
   }
 
   /** A reply is encoded at once, because it may refer to values of the store. */
-  #encode(id: number, told: Protocol.Told): Uint8Array {
-    const reply = Protocol.encodeReply({ id, index: this.#store.index, told })
+  #encode(id: number, told: Protocol.Told, index = this.#store.index): Uint8Array {
+    const reply = Protocol.encodeReply({ id, index, told })
     this.#bytes += sizeOf(reply)
     return reply
   }

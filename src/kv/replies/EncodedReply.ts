@@ -95,6 +95,9 @@ export const bigNumber = (digits: string): Uint8Array => text(BIG_NUMBER, digits
 export const verbatim = (value: string, format: string): Uint8Array =>
   text(VERBATIM, format + value)
 
+export const errorIn = (encoded: Uint8Array | undefined): string | undefined =>
+  encoded?.[0] === ERROR ? textOf(encoded) : undefined
+
 export const isList = (encoded: Uint8Array): boolean => LISTS.includes(encoded[0]!)
 
 const LISTS: ReadonlyArray<number> = [ARRAY, SET, MAP, PAIRS, KEYED]

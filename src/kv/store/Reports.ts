@@ -8,6 +8,7 @@ import type { Leases } from "../leases/Leases.js"
 import type { Type } from "../types/Types.js"
 import type { ChangeHistory } from "./ChangeHistory.js"
 import type { Class, Listener, Message, Observer, Removal } from "./Events.js"
+import type { MessageHistory } from "./MessageHistory.js"
 import type { Undo } from "./Undo.js"
 
 /** Those who get the reports of all databases (Store.ts). */
@@ -18,6 +19,7 @@ export interface Audience {
   readonly listeners: ReadonlySet<Listener>
   readonly observers: ReadonlySet<Observer>
   readonly history: ChangeHistory | undefined
+  readonly messages: MessageHistory
   readonly leases: Leases
 }
 
@@ -61,6 +63,7 @@ export class Reports {
 
   published(message: Message): void {
     this.#make(() => {
+      this.#database.shared.messages.add(message)
       for (const listener of this.#database.shared.listeners) listener.published(message)
     })
   }
@@ -103,6 +106,7 @@ export class Reports {
 
   /** A snapshot has replaced all keys. */
   loaded(): void {
+    this.#database.shared.messages.skipTo(this.#database.shared.index)
     this.#cleared()
     for (const listener of this.#database.shared.listeners) listener.skipped?.()
   }

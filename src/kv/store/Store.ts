@@ -28,6 +28,7 @@ import { HitCounts } from "./HitCounts.js"
 import { Keys } from "./Keys.js"
 import type { KeysView } from "./KeysView.js"
 import * as MemoryPolicy from "./MemoryPolicy.js"
+import { MessageHistory } from "./MessageHistory.js"
 import { Overdue } from "./Overdue.js"
 import { ScriptTable } from "./ScriptTable.js"
 import { Undo } from "./Undo.js"
@@ -73,6 +74,7 @@ export class Store extends Database implements Shared {
   readonly observers = new Set<Observer>()
   /** The latest changes in database 0. They are recorded only while this is set. */
   history: ChangeHistory | undefined
+  readonly messages = new MessageHistory()
 
   // The fields below are local to this node. They are not part of the replicated state.
   /** Whether a log entry is partly applied. The store must not be read until the entry is done. */

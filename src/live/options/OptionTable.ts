@@ -20,7 +20,7 @@ import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { Credentials } from "../RedisClient.js"
 import * as ClusterSecret from "../tcp/ClusterSecret.js"
 import * as RedisUrl from "../tls/RedisUrl.js"
-import type { Files } from "../tls/TlsFiles.js"
+import type * as TlsFiles from "../tls/TlsFiles.js"
 import * as TlsOptions from "../tls/TlsOptions.js"
 import * as Flag from "./Flag.js"
 import type { Entrance, Table } from "./OptionCheck.js"
@@ -272,7 +272,8 @@ export interface Client extends Pick<Checked, "requestTimeout" | "reads" | "log"
   readonly at: string
   readonly user?: string
   readonly password?: string
-  readonly tls?: Files
+  readonly name?: string
+  readonly tls?: TlsFiles.Given | boolean
   readonly near?: NearSettings
 }
 
@@ -285,7 +286,8 @@ export const client: Table<Client> = {
   at: { kind: Kinds.addresses, ...REQUIRED },
   user: { kind: Kinds.text, ifWrong: "refuse" },
   password: { kind: Kinds.password, ifWrong: "refuse" },
-  tls: { kind: group(TlsOptions.client), ifWrong: "refuse" },
+  name: { kind: Kinds.text, ifWrong: "refuse" },
+  tls: { kind: TlsOptions.ofConnect, ifWrong: "refuse" },
   reads: { kind: Kinds.choice(readModes), default: "linearizable", ifWrong: "refuse" },
   requestTimeout: { ...table.requestTimeout, ifWrong: "refuse" },
   near: { kind: group(near), ifWrong: "refuse" },

@@ -19,6 +19,12 @@ export interface Files {
   readonly caFile?: string | undefined
 }
 
+/** An application may also give the texts themselves, as it does to `tls.connect`. */
+export interface Given extends Files, Partial<Record<"ca" | "cert" | "key", string>> {
+  /** The name that the server's certificate must have. Default: the host of the address. */
+  readonly servername?: string
+}
+
 export interface Contents {
   readonly pem: Pick<Tls.SecureContextOptions, "ca" | "cert" | "key">
   /** When the first certificate of `certFile` expires, or one that vouches for it there. */
@@ -32,14 +38,18 @@ const CERTIFICATE = /-----BEGIN (?:TRUSTED )?CERTIFICATE-----[^-]*(?:-----END [A
 
 const BOUNDARY = /-----(BEGIN|END) [A-Z0-9 ]+-----/g
 
-const textOf = (what: string, path: string | undefined) =>
+/** OpenSSL skips a block unless its first and its last line stand alone, from the margin on. */
+const tidy = (text: string): string =>
+  text.replace(BOUNDARY, "\n$&\n").split(/[\r\n]/).map((line) => line.trim())
+    .filter((line) => line !== "").join("\n") + "\n"
+
+const textOf = (what: string, path: string | undefined, text: string | undefined) =>
   Effect.tryPromise({
     try: async (): Promise<string | undefined> => {
-      if (path === undefined) return undefined
+      if (path === undefined) return text === undefined ? undefined : tidy(text)
+      if (text !== undefined) throw new Error("give either the file or its contents, not both")
       if (/-----BEGIN|\n/.test(path)) throw new Error("give the path of the file, not its contents")
-      // OpenSSL skips a block unless its first and its last line stand alone, from the margin on.
-      return (await InputFile.readText(path, FILE_LIMIT_BYTES)).replace(BOUNDARY, "\n$&\n")
-        .split(/[\r\n]/).map((line) => line.trim()).filter((line) => line !== "").join("\n") + "\n"
+      return tidy(await InputFile.readText(path, FILE_LIMIT_BYTES))
     },
     catch: (cause) => `cannot read the ${what}: ${(cause as Error).message}`
   })
@@ -68,7 +78,7 @@ const keyOf = (text: string, where: string) =>
   })
 
 /** Returns when the certificate expires. */
-const checkPair = ({ certFile, keyFile }: Files, cert: string, key: string) =>
+const checkPair = ({ certFile = "`cert`", keyFile = "`key`" }: Files, cert: string, key: string) =>
   Either.gen(function*() {
     const chain = yield* certificatesOf(cert, `the TLS certificate file ${certFile}`)
     if (!chain[0]!.checkPrivateKey(yield* keyOf(key, `the TLS key file ${keyFile}`))) {
@@ -85,12 +95,13 @@ const checkPair = ({ certFile, keyFile }: Files, cert: string, key: string) =>
   })
 
 /** Fails with an error message. Without a certificate, `expiresAtMillis` is `Infinity`. */
-export const read = (files: Files): Effect.Effect<Contents, string> =>
+export const read = (files: Given): Effect.Effect<Contents, string> =>
   Effect.gen(function*() {
-    const cert = yield* textOf("TLS certificate", files.certFile)
-    const key = yield* textOf("TLS key", files.keyFile)
-    const ca = yield* textOf("TLS authorities", files.caFile)
-    if (ca !== undefined) yield* certificatesOf(ca, `the file of TLS authorities ${files.caFile}`)
+    const cert = yield* textOf("TLS certificate", files.certFile, files.cert)
+    const key = yield* textOf("TLS key", files.keyFile, files.key)
+    const ca = yield* textOf("TLS authorities", files.caFile, files.ca)
+    const where = files.ca === undefined ? `the file of TLS authorities ${files.caFile}` : "`ca`"
+    if (ca !== undefined) yield* certificatesOf(ca, where)
     if (cert === undefined && key === undefined) return { pem: { ca }, expiresAtMillis: Infinity }
     if (cert === undefined || key === undefined) {
       return yield* Effect.fail(

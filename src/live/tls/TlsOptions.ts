@@ -1,10 +1,12 @@
 /**
  * The options and flags of TLS at Redis ports. The rows are like those of options/OptionTable.ts.
  */
+import { Either } from "effect"
 import * as Flag from "../options/Flag.js"
-import type { Row, Table } from "../options/OptionCheck.js"
+import { group } from "../options/OptionCheck.js"
+import type { Kind, Row, Table } from "../options/OptionCheck.js"
 import * as Kinds from "../options/OptionKinds.js"
-import type { Files } from "./TlsFiles.js"
+import type { Files, Given } from "./TlsFiles.js"
 
 /** TLS of the server for Redis clients. The files are read again when they change. */
 export interface ServerTls extends Files {
@@ -39,6 +41,35 @@ export const client: Table<Files> = files({
   keyFile: KEY,
   caFile: "use TLS, and verify the node by these authorities"
 })
+
+/** As in `tls.connect`: a text, its bytes, or a list of them. No message quotes the value. */
+const pem: Row<string> = {
+  ifWrong: "refuse",
+  kind: {
+    parse: (given, { name }) => {
+      const text = [given].flat()
+        .map((each) => each instanceof Uint8Array ? Buffer.from(each).toString() : each)
+      return text.every((each) => typeof each === "string" && each.includes("-----BEGIN"))
+        ? Either.right(text.join("\n"))
+        : Either.left(`${name} is not a text in the PEM format. For a path, use ${name}File`)
+    }
+  }
+}
+
+const fields = group<Given>({
+  ...client,
+  ca: pem,
+  cert: pem,
+  key: pem,
+  servername: { kind: Kinds.text, ifWrong: "refuse" }
+})
+
+/** The option `tls` of `connect`. */
+export const ofConnect: Kind<Given | boolean> = {
+  ...fields,
+  parse: (given, context) =>
+    typeof given === "boolean" ? Either.right(given) : fields.parse(given, context)
+}
 
 export const server: Table<ServerTls> = {
   ...files({

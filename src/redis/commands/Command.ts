@@ -97,6 +97,8 @@ export interface Server {
   /** Logs advice for the operator, each message only once. */
   readonly advise: (message: string) => void
   readonly slowLog: SlowLog
+  /** `Commands.find`, for the commands that it depends on. */
+  readonly find: (words: Words) => Runnable | string
   readonly encodings: ReadonlyArray<Setting>
 }
 

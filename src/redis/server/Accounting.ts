@@ -1,9 +1,15 @@
 /** Lets operators see a request: in the figures of INFO, in MONITOR and in the slow log. */
 import type { Client, Runnable, Server, Words } from "../commands/Command.js"
+import * as ClientLink from "./ClientLink.js"
 import * as Requests from "./Request.js"
 import type { Waiting } from "./UnansweredRequests.js"
 
+/** The link accounts for the requests within a batch instead. */
+const isBatch = (name: string | undefined, words: Words): boolean =>
+  name === ClientLink.command.name && words.length > 2
+
 export const received = (command: Runnable, words: Words, client: Client, server: Server): void => {
+  if (isBatch(command.name, words)) return
   server.totals.commands++
   server.monitors.show(command, words, client)
 }
@@ -15,6 +21,7 @@ export const answered = (
   client: Client,
   { slowLog, stats }: Server
 ): void => {
+  if (!hasFailed && isBatch(name, request.words)) return
   if (name !== undefined) {
     if (request.isRejected) stats.rejected(name)
     else stats.answered(name, Math.round(tookMillis * 1_000), hasFailed)

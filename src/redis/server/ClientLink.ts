@@ -11,6 +11,7 @@ import * as ScriptSettings from "../acl/ScriptSettings.js"
 import { concealing } from "../commands/Command.js"
 import type { Client, Local, Run, Server } from "../commands/Command.js"
 import * as MemberRoles from "../state/MemberRoles.js"
+import * as LinkAccounting from "./LinkAccounting.js"
 import type { Output } from "./Output.js"
 
 const MALFORMED = "ERR RAFT LINK takes the requests of connect() in the package raftcache"
@@ -22,7 +23,8 @@ const open = (client: Client, server: Server): ClientConnection =>
       MemberRoles.all(server, client).filter(MemberRoles.isReachable)
         .map(({ endpoint }) => Members.formatAddress(endpoint)),
     rights: () => client.permissions,
-    settings: () => ScriptSettings.of(client, server)
+    settings: () => ScriptSettings.of(client, server),
+    account: LinkAccounting.of(client, server)
   })
 
 /** A client first sends no arguments, to find out whether the server and its user will do. */
@@ -53,12 +55,21 @@ export const command: Local = {
   run
 }
 
+const writeBatch = (replies: ReadonlyArray<Uint8Array>, out: Writer): void => {
+  out.push(1)
+  out.bulk(Protocol.pack(replies))
+}
+
 /** Writes the replies that wait, if there is room. Returns whether there were any. */
 export const write = ({ link }: Client, output: Output, out: Writer): boolean => {
   if (link === undefined || !output.hasRoom || output.isWithinReply) return false
   const replies = link.take()
   if (replies.length === 0) return false
-  out.push(1)
-  out.bulk(Protocol.pack(replies))
+  writeBatch(replies, out)
   return true
+}
+
+/** An empty batch tells a client on a slow link that a long request is arriving. */
+export const showProgress = ({ link, push }: Client): void => {
+  if (link !== undefined) push((out) => writeBatch([], out))
 }

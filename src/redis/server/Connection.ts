@@ -135,6 +135,7 @@ export class Connection {
     totals.inputs++
     this.parser.push(chunk)
     this.turn()
+    if (this.parser.bufferedBytes > chunk.length) ClientLink.showProgress(this.client)
   }
 
   private release(): void {

@@ -18,6 +18,7 @@ import { Listener } from "../../service/Socket.js"
 import type { Acceptor, Bound, ListenError } from "../../service/Socket.js"
 import * as RespReply from "../../wire/RespReply.js"
 import type { Server } from "../commands/Command.js"
+import * as Commands from "../commands/Commands.js"
 import { CommandStats } from "../metrics/CommandStats.js"
 import * as ServerFigures from "../metrics/ServerFigures.js"
 import { Downloads } from "../state/Downloads.js"
@@ -92,6 +93,7 @@ export const make = (options: Options): Effect.Effect<Server, ListenError, Needs
       stats: new CommandStats(),
       nodeFigures: monitor.own,
       slowLog: new SlowLog(loop.nowMillis),
+      find: Commands.find,
       encodings: EncodingSettings.make(),
       ...logsOf(fork)
     }

@@ -1,7 +1,8 @@
 /**
  * What a process of the fleet does with its client. It adds to the counter, several writes at a
- * time, reads it in all modes and from a near cache, follows its changes, and competes for a lease. When the faults have
- * ended, one more write must succeed, and its change must arrive.
+ * time, reads it in all modes and from a near cache, follows its changes, exchanges messages, and
+ * competes for a lease. When the faults have ended, one more write must succeed, and its change must
+ * arrive.
  */
 import { Deferred, Effect, Either } from "effect"
 import type { Scope } from "effect"
@@ -15,15 +16,20 @@ import type {
   WriteOutcome
 } from "../../access/Access.js"
 import * as LeaseKeeper from "../../access/leases/LeaseKeeper.js"
+import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { NearCache } from "../../connect/client/NearCache.js"
+import * as Command from "../../kv/Command.js"
 import * as Leases from "../../kv/leases/Leases.js"
 import { readModes } from "../../node/Node.js"
 import type { Dice } from "../engine/Dice.js"
 import type { LeaseOracle } from "../oracles/LeaseOracle.js"
 import type { Caller, ClientOracle, Ending } from "./ClientOracle.js"
 import * as Counter from "./Counter.js"
+import type { MessageOracle } from "./MessageOracle.js"
 
 const LEASE = "fleet"
+
+const CHANNEL = "news"
 
 const RETRY_MILLIS = 100
 
@@ -38,6 +44,7 @@ export interface Parts {
   readonly dice: Dice
   readonly calls: ClientOracle
   readonly leases: LeaseOracle
+  readonly messages: MessageOracle
   /** Whether the faults have ended. */
   readonly isOver: () => boolean
 }
@@ -80,8 +87,10 @@ export class ClientProgram {
         }
       })
     yield* Effect.forkScoped(this.#follow)
+    yield* Effect.forkScoped(Effect.forever(Effect.delay(this.#listen, RETRY_MILLIS)))
     yield* Effect.all([
       ...Array.from({ length: dice.between(1, 3) }, () => repeat(this.#write, writeGapMillis)),
+      repeat(this.#publisher(), 2 * writeGapMillis),
       repeat(this.#read, 300),
       ...this.#parts.near === undefined ? [] : [repeat(this.#readNear, dice.oneOf([40, 300]))],
       ...dice.chance(600) ? [repeat(this.#hold(keeper), 300)] : []
@@ -153,6 +162,30 @@ export class ClientProgram {
         this.#followedIndex = index
       }
     }
+  })
+
+  #publisher(): Effect.Effect<void> {
+    const { access, messages } = this.#parts
+    const next = messages.publisher()
+    return Effect.async((resume) => {
+      const { acknowledged, text } = next()
+      access.write(Command.encodeCall(Command.words("PUBLISH", CHANNEL, text)), ({ _tag }) => {
+        if (_tag === "Done") acknowledged()
+        resume(Effect.void)
+      })
+    })
+  }
+
+  /** Ends when messages were lost. */
+  readonly #listen: Effect.Effect<void> = Effect.async((resume) => {
+    const { access, messages } = this.#parts
+    let check: (text: string) => void
+    const cancel = access.subscribe(Latin1.encode(CHANNEL), {
+      begun: () => void (check = messages.begun(access.name())),
+      message: (payload) => check(Latin1.decode(payload, 0, payload.length)),
+      lost: () => resume(Effect.void)
+    })
+    return Effect.sync(cancel)
   })
 
   #hold(keeper: LeaseKeeper.LeaseKeeper): Effect.Effect<void> {

@@ -20,6 +20,7 @@ import { LeaseOracle } from "../oracles/LeaseOracle.js"
 import { ClientHost, clientId } from "./ClientHost.js"
 import { ClientOracle } from "./ClientOracle.js"
 import { ClientProgram } from "./ClientProgram.js"
+import { MessageOracle } from "./MessageOracle.js"
 import { SimClientNetwork } from "./SimClientNetwork.js"
 
 const LEVEL_POLL_MILLIS = 2_000
@@ -42,6 +43,7 @@ export class Fleet {
   readonly #hosts: ReadonlyArray<Host>
   readonly #machines: ReadonlyArray<ClientHost>
   readonly #leases: LeaseOracle
+  readonly #messages: MessageOracle
   readonly #dice: Dice.Dice
   readonly #cutOff = new Set<ClientHost>()
   #processes = 0
@@ -58,6 +60,7 @@ export class Fleet {
     this.#dice = Dice.make(seed, "faults of clients")
     this.calls = new ClientOracle(world, application)
     this.#leases = new LeaseOracle(world, (number) => this.#machines[number]!.isAwake, clientId)
+    this.#messages = new MessageOracle(world)
     const canReach = (machine: ClientHost, node: number): boolean => {
       const beside = machine.number % nodes
       return this.#isOver() ||
@@ -127,7 +130,8 @@ export class Fleet {
           : { maxAge: maxAgeMillis, maxBytes: Infinity, reads: "linearizable", afterIo }
       })
       const near = cache && { cache, maxAgeMillis }
-      const parts = { number, access, near, dice, calls: this.calls, leases: this.#leases, isOver }
+      const oracles = { calls: this.calls, leases: this.#leases, messages: this.#messages }
+      const parts = { number, access, near, dice, isOver, ...oracles }
       yield* Effect.raceFirst(new ClientProgram(parts).run, this.#unsupported)
     }).pipe(
       Effect.andThen(() =>

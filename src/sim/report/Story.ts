@@ -154,6 +154,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "change-true": "a membership change that is reported as done is committed",
   "bounded": "an idle node keeps no data of finished requests",
   "changes-complete": "applying all reported changes to a copy of the store reproduces the store",
+  "subscription": "a subscription gets each message once and in order, or is told of the loss",
   "near-age": "a near cache shows no state that was outdated more than its maxAge before the read",
   "client-order": "the writes and answers of a client that connects keep the order of its calls",
   "compacted-is-covered":

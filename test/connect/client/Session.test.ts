@@ -351,18 +351,4 @@ describe("the streams of a client", () => {
     })
     same(deliver(stage, [{ _tag: "Reset" }]), { _tag: "AllKeys" })
   })
-
-  it("report lost messages only if the subscription had begun", () => {
-    const stage = new Stage().run()
-    spoil(stage, down)
-    stage.session.subscribe(Uint8Array.of(1), {
-      begun: () => void stage.outcomes.push("begun"),
-      message: () => {},
-      lost: () => void stage.outcomes.push("lost")
-    })
-    same(stage.run().outcomes, ["begun"])
-    stage.visit.cut()
-    same(stage.run().outcomes, ["begun", "lost"])
-    assert.isEmpty(askedOf(stage, "Subscribe"))
-  })
 })

@@ -23,6 +23,7 @@ export interface Visit {
   readonly asked: Array<Protocol.Request>
   isOpen: boolean
   readonly tell: (id: number, told: Told) => void
+  readonly progress: () => void
   readonly cut: (failure?: LinkFailure) => void
 }
 
@@ -41,6 +42,7 @@ export class Stage {
   /** The outcomes of `write`, in the order of their arrival. */
   readonly outcomes: Array<string> = []
   readonly connected: Array<LinkFailure | undefined> = []
+  readonly logged: Array<string> = []
   store = makeStore()
   index = 0
   history = "first"
@@ -61,6 +63,7 @@ export class Stage {
       draw: PseudoRandom.from(seed),
       nowMillis: () => this.nowMillis,
       wakeAt: (millis) => void (this.#wakeAtMillis = Math.min(this.#wakeAtMillis, millis)),
+      log: (level, message) => void this.logged.push(`${level}: ${message}`),
       defer: (task) => void this.#tasks.push(task),
       connected: (failure) => void this.connected.push(failure)
     })
@@ -112,10 +115,12 @@ export class Stage {
       case "Submit":
         return { _tag: "Applied", answer: this.apply(asked.command), at: this.index }
       case "Read":
+      case "Track":
         return { _tag: "Result", result: { _tag: "Holders", value: [] } }
       case "Follow":
         return { _tag: "Following", start: asked.start }
       case "Subscribe":
+      case "Resume":
         return { _tag: "Subscribed" }
       case "WatchLeases": {
         const tokens = NodeAccess.tokensOf(this.store, asked.process)
@@ -127,7 +132,7 @@ export class Stage {
     }
   }
 
-  #open(address: string, { closed, received }: LinkHandlers): Link {
+  #open(address: string, { closed, progressed, received }: LinkHandlers): Link {
     const later = (task: () => void): void => void this.#tasks.push(() => visit.isOpen && task())
     const visit: Visit = {
       address,
@@ -138,6 +143,7 @@ export class Stage {
         const reply = Protocol.encodeReply({ id, index: this.index, told })
         later(() => received(reply))
       },
+      progress: () => later(progressed),
       cut: (failure = { reason: "NoAnswer", message: `${address} is down` }) =>
         later(() => {
           visit.isOpen = false

@@ -1,0 +1,60 @@
+/**
+ * Brings a client back to the first node that served it. Otherwise a rolling restart would leave
+ * the last node without clients. A second connection tries that node, so no request waits for it.
+ */
+import type { Draw } from "../../kv/PseudoRandom.js"
+import type { ClientNetwork } from "../../service/ClientNetwork.js"
+import { Connection } from "./Connection.js"
+
+/** The time between two tries is between this and twice this, so that not all clients come at once. */
+export const RETURN_MILLIS = 5_000
+
+const ignore = (): void => {}
+
+const DEAF = { saw: ignore, welcomed: ignore, invalidated: ignore, ended: ignore }
+
+export class Homing {
+  readonly #network: ClientNetwork["Type"]
+  readonly #draw: Draw
+  #home: string | undefined
+  #probe: Connection | undefined
+  #leftMillis = 0
+
+  constructor(network: ClientNetwork["Type"], draw: Draw) {
+    this.#network = network
+    this.#draw = draw
+  }
+
+  /** A node begins to serve the client. */
+  arrived(address: string): void {
+    this.#home ??= address
+    this.#wait()
+  }
+
+  /** The node at `address` has served well for another `millis`. `move` may be called later. */
+  stayed(address: string, millis: number, history: string, move: (home: string) => void): void {
+    const home = this.#home!
+    if (address === home || (this.#leftMillis -= millis) > 0) return
+    this.#wait()
+    const probe = this.#probe = new Connection(this.#network, home, DEAF)
+    probe.hello((welcome) => {
+      if (welcome.history !== history) return probe.close()
+      // Only a node that is current answers, and only one that can resume subscriptions understands.
+      probe.ask({ _tag: "Track", keys: [], purpose: "Peek" }, (told) => {
+        probe.close()
+        const isDenied = told._tag === "Rejected" && told.message.startsWith("NOPERM")
+        if (told._tag === "Result" || isDenied) move(home)
+      })
+    })
+  }
+
+  close(): void {
+    this.#probe?.close()
+    this.#probe = undefined
+  }
+
+  #wait(): void {
+    this.close()
+    this.#leftMillis = RETURN_MILLIS + this.#draw(RETURN_MILLIS)
+  }
+}

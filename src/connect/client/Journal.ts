@@ -1,0 +1,32 @@
+/** Tells the application's log when a client cannot use a node, and when it has one again. */
+import type { Trouble } from "./Connection.js"
+
+export type Log = (level: "Info" | "Warning", message: string) => void
+
+export class Journal {
+  readonly #log: Log
+  /** What was told of each address since a node last worked. An outage repeats none of it. */
+  readonly #told = new Map<string, Trouble["reason"]>()
+
+  constructor(log: Log = () => {}) {
+    this.#log = log
+  }
+
+  left(address: string, { message, reason }: Trouble, wasServing: boolean): void {
+    if (this.#told.get(address) === reason) return
+    const isLoss = wasServing && this.#told.size === 0
+    this.#told.set(address, reason)
+    if (reason === "Moving") return
+    this.#log(
+      reason === "Stopping" ? "Info" : "Warning",
+      `${isLoss ? "lost its node" : "cannot use a node"}: ${message}`
+    )
+  }
+
+  /** The node has a leader, and serves this client. */
+  found(address: string, node: string): void {
+    if (this.#told.size === 0) return
+    this.#told.clear()
+    this.#log("Info", `connected to the node ${node} at ${address}`)
+  }
+}

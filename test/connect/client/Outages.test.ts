@@ -1,0 +1,155 @@
+import { assert, describe, it } from "@effect/vitest"
+import { RETURN_MILLIS } from "../../../src/connect/client/Homing.js"
+import type { Told } from "../../../src/connect/Protocol.js"
+import * as Protocol from "../../../src/connect/Protocol.js"
+import * as Command from "../../../src/kv/Command.js"
+import { Stage, TIMEOUT_MILLIS } from "./Stage.js"
+import type { Script } from "./Stage.js"
+
+const same = assert.deepStrictEqual
+
+const working: Script = (_, usual) => usual()
+const down: Script = (_, __, visit) => visit.cut()
+
+const INCREMENT = Command.encodeCall(Command.words("INCR", "n"))
+
+const open = ({ visits }: Stage) => visits.filter(({ isOpen }) => isOpen)
+
+describe("a subscription", () => {
+  const subscribed = (): Stage => {
+    const stage = new Stage().run()
+    stage.index = 10
+    stage.session.subscribe(Uint8Array.of(1), {
+      begun: () => void stage.outcomes.push("begun"),
+      message: (payload) => void stage.outcomes.push(`${payload}`),
+      lost: () => void stage.outcomes.push("lost")
+    })
+    return stage.run()
+  }
+
+  const request = ({ visit }: Stage) =>
+    visit.asked.find(({ asked }) => asked._tag === "Subscribe" || asked._tag === "Resume")!
+
+  const publish = (stage: Stage, number: number): void =>
+    stage.visit.tell(request(stage).id, { _tag: "Message", payload: Uint8Array.of(number) })
+
+  const positionAfterCut = (stage: Stage) => {
+    stage.visit.cut()
+    const { asked } = request(stage.run(100))
+    return asked._tag === "Resume" ? asked.position : undefined
+  }
+
+  it("goes on after its last message, also within an entry", () => {
+    const stage = subscribed()
+    same(positionAfterCut(stage), { index: 11, count: 0 })
+    stage.index = 12
+    publish(stage, 1)
+    publish(stage, 2)
+    same(positionAfterCut(stage), { index: 12, count: 2 })
+    same(stage.outcomes, ["begun", "1", "2"])
+  })
+
+  it("keeps up with the log while its channel is silent", () => {
+    const stage = subscribed()
+    stage.index = 1_000
+    same(positionAfterCut(stage.run(1_000)), { index: 1_000, count: 0 })
+  })
+
+  it("outlasts an outage that is longer than the timeout", () => {
+    const stage = subscribed()
+    stage.script = down
+    stage.run(10 * TIMEOUT_MILLIS).script = working
+    publish(stage.run(2_000), 1)
+    same(stage.run().outcomes, ["begun", "1"])
+  })
+
+  it.each<[string, Told]>([
+    ["lacks the messages", { _tag: "Lost" }],
+    ["is too old to resume", Protocol.rejected("ERR the request is malformed")]
+  ])("reports a loss if the next node %s", (_, told) => {
+    const stage = subscribed()
+    stage.script = (asked, usual) => asked._tag === "Resume" ? told : usual()
+    stage.visit.cut()
+    same(stage.run(100).outcomes, ["begun", "lost"])
+  })
+
+  it("reports a loss in a cluster with another history", () => {
+    const stage = subscribed()
+    stage.history = "restored"
+    stage.visit.cut()
+    same(stage.run(100).outcomes, ["begun", "lost"])
+  })
+})
+
+describe("a write whose caller stops waiting", () => {
+  it("is withdrawn if no node has got it", () => {
+    const stage = new Stage().increment().run()
+    stage.script = down
+    stage.visit.cut()
+    stage.run(100)
+    const withdraw = stage.session.write(INCREMENT, () => assert.fail("it was answered"))!
+    assert.strictEqual(withdraw()?._tag, "Refused")
+    stage.script = working
+    same(stage.increment().run(2 * TIMEOUT_MILLIS).outcomes, ["1", "2"])
+  })
+
+  it("goes on if it was sent", () => {
+    const stage = new Stage().increment().run()
+    const withdraw = stage.session.write(INCREMENT, () => {})!
+    assert.isUndefined(withdraw())
+    same(stage.increment().run().outcomes, ["1", "3"])
+  })
+})
+
+it("a client stays with a node while a long message is under way, and no longer", () => {
+  const stage = new Stage().run()
+  stage.script = () => {}
+  stage.session.read({ _tag: "Status" }, { mode: "stale" }, () => {})
+  for (let n = 0; n < 40; n++) stage.run(100).visit.progress()
+  assert.lengthOf(stage.visits, 1)
+  assert.isAbove(stage.run(2_000).visits.length, 1)
+})
+
+it("a client logs each node of an outage once, and the node that ends it", () => {
+  const stage = new Stage(["a", "b"]).run()
+  const [first, other] = stage.visit.address === "a" ? "ab" : "ba"
+  stage.script = down
+  stage.visit.cut()
+  stage.run(60_000).script = working
+  same(stage.run(2_000).logged, [
+    `Warning: lost its node: ${first} is down`,
+    `Warning: cannot use a node: ${other} is down`,
+    `Info: connected to the node n at ${stage.visit.address}`
+  ])
+})
+
+describe("a client whose first node was away", () => {
+  const away = (atHome: Script) => {
+    const stage = new Stage().run()
+    const home = stage.visit.address
+    stage.script = (asked, usual, visit) =>
+      (visit.address === home ? atHome : working)(asked, usual, visit)
+    stage.visit.cut()
+    const refuge = stage.run().visit
+    return { stage: stage.run(3 * RETURN_MILLIS), home, refuge }
+  }
+
+  it("returns to it", () => {
+    const { home, stage } = away(working)
+    same(open(stage).map(({ address }) => address), [home])
+  })
+
+  it.each<[string, Script]>([
+    ["is down", down],
+    ["is silent", () => {}],
+    [
+      "could not resume subscriptions",
+      (asked, usual) =>
+        asked._tag === "Track" ? Protocol.rejected("ERR the request is malformed") : usual()
+    ]
+  ])("keeps its connection while that node %s", (_, atHome) => {
+    const { refuge, stage } = away(atHome)
+    assert.isTrue(refuge.isOpen)
+    assert.isAtMost(open(stage).length, 2)
+  })
+})
