@@ -46,6 +46,7 @@ export class RawLink {
     let closed!: (failure: LinkFailure) => void
     this.closed = new Promise((resolve) => closed = resolve)
     this.link = open(addresses[0]!, {
+      progressed: () => {},
       closed,
       received: (message) => {
         const { id, told } = Protocol.decodeReply(message)!

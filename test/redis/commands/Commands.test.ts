@@ -62,6 +62,7 @@ const connection = () => {
     stats: new CommandStats(),
     nodeFigures: Monitor.make(node, node.store).own,
     slowLog: new SlowLog(Date.now),
+    find: Commands.find,
     encodings: [],
     warn: () => {},
     advise: () => {}
