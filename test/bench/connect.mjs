@@ -1,40 +1,58 @@
 /**
  * `npm run bench -- connect` measures `get` and `set` of `connect`, 100 at once, beside those of
  * ioredis at the same node of the same cluster. ioredis runs without and with its own pipelining.
+ * Then it measures the hits of a near cache, one at a time, beside ioredis at one Redis on the same
+ * machine, while another process writes other keys.
  *
- *   npm run bench -- connect [--rounds 3]
+ *   npm run bench -- connect [--rounds 3] [--only node,near]
  */
 import IoRedis from "ioredis"
+import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import { connect } from "raftcache/promise"
 import { VALUE } from "../process/EmbeddedApis.mjs"
 import { KEYS, measure } from "../process/Rate.mjs"
+import * as Processes from "./Processes.mjs"
 import * as Raftcache from "./Raftcache.mjs"
+import * as Redis from "./Redis.mjs"
 import { median, row } from "./Table.mjs"
 
-const { values: flags } = parseArgs({ options: { rounds: { type: "string", default: "3" } } })
+const { values: flags } = parseArgs({
+  options: {
+    rounds: { type: "string", default: "3" },
+    only: { type: "string", default: "node,near" }
+  }
+})
 
 const AT_ONCE = 100
 const WARM_MILLIS = 500
 const MILLIS = 1_500
 const PREFIX = "k"
+const WRITES_PER_SECOND = 500
+
+const WRITER = fileURLToPath(new URL("PacedWriter.mjs", import.meta.url))
+const entries = Array.from({ length: KEYS }, (_, at) => [PREFIX + at, VALUE])
 
 const cluster = await Raftcache.startCluster()
-const cache = await connect({ at: `127.0.0.1:${cluster.nodes[0].redisPort}` })
-await cache.setMany(Array.from({ length: KEYS }, (_, at) => [PREFIX + at, VALUE]))
-const { id, role } = await cache.status()
-const { redisPort } = cluster.nodes.find((node) => node.id === id)
-const others = [false, true].map((enableAutoPipelining) =>
-  new IoRedis(redisPort, "127.0.0.1", { enableAutoPipelining })
-)
+const at = `127.0.0.1:${cluster.nodes[0].redisPort}`
+const cache = await connect({ at })
+await cache.setMany(entries)
 
-const rateOf = async (call) => {
+const rateOf = async (call, atOnce) => {
   const loop = async (next) => {
     for (let key = next(); key !== undefined;) key = next(await call(key))
   }
-  const run = (millis) => measure(loop, { atOnce: AT_ONCE, millis, prefix: PREFIX })
+  const run = (millis) => measure(loop, { atOnce, millis, prefix: PREFIX })
   await run(WARM_MILLIS)
   return (await run(MILLIS)).perSecond
+}
+
+/** Prints the medians of the figures that `round` returns, each with its number of `digits`. */
+const print = async (name, digits, round) => {
+  const rounds = []
+  while (rounds.length < Number(flags.rounds)) rounds.push(await round())
+  const cell = (count, at) => median(rounds.map((figures) => figures[at])).toFixed(count)
+  console.log(row(name, digits.map(cell)))
 }
 
 const operations = {
@@ -42,24 +60,59 @@ const operations = {
   set: (client) => (key) => client.set(key, VALUE)
 }
 
-console.log(row(`at ${id}, ${role}`, ["connect", "ioredis", "ratio", "pipelined", "ratio"]))
-for (const [name, operation] of Object.entries(operations)) {
-  const rounds = []
-  for (let round = 0; round < Number(flags.rounds); round++) {
-    const own = await rateOf(operation(cache))
-    const figures = [own]
-    for (const other of others) {
-      const rate = await rateOf(operation(other))
-      figures.push(rate, own / rate)
-    }
-    rounds.push(figures)
-  }
-  const cells = [0, 0, 2, 0, 2].map((digits, at) =>
-    median(rounds.map((figures) => figures[at])).toFixed(digits)
+const node = async () => {
+  const { id, role } = await cache.status()
+  const { redisPort } = cluster.nodes.find((node) => node.id === id)
+  const others = [false, true].map((enableAutoPipelining) =>
+    new IoRedis(redisPort, "127.0.0.1", { enableAutoPipelining })
   )
-  console.log(row(name, cells))
+  console.log(row(`at ${id}, ${role}`, ["connect", "ioredis", "ratio", "pipelined", "ratio"]))
+  for (const [name, operation] of Object.entries(operations)) {
+    await print(name, [0, 0, 2, 0, 2], async () => {
+      const own = await rateOf(operation(cache), AT_ONCE)
+      const figures = [own]
+      for (const other of others) {
+        const rate = await rateOf(operation(other), AT_ONCE)
+        figures.push(rate, own / rate)
+      }
+      return figures
+    })
+  }
+  for (const other of others) other.disconnect()
 }
 
-for (const other of others) other.disconnect()
+/** Returns the rate of `get`, and that of the writes which the server at `port` got meanwhile. */
+const besideWrites = async (client, port) => {
+  const writer = Processes.start(process.execPath, [WRITER, port, WRITES_PER_SECOND].map(String))
+  await writer.said(/writes/)
+  const rate = await rateOf(operations.get(client), 1)
+  await writer.signal("SIGTERM")
+  return [rate, Number((await writer.said(/(\d+) a second/))[1])]
+}
+
+const near = async () => {
+  const redis = await Redis.start(Processes.temporaryFolder())
+  if (redis === undefined) throw new Error("this benchmark needs redis-server")
+  const other = new IoRedis(redis.port, "127.0.0.1")
+  await other.mset(entries.flat())
+  console.log(row("near cache", ["connect", "% hits", "writes", "Redis", "ratio"]))
+  await print("get, with writes", [0, 2, 0, 0, 1], async () => {
+    const client = await connect({ at, near: {} })
+    await client.getMany(entries.map(([key]) => key))
+    const [own, writes] = await besideWrites(client, (await cluster.leader()).redisPort)
+    const metrics = await client.metrics()
+    const [hits, misses] = ["hits", "misses"].map((name) =>
+      Number(new RegExp(`near_${name}_total (\\d+)`).exec(metrics)[1])
+    )
+    await client.close()
+    const [rate] = await besideWrites(other, redis.port)
+    return [own, 100 * hits / (hits + misses), writes, rate, own / rate]
+  })
+  other.disconnect()
+  await redis.stop()
+}
+
+for (const name of flags.only.split(",")) await { near, node }[name]()
+
 await cache.close()
 await cluster.stop()

@@ -1,72 +1,58 @@
 /**
- * The shop of docs/examples/service as many processes that connect to three servers. Customers sign
- * in and place orders while servers and shops are killed and cut off. Counters must be exact, and
- * no shop may ship after one with a higher token has begun.
+ * Customers of the shops sign in, place orders and look at likes, while servers and shops are killed
+ * and cut off. Counters must be exact, no shop may ship after one with a higher token has begun, and
+ * the near caches must keep their promises.
  */
-import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
-import { parseArgs } from "node:util"
 import { connect } from "raftcache/promise"
-import { freePorts } from "../process/Cluster.js"
 import { eventually } from "../process/Eventually.js"
-import { drawFrom, oneOf, shuffled } from "./Draw.js"
+import { oneOf, shuffled } from "./Draw.js"
 import { faults } from "./Faults.js"
-import { Fleet } from "./Fleet.js"
-import { Namespaces } from "./Namespaces.js"
+import * as NearReads from "./NearReads.js"
+import {
+  ask,
+  draw,
+  finish,
+  flags,
+  fleet,
+  MAX_AGE_MILLIS,
+  problems,
+  send,
+  shipments,
+  shops
+} from "./ShopFleet.js"
 
-const FULL = { shops: 20, rounds: 2 }
-const SHORT = { shops: 4, rounds: 1 }
+const ROUNDS = { full: 2, short: 1 }
 
 const CUSTOMERS = 4
 const SIGN_INS = 8
 const ORDERS = 2
 /** Between two visits of a customer, so that one shop can ship all orders. */
 const REST_MILLIS = 600
-const RETRY_MILLIS = 30
 const PEACE_MILLIS = 800
 const OUTAGE_MILLIS = 2_800
 /** The TTL of the shop's counter of sign-ins. */
 const WINDOW_MILLIS = 60_000
 
-const [main = "", folder = "", ...args] = process.argv.slice(2)
-const flag = { type: "boolean", default: false } as const
-const { values } = parseArgs({
-  args,
-  options: { shops: flag, short: flag, proxies: flag, seed: { type: "string", default: "1" } }
-})
-const { rounds, shops } = values.short ? SHORT : FULL
-const draw = drawFrom(Number(values.seed))
+const ITEMS = ["coffee", "tea"]
+const BROWSERS = 4
+/** A browser stays at a shop for this many calls, so that it meets a warm near cache. */
+const LOOKS = 50
+const LOOK_MILLIS = 15
+/** One call of a browser in so many is a like. */
+const LOOKS_PER_LIKE = 25
+const LIKE_MILLIS = 200
+/** With fewer hits, the run says too little about near caches. */
+const HITS_PERCENT_MIN = 50
+const VIOLATIONS_SHOWN = 5
 
-if (!values.proxies) Namespaces.prepare()
-const ports = await freePorts(shops)
-const fleet = await Fleet.make({
-  main,
-  folder,
-  redirect: join(main, "../../test/chaos/Redirect.mjs"),
-  clients: shops,
-  script: join(main, "../../docs/examples/service/run.mjs"),
-  words: (client, at) => [at, String(ports[client])],
-  ready: /accepts requests/
-})
-await fleet.heal()
+const rounds = flags.short ? ROUNDS.short : ROUNDS.full
 const auditor = await connect({ at: fleet.at, log: () => {} })
 
-const problems: Array<string> = []
+const calls: Array<NearReads.Call> = []
 const numbers: Array<number> = []
 const counters = { exact: 0, bounded: 0 }
 let isCalm = false
-
-/** Sends a request to one shop after another. Returns its result, and how often it was sent. */
-const ask = async <A>(method: string, path: string, session = "") => {
-  for (let sent = 1;; sent++, await setTimeout(RETRY_MILLIS)) {
-    const url = `http://127.0.0.1:${oneOf(ports, draw)}${path}`
-    const answer = await fetch(url, { method, headers: { authorization: session } })
-      .then(async (response) => ({ status: response.status, result: await response.json() as A }))
-      // No process listens, or it was killed before it had answered.
-      .catch(() => undefined)
-    if (answer !== undefined && answer.status !== 503) return { ...answer, sent }
-  }
-}
 
 const audit = (key: string) =>
   eventually(() => auditor.get(key).then((text) => Number(text ?? 0), () => undefined))
@@ -97,14 +83,28 @@ const visit = async (account: string): Promise<void> => {
   }
 }
 
-/** What all shops have logged about shipping, in the order of time. */
-const shipments = () =>
-  fleet.launched.flatMap((program) =>
-    Array.from(
-      program.output.matchAll(/timestamp=(\S+) .*ships (\S+) with the token (\d+)/g),
-      ([, time, order, token]) => ({ program, at: Date.parse(time!), order, token: Number(token) })
-    )
-  ).sort((one, other) => one.at - other.at || one.token - other.token)
+/** Reads the likes of an item, or adds one, and records the answer. */
+const look = async (shop: number, isWrite: boolean): Promise<void> => {
+  const [key, sentAt] = [oneOf(ITEMS, draw), performance.now()]
+  const answer = await send<number>(shop, isWrite ? "POST" : "GET", `/likes/${key}`)
+  if (answer === undefined) return
+  const { result: count, status } = answer
+  if (status !== 200) problems.push(`likes were answered with ${status} ${count}`)
+  else calls.push({ client: shop, key, isWrite, count, sentAt, answeredAt: performance.now() })
+}
+
+const browse = async (shop: number): Promise<void> => {
+  for (let looks = 0; looks < LOOKS && !isCalm; looks++, await setTimeout(LOOK_MILLIS)) {
+    await look(shop, draw(LOOKS_PER_LIKE) === 0)
+  }
+}
+
+/** The sum of a figure of the near caches, in the processes that run now. */
+const figure = async (name: string): Promise<number> => {
+  const answers = await Promise.all(shops.map((shop) => send<string>(shop, "GET", "/metrics")))
+  const pattern = new RegExp(`^raftcache_near_${name}_total (\\d+)`, "m")
+  return answers.reduce((sum, answer) => sum + Number(pattern.exec(answer?.result ?? "")?.[1]), 0)
+}
 
 /** Applies a fault to the shop that ships. It can wait until another shop has taken over. */
 const atShipper = async (
@@ -126,6 +126,12 @@ const all: Readonly<Record<string, () => Promise<unknown>>> = {
     ...Object.entries(fleet.faults(OUTAGE_MILLIS)).map(([name, fault]) => [name, () => fault(draw)])
   ]),
   "kill -9 of a shop": () => oneOf(fleet.clients, draw).signal("SIGKILL"),
+  "SIGSTOP of all shops but one": async () => {
+    const paused = shuffled(fleet.clients, draw).slice(1)
+    for (const program of paused) program.pause()
+    await setTimeout(OUTAGE_MILLIS)
+    for (const program of paused) program.resume()
+  },
   "kill -9 of the shop that ships": () =>
     atShipper((client, takenOver) => fleet.clients[client]!.signal("SIGKILL").then(takenOver)),
   "the shop that ships cut off": () =>
@@ -137,6 +143,11 @@ const customers = Array.from({ length: CUSTOMERS }, async (_, customer) => {
     await visit(`customer-${customer}-${visits}`)
   }
 })
+const browsers = Array.from({ length: BROWSERS }, async () => {
+  while (!isCalm) await browse(oneOf(shops, draw))
+})
+// These do not wait for each other, so the likes go on changing while some shops are cut off.
+const liking = setInterval(() => void look(oneOf(shops, draw), true), LIKE_MILLIS)
 for (let round = 0; round < rounds; round++) {
   for (const name of shuffled(Object.keys(all), draw)) {
     await all[name]!()
@@ -145,7 +156,8 @@ for (let round = 0; round < rounds; round++) {
   }
 }
 isCalm = true
-await Promise.all(customers)
+clearInterval(liking)
+await Promise.all([...customers, ...browsers])
 
 const counted = await audit("count:orders")
 if (counted !== numbers.length || new Set(numbers).size !== counted) {
@@ -157,19 +169,26 @@ for (let before = -1; shipped() < counted && problems.length === 0;) {
   await eventually(async () => shipped() > before || undefined)
     .catch(() => problems.push(`only ${before} of ${counted} orders were shipped`))
 }
-const tokens = shipments().map(({ token }) => token)
-for (const [at, token] of tokens.entries()) {
-  if (token < tokens[at - 1]!) problems.push(`the token ${token} shipped after ${tokens[at - 1]}`)
-}
 if (counters.exact === 0) problems.push("no counter of sign-ins could be compared exactly")
-for (const { output } of fleet.launched) problems.push(...output.match(/level=ERROR.*/g) ?? [])
 
-console.log(`${shops} shops, ${rounds} times each of: ${Object.keys(all).join(", ")}`)
-console.log(`  ${counted} orders, shipped under ${new Set(tokens).size} tokens`)
+const [hits, misses] = [await figure("hits"), await figure("misses")]
+const hitsPercent = Math.round(100 * hits / (hits + misses))
+if (!(hitsPercent >= HITS_PERCENT_MIN)) problems.push(`only ${hitsPercent}% of the reads were hits`)
+const violations = NearReads.violations(calls, MAX_AGE_MILLIS)
+const reads = calls.filter(({ isWrite }) => !isWrite).length
+
+console.log(`${shops.length} shops, ${rounds} times each of: ${Object.keys(all).join(", ")}`)
 console.log(
   `  counters of sign-ins: ${counters.exact} exact, ${counters.bounded} with a repetition`
 )
-for (const problem of problems) console.log(`  ${problem}`)
+console.log(
+  `  near caches${flags.controls ? " with a defect" : ""}: ${calls.length - reads} writes, ` +
+    `${reads} reads, ${hitsPercent}% hits, ${violations.length} violations`
+)
+for (const each of violations.slice(0, VIOLATIONS_SHOWN)) {
+  console.log(`    ${NearReads.describe(each)}`)
+}
+console.log(`  ${counted} orders`)
 await auditor.close()
-await fleet.servers.close()
-process.exit(problems.length === 0 ? 0 : 1)
+await finish()
+process.exit(problems.length === 0 && violations.length > 0 === flags.controls ? 0 : 1)

@@ -5,15 +5,17 @@
  *   npm run chaos -- [--short] [--seed N] [--operations N] [--json] [--lie] [--proxies]
  *   npm run chaos -- --judges [--judge NAME] [--connect] [--short] [--seed N] [--json] [--controls]
  *                    [--proxies]
- *   npm run chaos -- --shops [--short] [--seed N] [--proxies]
+ *   npm run chaos -- --shops [--short] [--seed N] [--controls] [--proxies]
+ *   npm run chaos -- --outages [--short] [--seed N] [--proxies]
  *   npm run chaos -- --cut-holder [--proxies]
  *
  * `--operations` are to be acknowledged by each of the two clusters. `--lie` falsifies one answer:
  * then it must fail. `--proxies` is how it runs where namespaces are not permitted: on the loopback.
  * `--judges` tries the embedded API instead (judges/), with `--connect` in clients of three servers.
  * With `--controls`, each judge gets a cache with a defect, and the run fails unless each finds it.
- * `--shops` runs the example of a shop as many clients (Shops.ts). `--cut-holder` only cuts off a
- * follower that holds a read lease (CutHolder.ts).
+ * `--shops` runs the example of a shop as many clients (Shops.ts), and `--outages` takes them
+ * through a rolling restart and a time without a majority (Outages.ts). `--cut-holder` only cuts off
+ * a follower that holds a read lease (CutHolder.ts).
  *
  * It runs in namespaces of its own (unshare): a network that nobody else sees, mounts that nobody
  * else sees, and processes that the kernel ends with the first of them, however that ends. No
@@ -35,6 +37,7 @@ const PROXIES = "--proxies"
 const MODULES = {
   "--judges": ["judges/Main", "judges/Member"],
   "--shops": ["Shops"],
+  "--outages": ["Outages"],
   "--cut-holder": ["CutHolder"]
 }
 

@@ -52,6 +52,15 @@ export const priceOf = (item) =>
     staleFor: "1 hour"
   })
 
+/** A client reads them from its near cache, where they may be a moment behind. */
+export const likesOf = (item) =>
+  Effect.flatMap(RaftCache.RaftCache, (cache) => cache.get(`likes:${item}`)).pipe(
+    Effect.map(Option.match({ onNone: () => 0, onSome: Number }))
+  )
+
+export const like = (item) =>
+  Effect.flatMap(RaftCache.RaftCache, (cache) => cache.increment(`likes:${item}`))
+
 const Order = Schema.Struct({
   account: Schema.String,
   isShipped: Schema.Boolean,
@@ -80,7 +89,9 @@ export const placeOrder = (account, id, item) =>
       })
     ))
 
-export const orderOf = (account, id) => Effect.flatten(orders.get(`${account}/${id}`))
+/** Names a mode, because a near cache may not know yet of an order that another process placed. */
+export const orderOf = (account, id) =>
+  Effect.flatten(orders.get(`${account}/${id}`, { reads: "linearizable" }))
 
 /** Messages to the customers of all processes. */
 export const notices = Messages.channel("notices", Schema.Struct({ text: Schema.String }))

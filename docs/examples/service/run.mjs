@@ -14,9 +14,10 @@ import * as Shop from "./Shop.mjs"
 
 const PEERS = "n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403"
 const [, , where = "", port, peers = PEERS] = process.argv
+const maxAge = Number(process.env.MAX_AGE_MILLIS ?? 100)
 
 const CacheLive = where.includes(":")
-  ? RaftCache.layerClient({ at: where })
+  ? RaftCache.layerClient({ at: where, near: { maxAge } })
   : RaftCache.layer({ id: where, peers, data: `./data/shop-${where}` })
 
 const status = Effect.flatMap(RaftCache.RaftCache, (cache) => cache.status)
@@ -24,8 +25,11 @@ const status = Effect.flatMap(RaftCache.RaftCache, (cache) => cache.status)
 /** For `PUT /orders/7?item=tea`, `name` is "7", and `query` is { item: "tea" }. */
 const routes = {
   "GET /health": () => Effect.zipRight(RaftCache.ready, status),
+  "GET /metrics": () => RaftCache.metrics,
   "POST /sessions": ({ name }) => Shop.signIn(name),
   "GET /prices": ({ name }) => Shop.priceOf(name),
+  "GET /likes": ({ name }) => Shop.likesOf(name),
+  "POST /likes": ({ name }) => Shop.like(name),
   "PUT /orders": ({ account, name, query: { item = "" } }) =>
     Effect.flatMap(account, (account) => Shop.placeOrder(account, name, item)),
   "GET /orders": ({ account, name }) =>
