@@ -4,6 +4,7 @@
  * never expire. The values of the options are checked where they are converted (Arguments.ts).
  */
 import { Either } from "effect"
+import * as Spelling from "../live/options/Spelling.js"
 import { Invalid } from "./CacheError.js"
 
 /** The options of one kind of call. */
@@ -62,13 +63,27 @@ export const kindOf = (given: unknown): string => {
   return `${/^[aeio]/i.test(kind) ? "an" : "a"} ${kind}`
 }
 
+/** What Redis and other caches call a TTL, and the field of a `Duration` in place of options. */
+const TTL_NAMES = /^(ex|px|ttl.*|expir(e|es|y|ation|esIn)|maxAge|value)$/i
+
+/** Says what to write for an unknown option, if that is known. */
+const hintFor = (name: string, { example, names }: Form): string => {
+  if (name === "lease") return ". Only a transaction can depend on a lease"
+  if (TTL_NAMES.test(name)) return example.includes("ttl:") ? `. Pass ${example}` : ""
+  return Spelling.hint(
+    name,
+    [...names].filter((each) => each !== "ttl" || example.includes("ttl:"))
+  )
+}
+
 const NONE = Either.right({})
 
 /** Returns the options, or an empty object if there are none. */
 export const check = <O extends object>(
   given: O | undefined,
-  { example, ignoresIndex, names }: Form
+  form: Form
 ): Either.Either<Partial<O>, Invalid> => {
+  const { example, ignoresIndex, names } = form
   const found: unknown = given
   // Conditions give `null` and `false`, as in `isTemporary && { ttl }`.
   if (found === undefined || found === null || found === false) return NONE
@@ -79,7 +94,8 @@ export const check = <O extends object>(
   }
   for (const name in given) {
     if (names.has(name) || given[name as keyof O] === undefined) continue
-    return Either.left(new Invalid({ message: `this call has no option ${name}. Pass ${example}` }))
+    const message = `this call has no option ${name}${hintFor(name, form)}`
+    return Either.left(new Invalid({ message }))
   }
   return Either.right(given!)
 }

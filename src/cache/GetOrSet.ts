@@ -4,7 +4,7 @@
  */
 import { Effect, Either, Option } from "effect"
 import type { Clock, Duration, Scope } from "effect"
-import type { Fetched } from "../access/Access.js"
+import type { Fetch, Fetched } from "../access/Access.js"
 import type { Found } from "../access/leases/SharedComputations.js"
 import type * as Options from "../api/Options.js"
 import * as Command from "../kv/Command.js"
@@ -21,6 +21,7 @@ import * as CallOptions from "./CallOptions.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Requests from "./Requests.js"
 import type { Stored } from "./StoredJson.js"
+import * as Traces from "./Traces.js"
 
 /** Options of `getOrSet`. */
 export interface GetOrSetOptions<A> extends Options.GetOrSet<Duration.DurationInput, A> {}
@@ -135,11 +136,14 @@ export const hitNow = <A>(
   reads: ReadMode | undefined
 ): Option.Option<A> => {
   if (requests.level() < Levels.LEASES) return Option.none()
-  const fetched = requests.readNow({ _tag: "Fetch", keys: [call.key], purpose: "Use" }, reads)
+  const query: Fetch = { _tag: "Fetch", keys: [call.key], purpose: "Use" }
+  const fetched = requests.readNow(query, reads)
   const result = fetched && foundIn(requests, call, fetched, clock)
   if (result === undefined || Either.isLeft(result)) return Option.none()
   const hit = Option.flatMap(result.right, ({ isFresh, value }) => isFresh ? value : Option.none())
-  if (Option.isSome(hit)) requests.local?.store.lookups.countUnlogged(true)
+  if (Option.isNone(hit)) return hit
+  requests.local?.store.lookups.countUnlogged(true)
+  Traces.direct(query)
   return hit
 }
 
@@ -191,7 +195,9 @@ const getOrCompute = <A, E, R>(
       Option.Option<A>,
       E | WriteError,
       Exclude<R, Scope.Scope>
-    >({ key, look, compute, decode, maxWaitMillis }).pipe(AsyncContext.keep)
+    >({ key, look, compute, decode, maxWaitMillis, rejected: CacheError.ofFailure }).pipe(
+      AsyncContext.keep
+    )
     return Option.isSome(found) ? found.value : (yield* computed).value
   })
 

@@ -127,7 +127,11 @@ const countWithin = (
     const [, sum = answer, ttl] = answer._tag === "List" ? answer.items : []
     if (sum._tag === "Integer" && ttl?._tag === "Integer" && ttl.value === NO_TTL) {
       const expire = Command.words("pexpire", key, String(ttlMillis))
-      yield* Effect.ignore(write(Requests.ifRevision(key, index, expire)))
+      // The call must not fail, because it has counted. But a refusal would recur for ever.
+      yield* Effect.catchAll(write(Requests.ifRevision(key, index, expire)), ({ _tag, message }) =>
+        _tag === "Invalid"
+          ? Effect.logWarning(`increment has not set the TTL: ${message}`)
+          : Effect.void)
     }
     return sum
   })

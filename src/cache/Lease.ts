@@ -19,6 +19,7 @@ import type { RaftCache, ReadError } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"
 import * as Lifetime from "./Lifetime.js"
 import * as Requests from "./Requests.js"
+import * as Traces from "./Traces.js"
 
 export type { Grant }
 
@@ -135,7 +136,7 @@ const request = (
             errorOf(refusal) ?? Effect.succeedNone
         )
       })
-    )
+    ).pipe((asking) => Traces.traced(() => "LEASE", asking))
   })
 
 /** Releases before the timeout begins: its fiber may be interrupted before it has run. */

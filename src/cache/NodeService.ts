@@ -23,6 +23,7 @@ import * as KeyRequests from "./KeyRequests.js"
 import * as Lifetime from "./Lifetime.js"
 import * as NodeRequests from "./NodeRequests.js"
 import type * as Requests from "./Requests.js"
+import * as Traces from "./Traces.js"
 
 const LATE = "the membership change timed out, and may or may not take effect. Check `members`"
 
@@ -92,7 +93,8 @@ export const layer = (
         status: Effect.sync(node.status),
         metrics: Effect.sync(monitor.metrics),
         members: Effect.sync(() => node.status().membership),
-        changeMembers: (change) => Effect.flatMap(check(change), changeMembers(node)),
+        changeMembers: (change) =>
+          Traces.traced(() => "RAFT MEMBERS", Effect.flatMap(check(change), changeMembers(node))),
         stopped: yield* Lifetime.untilClosed(node.stopped),
         [CacheService.node]: requests
       })

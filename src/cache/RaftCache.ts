@@ -6,8 +6,8 @@
  * The Redis server is a further layer on top (redis/server/Server.ts). The `raftcache` program
  * consists of both.
  */
-import { Config, Effect, Either, Layer } from "effect"
-import type { Clock, ConfigError, Duration, Redacted } from "effect"
+import { Config, Effect, Either, Layer, Redacted } from "effect"
+import type { Clock, ConfigError, Duration } from "effect"
 import * as Path from "node:path"
 import * as Cache from "../access/Cache.js"
 import type { Connection } from "../api/Connection.js"
@@ -185,16 +185,20 @@ export interface ClientOptions
 
 /**
  * A client of a cluster of servers: the same service, in a process that is not a member. Each write
- * is applied once, through any failover. The layer is built when the client is connected.
+ * is applied once, through any failover. The layer is built when the client is connected. A string,
+ * such as a URL, stands for the option `at`.
  *
  * ```ts
  * const CacheLive = RaftCache.layerClient({ at: "cache-0:6379,cache-1:6379" })
  * ```
  */
 export const layerClient = (
-  options: ClientOptions
+  given: ClientOptions | string | Redacted.Redacted
 ): Layer.Layer<RaftCache, Invalid | RedisClientError> =>
-  Layer.suspend(() => ClientLayer.of(check(OptionTable.client, options, "RaftCache.layerClient")))
+  Layer.suspend(() => {
+    const options = typeof given === "string" || Redacted.isRedacted(given) ? { at: given } : given
+    return ClientLayer.of(check(OptionTable.client, options, "RaftCache.layerClient"))
+  })
 
 /**
  * Runs an application until it is interrupted. Closes the application before the node, so that its

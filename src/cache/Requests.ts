@@ -34,6 +34,7 @@ import type { Unavailable } from "./CacheError.js"
 import * as CacheService from "./CacheService.js"
 import type { ReadError, WriteError } from "./CacheService.js"
 import * as Lifetime from "./Lifetime.js"
+import * as Traces from "./Traces.js"
 
 /** Options for all requests of an effect. */
 export interface RequestOptions extends Options.Request<Duration.DurationInput> {}
@@ -106,15 +107,15 @@ export interface Requests extends Backend {
   /** A direct read. Returns undefined if `lookUp` is needed, which it may always do. */
   readonly readNow: (query: Fetch, reads: ReadMode | undefined) => Fetched | undefined
   /**
-   * Like `lookUp`, without a fiber. `answer` runs in the node's turn and context, so it must not
-   * throw or call the application.
+   * Like `lookUp`, without a fiber or a trace. `answer` runs in the node's turn and context, so it
+   * must not throw or call the application.
    */
   readonly readThen: (
     query: Fetch,
     reads: ReadMode | undefined,
     answer: (result: Either.Either<Fetched, ReadError>) => void
   ) => void
-  /** Like `write`, without a fiber. `answer` runs as that of `readThen` does. */
+  /** Like `write`, without a fiber or a trace. `answer` runs as that of `readThen` does. */
   readonly writeThen: (
     command: Uint8Array,
     answer: (result: Either.Either<Applied, WriteError>) => void
@@ -262,17 +263,31 @@ export const make = (
             : lifetime.bound(backend.whenSupported(level, what))
         ),
       write: (command, watched) =>
-        replicate((bytes, answer) => access.write(bytes, answer, watched), command, decoded),
+        Traces.traced(
+          () => Traces.nameOfWrite(command),
+          replicate((bytes, answer) => access.write(bytes, answer, watched), command, decoded)
+        ),
       read: <Q extends Query>(query: Q, given?: ReadMode, isCurrent?: boolean) =>
-        asked<Results[Q["_tag"]]>(
-          (mode, answer) => access.read(query, { mode, isCurrent }, answer),
-          given
+        Traces.traced(
+          () => Traces.nameOfQuery(query),
+          asked<Results[Q["_tag"]]>(
+            (mode, answer) => access.read(query, { mode, isCurrent }, answer),
+            given
+          )
         ),
       ask: asked,
-      lookUp: (query, named) => asked((_, answer) => fetch(query, named, answer)),
+      lookUp: (query, named) =>
+        Traces.traced(
+          () => Traces.nameOfQuery(query),
+          asked<Fetched>((_, answer) => fetch(query, named, answer))
+        ),
       readNow: (query, named) => {
-        if (local === undefined) return named === undefined ? near?.now(query) : undefined
-        return NodeAccess.fetchNow(local.node, local.store, query, named ?? reads)
+        const fetched = local === undefined
+          ? named === undefined ? near?.now(query) : undefined
+          : NodeAccess.fetchNow(local.node, local.store, query, named ?? reads)
+        // Another purpose is that of `getOrSet`, which knows only later whether it has a hit.
+        if (fetched !== undefined && query.purpose === "Lookup") Traces.direct(query)
+        return fetched
       },
       readThen: (query, named, answer) =>
         fetch(query, named, (outcome) => answer(resultOf(outcome))),

@@ -21,6 +21,7 @@ import type { Transaction } from "./Draft.js"
 import * as Lease from "./Lease.js"
 import * as NodeRequests from "./NodeRequests.js"
 import * as Requests from "./Requests.js"
+import * as Traces from "./Traces.js"
 
 export type { Transaction }
 
@@ -55,7 +56,8 @@ const runOnStore = <A, E>(
       return Effect.succeed(Draft.run(body, (key) => Queries.use(store, key), now))
     }
     const look = NodeRequests.look(node, store, requests.ask, store.overdue)
-    return Effect.flatten(look(run, isRetry ? "linearizable" : undefined, isRetry))
+    const looked = look(run, isRetry ? "linearizable" : undefined, isRetry)
+    return Effect.flatten(Traces.traced(() => "WATCH", looked))
   })
 
 /** Ends a run at a key that was not fetched. */

@@ -174,11 +174,11 @@ export const warnOfVariables = (tables: ReadonlyArray<Table>): Effect.Effect<voi
       if (!name.startsWith(ENVIRONMENT_PREFIX) || known.map(toVariable).includes(variable)) {
         return []
       }
-      const nearest = toVariable(Spelling.nearest(name.slice(ENVIRONMENT_PREFIX.length), known))
-      const why = name === nearest && variable !== variable.trim()
+      const hint = Spelling.hint(name.slice(ENVIRONMENT_PREFIX.length), known, toVariable)
+      const why = known.map(toVariable).includes(name) && variable !== variable.trim()
         ? "its name has a space or a byte-order mark"
         : "raftcache has no such variable"
-      return [`${variable.trim()} is ignored, because ${why}. Did you mean ${nearest}?`]
+      return [`${variable.trim()} is ignored, because ${why}${hint}`]
     })
     return logWarnings({ warnings })
   })

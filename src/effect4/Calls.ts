@@ -6,6 +6,7 @@ import { Context, Duration, Effect, Exit, Option, Predicate, Scope, Stream } fro
 import type { Cause } from "effect-4"
 import * as Direct from "../api/Direct.js"
 import type * as Options from "../api/Options.js"
+import * as Tracing from "../api/Tracing.js"
 import type {
   Code,
   RaftCache as PromiseCache,
@@ -17,6 +18,7 @@ import * as CacheError from "./CacheError.js"
 import { RaftCache } from "./CacheService.js"
 import * as CacheService from "./CacheService.js"
 import type { WriteOptions } from "./CacheService.js"
+import * as Spans from "./Spans.js"
 
 /** The codes of the errors of a read. */
 export type Reading = "Unavailable" | "Invalid"
@@ -130,11 +132,15 @@ export const optional = <A, E, R>(
   effect: Effect.Effect<A | undefined, E, R>
 ): Effect.Effect<Option.Option<A>, E, R> => Effect.map(effect, Option.fromUndefinedOr)
 
-export const optionsOf = (reads: ReadMode | undefined): Effect.Effect<ReadOptions> =>
-  Effect.map(CurrentOptions, (current) => ({
-    reads: reads ?? current.reads,
-    timeout: millis(current.timeout)
-  }))
+export const optionsOf = (
+  reads: ReadMode | undefined
+): Effect.Effect<ReadOptions & Tracing.Observed> =>
+  Effect.withFiber((fiber) => {
+    const current = fiber.getRef(CurrentOptions)
+    const options = { reads: reads ?? current.reads, timeout: millis(current.timeout) }
+    const observer = Spans.observerOf(fiber.context)
+    return Effect.succeed(observer ? { ...options, [Tracing.observer]: observer } : options)
+  })
 
 /**
  * Converts a promise to an effect. `C` are the codes of the errors with which the promise rejects.

@@ -5,6 +5,7 @@
 import { Effect, Option } from "effect-4"
 import type { Duration, Scope } from "effect-4"
 import type * as Shared from "../api/Options.js"
+import * as Tracing from "../api/Tracing.js"
 import { RaftCacheError } from "../promise/index.js"
 import type * as Promised from "../promise/index.js"
 import * as CacheError from "./CacheError.js"
@@ -38,11 +39,17 @@ const lossOf = (lost: AbortSignal): Effect.Effect<never, LeaseLost> =>
   })
 
 /** `signal` is aborted by an interruption, so no option may replace it. */
+type Common = Promised.CallOptions & Tracing.Observed
+
 const optionsOf = (
   options: Options | undefined,
-  signal: AbortSignal | undefined
+  { signal, [Tracing.observer]: observer }: Common
 ): Promised.LeaseOptions =>
-  Calls.merge({}, options, ({ ttl }) => ({ ttl: Calls.millis(ttl), signal }))
+  Calls.merge(
+    { [Tracing.observer]: observer },
+    options,
+    ({ ttl }) => ({ ttl: Calls.millis(ttl), signal })
+  )
 
 const heldOf = ({ lost, name, token }: Parameters<Promised.Work<unknown>>[0]): Held => ({
   name,
@@ -52,12 +59,13 @@ const heldOf = ({ lost, name, token }: Parameters<Promised.Work<unknown>>[0]): H
 
 /** Asks for a lease, and releases it when the scope closes. */
 const keep = (
-  request: (cache: Promised.RaftCache, signal: AbortSignal) => Promise<Promised.Held | undefined>
+  request: (cache: Promised.RaftCache, common: Common) => Promise<Promised.Held | undefined>
 ): Effect.Effect<Option.Option<Held>, ReadError, Scope.Scope | RaftCache> =>
   Effect.gen(function*() {
     const cache = yield* Calls.cache
+    const common = yield* Calls.optionsOf(undefined)
     const held = yield* Calls.acquire<Reading>()(
-      (signal) => request(cache, signal),
+      (signal) => request(cache, { ...common, signal }),
       (held) => held?.release()
     )
     return Option.map(Option.fromUndefinedOr(held), heldOf)
@@ -82,7 +90,7 @@ export const acquire = (
   options?: Options
 ): Effect.Effect<Held, ReadError, Scope.Scope | RaftCache> =>
   Effect.map(
-    keep((cache, signal) => cache.lease.acquire(name, optionsOf(options, signal))),
+    keep((cache, common) => cache.lease.acquire(name, optionsOf(options, common))),
     Option.getOrThrow
   )
 
@@ -98,7 +106,7 @@ export const acquireIfFree = (
   name: string,
   options?: Options
 ): Effect.Effect<Option.Option<Held>, ReadError, Scope.Scope | RaftCache> =>
-  keep((cache, signal) => cache.lease.acquireIfFree(name, optionsOf(options, signal)))
+  keep((cache, common) => cache.lease.acquireIfFree(name, optionsOf(options, common)))
 
 /**
  * Waits for a lease, and runs `work` while the lease is held. If the lease is lost before the
@@ -113,8 +121,8 @@ export const hold = <A, E, R>(
   work: (lease: Held) => Effect.Effect<A, E, R>,
   options?: Options
 ): Effect.Effect<A, E | ReadError | LeaseLost, R | RaftCache> =>
-  Calls.requestRunning<Reading | "LeaseLost", E, R>()((cache, { signal }, run) =>
-    cache.lease.hold(name, workOf(work, run), optionsOf(options, signal))
+  Calls.requestRunning<Reading | "LeaseLost", E, R>()((cache, common, run) =>
+    cache.lease.hold(name, workOf(work, run), optionsOf(options, common))
   )
 
 /**
@@ -137,8 +145,8 @@ export const singleton = <A, E, R>(
   job: (lease: Held) => Effect.Effect<A, E, R>,
   options?: Options
 ): Effect.Effect<A, E | ReadError, R | RaftCache> =>
-  Calls.requestRunning<Reading, E, R>()((cache, { signal }, run) =>
-    cache.lease.singleton(name, workOf(job, run), optionsOf(options, signal))
+  Calls.requestRunning<Reading, E, R>()((cache, common, run) =>
+    cache.lease.singleton(name, workOf(job, run), optionsOf(options, common))
   )
 
 /**

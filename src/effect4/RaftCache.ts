@@ -2,7 +2,7 @@
  * The embedded API for Effect 4. It has the same functions as the API for Effect 3
  * (cache/RaftCache.ts), and calls `raftcache/promise`, which contains its own copy of Effect 3.
  */
-import { Clock, Config, Duration, Effect, Layer, Option } from "effect-4"
+import { Clock, Config, Duration, Effect, Layer, Option, Redacted } from "effect-4"
 import type { Scope } from "effect-4"
 import type { Connection } from "../api/Connection.js"
 import type { CommandOptions } from "../api/Options.js"
@@ -63,7 +63,7 @@ export type { SchemaOf } from "./StandardSchema.js"
 export { transaction } from "./Transaction.js"
 export type { Transaction } from "./Transaction.js"
 
-const serviceOf = (cache: Promised.RaftCache): Service => ({
+const serviceOf = (cache: Promised.OpenCache): Service => ({
   get: (key, reads) => optional(Calls.read()(cache.get, key, reads)),
   getEntry: (key, reads) => optional(Calls.read()(cache.getEntry, key, reads)),
   set: (key, value, given) =>
@@ -77,7 +77,7 @@ const serviceOf = (cache: Promised.RaftCache): Service => ({
   increment: (key, by, given) =>
     Calls.call()((options) => cache.increment(key, by, Calls.withMillis(given, options))),
   status: Effect.promise(() => cache.status()),
-  metrics: Effect.promise(() => cache.metrics!()),
+  metrics: Effect.promise(() => cache.metrics()),
   members: Effect.promise(() => cache.members()),
   changeMembers: (change) => Calls.call()((options) => cache.changeMembers(change, options)),
   stopped: Effect.catch(
@@ -258,7 +258,7 @@ export type Options =
 
 /** Opens a cache, and closes it with the scope. */
 const scoped = <C extends Promised.Code>(
-  open: (signal: AbortSignal) => Promise<Promised.RaftCache>
+  open: (signal: AbortSignal) => Promise<Promised.OpenCache>
 ): Effect.Effect<Service, CacheError.Errors[C], Scope.Scope> =>
   Effect.map(Calls.acquire<C>()(open, (cache) => cache.close()), serviceOf)
 
@@ -331,18 +331,22 @@ export interface ClientOptions extends Connection<Duration.Input, Secrets.Secret
 
 /**
  * A client of a cluster of servers: the same service, in a process that is not a member. Each write
- * is applied once, through any failover. The layer is built when the client is connected.
+ * is applied once, through any failover. The layer is built when the client is connected. A string,
+ * such as a URL, stands for the option `at`.
  *
  * ```ts
  * const CacheLive = RaftCache.layerClient({ at: "cache-0:6379,cache-1:6379" })
  * ```
  */
 export const layerClient = (
-  options: ClientOptions
+  given: ClientOptions | Secrets.Secret
 ): Layer.Layer<RaftCache, Invalid | RedisClientError> =>
   Layer.effect(
     RaftCache,
     Effect.gen(function*() {
+      const options = typeof given === "string" || Redacted.isRedacted(given)
+        ? { at: given }
+        : given
       const settings: Promised.ClientOptions = {
         ...Secrets.reveal<Omit<Promised.ClientOptions, Timeout | "near">>(options),
         near: options.near && { ...options.near, maxAge: Calls.millis(options.near.maxAge) },

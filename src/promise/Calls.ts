@@ -3,12 +3,14 @@
  * call, such as `timeout`, and rejects with the errors of RaftCacheError.ts.
  */
 import { Cause, Effect, Either, Exit, Option, Runtime, Scope, Stream } from "effect"
+import * as Tracing from "../api/Tracing.js"
 import * as Arguments from "../cache/Arguments.js"
 import { Invalid, Unavailable } from "../cache/CacheError.js"
 import type { RaftCache } from "../cache/CacheService.js"
 import * as Forms from "../cache/CallOptions.js"
 import * as Changes from "../cache/Changes.js"
 import * as Requests from "../cache/Requests.js"
+import * as Traces from "../cache/Traces.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 import type { Code, Details } from "./RaftCacheError.js"
 import type { CallOptions, ReadOptions } from "./Requests.js"
@@ -85,25 +87,30 @@ export interface Calls {
   readonly follow: Calls["iterate"]
 }
 
+export interface Common extends ReadOptions, Tracing.Observed {}
+
 /** Returns the options that every call has. */
 export const common = (
-  given: ReadOptions | undefined,
+  given: Common | undefined,
   form?: Forms.Form
-): Either.Either<ReadOptions, Invalid> =>
+): Either.Either<Common, Invalid> =>
   Either.flatMap(form === undefined ? Either.right(given) : Forms.check(given, form), (options) => {
-    const { reads, signal, timeout } = options || {}
+    const { reads, signal, timeout, [Tracing.observer]: observer } = options || {}
     return !signal || typeof signal.throwIfAborted === "function"
-      ? Either.right({ reads, signal: signal || undefined, timeout })
+      ? Either.right({ reads, signal: signal || undefined, timeout, [Tracing.observer]: observer })
       : Arguments.invalid("the option signal is not an AbortSignal. Pass controller.signal")
   })
 
 const withOptions = <A, E, R>(
   effect: Effect.Effect<A, E, R>,
-  { reads, timeout }: ReadOptions
+  { reads, timeout, [Tracing.observer]: observer }: Common
 ): Effect.Effect<A, E, R> =>
-  reads === undefined && timeout === undefined
-    ? effect
-    : Requests.withRequestOptions({ reads, timeout })(effect)
+  Traces.observed(
+    reads === undefined && timeout === undefined
+      ? effect
+      : Requests.withRequestOptions({ reads, timeout })(effect),
+    observer
+  )
 
 /** Runs an effect, and interrupts it when `signal` is aborted. */
 export const run = async <A, R>(

@@ -1,9 +1,9 @@
-/** `cache.command` as a function, for programs in TypeScript. */
+/** `cache.command` as a function, for a cache whose type is `RaftCache`, not `OpenCache`. */
 import type { Reply, Word } from "../api/Data.js"
 import type { CommandOptions, RaftCache } from "./PromiseCache.js"
 
 /**
- * Calls `cache.command`, which TypeScript takes for optional because a mock may lack it.
+ * Calls `cache.command`, which the type `RaftCache` has as optional because a mock may lack it.
  *
  * ```ts
  * const length = await command(cache, ["RPUSH", "jobs", "1"])

@@ -32,13 +32,13 @@ import * as Channels from "./Channels.js"
 import * as Collections from "./Collections.js"
 import * as Leases from "./Leases.js"
 import type { ClientOptions, MemoryOptions, Options } from "./OpenOptions.js"
-import type { GetOrSetOptions, RaftCache } from "./PromiseCache.js"
+import type { GetOrSetOptions, OpenCache } from "./PromiseCache.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 import type { CallOptions } from "./Requests.js"
 import * as Shortcuts from "./Shortcuts.js"
 import * as Transactions from "./Transactions.js"
 
-type Requests = Omit<RaftCache, "close" | "stopped" | typeof Symbol.asyncDispose>
+type Requests = Omit<OpenCache, "close" | "stopped" | typeof Symbol.asyncDispose>
 
 const requestsOf = (
   cache: Effects.Service,
@@ -78,7 +78,7 @@ const requestsOf = (
       Effects.getOrSet
     ),
     collection: Collections.make(calls, parts),
-    command: (words, options) => run(Effects.command(words, options), options, Forms.command),
+    command: (words, options) => run(Effects.command(words, options), options),
     keys: {
       withPrefix: (prefix, options) => iterate(Keys.withPrefix(prefix), options, Forms.read),
       size: (prefix, options) => run(Keys.size(prefix), options, Forms.read),
@@ -109,9 +109,11 @@ const logTo = (log: NonNullable<Options["log"]>): Layer.Layer<never> => {
     else if (LogLevel.greaterThanEqual(logLevel, LogLevel.Info)) log("info", text)
     else log("debug", text)
   })
-  return Layer.merge(
+  return Layer.mergeAll(
     Logger.replace(Logger.defaultLogger, logger),
-    Logger.minimumLogLevel(LogLevel.Debug)
+    Logger.minimumLogLevel(LogLevel.Debug),
+    // Effect would log each call that rejects as a fiber with an unhandled error.
+    Layer.setUnhandledErrorLogLevel(Option.none())
   )
 }
 
@@ -145,7 +147,7 @@ type StartError = Effects.StartError | RedisServer.RedisServerError
 const start = async (
   layer: Layer.Layer<Effects.RaftCache, StartError>,
   signal: AbortSignal | undefined
-): Promise<RaftCache> => {
+): Promise<OpenCache> => {
   const { close, scope } = Calls.makeScope()
   try {
     const runtime = await Calls.run(
@@ -175,6 +177,8 @@ const start = async (
   }
 }
 
+type Waiting = Pick<CallOptions, "signal">
+
 /** Reasons for which a request is refused while a cluster starts. `awaitReady` then tries again. */
 const LATER: ReadonlyArray<string | undefined> = ["NoLeader", "Behind"]
 
@@ -182,7 +186,7 @@ const LATER: ReadonlyArray<string | undefined> = ["NoLeader", "Behind"]
  * Waits until the node can serve requests, however long the other members take to start. Fails if
  * the node stops.
  */
-const awaitReady = (cache: RaftCache, options: Pick<CallOptions, "signal">): Promise<void> => {
+const awaitReady = (cache: OpenCache, options: Waiting): Promise<void> => {
   const ask = async (): Promise<void> => {
     try {
       await cache.ready(options)
@@ -208,8 +212,8 @@ const awaitReady = (cache: RaftCache, options: Pick<CallOptions, "signal">): Pro
  */
 export const open = async (
   options: Options,
-  { signal }: { readonly signal?: AbortSignal | undefined } = {}
-): Promise<RaftCache> => {
+  { signal }: Waiting = {}
+): Promise<OpenCache> => {
   const cache = await start(layerOf(options), signal)
   try {
     await awaitReady(cache, { signal })
@@ -223,7 +227,7 @@ export const open = async (
 /**
  * Connects to a cluster of servers, without becoming a member. Resolves when it is connected, and
  * rejects with what is wrong otherwise. Each write is applied once, through any failover. The
- * process cannot exit before `close`.
+ * process cannot exit before `close`. A string, such as a URL, stands for the option `at`.
  *
  * ```ts
  * const cache = await connect({ at: "cache-0:6379,cache-1:6379", password: process.env.PASSWORD })
@@ -231,10 +235,12 @@ export const open = async (
  * await cache.close()
  * ```
  */
-export const connect = (
-  options: ClientOptions,
-  { signal }: { readonly signal?: AbortSignal | undefined } = {}
-): Promise<RaftCache> => {
+export const connect: {
+  (options: ClientOptions | string, waiting?: Waiting): Promise<OpenCache>
+  // `Parameters<typeof connect>` takes the last signature, and must stay an object.
+  (options: ClientOptions, waiting?: Waiting): Promise<OpenCache>
+} = (given: ClientOptions | string, { signal }: Waiting = {}) => {
+  const options = typeof given === "string" ? { at: given } : given
   const outcome = check(OptionTable.client, options, "connect")
   const log = Either.getOrUndefined(outcome.options)?.log ?? consoleLog
   return start(Layer.provideMerge(ClientLayer.of(outcome), logTo(log)), signal)
@@ -252,7 +258,7 @@ const currentDate = (): number => Date.now()
  * await cache.close()
  * ```
  */
-export const openMemory = (given: MemoryOptions = {}): Promise<RaftCache> => {
+export const openMemory = (given: MemoryOptions = {}): Promise<OpenCache> => {
   const { options, warnings } = check(OptionTable.memory, given, "openMemory")
   for (const warning of Either.isLeft(options) ? [options.left] : warnings) {
     consoleLog("warn", warning)

@@ -206,7 +206,7 @@ export interface Lease {
   ): Promise<ReadonlyArray<{ readonly node: string; readonly token: number }>>
 }
 
-/** A cache that `open` or `openMemory` has opened. */
+/** A cache, or a mock of one. */
 export interface RaftCache extends AsyncDisposable {
   /** Returns the value of a key as text, or undefined if the key does not exist. */
   get(key: string, options?: ReadOptions): Promise<string | undefined>
@@ -318,7 +318,7 @@ export interface RaftCache extends AsyncDisposable {
    * command does not wait. Rejects with `Invalid` if the reply is an error or contains one; a
    * script may have written before its error.
    *
-   * Only a mock lacks this method. In TypeScript, the function `command` spares the check.
+   * Only a mock lacks this method: see `OpenCache`.
    */
   command?<Bytes extends boolean = false>(
     words: ReadonlyArray<Word>,
@@ -333,7 +333,7 @@ export interface RaftCache extends AsyncDisposable {
   status(): Promise<Status>
   /**
    * The figures of this node and of its Redis server, in the text format of Prometheus. Only a mock
-   * lacks them: in TypeScript, write `cache.metrics!()`.
+   * lacks them: see `OpenCache`.
    */
   metrics?(): Promise<string>
   /** The members of the cluster, as known to this node. */
@@ -350,4 +350,10 @@ export interface RaftCache extends AsyncDisposable {
    * hands over the leadership, and stops the node.
    */
   close(): Promise<void>
+}
+
+/** What `open`, `connect` and `openMemory` return: a cache that lacks no method. */
+export interface OpenCache extends RaftCache {
+  command: NonNullable<RaftCache["command"]>
+  metrics: NonNullable<RaftCache["metrics"]>
 }

@@ -1,12 +1,13 @@
 /**
  * The most frequent calls, without a fiber, which would cost several times their work. A read is
  * direct if the node allows it. Otherwise a call waits for the node's callback. One that must also
- * watch a `signal` or a `timeout`, or has invalid options, runs as an effect (Calls.ts).
+ * watch a `signal` or a `timeout`, is traced, or has invalid options, runs as an effect (Calls.ts).
  */
 import { Effect, Either, Option, Predicate, Runtime } from "effect"
 import type { Clock } from "effect"
 import type { Fetched } from "../access/Access.js"
 import * as Direct from "../api/Direct.js"
+import * as Tracing from "../api/Tracing.js"
 import * as Arguments from "../cache/Arguments.js"
 import type { RaftCache as Service } from "../cache/CacheService.js"
 import * as Forms from "../cache/CallOptions.js"
@@ -15,6 +16,7 @@ import * as KeyRequests from "../cache/KeyRequests.js"
 import * as Lookup from "../cache/Lookup.js"
 import { ofService } from "../cache/Requests.js"
 import type { Requests } from "../cache/Requests.js"
+import * as Traces from "../cache/Traces.js"
 import * as Calls from "./Calls.js"
 import type { RaftCache } from "./PromiseCache.js"
 import type { ReadOptions } from "./Requests.js"
@@ -34,7 +36,7 @@ export const partsOf = (runtime: Runtime.Runtime<Service>, { run }: Calls.Calls)
 const NO_OPTIONS: ReadOptions = {}
 
 /** The options of a call, unless they end it at once: they are invalid, or it is aborted. */
-const accepted = (given: ReadOptions | undefined, form?: Forms.Form): ReadOptions | undefined => {
+const accepted = (given: ReadOptions | undefined, form?: Forms.Form): Calls.Common | undefined => {
   if (given === undefined) return NO_OPTIONS
   const options = Either.getOrUndefined(Calls.common(given, form))
   if (options === undefined || options.signal?.aborted === true) return undefined
@@ -43,8 +45,9 @@ const accepted = (given: ReadOptions | undefined, form?: Forms.Form): ReadOption
   return isValid ? options : undefined
 }
 
-const needsNoFiber = (options: ReadOptions | undefined): options is ReadOptions =>
-  options !== undefined && options.signal === undefined && Predicate.isNullable(options.timeout)
+const needsNoFiber = (options: Calls.Common | undefined): options is Calls.Common =>
+  options !== undefined && options.signal === undefined && Predicate.isNullable(options.timeout) &&
+  options[Tracing.observer] === undefined && !Traces.hasSubscribers()
 
 /** Makes a read of `lookupOf`. `convert` gives its result the form that promises have. */
 export const read = <Keys, A, B>(

@@ -63,6 +63,7 @@ const failingRequests = (
       write: () => unavailable,
       read: () => unavailable,
       ask: () => unavailable,
+      lookUp: () => unavailable,
       readNow: () => undefined
     }
   }

@@ -12,7 +12,7 @@ it("the metrics include the disk and the Redis server", async () => {
   const redis = { host: "127.0.0.1", port: 0 }
   const cache = await open({ id: "n1", peers: "n1=127.0.0.1:0", data, redis, log: () => {} })
   await cache.set("a", "1")
-  const samples = samplesOf(await cache.metrics!())
+  const samples = samplesOf(await cache.metrics())
   await cache.close()
   expect(samples).toMatchObject({ keys: 1, is_leader: 1, connected_clients: 0 })
   expect(samples["member_connected{member=\"n1\"}"]).toBe(1)
@@ -25,7 +25,7 @@ it("each key that is read counts once, as a hit or a miss", async () => {
   onTestFinished(() => cache.close())
   const numbers = cache.collection(json<number>(), { prefix: "n:" })
   const counts = async () => {
-    const samples = samplesOf(await cache.metrics!())
+    const samples = samplesOf(await cache.metrics())
     return [samples["keyspace_hits_total"], samples["keyspace_misses_total"]]
   }
   await cache.getOrSet("a", () => "1", { ttl: Infinity })

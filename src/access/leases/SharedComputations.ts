@@ -15,6 +15,7 @@ import type { Scope } from "effect"
 import type { Key } from "../../kv/Key.js"
 import type { Mode } from "../../kv/leases/LeaseCommand.js"
 import * as Leases from "../../kv/leases/Leases.js"
+import type { Rejected } from "../Access.js"
 import type { LeaseKeeper, Refusal } from "./LeaseKeeper.js"
 import { LocalTurns } from "./LocalTurns.js"
 import type { Turn } from "./LocalTurns.js"
@@ -44,6 +45,8 @@ export interface Work<A, E, R> {
   readonly look: (isLater: boolean) => Effect.Effect<Option.Option<Found<A>>, E>
   /** Computes the value. Stores it only if `claim` is the token of a claim that is still held. */
   readonly compute: (claim: number | undefined) => Effect.Effect<Computed<A>, E, R>
+  /** The error of a client that may not claim the key, and so could never store a value. */
+  readonly rejected?: (rejected: Rejected) => E
   /** Converts the text that another caller has computed to a value for this caller. */
   readonly decode: (text: string) => A
   /** How long a caller waits for another caller's result before it is overdue. */
@@ -141,6 +144,9 @@ export class SharedComputations {
           if (Either.isLeft(claim) && claim.left._tag === "Ended") return "Again"
           const found = yield* work.look(true)
           if (Option.isSome(found)) return Option.some(found.value.value)
+          if (Either.isLeft(claim) && claim.left._tag === "Rejected" && work.rejected) {
+            return yield* Effect.fail(work.rejected(claim.left))
+          }
           return Option.some(yield* this.#compute(work, Either.getOrUndefined(claim)))
         })
     )
@@ -191,9 +197,12 @@ export class SharedComputations {
       ({ leave }) =>
         this.#whileClaimed(work, "IfFree", leave, (granted) =>
           Effect.gen(this, function*() {
-            const claim = yield* granted
+            const claim = yield* Effect.tapErrorTag(granted, "Rejected", ({ message }) =>
+              Effect.logWarning(`getOrSet may not refresh a stale value: ${message}`))
             const found = yield* work.look(true)
-            if (Option.isNone(found) || !found.value.isFresh) yield* this.#compute(work, claim)
+            if (Option.isNone(found) || !found.value.isFresh) {
+              yield* this.#compute(work, claim)
+            }
           }))
     )
     return Effect.suspend(() => this.#waiting.isBusy(key) ? Effect.void : refresh).pipe(

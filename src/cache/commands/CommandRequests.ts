@@ -22,6 +22,9 @@ const SHOWN_BYTES = 40
 
 const shown = (name: string): string => name.toUpperCase().replace("|", " ")
 
+/** The name for a trace. A first word that names no command might be a key. */
+export const nameOf = (words: Words): string => shown(CommandTable.find(words)?.name ?? "unknown")
+
 const notOnData = (words: Words): CacheError.Invalid => {
   const name = quotable(words[0]!, SHOWN_BYTES).toLowerCase()
   const isContainer = CommandTable.all.some((each) => each.name.startsWith(`${name}|`))

@@ -8,6 +8,7 @@ import * as CacheError from "../CacheError.js"
 import type { RaftCache, WriteError } from "../CacheService.js"
 import * as CallOptions from "../CallOptions.js"
 import * as Requests from "../Requests.js"
+import * as Traces from "../Traces.js"
 import * as CommandRequests from "./CommandRequests.js"
 import { ReplyBuilder } from "./ReplyBuilder.js"
 
@@ -48,8 +49,11 @@ export const command = <Bytes extends boolean = false>(
     }
     const mode = yield* Arguments.reads(reads)
     const reply = new ReplyBuilder(bytes)
-    yield* CommandRequests.send(yield* Requests.ofService, checked, reply, mode)
-    return reply.failure === undefined
-      ? reply.result as Reply<Bytes>
-      : yield* CacheError.ofAnswer(reply.failure)
+    const answered = Effect.flatMap(
+      CommandRequests.send(yield* Requests.ofService, checked, reply, mode),
+      () =>
+        reply.failure === undefined ? Effect.void : Effect.fail(CacheError.ofAnswer(reply.failure))
+    )
+    yield* Traces.traced(() => CommandRequests.nameOf(checked), answered)
+    return reply.result as Reply<Bytes>
   })

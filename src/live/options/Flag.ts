@@ -90,8 +90,8 @@ export const choice = <const A extends string>(choices: ReadonlyArray<A>): Synta
     Either.fromNullable(
       Spelling.match(text, choices),
       () =>
-        `Expected one of (${choices.join(", ")}), but received "${text}". ` +
-        `Did you mean "${Spelling.nearest(text, choices)}"?`
+        `Expected one of (${choices.join(", ")}), but received "${text}"` +
+        Spelling.hint(text, choices)
     )),
   values: choices
 })

@@ -119,8 +119,8 @@ const byName = (
     if (name === undefined && names.length === 1) {
       warn(`${ignored}, because ${entrance} takes only "${names[0]}"`)
     } else if (name === undefined) {
-      const nearest = within(context, Spelling.nearest(written, taken))
-      warn(`${ignored}, because there is no such option. Did you mean "${nearest}"?`)
+      const hint = Spelling.hint(written, taken, (meant) => `"${within(context, meant)}"`)
+      warn(`${ignored}, because there is no such option${hint}`)
     } else if (!taken.includes(name)) warn(`${ignored}, because ${entrance} does not take it`)
     else if (values.get(name) !== undefined) warn(`${ignored}, because "${name}" is set, too`)
     else values.set(name, value)

@@ -91,8 +91,8 @@ export const choice = <A extends string>(choices: ReadonlyArray<A>): Kind<A> => 
     Either.fromNullable(
       typeof given === "string" ? Spelling.match(given, choices) : undefined,
       () =>
-        `${show(given)} is not one of ${choices.join(", ")}. ` +
-        `Did you mean "${Spelling.nearest(typeof given === "string" ? given : "", choices)}"?`
+        `${show(given)} is not one of ${choices.join(", ")}` +
+        Spelling.hint(typeof given === "string" ? given : "", choices)
     )
   )
 })

@@ -1,0 +1,26 @@
+/** What the traces of all entrances share. None of it may hold a key or a value. */
+
+/** Stands for the error of a request, whose message may quote a key. */
+export interface Failure extends Error {
+  /** The tag of the error, `Interrupted` if the caller has stopped waiting, or `Defect`. */
+  readonly code: string
+}
+
+/** Is called when a request begins. Returns what is called when it has ended. */
+export type Observer = (command: string) => (failure: Failure | undefined) => void
+
+/**
+ * The option of a call of `raftcache/promise` by which `raftcache/effect4` makes spans of its
+ * requests. Not for applications.
+ */
+export const observer: unique symbol = Symbol.for("raftcache/observer")
+
+export interface Observed {
+  readonly [observer]?: Observer | undefined
+}
+
+/** The attributes are those of OpenTelemetry's conventions for databases. */
+export const spanOptions = (command: string) => ({
+  kind: "client" as const,
+  attributes: { "db.system.name": "raftcache", "db.operation.name": command }
+})

@@ -1,0 +1,106 @@
+/**
+ * Shows the requests of the typed API on a tracing channel of Node.js, and as spans of the calling
+ * effect (docs/monitoring.md). A request is known by the name of its command, and nothing else.
+ */
+import { Cause, Clock, Effect, Exit, FiberRef, Option } from "effect"
+import type { Tracer } from "effect"
+import { tracingChannel } from "node:diagnostics_channel"
+import type { Query } from "../access/Access.js"
+import * as Tracing from "../api/Tracing.js"
+import * as Command from "../kv/Command.js"
+
+/** The one object that all events of a request get. */
+interface Published {
+  readonly command: string
+  readonly direct: boolean
+  error?: Tracing.Failure
+}
+
+const channel = tracingChannel<unknown, Published>("raftcache:command")
+
+export const hasSubscribers = (): boolean => channel.hasSubscribers
+
+/** Publishes the events of `tracePromise`, which itself would add the result. */
+const publish = (command: string, direct: boolean): ReturnType<Tracing.Observer> => {
+  const published: Published = { command, direct }
+  channel.start.runStores(published, () => channel.end.publish(published))
+  return (failure) => {
+    if (failure !== undefined) channel.error.publish(Object.assign(published, { error: failure }))
+    channel.asyncStart.publish(published)
+    channel.asyncEnd.publish(published)
+  }
+}
+
+/** Publishes a read that was answered from the memory of this process. */
+export const direct = (query: Query): void => {
+  if (channel.hasSubscribers) publish(nameOfQuery(query), true)(undefined)
+}
+
+export const nameOfQuery = (query: Query): string => {
+  switch (query._tag) {
+    case "Fetch":
+      if (query.purpose === "Peek") return query.keys.length === 0 ? "PING" : "PTTL"
+      return query.keys.length === 1 ? "GET" : "MGET"
+    case "Scan":
+      return "SCAN"
+    case "Holders":
+      return "LEASE HOLDERS"
+    case "Status":
+      return "RAFT STATUS"
+  }
+}
+
+export const nameOfWrite = (encoded: Uint8Array): string => {
+  const command = Command.decode(encoded)
+  if (command?._tag === "Guarded") return nameOfWrite(command.command)
+  if (command?._tag !== "Call") return "MULTI"
+  return String.fromCharCode(...command.words[0]!).toUpperCase()
+}
+
+const currentObserver = FiberRef.unsafeMake<Tracing.Observer | undefined>(undefined)
+
+/** Tells `observer` of the requests of `self`. */
+export const observed = <A, E, R>(
+  self: Effect.Effect<A, E, R>,
+  observer: Tracing.Observer | undefined
+): Effect.Effect<A, E, R> =>
+  observer === undefined ? self : Effect.locally(self, currentObserver, observer)
+
+interface Tagged {
+  readonly _tag: string
+}
+
+const failureOf = (cause: Cause.Cause<Tagged>): Tracing.Failure => {
+  const code = Option.getOrUndefined(Cause.failureOption(cause))?._tag ??
+    (Cause.isInterruptedOnly(cause) ? "Interrupted" : "Defect")
+  return Object.assign(new Error(code), { code })
+}
+
+/** Traces a request. Calls `nameOf` only if someone listens, or the caller has a trace. */
+export const traced = <A, E extends Tagged, R>(
+  nameOf: () => string,
+  request: Effect.Effect<A, E, R>
+): Effect.Effect<A, E, R> =>
+  Effect.withFiberRuntime((fiber) => {
+    const observer = fiber.getFiberRef(currentObserver)
+    const hasTrace = fiber.currentSpan !== undefined
+    if (!hasTrace && observer === undefined && !channel.hasSubscribers) return request
+    const command = nameOf()
+    const begin = Effect.map(
+      hasTrace ? Effect.makeSpan(command, Tracing.spanOptions(command)) : Effect.succeed(undefined),
+      (span) => ({ span, ends: [publish(command, false), observer?.(command)] })
+    )
+    return Effect.acquireUseRelease(begin, () => request, ({ ends, span }, exit) => {
+      const failure = Exit.isFailure(exit) ? failureOf(exit.cause) : undefined
+      for (const end of ends) end?.(failure)
+      return span === undefined ? Effect.void : endSpan(span, failure)
+    })
+  })
+
+/** `Effect.withSpan` would give the tracer the result. */
+const endSpan = (span: Tracer.Span, failure: Tracing.Failure | undefined): Effect.Effect<void> =>
+  Effect.map(
+    Effect.zip(FiberRef.get(FiberRef.currentTracerTimingEnabled), Clock.currentTimeNanos),
+    ([isTimed, nanos]) =>
+      span.end(isTimed ? nanos : 0n, failure === undefined ? Exit.void : Exit.fail(failure))
+  )

@@ -1,0 +1,83 @@
+/** What errors and the log tell an application: a hint is right or absent, and no noise. */
+import { Effect, Layer, Logger, LogLevel, ManagedRuntime } from "effect"
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import { expect, it, onTestFinished } from "vitest"
+import { RaftCache, RedisServer } from "../../src/index.js"
+import { check } from "../../src/live/options/OptionCheck.js"
+import * as OptionTable from "../../src/live/options/OptionTable.js"
+import * as Spelling from "../../src/live/options/Spelling.js"
+import { connect, openMemory } from "../../src/promise/index.js"
+import * as PasswordHash from "../../src/redis/state/PasswordHash.js"
+import { serve } from "../entrances/Connected.js"
+
+const messageOf = (call: Promise<unknown>) => call.then(() => "", (error: Error) => error.message)
+
+it.each([
+  [{ EX: 60 }, `EX. Pass { ttl: "60 seconds" }`],
+  [{ keepTTL: true }, `keepTTL. Did you mean "keepTtl"?`],
+  [{ lease: {} }, "lease. Only a transaction can depend on a lease"],
+  [{ NX: true }, "NX"]
+])("set with %o has a right hint or none", async (options, end) => {
+  await using cache = await openMemory()
+  expect(await messageOf(cache.set("a", "1", options as never)))
+    .toBe(`this call has no option ${end}`)
+})
+
+it("a call that takes no TTL suggests none", async () => {
+  await using cache = await openMemory()
+  expect(await messageOf(cache.command(["GET", "a"], { EX: 1 } as never))).toMatch(/option EX$/)
+})
+
+it("a command in separate arguments is told to be a list", async () => {
+  await using cache = await openMemory()
+  expect(await messageOf(cache.command("GET" as never, "a" as never)))
+    .toContain("not a list of words")
+})
+
+it.each(["host", "url", "keyPrefix", "threads"])("connect has no guess for %s", (name) => {
+  expect(check(OptionTable.client, { at: "a:1", [name]: "x" }, "connect").warnings)
+    .toEqual([`the option "${name}" is ignored, because there is no such option`])
+})
+
+it.each([["dtaa", "data"], ["dataFolder", "data"], ["database", undefined], ["", undefined]])(
+  "the word nearest to '%s' is %s",
+  (text, meant) => expect(Spelling.nearest(text, ["data", "reads"])).toBe(meant)
+)
+
+it("the log hears nothing of a call that rejects", async () => {
+  const lines: Array<string> = []
+  const cache = await connect({ at: await serve(), log: (_, line) => lines.push(line) })
+  await expect(cache.command(["INCRBY", "a", "x"])).rejects.toThrow("not an integer")
+  await cache.close()
+  expect(lines.join()).not.toMatch(/fiber/i)
+})
+
+it("a refusal reaches the caller, or else the log", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "raftcache-"))
+  const usersFile = join(folder, "users")
+  const hash = PasswordHash.format(await Effect.runPromise(PasswordHash.make(Buffer.from("pw"))))
+  writeFileSync(usersFile, `reader ${hash} +@all %R~*\ncounter ${hash} +@all -pexpire ~*\n`)
+  const node = ManagedRuntime.make(
+    RedisServer.layer({ host: "127.0.0.1", port: 0, usersFile }).pipe(
+      Layer.provideMerge(RaftCache.layerMemory),
+      Layer.provide(Logger.minimumLogLevel(LogLevel.None))
+    )
+  )
+  onTestFinished(() => node.dispose().then(() => rmSync(folder, { recursive: true })))
+  const { port } = await node.runPromise(RedisServer.RedisServer)
+  await node.runPromise(Effect.flatMap(RaftCache.RaftCache, (cache) => cache.set("n", "1")))
+  const lines: Array<string> = []
+  const as = (user: string) =>
+    connect({ at: `127.0.0.1:${port}`, user, password: "pw", log: (_, line) => lines.push(line) })
+  await using reader = await as("reader")
+  await using counter = await as("counter")
+
+  await expect(reader.getOrSet("a", () => "1", { ttl: "1 hour" }))
+    .rejects.toMatchObject({ code: "Invalid", message: expect.stringContaining("NOPERM") })
+  expect(await reader.getOrSet("n", () => "2", { ttl: 1, staleFor: Infinity })).toBe("1")
+  await expect.poll(() => lines.join()).toContain("may not refresh a stale value: NOPERM")
+  expect(await counter.increment("n", 1, { ttl: "1 hour" })).toBe(2)
+  expect(lines.join()).toContain("increment has not set the TTL: NOPERM")
+})
