@@ -68,8 +68,8 @@ export type Asked =
    */
   | { readonly _tag: "Track" } & Pick<Access.Fetch, "keys" | "purpose">
   /**
-   * Like `Subscribe`, but the messages after `position` come before `Subscribed`. Nodes before 0.3.0
-   * reject it.
+   * Like `Subscribe`, but the messages after `position` come before `Subscribed`. Nodes before
+   * 0.3.0 reject it.
    */
   | { readonly _tag: "Resume"; readonly channel: Uint8Array; readonly position: Position }
 

@@ -18,6 +18,7 @@ import * as Tls from "node:tls"
 import { Slab } from "../base/bytes/Slab.js"
 import type { Handlers, Socket as Port } from "../service/Socket.js"
 import * as Runtime from "./Runtime.js"
+import * as SystemTime from "./SystemTime.js"
 import type { Found } from "./tcp/HostName.js"
 import * as TlsAcceptor from "./tcp/TlsAcceptor.js"
 
@@ -65,7 +66,7 @@ export const connect = ({ host, port }: Address, found: Found, tls?: ConnectTls)
   // Later, as a real lookup. If the network is down, `Tls.connect` would otherwise throw, and leave
   // a socket behind whose error nobody handles.
   const lookup: Net.LookupFunction = (_, { all }, done) =>
-    process.nextTick(() =>
+    SystemTime.soon(() =>
       all === true ? done(null, [...found]) : done(null, found[0]!.address, found[0]!.family)
     )
   const options = { host, port, lookup, onread: readOptions(() => stream) }

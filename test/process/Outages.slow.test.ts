@@ -57,7 +57,7 @@ it("a singleton, a subscription and the log outlast an outage", async () => {
   const job = cache.lease.singleton("job", async ({ lost }) => {
     if (++starts === 1) await once(lost, "abort")
     return starts
-  }, { ttl: 1_000 })
+  }, { ttl: 2_000 })
   await expect.poll(() => starts, PATIENT).toBe(1)
 
   await node.end("SIGTERM")
@@ -142,12 +142,12 @@ it("operators see the calls of a client as commands", async () => {
   const { at, node } = await alone()
   const cache = await connected({ at, name: "shop-1" })
   await textAt(node, "CONFIG", "SET", "slowlog-log-slower-than", "0")
-  await cache.command!(["HSET", "h", "a", 1])
+  await cache.command(["HSET", "h", "a", 1])
   await cache.set("k", "1")
   await cache.getMany(["k", "l"])
   await expect(cache.get("h")).rejects.toMatchObject({ code: "Invalid" })
-  await expect(cache.command!(["INCR", "h"])).rejects.toMatchObject({ code: "Invalid" })
-  await expect(cache.command!(["LLEN", "h"])).rejects.toMatchObject({ code: "Invalid" })
+  await expect(cache.command(["INCR", "h"])).rejects.toMatchObject({ code: "Invalid" })
+  await expect(cache.command(["LLEN", "h"])).rejects.toMatchObject({ code: "Invalid" })
   const info = await textAt(node, "INFO", "everything")
   for (const name of ["hset", "set", "mget", "raft\\|link"]) {
     assert.match(info, new RegExp(`cmdstat_${name}:calls=1,.*failed_calls=0`))

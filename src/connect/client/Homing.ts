@@ -6,7 +6,7 @@ import type { Draw } from "../../kv/PseudoRandom.js"
 import type { ClientNetwork } from "../../service/ClientNetwork.js"
 import { Connection } from "./Connection.js"
 
-/** The time between two tries is between this and twice this, so that not all clients come at once. */
+/** Two tries are between this and twice this apart, so that not all clients come at once. */
 export const RETURN_MILLIS = 5_000
 
 const ignore = (): void => {}
@@ -39,7 +39,7 @@ export class Homing {
     const probe = this.#probe = new Connection(this.#network, home, DEAF)
     probe.hello((welcome) => {
       if (welcome.history !== history) return probe.close()
-      // Only a node that is current answers, and only one that can resume subscriptions understands.
+      // Only a node that is current answers, and only one with `Resume` understands.
       probe.ask({ _tag: "Track", keys: [], purpose: "Peek" }, (told) => {
         probe.close()
         const isDenied = told._tag === "Rejected" && told.message.startsWith("NOPERM")

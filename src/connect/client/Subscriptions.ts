@@ -1,6 +1,7 @@
 /**
  * A client's feeds of changes and its subscriptions. Both go on through the next node: a feed from
- * its last `Synced`, and a subscription from its position in the log, if that node has the messages.
+ * its last `Synced`, and a subscription from its position in the log, if that node has the
+ * messages.
  */
 import type { Answer, Cancel, Changes, Failure } from "../../access/Access.js"
 import type { Feed, Start, Subscriber } from "../../access/Access.js"
@@ -89,9 +90,10 @@ export class Subscriptions {
   }
 
   subscribe(channel: Uint8Array, subscriber: Subscriber, deadlineAtMillis: number): Cancel {
-    /** Both are undefined until it has begun. */
+    /** Undefined until it has begun. */
     let position: Position | undefined
-    let history: string | undefined
+    /** That of the position. The id of a new cluster's history grows with its first command. */
+    let history = ""
     /** Whether the node has sent all that was missed, and now sends messages as they come. */
     let isLive = false
     const lose = (): void => {
@@ -103,7 +105,7 @@ export class Subscriptions {
       if (isLive && index > (position?.index ?? 0)) position = { index, count: 0 }
     }
     const handle: Handler = (told, index) => {
-      if (position !== undefined && history !== this.#failover.welcome?.history) {
+      if (!this.#failover.welcome!.history.startsWith(history)) {
         lose()
       } else if (told._tag === "Message") {
         position = { index, count: index === position?.index ? position.count + 1 : 1 }
@@ -111,7 +113,6 @@ export class Subscriptions {
       } else if (told._tag === "Subscribed") {
         const isFirst = position === undefined
         stream.deadlineAtMillis = Infinity
-        history = this.#failover.welcome?.history
         isLive = true
         reached(index + 1)
         if (isFirst) subscriber.begun()
@@ -129,7 +130,10 @@ export class Subscriptions {
           position ? { _tag: "Resume", channel, position } : { _tag: "Subscribe", channel },
           handle
         ),
-      lost: () => void (isLive = false),
+      lost: () => {
+        if (isLive) history = this.#failover.welcome!.history
+        isLive = false
+      },
       reached,
       expired: lose
     }

@@ -48,7 +48,9 @@ const pem: Row<string> = {
   kind: {
     parse: (given, { name }) => {
       const text = [given].flat()
-        .map((each) => each instanceof Uint8Array ? Buffer.from(each).toString() : each)
+        .map((each) =>
+          ArrayBuffer.isView(each) ? new TextDecoder().decode(each as Uint8Array) : each
+        )
       return text.every((each) => typeof each === "string" && each.includes("-----BEGIN"))
         ? Either.right(text.join("\n"))
         : Either.left(`${name} is not a text in the PEM format. For a path, use ${name}File`)

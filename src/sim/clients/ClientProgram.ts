@@ -1,8 +1,8 @@
 /**
  * What a process of the fleet does with its client. It adds to the counter, several writes at a
  * time, reads it in all modes and from a near cache, follows its changes, exchanges messages, and
- * competes for a lease. When the faults have ended, one more write must succeed, and its change must
- * arrive.
+ * competes for a lease. When the faults have ended, one more write must succeed, and its change
+ * must arrive.
  */
 import { Deferred, Effect, Either } from "effect"
 import type { Scope } from "effect"
