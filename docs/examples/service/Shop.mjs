@@ -91,7 +91,7 @@ export const placeOrder = (account, id, item) =>
 
 /** Names a mode, because a near cache may not know yet of an order that another process placed. */
 export const orderOf = (account, id) =>
-  Effect.flatten(orders.get(`${account}/${id}`, { reads: "linearizable" }))
+  Effect.flatten(orders.get(`${account}/${id}`, "linearizable"))
 
 /** Messages to the customers of all processes. */
 export const notices = Messages.channel("notices", Schema.Struct({ text: Schema.String }))

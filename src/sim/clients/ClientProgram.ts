@@ -29,7 +29,7 @@ import type { MessageOracle } from "./MessageOracle.js"
 
 const LEASE = "fleet"
 
-const CHANNEL = "news"
+const CHANNEL = "c:news"
 
 const RETRY_MILLIS = 100
 
