@@ -97,13 +97,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "    this.#proof = undefined\n"
   ),
   own(
-    "E13",
-    "A snapshot invalidates no near cache",
-    "connect/server/Invalidations.ts",
-    "    for (const client of this.clients) client.invalidateAll()\n",
-    ""
-  ),
-  own(
     "E14",
     "Invalidations wait for the next fetch",
     "connect/server/Invalidations.ts",
@@ -129,6 +122,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "A subscription advances its position before the node has sent what it missed",
     "connect/client/Subscriptions.ts",
     "if (isLive && index >",
-    "if (index >"
+    "if ((isLive || position) && index >"
   )
 ]

@@ -3,7 +3,7 @@
  * is not a member. It takes its connections, time and chance from services, so that the simulator
  * runs the same code as an application.
  */
-import { Deferred, Duration, Effect, FiberHandle, LogLevel, Random, Runtime } from "effect"
+import { Deferred, Duration, Effect, FiberHandle, Random, Runtime } from "effect"
 import type { Scope } from "effect"
 import type { Access } from "../../access/Access.js"
 import * as ClientCommand from "../../kv/clients/ClientCommand.js"
@@ -70,8 +70,7 @@ export const make = (
       name: `client-${hex.join("")}`,
       secret: () => String.fromCharCode(...randomBytes(ClientCommand.SECRET_BYTES)),
       draw,
-      log: (level, message) =>
-        void fork(Effect.logWithLevel(LogLevel[level], message), { immediate: false }),
+      log: (level, message) => void fork(Effect.logWithLevel(level, message), { immediate: false }),
       nowMillis,
       wakeAt: (millis) => {
         if (millis >= armedFor) return

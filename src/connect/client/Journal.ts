@@ -1,7 +1,8 @@
 /** Tells the application's log when a client cannot use a node, and when it has one again. */
+import { LogLevel } from "effect"
 import type { Trouble } from "./Connection.js"
 
-export type Log = (level: "Info" | "Warning", message: string) => void
+export type Log = (level: LogLevel.LogLevel, message: string) => void
 
 export class Journal {
   readonly #log: Log
@@ -18,7 +19,7 @@ export class Journal {
     this.#told.set(address, reason)
     if (reason === "Moving") return
     this.#log(
-      reason === "Stopping" ? "Info" : "Warning",
+      reason === "Stopping" ? LogLevel.Info : LogLevel.Warning,
       `${isLoss ? "lost its node" : "cannot use a node"}: ${message}`
     )
   }
@@ -27,6 +28,6 @@ export class Journal {
   found(address: string, node: string): void {
     if (this.#told.size === 0) return
     this.#told.clear()
-    this.#log("Info", `connected to the node ${node} at ${address}`)
+    this.#log(LogLevel.Info, `connected to the node ${node} at ${address}`)
   }
 }

@@ -92,7 +92,8 @@ export class ClientProgram {
       ...Array.from({ length: dice.between(1, 3) }, () => repeat(this.#write, writeGapMillis)),
       repeat(this.#publisher(), 2 * writeGapMillis),
       repeat(this.#read, 300),
-      ...this.#parts.near === undefined ? [] : [repeat(this.#readNear, dice.oneOf([40, 300]))],
+      ...this.#parts.near ? [repeat(this.#readNear, dice.oneOf([40, 300]))] : [],
+      ...this.#parts.near && dice.chance(300) ? [repeat(this.#proveNear, 100)] : [],
       ...dice.chance(600) ? [repeat(this.#hold(keeper), 300)] : []
     ], { concurrency: "unbounded" })
     while (!(yield* this.#write)) yield* Effect.sleep(RETRY_MILLIS)
@@ -136,6 +137,11 @@ export class ClientProgram {
     if (result === undefined) cache.read(QUERY, answer)
     else answer({ _tag: "Answered", result })
   })
+
+  /** As a miss of another key does, this renews the proof without fetching the counter. */
+  readonly #proveNear: Effect.Effect<void> = Effect.async((resume) =>
+    this.#parts.near!.cache.read({ ...QUERY, keys: [] }, () => resume(Effect.void))
+  )
 
   /** Once it is open, the feed must outlive every node. */
   readonly #follow: Effect.Effect<void> = Effect.gen(this, function*() {

@@ -9,7 +9,7 @@ import { describe, expect, it, onTestFinished } from "vitest"
 import * as Effect4 from "../../src/effect4/index.js"
 import { Lease, RaftCache } from "../../src/index.js"
 import { connect, openMemory } from "../../src/promise/index.js"
-import { serve } from "./Connected.js"
+import { serve } from "../entrances/Connected.js"
 
 interface Request {
   readonly command: string
