@@ -9,6 +9,7 @@ import * as Arguments from "../cache/Arguments.js"
 import * as Keys from "../cache/Keys.js"
 import * as RaftCache from "../cache/RaftCache.js"
 import * as RateLimits from "../cache/RateLimits.js"
+import * as Requests from "../cache/Requests.js"
 import * as Names from "./Names.js"
 import * as Options from "./Options.js"
 
@@ -30,7 +31,7 @@ const makeStore = (
   const values = RaftCache.collection(Schema.Unknown, { prefix })
   const run = <A, E>(method: string, request: Request<A, E>) =>
     request.pipe(
-      Effect.provideService(RaftCache.RaftCache, cache),
+      Requests.provideAtNode(cache),
       Effect.mapError((error) => Persistence.PersistenceBackingError.make(method, error))
     )
   const optionsOf = (ttl: Option.Option<Duration.Duration>) => ({ ttl: Option.getOrUndefined(ttl) })

@@ -9,6 +9,7 @@ import { Effect, Either, Layer, Option, Schema } from "effect"
 import * as Arguments from "../cache/Arguments.js"
 import * as Keys from "../cache/Keys.js"
 import * as RaftCache from "../cache/RaftCache.js"
+import * as Requests from "../cache/Requests.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Options from "./Options.js"
 
@@ -30,7 +31,7 @@ const bytesIn = (tx: RaftCache.Transaction, key: string) =>
 const makeStore = (cache: RaftCache.Service, prefix: string): KeyValueStore => {
   const run = <A>(method: string, request: Request<A>): Effect.Effect<A, PlatformError> =>
     request.pipe(
-      Effect.provideService(RaftCache.RaftCache, cache),
+      Requests.provideAtNode(cache),
       Effect.mapError((cause) =>
         new SystemError({
           module: "KeyValueStore",

@@ -1,6 +1,24 @@
 /** The options of a client: of `connect`, and of `layerClient` for Effect 3 and 4. */
 import type { ReadMode } from "./Data.js"
 
+/** A text in the PEM format, or its bytes. */
+type Pem = string | Uint8Array
+
+/** Each of `ca`, `cert` and `key` may be a file instead, which is read for each connection. */
+export interface Tls {
+  /** The authorities by which the client verifies the nodes. Default: those of Node.js. */
+  readonly ca?: Pem | ReadonlyArray<Pem> | undefined
+  readonly caFile?: string | undefined
+  /** The certificate that the client shows, if the nodes ask for one. */
+  readonly cert?: Pem | undefined
+  readonly certFile?: string | undefined
+  /** The private key of that certificate. */
+  readonly key?: Pem | undefined
+  readonly keyFile?: string | undefined
+  /** The name that the certificates of all nodes must have. Default: the host of each address. */
+  readonly servername?: string | undefined
+}
+
 /** `D` is what an entrance takes as a duration, and `S` as a secret. */
 export interface Connection<D, S = string> {
   /**
@@ -12,17 +30,23 @@ export interface Connection<D, S = string> {
   /** Default `"default"`. The user and the password of a URL take precedence. */
   readonly user?: string | undefined
   readonly password?: S | undefined
-  /** The paths of PEM files. The option makes the client use TLS, as does `rediss://`. */
-  readonly tls?: {
-    /** The authorities by which the client verifies the nodes. Default: those of Node.js. */
-    readonly caFile?: string | undefined
-    /** The certificate that the client shows, if the nodes ask for one. */
-    readonly certFile?: string | undefined
-    /** The private key of that certificate. */
-    readonly keyFile?: string | undefined
-  } | undefined
+  /** Shows in `CLIENT LIST` and in the slow log. Printable ASCII without spaces. */
+  readonly name?: string | undefined
+  /** Makes the client use TLS, as does `rediss://`. */
+  readonly tls?: boolean | Tls | undefined
   /** How current the result of a read must be. Default `linearizable`. */
   readonly reads?: ReadMode | undefined
+  /**
+   * Keeps the keys that were read in the memory of this process. A read that names no mode may then
+   * return a state that was current up to `maxAge` before its call, but none that lacks a write of
+   * this client, or is older than one that it has seen. Default: no near cache.
+   */
+  readonly near?: {
+    /** The limit for the keys and their values, such as `"100mb"`. Default 64 MB. */
+    readonly maxBytes?: number | string | undefined
+    /** Default 100 milliseconds. */
+    readonly maxAge?: D | undefined
+  } | undefined
   /** Time limit for a request, and for connecting. Default 5 seconds. */
   readonly requestTimeout?: D | undefined
 }

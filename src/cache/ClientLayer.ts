@@ -6,6 +6,7 @@ import type { Outcome } from "../live/options/OptionCheck.js"
 import type * as OptionTable from "../live/options/OptionTable.js"
 import type { RedisClientError } from "../live/RedisClient.js"
 import * as RedisLinks from "../live/RedisLinks.js"
+import { afterIo } from "../live/SystemTime.js"
 import { ClientNetwork } from "../service/ClientNetwork.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache } from "./CacheService.js"
@@ -17,9 +18,14 @@ export const of = (
 ): Layer.Layer<RaftCache, Invalid | RedisClientError> =>
   Effect.gen(function*() {
     for (const warning of warnings) yield* Effect.logWarning(warning)
-    const { reads, requestTimeout, ...link } = yield* options
+    const { near, reads, requestTimeout, ...link } = yield* options
     const network = Layer.succeed(ClientNetwork, yield* RedisLinks.make(link))
-    const settings = { reads, requestTimeoutMillis: requestTimeout, randomBytes }
+    const settings = {
+      reads,
+      requestTimeoutMillis: requestTimeout,
+      randomBytes,
+      near: near && { ...near, reads, afterIo }
+    }
     return Layer.provide(ClientService.layer(settings), network)
   }).pipe(
     Effect.mapError((message) => new Invalid({ message })),

@@ -12,6 +12,7 @@ import type {
   Outcome,
   Query,
   Results,
+  Withdraw,
   WriteOutcome,
   Written
 } from "../access/Access.js"
@@ -19,6 +20,7 @@ import * as LeaseKeeper from "../access/leases/LeaseKeeper.js"
 import { SharedComputations } from "../access/leases/SharedComputations.js"
 import * as NodeAccess from "../access/NodeAccess.js"
 import type * as Options from "../api/Options.js"
+import type { NearCache } from "../connect/client/NearCache.js"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import * as EncodedReply from "../kv/replies/EncodedReply.js"
@@ -32,6 +34,7 @@ import type { Unavailable } from "./CacheError.js"
 import * as CacheService from "./CacheService.js"
 import type { ReadError, WriteError } from "./CacheService.js"
 import * as Lifetime from "./Lifetime.js"
+import * as Traces from "./Traces.js"
 
 /** Options for all requests of an effect. */
 export interface RequestOptions extends Options.Request<Duration.DurationInput> {}
@@ -73,6 +76,8 @@ export interface Backend {
   readonly access: Access
   /** The node of this process and its replica. Undefined for a client. */
   readonly local: { readonly node: Node["Type"]; readonly store: Store } | undefined
+  /** Answers the lookups that name no mode, if a client has a near cache. */
+  readonly near?: Pick<NearCache, "now" | "read"> | undefined
   /** The feature level of the cluster, as far as this process knows. */
   readonly level: () => number
   /**
@@ -97,22 +102,26 @@ export interface Requests extends Backend {
   ) => Effect.Effect<Results[Q["_tag"]], ReadError>
   /** Waits like `read` for any request that changes nothing. It gets the mode of the read. */
   readonly ask: <A>(request: Asking<A>, reads?: ReadMode) => Effect.Effect<A, ReadError>
-  /** A direct read. Returns undefined if `read` is needed, which it may always do. */
+  /** Like `read`, for the application's own reads of keys, which a near cache may keep. */
+  readonly lookUp: (query: Fetch, reads: ReadMode | undefined) => Effect.Effect<Fetched, ReadError>
+  /** A direct read. Returns undefined if `lookUp` is needed, which it may always do. */
   readonly readNow: (query: Fetch, reads: ReadMode | undefined) => Fetched | undefined
   /**
-   * Like `read`, without a fiber. `answer` runs in the node's turn and context, so it must not
-   * throw or call the application.
+   * Like `lookUp`, without a fiber or a trace. `answer` runs in the node's turn and context, so it
+   * must not throw or call the application.
    */
   readonly readThen: (
     query: Fetch,
     reads: ReadMode | undefined,
     answer: (result: Either.Either<Fetched, ReadError>) => void
   ) => void
-  /** Like `write`, without a fiber. `answer` runs as that of `readThen` does. */
+  /** Like `write`, without a fiber or a trace. `answer` runs as that of `readThen` does. */
   readonly writeThen: (
     command: Uint8Array,
     answer: (result: Either.Either<Applied, WriteError>) => void
   ) => void
+  /** The layer's `reads`. */
+  readonly reads: ReadMode
   /** The layer's `requestTimeout`. */
   readonly timeoutMillis: number
   /** Lets only one transaction at a time retry after a conflict. */
@@ -173,20 +182,22 @@ const doneOf = (outcome: WriteOutcome): Either.Either<Written, WriteError> => {
  * as soon as it is known.
  */
 export const replicate = <A>(
-  write: (command: Uint8Array, answer: (outcome: WriteOutcome) => void) => void,
+  write: (command: Uint8Array, answer: (outcome: WriteOutcome) => void) => Withdraw | void,
   command: Uint8Array,
   applied: (outcome: Written) => Effect.Effect<A, WriteError>
-): Effect.Effect<A, WriteError> => {
-  const request = Effect.async<A, WriteError>((resume) => {
-    const answer = (outcome: WriteOutcome): void =>
-      resume(Either.match(doneOf(outcome), { onLeft: Effect.fail, onRight: applied }))
-    write(command, AsyncContext.bind(answer))
+): Effect.Effect<A, WriteError> =>
+  tooLong(command) ?? Effect.flatMap(CurrentOptions, (options) => {
+    let withdraw: Withdraw | void
+    const request = Effect.async<A, WriteError>((resume) => {
+      const answer = (outcome: WriteOutcome): void =>
+        resume(Either.match(doneOf(outcome), { onLeft: Effect.fail, onRight: applied }))
+      withdraw = write(command, AsyncContext.bind(answer))
+    })
+    return within(request, options, () => {
+      const refusal = withdraw?.()
+      return refusal ? CacheError.unavailable(refusal) : new UnknownOutcome({ message: LATE })
+    })
   })
-  return tooLong(command) ?? Effect.flatMap(
-    CurrentOptions,
-    (options) => within(request, options, () => new UnknownOutcome({ message: LATE }))
-  )
-}
 
 const decoded = (written: Written): Either.Either<Applied, WriteError> => {
   const answer = EncodedReply.read(written.answer)
@@ -233,13 +244,18 @@ export const make = (
   clock: Clock.Clock
 ): Effect.Effect<Requests, never, Scope.Scope> =>
   Effect.gen(function*() {
-    const { access, local } = backend
+    const { access, local, near } = backend
     const leases = yield* LeaseKeeper.make(access, local?.store, clock)
     const lifetime = yield* Lifetime.make(stopped)
     lifetime.onEnd(() => leases.close())
     const asked = ask(local?.node, reads)
+    const fetch = (query: Fetch, named: ReadMode | undefined, answer: Answer<Fetched>): void =>
+      near === undefined || named !== undefined
+        ? access.read(query, { mode: named ?? reads }, answer)
+        : near.read(query, answer)
     return {
       ...backend,
+      reads,
       whenSupported: (level, what) =>
         Effect.suspend(() =>
           backend.level() >= level
@@ -247,17 +263,34 @@ export const make = (
             : lifetime.bound(backend.whenSupported(level, what))
         ),
       write: (command, watched) =>
-        replicate((bytes, answer) => access.write(bytes, answer, watched), command, decoded),
+        Traces.traced(
+          () => Traces.nameOfWrite(command),
+          replicate((bytes, answer) => access.write(bytes, answer, watched), command, decoded)
+        ),
       read: <Q extends Query>(query: Q, given?: ReadMode, isCurrent?: boolean) =>
-        asked<Results[Q["_tag"]]>(
-          (mode, answer) => access.read(query, { mode, isCurrent }, answer),
-          given
+        Traces.traced(
+          () => Traces.nameOfQuery(query),
+          asked<Results[Q["_tag"]]>(
+            (mode, answer) => access.read(query, { mode, isCurrent }, answer),
+            given
+          )
         ),
       ask: asked,
-      readNow: (query, mode) =>
-        local && NodeAccess.fetchNow(local.node, local.store, query, mode ?? reads),
-      readThen: (query, mode, answer) =>
-        access.read(query, { mode: mode ?? reads }, (outcome) => answer(resultOf(outcome))),
+      lookUp: (query, named) =>
+        Traces.traced(
+          () => Traces.nameOfQuery(query),
+          asked<Fetched>((_, answer) => fetch(query, named, answer))
+        ),
+      readNow: (query, named) => {
+        const fetched = local === undefined
+          ? named === undefined ? near?.now(query) : undefined
+          : NodeAccess.fetchNow(local.node, local.store, query, named ?? reads)
+        // Another purpose is that of `getOrSet`, which knows only later whether it has a hit.
+        if (fetched !== undefined && query.purpose === "Lookup") Traces.direct(query)
+        return fetched
+      },
+      readThen: (query, named, answer) =>
+        fetch(query, named, (outcome) => answer(resultOf(outcome))),
       writeThen: writeThen(access),
       timeoutMillis: requestTimeoutMillis,
       repeating: yield* Effect.makeSemaphore(1),
@@ -287,6 +320,18 @@ export const ofService: Effect.Effect<Requests, never, CacheService.RaftCache> =
       : Effect.succeed(requests)
   }
 )
+
+/** Provides the service to an adapter, whose reads must not come from a near cache. */
+export const provideAtNode =
+  (service: CacheService.Service) =>
+  <A, E>(self: Effect.Effect<A, E, CacheService.RaftCache>): Effect.Effect<A, E> => {
+    const { near, reads } = service[CacheService.node] as Requests | undefined ?? {}
+    const provided = Effect.provideService(self, CacheService.RaftCache, service)
+    return near === undefined ? provided : Effect.flatMap(
+      CurrentOptions,
+      (outer) => withRequestOptions({ reads: outer.reads ?? reads })(provided)
+    )
+  }
 
 /** Encodes a request. Strings must be Latin-1, like a `Key`: each character is one byte. */
 export const call = (...words: ReadonlyArray<string | Uint8Array>): Uint8Array =>

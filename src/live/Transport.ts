@@ -18,6 +18,7 @@ import * as Tls from "node:tls"
 import { Slab } from "../base/bytes/Slab.js"
 import type { Handlers, Socket as Port } from "../service/Socket.js"
 import * as Runtime from "./Runtime.js"
+import * as SystemTime from "./SystemTime.js"
 import type { Found } from "./tcp/HostName.js"
 import * as TlsAcceptor from "./tcp/TlsAcceptor.js"
 
@@ -62,8 +63,12 @@ export type ConnectTls = Tls.ConnectionOptions
  * OpenSSL refuses the options in `tls`.
  */
 export const connect = ({ host, port }: Address, found: Found, tls?: ConnectTls): Socket => {
+  // Later, as a real lookup. If the network is down, `Tls.connect` would otherwise throw, and leave
+  // a socket behind whose error nobody handles.
   const lookup: Net.LookupFunction = (_, { all }, done) =>
-    all === true ? done(null, [...found]) : done(null, found[0]!.address, found[0]!.family)
+    SystemTime.soon(() =>
+      all === true ? done(null, [...found]) : done(null, found[0]!.address, found[0]!.family)
+    )
   const options = { host, port, lookup, onread: readOptions(() => stream) }
   const stream: Net.Socket = tls === undefined
     ? Net.connect(options)

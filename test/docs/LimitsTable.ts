@@ -1,4 +1,5 @@
 /** The table of docs/limits.md, generated from the constants that it describes. */
+import * as TrackingTable from "../../src/access/TrackingTable.js"
 import * as Waiters from "../../src/access/waiters/Waiters.js"
 import * as Pattern from "../../src/base/bytes/Pattern.js"
 import { VISIT_BYTES } from "../../src/base/Steps.js"
@@ -39,6 +40,7 @@ import * as Layout from "../../src/kv/memory/Layout.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../../src/kv/scripts/Trial.js"
 import * as ValueToReply from "../../src/kv/scripts/ValueToReply.js"
 import * as SortCommand from "../../src/kv/sort/SortCommand.js"
+import * as MessageHistory from "../../src/kv/store/MessageHistory.js"
 import * as ScriptTable from "../../src/kv/store/ScriptTable.js"
 import * as Undo from "../../src/kv/store/Undo.js"
 import { PASS_BYTES } from "../../src/kv/types/list/commands/ListSearches.js"
@@ -62,7 +64,6 @@ import {
   UNANSWERED_LIMIT_BYTES
 } from "../../src/redis/server/UnansweredRequests.js"
 import { READ_AT_ONCE_LIMIT } from "../../src/redis/state/Tracking.js"
-import * as TrackingTable from "../../src/redis/state/TrackingTable.js"
 import * as Resp from "../../src/wire/Resp.js"
 
 const KIBIBYTE = 1024
@@ -295,6 +296,11 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "messages and replies that a client has not read",
       bytes(ReplyQueue.QUEUE_LIMIT_BYTES),
       "a subscription that gets a further message fails with `MessagesLost`"
+    ],
+    [
+      "messages that a node keeps for clients that change their node",
+      `${bytes(MessageHistory.LIMIT_BYTES)}, with ${MessageHistory.OVERHEAD_BYTES} bytes for each`,
+      "a subscription that has missed older ones fails with `MessagesLost`"
     ]
   ],
   "clients of one node": [

@@ -2,6 +2,7 @@
  * A client's link to one node. It matches replies with requests, and finds out when the node is of
  * no use any more: when it refuses a request, is silent, has no leader, or makes no progress.
  */
+import type { Key } from "../../kv/Key.js"
 import type { Refused } from "../../node/Node.js"
 import { explain } from "../../node/requests/Refusal.js"
 import { SequenceMap } from "../../node/requests/SequenceMap.js"
@@ -14,15 +15,16 @@ const IDLE_HELLO_MILLIS = 5_000
 
 /** Why a node was left. `Silent` includes a node that answers some requests but not the oldest. */
 export interface Trouble {
-  readonly reason: LinkFailure["reason"] | Refused["reason"] | "Silent"
+  readonly reason: LinkFailure["reason"] | keyof typeof TROUBLES
   readonly message: string
 }
 
-const TROUBLES: Record<Refused["reason"] | "Silent", string> = {
+const TROUBLES: Record<Refused["reason"] | "Moving" | "Silent", string> = {
   NoLeader: "has no leader. Check that a majority of the nodes runs and is reachable",
   Overloaded: "has too many requests waiting. Try again later",
   Behind: "is behind the leader",
   Stopping: "is stopping",
+  Moving: "is left for the first node of this client",
   Silent: "does not answer in time. Check that it runs and is reachable"
 }
 
@@ -35,7 +37,8 @@ export type Handler = (told: Told, index: number) => void
 export interface Events {
   /** Precedes the handler of each reply. */
   readonly saw: (index: number) => void
-  readonly welcomed: (welcome: Welcome) => void
+  readonly welcomed: (welcome: Welcome, index: number) => void
+  readonly invalidated: (keys: ReadonlyArray<Key> | undefined) => void
   /** The last call. There is none after `close`. */
   readonly ended: (trouble: Trouble) => void
 }
@@ -62,6 +65,8 @@ export class Connection {
   /** Whether a reply has come since the last check, and the oldest request at that check. */
   #wasHeard = false
   #oldestId: number | undefined
+  /** Whether a long message was under way since the last check. The others wait behind it. */
+  #hasProgressed = false
   /** For how long each state has lasted, in milliseconds, as `check` has counted. */
   readonly #lasted = { silent: 0, stalled: 0, leaderless: 0, idle: 0, sound: 0 }
 
@@ -70,6 +75,7 @@ export class Connection {
     this.#events = events
     this.#link = network.open(address, {
       received: (message) => this.#received(message),
+      progressed: () => void (this.#hasProgressed = true),
       closed: (failure) => this.end(this.#trouble ?? failure)
     })
   }
@@ -124,7 +130,7 @@ export class Connection {
   /** Asks how the node is. If it does not serve this client, the connection ends instead. */
   hello(then?: (welcome: Welcome) => void): void {
     this.#hellos++
-    this.ask({ _tag: "Hello" }, (told) => {
+    this.ask({ _tag: "Hello" }, (told, index) => {
       this.#hellos--
       if (told._tag === "Rejected") return this.end({ reason: "Refused", message: told.message })
       if (told._tag !== "Welcome") return
@@ -132,7 +138,7 @@ export class Connection {
       this.#hadLeader ||= told.hasLeader
       this.#busy = this.#nextBusy
       this.#nextBusy = undefined
-      this.#events.welcomed(told)
+      this.#events.welcomed(told, index)
       then?.(told)
     })
   }
@@ -145,7 +151,8 @@ export class Connection {
   check(millis: number, patienceMillis: number): void {
     if (this.#trouble !== undefined) return this.end(this.#trouble)
     const lasted = this.#lasted
-    const isStalled = this.#oldestId !== undefined && this.#oldest() === this.#oldestId
+    const isStalled = this.#oldestId !== undefined && this.#oldest() === this.#oldestId &&
+      !this.#hasProgressed
     lasted.stalled = isStalled && !this.isBusy ? lasted.stalled + millis : 0
     lasted.silent = isStalled && !this.#wasHeard ? lasted.silent + millis : 0
     if (this.#hasLeader) lasted.leaderless = 0
@@ -164,12 +171,12 @@ export class Connection {
       lasted.idle = 0
       this.hello()
     }
-    this.#wasHeard = false
+    this.#wasHeard = this.#hasProgressed = false
     this.#oldestId = this.#oldest()
   }
 
   /** Ends the connection when the replies that are due have come, or at the next check. */
-  leave(reason: Refused["reason"]): void {
+  leave(reason: keyof typeof TROUBLES): void {
     this.#trouble ??= this.#troubleOf(reason)
   }
 
@@ -207,6 +214,7 @@ export class Connection {
     this.#events.saw(index)
     if (told._tag === "Refused") this.leave(told.reason)
     else if (told._tag === "UnknownOutcome") this.leave("NoLeader")
+    else if (told._tag === "Invalidated") this.#events.invalidated(told.keys)
     else if (told._tag === "Leaving") this.leave("Stopping")
     else if (told._tag === "Rejected" && id === Protocol.NOTICE) this.#nextBusy = told.message
     const handler = this.#awaited.take(id)?.handler ?? this.#streams.get(id)

@@ -4,8 +4,11 @@ import * as NodeAccess from "../../access/NodeAccess.js"
 import type { Rights } from "../../kv/acl/Permissions.js"
 import type { Key } from "../../kv/Key.js"
 import type { Change } from "../../kv/store/ChangeReader.js"
+import { isOn } from "../../kv/store/MessageHistory.js"
+import type { Position } from "../../kv/store/MessageHistory.js"
 import type { Store } from "../../kv/store/Store.js"
 import * as Protocol from "../Protocol.js"
+import type { Invalidations } from "./Invalidations.js"
 import * as Permits from "./Permits.js"
 import type { ReplyQueue } from "./ReplyQueue.js"
 
@@ -34,10 +37,18 @@ export class Pushes {
   readonly #access: Access
   readonly #store: Store
   readonly #replies: ReplyQueue
+  readonly #invalidations: Invalidations
   readonly #rights: () => Rights
   readonly #open = new Map<number, Open>()
 
-  constructor(access: Access, store: Store, replies: ReplyQueue, rights: () => Rights) {
+  constructor(
+    access: Access,
+    store: Store,
+    replies: ReplyQueue,
+    invalidations: Invalidations,
+    rights: () => Rights
+  ) {
+    this.#invalidations = invalidations
     this.#access = access
     this.#store = store
     this.#replies = replies
@@ -79,20 +90,28 @@ export class Pushes {
     })
   }
 
-  subscribe(id: number, given: Uint8Array, settled: () => void): void {
+  /** Begins between two entries, so the index of `Subscribed` is a position. */
+  subscribe(id: number, given: Uint8Array, from: Position | undefined, settled: () => void): void {
     // A view would keep all requests that arrived with it.
     const channel = given.slice()
     const open = this.#add(id, (rights) => Permits.toSubscribe(rights, channel))
     if (open === undefined) return settled()
-    const cancel = this.#access.subscribe(channel, {
-      begun: () => {
-        settled()
-        if (this.#open.get(id) !== open) return cancel()
-        open.cancel = cancel
-        this.#replies.add(id, { _tag: "Subscribed" })
-      },
-      message: (payload) => this.#push(id, { _tag: "Message", payload }),
-      lost: () => this.#end(id, { _tag: "Lost" })
+    this.#access.read({ _tag: "Status" }, { mode: "linearizable" }, (outcome) => {
+      settled()
+      if (this.#open.get(id) !== open) return
+      if (outcome._tag !== "Answered") return this.#end(id, outcome)
+      const missed = from === undefined ? [] : this.#store.messages.after(channel, from)
+      if (missed === undefined) return this.#end(id, { _tag: "Lost" })
+      for (const { index, payload } of missed) {
+        this.#replies.add(id, { _tag: "Message", payload }, index)
+      }
+      open.cancel = NodeAccess.listen(this.#store, {
+        published: (message) => {
+          if (isOn(message, channel)) this.#push(id, { _tag: "Message", payload: message.payload })
+        },
+        skipped: () => this.#end(id, { _tag: "Lost" })
+      })
+      this.#replies.add(id, { _tag: "Subscribed" })
     })
   }
 
@@ -147,7 +166,8 @@ export class Pushes {
 
   #push(id: number, told: Protocol.Told): void {
     if (this.#replies.isOverflowing) this.#end(id, { _tag: "Lost" })
-    else this.#replies.add(id, told)
+    else if (told._tag === "Leases") this.#replies.add(id, told)
+    else this.#invalidations.push(id, told)
   }
 
   #end(id: number, told: Protocol.Told): void {

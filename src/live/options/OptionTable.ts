@@ -9,6 +9,7 @@
  */
 import { Either } from "effect"
 import type { Join, NodeOptions } from "../../api/NodeOptions.js"
+import type { Settings as NearSettings } from "../../connect/client/NearCache.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../../kv/scripts/Trial.js"
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
 import * as Members from "../../node/Members.js"
@@ -19,7 +20,7 @@ import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { Credentials } from "../RedisClient.js"
 import * as ClusterSecret from "../tcp/ClusterSecret.js"
 import * as RedisUrl from "../tls/RedisUrl.js"
-import type { Files } from "../tls/TlsFiles.js"
+import type * as TlsFiles from "../tls/TlsFiles.js"
 import * as TlsOptions from "../tls/TlsOptions.js"
 import * as Flag from "./Flag.js"
 import type { Entrance, Table } from "./OptionCheck.js"
@@ -271,16 +272,25 @@ export interface Client extends Pick<Checked, "requestTimeout" | "reads" | "log"
   readonly at: string
   readonly user?: string
   readonly password?: string
-  readonly tls?: Files
+  readonly name?: string
+  readonly tls?: TlsFiles.Given | boolean
+  readonly near?: NearSettings
+}
+
+const near: Table<NearSettings> = {
+  maxBytes: { kind: Kinds.bytes, default: 64 * 1024 * 1024, ifWrong: "refuse" },
+  maxAge: { kind: Kinds.duration, default: 100, ifWrong: "refuse" }
 }
 
 export const client: Table<Client> = {
   at: { kind: Kinds.addresses, ...REQUIRED },
   user: { kind: Kinds.text, ifWrong: "refuse" },
   password: { kind: Kinds.password, ifWrong: "refuse" },
-  tls: { kind: group(TlsOptions.client), ifWrong: "refuse" },
+  name: { kind: Kinds.text, ifWrong: "refuse" },
+  tls: { kind: TlsOptions.ofConnect, ifWrong: "refuse" },
   reads: { kind: Kinds.choice(readModes), default: "linearizable", ifWrong: "refuse" },
   requestTimeout: { ...table.requestTimeout, ifWrong: "refuse" },
+  near: { kind: group(near), ifWrong: "refuse" },
   log: { kind: Kinds.callback(), ifWrong: "refuse", only: ["connect"] }
 }
 

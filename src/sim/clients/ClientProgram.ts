@@ -1,20 +1,35 @@
 /**
  * What a process of the fleet does with its client. It adds to the counter, several writes at a
- * time, reads it in all modes, follows its changes, and competes for a lease. When the faults have
- * ended, one more write must succeed, and its change must arrive.
+ * time, reads it in all modes and from a near cache, follows its changes, exchanges messages, and
+ * competes for a lease. When the faults have ended, one more write must succeed, and its change
+ * must arrive.
  */
 import { Deferred, Effect, Either } from "effect"
 import type { Scope } from "effect"
-import type { Access, Changes, Feed, Outcome, WriteOutcome } from "../../access/Access.js"
+import type {
+  Access,
+  Answer,
+  Changes,
+  Feed,
+  Fetched,
+  Outcome,
+  WriteOutcome
+} from "../../access/Access.js"
 import * as LeaseKeeper from "../../access/leases/LeaseKeeper.js"
+import * as Latin1 from "../../base/bytes/Latin1.js"
+import type { NearCache } from "../../connect/client/NearCache.js"
+import * as Command from "../../kv/Command.js"
 import * as Leases from "../../kv/leases/Leases.js"
 import { readModes } from "../../node/Node.js"
 import type { Dice } from "../engine/Dice.js"
 import type { LeaseOracle } from "../oracles/LeaseOracle.js"
 import type { Caller, ClientOracle, Ending } from "./ClientOracle.js"
 import * as Counter from "./Counter.js"
+import type { MessageOracle } from "./MessageOracle.js"
 
 const LEASE = "fleet"
+
+const CHANNEL = "c:news"
 
 const RETRY_MILLIS = 100
 
@@ -25,9 +40,11 @@ export interface Parts {
   /** The number of the machine. */
   readonly number: number
   readonly access: Access
+  readonly near: { readonly cache: NearCache; readonly maxAgeMillis: number } | undefined
   readonly dice: Dice
   readonly calls: ClientOracle
   readonly leases: LeaseOracle
+  readonly messages: MessageOracle
   /** Whether the faults have ended. */
   readonly isOver: () => boolean
 }
@@ -36,6 +53,14 @@ const endingOf = (outcome: WriteOutcome): Ending => {
   if (outcome._tag === "Done") return { ...outcome, outcome: "done" }
   const isRefused = outcome._tag === "Refused" || outcome._tag === "Rejected"
   return { outcome: isRefused ? "refused" : "unknown", why: JSON.stringify(outcome) }
+}
+
+const QUERY = { _tag: "Fetch", keys: [Counter.KEY], purpose: "Use" } as const
+
+const endingOfRead = (outcome: Outcome<Fetched>): Ending => {
+  if (outcome._tag !== "Answered") return { outcome: "refused", why: JSON.stringify(outcome) }
+  const { revision = 0, value } = outcome.result.found[0] ?? {}
+  return { outcome: "done", index: revision, answer: Counter.answerOf(value) }
 }
 
 export class ClientProgram {
@@ -62,9 +87,13 @@ export class ClientProgram {
         }
       })
     yield* Effect.forkScoped(this.#follow)
+    yield* Effect.forkScoped(Effect.forever(Effect.delay(this.#listen, RETRY_MILLIS)))
     yield* Effect.all([
       ...Array.from({ length: dice.between(1, 3) }, () => repeat(this.#write, writeGapMillis)),
+      repeat(this.#publisher(), 2 * writeGapMillis),
       repeat(this.#read, 300),
+      ...this.#parts.near ? [repeat(this.#readNear, dice.oneOf([40, 300]))] : [],
+      ...this.#parts.near && dice.chance(300) ? [repeat(this.#proveNear, 100)] : [],
       ...dice.chance(600) ? [repeat(this.#hold(keeper), 300)] : []
     ], { concurrency: "unbounded" })
     while (!(yield* this.#write)) yield* Effect.sleep(RETRY_MILLIS)
@@ -84,15 +113,35 @@ export class ClientProgram {
     const { access, calls, dice } = this.#parts
     const mode = readModes[dice.below(readModes.length)]!
     const { ended } = calls.called(this.#caller, () => Counter.read, mode === "stale")
-    const query = { _tag: "Fetch", keys: [Counter.KEY], purpose: "Use" } as const
-    access.read(query, { mode, isCurrent: mode === "stale" }, (outcome) => {
-      if (outcome._tag === "Answered") {
-        const { revision = 0, value } = outcome.result.found[0] ?? {}
-        ended({ outcome: "done", index: revision, answer: Counter.answerOf(value) })
-      } else ended({ outcome: "refused", why: JSON.stringify(outcome) })
+    access.read(QUERY, { mode, isCurrent: mode === "stale" }, (outcome) => {
+      ended(endingOfRead(outcome))
       resume(Effect.void)
     })
   })
+
+  readonly #readNear: Effect.Effect<void> = Effect.async((resume) => {
+    const { calls, near } = this.#parts
+    const { cache, maxAgeMillis } = near!
+    // The cache must not lag behind the feed either.
+    const seenIndex = Math.max(this.#caller.seenIndex, this.#followedIndex)
+    const caller = Object.assign(this.#caller, { seenIndex })
+    const checkAge = calls.calledNear(caller, maxAgeMillis)
+    const { ended } = calls.called(caller, () => Counter.read, true)
+    const answer: Answer<Fetched> = (outcome) => {
+      const ending = endingOfRead(outcome)
+      ended(ending)
+      if (ending.outcome === "done") checkAge(ending.index)
+      resume(Effect.void)
+    }
+    const result = cache.now(QUERY)
+    if (result === undefined) cache.read(QUERY, answer)
+    else answer({ _tag: "Answered", result })
+  })
+
+  /** As a miss of another key does, this renews the proof without fetching the counter. */
+  readonly #proveNear: Effect.Effect<void> = Effect.async((resume) =>
+    this.#parts.near!.cache.read({ ...QUERY, keys: [] }, () => resume(Effect.void))
+  )
 
   /** Once it is open, the feed must outlive every node. */
   readonly #follow: Effect.Effect<void> = Effect.gen(this, function*() {
@@ -119,6 +168,30 @@ export class ClientProgram {
         this.#followedIndex = index
       }
     }
+  })
+
+  #publisher(): Effect.Effect<void> {
+    const { access, messages } = this.#parts
+    const next = messages.publisher()
+    return Effect.async((resume) => {
+      const { acknowledged, text } = next()
+      access.write(Command.encodeCall(Command.words("PUBLISH", CHANNEL, text)), ({ _tag }) => {
+        if (_tag === "Done") acknowledged()
+        resume(Effect.void)
+      })
+    })
+  }
+
+  /** Ends when messages were lost. */
+  readonly #listen: Effect.Effect<void> = Effect.async((resume) => {
+    const { access, messages } = this.#parts
+    let check: (text: string) => void
+    const cancel = access.subscribe(Latin1.encode(CHANNEL), {
+      begun: () => void (check = messages.begun(access.name())),
+      message: (payload) => check(Latin1.decode(payload, 0, payload.length)),
+      lost: () => resume(Effect.void)
+    })
+    return Effect.sync(cancel)
   })
 
   #hold(keeper: LeaseKeeper.LeaseKeeper): Effect.Effect<void> {

@@ -20,6 +20,7 @@ import { LeaseOracle } from "../oracles/LeaseOracle.js"
 import { ClientHost, clientId } from "./ClientHost.js"
 import { ClientOracle } from "./ClientOracle.js"
 import { ClientProgram } from "./ClientProgram.js"
+import { MessageOracle } from "./MessageOracle.js"
 import { SimClientNetwork } from "./SimClientNetwork.js"
 
 const LEVEL_POLL_MILLIS = 2_000
@@ -30,6 +31,9 @@ const FAULT_GAP_MICROS = 1_000_000
 /** The mean durations of faults. A long one outlasts leases and rows. */
 const FAULT_MICROS = [300_000, 3_000_000] as const
 
+/** 0: no near cache. */
+const NEAR_AGES_MILLIS = [0, 50, 200, 2_000] as const
+
 const FAULTS = [["crash", 2], ["stop", 1], ["pause", 2], ["cut", 4], ["reset", 4]] as const
 
 export class Fleet {
@@ -39,6 +43,7 @@ export class Fleet {
   readonly #hosts: ReadonlyArray<Host>
   readonly #machines: ReadonlyArray<ClientHost>
   readonly #leases: LeaseOracle
+  readonly #messages: MessageOracle
   readonly #dice: Dice.Dice
   readonly #cutOff = new Set<ClientHost>()
   #processes = 0
@@ -55,6 +60,7 @@ export class Fleet {
     this.#dice = Dice.make(seed, "faults of clients")
     this.calls = new ClientOracle(world, application)
     this.#leases = new LeaseOracle(world, (number) => this.#machines[number]!.isAwake, clientId)
+    this.#messages = new MessageOracle(world)
     const canReach = (machine: ClientHost, node: number): boolean => {
       const beside = machine.number % nodes
       return this.#isOver() ||
@@ -110,11 +116,22 @@ export class Fleet {
     const { requestTimeoutMillis, seed } = this.#world.scenario
     const dice = Dice.make(seed, `client process ${this.#processes++}`)
     const isOver = () => this.#isOver()
+    const { scheduler, scope } = machine.process!
     const program = Effect.gen(this, function*() {
       const idleMillis = dice.oneOf([1, 1, 3]) * LEAST_IDLE_MILLIS
-      const { access } = yield* Client.make({ requestTimeoutMillis, idleMillis })
       const { number } = machine
-      const parts = { number, access, dice, calls: this.calls, leases: this.#leases, isOver }
+      const maxAgeMillis = dice.oneOf(NEAR_AGES_MILLIS)
+      const afterIo = (work: () => void) => scheduler.scheduleTask(work, 0)
+      const { access, near: cache } = yield* Client.make({
+        requestTimeoutMillis,
+        idleMillis,
+        near: maxAgeMillis === 0
+          ? undefined
+          : { maxAge: maxAgeMillis, maxBytes: Infinity, reads: "linearizable", afterIo }
+      })
+      const near = cache && { cache, maxAgeMillis }
+      const oracles = { calls: this.calls, leases: this.#leases, messages: this.#messages }
+      const parts = { number, access, near, dice, isOver, ...oracles }
       yield* Effect.raceFirst(new ClientProgram(parts).run, this.#unsupported)
     }).pipe(
       Effect.andThen(() =>
@@ -128,7 +145,6 @@ export class Fleet {
       ),
       Effect.provideService(ClientNetwork, this.links.of(machine))
     )
-    const { scope } = machine.process!
     machine.run(Effect.asVoid(Effect.forkIn(Scope.extend(program, scope), scope)))
   }
 
