@@ -8,6 +8,7 @@ import { spawnSync } from "node:child_process"
 import { join } from "node:path"
 
 const FILES = new Map([
+  ["bulk", "bulk.mjs"],
   ["catch-up", "catch-up.mjs"],
   ["connect", "connect.mjs"],
   ["connections", "connections.mjs"],
@@ -21,6 +22,7 @@ const FILES = new Map([
   ["memory", "memory.mjs"],
   ["metrics", "metrics.mjs"],
   ["reads", "reads.mjs"],
+  ["restart", "restart.mjs"],
   ["scripts", "scripts.mjs"],
   ["sim", "sim.mjs"],
   ["size", "size.mjs"],

@@ -33,6 +33,7 @@ export const {
   eventually,
   freePorts,
   MAIN,
+  RespClient,
   startEmbedded,
   temporaryFolder
 } = harness
@@ -58,7 +59,7 @@ export const ask = (program, words) => run(program, words).catch(() => undefined
 
 /** Waits until a server accepts connections. */
 export const untilListening = async (port) => {
-  const client = await eventually(() => harness.RespClient.connect(port).catch(() => undefined))
+  const client = await eventually(() => RespClient.connect(port).catch(() => undefined))
   client.close()
 }
 

@@ -4,12 +4,23 @@
 import * as Processes from "./Processes.mjs"
 import * as Raftcache from "./Raftcache.mjs"
 
+let isNamed = false
+
+/** Prints once what `redis-server` is. Valkey installs itself under that name, too. */
+const name = (version) => {
+  const [, server, number] = /^(\w*) ?server v=(\S+)/i.exec(version) ?? []
+  if (!isNamed) console.log(`"Redis" is ${server || "Valkey"} ${number}`)
+  isNamed = true
+}
+
 /**
  * `fsync` is the value of `appendfsync`: without one, it writes no log. Returns undefined if Redis
  * is not installed.
  */
 export const start = async (folder, fsync) => {
-  if (await Processes.ask("redis-server", ["--version"]) === undefined) return undefined
+  const version = await Processes.ask("redis-server", ["--version"])
+  if (version === undefined) return undefined
+  name(version)
   const [port] = await Processes.freePorts(1)
   const words = Processes.flags({
     bind: "127.0.0.1",
@@ -21,6 +32,8 @@ export const start = async (folder, fsync) => {
     "redis-server",
     [...words, "--dir", folder, "--loglevel", "warning"]
   )
-  await Processes.eventually(() => Raftcache.sendTo(port, "PING"))
-  return { pid: server.pid, port, stop: () => server.signal("SIGTERM") }
+  await Processes.eventually(async () =>
+    await Raftcache.sendTo(port, "PING") === "+PONG" || undefined
+  )
+  return { pid: server.pid, port, stop: (signal = "SIGTERM") => server.signal(signal) }
 }

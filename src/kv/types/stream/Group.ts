@@ -116,11 +116,7 @@ export class Group {
   }
 
   pendingOf(consumer: string, first = StreamId.MIN, last = StreamId.MAX): Span<Pending> {
-    const read = (item: Reader): Pending => {
-      item.name()
-      return this.find(item.id())!
-    }
-    return this.#span(read, this.#owned(consumer, first), this.#owned(consumer, last))
+    return this.#ownedBy(consumer, first, last, (id) => this.find(id)!)
   }
 
   find(id: Id): Pending | undefined {
@@ -147,6 +143,13 @@ export class Group {
     return true
   }
 
+  /** Acknowledges the first `count` pending entries of a consumer. */
+  acknowledgeOf(consumer: string, count: number): void {
+    const owned = () => this.#ownedBy(consumer, StreamId.MIN, StreamId.MAX, (id) => id).take(count)
+    for (const id of [...owned().items()]) this.#tree.remove(this.#tree.rankOf(this.#keyOf(id)))
+    owned().remove()
+  }
+
   destroy(): void {
     for (const kind of [PROGRESS, CONSUMER, PENDING, OWNED]) this.#all(kind, () => {}).remove()
   }
@@ -165,6 +168,14 @@ export class Group {
 
   #owned(consumer: string, id: Id): Uint8Array {
     return this.#begin(OWNED).name(consumer).id(id).end()
+  }
+
+  #ownedBy<A>(consumer: string, first: Id, last: Id, convert: (id: Id) => A): Span<A> {
+    const read = (item: Reader): A => {
+      item.name()
+      return convert(item.id())
+    }
+    return this.#span(read, this.#owned(consumer, first), this.#owned(consumer, last))
   }
 
   #consumer(name: string): Span<Consumer> {

@@ -3,8 +3,8 @@
  * order of the set: its items are a score and then a member, and sort as bytes. `members` finds the
  * score of a member.
  */
-import { allocate, copyBytes, partOf } from "../../values/Leaf.js"
-import { Members } from "../../values/Members.js"
+import { allocate, compareBytes, copyBytes, partOf } from "../../values/Leaf.js"
+import { Members, PLACE_BYTES } from "../../values/Members.js"
 import { SORTED_SET } from "../../values/SnapshotKind.js"
 import type { Tree } from "../../values/Tree.js"
 import { treeType, TreeValue } from "../../values/TreeType.js"
@@ -76,10 +76,17 @@ export class SortedSet extends TreeValue {
     return true
   }
 
-  /** Adds an item of another set's `byScore`, which must sort after all items of this set. */
-  append(item: Uint8Array): void {
-    this.byScore.push(item)
-    this.members.set(memberIn(item), partOf(item, 0, SCORE_BYTES))
+  /** Returns a test of whether an item of `members` has the rank `rank` or a higher one. */
+  isFrom(rank: number): (item: Uint8Array) => boolean {
+    if (rank === 0 || rank === this.size) return () => rank === 0
+    const first = this.byScore.get(rank)
+    const [score, member] = [partOf(first, 0, SCORE_BYTES), memberIn(first)]
+    return (item) => {
+      const scoreAt = item.length - SCORE_BYTES
+      const order = compareBytes(item, scoreAt, item.length, score) ||
+        compareBytes(item, PLACE_BYTES, scoreAt, member)
+      return order >= 0
+    }
   }
 
   /** Returns whether the member existed. */

@@ -15,9 +15,10 @@ import type { Database } from "../../../store/Database.js"
 import { UNKNOWN } from "../Group.js"
 import { streams } from "../Stream.js"
 import * as StreamId from "../StreamId.js"
-import { changeGroup, changeGroupForEach, groupCostAt, noGroup, see } from "./GroupAccess.js"
+import { changeGroup, groupCostAt, noGroup, see } from "./GroupAccess.js"
 import type { Found } from "./GroupAccess.js"
 import {
+  CHANGED_AT_ONCE,
   idOrEndOf,
   INVALID_ID,
   NAME_TOO_LONG,
@@ -116,12 +117,10 @@ const createConsumer = ofConsumer((found, consumer, { reply, store }) => {
 const deleteConsumer = ofConsumer(function*(found, consumer, { reply, store }): Steps {
   if (!found.group.hasConsumer(consumer)) return reply.integer(0)
   const { size } = found.group.pendingOf(consumer)
-  yield* changeGroupForEach(
-    store,
-    found,
-    Array.from({ length: size }),
-    (group) => group.acknowledge(group.pendingOf(consumer).first!.id)
-  )
+  for (let done = 0; done < size; done += CHANGED_AT_ONCE) {
+    if (done > 0) yield
+    changeGroup(store, found, (group) => group.acknowledgeOf(consumer, CHANGED_AT_ONCE))
+  }
   changeGroup(store, found, (group) => group.removeConsumer(consumer))
   store.notify("stream", "xgroup-delconsumer", found.key)
   reply.integer(size)

@@ -113,7 +113,7 @@ export const parsed = <A extends object>(
 }
 
 /** Number of entries that a write changes in one step, which takes some milliseconds. */
-const CHANGED_AT_ONCE = 256
+export const CHANGED_AT_ONCE = 256
 
 /**
  * Calls `write` for each item, in steps, and returns for how many it has changed the stream. The

@@ -12,7 +12,8 @@ import * as Items from "../../../commands/Items.js"
 import type { Key } from "../../../Key.js"
 import type { Reply } from "../../../replies/Reply.js"
 import type { Database } from "../../../store/Database.js"
-import { memberIn, scoreIn, sortedSets } from "../SortedSet.js"
+import { partOf } from "../../../values/Leaf.js"
+import { memberIn, SCORE_BYTES, scoreIn, sortedSets } from "../SortedSet.js"
 import type { SortedSet } from "../SortedSet.js"
 
 export const { read, write } = entriesOf("sorted-set")
@@ -84,19 +85,36 @@ export const create = ({ layout }: Database): SortedSet => {
   return set
 }
 
+const workOnAll = (set: SortedSet, ranges: ReadonlyArray<Items.Range>): number =>
+  ranges.reduce((sum, range) => sum + workOn(set, range), 0)
+
+/** One search for a member takes about as long as passing this many in their order. */
+const PASSED_PER_SEARCH = 8
+
+/** Whether a search for each member of the ranges is quicker than a pass over the whole set. */
+const areFew = (set: SortedSet, ranges: ReadonlyArray<Items.Range>): boolean =>
+  PASSED_PER_SEARCH * workOnAll(set, ranges) <= workOn(set, { from: 0, to: set.size })
+
 /** Returns a new set with the members in these ranges, which must be in order. */
 export function* extract(
-  { byScore }: SortedSet,
+  set: SortedSet,
   ranges: ReadonlyArray<Items.Range>,
   store: Database
 ): Steps.StepsTo<SortedSet> {
   const part = create(store)
+  const searches = areFew(set, ranges)
   for (const { from, to } of ranges) {
-    yield* Items.each(byScore.items(from, to), (item) => {
-      part.append(item)
-      return MEMBER_BYTES
+    yield* Items.each(set.byScore.items(from, to), (item) => {
+      part.byScore.push(item)
+      if (searches) part.members.set(memberIn(item), partOf(item, 0, SCORE_BYTES))
+      return searches ? MEMBER_BYTES : 0
     })
   }
+  if (searches) return part
+  const bounds = ranges.map(({ from, to }) => ({ begun: set.isFrom(from), ended: set.isFrom(to) }))
+  yield* Items.each(set.members.tree.items(), (item) => {
+    if (bounds.some(({ begun, ended }) => begun(item) && !ended(item))) part.members.tree.push(item)
+  })
   return part
 }
 
@@ -116,12 +134,9 @@ const around = ({ size }: SortedSet, { from, to }: Items.Range): ReadonlyArray<I
   { from: to, to: size }
 ]
 
-const workAround = (set: SortedSet, range: Items.Range): number =>
-  around(set, range).reduce((sum, each) => sum + workOn(set, each), 0)
-
 /** The cost of `remove`. */
 export const removalWork = (set: SortedSet, range: Items.Range): number =>
-  Math.min(workOn(set, range), workAround(set, range))
+  Math.min(workOn(set, range), workOnAll(set, around(set, range)))
 
 function* removeFrom({ byScore, members }: SortedSet, { from, to }: Items.Range): Steps.Steps {
   yield* Items.each(byScore.items(from, to), (item) => {
@@ -132,8 +147,8 @@ function* removeFrom({ byScore, members }: SortedSet, { from, to }: Items.Range)
 }
 
 /**
- * Removes a range from `set`, the value of `key`. If the range is most of the set, a new set is
- * made of the rest, so that a backlog of any length can be removed.
+ * Removes a range from `set`, the value of `key`. If the range is much of the set, a new set is
+ * made of the rest.
  */
 export function* remove(
   set: SortedSet,
@@ -145,15 +160,12 @@ export function* remove(
   const { index, store } = context
   if (range.from === range.to) return
   store.notify("zset", event, key)
-  const workBytes = workOn(set, range)
   if (range.to - range.from === set.size) erase(context, key)
-  else if (workBytes <= Steps.STEP_BYTES) {
+  else if (workOn(set, range) <= Steps.STEP_BYTES) {
     store.change(sortedSets, key, index, (own) => Steps.finish(removeFrom(own, range)))
-  } else if (workAround(set, range) < workBytes) {
-    store.replace(key, yield* extract(set, around(set, range), store), index)
-  } else {
+  } else if (areFew(set, [range])) {
     const rest = sortedSets.copy(set)
     yield* removeFrom(rest, range)
     store.replace(key, rest, index)
-  }
+  } else store.replace(key, yield* extract(set, around(set, range), store), index)
 }
