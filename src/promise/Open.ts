@@ -32,11 +32,20 @@ import * as Channels from "./Channels.js"
 import * as Collections from "./Collections.js"
 import * as Leases from "./Leases.js"
 import type { ClientOptions, MemoryOptions, Options } from "./OpenOptions.js"
-import type { GetOrSetOptions, OpenCache } from "./PromiseCache.js"
+import type { GetOrSetOptions, OpenCache, RaftCache } from "./PromiseCache.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 import type { CallOptions } from "./Requests.js"
 import * as Shortcuts from "./Shortcuts.js"
 import * as Transactions from "./Transactions.js"
+
+/**
+ * A call takes the first signature. `Parameters` and `ReturnType` take the last one, so a mock that
+ * is typed with them needs no method that is optional in `RaftCache`.
+ */
+export interface Opens<Given extends Array<unknown>, Mocked extends Given = Given> {
+  (...given: Given): Promise<OpenCache>
+  (...given: Mocked): Promise<RaftCache>
+}
 
 type Requests = Omit<OpenCache, "close" | "stopped" | typeof Symbol.asyncDispose>
 
@@ -210,7 +219,7 @@ const awaitReady = (cache: OpenCache, options: Waiting): Promise<void> => {
  * process.once("SIGTERM", () => cache.close())
  * ```
  */
-export const open = async (
+export const open: Opens<[options: Options, waiting?: Waiting]> = async (
   options: Options,
   { signal }: Waiting = {}
 ): Promise<OpenCache> => {
@@ -235,11 +244,10 @@ export const open = async (
  * await cache.close()
  * ```
  */
-export const connect: {
-  (options: ClientOptions | string, waiting?: Waiting): Promise<OpenCache>
-  // `Parameters<typeof connect>` takes the last signature, and must stay an object.
-  (options: ClientOptions, waiting?: Waiting): Promise<OpenCache>
-} = (given: ClientOptions | string, { signal }: Waiting = {}) => {
+export const connect: Opens<
+  [options: ClientOptions | string, waiting?: Waiting],
+  [options: ClientOptions, waiting?: Waiting]
+> = (given: ClientOptions | string, { signal }: Waiting = {}) => {
   const options = typeof given === "string" ? { at: given } : given
   const outcome = check(OptionTable.client, options, "connect")
   const log = Either.getOrUndefined(outcome.options)?.log ?? consoleLog
@@ -258,7 +266,7 @@ const currentDate = (): number => Date.now()
  * await cache.close()
  * ```
  */
-export const openMemory = (given: MemoryOptions = {}): Promise<OpenCache> => {
+export const openMemory: Opens<[options?: MemoryOptions]> = (given: MemoryOptions = {}) => {
   const { options, warnings } = check(OptionTable.memory, given, "openMemory")
   for (const warning of Either.isLeft(options) ? [options.left] : warnings) {
     consoleLog("warn", warning)
