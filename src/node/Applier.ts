@@ -20,6 +20,13 @@ import type { SessionId, Writes } from "./requests/Writes.js"
 const nothing = new Uint8Array(0)
 
 /**
+ * Short entries are applied without a pause until they have cost this much: about two milliseconds.
+ * Each pause is a turn of the node, which sends the replies so far, and proposes what has arrived.
+ * With short steps, batches fall apart, and each part needs its own messages and syncs.
+ */
+const BATCH_STEP_BYTES = 8 * STEP_BYTES
+
+/**
  * Iterates over the parts of a snapshot. Call `return` when done, also after a failure, so that the
  * state machine frees what it keeps for the snapshot.
  */
@@ -62,7 +69,7 @@ export class Applier {
   *apply(entries: ReadonlyArray<Entry>): StepsTo<Index> {
     let doneBytes = 0
     for (const entry of entries) {
-      if (doneBytes >= STEP_BYTES) {
+      if (doneBytes >= BATCH_STEP_BYTES) {
         yield
         doneBytes = 0
       }

@@ -71,5 +71,7 @@ for (let round = 0; round < Number(flags.rounds); round++) {
   rounds.push([theirs, ours, ours / theirs])
 }
 console.log(row("", ["Redis", "raftcache", "ratio"]))
-console.log(row("seconds", [0, 1, 2].map((at) => median(rounds.map((each) => each[at])).toFixed(2))))
+console.log(
+  row("seconds", [0, 1, 2].map((at) => median(rounds.map((each) => each[at])).toFixed(2)))
+)
 process.exit(0)

@@ -11,10 +11,9 @@ import { CallStack } from "./CallStack.js"
 import type { Context, Environment } from "./Context.js"
 import { Exhausted, LuaError } from "./Errors.js"
 import { Closure, Frame } from "./Frame.js"
-import { INSTRUCTION_WORK } from "./Meter.js"
 import { callOf, library } from "./Native.js"
 import type { Call, Task } from "./Native.js"
-import { operations } from "./Operations.js"
+import { execute } from "./Operations.js"
 import { Table } from "./Table.js"
 import type { Value } from "./Value.js"
 
@@ -82,13 +81,7 @@ const step = (stack: CallStack): void => {
 const advance = (stack: CallStack): void => {
   const { meter } = stack
   for (let frame = stack.top; frame !== undefined && !meter.isDue; frame = stack.top) {
-    if (frame instanceof Frame) {
-      const { code } = frame.closure.prototype
-      do {
-        const instruction = code[frame.next++]!
-        meter.charge(INSTRUCTION_WORK)
-        operations[instruction.op](frame, instruction, stack)
-      } while (stack.top === frame && !meter.isDue)
-    } else if (!stack.resume(frame)) return
+    if (frame instanceof Frame) execute(frame, stack)
+    else if (!stack.resume(frame)) return
   }
 }

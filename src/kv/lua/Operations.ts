@@ -11,6 +11,7 @@ import type { Frame } from "./Frame.js"
 import { globalOf } from "./Globals.js"
 import { power } from "./library/MathLibrary.js"
 import * as Metamethods from "./Metamethods.js"
+import { INSTRUCTION_WORK } from "./Meter.js"
 import type { Meter } from "./Meter.js"
 import { toNumber } from "./Numbers.js"
 import { readonlyError, Table } from "./Table.js"
@@ -145,25 +146,14 @@ const closure: Operation = (frame, { a, b }, { meter }) => {
   frame.registers[a] = new Closure(prototype, captured)
 }
 
-export const operations: Readonly<Record<Op, Operation>> = {
-  [Op.MOVE]: (frame, { a, b }) => {
-    frame.registers[a] = frame.operand(b)
-  },
-  [Op.GET_UPVALUE]: (frame, { a, b }) => {
-    const { at, cells } = frame.closure.upvalues[b]!
-    frame.registers[a] = cells[at]
-  },
+const rare = {
   [Op.SET_UPVALUE]: (frame, { b, c }) => {
     const { at, cells } = frame.closure.upvalues[b]!
     cells[at] = frame.operand(c)
   },
-  [Op.GET_GLOBAL]: (frame, { a, b }, { context }) => {
-    frame.registers[a] = globalOf(frame.operand(b) as string, context)
-  },
   [Op.SET_GLOBAL]: () => {
     throw readonlyError()
   },
-  [Op.GET]: get,
   [Op.SET]: set,
   [Op.GET_METHOD]: (frame, instruction, stack) => {
     frame.registers[instruction.a + 1] = frame.registers[instruction.b]
@@ -192,16 +182,6 @@ export const operations: Readonly<Record<Op, Operation>> = {
   },
   [Op.LENGTH]: length,
   [Op.CONCAT]: concat,
-  [Op.JUMP]: (frame, { b }) => {
-    frame.next = b
-  },
-  [Op.JUMP_IF]: (frame, { a, b }) => {
-    if (isTruthy(frame.operand(a))) frame.next = b
-  },
-  [Op.JUMP_UNLESS]: (frame, { a, b }) => {
-    if (!isTruthy(frame.operand(a))) frame.next = b
-  },
-  [Op.CALL]: call,
   [Op.TAIL_CALL]: tailCall,
   [Op.RETURN]: (frame, { a, b }, stack) => {
     const isSingle = b === 1 && frame.rest.length === 0
@@ -217,10 +197,54 @@ export const operations: Readonly<Record<Op, Operation>> = {
     const control = frame.registers[a + 2] = frame.registers[a + 3]
     if (control !== undefined) frame.next = b
   },
-  [Op.CLOSURE]: closure,
   [Op.CLOSE]: (frame, { a }) => frame.close(a),
   [Op.VARARG]: (frame, { a, c }) => {
     frame.expect(a, c)
     frame.receive(frame.varargs)
   }
+} satisfies Partial<Record<Op, Operation>>
+
+/**
+ * Runs the frame on top until another one is, or until a pause is due. V8 can inline the frequent
+ * instructions, which are named here. It makes a jump table only of cases that are literals.
+ */
+export const execute = (frame: Frame, stack: CallStack): void => {
+  const { meter } = stack
+  const { closure: { prototype: { code }, upvalues }, registers } = frame
+  do {
+    const instruction = code[frame.next++]!
+    meter.charge(INSTRUCTION_WORK)
+    const { a, b, op } = instruction
+    switch (op) {
+      case 0 satisfies typeof Op.MOVE:
+        registers[a] = frame.operand(b)
+        break
+      case 1 satisfies typeof Op.GET_UPVALUE:
+        registers[a] = upvalues[b]!.cells[upvalues[b]!.at]
+        break
+      case 3 satisfies typeof Op.GET_GLOBAL:
+        registers[a] = globalOf(frame.operand(b) as string, stack.context)
+        break
+      case 5 satisfies typeof Op.GET:
+        get(frame, instruction, stack)
+        break
+      case 24 satisfies typeof Op.JUMP:
+        frame.next = b
+        break
+      case 25 satisfies typeof Op.JUMP_IF:
+        if (isTruthy(frame.operand(a))) frame.next = b
+        break
+      case 26 satisfies typeof Op.JUMP_UNLESS:
+        if (!isTruthy(frame.operand(a))) frame.next = b
+        break
+      case 27 satisfies typeof Op.CALL:
+        call(frame, instruction, stack)
+        break
+      case 34 satisfies typeof Op.CLOSURE:
+        closure(frame, instruction, stack)
+        break
+      default:
+        rare[op](frame, instruction, stack)
+    }
+  } while (stack.top === frame && !meter.isDue)
 }

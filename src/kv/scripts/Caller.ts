@@ -22,6 +22,7 @@ import { Exhausted } from "../lua/Errors.js"
 import type { Meter } from "../lua/Meter.js"
 import type { Value } from "../lua/Value.js"
 import * as PseudoRandom from "../PseudoRandom.js"
+import { allocate } from "../values/Leaf.js"
 import { ReplyToValue } from "./ReplyToValue.js"
 import * as Surcharges from "./Surcharges.js"
 
@@ -165,7 +166,9 @@ export class Caller {
       if (text.length > Command.VALUE_LIMIT_BYTES) return TOO_LONG
       if ((lengthBytes += text.length) > Command.LIMIT_BYTES) return LoggedRequest.COMMAND_TOO_LONG
       meter.allocate(ARGUMENT_BYTES + text.length)
-      words.push(Latin1.encode(text))
+      const word = allocate(text.length)
+      Latin1.write(text, word, 0)
+      words.push(word)
     }
     return words
   }

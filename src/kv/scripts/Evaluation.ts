@@ -41,6 +41,9 @@ const START_WORK = 1024
 const ARGUMENT_BYTES = 16
 const COMPILE_WORK = 32
 
+/** An ordinary script, such as one of a queue, ends before its first pause. */
+const FIRST_STEP_BYTES = 4 * STEP_BYTES
+
 export const NO_SCRIPT = "NOSCRIPT No matching script. Please use EVAL."
 const TOO_LONG = `ERR the script is longer than ${TEXT_LIMIT_BYTES} bytes. Pass data as arguments`
 const TABLE_FULL = "ERR the loaded scripts leave no room for this one. Use SCRIPT FLUSH, or send " +
@@ -94,7 +97,10 @@ export function* metered(context: Context, work: (meter: Meter) => Steps): Steps
   meter.spent = budget.spentBytes
   meter.surcharged = budget.surchargedBytes
   // Many short scripts pause as often as one long script.
-  meter.pauseAt = meter.spent - meter.total % STEP_BYTES + STEP_BYTES
+  meter.pauseAt = Math.max(
+    FIRST_STEP_BYTES - meter.surcharged,
+    meter.spent - meter.total % STEP_BYTES + STEP_BYTES
+  )
   try {
     meter.charge(START_WORK)
     yield* work(meter)

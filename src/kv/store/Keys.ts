@@ -74,6 +74,14 @@ export class FrozenKeys extends KeysView {
   }
 }
 
+interface Found {
+  name: Key | undefined
+  place: number
+  /** As `Index.find` returns it. */
+  entry: number
+  record: KeyRecord | undefined
+}
+
 export class Keys extends KeysView {
   readonly #packedLimitBytes: number
   readonly #expiryQueue: ExpiryQueue
@@ -86,6 +94,11 @@ export class Keys extends KeysView {
    * The highest revision written so far. A revision is the index of the log entry that wrote a key.
    */
   #lastRevision = 0
+  /**
+   * The last look-up, until the next write. A command finds its key up to five times: for its cost,
+   * its type, its value, and twice to write it.
+   */
+  readonly #found: Found = { name: undefined, place: 0, entry: 0, record: undefined }
 
   constructor(layout: Layout) {
     const memory = { pages: new Pages(layout), outside: new LargeValues() }
@@ -101,6 +114,10 @@ export class Keys extends KeysView {
       isBefore,
       placed: (ref, place) => void (this.#at(ref).itemQueuePlace = place)
     })
+  }
+
+  override get(name: Key): KeyRecord | undefined {
+    return this.#find(name).record
   }
 
   get ttlCount(): number {
@@ -199,11 +216,11 @@ export class Keys extends KeysView {
    * by reference, and copied only if it would retain a much larger buffer.
    */
   set(name: Key, value: Value, state: State): void {
-    const place = placeOf(name)
-    const entry = this.index.find(place, name)
+    const { entry, place, record: before } = this.#find(name)
+    this.#found.name = undefined
     const form = this.#formOf(value)
     const lengthBytes = lengthOf(name.length, form.bytes?.length ?? 0, state, form.ttls)
-    const record = this.#at(this.#slotFor(place, entry, lengthBytes))
+    const record = this.#at(this.#slotFor(place, entry, before, lengthBytes))
     record.write(place, name, form, state)
     this.#added(record, state)
     this.#tidy(lengthBytes)
@@ -216,6 +233,7 @@ export class Keys extends KeysView {
    * index table (memory/Index.ts).
    */
   appendString(view: DataView, from: number, to: number, nameBytes: number, state: State): boolean {
+    this.#found.name = undefined
     const place = placeOfBytes(view, from, nameBytes)
     const entry = this.index.behind(place)
     const valueBytes = to - from - nameBytes
@@ -237,10 +255,9 @@ export class Keys extends KeysView {
   }
 
   delete(name: Key): boolean {
-    const place = placeOf(name)
-    const entry = this.index.find(place, name)
-    if (entry < 0) return false
-    const record = this.#at(this.index.refAt(place, entry))
+    const { entry, place, record } = this.#find(name)
+    if (record === undefined) return false
+    this.#found.name = undefined
     const { lengthBytes } = record
     this.#leaveQueues(record)
     this.#count(record, -1)
@@ -290,6 +307,16 @@ export class Keys extends KeysView {
     }
   }
 
+  #find(name: Key): Readonly<Found> {
+    const found = this.#found
+    if (found.name === name) return found
+    const place = found.place = placeOf(name)
+    const entry = found.entry = this.index.find(place, name)
+    found.record = entry < 0 ? undefined : this.#at(this.index.refAt(place, entry))
+    found.name = name
+    return found
+  }
+
   #added(record: KeyRecord, { expiresAtMillis, revision }: State): void {
     if (expiresAtMillis !== undefined) this.#expiryQueue.add(expiresAtMillis, record.ref)
     if (record.hasItemTtls) this.#itemQueue.add(record.firstItemExpiryMillis, record.ref)
@@ -327,14 +354,13 @@ export class Keys extends KeysView {
    * Returns the slot for the key's new record: the slot of the old record if the new one fits there
    * and no frozen view shows the old one, otherwise a new slot.
    */
-  #slotFor(place: number, entry: number, lengthBytes: number): Ref {
+  #slotFor(place: number, entry: number, before: KeyRecord | undefined, lengthBytes: number): Ref {
     const { memory: { outside, pages } } = this
-    if (entry < 0) {
+    if (before === undefined) {
       const ref = pages.take(lengthBytes)
       this.index.insert(place, ~entry, ref)
       return ref
     }
-    const before = this.#at(this.index.refAt(place, entry))
     this.#leaveQueues(before)
     this.#count(before, -1)
     if (pages.fits(before.ref, lengthBytes) && !this.#views.shows(before.writtenAt, place)) {

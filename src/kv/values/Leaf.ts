@@ -80,6 +80,8 @@ export class Leaf {
   size: number
   /** Total length of the items. */
   lengthBytes: number
+  /** Whether `bytes` may be a part of a shared buffer, which a stored tree must not retain. */
+  isBrief: boolean
 
   /** `bytes` holds `size` items and their table. */
   constructor(owner: object | undefined, bytes: Uint8Array, size: number) {
@@ -87,12 +89,16 @@ export class Leaf {
     this.bytes = bytes
     this.size = size
     this.lengthBytes = this.startOf(size)
+    this.isBrief = owner === undefined
   }
 
   /** An empty leaf with room for more than `usedBytes`. */
-  static withRoom(owner: object, usedBytes: number): Leaf {
+  static withRoom(owner: object, usedBytes: number, isBrief = false): Leaf {
     const roomy = Math.min(LEAF_LIMIT_BYTES, Math.ceil((1 + SPARE) * usedBytes) + SPARE_BYTES)
-    return new Leaf(owner, new Uint8Array(Math.max(usedBytes, roomy)), 0)
+    const length = Math.max(usedBytes, roomy)
+    const leaf = new Leaf(owner, isBrief ? allocate(length) : new Uint8Array(length), 0)
+    leaf.isBrief = isBrief
+    return leaf
   }
 
   /** Length of the items and their table. */
@@ -117,9 +123,9 @@ export class Leaf {
   }
 
   /** A new leaf with the items from `from` up to `to`, and with room for `moreBytes`. */
-  slice(owner: object, from: number, to: number, moreBytes: number): Leaf {
+  slice(owner: object, from: number, to: number, moreBytes: number, isBrief = false): Leaf {
     const usedBytes = this.startOf(to) - this.startOf(from) + ENTRY_BYTES * (to - from)
-    const leaf = Leaf.withRoom(owner, usedBytes + moreBytes)
+    const leaf = Leaf.withRoom(owner, usedBytes + moreBytes, isBrief)
     leaf.append(this, from, to)
     return leaf
   }

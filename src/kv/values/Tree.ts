@@ -182,7 +182,7 @@ export class Tree {
   /** Copies the leaf that the tree has started with, if it retains a much larger buffer. */
   detach(): void {
     const leaf = this.onlyLeaf
-    if (leaf !== undefined && leaf.owner === undefined && leaf !== EMPTY) {
+    if (leaf !== undefined && leaf.isBrief && leaf !== EMPTY) {
       this.#root = new Leaf({}, Slab.own(leaf.bytes), leaf.size)
     }
   }
@@ -208,7 +208,7 @@ export class Tree {
   #ownLeaf(leaf: Leaf, moreBytes: number): Leaf {
     return leaf.owner === this.#owner && leaf.usedBytes + moreBytes <= leaf.bytes.length
       ? leaf
-      : leaf.slice(this.#owner, 0, leaf.size, moreBytes)
+      : leaf.slice(this.#owner, 0, leaf.size, moreBytes, leaf.owner === undefined)
   }
 
   /** Returns the node that replaces `node`, or the nodes if it was split. */
@@ -248,7 +248,9 @@ export class Tree {
     if (leaf.size === 0) return [added]
     // An item at either end begins a new leaf, so that the leaves of a list or a stream are full.
     if (leaf instanceof LongLeaf || rank === 0 || rank === leaf.size) {
-      const kept = leaf instanceof Leaf && leaf.owner === undefined ? this.#ownLeaf(leaf, 0) : leaf
+      const kept = leaf instanceof Leaf && leaf.isBrief
+        ? leaf.slice(this.#owner, 0, leaf.size, 0)
+        : leaf
       return rank === 0 ? [added, kept] : [kept, added]
     }
     const cut = isLong ? rank : leaf.size >> 1

@@ -96,7 +96,7 @@ export class Hash implements Collection {
     return hash
   }
 
-  constructor(fields: Fields = new PackedFields()) {
+  constructor(fields: Fields = new PackedFields(undefined, 0, 0, true)) {
     this.#fields = fields
   }
 
@@ -122,6 +122,12 @@ export class Hash implements Collection {
   /** Whether a snapshot must say that the fields are ordered by their places. */
   get staysByPlace(): boolean {
     return this.#isOrderLasting && this.#fields instanceof FieldTable
+  }
+
+  /** See `PackedFields.detach`. */
+  detach(): this {
+    if (this.#fields instanceof PackedFields) this.#fields.detach()
+    return this
   }
 
   get ttlCount(): number {
@@ -180,7 +186,7 @@ export class Hash implements Collection {
       const hasRoom = at >= 0 || this.#fields.size < ORDERED_LIMIT
       if (hasRoom && this.#fields.setAt(at, field, held)) return
       this.#lengthBytes = this.#fields.lengthBytes
-      this.#fields = new FieldList(this.#fields)
+      this.#fields = new FieldList(this.#fields.detach())
     }
     const replacedBytes = this.#fields.lengthOf(field)
     this.#lengthBytes += field.length + value.length - replacedBytes

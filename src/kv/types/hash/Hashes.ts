@@ -94,11 +94,11 @@ export const hashes: CollectionType<Hash, "hash"> = {
   pack: ({ packed, size, ttlCount }) =>
     packed === undefined ? undefined : { bytes: packed, items: size, ttlCount },
   unpack: ({ bytes, items, ttlCount }) => {
-    const hash = new Hash(new PackedFields(bytes, items, ttlCount))
+    const hash = new Hash(new PackedFields(bytes, items, ttlCount, true))
     hash.isOrderShared = isMarked(bytes)
     return hash
   },
-  own: (hash) => hash,
+  own: (hash) => hash.detach(),
   copy: (hash) => hash.copy(),
   addTo: (digest, hash) => {
     digest.addText(`${hash.size}`)

@@ -8,6 +8,8 @@
  */
 import * as FixedIntegers from "../../../base/bytes/FixedIntegers.js"
 import * as Latin1 from "../../../base/bytes/Latin1.js"
+import * as Slab from "../../../base/bytes/Slab.js"
+import { allocate, copyBytes } from "../../values/Leaf.js"
 import * as FieldValue from "./FieldValue.js"
 
 /** Maximum length of the byte array that holds the fields of a hash. */
@@ -76,12 +78,18 @@ export class PackedFields {
   #ttlCount: number
   /** Whether a caller may still hold a view of `#bytes`. */
   #isSeen = false
+  /**
+   * Whether `#bytes` may be a part of a shared buffer, which is quicker to get. That suits a small
+   * hash, whose fields are copied into the record of its key after each write.
+   */
+  #isBrief: boolean
 
   /**
    * Starts empty, or with the `bytes` of another instance, which contain `size` fields. `ttlCount`
    * of these have a TTL.
    */
-  constructor(bytes: Uint8Array = NONE, size = 0, ttlCount = 0) {
+  constructor(bytes: Uint8Array = NONE, size = 0, ttlCount = 0, isBrief = false) {
+    this.#isBrief = isBrief
     this.#bytes = bytes
     this.#end = bytes.length
     this.#size = size
@@ -122,9 +130,16 @@ export class PackedFields {
     return this.bytes
   }
 
+  /** Must be called before the fields are kept, so that they retain no larger buffer. */
+  detach(): this {
+    if (this.#isBrief) this.#bytes = Slab.own(this.#bytes)
+    this.#isBrief = false
+    return this
+  }
+
   copy(): PackedFields {
     this.#isSeen = true
-    const copy = new PackedFields(this.bytes, this.#size, this.#ttlCount)
+    const copy = new PackedFields(this.bytes, this.#size, this.#ttlCount, this.#isBrief)
     copy.#isSeen = true
     return copy
   }
@@ -228,9 +243,10 @@ export class PackedFields {
       if (to < this.#end) this.#bytes.copyWithin(from + lengthBytes, to, this.#end)
       return
     }
-    const bytes = new Uint8Array(Math.ceil((1 + SPARE) * end) + SPARE_BYTES)
-    bytes.set(this.#bytes.subarray(0, from))
-    bytes.set(this.#bytes.subarray(to, this.#end), from + lengthBytes)
+    const roomy = Math.ceil((1 + SPARE) * end) + SPARE_BYTES
+    const bytes = this.#isBrief ? allocate(roomy) : new Uint8Array(roomy)
+    copyBytes(this.#bytes, 0, from, bytes, 0)
+    copyBytes(this.#bytes, to, this.#end, bytes, from + lengthBytes)
     this.#bytes = bytes
     this.#isSeen = false
   }
