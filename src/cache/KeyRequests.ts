@@ -67,11 +67,7 @@ export const textsLookup = (
 const getBy =
   <A>(requests: Requests.Requests, lookupOf: (name: string) => Lookup.Checked<A>) =>
   (name: string, reads?: ReadMode): Effect.Effect<A, ReadError> =>
-    Effect.flatMap(
-      lookupOf(name),
-      (lookup) =>
-        Effect.flatMap(Arguments.reads(reads), (mode) => Lookup.run(requests, lookup, mode))
-    )
+    Lookup.run(requests, lookupOf(name), reads)
 
 export const setCommand = (
   ...given: Parameters<Service["set"]>

@@ -29,25 +29,29 @@ export const andThen = <A, E, B, E2>(
     finish: (fetched) => Either.flatMap(finish(fetched), convert)
   }))
 
-/** Reads directly if the node allows it, and otherwise like `Requests.lookUp`. */
+/**
+ * Reads directly if the node allows it, and otherwise like `Requests.lookUp`. A direct read is one
+ * step of the fiber, because a step takes about as long as the read.
+ */
 export const run = <A, E>(
   { lookUp, readNow }: Requests.Requests,
-  { finish, query }: Lookup<A, E>,
+  checked: Checked<A, E>,
   reads?: ReadMode
-): Effect.Effect<A, E | ReadError> =>
-  Effect.flatMap(Requests.currentOptions, (options) => {
-    const named = reads ?? options.reads
+): Effect.Effect<A, E | ReadError> => {
+  if (Either.isLeft(checked)) return Effect.fail(checked.left)
+  const mode = Arguments.reads(reads)
+  if (Either.isLeft(mode)) return Effect.fail(mode.left)
+  const { finish, query } = checked.right
+  return Effect.withFiberRuntime((fiber) => {
+    const named = mode.right ?? Requests.optionsOf(fiber).reads
     const fetched = readNow(query, named)
     return fetched === undefined ? Effect.flatMap(lookUp(query, named), finish) : finish(fetched)
   })
+}
 
 /** Checks the arguments of a lookup, and runs it on the service `RaftCache`. */
 export const ofService = <A, E>(
   checked: () => Checked<A, E>,
   reads: ReadMode | undefined
 ): Effect.Effect<A, E | ReadError, RaftCache> =>
-  Effect.gen(function*() {
-    const lookup = yield* checked()
-    const mode = yield* Arguments.reads(reads)
-    return yield* run(yield* Requests.ofService, lookup, mode)
-  })
+  Effect.flatMap(Requests.ofService, (requests) => run(requests, checked(), reads))

@@ -3,7 +3,7 @@
  * calling effect, and with the errors of CacheError.ts.
  */
 import { Context, Effect, Either } from "effect"
-import type { Clock, Duration, Scope } from "effect"
+import type { Clock, Duration, Fiber, Scope } from "effect"
 import type {
   Access,
   Answer,
@@ -45,6 +45,10 @@ class CurrentOptions extends Context.Reference<CurrentOptions>()("raftcache/Requ
 
 /** The options that `withRequestOptions` has set for the calling effect. */
 export const currentOptions: Effect.Effect<RequestOptions> = CurrentOptions
+
+/** The same for a caller that has the fiber, which saves a few steps of it. */
+export const optionsOf = (fiber: Fiber.RuntimeFiber<unknown, unknown>): RequestOptions =>
+  Context.get(fiber.currentContext, CurrentOptions)
 
 /**
  * Sets options for all requests of an effect, including the requests of libraries that do not know
@@ -220,8 +224,9 @@ const resultOf = <A>(outcome: Outcome<A>): Either.Either<A, ReadError> =>
 /** Makes `Requests.ask`. `node` is that of this process, if it has one. */
 export const ask =
   (node: Node["Type"] | undefined, defaultReads: ReadMode): Requests["ask"] =>
-  <A>(request: Asking<A>, reads?: ReadMode) =>
-    Effect.flatMap(CurrentOptions, (options) => {
+  <A>(request: Asking<A>, reads?: ReadMode): Effect.Effect<A, ReadError> =>
+    Effect.withFiberRuntime<A, ReadError>((fiber) => {
+      const options = optionsOf(fiber)
       const answered = Effect.async<A, ReadError>((resume) => {
         const answer = AsyncContext.bind((outcome: Outcome<A>) => resume(resultOf(outcome)))
         const cancel = request(reads ?? options.reads ?? defaultReads, answer)

@@ -66,8 +66,7 @@ export const read = <Keys, A, B>(
     const direct = now(lookup, options)
     if (direct !== undefined) return convert(Calls.orThrow(direct))
     if (Either.isLeft(lookup) || !needsNoFiber(options)) {
-      const effect = Effect.flatMap(lookup, (valid) => Lookup.run(requests, valid))
-      return convert(await run(effect, given, Forms.read))
+      return convert(await run(Lookup.run(requests, lookup), given, Forms.read))
     }
     const fetched = await new Promise<Either.Either<Fetched, Calls.Failure>>((resolve) =>
       requests.readThen(lookup.right.query, options.reads, resolve)

@@ -54,6 +54,7 @@ const restartRedis = async () => {
 const cluster = await Raftcache.startCluster()
 const killAll = () => Promise.all(cluster.nodes.map((node) => node.end("SIGKILL")))
 await Raftcache.load({ ...WRITES, port: (await cluster.agreed()).redisPort })
+await cluster.agreed()
 await killAll()
 
 const restartCluster = async () => {

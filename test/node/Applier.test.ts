@@ -40,20 +40,20 @@ const stepsOf = (count: number, commandBytes: number, workBytes = 0) => {
 
 describe("committed entries", () => {
   it("are applied in one step if they are few and short", () => {
-    assert.deepStrictEqual(stepsOf(100, 64), [100])
+    assert.deepStrictEqual(stepsOf(1_000, 64), [1_000])
   })
 
   it("are applied in several steps if they are many", () => {
-    const steps = stepsOf(1_000, 64)
+    const steps = stepsOf(8_000, 64)
     assert.isAtLeast(steps.length, 4)
-    assert.isAtMost(Math.max(...steps), 256)
+    assert.isAtMost(Math.max(...steps), 2_048)
   })
 
   it("are applied one in each step if they are long", () => {
-    assert.deepStrictEqual(stepsOf(3, 100_000), [1, 1, 1])
+    assert.deepStrictEqual(stepsOf(3, 800_000), [1, 1, 1])
   })
 
   it("are applied few in each step if they report much work", () => {
-    assert.deepStrictEqual(stepsOf(5, 64, 40_000), [2, 2, 1])
+    assert.deepStrictEqual(stepsOf(5, 64, 320_000), [2, 2, 1])
   })
 })

@@ -41,8 +41,11 @@ const START_WORK = 1024
 const ARGUMENT_BYTES = 16
 const COMPILE_WORK = 32
 
-/** An ordinary script, such as one of a queue, ends before its first pause. */
-const FIRST_STEP_BYTES = 4 * STEP_BYTES
+/**
+ * An ordinary script, such as one of a queue, ends before its first pause. Each pause is a turn of
+ * the node, and splits a batch (node/Applier.ts).
+ */
+export const FIRST_STEP_BYTES = 4 * STEP_BYTES
 
 export const NO_SCRIPT = "NOSCRIPT No matching script. Please use EVAL."
 const TOO_LONG = `ERR the script is longer than ${TEXT_LIMIT_BYTES} bytes. Pass data as arguments`
@@ -90,17 +93,16 @@ export interface Input {
  * action, or throws a `LuaError` with the text of the error to reply.
  */
 export function* metered(context: Context, work: (meter: Meter) => Steps): Steps {
-  const { featureLevel, reply } = context
+  const { featureLevel, reply, store } = context
   const budget = context.scripts!
   if (budget.stop !== undefined) return reply.error(budget.stop)
   const meter = new Meter(budget.settings.workBytes)
   meter.spent = budget.spentBytes
   meter.surcharged = budget.surchargedBytes
   // Many short scripts pause as often as one long script.
-  meter.pauseAt = Math.max(
-    FIRST_STEP_BYTES - meter.surcharged,
-    meter.spent - meter.total % STEP_BYTES + STEP_BYTES
-  )
+  const stepEnd = meter.total - meter.total % STEP_BYTES + STEP_BYTES
+  const firstEnd = Math.min(FIRST_STEP_BYTES, store.limits.trialBytes)
+  meter.pauseAt = Math.max(firstEnd, stepEnd) - meter.surcharged
   try {
     meter.charge(START_WORK)
     yield* work(meter)

@@ -73,6 +73,9 @@ export const prefixOf = (bytes: Uint8Array, lengthBytes: number): number => {
   return prefix
 }
 
+/** Tests the item that lies in `bytes` from `from` up to `to`. */
+export type ItemTest = (bytes: Uint8Array, from: number, to: number) => boolean
+
 export class Leaf {
   /** Only the tree that has this token may modify the leaf. */
   readonly owner: object | undefined
@@ -128,6 +131,17 @@ export class Leaf {
     const leaf = Leaf.withRoom(owner, usedBytes + moreBytes, isBrief)
     leaf.append(this, from, to)
     return leaf
+  }
+
+  /** A new leaf with the items that pass the test. */
+  filter(owner: object, keeps: ItemTest): Leaf {
+    const kept = Leaf.withRoom(owner, this.usedBytes, true)
+    for (let rank = 0; rank < this.size; rank++) {
+      if (keeps(this.bytes, this.startOf(rank), this.startOf(rank + 1))) {
+        kept.append(this, rank, rank + 1)
+      }
+    }
+    return kept.slice(owner, 0, kept.size, 0)
   }
 
   /** Adds items of another leaf. There must be room. */

@@ -10,9 +10,12 @@
  * result of a method shows them, except that of `onlyLeaf`.
  */
 import * as Slab from "../../base/bytes/Slab.js"
+import { STEP_BYTES } from "../../base/Steps.js"
+import type { Steps, StepsTo } from "../../base/Steps.js"
 import { Branch } from "./Branch.js"
 import type { Node } from "./Branch.js"
 import { ENTRY_BYTES, Leaf, LEAF_LIMIT_BYTES, LongLeaf } from "./Leaf.js"
+import type { ItemTest } from "./Leaf.js"
 
 /**
  * The sizes at which nodes are split. Tests use small ones, so that a few items make a deep tree.
@@ -174,9 +177,13 @@ export class Tree {
   remove(from: number, to = from + 1): void {
     if (from >= to) return
     if (!(from >= 0 && to <= this.size)) throw new Error(`a tree has no ranks ${from} to ${to}`)
-    let root = to - from === this.size ? EMPTY : this.#remove(this.#root, from, to)
-    while (root instanceof Branch && root.children.length === 1) root = root.children[0]!
-    this.#root = root
+    this.#plant(to - from === this.size ? EMPTY : this.#remove(this.#root, from, to))
+  }
+
+  /** Removes the items that fail the test, in steps. The tree must not be used meanwhile. */
+  *filter(keeps: ItemTest): Steps {
+    const root = yield* this.#filter(this.#root, keeps)
+    this.#plant(root.size === 0 ? EMPTY : root)
   }
 
   /** Copies the leaf that the tree has started with, if it retains a much larger buffer. */
@@ -185,6 +192,11 @@ export class Tree {
     if (leaf !== undefined && leaf.isBrief && leaf !== EMPTY) {
       this.#root = new Leaf({}, Slab.own(leaf.bytes), leaf.size)
     }
+  }
+
+  #plant(root: Node): void {
+    while (root instanceof Branch && root.children.length === 1) root = root.children[0]!
+    this.#root = root
   }
 
   /** The leaf that holds the item at `rank`, and the rank of its first item. */
@@ -289,6 +301,24 @@ export class Tree {
     }
     branch.size -= to - from
     while (at >= firstChanged) this.#join(branch, --at)
+    return branch
+  }
+
+  /** Returns the node that replaces `node`. It may be empty. */
+  *#filter(node: Node, keeps: ItemTest): StepsTo<Node> {
+    if (node instanceof Leaf) return node.filter(this.#owner, keeps)
+    if (node instanceof LongLeaf) return keeps(node.bytes, 0, node.lengthBytes) ? node : EMPTY
+    const children: Array<Node> = []
+    let bytes = 0
+    for (const child of node.children) {
+      const kept = yield* this.#filter(child, keeps)
+      if (kept.size > 0) children.push(kept)
+      if ((bytes += child.lengthBytes) < STEP_BYTES) continue
+      yield
+      bytes = 0
+    }
+    const branch = new Branch(this.#owner, children)
+    for (let at = children.length - 2; at >= 0; at--) this.#join(branch, at)
     return branch
   }
 

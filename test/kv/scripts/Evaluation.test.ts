@@ -10,7 +10,7 @@ import * as Footprint from "../../../src/kv/Footprint.js"
 import * as Key from "../../../src/kv/Key.js"
 import * as Levels from "../../../src/kv/Levels.js"
 import * as Limits from "../../../src/kv/Limits.js"
-import { NO_SCRIPT } from "../../../src/kv/scripts/Evaluation.js"
+import { FIRST_STEP_BYTES, NO_SCRIPT } from "../../../src/kv/scripts/Evaluation.js"
 import { DEPTH_LIMIT } from "../../../src/kv/scripts/ValueToReply.js"
 import * as ScriptTable from "../../../src/kv/store/ScriptTable.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
@@ -45,10 +45,17 @@ describe("an endless script that reaches its limit of work", () => {
 describe.each([Levels.TRIALS - 1, Levels.TRIALS])("the limit of work at level %i", (level) => {
   const limited = () => limitedAt(level)
 
+  it("lets a script of a hundred calls end without a pause", () => {
+    const replica = limited()
+    replica.eval("for at = 1, 100 do redis.call('incr', 'a') end")
+    expect(replica.store.lastWorkBytes).toBeGreaterThan(STEP_BYTES)
+    expect(replica.pauses).toBe(0)
+  })
+
   it("stops an endless script, which pauses meanwhile", () => {
     const replica = limited()
     expect(replica.eval("while true do pcall(type, 1) end")).toMatch(STOPPED)
-    expect(replica.pauses).toBeGreaterThanOrEqual(WORK_BYTES / STEP_BYTES - 1)
+    expect(replica.pauses).toBeGreaterThanOrEqual((WORK_BYTES - FIRST_STEP_BYTES) / STEP_BYTES)
     expect(replica.store.lastWorkBytes).toBe(WORK_BYTES)
     replica.send("GET", "a")
     expect(replica.store.lastWorkBytes).toBe(0)

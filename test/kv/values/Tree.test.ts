@@ -1,5 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
+import * as Steps from "../../../src/base/Steps.js"
 import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
+import { Leaf } from "../../../src/kv/values/Leaf.js"
 import { standardShape, Tree } from "../../../src/kv/values/Tree.js"
 import type { Shape } from "../../../src/kv/values/Tree.js"
 
@@ -40,6 +42,11 @@ const write = ({ array, tree }: Pair, text: string, draw: PseudoRandom.Draw): vo
   } else if (kind < 80) {
     tree.replace(rank, bytesOf(text))
     array[rank] = text
+  } else if (kind === 80 && draw(4) === 0) {
+    const divisor = 1 + draw(8)
+    const keeps = (length: number): boolean => length % divisor !== 0 || divisor === 1
+    Steps.finish(tree.filter((_, from, to) => keeps(to - from)))
+    array.splice(0, array.length, ...array.filter(({ length }) => keeps(length)))
   } else {
     const count = kind < 99 ? 1 : draw(array.length - rank + 1)
     tree.remove(rank, rank + count)
@@ -90,6 +97,24 @@ describe("a tree", () => {
     assert.isTrue(tree.onlyLeaf === undefined)
     while (tree.size > 10) tree.remove(draw(tree.size))
     assert.strictEqual(tree.onlyLeaf?.size, 10)
+  })
+
+  it("is filtered in steps, down to one leaf or to none", () => {
+    const tree = new Tree()
+    for (let at = 0; at < 5_000; at++) tree.push(new Uint8Array(100).fill(at % 500 === 0 ? 1 : 0))
+    assert.isAtLeast([...tree.filter((bytes, from) => bytes[from] === 1)].length, 5)
+    assert.strictEqual(tree.onlyLeaf?.size, 10)
+    Steps.finish(tree.filter(() => false))
+    tree.push(bytesOf("a"))
+    assert.deepStrictEqual(Array.from(tree.items(), textOf), ["a"])
+  })
+
+  it("that began as a part of a shared buffer does not retain it once it is detached", () => {
+    const tree = new Tree(new Leaf(undefined, Uint8Array.of(7, 1, 0), 1))
+    tree.push(new Uint8Array(100))
+    tree.detach()
+    const { bytes } = tree.onlyLeaf!
+    assert.strictEqual(bytes.buffer.byteLength, bytes.length)
   })
 
   it("returns items that later writes do not change", () => {

@@ -4,6 +4,7 @@
  * score of a member.
  */
 import { allocate, compareBytes, copyBytes, partOf } from "../../values/Leaf.js"
+import type { ItemTest } from "../../values/Leaf.js"
 import { Members, PLACE_BYTES } from "../../values/Members.js"
 import { SORTED_SET } from "../../values/SnapshotKind.js"
 import type { Tree } from "../../values/Tree.js"
@@ -77,16 +78,21 @@ export class SortedSet extends TreeValue {
   }
 
   /** Returns a test of whether an item of `members` has the rank `rank` or a higher one. */
-  isFrom(rank: number): (item: Uint8Array) => boolean {
+  isFrom(rank: number): ItemTest {
     if (rank === 0 || rank === this.size) return () => rank === 0
     const first = this.byScore.get(rank)
     const [score, member] = [partOf(first, 0, SCORE_BYTES), memberIn(first)]
-    return (item) => {
-      const scoreAt = item.length - SCORE_BYTES
-      const order = compareBytes(item, scoreAt, item.length, score) ||
-        compareBytes(item, PLACE_BYTES, scoreAt, member)
+    return (bytes, from, to) => {
+      const order = compareBytes(bytes, to - SCORE_BYTES, to, score) ||
+        compareBytes(bytes, from + PLACE_BYTES, to - SCORE_BYTES, member)
       return order >= 0
     }
+  }
+
+  /** Adds an item of another set's `byScore`, which must sort after all items of this set. */
+  append(item: Uint8Array): void {
+    this.byScore.push(item)
+    this.members.set(memberIn(item), partOf(item, 0, SCORE_BYTES))
   }
 
   /** Returns whether the member existed. */

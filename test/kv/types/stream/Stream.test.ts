@@ -122,6 +122,16 @@ describe("a consumer group", () => {
     assert.deepStrictEqual(replica.run("xpending x g"), [0, null, null, null])
   })
 
+  it("keeps the pending entries of other consumers when one is deleted", () => {
+    const deliveries = ["a", "b", "a", "c"].map((name) =>
+      `xreadgroup group g ${name} count 300 streams x >`
+    )
+    const replica = replicaAfter([CREATE, ...added(1_200), ...deliveries])
+    assert.strictEqual(replica.run("xgroup delconsumer x g a"), 600)
+    const owners = [["b", "300"], ["c", "300"]]
+    assert.deepStrictEqual(replica.run("xpending x g"), [600, "1-300", "1-1199", owners])
+  })
+
   it("keeps the longest names, and refuses longer ones", () => {
     const name = "\u0000".repeat(NAME_LIMIT_BYTES)
     const replica = replicaAfter([...added(1), `xgroup create x ${name} 0`])

@@ -54,6 +54,7 @@ describe("removing a range", () => {
   it.each([
     ["a few members", 5, 10],
     ["many members", 100, 500],
+    ["all members from one on", 700, SIZE],
     ["most members", 10, SIZE - 10]
   ])("of %s leaves the others, their scores, the TTL and a copy", (_, from, to) => {
     const replica = filled()
@@ -67,6 +68,24 @@ describe("removing a range", () => {
     expect(replica.run("ttl z")).toBe(9)
     expect(replica.run("zintercard 2 before before")).toBe(SIZE)
   })
+})
+
+describe("a stored range", () => {
+  it.each([[5, 10], [0, 600], [100, 500], [0, SIZE]])(
+    "from %i to %i among equal scores has exactly its members, and is a set of its own",
+    (from, to) => {
+      const replica = new Replica(Layout.small)
+      replica.run(`zadd z ${members.map((member, at) => `${at % 3 - 1} ${member}`).join(" ")}`)
+      const all = replica.run("zrange z 0 -1") as ReadonlyArray<string>
+      const ranks = all.map((_, rank) => rank < from || rank >= to ? null : rank - from)
+      expect(replica.run(`zrangestore part z ${from} ${to - 1}`)).toBe(to - from)
+      replica.run("zpopmin z 300")
+      expect(all.map((member) => replica.run(`zrank part ${member}`))).toEqual(ranks)
+      expect(replica.run("zintercard 1 part")).toBe(to - from)
+      replica.run("zpopmax part 3")
+      expect(replica.run("zrange z 0 -1")).toEqual(all.slice(300))
+    }
+  )
 })
 
 describe("a write that may cost as much as 100 members", () => {

@@ -12,8 +12,7 @@ import * as Items from "../../../commands/Items.js"
 import type { Key } from "../../../Key.js"
 import type { Reply } from "../../../replies/Reply.js"
 import type { Database } from "../../../store/Database.js"
-import { partOf } from "../../../values/Leaf.js"
-import { memberIn, SCORE_BYTES, scoreIn, sortedSets } from "../SortedSet.js"
+import { memberIn, scoreIn, sortedSets } from "../SortedSet.js"
 import type { SortedSet } from "../SortedSet.js"
 
 export const { read, write } = entriesOf("sorted-set")
@@ -89,7 +88,7 @@ const workOnAll = (set: SortedSet, ranges: ReadonlyArray<Items.Range>): number =
   ranges.reduce((sum, range) => sum + workOn(set, range), 0)
 
 /** One search for a member takes about as long as passing this many in their order. */
-const PASSED_PER_SEARCH = 8
+const PASSED_PER_SEARCH = 16
 
 /** Whether a search for each member of the ranges is quicker than a pass over the whole set. */
 const areFew = (set: SortedSet, ranges: ReadonlyArray<Items.Range>): boolean =>
@@ -101,20 +100,29 @@ export function* extract(
   ranges: ReadonlyArray<Items.Range>,
   store: Database
 ): Steps.StepsTo<SortedSet> {
+  if (!areFew(set, ranges)) return yield* filtered(set, ranges)
   const part = create(store)
-  const searches = areFew(set, ranges)
   for (const { from, to } of ranges) {
     yield* Items.each(set.byScore.items(from, to), (item) => {
-      part.byScore.push(item)
-      if (searches) part.members.set(memberIn(item), partOf(item, 0, SCORE_BYTES))
-      return searches ? MEMBER_BYTES : 0
+      part.append(item)
+      return MEMBER_BYTES
     })
   }
-  if (searches) return part
+  return part
+}
+
+function* filtered(set: SortedSet, ranges: ReadonlyArray<Items.Range>): Steps.StepsTo<SortedSet> {
+  const part = sortedSets.copy(set)
+  let end = set.size
+  for (const { from, to } of ranges.toReversed()) {
+    part.byScore.remove(to, end)
+    end = from
+  }
+  part.byScore.remove(0, end)
   const bounds = ranges.map(({ from, to }) => ({ begun: set.isFrom(from), ended: set.isFrom(to) }))
-  yield* Items.each(set.members.tree.items(), (item) => {
-    if (bounds.some(({ begun, ended }) => begun(item) && !ended(item))) part.members.tree.push(item)
-  })
+  yield* part.members.tree.filter((bytes, from, to) =>
+    bounds.some(({ begun, ended }) => begun(bytes, from, to) && !ended(bytes, from, to))
+  )
   return part
 }
 
