@@ -181,7 +181,7 @@ export class Tree {
   }
 
   /** Removes the items that fail the test, in steps. The tree must not be used meanwhile. */
-  *filter(keeps: ItemTest): Steps {
+  *retain(keeps: ItemTest): Steps {
     const root = yield* this.#filter(this.#root, keeps)
     this.#plant(root.size === 0 ? EMPTY : root)
   }

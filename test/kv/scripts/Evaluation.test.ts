@@ -47,7 +47,9 @@ describe.each([Levels.TRIALS - 1, Levels.TRIALS])("the limit of work at level %i
 
   it("lets a script of a hundred calls end without a pause", () => {
     const replica = limited()
-    replica.eval("for at = 1, 100 do redis.call('incr', 'a') end")
+    const script = "for at = 1, 100 do redis.call('incr', 'a') end"
+    replica.send("SCRIPT", "LOAD", script)
+    replica.eval(script)
     expect(replica.store.lastWorkBytes).toBeGreaterThan(STEP_BYTES)
     expect(replica.pauses).toBe(0)
   })

@@ -45,7 +45,7 @@ const write = ({ array, tree }: Pair, text: string, draw: PseudoRandom.Draw): vo
   } else if (kind === 80 && draw(4) === 0) {
     const divisor = 1 + draw(8)
     const keeps = (length: number): boolean => length % divisor !== 0 || divisor === 1
-    Steps.finish(tree.filter((_, from, to) => keeps(to - from)))
+    Steps.finish(tree.retain((_, from, to) => keeps(to - from)))
     array.splice(0, array.length, ...array.filter(({ length }) => keeps(length)))
   } else {
     const count = kind < 99 ? 1 : draw(array.length - rank + 1)
@@ -102,9 +102,9 @@ describe("a tree", () => {
   it("is filtered in steps, down to one leaf or to none", () => {
     const tree = new Tree()
     for (let at = 0; at < 5_000; at++) tree.push(new Uint8Array(100).fill(at % 500 === 0 ? 1 : 0))
-    assert.isAtLeast([...tree.filter((bytes, from) => bytes[from] === 1)].length, 5)
+    assert.isAtLeast([...tree.retain((bytes, from) => bytes[from] === 1)].length, 5)
     assert.strictEqual(tree.onlyLeaf?.size, 10)
-    Steps.finish(tree.filter(() => false))
+    Steps.finish(tree.retain(() => false))
     tree.push(bytesOf("a"))
     assert.deepStrictEqual(Array.from(tree.items(), textOf), ["a"])
   })

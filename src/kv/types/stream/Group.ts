@@ -146,7 +146,9 @@ export class Group {
   /** Acknowledges the first `count` pending entries of a consumer. */
   acknowledgeOf(consumer: string, count: number): void {
     const owned = () => this.#ownedBy(consumer, StreamId.MIN, StreamId.MAX, (id) => id).take(count)
-    for (const id of [...owned().items()]) this.#tree.remove(this.#tree.rankOf(this.#keyOf(id)))
+    const ids = [...owned().items()]
+    for (const id of ids) this.#tree.remove(this.#tree.rankOf(this.#keyOf(id)))
+    // These removals have changed the ranks of the span.
     owned().remove()
   }
 

@@ -120,7 +120,7 @@ function* filtered(set: SortedSet, ranges: ReadonlyArray<Items.Range>): Steps.St
   }
   part.byScore.remove(0, end)
   const bounds = ranges.map(({ from, to }) => ({ begun: set.isFrom(from), ended: set.isFrom(to) }))
-  yield* part.members.tree.filter((bytes, from, to) =>
+  yield* part.members.tree.retain((bytes, from, to) =>
     bounds.some(({ begun, ended }) => begun(bytes, from, to) && !ended(bytes, from, to))
   )
   return part
