@@ -61,6 +61,9 @@ export const cleanUp = async (): Promise<void> => {
 const PORTS_FROM = 10_000
 const PORTS_PER_WORKER = 1_000
 
+/** The Fetch standard blocks this one, and some tests send HTTP. */
+const BLOCKED_PORT = 10_080
+
 const worker = process.env["VITEST_POOL_ID"]
 
 /** Each vitest worker has its own range of ports. */
@@ -82,7 +85,7 @@ export const freePorts = async (count: number): Promise<ReadonlyArray<number>> =
   for (let tried = 0; ports.length < count; tried++) {
     if (tried === PORTS_PER_WORKER) throw new Error(`no ${count} ports are free at ${firstPort}`)
     const port = firstPort + taken++ % PORTS_PER_WORKER
-    if (await isFree(port)) ports.push(port)
+    if (port !== BLOCKED_PORT && await isFree(port)) ports.push(port)
   }
   return ports
 }
