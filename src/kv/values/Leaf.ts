@@ -73,6 +73,9 @@ export const prefixOf = (bytes: Uint8Array, lengthBytes: number): number => {
   return prefix
 }
 
+/** Tests the item that lies in `bytes` from `from` up to `to`. */
+export type ItemTest = (bytes: Uint8Array, from: number, to: number) => boolean
+
 export class Leaf {
   /** Only the tree that has this token may modify the leaf. */
   readonly owner: object | undefined
@@ -80,6 +83,8 @@ export class Leaf {
   size: number
   /** Total length of the items. */
   lengthBytes: number
+  /** Whether `bytes` may be a part of a shared buffer, which a stored tree must not retain. */
+  isBrief: boolean
 
   /** `bytes` holds `size` items and their table. */
   constructor(owner: object | undefined, bytes: Uint8Array, size: number) {
@@ -87,12 +92,16 @@ export class Leaf {
     this.bytes = bytes
     this.size = size
     this.lengthBytes = this.startOf(size)
+    this.isBrief = owner === undefined
   }
 
   /** An empty leaf with room for more than `usedBytes`. */
-  static withRoom(owner: object, usedBytes: number): Leaf {
+  static withRoom(owner: object, usedBytes: number, isBrief = false): Leaf {
     const roomy = Math.min(LEAF_LIMIT_BYTES, Math.ceil((1 + SPARE) * usedBytes) + SPARE_BYTES)
-    return new Leaf(owner, new Uint8Array(Math.max(usedBytes, roomy)), 0)
+    const length = Math.max(usedBytes, roomy)
+    const leaf = new Leaf(owner, isBrief ? allocate(length) : new Uint8Array(length), 0)
+    leaf.isBrief = isBrief
+    return leaf
   }
 
   /** Length of the items and their table. */
@@ -117,11 +126,22 @@ export class Leaf {
   }
 
   /** A new leaf with the items from `from` up to `to`, and with room for `moreBytes`. */
-  slice(owner: object, from: number, to: number, moreBytes: number): Leaf {
+  slice(owner: object, from: number, to: number, moreBytes: number, isBrief = false): Leaf {
     const usedBytes = this.startOf(to) - this.startOf(from) + ENTRY_BYTES * (to - from)
-    const leaf = Leaf.withRoom(owner, usedBytes + moreBytes)
+    const leaf = Leaf.withRoom(owner, usedBytes + moreBytes, isBrief)
     leaf.append(this, from, to)
     return leaf
+  }
+
+  /** A new leaf with the items that pass the test. */
+  filter(owner: object, keeps: ItemTest): Leaf {
+    const kept = Leaf.withRoom(owner, this.usedBytes, true)
+    for (let rank = 0; rank < this.size; rank++) {
+      if (keeps(this.bytes, this.startOf(rank), this.startOf(rank + 1))) {
+        kept.append(this, rank, rank + 1)
+      }
+    }
+    return kept.slice(owner, 0, kept.size, 0)
   }
 
   /** Adds items of another leaf. There must be room. */

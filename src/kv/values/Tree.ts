@@ -10,9 +10,12 @@
  * result of a method shows them, except that of `onlyLeaf`.
  */
 import * as Slab from "../../base/bytes/Slab.js"
+import { STEP_BYTES } from "../../base/Steps.js"
+import type { Steps, StepsTo } from "../../base/Steps.js"
 import { Branch } from "./Branch.js"
 import type { Node } from "./Branch.js"
 import { ENTRY_BYTES, Leaf, LEAF_LIMIT_BYTES, LongLeaf } from "./Leaf.js"
+import type { ItemTest } from "./Leaf.js"
 
 /**
  * The sizes at which nodes are split. Tests use small ones, so that a few items make a deep tree.
@@ -174,17 +177,26 @@ export class Tree {
   remove(from: number, to = from + 1): void {
     if (from >= to) return
     if (!(from >= 0 && to <= this.size)) throw new Error(`a tree has no ranks ${from} to ${to}`)
-    let root = to - from === this.size ? EMPTY : this.#remove(this.#root, from, to)
-    while (root instanceof Branch && root.children.length === 1) root = root.children[0]!
-    this.#root = root
+    this.#plant(to - from === this.size ? EMPTY : this.#remove(this.#root, from, to))
+  }
+
+  /** Removes the items that fail the test, in steps. The tree must not be used meanwhile. */
+  *retain(keeps: ItemTest): Steps {
+    const root = yield* this.#filter(this.#root, keeps)
+    this.#plant(root.size === 0 ? EMPTY : root)
   }
 
   /** Copies the leaf that the tree has started with, if it retains a much larger buffer. */
   detach(): void {
     const leaf = this.onlyLeaf
-    if (leaf !== undefined && leaf.owner === undefined && leaf !== EMPTY) {
+    if (leaf !== undefined && leaf.isBrief && leaf !== EMPTY) {
       this.#root = new Leaf({}, Slab.own(leaf.bytes), leaf.size)
     }
+  }
+
+  #plant(root: Node): void {
+    while (root instanceof Branch && root.children.length === 1) root = root.children[0]!
+    this.#root = root
   }
 
   /** The leaf that holds the item at `rank`, and the rank of its first item. */
@@ -208,7 +220,7 @@ export class Tree {
   #ownLeaf(leaf: Leaf, moreBytes: number): Leaf {
     return leaf.owner === this.#owner && leaf.usedBytes + moreBytes <= leaf.bytes.length
       ? leaf
-      : leaf.slice(this.#owner, 0, leaf.size, moreBytes)
+      : leaf.slice(this.#owner, 0, leaf.size, moreBytes, leaf.owner === undefined)
   }
 
   /** Returns the node that replaces `node`, or the nodes if it was split. */
@@ -248,7 +260,9 @@ export class Tree {
     if (leaf.size === 0) return [added]
     // An item at either end begins a new leaf, so that the leaves of a list or a stream are full.
     if (leaf instanceof LongLeaf || rank === 0 || rank === leaf.size) {
-      const kept = leaf instanceof Leaf && leaf.owner === undefined ? this.#ownLeaf(leaf, 0) : leaf
+      const kept = leaf instanceof Leaf && leaf.isBrief
+        ? leaf.slice(this.#owner, 0, leaf.size, 0)
+        : leaf
       return rank === 0 ? [added, kept] : [kept, added]
     }
     const cut = isLong ? rank : leaf.size >> 1
@@ -287,6 +301,24 @@ export class Tree {
     }
     branch.size -= to - from
     while (at >= firstChanged) this.#join(branch, --at)
+    return branch
+  }
+
+  /** Returns the node that replaces `node`. It may be empty. */
+  *#filter(node: Node, keeps: ItemTest): StepsTo<Node> {
+    if (node instanceof Leaf) return node.filter(this.#owner, keeps)
+    if (node instanceof LongLeaf) return keeps(node.bytes, 0, node.lengthBytes) ? node : EMPTY
+    const children: Array<Node> = []
+    let bytes = 0
+    for (const child of node.children) {
+      const kept = yield* this.#filter(child, keeps)
+      if (kept.size > 0) children.push(kept)
+      if ((bytes += child.lengthBytes) < STEP_BYTES) continue
+      yield
+      bytes = 0
+    }
+    const branch = new Branch(this.#owner, children)
+    for (let at = children.length - 2; at >= 0; at--) this.#join(branch, at)
     return branch
   }
 

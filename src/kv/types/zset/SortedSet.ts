@@ -3,8 +3,9 @@
  * order of the set: its items are a score and then a member, and sort as bytes. `members` finds the
  * score of a member.
  */
-import { allocate, copyBytes, partOf } from "../../values/Leaf.js"
-import { Members } from "../../values/Members.js"
+import { allocate, compareBytes, copyBytes, partOf } from "../../values/Leaf.js"
+import type { ItemTest } from "../../values/Leaf.js"
+import { Members, PLACE_BYTES } from "../../values/Members.js"
 import { SORTED_SET } from "../../values/SnapshotKind.js"
 import type { Tree } from "../../values/Tree.js"
 import { treeType, TreeValue } from "../../values/TreeType.js"
@@ -74,6 +75,18 @@ export class SortedSet extends TreeValue {
     byScore.insert(byScore.rankOf(item), item)
     members.set(member, partOf(item, 0, SCORE_BYTES), found)
     return true
+  }
+
+  /** Returns a test of whether an item of `members` has the rank `rank` or a higher one. */
+  isFrom(rank: number): ItemTest {
+    if (rank === 0 || rank === this.size) return () => rank === 0
+    const first = this.byScore.get(rank)
+    const [score, member] = [partOf(first, 0, SCORE_BYTES), memberIn(first)]
+    return (bytes, from, to) => {
+      const order = compareBytes(bytes, to - SCORE_BYTES, to, score) ||
+        compareBytes(bytes, from + PLACE_BYTES, to - SCORE_BYTES, member)
+      return order >= 0
+    }
   }
 
   /** Adds an item of another set's `byScore`, which must sort after all items of this set. */
