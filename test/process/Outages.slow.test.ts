@@ -140,6 +140,8 @@ it("a long reply and a long request arrive on a slow link", async () => {
 
 it("operators see the calls of a client as commands", async () => {
   const { at, node } = await alone()
+  // Until then a client may have to connect again, which is one more call of RAFT LINK.
+  await node.program.said(/this node serves requests/)
   const cache = await connected({ at, name: "shop-1" })
   await textAt(node, "CONFIG", "SET", "slowlog-log-slower-than", "0")
   await cache.command(["HSET", "h", "a", 1])
