@@ -170,6 +170,14 @@ export class Node {
     this.#serving()
   }
 
+  /**
+   * Resolves when its new cluster has left the first feature level. That is later than the first
+   * leader and the first read, and until then a client of `connect` is told to try again.
+   */
+  async raised(): Promise<void> {
+    await this.program.said(/members are now .*feature level (?!1\))/)
+  }
+
   /** Tells clients to expect a disconnection. Resolves when the process has ended by itself. */
   giveUp(): Promise<Program.Ending> {
     const { program } = this

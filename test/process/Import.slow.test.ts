@@ -3,7 +3,7 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
 import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
-import { cleanUp, Cluster, freePorts, raftInfo, temporaryFolder } from "./Cluster.js"
+import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
 import { someOfEachType } from "./Contents.js"
 import { eventually } from "./Eventually.js"
@@ -347,9 +347,7 @@ describe("import from another cluster", () => {
   /** A cluster of one node, once it has reached its feature level. */
   const single = async (...flags: ReadonlyArray<string>): Promise<Node> => {
     const [node] = (await Cluster.start({ size: 1, flags })).nodes
-    await eventually(async () =>
-      (await node!.ask(raftInfo))?.["feature_level"] === "1" ? undefined : true
-    )
+    await node!.raised()
     return node!
   }
 

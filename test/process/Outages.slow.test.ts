@@ -30,6 +30,7 @@ const alone = async (...flags: Array<string>) => {
   const cluster = await Cluster.make({ size: 1, flags })
   const node = cluster.nodes[0]!
   await node.start()
+  await node.raised()
   return { node, at: addressOf(node) }
 }
 
@@ -76,6 +77,7 @@ it("a singleton, a subscription and the log outlast an outage", async () => {
 
 it("clients get each message through a rolling restart, and spread again", async () => {
   const cluster = await Cluster.start()
+  await Promise.all(cluster.nodes.map((node) => node.raised()))
   const at = cluster.nodes.map(addressOf)
   const clients = await Promise.all(
     Array.from(
@@ -140,8 +142,6 @@ it("a long reply and a long request arrive on a slow link", async () => {
 
 it("operators see the calls of a client as commands", async () => {
   const { at, node } = await alone()
-  // Until then a client may have to connect again, which is one more call of RAFT LINK.
-  await node.program.said(/this node serves requests/)
   const cache = await connected({ at, name: "shop-1" })
   await textAt(node, "CONFIG", "SET", "slowlog-log-slower-than", "0")
   await cache.command(["HSET", "h", "a", 1])

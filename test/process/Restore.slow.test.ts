@@ -1,7 +1,7 @@
 /** A real node that is started on an old copy of its data folder is refused, with the recipe. */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { cpSync, rmSync, statSync } from "node:fs"
-import { cleanUp, Cluster, raftInfo, temporaryFolder } from "./Cluster.js"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
 
 afterEach(cleanUp)
@@ -58,8 +58,8 @@ describe("a node on an old copy of its folder", () => {
     const cluster = await Cluster.start({ flags: ["--election-timeout", "2000"] })
     const leader = await cluster.leader()
     const [follower, other] = cluster.others(leader)
+    await leader.raised()
     const client = await leader.connect()
-    while (Number((await raftInfo(client))["feature_level"]) < 6);
     await other.end("SIGTERM")
     // A copy of a running node: its next process is a legitimate successor.
     const restore = copyFolder(follower)
