@@ -3,7 +3,7 @@
  * and every snapshot that it takes or restores.
  */
 import type { StepsTo } from "../../base/Steps.js"
-import type { StateMachine, Trials } from "../../service/StateMachine.js"
+import type { StateMachine, Trial, Trials } from "../../service/StateMachine.js"
 import { choresOf, eventsOf } from "../Application.js"
 import type { Machine } from "../Application.js"
 import type { Marks } from "../engine/Marks.js"
@@ -19,16 +19,35 @@ export interface Replica {
   trialsSeen?: number
 }
 
-const watchedTrials = (replica: Replica, trials: Trials, oracles: Oracles): Trials => ({
-  ...trials,
-  current: () => {
-    const trial = trials.current()
-    // If another replica is done with the command, this one must soon get the verdict or give up.
-    const isOpen = trial !== undefined && trial.index > (oracles.commands.at(-1)?.index ?? 0)
-    if (isOpen || trial?.isDecided === true) replica.trialsSeen = (replica.trialsSeen ?? 0) + 1
-    return trial
+const watchedTrials = (
+  node: number,
+  replica: Replica,
+  trials: Trials,
+  oracles: Oracles
+): Trials => {
+  let latest: Trial | undefined
+  const watch = (trial: Trial): void => {
+    const decide = trial.decide.bind(trial)
+    latest = Object.assign(trial, {
+      decide: (verdict: Uint8Array, index: number) => {
+        oracles.decided(node, index)
+        decide(verdict, index)
+      }
+    })
   }
-})
+  return {
+    ...trials,
+    current: () => {
+      const trial = trials.current()
+      if (trial === undefined) return undefined
+      if (trial !== latest) watch(trial)
+      // If another replica is done with the command, this one must soon get the verdict or give up.
+      const isOpen = trial.index > (oracles.commands.at(-1)?.index ?? 0)
+      if (isOpen || trial.isDecided) replica.trialsSeen = (replica.trialsSeen ?? 0) + 1
+      return trial
+    }
+  }
+}
 
 function* watched(
   left: StepsTo<Uint8Array>,
@@ -87,7 +106,7 @@ export const make = (
     ...(machine.footprint === undefined ? {} : { footprint: machine.footprint }),
     ...(machine.trials === undefined
       ? {}
-      : { trials: watchedTrials(replica, machine.trials, oracles) }),
+      : { trials: watchedTrials(node, replica, machine.trials, oracles) }),
     chores: choresOf(machine)
   }
 }

@@ -392,6 +392,11 @@ export class Oracles {
     }
   }
 
+  /** Called when a node decides a trial by the verdict at `index`. */
+  decided(node: number, index: number): void {
+    VerdictOracle.checkUsed(this.#world, node, index, this.stateOf(node))
+  }
+
   /** Checks the messages in a payload that a node sends to another one. */
   sent(from: number, to: number, payload: Uint8Array): void {
     const state = this.stateOf(from)

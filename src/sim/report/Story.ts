@@ -179,6 +179,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "no-waiter-forgotten": "no client keeps waiting beside an item, or without a leader",
   "one-pop": "only a client that still waits gets a pop, and one at a time",
   "only-new-items": "a reader of new entries gets none that was acknowledged before it asked",
+  "verdict-is-committed": "a long script is decided only by a committed verdict",
   "verdict-is-synced": "a snapshot with a long script is sent only after its verdict is synced",
   "waiters-in-order": "the waiting clients of a node are served in the order of their arrival",
   "waits-on": "a waiting client whose pop finds nothing keeps waiting",

@@ -1,16 +1,34 @@
 /**
- * Checks that a snapshot which shows a long script leaves its node only when the script's verdict
- * is synced there. If logs are synced once a second, a power cut could otherwise take the verdict
- * from all logs, and the next leader could decide otherwise than the snapshot shows. That needs too
- * many faults at once for a run to wait for it.
+ * Checks that nothing depends on the verdict of a long script while the verdict can still be lost.
+ * The next leader could then decide otherwise, but that needs too many faults at once for a run to
+ * wait for it.
  */
 import * as Command from "../../kv/Command.js"
+import type { State } from "../../raft/State.js"
 import type { Committed } from "../Application.js"
 import type { World } from "../engine/World.js"
 import { nodeId } from "../faults/Scenario.js"
 import type { DurableState } from "../oracles/DurableState.js"
 
-/** Called when a node sends a part of its snapshot up to `upTo`. */
+/** Called when a node decides a trial by the verdict at `index`. */
+export const checkUsed = (
+  world: World,
+  node: number,
+  index: number,
+  state: State | undefined
+): void => {
+  if (state === undefined || index <= state.commit) return
+  world.violate(
+    "verdict-is-committed",
+    `${nodeId(node)} decides a script by the verdict at index ${index}, although its commit ` +
+      `index is ${state.commit}`
+  )
+}
+
+/**
+ * Called when a node sends a part of its snapshot up to `upTo`. If logs are synced once a second, a
+ * power cut could take a committed verdict from all of them, while the snapshot shows its script.
+ */
 export const checkSent = (
   world: World,
   node: number,
