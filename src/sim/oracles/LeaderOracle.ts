@@ -79,9 +79,12 @@ export const checkProgress = (
 export const checkConfirmed = (world: World, node: number, before: State, state: State): void => {
   if (before.term !== state.term || before.configuration !== state.configuration) return
   const { config, configuration: { outgoing, voters }, progress } = state
+  const roundOf = (id: string): number => progress[id]?.round ?? 0
+  // A follower may have answered just before its progress was reset (replication/LostEntries.ts).
+  const wasReset = (id: string): boolean => roundOf(id) < (before.progress[id]?.round ?? 0)
   const isConfirmed = (round: number): boolean =>
     [voters, outgoing].every((set) => {
-      const answered = set.filter((id) => id === config.id || (progress[id]?.round ?? 0) >= round)
+      const answered = set.filter((id) => id === config.id || roundOf(id) >= round || wasReset(id))
       return set.length === 0 || 2 * answered.length > set.length
     })
   const ended = [
