@@ -75,16 +75,25 @@ export const checkProgress = (
 /**
  * Checks that a leader takes a round of heartbeats as confirmed, for its lease or for a read, only
  * if a majority of each set of voters has answered it. The majority is counted here a second time.
+ * `sentRound` is the highest round that a node has named in a message of this term.
  */
-export const checkConfirmed = (world: World, node: number, before: State, state: State): void => {
+export const checkConfirmed = (
+  world: World,
+  node: number,
+  before: State,
+  state: State,
+  sentRound: (id: string) => number
+): void => {
   if (before.term !== state.term || before.configuration !== state.configuration) return
   const { config, configuration: { outgoing, voters }, progress } = state
-  const roundOf = (id: string): number => progress[id]?.round ?? 0
-  // A follower may have answered just before its progress was reset (replication/LostEntries.ts).
-  const wasReset = (id: string): boolean => roundOf(id) < (before.progress[id]?.round ?? 0)
+  const roundOf = (id: string): number => {
+    const round = progress[id]?.round ?? 0
+    // A follower may have answered just before its progress was reset (replication/LostEntries.ts).
+    return round < (before.progress[id]?.round ?? 0) ? sentRound(id) : round
+  }
   const isConfirmed = (round: number): boolean =>
     [voters, outgoing].every((set) => {
-      const answered = set.filter((id) => id === config.id || roundOf(id) >= round || wasReset(id))
+      const answered = set.filter((id) => id === config.id || roundOf(id) >= round)
       return set.length === 0 || 2 * answered.length > set.length
     })
   const ended = [

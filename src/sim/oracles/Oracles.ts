@@ -72,6 +72,8 @@ export class Oracles {
   readonly #leaders = new Map<Term, number>()
   /** By term: the log of the term's leader, as last seen. */
   readonly #logs = new Map<Term, Log.Log>()
+  /** By node and term: the highest heartbeat round that the node has named in a message. */
+  readonly #sentRounds = new Map<string, number>()
   readonly #promises: PromiseOracle
   readonly #storage: StorageOracle
   readonly members: MemberOracle
@@ -208,7 +210,8 @@ export class Oracles {
       LeaderOracle.checkStepDown(this.#world, node, state)
       if (before?.role === "Leader") {
         LeaderOracle.checkOwnTermCommit(this.#world, node, before, state)
-        LeaderOracle.checkConfirmed(this.#world, node, before, state)
+        const sentRound = (id: string) => this.#sentRounds.get(`${id} ${state.term}`) ?? 0
+        LeaderOracle.checkConfirmed(this.#world, node, before, state, sentRound)
       }
     }
     const leaderLog = this.#logs.get(state.term)
@@ -412,6 +415,10 @@ export class Oracles {
       if (message._tag === "SnapshotChunk") {
         const { id } = message.snapshot
         VerdictOracle.checkSent(this.#world, from, id.index, this.#durable[from]!, this.committed)
+      }
+      if ("round" in message) {
+        const key = `${nodeId(from)} ${message.term}`
+        this.#sentRounds.set(key, Math.max(this.#sentRounds.get(key) ?? 0, message.round))
       }
       if (message._tag === "TimeoutNow") this.handedOver.add(message.term)
       if (message._tag === "Forward") this.#forwards.mark(this.#world.marks, message)
