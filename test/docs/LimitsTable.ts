@@ -84,6 +84,8 @@ const { copied, lookedAtOnceBytes, lookedBytes, repliedBytes } = Limits.standard
 /** What is limited, the limit, and what happens when it is exceeded. */
 type Row = readonly [what: string, limit: string, above: string]
 
+const EXCEPT_LARGE = "the write is refused, unless it is allowed as a [large write](#large-writes)"
+
 const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
   "writes": [
     ["length of a key", bytes(Key.LIMIT_BYTES), "the write is refused"],
@@ -182,14 +184,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "searched by `LREM` and `LINSERT`, which count the whole list",
       `part of the same limit, where an element or a member of a set counts as its length plus ` +
       `${ITEM_VISIT_BYTES} bytes, and in a search as at most its length plus ${PASS_BYTES}`,
-      "the same, but see the next row"
-    ],
-    [
-      "the largest of these writes, or of those of sorted sets and `XGROUP DELCONSUMER`, if it " +
-      "names each source once",
-      `none. But a pop returns at most ${bytes(Limits.standard.repliedBytes)}, and a stored ` +
-      "result must fit under `--maxmemory` even if it is as large as its sources",
-      "the command is refused, a result with `-OOM`: pop fewer at once, or free memory"
+      EXCEPT_LARGE
     ]
   ],
   "sorted sets and hashes": [
@@ -202,7 +197,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "members that a write pops, removes as a range, or combines and stores",
       "part of the limit of writes, where each counts as its length plus about " +
       `${SortedSetAccess.MEMBER_BYTES} bytes. A removal counts the members that stay if they are fewer`,
-      "as for the items of lists and sets"
+      EXCEPT_LARGE
     ],
     [
       "members in and near the area of `GEOSEARCHSTORE`, `GEORADIUS` or `GEORADIUSBYMEMBER`",

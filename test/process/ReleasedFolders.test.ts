@@ -1,6 +1,6 @@
 /**
  * Data folders of released versions (test/folders, one cluster for each commit that
- * docs/architecture.md lists under "Versions"). This version must open them and find all data.
+ * docs/upgrades.md lists under "Releases"). This version must open them and find all data.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { cpSync } from "node:fs"
