@@ -112,8 +112,8 @@ export interface Service<T extends Types> {
    */
   readonly status: Effect<T, T["Status"]>
   /**
-   * The figures of this node, in the text format of Prometheus. Only a mock lacks them: in
-   * TypeScript, `RaftCache.metrics` spares the check. Empty for a client.
+   * The metrics of this node, in the text format of Prometheus. Only a mock lacks them: in
+   * TypeScript, `RaftCache.metrics` spares the check. A client has only those of its near cache.
    */
   readonly metrics?: Effect<T, string>
   /** The members of the cluster, as known to this node. */

@@ -34,14 +34,14 @@ export interface RedisOptions {
   readonly password?: string | undefined
   /** Makes the server speak TLS. By default, nothing is encrypted. */
   readonly tls?: TlsOptions | undefined
-  /** The path of a file of users and their rules (docs/security.md). ACL LOAD reads it again. */
+  /** The path of a file of users and their rules (docs/permissions.md). ACL LOAD reads it again. */
   readonly usersFile?: string | undefined
 }
 
 /** The severity of a log message. */
 export type LogLevel = "debug" | "info" | "warn" | "error"
 
-/** The options of a node. docs/configuration.md describes them. */
+/** The options of a node. docs/embedding.md describes them. */
 export interface Options extends NodeOptions<Duration> {
   /**
    * Makes the node serve Redis clients, too. The command `raftcache status` and nodes that join the

@@ -29,7 +29,7 @@ const tableOf = (parts: Readonly<Record<string, Flags.Table>>): string =>
   ].join("\n")
 
 const others = {
-  "status, members, transfer, snapshot, backup, export": operate,
+  "status, members, transfer, snapshot, backup, export, doctor": operate,
   restore,
   "import, besides the flags that reach a node": Record.filter(
     importing as Flags.Table,

@@ -40,6 +40,7 @@ import * as Layout from "../../src/kv/memory/Layout.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../../src/kv/scripts/Trial.js"
 import * as ValueToReply from "../../src/kv/scripts/ValueToReply.js"
 import * as SortCommand from "../../src/kv/sort/SortCommand.js"
+import * as LibraryTable from "../../src/kv/store/LibraryTable.js"
 import * as MessageHistory from "../../src/kv/store/MessageHistory.js"
 import * as ScriptTable from "../../src/kv/store/ScriptTable.js"
 import * as Undo from "../../src/kv/store/Undo.js"
@@ -220,7 +221,8 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     [
       "pending entries that `XPENDING` returns, or that `XGROUP DELCONSUMER` removes",
       `part of the limit of writes, where each counts as about ${VISIT_BYTES} bytes`,
-      "the command is refused: give `XPENDING` a lower count"
+      "the command is refused: give `XPENDING` a lower count. The removal may be a " +
+      "[large write](#large-writes)"
     ]
   ],
   "leases": [
@@ -383,7 +385,13 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "the same"
     ],
     ["bytes that one call copies, as by `BITOP`", bytes(copied.one), "the same"],
-    ["length of a script", bytes(ScriptTable.TEXT_LIMIT_BYTES), "the script is refused"],
+    ["length of a script or a library", bytes(ScriptTable.TEXT_LIMIT_BYTES), "it is refused"],
+    [
+      "all libraries of functions together",
+      `${bytes(LibraryTable.LIMIT_BYTES)}, where each library and each function counts ` +
+      `${LibraryTable.OVERHEAD_BYTES} bytes more`,
+      "the next library is refused"
+    ],
     [
       "scripts of `EVAL` that `EVALSHA` finds",
       number(Limits.standard.recentScripts),

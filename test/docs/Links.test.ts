@@ -4,18 +4,9 @@
  * The package contains all of them (test/Package.test.ts).
  */
 import { assert, it } from "@effect/vitest"
-import { existsSync, readdirSync, readFileSync } from "node:fs"
-import { dirname, join, normalize, sep } from "node:path"
-import { linksOf, textOf } from "./Markdown.js"
-
-const root = join(import.meta.dirname, "../..")
-
-const read = (path: string): string => readFileSync(join(root, path), "utf8")
-
-const filesIn = (folder: string, ending: string): ReadonlyArray<string> =>
-  readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
-    .filter((path) => path.endsWith(ending))
-    .map((path) => `${folder}/${path.split(sep).join("/")}`)
+import { existsSync } from "node:fs"
+import { dirname, join, normalize } from "node:path"
+import { filesIn, linksOf, read, root, textOf } from "./Markdown.js"
 
 const pages = ["README.md", "CHANGELOG.md", ...filesIn("docs", ".md")]
 
@@ -51,7 +42,7 @@ it("every link in the documentation leads to a page and a heading", () => {
 })
 
 it("every page that the code names exists", () => {
-  const named = filesIn("src", ".ts").flatMap((file) =>
+  const named = [...filesIn("src", ".ts"), ...filesIn("deploy", "")].flatMap((file) =>
     [...read(file).matchAll(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g)].map(([target]) =>
       [file, target] as const
     )

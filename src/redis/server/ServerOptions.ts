@@ -42,7 +42,7 @@ export interface Options {
   readonly announce?: Endpoint
   /** The password of the user "default". Without it and `usersFile`, clients need no password. */
   readonly password?: string | Redacted.Redacted | undefined
-  /** The path of a file of users and their rules (docs/security.md). ACL LOAD reads it again. */
+  /** The path of a file of users and their rules (docs/permissions.md). ACL LOAD reads it again. */
   readonly usersFile?: string | undefined
   /** Users that are already read, as by the command. `password` and `usersFile` replace them. */
   readonly users?: Users.Users

@@ -1,0 +1,75 @@
+/** Statements in the prose of the documentation that can be compared with the code. */
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+import * as CommandFlags from "../../src/cli/CommandFlags.js"
+import * as Flags from "../../src/cli/Flags.js"
+import { serve } from "../redis/FakeServer.js"
+import { filesIn, read } from "./Markdown.js"
+
+/** These pages name the flags of test scripts, and explain how feature levels work. */
+const FOR_DEVELOPERS = /^docs\/(adr\/|architecture|contributing|how-it-is|mutants|simulation)/
+
+const guides = ["README.md", ...filesIn("docs", ".md")].filter((page) => !FOR_DEVELOPERS.test(page))
+
+/** Flags of npm, Docker, Node.js and the benchmarks, which guides name without their program. */
+const FOREIGN_FLAGS = ["legacy-peer-deps", "env", "max-old-space-size", "later", "shared"]
+
+/** Code that begins with a flag, and the command lines of raftcache. */
+const ARGUMENTS = /`--\w[^`]*`|(?:`|\$ )(?:raftcache|node dist\/main\.js) (?:\\\n|[^`|\n])*/g
+
+const unwrapped = (page: string): string => read(page).replace(/\s+/g, " ")
+
+it("every flag that a guide names exists", () => {
+  const own = CommandFlags.all.flatMap((table) => Object.entries(Flags.byName(table)))
+    .flatMap(([name, { alias = name, isSecret }]) => isSecret === true ? [] : [name, alias])
+  const known = new Set([...own, "help", "version", ...FOREIGN_FLAGS])
+  const named = guides.flatMap((page) =>
+    (read(page).match(ARGUMENTS) ?? [])
+      .flatMap((code) => code.match(/(?<=--)\w[\w-]*/g) ?? [])
+      .map((flag) => ({ page, flag }))
+  )
+  assert.isNotEmpty(named)
+  assert.deepStrictEqual(named.filter(({ flag }) => !known.has(flag)), [])
+})
+
+it("the promise to users covers every entry point", () => {
+  const [promise] = /^\| the exports of .*/m.exec(read("docs/contributing.md"))!
+  const entryPoints = Object.keys(JSON.parse(read("package.json")).exports)
+    .filter((path) => path !== "./package.json")
+    .map((path) => `raftcache${path.slice(1)}`)
+  assert.sameMembers([...promise.match(/raftcache[/\w]*/g)!], entryPoints)
+})
+
+it("only the guide to upgrades names feature levels and older versions", () => {
+  const mention = /feature level|\blevel \d| (?:before|since|of|version) 0\.\d+\.\d/i
+  const pages = guides.filter((page) => mention.test(unwrapped(page)))
+  assert.deepStrictEqual(pages, ["docs/upgrades.md"])
+})
+
+it("the README lists every page", () => {
+  const readme = read("README.md")
+  const pages = filesIn("docs", ".md").filter((page) => !/^docs\/adr\/\d/.test(page))
+  assert.deepStrictEqual(pages.filter((page) => !readme.includes(`](${page}) |`)), [])
+})
+
+it.scoped("a command that is quoted as unsupported gets the quoted error", () =>
+  Effect.gen(function*() {
+    const { ask } = yield* serve()
+    const text = guides.map(unwrapped).join(" ")
+    const quoted = [...text.matchAll(/`-?(ERR ([A-Z ]+) is not supported[^`]*)`/g)]
+    assert.isNotEmpty(quoted)
+    for (const [, error, command] of quoted) {
+      const { message } = yield* Effect.flip(ask(...command!.split(" ")))
+      assert.include(message, error!)
+    }
+  }))
+
+it.scoped("the commands that a script is said not to have are refused there", () =>
+  Effect.gen(function*() {
+    const { ask } = yield* serve()
+    const [, names] = /Others, such as (.*?), are refused/.exec(unwrapped("docs/scripts.md"))!
+    for (const name of names!.match(/[A-Z]+/g)!) {
+      const { message } = yield* Effect.flip(ask("EVAL", `return redis.call('${name}')`, "0"))
+      assert.include(message, "not allowed from script", name)
+    }
+  }))
