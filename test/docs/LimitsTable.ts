@@ -171,8 +171,8 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "bytes of existing values that are copied: by `APPEND` and `BITOP`, by the first " +
       "`SETRANGE`, `SETBIT` or `BITFIELD` of each key, and an eighth of the value by `COPY`",
       `${bytes(copied.one)} for the largest write, ${bytes(copied.others)} for all others together`,
-      "the command or the whole transaction is refused. If the excess shows only while a " +
-      "transaction runs, only the writes above the limit are: use several transactions"
+      "the command or the whole transaction is refused. If the cost shows only while a " +
+      "transaction runs, only the writes above the limit are refused: use several transactions"
     ],
     [
       "digits that `INCRBYFLOAT` and `HINCRBYFLOAT` add, including those that an exponent stands for",
@@ -380,7 +380,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "the same"
     ],
     [
-      "keys of a table besides its array, and keys of the store that one script changes",
+      "keys of a Lua table outside its array part, and keys that one script changes",
       `${number(ENTRIES_LIMIT)} and ${number(Undo.KEYS_LIMIT)}`,
       "the same"
     ],

@@ -21,7 +21,7 @@ const pages: Readonly<Record<string, Readonly<Record<string, Effect.Effect<strin
     differences: Effect.sync(RedisTable.differences),
     missing: Effect.sync(RedisTable.missing)
   },
-  "monitoring": { figures: Effect.sync(FiguresTable.figures) },
+  "monitoring": { metrics: Effect.sync(FiguresTable.figures) },
   "limits": { limits: Effect.sync(LimitsTable.limits) },
   "configuration": { flags: Effect.sync(FlagsTable.flags), settings: SettingsTable.settings }
 }
