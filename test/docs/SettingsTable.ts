@@ -52,9 +52,6 @@ const meanings: Readonly<Record<string, Meaning>> = {
   "replica-read-only": { text: "every node accepts writes" },
   "slave-read-only": { text: "every node accepts writes" },
   "latency-monitor-threshold": { text: "latencies are not sampled" },
-  ...Object.fromEntries(
-    EncodingSettings.make().map(({ name }) => [name, { text: "accepted, but has no effect" }])
-  ),
   "proto-max-bulk-len": { text: "largest value, in bytes" },
   "client-output-buffer-limit": {
     text: "bytes of messages that a subscriber may leave unread before it is disconnected"
@@ -62,6 +59,8 @@ const meanings: Readonly<Record<string, Meaning>> = {
   "tcp-keepalive": { text: "seconds until an idle connection is probed" },
   "timeout": { text: "idle clients are not disconnected" }
 }
+
+const ignored = EncodingSettings.make().map(({ name }) => name)
 
 const code = (text: string): string => text === "" ? "" : `\`${text}\``
 
@@ -85,7 +84,7 @@ export const settings: Effect.Effect<string> = Effect.gen(function*() {
   const reply = (yield* ask("CONFIG", "GET", "*")) as ReadonlyArray<string>
   const values = new Map<string, string>()
   for (let at = 0; at < reply.length; at += 2) values.set(reply[at]!, reply[at + 1]!)
-  const missing = [...values.keys()].filter((name) => !(name in meanings))
+  const missing = [...values.keys()].filter((name) => !(name in meanings || ignored.includes(name)))
   if (missing.length > 0) return yield* Effect.dieMessage(`describe ${missing.join(", ")} here`)
   const rows = yield* Effect.forEach(
     Object.entries(meanings),
@@ -106,6 +105,10 @@ export const settings: Effect.Effect<string> = Effect.gen(function*() {
     "",
     row("fixed setting", "value", "meaning"),
     row("-", "-", "-"),
-    ...rows.flatMap(({ name, range, text, value }) => range ? [] : [row(name, value, text)])
+    ...rows.flatMap(({ name, range, text, value }) => range ? [] : [row(name, value, text)]),
+    "",
+    "These settings of Redis's encodings can be read and changed, but have no effect:",
+    "",
+    ...ignored.map((name) => `- ${code(name)}`)
   ].join("\n")
 }).pipe(Effect.scoped, Effect.orDie)
