@@ -226,7 +226,7 @@ export const ready: Effect.Effect<void, Unavailable, RaftCache> = Calls.request<
 )
 
 /**
- * The metrics of this node and of its Redis server, in the text format of Prometheus.
+ * The figures of this node and of its Redis server, in the text format of Prometheus.
  *
  * ```ts
  * const body = yield* RaftCache.metrics
