@@ -8,6 +8,7 @@ import { tracingChannel } from "node:diagnostics_channel"
 import type { Query } from "../access/Access.js"
 import * as Tracing from "../api/Tracing.js"
 import * as Command from "../kv/Command.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 
 /** The one object that all events of a request get. */
 interface Published {
@@ -23,12 +24,16 @@ export const hasSubscribers = (): boolean => channel.hasSubscribers
 /** Publishes the events of `tracePromise`, which itself would add the result. */
 const publish = (command: string, direct: boolean): ReturnType<Tracing.Observer> => {
   const published: Published = { command, direct }
-  channel.start.runStores(published, () => channel.end.publish(published))
-  return (failure) => {
+  const settle = (failure: Tracing.Failure | undefined): void => {
     if (failure !== undefined) channel.error.publish(Object.assign(published, { error: failure }))
     channel.asyncStart.publish(published)
     channel.asyncEnd.publish(published)
   }
+  return channel.start.runStores(published, () => {
+    channel.end.publish(published)
+    // The later events see the stores that tracers have bound to `start`.
+    return AsyncContext.bind(settle)
+  })
 }
 
 /** Publishes a read that was answered from the memory of this process. */

@@ -69,6 +69,21 @@ describe("the tracing channel", () => {
     expect(of("bob")).toEqual(["start", "end", "error", "asyncStart", "asyncEnd"])
   })
 
+  it("publishes all events within a store that is bound to start", async () => {
+    await using cache = await openMemory()
+    const { start } = tracingChannel<string, Request>("raftcache:command")
+    start.bindStore(caller, ({ command }) => command)
+    onTestFinished(() => void start.unbindStore(caller))
+    const { events } = listen()
+    await caller.run("ann", async () => {
+      await cache.set("a", "text")
+      await Promise.all([cache.get("a"), cache.increment("a").catch(() => {})])
+      expect(caller.getStore()).toBe("ann")
+    })
+    expect(events).toHaveLength(13)
+    expect(events.map((each) => each.caller)).toEqual(events.map(({ request }) => request.command))
+  })
+
   it("marks a read from the memory of the process, and shows it once", async () => {
     await using cache = await connect({ at: await serve(), near: { maxAge: "1 minute" } })
     await cache.set("a", "1")
