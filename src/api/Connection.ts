@@ -1,11 +1,9 @@
 /** The options of a client: of `connect`, and of `layerClient` for Effect 3 and 4. */
 import type { ReadMode } from "./Data.js"
-
-/** A text in the PEM format, or its bytes. */
-type Pem = string | Uint8Array
+import type { Pem, TlsClientSettings } from "./Tls.js"
 
 /** Each of `ca`, `cert` and `key` may be a file instead, which is read for each connection. */
-export interface Tls {
+export interface Tls<S = string> extends TlsClientSettings<S> {
   /** The authorities by which the client verifies the nodes. Default: those of Node.js. */
   readonly ca?: Pem | ReadonlyArray<Pem> | undefined
   readonly caFile?: string | undefined
@@ -15,8 +13,11 @@ export interface Tls {
   /** The private key of that certificate. */
   readonly key?: Pem | undefined
   readonly keyFile?: string | undefined
-  /** The name that the certificates of all nodes must have. Default: the host of each address. */
-  readonly servername?: string | undefined
+  /** A certificate with its key in the format PKCS #12, instead of `cert` and `key`. */
+  readonly pfx?: Uint8Array | undefined
+  readonly secureProtocol?: string | undefined
+  /** A result of `tls.createSecureContext`. It replaces all options that this function takes. */
+  readonly secureContext?: { readonly context: unknown } | undefined
 }
 
 /** `D` is what an entrance takes as a duration, and `S` as a secret. */
@@ -33,7 +34,7 @@ export interface Connection<D, S = string> {
   /** Shows in `CLIENT LIST` and in the slow log. Printable ASCII without spaces. */
   readonly name?: string | undefined
   /** Makes the client use TLS, as does `rediss://`. */
-  readonly tls?: boolean | Tls | undefined
+  readonly tls?: boolean | Tls<S> | undefined
   /** How current the result of a read must be. Default `linearizable`. */
   readonly reads?: ReadMode | undefined
   /**

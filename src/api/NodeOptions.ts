@@ -1,5 +1,6 @@
 /** The options of a node, for all entrances. live/options/OptionTable.ts checks them. */
 import type { ReadMode } from "./Data.js"
+import type { TlsClientSettings } from "./Tls.js"
 
 /** An initial member, and the address at which the other members reach it. */
 export interface Peer {
@@ -46,7 +47,7 @@ export interface Join<S = string> {
   /**
    * Makes the node ask with TLS: the authority of the members, and a certificate if they want one.
    */
-  readonly tls?: TlsFiles | undefined
+  readonly tls?: TlsFiles & TlsClientSettings<S> | undefined
 }
 
 /** `D` is what an entrance takes as a duration, and `S` as a secret. */

@@ -1,10 +1,19 @@
 /** Secrets in options. Only Effect 4 can open its `Redacted`, and `raftcache/promise` lacks it. */
-import { Redacted } from "effect-4"
+import { Redacted, Struct } from "effect-4"
 
 export type Secret = string | Redacted.Redacted
 
 /** The options that are secrets, or can contain one. */
-const NAMES = ["at", "credentials", "join", "password", "redis", "secret"] as const
+const NAMES = Struct.keys({
+  at: true,
+  credentials: true,
+  join: true,
+  passphrase: true,
+  password: true,
+  redis: true,
+  secret: true,
+  tls: true
+})
 
 /** The options `O`, in which each secret may be a `Redacted`. */
 export type Redactable<O> = O extends string ? Secret

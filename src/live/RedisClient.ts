@@ -1,5 +1,5 @@
 /** The program's own Redis client: for `--join`, `connect`, and the commands of an operator. */
-import { Data, Deferred, Effect, FiberId } from "effect"
+import { Data, Deferred, Effect, FiberId, Struct } from "effect"
 import type { Scope } from "effect"
 import * as Members from "../node/Members.js"
 import * as ErrorReason from "../wire/ErrorReason.js"
@@ -85,10 +85,26 @@ const needsTls = (address: Address): string => {
 /** How the error begins with which a node answers a client that does not speak TLS. */
 export const TLS_REQUIRED = "ERR this port requires TLS"
 
+const GIVE_CERTIFICATE =
+  "If the server asks clients for a certificate, give --tls-cert and --tls-key"
+
+/** The code of a failure that `checkServerIdentity` has caused. */
+const IDENTITY_REFUSED = "IDENTITY_REFUSED"
+
 /** The reasons for which TLS fails, by the code of the error, with what to do about each. */
 const TLS_ADVICE: ReadonlyArray<readonly [code: RegExp, advice: string]> = [
   [/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/, CHECK_TLS],
-  [/_ALERT_/, "If the server asks clients for a certificate, give --tls-cert and --tls-key"],
+  [
+    new RegExp(IDENTITY_REFUSED),
+    "`tls.checkServerIdentity` refuses the server. Check its certificate"
+  ],
+  [
+    /PROTOCOL_VERSION|UNSUPPORTED_PROTOCOL|NO_PROTOCOLS/,
+    "Allow a version of TLS that both ends have"
+  ],
+  [/HANDSHAKE_FAILURE/, `Allow a cipher that both ends have. ${GIVE_CERTIFICATE}`],
+  [/REVOKED|CRL/, "Check the server's certificate against `tls.crl`"],
+  [/_ALERT_/, GIVE_CERTIFICATE],
   [/ALTNAME/, "Use a name or an address that the server's certificate lists"],
   [/CERT_HAS_EXPIRED|CERT_NOT_YET_VALID/, "Renew the server's certificate, or correct the clock"],
   [/CERT|SIGNATURE|INVALID_CA/, "Give the authority of the server's certificate with --tls-ca"]
@@ -107,15 +123,38 @@ const failureOf = (address: Address, why: string, code = ""): RedisClientError =
 /** Each byte of the UTF-8 encoding becomes one character, as `encode` expects. */
 const toWord = (text: string): string => Buffer.from(text).toString("latin1")
 
+type IdentityCheck = NonNullable<TlsFiles.Given["checkServerIdentity"]>
+
+/** An exception within the handshake would end the process, so it counts as a refusal. */
+const guarded = (check: IdentityCheck): IdentityCheck => (host, certificate) => {
+  const refusal = (cause: unknown): Error =>
+    Object.assign(new Error((cause as Error | undefined)?.message ?? String(cause)), {
+      code: IDENTITY_REFUSED
+    })
+  try {
+    const error = check(host, certificate)
+    return error ? refusal(error) : undefined
+  } catch (cause) {
+    return refusal(cause)
+  }
+}
+
 /** Without `caFile`, Node.js verifies the server by the public authorities. */
 const tlsOf = ({ host }: Address, given: TlsFiles.Given) =>
   Effect.mapBoth(TlsFiles.read(given), {
     onFailure: refused,
-    onSuccess: ({ pem }): Transport.ConnectTls => ({
-      ...pem,
+    onSuccess: ({ context }): Transport.ConnectTls => ({
+      ...context,
       rejectUnauthorized: true,
       ...(HostName.isName(host) ? { servername: host } : {}),
-      ...(given.servername === undefined ? {} : { servername: given.servername })
+      ...Struct.pick(
+        given,
+        "ALPNProtocols",
+        "minDHSize",
+        "secureContext",
+        "servername"
+      ) as Transport.ConnectTls,
+      ...(given.checkServerIdentity && { checkServerIdentity: guarded(given.checkServerIdentity) })
     })
   })
 

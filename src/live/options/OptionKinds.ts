@@ -76,6 +76,11 @@ export const password: Kind<string> = {
   }
 }
 
+/** Unlike a `password`, a wrong one opens nothing, so it need not fail the call. */
+export const passphrase: Kind<string> = make((given) =>
+  Either.liftPredicate(reveal(given), Predicate.isString, () => "it is not a string")
+)
+
 /** The text of a file of secrets, or a list of its lines. A wrong value is never shown. */
 export const secrets: Kind<ReadonlyArray<string>> = make((given) => {
   const lines = [reveal(given)].flat().map(reveal)

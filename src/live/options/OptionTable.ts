@@ -106,7 +106,7 @@ export const join: Table<Join> = {
     flag: { placeholder: "ID", section: "join", help: "the lost member that this node replaces" }
   },
   credentials: { kind: group(credentials), ifWrong: "default" },
-  tls: { kind: group(TlsOptions.client), ifWrong: "refuse" }
+  tls: { kind: group(TlsOptions.ofJoin), ifWrong: "refuse" }
 }
 
 const redis: Table<Redis> = {

@@ -3,10 +3,11 @@
  * ignores much that is wrong with them, such as a list of authorities that is cut off, and explains
  * the rest badly. No message quotes a file, because it may hold a private key.
  */
-import { Effect, Either } from "effect"
+import { Effect, Either, Struct } from "effect"
 import { createPrivateKey, X509Certificate } from "node:crypto"
 import { stat } from "node:fs/promises"
 import * as Tls from "node:tls"
+import type * as Api from "../../api/Connection.js"
 import * as InputFile from "../InputFile.js"
 
 /** Paths of files in the PEM format. */
@@ -20,13 +21,26 @@ export interface Files {
 }
 
 /** An application may also give the texts themselves, as it does to `tls.connect`. */
-export interface Given extends Files, Partial<Record<"ca" | "cert" | "key", string>> {
-  /** The name that the server's certificate must have. Default: the host of the address. */
-  readonly servername?: string
-}
+export interface Given extends Omit<Api.Tls, Text>, Partial<Record<Text, string>> {}
+
+type Text = "ca" | "cert" | "key"
+
+/** The options that `tls.createSecureContext` gets as they are given. */
+export const CONTEXT_SETTINGS = [
+  "ciphers",
+  "crl",
+  "ecdhCurve",
+  "maxVersion",
+  "minVersion",
+  "passphrase",
+  "pfx",
+  "secureOptions",
+  "secureProtocol",
+  "sigalgs"
+] as const
 
 export interface Contents {
-  readonly pem: Pick<Tls.SecureContextOptions, "ca" | "cert" | "key">
+  readonly context: Tls.SecureContextOptions
   /** When the first certificate of `certFile` expires, or one that vouches for it there. */
   readonly expiresAtMillis: number
 }
@@ -68,30 +82,49 @@ const certificatesOf = (
   })
 }
 
-const keyOf = (text: string, where: string) =>
+const keyOf = (text: string, where: string, passphrase = "") =>
   Either.try({
-    try: () => createPrivateKey({ key: text, passphrase: "" }),
+    try: () => createPrivateKey({ key: text, passphrase }),
     catch: () =>
-      text.includes("ENCRYPTED")
-        ? `${where} is protected by a passphrase. Remove that with "openssl pkey"`
-        : `${where} has no complete private key. Use a PEM file, with "BEGIN PRIVATE KEY"`
+      !text.includes("ENCRYPTED")
+        ? `${where} has no complete private key. Use a PEM file, with "BEGIN PRIVATE KEY"`
+        : passphrase === ""
+        ? `${where} is protected by a passphrase. Remove that with "openssl pkey", or give it ` +
+          "as `tls.passphrase` in an application"
+        : `${where} cannot be decrypted. Check \`tls.passphrase\``
   })
 
 /** Returns when the certificate expires. */
-const checkPair = ({ certFile = "`cert`", keyFile = "`key`" }: Files, cert: string, key: string) =>
+const checkPair = (
+  { certFile = "`cert`", keyFile = "`key`", passphrase }: Given,
+  cert: string,
+  key: string
+) =>
   Either.gen(function*() {
     const chain = yield* certificatesOf(cert, `the TLS certificate file ${certFile}`)
-    if (!chain[0]!.checkPrivateKey(yield* keyOf(key, `the TLS key file ${keyFile}`))) {
+    if (!chain[0]!.checkPrivateKey(yield* keyOf(key, `the TLS key file ${keyFile}`, passphrase))) {
       return yield* Either.left(
         `the TLS key in ${keyFile} does not belong to the first certificate in ${certFile}`
       )
     }
     yield* Either.try({
-      try: () => Tls.createSecureContext({ cert, key }),
+      try: () => Tls.createSecureContext({ cert, key, passphrase }),
       catch: (cause) =>
         `OpenSSL refuses the certificate in ${certFile}: ${(cause as Error).message}`
     })
     return Math.min(...chain.map(({ validTo }) => Date.parse(validTo)))
+  })
+
+export const isUsable = (settings: Tls.SecureContextOptions): boolean =>
+  Either.isRight(Either.try(() => Tls.createSecureContext(settings)))
+
+/** TlsOptions.ts has checked each alone. Only these two depend on others. */
+const checkSettings = (settings: Tls.SecureContextOptions): Either.Either<unknown, string> =>
+  Either.try({
+    try: () => (settings.pfx ?? settings.secureProtocol) && Tls.createSecureContext(settings),
+    catch: (cause) =>
+      `the options do not go together (${(cause as Error).message}). Check that \`passphrase\` ` +
+      "belongs to `pfx`, and that no version is set beside `secureProtocol`"
   })
 
 /** Fails with an error message. Without a certificate, `expiresAtMillis` is `Infinity`. */
@@ -102,14 +135,17 @@ export const read = (files: Given): Effect.Effect<Contents, string> =>
     const ca = yield* textOf("TLS authorities", files.caFile, files.ca)
     const where = files.ca === undefined ? `the file of TLS authorities ${files.caFile}` : "`ca`"
     if (ca !== undefined) yield* certificatesOf(ca, where)
-    if (cert === undefined && key === undefined) return { pem: { ca }, expiresAtMillis: Infinity }
+    const settings = Struct.pick(files, ...CONTEXT_SETTINGS) as Tls.SecureContextOptions
+    yield* checkSettings(settings)
+    const context: Tls.SecureContextOptions = { ...settings, ca, cert, key }
+    if (cert === undefined && key === undefined) return { context, expiresAtMillis: Infinity }
     if (cert === undefined || key === undefined) {
       return yield* Effect.fail(
         "a TLS certificate (--tls-cert, certFile) and its key (--tls-key, keyFile) work only " +
           "together. Give both"
       )
     }
-    return { pem: { ca, cert, key }, expiresAtMillis: yield* checkPair(files, cert, key) }
+    return { context, expiresAtMillis: yield* checkPair(files, cert, key) }
   })
 
 /** A text that changes when one of the files is written or replaced. It costs less than `read`. */

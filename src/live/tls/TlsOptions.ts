@@ -1,15 +1,17 @@
 /**
  * The options and flags of TLS at Redis ports. The rows are like those of options/OptionTable.ts.
  */
-import { Either } from "effect"
+import { Either, Predicate } from "effect"
+import type { TlsClientSettings, TlsSettings, TlsVersion } from "../../api/Tls.js"
 import * as Flag from "../options/Flag.js"
 import { group } from "../options/OptionCheck.js"
 import type { Kind, Row, Table } from "../options/OptionCheck.js"
 import * as Kinds from "../options/OptionKinds.js"
+import { CONTEXT_SETTINGS, isUsable } from "./TlsFiles.js"
 import type { Files, Given } from "./TlsFiles.js"
 
 /** TLS of the server for Redis clients. The files are read again when they change. */
-export interface ServerTls extends Files {
+export interface ServerTls<S = string> extends Files, TlsSettings<S> {
   readonly certFile: string
   readonly keyFile: string
   /**
@@ -58,19 +60,74 @@ const pem: Row<string> = {
   }
 }
 
-const fields = group<Given>({
+/** Earlier releases start with any value of such an option, so a wrong one is only a warning. */
+const setting = <A>(kind: Kind<A>): Row<A> => ({ kind, ifWrong: "default" })
+
+const satisfying = <A>(expected: string, holds: (given: unknown) => boolean): Row<A> =>
+  setting({
+    parse: (given, { name }) =>
+      holds(given) ? Either.right(given as A) : Either.left(`${name} is not ${expected}`)
+  })
+
+/** An option whose values only OpenSSL knows. */
+const ofOpenssl = <A>(option: typeof CONTEXT_SETTINGS[number]): Row<A> =>
+  satisfying("a value that tls.createSecureContext takes", (given) => isUsable({ [option]: given }))
+
+const version = setting(Kinds.choice<TlsVersion>(["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"]))
+
+const settings: Table<TlsSettings> = {
+  passphrase: setting(Kinds.passphrase),
+  minVersion: version,
+  maxVersion: version,
+  ciphers: ofOpenssl("ciphers"),
+  ecdhCurve: ofOpenssl("ecdhCurve"),
+  sigalgs: ofOpenssl("sigalgs"),
+  secureOptions: satisfying("an integer", Number.isSafeInteger),
+  crl: ofOpenssl("crl")
+}
+
+export const ofJoin: Table<Files & TlsClientSettings> = {
   ...client,
+  ...settings,
+  servername: setting(Kinds.text),
+  checkServerIdentity: setting(Kinds.callback()),
+  rejectUnauthorized: satisfying(
+    "true, but nodes are always verified. Give their authority as caFile",
+    (given) => given === true
+  ),
+  ALPNProtocols: satisfying(
+    "a list of names",
+    (given) => Array.isArray(given) && given.every(Predicate.isString)
+  ),
+  minDHSize: setting(Kinds.integer(1, Number.MAX_SAFE_INTEGER))
+}
+
+const fields = group<Given>({
+  ...ofJoin,
   ca: pem,
   cert: pem,
   key: pem,
-  servername: { kind: Kinds.text, ifWrong: "refuse" }
+  servername: { kind: Kinds.text, ifWrong: "refuse" },
+  pfx: satisfying("the bytes of a file in the format PKCS #12", ArrayBuffer.isView),
+  secureProtocol: ofOpenssl("secureProtocol"),
+  secureContext: satisfying("a result of tls.createSecureContext", Predicate.hasProperty("context"))
 })
+
+const IN_CONTEXT = [...Object.keys(client), "ca", "cert", "key", ...CONTEXT_SETTINGS]
 
 /** The option `tls` of `connect`. */
 export const ofConnect: Kind<Given | boolean> = {
   ...fields,
-  parse: (given, context) =>
-    typeof given === "boolean" ? Either.right(given) : fields.parse(given, context)
+  parse: (given, context) => {
+    if (typeof given === "boolean") return Either.right(given)
+    return Either.map(fields.parse(given, context), (tls) => {
+      if (tls.secureContext === undefined) return tls
+      for (const name of IN_CONTEXT.filter((each) => each in tls)) {
+        context.warn(`tls.${name} is ignored, because tls.secureContext replaces it. Give only one`)
+      }
+      return tls
+    })
+  }
 }
 
 export const server: Table<ServerTls> = {
@@ -79,6 +136,7 @@ export const server: Table<ServerTls> = {
     keyFile: KEY,
     caFile: "the authorities that verify clients, and the member in --join"
   }),
+  ...settings,
   authClients: {
     kind: Kinds.choice(["yes", "no", "optional"]),
     ifWrong: "refuse",

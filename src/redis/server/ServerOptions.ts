@@ -71,14 +71,14 @@ export interface Options {
   /** Read mode of a new connection. Default `linearizable`. */
   readonly reads?: ReadMode
   /** Makes the server speak TLS. By default, nothing is encrypted. */
-  readonly tls?: TlsOptions.ServerTls | undefined
+  readonly tls?: TlsOptions.ServerTls<string | Redacted.Redacted> | undefined
 }
 
 /** The options with their defaults. */
 export type Checked =
   & Required<Omit<Options, Optional>>
-  & Pick<Options, Exclude<Optional, "password">>
-  & { readonly password?: string | undefined }
+  & Pick<Options, Exclude<Optional, "password" | "tls">>
+  & { readonly password?: string | undefined; readonly tls?: TlsOptions.ServerTls | undefined }
 
 type Optional = "announce" | "password" | "scriptWorkLimit" | "tls" | "usersFile"
 

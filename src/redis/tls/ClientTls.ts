@@ -65,7 +65,7 @@ export class ClientTls {
     const unwanted = new ClearClients()
     return {
       options: {
-        ...this.#inUse.pem,
+        ...this.#inUse.context,
         requestCert: authClients !== "no",
         rejectUnauthorized: authClients === "yes"
       },
@@ -101,7 +101,7 @@ export class ClientTls {
         return yield* Effect.fail(`${this.#options.certFile} expired at ${endOf(contents)}`)
       }
       if (isSame && this.#problem === undefined) return
-      listener.setSecureContext(contents.pem)
+      listener.setSecureContext(contents.context)
       this.#inUse = contents
       this.#problem = undefined
       yield* Effect.logInfo(

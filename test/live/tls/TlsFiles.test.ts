@@ -33,7 +33,7 @@ describe.runIf(Certificates.hasOpenssl)("the files for TLS", () => {
       for (const contents of saved) {
         const caFile = Path.join(folder, "saved")
         writeFileSync(caFile, contents)
-        assert.strictEqual((yield* TlsFiles.read({ caFile })).pem.ca, one! + other)
+        assert.strictEqual((yield* TlsFiles.read({ caFile })).context.ca, one! + other)
       }
     }))
 
