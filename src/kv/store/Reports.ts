@@ -21,6 +21,7 @@ export interface Audience {
   readonly history: ChangeHistory | undefined
   readonly messages: MessageHistory
   readonly leases: Leases
+  keyChanges: number
 }
 
 /** The database whose writes are reported (Database.ts). */
@@ -76,6 +77,7 @@ export class Reports {
 
   replaced(key: Key, before: Type | undefined, wasExpired: boolean, type: Type): void {
     this.#make(() => {
+      this.#database.shared.keyChanges++
       this.#history()?.replaced(key, before, wasExpired, type, this.#database.shared.index)
       this.#touch(key)
     })
@@ -91,6 +93,7 @@ export class Reports {
 
   removed(key: Key, type: Type, reason: Removal): void {
     this.#make(() => {
+      if (reason === "Deleted") this.#database.shared.keyChanges++
       this.#history()?.removed(key, type, reason, this.#database.shared.index)
       this.#touch(key)
     })
@@ -118,6 +121,7 @@ export class Reports {
   }
 
   #cleared(): void {
+    this.#database.shared.keyChanges++
     this.#history()?.cleared(this.#database.shared.index)
     for (const observer of this.#database.shared.observers) observer.cleared()
   }

@@ -83,6 +83,8 @@ export class Store extends Database implements Shared {
   readonly draw = PseudoRandom.from(0)
   /** Number of keys evicted since the node started, or since this number was last reset. */
   evictedKeys = 0
+  /** Grows when a command or a snapshot changes keys, but not when they expire or are evicted. */
+  keyChanges = 0
   /** The highest `usedBytes` before any log entry that this node has applied. */
   peakBytes = 0
   /** The work of the scripts of the log entry that was applied last. */

@@ -115,6 +115,12 @@ const memory: Rows = [
 
 const persistence: Rows = [
   text("loading", "Always 0.", () => 0),
+  counter(
+    "rdb_changes_since_last_save",
+    "",
+    "Changes of keys since the start, without expiry and eviction. No snapshot resets it.",
+    ({ store }) => store.keyChanges
+  ),
   gauge(
     "disk_free_bytes",
     "disk_free_bytes",
