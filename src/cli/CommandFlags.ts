@@ -176,8 +176,8 @@ export const importing = {
     ...Flag.refine(Flag.anyText("URL"), RdbFile.parseSource),
     isRequired: true,
     help: "the source: redis://USER:PASSWORD@HOST:PORT/DATABASE, rediss:// for TLS, or the " +
-      "path of an RDB file. Without /DATABASE, all databases are copied. Set RAFTCACHE_FROM " +
-      "instead to hide the password from other users"
+      "path of an RDB file, which may be gzipped. Without /DATABASE, all databases are copied. " +
+      "Set RAFTCACHE_FROM instead to hide the password from other users"
   },
   fromTlsCa: { ...file, help: "the authority of the source's certificate" },
   fromTlsCert: { ...file, help: "a certificate to show to the source" },

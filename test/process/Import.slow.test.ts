@@ -367,6 +367,15 @@ describe("import from another cluster", () => {
     await same!.said(/are the same cluster/)
   })
 
+  it("fails if the source is written meanwhile, although its keys have TTLs", async () => {
+    const { source, to, url } = await pair()
+    await source.sendAll(range(5_000, (n) => ["SET", `k${n}`, "1", "PXAT", String(FAR_MILLIS)]))
+    const program = importing(url, to)
+    while (!program.hasEnded) await source.send("INCR", "k0")
+    assert.strictEqual((await program.ended).code, 1)
+    assert.include(program.output, "the source was written meanwhile")
+  })
+
   it("fails if the cluster evicts keys meanwhile", async () => {
     const { source, to, url } = await pair(
       "--max-memory",

@@ -2,6 +2,7 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs"
 import * as Path from "node:path"
+import { gzipSync } from "node:zlib"
 import type { TestContext } from "vitest"
 import { cleanUp, temporaryFolder } from "./Cluster.js"
 import { someOfEachType } from "./Contents.js"
@@ -13,7 +14,9 @@ import {
   LIBRARY,
   omissionsOf,
   range,
-  start
+  start,
+  startRedis,
+  until
 } from "./Importing.js"
 import { MAIN, Program } from "./Program.js"
 
@@ -104,12 +107,77 @@ describe("import from a file", () => {
     assert.match(damaged.output, /the checksum is wrong.* came as far as 3 keys/)
   })
 
-  it("reads a pipe", async (context) => {
+  it("reads a pipe, and gzip unless it is cut off", async (context) => {
     const { file, node, source, target } = await saved(context, someOfEachType(10))
     const line = `cat "$0" | "$1" "$2" import --from - --at 127.0.0.1:${node.redisPort}`
-    const program = new Program(["-c", line, file, process.execPath, MAIN], { command: "sh" })
-    assert.strictEqual((await program.ended).code, 0, program.output)
-    await assertSame(source, target)
+    const piping = (path: string) =>
+      new Program(["-c", line, path, process.execPath, MAIN], { command: "sh" })
+    const [packed, bytes] = [`${file}.gz`, gzipSync(readFileSync(file))]
+    writeFileSync(packed, bytes)
+    for (const run of [() => piping(file), () => piping(packed), () => importing(packed, node)]) {
+      await target.send("FLUSHALL")
+      const program = run()
+      assert.strictEqual((await program.ended).code, 0, program.output)
+      await assertSame(source, target)
+    }
+    writeFileSync(packed, bytes.subarray(0, -1))
+    const cut = importing(packed, node)
+    assert.strictEqual((await cut.ended).code, 1)
+    assert.include(cut.output, "the gzip data is cut off")
+  })
+
+  it("does not take the base of an AOF for all data", async (context) => {
+    const { folder, node, source, target } = await start(context, 1, "--appendonly", "yes")
+    await source.sendAll([["SET", "balance", "100"], ["BGREWRITEAOF"]])
+    await until(source, "INFO persistence", /aof_rewrite_in_progress:0/)
+    await source.send("SET", "balance", "5")
+    const base = Path.join(folder, "appendonlydir", "appendonly.aof.2.base.rdb")
+    const endsWith = async (from: string, code: number, message: RegExp) => {
+      const program = importing(from, node)
+      assert.strictEqual((await program.ended).code, code, program.output)
+      assert.match(program.output, message)
+      assert.include(program.output, "redis-cli --rdb")
+    }
+    await endsWith(Path.dirname(base), 2, /is a folder with an AOF/)
+    await endsWith(base, 1, /lacks the later writes in .*incr.aof/)
+    assert.strictEqual(await target.send("DBSIZE"), 0)
+    const alone = Path.join(temporaryFolder(), "copy")
+    writeFileSync(alone, readFileSync(base))
+    await endsWith(alone, 0, /^warning: .* the base of an AOF/)
+    // As long as the mark that redis-cli leaves.
+    appendFileSync(alone, `*2\r\n$3\r\nDEL\r\n$20\r\n${"k".repeat(20)}\r\n`)
+    await endsWith(alone, 1, /not imported: 40 bytes after the end/)
+  })
+
+  it("copies odd streams and says what differs, as from a server", async (context) => {
+    const { file, folder, node, target } = await saved(context, [
+      ...["high", "low", "behind", "trimmed"].flatMap((key, at) =>
+        range(3, (n) => ["XADD", key, `${40 + at}-${n}`, "a", "b"])
+      ),
+      ["XGROUP", "CREATE", "trimmed", "g", "0"],
+      ["XREADGROUP", "GROUP", "g", "c", "STREAMS", "trimmed", ">"],
+      ["XTRIM", "trimmed", "MAXLEN", "1"]
+    ])
+    const bytes = readFileSync(file)
+    // Without a checksum.
+    bytes.fill(0, bytes.length - 8)
+    // The length, the last id, the first id, the highest deleted id, and the entries ever added.
+    const counters = (millis: number) => bytes.indexOf(Buffer.of(3, millis, 2, millis, 0, 0, 0, 3))
+    bytes.set([4], counters(40))
+    bytes.set([2, 41, 2, 41, 0, 0, 0, 2], counters(41))
+    bytes.set([3, 42, 1, 42, 0, 50], counters(42))
+    writeFileSync(file, bytes)
+    for (const from of [file, (await startRedis("--dir", folder)).url]) {
+      await target.send("FLUSHALL")
+      const program = importing(from, node)
+      assert.strictEqual((await program.ended).code, 0, program.output)
+      assert.match(program.output, /"high": .* length from 4 to 3\n/)
+      assert.match(program.output, /"low": .* length from 2 to 3, entries-added from 2 to 3\n/)
+      assert.match(program.output, /"behind": .* from 42-1 to 42-2, .* from 50-0 to 42-2\n/)
+      assert.match(program.output, /"trimmed": 2 pending entries are left out/)
+      const lengths = await target.sendAll(["high", "low", "behind"].map((key) => ["XLEN", key]))
+      assert.deepStrictEqual(lengths, [3, 3, 3])
+    }
   })
 
   it("says what is wrong with a missing file, a folder, a text and --follow", async (context) => {

@@ -7,6 +7,9 @@ import * as SourceInfo from "./SourceInfo.js"
 
 export interface Account {
   readonly say: (line: string) => void
+  /** Does not change the exit code. */
+  readonly warn: (warning: string) => void
+  /** Call it with a description of each thing that was not copied. */
   readonly omit: (omission: string) => void
   /** What is known to differ from the source, besides the omissions. */
   readonly doubts: Set<string>
@@ -29,6 +32,7 @@ export const open = (cluster: Server.Server): Effect.Effect<Account, CommandErro
     const evictions = yield* Server.evictionsOf(cluster)
     const doubts = new Set<string>()
     const say = (line: string): void => print(process.stderr, line)
+    const warn = (warning: string): void => say(`warning: ${warning}`)
     const omit = (omission: string): void => {
       doubts.add(`what is listed as "not imported" is missing`)
       say(`not imported: ${omission}`)
@@ -46,5 +50,5 @@ export const open = (cluster: Server.Server): Effect.Effect<Account, CommandErro
     if (ownKeys !== 0) {
       say(`The cluster has ${ownKeys} keys. Those whose names the source lacks will stay.`)
     }
-    return { say, omit, doubts, close }
+    return { say, warn, omit, doubts, close }
   })

@@ -3,9 +3,11 @@
  * commands. Each type is a generator that yields a read of the source and receives its reply.
  */
 import { Array as Arrays } from "effect"
+import type { History } from "../../kv/types/stream/Stream.js"
 import type { Command } from "../../live/RedisClient.js"
 import type { Value } from "../../wire/RespValue.js"
 import { inCommands } from "./Piece.js"
+import * as StreamEnd from "./StreamEnd.js"
 
 /** What the copy of one key shares with its caller. */
 export interface Copy {
@@ -14,6 +16,8 @@ export interface Copy {
   count: number
   /** Commands for the cluster. The caller sends and removes them before each read. */
   readonly writes: Array<Command>
+  /** For the last piece (Piece.ts). */
+  remark?: string | undefined
 }
 
 /**
@@ -89,27 +93,37 @@ const fieldsOf = (reply: Value): Readonly<Record<string, Value | undefined>> =>
 const option = (name: string, value: Value | undefined): Command =>
   value === undefined || value === null ? [] : [name, String(value)]
 
-/** A stream without entries exists, too. Redis makes it in this way when it rewrites its log. */
-export const emptyStream = (key: string): Command => ["XADD", key, "MAXLEN", "0", "0-1", "", ""]
+type Entry = readonly [id: string, fields: Texts]
 
 function* stream(copy: Copy): Reader {
   const { key, writes } = copy
-  let entries = 0
-  const last = yield* byIds<[string, Texts]>(
+  let count = 0n
+  let first: string | undefined
+  let last: string | undefined
+  const lastId = yield* byIds<Entry>(
     copy,
-    (start, count) => ["XRANGE", key, start, "+", "COUNT", count],
+    (start, limit) => ["XRANGE", key, start, "+", "COUNT", limit],
     ([id, fields]) => {
-      entries++
+      count++
+      first ??= id
+      last = id
       writes.push(["XADD", key, id, ...fields])
     }
   )
   const info = fieldsOf(yield () => ["XINFO", "STREAM", key])
-  const lastId = String(info["last-generated-id"])
-  if (numberOf(lastId) < last || Number(info["entries-added"]) < entries) return false
-  if (entries === 0) writes.push(emptyStream(key))
-  const added = option("ENTRIESADDED", info["entries-added"])
-  const deleted = option("MAXDELETEDID", info["max-deleted-entry-id"])
-  writes.push(["XSETID", key, lastId, ...added, ...deleted])
+  // Servers before Redis 7.0 have only the first of these.
+  const history: History = {
+    lastId: numberOf(String(info["last-generated-id"])),
+    deletedId: numberOf(String(info["max-deleted-entry-id"] ?? "0-0")),
+    added: BigInt(String(info["entries-added"] ?? count))
+  }
+  const idAt = (field: string): string | undefined => (info[field] as Entry | null)?.[0]
+  const hasChanged = idAt("first-entry") !== first || idAt("last-entry") !== last
+  if (hasChanged && (history.lastId < lastId || history.added < count)) return false
+  const length = hasChanged ? count : BigInt(String(info["length"]))
+  const { commands, remark } = StreamEnd.of(key, { count, lastId }, history, length)
+  writes.push(...commands)
+  copy.remark = remark
   if (info["groups"] === 0) return true
   for (const each of (yield () => ["XINFO", "GROUPS", key]) as ReadonlyArray<Value>) {
     yield* group(copy, fieldsOf(each))

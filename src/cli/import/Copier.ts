@@ -6,6 +6,7 @@ import * as ErrorReason from "../../wire/ErrorReason.js"
 import { isError } from "../../wire/RespValue.js"
 import type { ErrorReply, Value } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"
+import type { Account } from "./Account.js"
 import * as Piece from "./Piece.js"
 import type { Server } from "./Server.js"
 import * as Source from "./Source.js"
@@ -30,8 +31,8 @@ export const toError = (error: CommandError | string): CommandError =>
 
 export const RETRIES = Schedule.upTo(Schedule.spaced("200 millis"), "30 seconds")
 
-/** Number of refused keys that are kept until the end, because they may still be deleted. */
-const REFUSED_LIMIT = 10_000
+/** Number of keys whose report waits until the end, because they may still change. */
+const UNREPORTED_LIMIT = 10_000
 
 /** Number of bytes of a key that a message shows. */
 const SHOWN_BYTES = 200
@@ -55,14 +56,24 @@ const isHyperLogLog = (piece: Piece.Piece): boolean =>
 
 const isDeletion = ({ _tag }: Piece.Piece): boolean => _tag === "Missing" || _tag === "Refused"
 
-export interface Parts {
+/** No command makes an entry pending that its stream does not have. */
+const isUnclaimed = ([name]: Command, reply: Value | undefined): boolean =>
+  name === "XCLAIM" && Array.isArray(reply) && reply.length === 0
+
+const LOST_PENDING = "pending entries are left out, because they were deleted from the stream"
+
+/** How a stream that was copied with all its entries differs from its source. */
+interface Difference {
+  readonly remark: string | undefined
+  readonly lostPending: number
+}
+
+export interface Parts extends Pick<Account, "omit" | "warn"> {
   /** The connection, in the database that is written. */
   readonly cluster: Server
   /** The number of that database. */
   readonly database: number
   readonly hasHyperLogLogs: boolean
-  /** Called with a description of each key that was not copied. */
-  readonly report: (omission: string) => void
 }
 
 export class Copier {
@@ -71,6 +82,7 @@ export class Copier {
   readonly #parts: Parts
   /** Why keys were not copied. */
   readonly #refused = new Map<string, string>()
+  readonly #differences = new Map<string, Difference>()
   #written = new WrittenKeys()
 
   constructor(parts: Parts) {
@@ -80,13 +92,12 @@ export class Copier {
   /** Makes these keys what they are at the source. Deletes only keys that it has written. */
   copy(source: Source.Source, names: ReadonlyArray<Value>): Effect.Effect<void, CommandError> {
     return Effect.suspend(() => {
-      const { database, report } = this.#parts
+      const { database, omit } = this.#parts
       const keys = new Set<string>()
       for (const name of names) {
         if (typeof name === "string" && name.length <= Key.LIMIT_BYTES) keys.add(name)
-        else {report(
-            `${typeof name === "string" ? nameOf(name, database) : "a key"}: ${Piece.LONG_NAME}`
-          )}
+        else if (typeof name === "string") omit(`${nameOf(name, database)}: ${Piece.LONG_NAME}`)
+        else omit(`a key: ${Piece.LONG_NAME}`)
       }
       // A page of a list must not be written twice, so after an election the keys are copied anew.
       // A node applies writes in order: one with an unknown outcome cannot take effect later.
@@ -111,10 +122,15 @@ export class Copier {
     this.#refused.clear()
   }
 
-  reportRefused(): void {
-    const { database, report } = this.#parts
-    for (const [key, why] of this.#refused) report(`${nameOf(key, database)}: ${why}`)
+  report(): void {
+    const { database, omit, warn } = this.#parts
+    for (const [key, why] of this.#refused) omit(`${nameOf(key, database)}: ${why}`)
+    for (const [key, { lostPending, remark }] of this.#differences) {
+      if (remark !== undefined) warn(`${nameOf(key, database)}: ${remark}`)
+      if (lostPending > 0) warn(`${nameOf(key, database)}: ${lostPending} ${LOST_PENDING}`)
+    }
     this.#refused.clear()
+    this.#differences.clear()
   }
 
   /**
@@ -131,6 +147,7 @@ export class Copier {
       for (const [piece, replies] of yield* this.#send(pieces)) {
         const { key } = piece
         const error = replies.find(isError)
+        this.#noteDifference(piece, replies)
         if (isDeletion(piece)) this.#written.delete(key)
         if (piece._tag !== "Missing" || !hasExpired(replies[0])) this.changes++
         if (error === undefined) continue
@@ -150,7 +167,19 @@ export class Copier {
       : undefined
     if (!isDeletion(piece)) this.#written.add(piece.key)
     if (why === undefined) this.#refused.delete(piece.key)
-    else if (this.#refused.set(piece.key, why).size > REFUSED_LIMIT) this.reportRefused()
+    else if (this.#refused.set(piece.key, why).size > UNREPORTED_LIMIT) this.report()
+  }
+
+  #noteDifference(piece: Piece.Piece, replies: ReadonlyArray<Value>): void {
+    const { key } = piece
+    if (piece._tag !== "Commands") return void this.#differences.delete(key)
+    if (piece.commands[0]?.[0] === "DEL") this.#differences.delete(key)
+    const before = this.#differences.get(key)
+    const remark = piece.remark ?? before?.remark
+    const unclaimed = piece.commands.filter((command, at) => isUnclaimed(command, replies[at]))
+    const lostPending = (before?.lostPending ?? 0) + unclaimed.length
+    if (remark === undefined && lostPending === 0) return
+    if (this.#differences.set(key, { remark, lostPending }).size > UNREPORTED_LIMIT) this.report()
   }
 
   /** Returns the replies to each piece. Fails with an error reply that is not about one key. */

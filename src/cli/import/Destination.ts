@@ -5,26 +5,26 @@ import type { Address } from "../../live/RedisClient.js"
 import { isError } from "../../wire/RespValue.js"
 import type { Value } from "../../wire/RespValue.js"
 import type { CommandError } from "../CommandError.js"
+import type { Account } from "./Account.js"
 import { Copier, isTransient, quote, RETRIES, toError } from "./Copier.js"
 import * as Server from "./Server.js"
 
-export interface Destination {
+export interface Destination extends Pick<Account, "omit" | "warn"> {
   readonly cluster: Server.Server
   /** Whether it has lists, sets, sorted sets and streams. */
   readonly hasDataTypes: boolean
   readonly hasHyperLogLogs: boolean
-  /** Called with a description of each thing that was not copied. */
-  readonly report: (omission: string) => void
 }
 
 export const open = (
   address: Address,
-  report: Destination["report"]
+  { omit, warn }: Account
 ): Effect.Effect<Destination, CommandError, Scope.Scope> =>
   Effect.gen(function*() {
     const cluster = yield* Server.open("the cluster", address)
     const hasDataTypes = yield* Server.has(cluster, "LLEN")
-    return { cluster, hasDataTypes, hasHyperLogLogs: yield* Server.has(cluster, "PFCOUNT"), report }
+    const hasHyperLogLogs = yield* Server.has(cluster, "PFCOUNT")
+    return { cluster, hasDataTypes, hasHyperLogLogs, omit, warn }
   })
 
 export const copierOf = (self: Destination, database: number): Copier =>
@@ -54,12 +54,12 @@ export const leftOut = (database: number, keys: number, why: string | undefined)
 
 /** Loads a library of functions, in place of one of the same name. */
 export const loadLibrary = (
-  { cluster, report }: Destination,
+  { cluster, omit }: Destination,
   code: string
 ): Effect.Effect<void, CommandError> =>
   Effect.gen(function*() {
     const loading = cluster.send([["FUNCTION", "LOAD", "REPLACE", code]])
     const why = yield* refusalTo(Effect.map(loading, ([reply]) => reply))
     const [, name = ""] = /name=(\S*)/i.exec(code) ?? []
-    if (why !== undefined) report(`the library of functions ${quote(name)}: ${why}`)
+    if (why !== undefined) omit(`the library of functions ${quote(name)}: ${why}`)
   })

@@ -8,9 +8,9 @@ import type { Event } from "../../kv/rdb/FileReader.js"
 import type { Part } from "../../kv/rdb/Parts.js"
 import * as StreamId from "../../kv/types/stream/StreamId.js"
 import type { Command } from "../../live/RedisClient.js"
-import { emptyStream } from "./Collections.js"
 import { nameOf } from "./Copier.js"
 import * as Piece from "./Piece.js"
+import * as StreamEnd from "./StreamEnd.js"
 
 /** A batch is full at this size of its commands. */
 const BATCH_BYTES = 256 * 1024
@@ -34,7 +34,7 @@ interface Current {
   readonly omitted: Array<string>
   /** The size of its commands so far. */
   bytes: number
-  hasEntries: boolean
+  readonly entries: StreamEnd.Entries
   /** The last group of a stream. */
   group: string
 }
@@ -49,7 +49,7 @@ const scoreOf = (score: number): string => Object.is(score, -0) ? "-0" : String(
 
 const commandsOf = (
   current: Current,
-  part: Exclude<Part, { _tag: "String" | "Omitted" }>
+  part: Exclude<Part, { _tag: "History" | "String" | "Omitted" }>
 ): ReadonlyArray<Command> => {
   const { group, key } = current
   switch (part._tag) {
@@ -71,16 +71,11 @@ const commandsOf = (
         }))
       )
     case "Entries":
-      current.hasEntries = true
+      current.entries.count += BigInt(part.items.length)
+      current.entries.lastId = part.items.at(-1)![0]
       return part.items.map((
         [id, words]
       ) => ["XADD", key, StreamId.format(id), ...words.map(textOf)])
-    case "History": {
-      const { added, deletedId, lastId } = part.history
-      const counts = ["ENTRIESADDED", `${added}`, "MAXDELETEDID", StreamId.format(deletedId)]
-      const setting = ["XSETID", key, StreamId.format(lastId), ...counts]
-      return current.hasEntries ? [setting] : [emptyStream(key), setting]
-    }
     case "Group": {
       const { name, progress: { entriesRead, lastId } } = part
       const read = ["ENTRIESREAD", `${entriesRead}`]
@@ -172,6 +167,9 @@ export class FileBatches {
       const { expiresAtMillis, key } = current
       const value = textOf(event.value)
       this.#push({ _tag: "String", key, value, expiresAtMillis }, Piece.costOf([key, value]))
+    } else if (event._tag === "History") {
+      const end = StreamEnd.of(current.key, current.entries, event.history, event.length)
+      this.#write(current, end.commands, end.remark)
     } else this.#write(current, commandsOf(current, event))
   }
 
@@ -179,16 +177,17 @@ export class FileBatches {
     if (expiresAtMillis !== undefined && expiresAtMillis < this.#nowMillis) return
     const key = keyOf(name)
     if (key.length > Key.LIMIT_BYTES) return this.#refuse(key, Piece.LONG_NAME)
-    this.#current = { key, expiresAtMillis, omitted: [], bytes: 0, hasEntries: false, group: "" }
+    const entries: StreamEnd.Entries = { count: 0n, lastId: StreamId.MIN }
+    this.#current = { key, expiresAtMillis, omitted: [], bytes: 0, entries, group: "" }
     if (type !== "string") this.#write(this.#current, [["DEL", key]])
   }
 
-  #write(current: Current, commands: ReadonlyArray<Command>): void {
+  #write(current: Current, commands: ReadonlyArray<Command>, remark?: string): void {
     const { key } = current
     if (!commands.every(Piece.fits)) return this.#refuse(key, Piece.TOO_LARGE)
     const bytes = commands.reduce((sum, command) => sum + Piece.costOf(command), 0)
     current.bytes += bytes
-    this.#push({ _tag: "Commands", key, commands, expiresAtMillis: undefined }, bytes)
+    this.#push({ _tag: "Commands", key, commands, remark, expiresAtMillis: undefined }, bytes)
   }
 
   /** The TTL is set last, because later pieces would bring back a key that has expired. */

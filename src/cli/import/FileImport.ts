@@ -5,18 +5,23 @@
 import { Clock, Effect } from "effect"
 import type { Scope } from "effect"
 import { FileReader, RdbError } from "../../kv/rdb/FileReader.js"
+import type { Head } from "../../kv/rdb/FileReader.js"
 import { codeOf } from "../../live/SystemError.js"
 import { CommandError } from "../CommandError.js"
 import * as ProgressBar from "../ProgressBar.js"
+import * as Aof from "./Aof.js"
 import { isTransient, toError } from "./Copier.js"
 import type { Copier } from "./Copier.js"
 import * as Destination from "./Destination.js"
 import { FileBatches } from "./FileBatches.js"
 import type { Batch } from "./FileBatches.js"
+import * as Gzip from "./Gzip.js"
 import type { RdbFile } from "./RdbFile.js"
 
-/** The length of the mark that `redis-cli --rdb -` leaves after the end. */
+/** `redis-cli --rdb -` leaves a mark of this many hexadecimal digits after the end. */
 const MARK_BYTES = 40
+
+const isMark = (bytes: Buffer): boolean => /^[\da-f]+$/.test(bytes.toString("latin1"))
 
 /** A database of the file, and its copier or why the cluster does not take it. */
 interface Database {
@@ -42,6 +47,8 @@ class FileImport {
   readonly #destination: Destination.Destination
   readonly #nowMillis: number
   readonly #databases = new Map<number, Database>()
+  /** How far the file was read, before and after decompression. */
+  #storedBytes = 0
   #readBytes = 0
   #keys = 0
   /** Number of batches that were written at least once. */
@@ -58,14 +65,14 @@ class FileImport {
   }
 
   position(): ProgressBar.Position {
-    const { lengthBytes } = this.#file
-    return lengthBytes === undefined
+    const { storedBytes } = this.#file
+    return storedBytes === undefined
       ? { fraction: 0, text: `${this.#keys} keys` }
-      : ProgressBar.ofBytes(`${this.#keys} keys,`, this.#readBytes, Math.max(1, lengthBytes))
+      : ProgressBar.ofBytes(`${this.#keys} keys,`, this.#storedBytes, Math.max(1, storedBytes))
   }
 
   run(): Effect.Effect<void, CommandError> {
-    const isPipe = this.#file.lengthBytes === undefined
+    const isPipe = this.#file.storedBytes === undefined
     return this.#pass().pipe(
       Effect.catchIf((error) => isPipe && isTransient(error), () =>
         new CommandError({
@@ -80,8 +87,8 @@ class FileImport {
 
   #report(): void {
     for (const [number, { copier, keys }] of this.#databases) {
-      if (typeof copier !== "string") copier.reportRefused()
-      else this.#destination.report(Destination.leftOut(number, keys, copier))
+      if (typeof copier !== "string") copier.report()
+      else this.#destination.omit(Destination.leftOut(number, keys, copier))
     }
   }
 
@@ -90,14 +97,18 @@ class FileImport {
     return Effect.gen(this, function*() {
       const reader = new FileReader(this.#file.lengthBytes)
       const batches = new FileBatches(this.#nowMillis)
-      const chunks = this.#file.read()
+      const chunks = this.#file.read((position) => void (this.#storedBytes = position))
       let count = 0
+      let tail = Buffer.alloc(0)
       const write = (batch: Batch): Writing =>
-        ++count > this.#settled ? this.#write(batch, count) : Effect.void
+        ++count > this.#settled
+          ? Effect.zipRight(this.#checkKind(reader.head), this.#write(batch, count))
+          : Effect.void
       this.#readBytes = 0
       const reading = Effect.gen(this, function*() {
         for (let chunk; (chunk = yield* this.#next(chunks)) !== undefined;) {
           this.#readBytes += chunk.length
+          tail = Buffer.concat([tail, chunk.subarray(-MARK_BYTES)]).subarray(-MARK_BYTES)
           const found = batches.of(reader.feed(chunk))
           for (let next; (next = yield* orDamage(() => found.next().value)) !== undefined;) {
             yield* write(next)
@@ -109,9 +120,16 @@ class FileImport {
       yield* write(batches.end())
       if (damage !== undefined) return yield* this.#damaged(damage)
       const rest = this.#readBytes - reader.offset
-      if (rest !== 0 && rest !== MARK_BYTES) {
-        this.#destination.report(`${rest} bytes after the end of RDB, such as commands of an AOF`)
-      }
+      if (rest === 0 || (rest === MARK_BYTES && isMark(tail))) return
+      this.#destination.omit(`${rest} bytes after the end of RDB, such as commands of an AOF`)
+    })
+  }
+
+  /** Does nothing after the first write. */
+  #checkKind(head: Head): Effect.Effect<void, CommandError> {
+    return Effect.gen(this, function*() {
+      const warning = this.#counted === 0 ? yield* Aof.check(this.#file, head) : undefined
+      if (warning !== undefined) this.#destination.warn(warning)
     })
   }
 
@@ -120,7 +138,7 @@ class FileImport {
   ): Effect.Effect<Uint8Array | undefined, RdbError> {
     return Effect.tryPromise({
       try: async () => (await chunks.next()).value,
-      catch: (cause) => new RdbError(this.#readBytes, `a read has failed (${codeOf(cause)})`)
+      catch: (cause) => new RdbError(this.#readBytes, failureOf(cause))
     })
   }
 
@@ -150,7 +168,7 @@ class FileImport {
         this.#keys += batch.keys
         database.keys += batch.keys
         for (const code of batch.libraries) yield* Destination.loadLibrary(this.#destination, code)
-        for (const omission of batch.omissions) this.#destination.report(omission)
+        for (const omission of batch.omissions) this.#destination.omit(omission)
       }
       if (batch.isOpen) return
       this.#settled = count
@@ -169,6 +187,11 @@ class FileImport {
     })
   }
 }
+
+const failureOf = (cause: unknown): string =>
+  Gzip.isDamage(codeOf(cause))
+    ? `the gzip data is cut off or damaged (${(cause as Error).message})`
+    : `a read has failed (${codeOf(cause)})`
 
 const isDamage = (error: unknown): error is RdbError => error instanceof RdbError
 

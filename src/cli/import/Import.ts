@@ -58,7 +58,7 @@ const fromFile = (path: string, options: Options) =>
     const account = yield* beforeWrites(
       Effect.flatMap(Server.open("the cluster", target), Account.open)
     )
-    const destination = yield* beforeWrites(Destination.open(target, account.omit))
+    const destination = yield* beforeWrites(Destination.open(target, account))
     yield* amidWrites(FileImport.run(file, destination))
     yield* Fiber.join(yield* shielded(account.close(file.name)))
   })

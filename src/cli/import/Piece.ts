@@ -26,7 +26,12 @@ export type Piece =
     readonly isFirst: boolean
   }
   /** A page of any collection. The first one deletes the key. */
-  | Content & { readonly _tag: "Commands"; readonly commands: ReadonlyArray<Command> }
+  | Content & {
+    readonly _tag: "Commands"
+    readonly commands: ReadonlyArray<Command>
+    /** How the copy differs from the source, although it has all data. */
+    readonly remark?: string | undefined
+  }
   | { readonly _tag: "Missing"; readonly key: string }
   /** The cluster cannot store the key. */
   | { readonly _tag: "Refused"; readonly key: string; readonly why: string }

@@ -69,8 +69,8 @@ export const open = (
   address: Address
 ): Effect.Effect<Shard, CommandError, Scope.Scope> =>
   Effect.gen(function*() {
-    const { database, isFollowing, omit, progress } = all
-    const destination = yield* Destination.open(all.cluster, omit)
+    const { database, isFollowing, progress } = all
+    const destination = yield* Destination.open(all.cluster, all)
     const source = (yield* Server.open("the source", address)).inDatabase(database ?? 0)
     progress.total += database === undefined
       ? yield* SourceInfo.countKeys(source)
@@ -117,24 +117,34 @@ const findDatabases = (self: Shard): Effect.Effect<ReadonlyArray<Database>, Comm
 /** Imports the shard. With `--follow`, calls `copied` in between, and ends after `isEnding`. */
 export const run = (self: Shard, copied: () => void): Effect.Effect<void, CommandError> =>
   Effect.gen(function*() {
-    const { all, databases, refusals, source } = self
+    const { all, databases, refusals } = self
     if (!all.isFollowing) yield* awaitMaster(self)
-    const before = yield* SourceInfo.read(source)
+    const before = yield* currentInfo(self)
     yield* copyAll(self)
     copied()
     if (all.isFollowing) yield* follow(self, before)
     const hasLibraries = all.database === undefined && (yield* copyLibraries(self))
-    const after = yield* SourceInfo.read(source)
-    if (!all.isFollowing && SourceInfo.wasWritten(before, after)) {
+    const after = yield* currentInfo(self)
+    const wasWritten = all.isFollowing ? "no" : SourceInfo.wasWritten(before, after)
+    if (wasWritten === "yes") {
       all.doubts.add("the source was written meanwhile. Stop its writers first, or use --follow")
+    } else if (wasWritten === "unknown") {
+      all.warn(
+        `the INFO of ${Members.formatAddress(self.address)} does not tell whether clients wrote ` +
+          "during the import. If they did, stop them and import again, or use --follow"
+      )
     }
     if (!all.isRaftcache && SourceInfo.isCutOff(after)) all.doubts.add(cutOff(self))
-    for (const { copier } of databases.values()) copier.reportRefused()
+    for (const { copier } of databases.values()) copier.report()
     for (const [number, keys] of SourceInfo.databasesOf(after)) {
       if (!databases.has(number)) all.omit(Destination.leftOut(number, keys, refusals.get(number)))
     }
     for (const other of SourceInfo.besidesKeys(after, hasLibraries)) all.omit(other)
   })
+
+/** A node of raftcache catches up with its leader for a read, but not for INFO. */
+const currentInfo = ({ source }: Shard): Effect.Effect<SourceInfo.Info, CommandError> =>
+  Effect.zipRight(source.ask("DBSIZE"), SourceInfo.read(source))
 
 /** The source does not report their changes, so they come last. Returns whether it lists them. */
 const copyLibraries = ({ destination, source }: Shard): Effect.Effect<boolean, CommandError> =>

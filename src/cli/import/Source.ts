@@ -257,7 +257,7 @@ const ofCollection = (
     const commands = writes.splice(0)
     if (!commands.every(Piece.fits)) return refused(key, Piece.TOO_LARGE)
     return step.done === true
-      ? { piece: { _tag: "Commands", key, commands, expiresAtMillis } }
+      ? { piece: { _tag: "Commands", key, commands, remark: copy.remark, expiresAtMillis } }
       : {
         piece: { _tag: "Commands", key, commands, expiresAtMillis: undefined },
         next: ofCollection(copy, reader, step.value, bytes)

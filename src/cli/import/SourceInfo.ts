@@ -41,16 +41,24 @@ export const offsetOf = (info: Info): string | undefined =>
 export const isCutOff = (info: Info): boolean =>
   offsetOf(info) !== undefined && info.get("master_link_status") !== "up"
 
-/** Whether clients have certainly written between the two moments. */
-export const wasWritten = (before: Info, after: Info): boolean => {
-  // A replica counts the expiry of keys as writes.
+const CHANGES = "rdb_changes_since_last_save"
+
+/** Whether clients have written between the two moments. */
+export const wasWritten = (before: Info, after: Info): "yes" | "no" | "unknown" => {
+  if (swapsOf(before) !== swapsOf(after)) return "yes"
+  // raftcache up to 0.3.0 counts only the entries of its log.
+  const field = after.has(CHANGES) ? CHANGES : "last_applied_index"
+  const [first, last] = [Number(before.get(field)), Number(after.get(field))]
+  // A save resets the counter.
+  const wasSaved = last < first ||
+    before.get("rdb_last_save_time") !== after.get("rdb_last_save_time")
+  if (!wasSaved && last === first) return "no"
+  const isRedisReplica = offsetOf(after) !== undefined && !after.has("raftcache_version")
+  const countsExpiry = isRedisReplica || field !== CHANGES
   const hasTtls = [...before].some(([name, value]) =>
     DATABASE.test(name) && !/expires=0/.test(value)
   )
-  if (offsetOf(after) !== undefined && hasTtls) return false
-  const changesOf = (info: Info): number => Number(info.get("rdb_changes_since_last_save"))
-  const wasSaved = before.get("rdb_last_save_time") !== after.get("rdb_last_save_time")
-  return swapsOf(before) !== swapsOf(after) || changesOf(after) > (wasSaved ? 0 : changesOf(before))
+  return last > 0 && !(countsExpiry && hasTtls) ? "yes" : "unknown"
 }
 
 const DATABASE = /^db(\d+)$/

@@ -49,7 +49,24 @@ const CHECKSUM_VERSION = 5
 
 const HEADER = new RegExp(`^(?:${MAGIC}|${VALKEY_MAGIC})(\\d+)$`)
 
+/** The auxiliary fields that are 1 in the base of an AOF: from Redis 7.0 on, and before. */
+const AOF_FIELDS = ["aof-base", "aof-preamble"]
+
+const textOf = (bytes: Uint8Array): string => Latin1.decode(bytes, 0, bytes.length)
+
+const isOpcode = (code: number): boolean =>
+  code >= Opcode.KEY_META || code === Opcode.RAM_LRU || code === Opcode.SLOT_NUMBER
+
+/** What the beginning of a file says about its kind. */
+export interface Head {
+  /** The first bytes, also if they are not those of RDB. */
+  text: string
+  isAofBase: boolean
+}
+
 export class FileReader {
+  /** Complete before the first event. */
+  readonly head: Head = { text: "", isAofBase: false }
   readonly #input: Input
   readonly #events: Reading<void, Event>
   #isComplete = false
@@ -60,7 +77,7 @@ export class FileReader {
 
   /** With the length of the file, a damaged length in it is an error at once. */
   constructor(lengthBytes: number = Infinity) {
-    this.#input = new Input(lengthBytes)
+    this.#input = new Input(lengthBytes, "file")
     this.#events = this.#read()
   }
 
@@ -90,7 +107,8 @@ export class FileReader {
 
   *#read(): Reading<void, Event> {
     const input: Input = this.#input
-    const [, digits] = HEADER.exec(Latin1.decode(yield* input.bytes(HEADER_BYTES), 0, HEADER_BYTES))
+    this.head.text = textOf(yield* input.bytes(HEADER_BYTES))
+    const [, digits] = HEADER.exec(this.head.text)
       ?? input.fail(`this is not an RDB file, which begins with ${MAGIC} or ${VALKEY_MAGIC}`)
     this.#version = Number(digits)
     if (!isKnownVersion(this.#version)) {
@@ -98,7 +116,7 @@ export class FileReader {
     }
     for (let code = yield* input.byte(); code !== Opcode.END; code = yield* input.byte()) {
       input.refusal = undefined
-      yield* code < Opcode.KEY_META ? this.#key(code) : this.#record(code)
+      yield* isOpcode(code) ? this.#record(code) : this.#key(code)
     }
     if (this.#version >= CHECKSUM_VERSION) {
       const actual = input.checksum()
@@ -147,14 +165,17 @@ export class FileReader {
         yield* input.string()
         yield* input.repeat(() => this.#skipLengths(2))
         return yield { _tag: "Skipped", what: "an unfinished import of slots, which may lack keys" }
-      case Opcode.AUX:
-        yield* input.string()
-        return yield* input.string()
+      case Opcode.AUX: {
+        const [name, value] = [yield* input.string(), yield* input.string()]
+        return this.head.isAofBase ||= AOF_FIELDS.includes(textOf(name)) && textOf(value) === "1"
+      }
       case Opcode.SLOT_INFO:
         return yield* this.#skipLengths(3)
       case Opcode.RESIZE_DB:
         return yield* this.#skipLengths(2)
       case Opcode.IDLE:
+      case Opcode.RAM_LRU:
+      case Opcode.SLOT_NUMBER:
         return yield* input.length()
       case Opcode.FREQUENCY:
         return yield* input.byte()

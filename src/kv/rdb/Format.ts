@@ -55,8 +55,11 @@ export const Type = {
   SET_LISTPACK: 20,
   /** Adds the time at which a consumer was last active. */
   STREAM_LISTPACKS_3: 21,
-  /** Valkey's hash with TTLs of fields. In Redis, only candidates for 7.4 used 22 and 23. */
+  /** Valkey's hash with TTLs of fields. */
   VALKEY_HASH_2: 22,
+  /** Release candidates of Redis 7.4 wrote these two: 24 and 25 without the earliest time. */
+  HASH_METADATA_PRE_GA: 22,
+  HASH_LISTPACK_EX_PRE_GA: 23,
   /** A hash with TTLs of fields, which are relative to the earliest. */
   HASH_METADATA: 24,
   HASH_LISTPACK_EX: 25,
@@ -68,6 +71,9 @@ export const Type = {
 } as const
 
 export const Opcode = {
+  /** Only Redis Enterprise writes these two. Each has one length, which is not data. */
+  RAM_LRU: 107,
+  SLOT_NUMBER: 121,
   /** What modules attach to the next key. */
   KEY_META: 243,
   VALKEY_SLOT_IMPORT: 243,

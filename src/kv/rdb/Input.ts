@@ -14,10 +14,12 @@ export type Reading<A, Yielded = never> = Generator<Yielded | undefined, A, unde
 export class RdbError extends Error {
   /** Number of bytes that were read when the problem showed. */
   readonly offset: number
+  readonly problem: string
 
   constructor(offset: number, problem: string) {
     super(`at byte ${offset}: ${problem}`)
     this.offset = offset
+    this.problem = problem
   }
 }
 
@@ -52,6 +54,11 @@ export class Input {
   refusal: string | undefined
   /** The bytes that decompression has produced, plus the work that readers have added. */
   workBytes = 0
+  /**
+   * One odd value must not end the reading of a file. A payload is checked strictly, and that may
+   * change only with the feature level (RestoreCommand.ts).
+   */
+  readonly isFile: boolean
   #lengthBytes: number
   readonly #checksum = new Crc64()
   #chunk: Uint8Array = NO_BYTES
@@ -59,7 +66,8 @@ export class Input {
   #at = 0
 
   /** If the total length is known, a length that exceeds it is an error at once. */
-  constructor(lengthBytes: number) {
+  constructor(lengthBytes: number, kind: "file" | "payload" = "payload") {
+    this.isFile = kind === "file"
     this.#lengthBytes = lengthBytes
   }
 
@@ -83,6 +91,22 @@ export class Input {
 
   fail(problem: string): never {
     throw new RdbError(this.offset, problem)
+  }
+
+  /** The value is damaged, but its end can be found. In a file, only this value is refused. */
+  reject(problem: string): void {
+    if (!this.isFile) this.fail(problem)
+    this.refusal ??= `a damaged value (at byte ${this.offset}: ${problem})`
+  }
+
+  /** Runs a reader of a string that was already taken from the input. A failure is a `reject`. */
+  *unpack<Yielded>(reading: Reading<void, Yielded>): Reading<void, Yielded> {
+    try {
+      yield* reading
+    } catch (error) {
+      if (!(error instanceof RdbError)) throw error
+      this.reject(error.problem)
+    }
   }
 
   *byte(): Reading<number> {

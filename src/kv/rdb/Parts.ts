@@ -40,7 +40,8 @@ type Batch<Tag extends keyof Items> = Tag extends unknown
 export type Part =
   | { readonly _tag: "String"; readonly value: Uint8Array }
   | Batch<keyof Items>
-  | { readonly _tag: "History"; readonly history: History }
+  /** In a file, both may contradict the entries. */
+  | { readonly _tag: "History"; readonly history: History; readonly length: bigint }
   | { readonly _tag: "Group"; readonly name: string; readonly progress: Progress }
   | { readonly _tag: "Consumer"; readonly consumer: Consumer }
   /** The value is complete except for `what`, which raftcache has no place for. */

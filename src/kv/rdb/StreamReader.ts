@@ -53,14 +53,18 @@ class EntriesReader {
     yield* this.#batches.flush()
   }
 
+  *#node(): Reading<void, Part> {
+    const input = this.#input
+    yield* input.unpack(this.#entries(yield* input.string(), yield* input.string()))
+  }
+
   /**
    * A node is an id and a listpack. The listpack begins with the numbers of live and of deleted
    * entries, and with fields that its entries may share. Their ids are relative to the node's.
    */
-  *#node(): Reading<void, Part> {
+  *#entries(key: Uint8Array, listpack: Uint8Array): Reading<void, Part> {
     const input: Input = this.#input
-    const key = yield* input.string()
-    const elements = new Elements(input, "listpack", yield* input.string())
+    const elements = new Elements(input, "listpack", listpack)
     if (input.refusal !== undefined) return
     if (key.length !== ID_BYTES) input.fail(`an id of a stream has ${key.length} bytes`)
     const base = idIn(key)
@@ -80,7 +84,7 @@ class EntriesReader {
       elements.integer()
       if ((flags & EntryFlag.DELETED) === 0 && this.#add(id, words)) yield* this.#batches.flush()
     }
-    if (left !== 0 && input.refusal === undefined) input.fail(WRONG_SIZE)
+    if (left !== 0 && input.refusal === undefined && !input.isFile) input.fail(WRONG_SIZE)
   }
 
   /** Reads `each` elements for each field. With `shared`, a name is put before each element. */
@@ -140,7 +144,7 @@ class Unowned {
   *read(): Reading<void> {
     const input = this.#input
     const id = idIn(yield* input.bytes(ID_BYTES))
-    if (this.#rows > 0 && id <= this.#idAt(this.#rows - 1)) this.#fail(id, "is out of order")
+    if (this.#rows > 0 && id <= this.#idAt(this.#rows - 1)) this.#reject(id, "is out of order")
     const millis = BigInt(Math.max(0, yield* input.millis()))
     const deliveries = yield* input.unsigned()
     if (this.#cells.length === ROW_CELLS * this.#rows) {
@@ -152,17 +156,17 @@ class Unowned {
     this.left++
   }
 
-  take(id: Id, consumer: string): Pending {
+  take(id: Id, consumer: string): Pending | undefined {
     let row = 0
     for (let end = this.#rows; row < end;) {
       const middle = row + end >>> 1
       if (this.#idAt(middle) < id) row = middle + 1
       else end = middle
     }
-    if (row === this.#rows || this.#idAt(row) !== id) this.#fail(id, "is not in its group")
+    if (row === this.#rows || this.#idAt(row) !== id) return this.#reject(id, "is not in its group")
     const at = ROW_CELLS * row
     const millis = this.#cells[at + 2]!
-    if (millis === TAKEN) this.#fail(id, "has two consumers")
+    if (millis === TAKEN) return this.#reject(id, "has two consumers")
     this.#cells[at + 2] = TAKEN
     this.left--
     const deliveries = BigInt.asIntN(64, this.#cells[at + 3]!)
@@ -173,8 +177,8 @@ class Unowned {
     return StreamId.make(this.#cells[ROW_CELLS * row]!, this.#cells[ROW_CELLS * row + 1]!)
   }
 
-  #fail(id: Id, problem: string): never {
-    return this.#input.fail(`the pending entry ${StreamId.format(id)} ${problem}`)
+  #reject(id: Id, problem: string): undefined {
+    this.#input.reject(`the pending entry ${StreamId.format(id)} ${problem}`)
   }
 }
 
@@ -195,6 +199,7 @@ function* readGroup(input: Input, type: number): Reading<void, Part> {
   function* readOwned(consumer: string): Reading<void, Part> {
     yield* input.repeat(function*() {
       const pending = unowned.take(idIn(yield* input.bytes(ID_BYTES)), consumer)
+      if (pending === undefined) return
       // The store repeats both names twice for each entry.
       if (batches.add(pending, 2 * (group.length + consumer.length))) yield* batches.flush()
     })
@@ -218,7 +223,9 @@ function* readGroup(input: Input, type: number): Reading<void, Part> {
     }
     yield* readOwned(RELEASED)
   }
-  if (unowned.left > 0) input.fail("a pending entry has no consumer")
+  if (unowned.left === 0) return
+  if (!input.isFile) input.fail("a pending entry has no consumer")
+  yield { _tag: "Omitted", what: `${unowned.left} unowned pending entries` }
 }
 
 /** Skips what XADD IDMP remembers: two settings, the messages of each producer, two counters. */
@@ -248,11 +255,17 @@ export function* readStream(input: Input, type: number): Reading<void, Part> {
     yield* readId(input)
     history = { lastId, deletedId: yield* readId(input), added: yield* input.unsigned() }
   }
-  if (input.refusal === undefined && (size !== entries.size || history.added < size)) {
-    input.fail(WRONG_SIZE)
+  if (!input.isFile) {
+    if (input.refusal === undefined && (size !== entries.size || history.added < size)) {
+      input.fail(WRONG_SIZE)
+    }
+    if (lastId < entries.lastId) input.fail("a stream has an entry after its last id")
   }
-  if (lastId < entries.lastId) input.fail("a stream has an entry after its last id")
-  yield { _tag: "History", history: { ...history, added: BigInt.asIntN(64, history.added) } }
+  yield {
+    _tag: "History",
+    history: { ...history, added: BigInt.asIntN(64, history.added) },
+    length: size
+  }
   yield* input.repeat(() => readGroup(input, type))
   if (type >= Type.STREAM_LISTPACKS_4) yield* skipProducers(input)
 }

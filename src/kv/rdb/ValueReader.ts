@@ -43,8 +43,10 @@ const scoreIn = (text: Uint8Array): number => {
   return Double.parse(Latin1.decode(text, 0, text.length)) ?? NaN
 }
 
-const scored = (input: Input, member: Uint8Array, score: number): Scored =>
-  Number.isNaN(score) ? input.fail("a score is not a number") : [member, score]
+const scored = (input: Input, member: Uint8Array, score: number): Scored => {
+  if (Number.isNaN(score)) input.reject("a score is not a number")
+  return [member, score]
+}
 
 const word = (elements: Elements): Uint8Array => elements.word()
 
@@ -97,14 +99,23 @@ const single = <Tag extends keyof Items>(read: (input: Input) => Reading<Items[T
     if (batches.add(item, kind.measure(input, item))) yield* batches.flush()
   }
 
-const packed = <Tag extends keyof Items>(packing: Packing): Fill<Tag> =>
-  function*(input, kind, batches) {
-    const elements = new Elements(input, packing, yield* input.string())
+const packed = <Tag extends keyof Items>(packing: Packing): Fill<Tag> => {
+  function* read(
+    bytes: Uint8Array,
+    input: Input,
+    kind: Kind<Tag>,
+    batches: Batches<Tag>
+  ): Reading<void, Part> {
+    const elements = new Elements(input, packing, bytes)
     while (elements.hasNext) {
       const item = kind.unpack(elements, input)
       if (batches.add(item, kind.measure(input, item))) yield* batches.flush()
     }
   }
+  return function*(input, kind, batches) {
+    yield* input.unpack(read(yield* input.string(), input, kind, batches))
+  }
+}
 
 const repeated = <Tag extends keyof Items>(fill: Fill<Tag>): Fill<Tag> => (input, kind, batches) =>
   input.repeat(() => fill(input, kind, batches))
@@ -224,9 +235,18 @@ const OF_REDIS: Readers = {
   [Type.ARRAY]: foreign(skipArray)
 }
 
+const OF_REDIS_FILES: Readers = {
+  ...OF_REDIS,
+  [Type.HASH_METADATA_PRE_GA]: plain(HASH, function*(input) {
+    const millis = yield* input.length()
+    return expiring(yield* readField(input), millis)
+  }),
+  [Type.HASH_LISTPACK_EX_PRE_GA]: collection(EXPIRING_HASH, packed("listpack"))
+}
+
 const OF_VALKEY: Readers = { ...COMMON, [Type.VALKEY_HASH_2]: plain(HASH, readValkeyField) }
 
 /** The reader for a `Type` in this version of the format. */
 export const readerOf = (input: Input, type: number, version: number): ValueReader =>
-  (version === Version.VALKEY_9 ? OF_VALKEY : OF_REDIS)[type] ??
+  (version === Version.VALKEY_9 ? OF_VALKEY : input.isFile ? OF_REDIS_FILES : OF_REDIS)[type] ??
     input.fail(`${type} is not a known type of value`)

@@ -4,7 +4,18 @@ import type { Event } from "../../../src/kv/rdb/FileReader.js"
 import { Opcode, Type } from "../../../src/kv/rdb/Format.js"
 import { STRING_LIMIT_BYTES } from "../../../src/kv/rdb/Input.js"
 import { BATCH_ITEMS } from "../../../src/kv/rdb/Parts.js"
-import { bytesOf, compressed, eventsOf, fileOf, long, textOf } from "./Handmade.js"
+import {
+  bytesOf,
+  compressed,
+  consumer,
+  eventsOf,
+  fileOf,
+  group,
+  listpack,
+  long,
+  stream,
+  textOf
+} from "./Handmade.js"
 import type { Piece } from "./Handmade.js"
 import { EXPIRES_AT, LIBRARY, sampleOf, servers } from "./Samples.js"
 
@@ -85,6 +96,47 @@ describe("the reader of files", () => {
     ])
   })
 
+  it.each<readonly [string, number, Piece]>([
+    ["a score is not a number", Type.ZSET, [2n, "a", 253, "b", "1"]],
+    ["the listpack that ends here is damaged", Type.HASH_LISTPACK, listpack("no value")],
+    ["of a stream is out of order", Type.STREAM_LISTPACKS, stream([2, 1]).slice(1)],
+    [
+      "has two consumers",
+      Type.STREAM_LISTPACKS,
+      stream([1], group("g", [1], consumer("a", 1), consumer("b", 1))).slice(1)
+    ]
+  ])("skips only the key of a value with the problem: %s", (problem, type, value) => {
+    const lines = linesOf([type, "odd", value, key])
+    assert.match(lines.at(-4)!, new RegExp(`^Skipped a damaged value .*${problem}.* odd$`))
+    assert.deepStrictEqual(lines.slice(-3), next)
+  })
+
+  it("keeps a stream with pending entries that have no consumer, and counts them", () => {
+    const lines = linesOf(stream([1, 2], group("g", [1, 2])).toSpliced(1, 0, "s"))
+    assert.deepStrictEqual(lines.slice(-2), ["Omitted 2 unowned pending entries", "KeyEnd"])
+  })
+
+  it("skips the records of Redis Enterprise, also between a key and its expiry", () => {
+    const records = [121, 9_000n, Opcode.EXPIRE_MILLIS, long(5n), 107, 2n ** 40n, key]
+    assert.deepStrictEqual(linesOf(records), next.with(0, "Key next string 5"))
+  })
+
+  it("reads the hashes of the release candidates of Redis 7.4", () => {
+    const lines = linesOf([
+      [Type.HASH_METADATA_PRE_GA, "h", 2n, 0n, "a", "1", 9n, "b", "2"],
+      [Type.HASH_LISTPACK_EX_PRE_GA, "i", listpack("a", 1, 0, "b", 2, 9)]
+    ])
+    assert.deepStrictEqual([lines[1], lines[4]], ["Fields a 1 b 2 9", "Fields a 1 b 2 9"])
+  })
+
+  it.each(["aof-base", "aof-preamble"])("knows the base of an AOF by %s", (field) => {
+    for (const value of ["0", "1"]) {
+      const reader = new FileReader()
+      eventsOf(fileOf([Opcode.AUX, field, value, Opcode.AUX, "other", "1"]), 1, reader)
+      assert.strictEqual(reader.head.isAofBase, value === "1")
+    }
+  })
+
   it("reads the encodings of servers before Redis 5", () => {
     const zipmap = textOf(bytesOf(1, "name", 1, 2, 0x76, 0, 0, 0xff))
     const ziplist = textOf(bytesOf([16, 0, 0, 0, 13, 0, 0, 0, 2, 0], [0, "a"], [3, 0xf6], 0xff))
@@ -108,7 +160,7 @@ describe("the reader of files", () => {
       "Fields a 1 b 2 9",
       "KeyEnd"
     ])
-    assert.throws(() => linesOf(hash), "at byte 10: 22 is not a known type of value")
+    assert.throws(() => linesOf(hash), RdbError)
   })
 
   it("yields a collection in batches, before its end has arrived", () => {

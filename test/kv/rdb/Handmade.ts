@@ -3,7 +3,7 @@ import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import { Crc64 } from "../../../src/kv/rdb/Crc64.js"
 import { FileReader } from "../../../src/kv/rdb/FileReader.js"
 import type { Event } from "../../../src/kv/rdb/FileReader.js"
-import { Opcode, Version } from "../../../src/kv/rdb/Format.js"
+import { Opcode, Type, Version } from "../../../src/kv/rdb/Format.js"
 import { Output } from "../../../src/kv/rdb/Output.js"
 
 /** A number is one byte, a bigint is a length, a text is a string, and bytes are themselves. */
@@ -46,6 +46,32 @@ export const listpack = (...elements: ReadonlyArray<number | string>): string =>
   )
   return textOf(bytesOf(long(BigInt(body.length + 7)).subarray(0, 4), 0xff, 0xff, body, 0xff))
 }
+
+const id = (sequence: number): Uint8Array => new Uint8Array(16).with(15, sequence)
+
+/** A stream whose entries have these sequence numbers, and whose last id is 0-5. */
+export const stream = (
+  sequences: ReadonlyArray<number>,
+  ...groups: ReadonlyArray<Piece>
+): ReadonlyArray<Piece> => {
+  const entries = sequences.flatMap((sequence) => [2, 0, sequence, "v", 4])
+  const node = [textOf(id(0)), listpack(sequences.length, 0, 1, "f", 0, ...entries)]
+  const counts = [BigInt(sequences.length), 0n, 5n, BigInt(groups.length)]
+  return [Type.STREAM_LISTPACKS, 1n, node, counts, groups]
+}
+
+export const counted = (items: ReadonlyArray<Piece>): Piece => [BigInt(items.length), items]
+
+export const group = (name: string, pending: Array<number>, ...consumers: Array<Piece>): Piece => [
+  [name, 0n, 5n],
+  counted(pending.map((sequence) => [id(sequence), long(1n), 1n])),
+  counted(consumers)
+]
+
+export const consumer = (name: string, ...owned: Array<number>): Piece => [
+  [name, long(1n)],
+  counted(owned.map(id))
+]
 
 /** LZF for `head`, then `runs` times 264 bytes that repeat its last `period`, then `tail`. */
 export const compressed = (head: Uint8Array, period: number, runs: number, tail: Piece): Piece => {

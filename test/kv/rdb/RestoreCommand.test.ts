@@ -9,7 +9,17 @@ import { Container, Type, Version } from "../../../src/kv/rdb/Format.js"
 import { commands, WORK_LIMIT_BYTES } from "../../../src/kv/rdb/RestoreCommand.js"
 import { IS_LONG } from "../../Long.js"
 import type { Shown } from "../types/Replica.js"
-import { bytesOf, compressed, listpack, long, payloadOf, textOf } from "./Handmade.js"
+import {
+  bytesOf,
+  compressed,
+  consumer,
+  counted,
+  group,
+  listpack,
+  long,
+  payloadOf,
+  stream
+} from "./Handmade.js"
 import type { Piece } from "./Handmade.js"
 import { Restoring } from "./Restoring.js"
 import { questionsFor, sampleOf, servers } from "./Samples.js"
@@ -40,29 +50,6 @@ describe.each(servers)("RESTORE of the payloads of %s", (server) => {
 })
 
 const text = payloadOf([Type.STRING, "v"])
-
-const id = (sequence: number): Uint8Array => new Uint8Array(16).with(15, sequence)
-
-/** A stream whose entries have these sequence numbers, and whose last id is 0-5. */
-const stream = (sequences: ReadonlyArray<number>, ...groups: ReadonlyArray<Piece>): Piece => {
-  const entries = sequences.flatMap((sequence) => [2, 0, sequence, "v", 4])
-  const node = [textOf(id(0)), listpack(sequences.length, 0, 1, "f", 0, ...entries)]
-  const counts = [BigInt(sequences.length), 0n, 5n, BigInt(groups.length)]
-  return [Type.STREAM_LISTPACKS, 1n, node, counts, groups]
-}
-
-const counted = (items: ReadonlyArray<Piece>): Piece => [BigInt(items.length), items]
-
-const group = (name: string, pending: Array<number>, ...consumers: Array<Piece>): Piece => [
-  [name, 0n, 5n],
-  counted(pending.map((sequence) => [id(sequence), long(1n), 1n])),
-  counted(consumers)
-]
-
-const consumer = (name: string, ...owned: Array<number>): Piece => [
-  [name, long(1n)],
-  counted(owned.map(id))
-]
 
 /** A list with nodes of about a million zeros, in about 24 KB each. */
 const expanding = (nodes: number): Uint8Array => {
@@ -105,6 +92,14 @@ describe("RESTORE", () => {
     assert.deepStrictEqual(replica.run("hkeys h"), ["b"])
     replica.run(9)
     assert.deepStrictEqual([replica.restore("h", hash), replica.run("dbsize")], ["OK", 0])
+  })
+
+  it("refuses the odd values that an import takes from a file", () => {
+    const miscounted = stream([1]).with(3, [2n, 0n, 5n, 0n])
+    const early = [Type.HASH_LISTPACK_EX_PRE_GA, listpack("a", 1, 0)]
+    for (const value of [miscounted, early]) {
+      assert.match(new Restoring().restore("k", payloadOf(value)) as string, /^ERR Bad data format/)
+    }
   })
 
   it("is refused below its feature level", () => {
