@@ -25,6 +25,13 @@ if (asks("--help", "-h") || argv[0] === "help") {
   )
 } else if (asks("--version", "-v")) {
   process.stdout.write(`${Version.VERSION}\n`)
+  // Other programs take -v for "verbose".
+  if (argv.length > 1) {
+    process.stderr.write(
+      "raftcache: the other arguments are ignored, because -v and --version only print the " +
+        "version. Leave that flag out to run the command\n"
+    )
+  }
 } else {
   const { run } = await import("./cli/Program.js")
   run(argv)

@@ -9,6 +9,7 @@ import * as DevCluster from "./DevCluster.js"
 import * as DevKeys from "./DevKeys.js"
 import * as Flags from "./Flags.js"
 import * as Logs from "./Logs.js"
+import * as NodeFolder from "./NodeFolder.js"
 
 const print = (line: string) => Effect.sync(() => void process.stdout.write(`${line}\n`))
 
@@ -50,10 +51,24 @@ const announce = (cluster: DevCluster.DevCluster, first: string) =>
     }
   })
 
+/** The members are in the data. With too few of them, the command waits for a leader for ever. */
+const warnOfOtherSize = (data: string, nodes: number): Effect.Effect<void> =>
+  Effect.gen(function*() {
+    let count = 0
+    while (yield* NodeFolder.hasData(`${data}/n${count + 1}`)) count++
+    if (count === 0 || count === nodes) return
+    yield* Effect.logWarning(
+      `${data} has a cluster of ${count}, and --nodes ${nodes} does not change its members. ` +
+        `Give --nodes ${count}, another --data, or --memory`
+    )
+  })
+
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
-    const options = yield* Flags.ofCommand(argv, CommandFlags.dev)
-    const { data, logLevel, memory, nodes, port } = options
+    const given = yield* Flags.given(argv, CommandFlags.dev)
+    const { data, logLevel, memory, nodes, port } = yield* Flags.read(CommandFlags.dev, given)
+    if (memory) yield* Flags.warnOfUnused(given, ["data"], "--memory uses no folder")
+    else yield* warnOfOtherSize(data, nodes)
     yield* Effect.gen(function*() {
       const startedAt = yield* Clock.currentTimeMillis
       const cluster = yield* DevCluster.make({

@@ -43,8 +43,12 @@ const ENVIRONMENT_PREFIX = "RAFTCACHE_"
 export const toVariable = (flag: string): string =>
   ENVIRONMENT_PREFIX + flag.replaceAll("-", "_").toUpperCase()
 
-/** The texts of the flags on a command line, by name. */
-export type Given = ReadonlyMap<string, string>
+/** The texts of the flags on a command line, by name. Of a repeated flag, the last one counts. */
+export type Given = ReadonlyMap<string, ReadonlyArray<string>>
+
+/** Whether a flag is given with different values. */
+export const isRepeated = (source: Given, name: string): boolean =>
+  new Set(source.get(name)).size > 1
 
 interface Parsed {
   /** The arguments that are neither flags nor values of flags. */
@@ -69,16 +73,25 @@ export const parse = (
         names,
         (name) => ({ type: named[name]!.placeholder === undefined ? "boolean" : "string" }) as const
       )
-      const { positionals, values } = parseArgs({ args: [...argv], options, allowPositionals })
-      const texts = Object.entries(values).map(([flag, value]) => [names[flag]!, String(value)])
-      return { positionals, given: new Map(texts as Array<[string, string]>) }
+      const { positionals, tokens } = parseArgs({
+        args: [...argv],
+        options,
+        allowPositionals,
+        tokens: true
+      })
+      const given = new Map<string, ReadonlyArray<string>>()
+      for (const token of tokens.filter((each) => each.kind === "option")) {
+        const name = names[token.name]!
+        given.set(name, [...given.get(name) ?? [], token.value ?? "true"])
+      }
+      return { positionals, given }
     },
     catch: (cause) => {
       const [sentence] = String((cause as Error).message).split(". ")
       return new UsageError({ message: sentence ?? "the flags are invalid" })
     }
   }).pipe(Either.filterOrLeft(
-    ({ given }) => [...given.values()].filter((text) => text === "-").length <= 1,
+    ({ given }) => [...given.values()].filter((texts) => texts.at(-1) === "-").length <= 1,
     () => new UsageError({ message: "only one flag can be -, the standard input or output" })
   ))
 
@@ -118,11 +131,14 @@ const valueOf = (
   warnings: Array<string>
 ): Either.Either<unknown, string> => {
   const variable = toVariable(name)
-  const text = source.get(name) ?? process.env[variable]
+  const text = source.get(name)?.at(-1) ?? process.env[variable]
   const origin = source.has(name) ? `--${name}` : variable
   const warn = (problem: string): void => void warnings.push(`${origin} ${problem}`)
   const unset = flag.isRequired ? Either.left(`--${name} is missing`) : Either.right(flag.default)
   if (text === undefined) return unset
+  if (isRepeated(source, name)) {
+    warn("is given more than once, and only its last value is used. Give it once")
+  }
   if (text === "" && flag.ignoresEmpty === true) {
     warn("is empty, so it has no effect and protects nothing. Give it a value, or leave it out")
     return unset
@@ -163,6 +179,20 @@ export const ofCommand = <T extends Table>(
   flags: T
 ): Effect.Effect<Values<T>, UsageError> =>
   Effect.flatMap(given(argv, flags), (source) => read(flags, source))
+
+/**
+ * Warns of those of the named flags that are on the command line. Their variables cause no warning,
+ * because they may be set for another command.
+ */
+export const warnOfUnused = (
+  source: Given,
+  names: ReadonlyArray<string>,
+  why: string
+): Effect.Effect<void> =>
+  logWarnings({
+    warnings: names.filter((name) => source.has(name))
+      .map((name) => `--${name} is ignored, because ${why}. Leave it out`)
+  })
 
 /** Warns of the variables that look like ours, but that none of the tables has. */
 export const warnOfVariables = (tables: ReadonlyArray<Table>): Effect.Effect<void> =>

@@ -7,6 +7,7 @@ import * as RaftCache from "../cache/RaftCache.js"
 import * as GarbageLimit from "../live/memory/GarbageLimit.js"
 import * as NodeDisk from "../live/NodeDisk.js"
 import type * as NodeOptions from "../live/NodeOptions.js"
+import * as RedisUrl from "../live/tls/RedisUrl.js"
 import * as Members from "../node/Members.js"
 import { Node } from "../node/Node.js"
 import { ReloadRequests } from "../redis/server/Reload.js"
@@ -49,6 +50,9 @@ const clusterOptionsOf = (
 const aboutFlag = ({ message }: RaftCache.Invalid): Flags.UsageError =>
   new Flags.UsageError({ message: message.replace(/^(?=(bind|join|listen|peers)\b)/, "--") })
 
+const ONLY_FOR_JOIN =
+  "it is for --join. The passwords of clients are in --requirepass-file and --users"
+
 /** Leaves out the flags that have no value. */
 const whereSet = <O extends object>(values: O) =>
   Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as {
@@ -81,7 +85,12 @@ export const run = (argv: ReadonlyArray<string>) =>
     const users = yield* Secrets.users(own).pipe(Logs.ofNode(id))
     const tls = yield* TlsFlags.read(source, join.at !== undefined)
     const redis = { ...whereSet({ ...server, reads, tls: tls.server }), ...own.redis, users }
-    const credentials = join.at === undefined ? undefined : yield* Secrets.credentials(own)
+    if (join.at === undefined) {
+      yield* Flags.warnOfUnused(source, ["user", "password-file"], ONLY_FOR_JOIN)
+    }
+    const credentials = join.at === undefined
+      ? undefined
+      : yield* Secrets.credentials(own, Either.getOrThrow(RedisUrl.parseList(join.at)).urls)
     const cluster = yield* clusterOptionsOf(peers, join, whereSet({ credentials, tls: tls.client }))
     const secret = yield* Secrets.ofCluster(own)
     const settings = { ...whereSet({ ...options, secret }), ...cluster, id, data }

@@ -8,7 +8,7 @@ import * as Path from "node:path"
 import * as FolderReader from "../live/FolderReader.js"
 import * as DataFolder from "../node/log/DataFolder.js"
 
-const hasData = (folder: string): Effect.Effect<boolean> =>
+export const hasData = (folder: string): Effect.Effect<boolean> =>
   FolderReader.holds(folder, DataFolder.FILE)
 
 /** The data folder for `--data given`: itself, or its subfolder `id` if only that has data. */

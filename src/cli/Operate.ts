@@ -152,7 +152,7 @@ export const run = (name: string, argv: ReadonlyArray<string>) =>
     const request = requests[name]!(positionals)
     if (typeof request === "string") return yield* new Flags.UsageError({ message: request })
     const { json, ...options } = yield* Flags.read(CommandFlags.operate, given)
-    const address = yield* Target.of(options)
+    const address = yield* Target.of(options, given)
     const reply = yield* Effect.mapError(
       RedisClient.ask(address, request.command),
       Target.forOperators

@@ -42,7 +42,7 @@ export const command = (
   if (first === "restore") return Restore.run(rest)
   if (first === "import") return Import.run(rest)
   if (first === "export") return Export.run(rest)
-  if (first === "hash-password") return Effect.interruptible(Secrets.hash)
+  if (first === "hash-password") return Effect.interruptible(Secrets.hash(rest))
   if (first === "sim") return Effect.flatMap(simulator, ({ run }) => run(rest))
   if (first === "demo") return Effect.flatMap(demo, ({ run }) => run(rest))
   if (first !== undefined && Operate.names.includes(first)) {

@@ -7,11 +7,13 @@
  * to another node.
  */
 import { Effect, Either } from "effect"
+import { isDeepStrictEqual } from "node:util"
 import * as TextInput from "../base/bytes/TextInput.js"
 import * as InputFile from "../live/InputFile.js"
 import type { Credentials } from "../live/RedisClient.js"
 import { codeOf } from "../live/SystemError.js"
 import * as ClusterSecret from "../live/tcp/ClusterSecret.js"
+import type { RedisUrl } from "../live/tls/RedisUrl.js"
 import * as UsersFile from "../redis/acl/UsersFile.js"
 import * as PasswordHash from "../redis/state/PasswordHash.js"
 import * as Users from "../redis/state/Users.js"
@@ -86,15 +88,31 @@ const readPassword = (flag: string, file: string): Effect.Effect<string, Flags.U
     return password
   })
 
+/** Warns if the variable of the secret `name` differs from its file, which takes precedence. */
+const warnOfVariable = <A>(
+  name: string,
+  inVariable: A | undefined,
+  inFile: A
+): Effect.Effect<void> =>
+  Effect.logWarning(
+    `${Flags.toVariable(name)} is ignored, because --${name}-file is set, too. Set only one`
+  ).pipe(
+    Effect.when(() => inVariable !== undefined && !isDeepStrictEqual(inVariable, inFile)),
+    Effect.asVoid
+  )
+
 const passwordOf = (
-  flag: string,
+  name: string,
   file: string | undefined,
   otherwise: string | undefined
 ): Effect.Effect<string | undefined, Flags.UsageError> =>
-  file === undefined ? Effect.succeed(otherwise) : readPassword(flag, file)
+  file === undefined ? Effect.succeed(otherwise) : Effect.tap(
+    readPassword(`--${name}-file`, file),
+    (password) => warnOfVariable(name, otherwise, password)
+  )
 
 const defaultPasswordOf = ({ requirepass, requirepassFile }: Options) =>
-  passwordOf("--requirepass-file", requirepassFile, requirepass)
+  passwordOf("requirepass", requirepassFile, requirepass)
 
 /** The users who can log in to this node. If there are none, clients need no password. */
 export const users = (options: Options): Effect.Effect<Users.Users, Flags.UsageError> =>
@@ -115,11 +133,19 @@ export const users = (options: Options): Effect.Effect<Users.Users, Flags.UsageE
  * "default".
  */
 export const credentials = (
-  options: Options
+  options: Options,
+  urls: ReadonlyArray<RedisUrl>
 ): Effect.Effect<Credentials | undefined, Flags.UsageError> =>
   Effect.gen(function*() {
-    const password = yield* passwordOf("--password-file", options.passwordFile, options.password)
+    const password = yield* passwordOf("password", options.passwordFile, options.password)
     if (password !== undefined) return { user: options.user, password }
+    if (options.user !== Users.DEFAULT_USER && !urls.some(({ user }) => user === options.user)) {
+      yield* Effect.logWarning(
+        "--user is ignored, because its password is missing. Give --password-file or " +
+          "RAFTCACHE_PASSWORD"
+      )
+    }
+    if (urls.every((url) => url.password !== undefined)) return undefined
     const defaultPassword = yield* defaultPasswordOf(options)
     return defaultPassword === undefined
       ? undefined
@@ -134,23 +160,36 @@ export const ofCluster = (
     if (clusterSecretFile === undefined) return clusterSecret
     const flag = "--cluster-secret-file"
     const text = yield* read(flag, clusterSecretFile)
-    return yield* Either.mapLeft(ClusterSecret.parse(text), (why) => usage(`${flag}: ${why}`))
+    const lines = yield* Either.mapLeft(
+      ClusterSecret.parse(text),
+      (why) => usage(`${flag}: ${why}`)
+    )
+    yield* warnOfVariable("cluster-secret", clusterSecret, lines)
+    return lines
   })
 
 /** `raftcache hash-password < file`: prints the hash of the first line. */
-export const hash: Effect.Effect<void, Flags.UsageError> = Effect.gen(function*() {
-  const text = yield* read("the standard input", "-")
-  const [password = ""] = text.split(/\r?\n/, 1)
-  if (TextInput.isGarbled(password)) return yield* usage(garbled("the password"))
-  if (password === "") {
-    return yield* usage(
-      "the first line of the input is empty, but must be the password. Usage: " +
-        "raftcache hash-password < FILE"
-    )
-  }
-  const doubt = doubtAbout(text)
-  if (doubt !== undefined) {
-    yield* Effect.logWarning(`the input ${doubt}. Its whole first line is the password`)
-  }
-  process.stdout.write(`${PasswordHash.format(yield* PasswordHash.make(bytesOf(password)))}\n`)
-})
+export const hash = (argv: ReadonlyArray<string>): Effect.Effect<void, Flags.UsageError> =>
+  Effect.gen(function*() {
+    // They are not quoted, because one may be the password.
+    if (argv.length > 0) {
+      yield* Effect.logWarning(
+        "the arguments are ignored, because the password is read from the standard input. Usage: " +
+          "raftcache hash-password < FILE"
+      )
+    }
+    const text = yield* read("the standard input", "-")
+    const [password = ""] = text.split(/\r?\n/, 1)
+    if (TextInput.isGarbled(password)) return yield* usage(garbled("the password"))
+    if (password === "") {
+      return yield* usage(
+        "the first line of the input is empty, but must be the password. Usage: " +
+          "raftcache hash-password < FILE"
+      )
+    }
+    const doubt = doubtAbout(text)
+    if (doubt !== undefined) {
+      yield* Effect.logWarning(`the input ${doubt}. Its whole first line is the password`)
+    }
+    process.stdout.write(`${PasswordHash.format(yield* PasswordHash.make(bytesOf(password)))}\n`)
+  })

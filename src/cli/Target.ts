@@ -13,12 +13,21 @@ export type Options = Omit<Flags.Values<typeof CommandFlags.operate>, "json">
  * The address in `--at`, with the user, the password and the files for TLS. To reach another member
  * in the same way, replace its `host` and `port`.
  */
-export const of = (options: Options): Effect.Effect<RedisClient.Address, Flags.UsageError> =>
+export const of = (
+  options: Options,
+  given: Flags.Given
+): Effect.Effect<RedisClient.Address, Flags.UsageError> =>
   Effect.gen(function*() {
     const { at, caFile, certFile, keyFile } = options
-    const credentials = yield* Secrets.credentials(options)
     const url = at.password === undefined ? at : { user: options.user, ...at }
-    const address = RedisUrl.addressOf(url, { credentials, tls: { caFile, certFile, keyFile } })
+    const credentials = yield* Secrets.credentials(options, [url])
+    const access: RedisUrl.Access = { credentials, tls: { caFile, certFile, keyFile } }
+    for (const why of RedisUrl.unusedOf(url, access)) yield* Effect.logWarning(`--at: ${why}`)
+    yield* Flags.warnOfUnused(given, ["users"], "only a node reads it")
+    if ((at.password ?? options.passwordFile ?? options.password) !== undefined) {
+      yield* Flags.warnOfUnused(given, ["requirepass-file"], "another password is given")
+    }
+    const address = RedisUrl.addressOf(url, access)
     yield* Effect.mapError(
       TlsFiles.read(address.tls ?? {}),
       (message) => new Flags.UsageError({ message })

@@ -28,6 +28,9 @@ export const run = (
     }
     const options = yield* Flags.read(CommandFlags.wal, given)
     const { from, json, lines, to } = options
+    if (action === "verify") {
+      yield* Flags.warnOfUnused(given, ["from", "to", "lines"], "verify checks the whole log")
+    }
     const range = from === undefined && to === undefined
       ? undefined
       : { from: from ?? 1, to: to ?? Number.MAX_SAFE_INTEGER }

@@ -84,6 +84,8 @@ const joinOf = (
     onLeft: (why) => `join: ${why}`,
     onRight: ({ urls, warnings }) => {
       for (const why of warnings) warn(`join: an address cannot be used: ${why}`)
+      const unused = new Set(urls.flatMap((url) => RedisUrl.unusedOf(url, access)))
+      for (const why of unused) warn(`join: ${why}`)
       const [first, ...others] = Arrays.map(urls, (url) => RedisUrl.addressOf(url, access))
       return { at: first, others, replaces }
     }

@@ -44,6 +44,12 @@ describe("the command line", () => {
     ["no member to remove", ["members", "remove"], /remove needs the ID of a member/],
     ["half of a replacement", ["members", "replace", "n1"], /replace needs two arguments/],
     ["an unknown request", ["members", "join", "n1"], /has no action "join"\. Use list, add/],
+    ["two sources", ["import", "--from", "a.rdb", "--from", "b.rdb"], /has one source/],
+    [
+      "two addresses",
+      ["import", "--from", "redis://a:1,redis://:p@b:1", "--at", ""],
+      /several addresses/
+    ],
     ["too many nodes", ["dev", "--nodes", "10"], /--nodes: Expected a number from 1 to 9/]
   ])("refuses %s with exit code 2 and a reason", ([, words, why]) =>
     Effect.gen(function*() {

@@ -141,3 +141,20 @@ describe("a secret", () => {
     }
   })
 })
+
+it("the program says which arguments it ignores", async () => {
+  const dev = ["dev", "--data", temporaryFolder()]
+  for (
+    const [flag, output] of [
+      ["--memory", /--data is ignored/],
+      ["--nodes=2", /Ctrl-C/],
+      ["--nodes=1", /has a cluster of 2, and --nodes 1 does not change/]
+    ] as const
+  ) {
+    const program = new Program([...dev, flag])
+    await program.said(output)
+    await program.signal("SIGKILL")
+  }
+  await new Program(["hash-password", "word"]).said(/the arguments are ignored/)
+  await new Program(["demo", "-v"]).said(/the other arguments are ignored/)
+})

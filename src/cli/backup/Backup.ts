@@ -37,7 +37,7 @@ export const run = (argv: ReadonlyArray<string>) =>
     }
     const path = isOutput ? file : Path.resolve(file)
     const isStream = isOutput || (yield* Effect.promise(() => InputFile.isStream(path)))
-    const head = yield* (isStream ? stream : save)(yield* Target.of(options), path)
+    const head = yield* (isStream ? stream : save)(yield* Target.of(options, given), path)
     const report = isOutput ? process.stderr : process.stdout
     report.write(
       json

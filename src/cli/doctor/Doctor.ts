@@ -35,7 +35,7 @@ export const run = (
   Effect.gen(function*() {
     const given = yield* Flags.given(argv, CommandFlags.operate)
     const { json, ...options } = yield* Flags.read(CommandFlags.operate, given)
-    const diagnosis = yield* Effect.match(Examination.examine(yield* Target.of(options)), {
+    const diagnosis = yield* Effect.match(Examination.examine(yield* Target.of(options, given)), {
       onSuccess: Diagnosis.of,
       onFailure: unexamined
     })

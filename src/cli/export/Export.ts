@@ -50,7 +50,7 @@ export const run = (argv: ReadonlyArray<string>) =>
       })
     }
     const path = Path.resolve(file)
-    const address = yield* Target.of(options)
+    const address = yield* Target.of(options, given)
     const { head, sizeBytes, tally } = yield* OutputFile.replace(
       path,
       RDB_FILE,

@@ -3,7 +3,8 @@
  * cluster. With `--follow`, it then copies each key that changes at the server again, until a
  * signal ends it (docs/adr/0029-backup-and-import.md).
  */
-import { Effect, Fiber } from "effect"
+import { Effect, Fiber, Struct } from "effect"
+import type { Address } from "../../live/RedisClient.js"
 import * as RedisUrl from "../../live/tls/RedisUrl.js"
 import * as Members from "../../node/Members.js"
 import { reasonOf } from "../../wire/RespValue.js"
@@ -36,17 +37,33 @@ const shielded = (work: Effect.Effect<void, CommandError>) =>
 
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.scoped(Effect.gen(function*() {
-    const options = yield* Flags.ofCommand(argv, CommandFlags.importing)
+    const given = yield* Flags.given(argv, CommandFlags.importing)
+    if (Flags.isRepeated(given, "from")) {
+      return yield* new Flags.UsageError({
+        message: "--from is given more than once, but an import has one source. Run one for each"
+      })
+    }
+    const options = yield* Flags.read(CommandFlags.importing, given)
     const { at, from } = options
     if ((at.database ?? 0) !== 0) {
       return yield* new Flags.UsageError({
         message: "--at: an import cannot choose the database that it fills. Leave the number out"
       })
     }
-    yield* typeof from === "string" ? fromFile(from, options) : fromServer(from, options)
+    // One database of a server is copied into database 0, so that number is not ignored.
+    const fillsFirst = typeof from !== "string" && from.database !== undefined
+    const url = fillsFirst ? Struct.omit(at, "database") : at
+    const target = yield* beforeWrites(Target.of({ ...options, at: url }, given))
+    if (typeof from !== "string") return yield* fromServer(from, target, options)
+    yield* Flags.warnOfUnused(
+      given,
+      ["from-tls-ca", "from-tls-cert", "from-tls-key"],
+      "--from is a file"
+    )
+    yield* fromFile(from, target, options)
   }))
 
-const fromFile = (path: string, options: Options) =>
+const fromFile = (path: string, target: Address, options: Options) =>
   Effect.gen(function*() {
     const file = yield* beforeWrites(RdbFile.open(path))
     if (options.follow) {
@@ -54,7 +71,6 @@ const fromFile = (path: string, options: Options) =>
         message: `--follow needs a server, and ${file.name} is a file. Leave --follow out`
       })
     }
-    const target = yield* beforeWrites(Target.of(options))
     const account = yield* beforeWrites(
       Effect.flatMap(Server.open("the cluster", target), Account.open)
     )
@@ -63,9 +79,9 @@ const fromFile = (path: string, options: Options) =>
     yield* Fiber.join(yield* shielded(account.close(file.name)))
   })
 
-const fromServer = (url: RedisUrl.RedisUrl, options: Options) =>
+const fromServer = (url: RedisUrl.RedisUrl, target: Address, options: Options) =>
   Effect.gen(function*() {
-    const self = yield* beforeWrites(open(url, options))
+    const self = yield* beforeWrites(open(url, target, options))
     const { all: { isFollowing, progress }, shards } = self
     const areCopied = yield* Effect.makeLatch()
     let copying = shards.length
@@ -95,11 +111,14 @@ const ofFollowing = (shards: ReadonlyArray<Shard.Shard>): ProgressBar.Position =
 })
 
 /** Connects to all servers, and checks all that can be checked before the first write. */
-const open = (from: RedisUrl.RedisUrl, options: Options) =>
+const open = (from: RedisUrl.RedisUrl, target: Address, options: Options) =>
   Effect.gen(function*() {
     const { fromTlsCa: caFile, fromTlsCert: certFile, fromTlsKey: keyFile } = options
-    const address = RedisUrl.addressOf(from, { tls: { caFile, certFile, keyFile } })
-    const target = yield* Target.of(options)
+    const access: RedisUrl.Access = { tls: { caFile, certFile, keyFile } }
+    for (const why of RedisUrl.unusedOf(Struct.omit(from, "database"), access)) {
+      yield* Effect.logWarning(`--from: ${why}`)
+    }
+    const address = RedisUrl.addressOf(from, access)
     const cluster = yield* Server.open("the cluster", target)
     const source = yield* Server.open("the source", address)
     // This names a missing password.

@@ -69,14 +69,20 @@ const read = (text: string): Option.Option<RedisUrl> =>
 
 /** The left side of the result is an error message. It never quotes a password. */
 export const parse = (text: string): Either.Either<RedisUrl, string> =>
-  Either.fromOption(
-    Option.filter(read(text.trim()), ({ host }) => HostName.isValid(host)),
-    () => problemOf(text.trim())
-  )
+  split(text).filter((each) => Option.isSome(read(each))).length > 1
+    ? Either.left("there are several addresses, but only one can be used. Leave the others out")
+    : Either.fromOption(
+      Option.filter(read(text.trim()), ({ host }) => HostName.isValid(host)),
+      () => problemOf(text.trim())
+    )
 
 /** The login of a URL, which may contain what separates addresses, or else one separator. */
 const LOGIN_OR_SEPARATOR =
   /(rediss?:\/\/(?:(?![,;\s]rediss?:\/\/).)*@)|[,;\n]|(?<=:\d+)\s+|\s+(?=rediss?:\/\/)/gi
+
+const split = (text: string): ReadonlyArray<string> =>
+  text.replace(LOGIN_OR_SEPARATOR, (_, login?: string) => login ?? "\0").split("\0")
+    .map((each) => each.trim()).filter((each) => each !== "")
 
 export interface List {
   /** The usable addresses, or else the first one. */
@@ -87,8 +93,7 @@ export interface List {
 
 /** Reads addresses that are separated as in `Members.split`. */
 export const parseList = (text: string): Either.Either<List, string> => {
-  const texts = text.replace(LOGIN_OR_SEPARATOR, (_, login?: string) => login ?? "\0").split("\0")
-    .map((each) => each.trim()).filter((each) => each !== "")
+  const texts = split(text)
   if (texts.length === 0) return Either.left("give an address, such as cache-0:6379")
   const wrong = texts.find((each) => Option.isNone(read(each)))
   if (wrong !== undefined) return Either.left(problemOf(wrong))
@@ -118,4 +123,24 @@ export const addressOf = (url: RedisUrl, { credentials, tls = {} }: Access = {})
     ...(password === undefined ? {} : { credentials: { user, password } }),
     ...(isTls ? { tls } : {})
   }
+}
+
+/** A warning for each thing that `addressOf` is given and does not use. None quotes a login. */
+export const unusedOf = (url: RedisUrl, access: Access): ReadonlyArray<string> => {
+  const { credentials: beside, tls = {} } = access
+  const { credentials: used, tls: usedTls } = addressOf(url, access)
+  const overridden = (what: string): string =>
+    `the ${what} given beside the URL is ignored, because the URL has another. Give only one`
+  return [
+    url.database !== undefined &&
+    `the database ${url.database} in the URL is ignored, because this works on the whole ` +
+      "cluster, with all its databases. Leave the number out",
+    used === undefined && (url.user ?? DEFAULT_USER) !== DEFAULT_USER &&
+    "the user in the URL is ignored, because its password is missing. Write USER:PASSWORD@HOST",
+    beside !== undefined && ![DEFAULT_USER, used?.user].includes(beside.user) && overridden("user"),
+    beside !== undefined && beside.password !== used?.password && overridden("password"),
+    usedTls === undefined && Object.values(tls).some((value) => value !== undefined) &&
+    "the options for TLS are ignored for this address, so nothing is encrypted. Write it " +
+      "with rediss://"
+  ].filter((warning) => warning !== false)
 }
