@@ -1,9 +1,10 @@
 /**
  * Tracks which feature level each member supports (raft/FeatureLevel.ts). The leader raises the
  * cluster's level once all members are connected and support a higher level. It waits for
- * disconnected members, because a member that returned with an older version would be refused. It
- * also waits until removed nodes with an older version disconnect: they still need the Raft log to
- * learn of their removal (raft/membership/Followers.ts).
+ * disconnected members, because a member that returned with an older version would be refused. A
+ * removed node counts like a member while the leader still sends it the log, from which it learns
+ * of its removal (raft/membership/Followers.ts). A lost connection does not prove that it has
+ * stopped.
  */
 import * as Configurations from "../raft/Configuration.js"
 import type { NodeId, PeerIntroduced } from "../raft/Event.js"
@@ -63,12 +64,8 @@ export class FeatureLevels {
   turn(state: State, core: Pick<CorePort, "step">): void {
     const inForce = Configurations.featureLevel(state.configuration)
     if (state.role !== "Leader" || inForce >= this.highest) return
-    const common = Math.min(
-      ...Configurations.members(state.configuration).map((id) =>
-        this.#highestOf(id, state) ?? FeatureLevel.FIRST
-      ),
-      ...Object.keys(state.parting).map((id) => this.#peers.get(id) ?? this.highest)
-    )
+    const nodes = [...Configurations.members(state.configuration), ...Object.keys(state.parting)]
+    const common = Math.min(...nodes.map((id) => this.#highestOf(id, state) ?? FeatureLevel.FIRST))
     if (common > inForce) core.step({ _tag: "RaiseFeatureLevel", level: common })
   }
 

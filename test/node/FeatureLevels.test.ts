@@ -69,7 +69,8 @@ describe("the feature level", () => {
     introduce(levels, "n4", FIRST)
     assert.deepStrictEqual(raised(levels, state), [])
     levels.lost("n4")
-    assert.deepStrictEqual(raised(levels, state), [{ _tag: "RaiseFeatureLevel", level: NEWEST }])
+    assert.deepStrictEqual(raised(levels, state), [])
+    assert.deepStrictEqual(raised(levels, leader()), [{ _tag: "RaiseFeatureLevel", level: NEWEST }])
   })
 
   it("is not raised above the highest level that the leader is configured for", () => {

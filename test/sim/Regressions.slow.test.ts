@@ -1,6 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
+import { Either } from "effect"
+import { readFileSync } from "node:fs"
 import * as Applications from "../../src/sim/Applications.js"
 import * as Swarm from "../../src/sim/faults/Swarm.js"
+import * as Replay from "../../src/sim/report/Replay.js"
 import * as Simulation from "../../src/sim/Simulation.js"
 import { IS_LONG } from "../Long.js"
 import { turn } from "../Turn.js"
@@ -115,5 +118,12 @@ describe("a bug that the simulator has found does not return:", () => {
     const application = Applications.byName[name]
     const { violation } = Simulation.run(Swarm.draw(seed, { application }))
     assert.strictEqual(violation?.message, undefined)
+  })
+
+  // Seed 1000062, shrunk. A file keeps its scenario when seeds draw others.
+  it("a removed node with an older version was taken for stopped after a lost message", () => {
+    const file = new URL("report/replays/removed-older-node.json", import.meta.url)
+    const { decisions, scenario } = Either.getOrThrow(Replay.decode(readFileSync(file, "utf8")))
+    assert.strictEqual(Simulation.run(scenario, { decisions }).violation?.message, undefined)
   })
 })
