@@ -126,11 +126,11 @@ const bootState = (
   )
 
 const statusOf = (
-  { featureLevels, loop, snapshots: worker, writes }: Shell,
+  { applier, featureLevels, loop, snapshots: worker, writes }: Shell,
   clusterId: string,
   { localReads }: DirectReads
 ): Status => {
-  const { applied, commit, config, leader, log, role, snapshots, term } = loop.state
+  const { commit, config, leader, log, role, snapshots, term } = loop.state
   const membership = MemberStatus.make(loop.state)
   return {
     id: config.id,
@@ -140,7 +140,7 @@ const statusOf = (
     leader,
     lastIndex: log.last,
     commitIndex: commit,
-    appliedIndex: applied,
+    appliedIndex: applier.applied,
     snapshotIndex: snapshots.latest.id.index,
     snapshotAtMillis: worker.latestAtMillis(),
     members: membership.members.map((member) => member.id),

@@ -2,6 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Either, Option, TestClock } from "effect"
 import * as Lease from "../../src/cache/Lease.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
+import * as Requests from "../../src/cache/Requests.js"
+import * as Command from "../../src/kv/Command.js"
 
 describe("the cache in memory under TestClock", () => {
   it.effect("answers although the clock stands still", () =>
@@ -10,6 +12,19 @@ describe("the cache in memory under TestClock", () => {
       yield* cache.set("a", "1")
       assert.deepStrictEqual(yield* cache.get("a"), Option.some("1"))
       yield* RaftCache.ready
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
+
+  it.effect("shows a write in its status as soon as it has acknowledged it", () =>
+    Effect.gen(function*() {
+      const { node } = (yield* Requests.ofService).local!
+      const set = Command.encodeCall(Command.words("set", "a", "1"))
+      let acknowledged: unknown
+      // Both are applied in one batch, of which the core learns a turn later.
+      const index = yield* Effect.async<number>((resume) => {
+        node.write(set, (outcome) => void (acknowledged = outcome))
+        node.write(set, () => resume(Effect.succeed(node.status().appliedIndex)))
+      })
+      assert.isAtLeast(index, (acknowledged as { index: number }).index)
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 
   it.effect("lets keys expire by that clock, to the millisecond", () =>
