@@ -11,8 +11,8 @@ import * as Totals from "../state/Totals.js"
 import { concealing, container, entriesOf, textOf } from "./Command.js"
 import type { Client, RedisCommand, Run, Server, Words } from "./Command.js"
 
-function* get(words: Words, out: Writer, _client: Client, server: Server): Steps {
-  const found = yield* Settings.matching(ServerSettings.make(server), words.slice(2))
+function* get(words: Words, out: Writer, client: Client, server: Server): Steps {
+  const found = yield* Settings.matching(ServerSettings.make(server, client), words.slice(2))
   out.map(found.length)
   for (const [name, value] of found) {
     out.text(name)
@@ -20,8 +20,8 @@ function* get(words: Words, out: Writer, _client: Client, server: Server): Steps
   }
 }
 
-const set: Run = (words, out, _client, server) => {
-  const refusal = Settings.change(ServerSettings.make(server), words.slice(2))
+const set: Run = (words, out, client, server) => {
+  const refusal = Settings.change(ServerSettings.make(server, client), words.slice(2))
   if (refusal === undefined) out.simple("OK")
   else out.error(refusal)
 }

@@ -5,6 +5,7 @@
 import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Figure.js"
 import type { Row, Table } from "../../live/metrics/Figure.js"
 import type { Client, Server } from "../commands/Command.js"
+import { seesCluster } from "../state/ConnectedClient.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 import type { Calls } from "./CommandStats.js"
 
@@ -338,6 +339,11 @@ export const table: Table<Source> = {
   ],
   Cluster: [
     // Some clients check `redis_mode` instead.
-    text("cluster_enabled", "1 with `--cluster-mode`.", ({ server }) => Number(server.isCluster))
+    text(
+      "cluster_enabled",
+      "1 with `--cluster-mode`, in database 0.",
+      ({ client, server }) =>
+        Number(client === undefined ? server.isCluster : seesCluster(client, server))
+    )
   ]
 }

@@ -128,3 +128,10 @@ export const make = (
   blocked: undefined,
   link: undefined
 })
+
+/**
+ * Whether the server calls itself a cluster to this client. Redis Cluster has only database 0, so a
+ * tool that detects a cluster connects anew, without the database that its user has asked for.
+ */
+export const seesCluster = (self: Client, server: { readonly isCluster: boolean }): boolean =>
+  server.isCluster && self.database === 0 && !self.lacksDatabase

@@ -5,8 +5,9 @@
  */
 import { DATABASES } from "../../kv/Command.js"
 import * as Command from "../../kv/Command.js"
-import type { Server } from "../commands/Command.js"
+import type { Client, Server } from "../commands/Command.js"
 import { KEEP_ALIVE_MILLIS, PUSHED_LIMIT_BYTES } from "../server/ServerContext.js"
+import { seesCluster } from "./ConnectedClient.js"
 import * as MemorySettings from "./MemorySettings.js"
 import * as Settings from "./Settings.js"
 import type { Setting } from "./Settings.js"
@@ -34,13 +35,12 @@ const password = ({ users }: Server): Setting => {
   }
 }
 
-export const make = (server: Server): ReadonlyArray<Setting> => [
+export const make = (server: Server, client: Client): ReadonlyArray<Setting> => [
   // There is neither an RDB file nor an AOF: the Raft log provides durability.
   fixed("save", () => ""),
   fixed("appendonly", () => "no"),
   fixed("databases", () => DATABASES),
-  // The same as `cluster_enabled` in INFO (ServerFigures.ts).
-  fixed("cluster-enabled", () => yesOrNo(server.isCluster)),
+  fixed("cluster-enabled", () => yesOrNo(seesCluster(client, server))),
   // Without a majority of the members, no slot is served.
   fixed("cluster-require-full-coverage", () => "yes"),
   // Every node accepts writes and forwards them to the leader.

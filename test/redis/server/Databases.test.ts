@@ -29,6 +29,14 @@ describe("a connection that has selected a database", () => {
       expect(yield* converse(swaps, lines("MULTI", "PING", "EXEC"))).toMatch(/\*-1\r\n$/)
     }))
 
+  it.scopedLive("is not told of a cluster, which would have only database 0", () =>
+    Effect.gen(function*() {
+      const { converse } = yield* serve()
+      const asked = lines("INFO cluster", "CONFIG GET cluster-enabled")
+      const replies = yield* converse(lines("SELECT 1"), asked, lines("SELECT 0"), asked)
+      expect(replies.match(/(?<=cluster_enabled:)\d|^(yes|no)/gm)).toEqual(["0", "no", "1", "yes"])
+    }))
+
   it.scopedLive("shows in CLIENT INFO and INFO, until RESET", () =>
     Effect.gen(function*() {
       const { converse } = yield* serve()
@@ -56,6 +64,12 @@ describe("below the feature level of databases", () => {
         "+OK",
         ""
       ])
+    }))
+
+  it.scopedLive("a client whose SELECT was refused is not told of a cluster", () =>
+    Effect.gen(function*() {
+      const { converse } = yield* older
+      expect(yield* converse(lines("SELECT 1", "INFO cluster"))).toContain("cluster_enabled:0")
     }))
 
   it.scopedLive("a client whose SELECT was refused must connect again once the level is there", () =>
