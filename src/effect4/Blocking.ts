@@ -4,14 +4,11 @@
  */
 import { Clock, Effect } from "effect-4"
 import type { Reply } from "../promise/index.js"
-import type { RaftCache, WriteError } from "./CacheService.js"
 import { command } from "./RaftCache.js"
+import * as Splitting from "./Splitting.js"
+import type { Request, Words } from "./Splitting.js"
 
 const POLL_MILLIS = 50
-
-type Words = ReadonlyArray<string>
-
-type Request<A> = Effect.Effect<A, WriteError, RaftCache>
 
 interface Blocking {
   /** Zero means no limit. */
@@ -94,7 +91,7 @@ const parse = (words: Words): Request<Blocking | undefined> => {
 export const send = (words: Words, closed: Request<never>): Request<Reply> =>
   Effect.gen(function*() {
     const blocking = yield* parse(words)
-    if (blocking === undefined) return yield* command(words)
+    if (blocking === undefined) return yield* Splitting.send(words)
     const endMillis = (yield* Clock.currentTimeMillis) + (blocking.timeoutMillis || Infinity)
     while (true) {
       const probe = yield* blocking.probe

@@ -1,9 +1,8 @@
 /** The services of `effect/persistence` on the cache. */
-import { Effect, Fiber, Layer, Option, Queue } from "effect-4"
+import { Clock, Effect, Fiber, Layer, Option, Queue } from "effect-4"
 import type { Scope } from "effect-4"
 import { KeyValueStore } from "effect-4/persistence/KeyValueStore"
 import { Redis, script } from "effect-4/persistence/Redis"
-import { TestClock } from "effect-4/testing"
 import { describe, expect, it } from "vitest"
 import { layerKeyValueStore, layerRedis, RaftCache } from "../../src/effect4/index.js"
 import { serve } from "../entrances/Connected.js"
@@ -23,14 +22,21 @@ const run = (
 const send = (line: string) =>
   Redis.use((redis) => redis.send(...line.split(" ") as [string, ...Array<string>]))
 
-const withTestClock = Layer.merge(RaftCache.layerMemory, TestClock.layer())
-
-/** Starts a command, and returns when it waits. Requests to one node are answered in order. */
+/**
+ * Starts a command, and returns when it waits: it sleeps, on a clock of its own. `wake` ends that
+ * sleep, and `asleep` waits for the next one.
+ */
 const waiting = <A, E, R>(command: Effect.Effect<A, E, R>) =>
-  Effect.tap(
-    Effect.forkDetach(command, { startImmediately: true }),
-    () => Effect.repeat(send("DEL other"), { times: 5 })
-  )
+  Effect.gen(function*() {
+    const [sleeps, wakes] = [yield* Queue.unbounded<void>(), yield* Queue.unbounded<void>()]
+    const clock: Clock.Clock = Object.assign(Object.create(yield* Clock.Clock), {
+      sleep: () => Effect.andThen(Queue.offer(sleeps, undefined), Queue.take(wakes))
+    })
+    const fiber = yield* Effect.forkDetach(Effect.provideService(command, Clock.Clock, clock))
+    const asleep = Queue.take(sleeps)
+    yield* asleep
+    return { asleep, fiber, wake: Queue.offer(wakes, undefined) }
+  })
 
 const appliedIndex = RaftCache.RaftCache.use(({ status }) =>
   Effect.map(status, (status) => status.appliedIndex)
@@ -66,14 +72,14 @@ describe("Redis", () => {
   )("%s waits for %s, without writes", ([line, write, reply]) =>
     run(function*() {
       yield* Effect.all([send("XADD x 1-0 f a"), send("XGROUP CREATE x streams $")])
-      const fiber = yield* waiting(send(line))
+      const { asleep, fiber, wake } = yield* waiting(send(line))
       const before = yield* appliedIndex
-      yield* Effect.repeat(Effect.andThen(TestClock.adjust(50), send("GET other")), { times: 3 })
+      yield* Effect.repeat(Effect.andThen(wake, asleep), { times: 3 })
       expect([fiber.pollUnsafe(), yield* appliedIndex]).toEqual([undefined, before])
       yield* send(write)
-      yield* Effect.forkScoped(Effect.forever(TestClock.adjust(50)))
+      yield* wake
       expect(yield* Fiber.join(fiber)).toEqual(reply)
-    }, withTestClock))
+    }))
 
   it("a blocking command returns null after its timeout", () =>
     run(function*() {
@@ -83,13 +89,21 @@ describe("Redis", () => {
 
   it("reserves any number of connections, and fails their commands when it is closed", () =>
     run(function*() {
-      const fibers = yield* Effect.gen(function*() {
+      const commands = yield* Effect.gen(function*() {
         const connections = yield* Effect.replicateEffect((yield* Redis).reserve, 11)
         return yield* Effect.forEach(connections, (each) => waiting(each.send("BLPOP", "k", "0")))
       }).pipe(Effect.scoped, Effect.provide(Layer.fresh(layerRedis)))
-      for (const fiber of fibers) {
+      for (const { fiber } of commands) {
         expect((yield* Effect.flip(Fiber.join(fiber))).cause).toMatchObject({ reason: "Stopping" })
       }
+    }))
+
+  it("counts all keys of a DEL that it splits, and deletes none if one is too long", () =>
+    run(function*() {
+      const line = `DEL first ${`${"x".repeat(60_000)} `.repeat(200)}last`
+      yield* send("MSET first 1 last 1")
+      yield* Effect.flip(send(`${line} ${"x".repeat(70_000)}`))
+      expect(yield* send(line)).toBe(2)
     }))
 
   it("a subscription gets what is published after it has returned", () =>

@@ -1,0 +1,54 @@
+/**
+ * Splits the two commands with which the stores of Effect clear themselves: `KEYS`, and one `DEL`
+ * of all keys. They grow with the store, and an application cannot split them. Only a command that
+ * was refused for its size is split, so all others stay atomic.
+ */
+import { Effect } from "effect-4"
+import type { Reply } from "../promise/index.js"
+import type { RaftCache, WriteError } from "./CacheService.js"
+import { command } from "./RaftCache.js"
+
+/** So many of the longest keys fit into one reply. */
+const PAGE_KEYS = 250
+
+const TOO_LARGE = /^the (command|request|reply) (is longer|has more) than/
+
+export type Words = ReadonlyArray<string>
+
+export type Request<A> = Effect.Effect<A, WriteError, RaftCache>
+
+const deleteHalves = (keys: Words): Request<Reply> => {
+  const middle = Math.floor(keys.length / 2)
+  return Effect.zipWith(
+    send(["DEL", ...keys.slice(0, middle)]),
+    send(["DEL", ...keys.slice(middle)]),
+    (first, second) => Number(first) + Number(second)
+  )
+}
+
+const scan = (pattern: string): Request<Reply> =>
+  Effect.gen(function*() {
+    const found = new Set<string>()
+    let cursor = "0"
+    do {
+      const page = yield* command(["SCAN", cursor, "MATCH", pattern, "COUNT", PAGE_KEYS])
+      const [next, keys] = page as [string, Array<string>]
+      for (const key of keys) found.add(key)
+      cursor = next
+    } while (cursor !== "0")
+    return [...found]
+  })
+
+/** Like `command`, but `KEYS` and `DEL` have no limit of size. */
+export const send = (words: Words): Request<Reply> =>
+  Effect.catchTag(command(words), "Invalid", (error) => {
+    if (!TOO_LARGE.test(error.message)) return Effect.fail(error)
+    switch (String(words[0]).toUpperCase()) {
+      case "DEL":
+        return deleteHalves(words.slice(1))
+      case "KEYS":
+        return scan(words[1]!)
+      default:
+        return Effect.fail(error)
+    }
+  })
