@@ -46,10 +46,6 @@ export const toVariable = (flag: string): string =>
 /** The texts of the flags on a command line, by name. Of a repeated flag, the last one counts. */
 export type Given = ReadonlyMap<string, ReadonlyArray<string>>
 
-/** Whether a flag is given with different values. */
-export const isRepeated = (source: Given, name: string): boolean =>
-  new Set(source.get(name)).size > 1
-
 interface Parsed {
   /** The arguments that are neither flags nor values of flags. */
   readonly positionals: ReadonlyArray<string>
@@ -136,7 +132,7 @@ const valueOf = (
   const warn = (problem: string): void => void warnings.push(`${origin} ${problem}`)
   const unset = flag.isRequired ? Either.left(`--${name} is missing`) : Either.right(flag.default)
   if (text === undefined) return unset
-  if (isRepeated(source, name)) {
+  if (new Set(source.get(name)).size > 1) {
     warn("is given more than once, and only its last value is used. Give it once")
   }
   if (text === "" && flag.ignoresEmpty === true) {

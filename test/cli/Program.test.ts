@@ -44,7 +44,6 @@ describe("the command line", () => {
     ["no member to remove", ["members", "remove"], /remove needs the ID of a member/],
     ["half of a replacement", ["members", "replace", "n1"], /replace needs two arguments/],
     ["an unknown request", ["members", "join", "n1"], /has no action "join"\. Use list, add/],
-    ["two sources", ["import", "--from", "a.rdb", "--from", "b.rdb"], /has one source/],
     [
       "two addresses",
       ["import", "--from", "redis://a:1,redis://:p@b:1", "--at", ""],

@@ -38,11 +38,6 @@ const shielded = (work: Effect.Effect<void, CommandError>) =>
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.scoped(Effect.gen(function*() {
     const given = yield* Flags.given(argv, CommandFlags.importing)
-    if (Flags.isRepeated(given, "from")) {
-      return yield* new Flags.UsageError({
-        message: "--from is given more than once, but an import has one source. Run one for each"
-      })
-    }
     const options = yield* Flags.read(CommandFlags.importing, given)
     const { at, from } = options
     if ((at.database ?? 0) !== 0) {
