@@ -76,7 +76,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: raftcache }
       containers:
         - name: raftcache
-          image: raftcache:0.3.0
+          image: raftcache:0.4.0
           args:
             - --id=$(POD)
             - --listen=$(POD).raftcache-peers:7101

@@ -202,6 +202,15 @@ describe("a backup", () => {
 })
 
 describe("restore", () => {
+  it("reads a backup of a08cf7f7, with its databases and functions", async () => {
+    const node = await restore(
+      fileURLToPath(new URL("../folders/a08cf7f7/backup", import.meta.url))
+    )
+    const requests = ["DBSIZE", "SELECT 15", "GET l:text", "FCALL s_restored_add 1 new 2"]
+    const replies = await (await node.connect()).sendAll(requests.map((line) => line.split(" ")))
+    assert.deepStrictEqual(replies, [47, "OK", "in-15", 14])
+  })
+
   const sound = (): Buffer => FileSystem.readFileSync(FIXTURE)
   const flipped = (at: number): Buffer =>
     Buffer.from(

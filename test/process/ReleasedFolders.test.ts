@@ -66,13 +66,41 @@ const sixthLevel: Held = [
   ["GET done", null]
 ]
 
+/**
+ * Several databases, functions, HyperLogLogs, restored values, evictions, and long scripts that were
+ * kept or stopped. The keys `s:` were written before a snapshot, which n2 lacks, and `l:` after it.
+ * `s:around` shows from which count of work a script is long.
+ */
+const seventhLevel: Held = [
+  ["DBSIZE", 47],
+  ["MGET s:counter l:counter s:kept l:kept last", ["30", "15", "20", "10", "write"]],
+  ["LRANGE s:around 0 -1", ["1550", "1575"]],
+  ["LRANGE l:sorted 0 -1", ["10", "", "3", "10", "2", "20", "1", "30"]],
+  ["PFCOUNT s:merged", 2523],
+  ["PFCOUNT l:sparse", 4],
+  ["SELECT 1", "OK"],
+  ["DBSIZE", 28],
+  ["GET s:swapped", "ends-in-1"],
+  ["GEOSEARCH l:places FROMLONLAT 13 53 BYRADIUS 50 km ASC", ["place-25", "place-28"]],
+  ["SELECT 2", "OK"],
+  ["DBSIZE", 22],
+  ["HPEXPIRETIME s:restored:own FIELDS 2 a m", [4_102_444_800_002, -1]],
+  ["XPENDING l:restored:stream g", [2, "1-1", "2-1", [["ann", "1"], ["bob", "1"]]]],
+  ["SELECT 15", "OK"],
+  ["DBSIZE", 19],
+  ["PEXPIRETIME l:moved3", 4_102_444_800_000],
+  ["FCALL s_restored_add 1 new 2", 14],
+  ["DEL new", 1]
+]
+
 afterEach(cleanUp)
 
 describe("the data folders of a released version", () => {
   it.each([
     ["fcb4abf", firstFormats],
     ["6a32a0df", fifthLevel],
-    ["729048f9", sixthLevel]
+    ["729048f9", sixthLevel],
+    ["a08cf7f7", seventhLevel]
   ])("%s still contain all data", async (commit, held) => {
     const folders = fileURLToPath(new URL(`../folders/${commit}`, import.meta.url))
     const cluster = await Cluster.make()
