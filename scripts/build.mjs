@@ -12,9 +12,10 @@
  *   profilers, and are not part of the package.
  *
  * It builds aside and swaps at the end: a failed build leaves the last good one, no module outlives
- * its source, and nobody ever meets half of a dist/.
+ * its source, and nobody ever meets half of a dist/. Without `--force`, it does nothing if
+ * dist/ was built from the same sources.
  */
-import { buildSync } from "esbuild"
+import { build, buildSync } from "esbuild"
 import { spawnSync } from "node:child_process"
 import {
   chmodSync,
@@ -27,6 +28,7 @@ import {
 } from "node:fs"
 import { join } from "node:path"
 import { keepOnly } from "./declarations.mjs"
+import { fingerprintOf } from "./fingerprint.mjs"
 import { pageBundle } from "./page.mjs"
 
 const root = join(import.meta.dirname, "..")
@@ -34,6 +36,8 @@ const dist = join(root, "dist")
 // Beside dist/ and as deep, so that the source maps find src/ after the swap.
 const aside = `${dist}.partial-${process.pid}`
 const previous = `${dist}.previous-${process.pid}`
+
+const FINGERPRINT = "fingerprint"
 
 const compile = (name) => {
   const tsc = join(root, "node_modules/typescript/bin/tsc")
@@ -91,7 +95,20 @@ const minified = {
 /** For those that are a part of an application, which sees their names in stacks. */
 const compact = { minifySyntax: true, minifyWhitespace: true }
 
-const bundle = () => {
+/**
+ * Renames the keys under which Effect keeps its services and the current fiber in `globalThis`. An
+ * application may have another version of Effect, and the two would run each other's objects.
+ */
+const ownGlobals = {
+  name: "own-globals",
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /effect.dist.esm.(GlobalValue|internal.fiber)\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8")
+        .replace(/effect\/(GlobalValue|FiberCurrent)\b/g, "raftcache/$1")
+    }))
+}
+
+const bundle = async () => {
   // It describes the main.js that the bundle replaces.
   rmSync(join(aside, "main.js.map"))
   writeFileSync(EMPTY, "")
@@ -112,7 +129,7 @@ const bundle = () => {
     packages: "external"
   })
   // CommonJS, so that `require` loads it in every version of Node.js and in every bundler.
-  buildSync({
+  await build({
     ...common,
     ...minified,
     entryPoints: { "bundle/promise": "promise/index.js" },
@@ -120,7 +137,8 @@ const bundle = () => {
     format: "cjs",
     // It loads only modules of Node.js. An application that is bundled as an ES module has no
     // `require` for them.
-    banner: { js: `"use strict";var require=process.getBuiltinModule;` }
+    banner: { js: `"use strict";var require=process.getBuiltinModule;` },
+    plugins: [ownGlobals]
   })
   rmSync(EMPTY)
 }
@@ -175,16 +193,26 @@ const swap = () => {
   renameSync(aside, dist)
 }
 
-try {
-  if (compile("tsconfig.build.json") && buildEffect4()) {
-    writePageBundle()
-    bundle()
-    declarations()
-    swap()
-  } else {
-    process.exitCode = 1
+const buildAll = async (fingerprint) => {
+  try {
+    if (compile("tsconfig.build.json") && buildEffect4()) {
+      writePageBundle()
+      await bundle()
+      declarations()
+      writeFileSync(join(aside, FINGERPRINT), fingerprint)
+      swap()
+    } else {
+      process.exitCode = 1
+    }
+  } finally {
+    rmSync(aside, { recursive: true, force: true })
+    rmSync(previous, { recursive: true, force: true })
   }
-} finally {
-  rmSync(aside, { recursive: true, force: true })
-  rmSync(previous, { recursive: true, force: true })
 }
+
+const isBuiltFrom = (fingerprint) =>
+  existsSync(join(dist, FINGERPRINT)) &&
+  readFileSync(join(dist, FINGERPRINT), "utf8") === fingerprint
+
+const fingerprint = fingerprintOf(root) + (minified.sourcemap ? " with maps" : "")
+if (process.argv.includes("--force") || !isBuiltFrom(fingerprint)) await buildAll(fingerprint)

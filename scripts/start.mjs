@@ -1,7 +1,7 @@
 /**
- * `npm start`: builds, and runs `raftcache dev` with the same arguments. npm passes a signal only
- * to the shell that it has started, and the shell of Windows has no `exec`. So the cluster stops by
- * itself when that shell has ended.
+ * `npm start`: builds if need be, and runs `raftcache dev` with the same arguments. npm passes a
+ * signal only to the shell that it has started, and the shell of Windows has no `exec`. So the
+ * cluster stops by itself when that shell has ended.
  */
 const CHECK_MILLIS = 200
 

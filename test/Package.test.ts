@@ -5,6 +5,7 @@ import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } fro
 import { posix } from "node:path"
 import { fileURLToPath } from "node:url"
 import { promisify } from "node:util"
+import { fingerprintOf } from "../scripts/fingerprint.mjs"
 import { linksOf } from "./docs/Markdown.js"
 import { temporaryFolder } from "./live/TemporaryFolder.js"
 
@@ -92,6 +93,24 @@ describe("the package (built by npm run build)", () => {
     assert.strictEqual(printed.trim(), "true")
   })
 
+  it("has an Effect in raftcache/promise that shares no global with another one", async () => {
+    const script = `
+      const before = Reflect.ownKeys(globalThis)
+      const cache = await (await import("raftcache/promise")).openMemory()
+      const miss = (key) => cache.getOrSet(key, () => "value", { ttl: "1 minute" })
+      await miss("a")
+      console.log(Reflect.ownKeys(globalThis).filter((key) => !before.includes(key)).sort().join())
+      ;(await import("effect/ModuleVersion")).setCurrentVersion("3.99.0")
+      const Effect = await import("effect/Effect")
+      await Effect.runPromise(Effect.zip(Effect.sleep(0), Effect.promise(() => miss("b"))))
+      await cache.close()`
+    const words = ["--input-type=module", "--eval", script]
+    assert.deepStrictEqual(await execute(process.execPath, words, { cwd: root }), {
+      stdout: "raftcache/FiberCurrent,raftcache/GlobalValue\n",
+      stderr: ""
+    })
+  })
+
   it("does not mention Effect in the declarations of raftcache/promise", async () => {
     const { paths } = await packed
     const reached = new Set(["dist/types/promise/index.d.ts"])
@@ -129,6 +148,24 @@ describe("the package (built by npm run build)", () => {
     const printed = await run(process.execPath, manifest.bin.raftcache, "--version")
     assert.include(printed, manifest.version)
   })
+
+  it.scoped("is built again only if a source has changed", () =>
+    Effect.gen(function*() {
+      const clone = yield* temporaryFolder
+      for (const folder of ["scripts", "src/kv"]) {
+        mkdirSync(`${clone}/${folder}`, { recursive: true })
+      }
+      const isChangedBy = (file: string, text: string) => {
+        const before = fingerprintOf(clone)
+        writeFileSync(`${clone}/${file}`, text)
+        return fingerprintOf(clone) !== before
+      }
+      assert.isTrue(isChangedBy("src/kv/Key.ts", "1"))
+      assert.isFalse(isChangedBy("src/kv/Key.ts", "1"))
+      assert.isTrue(isChangedBy("src/kv/Key.ts", "2"))
+      assert.isTrue(isChangedBy("package.json", "{}"))
+      assert.isFalse(isChangedBy("README.md", "text"))
+    }))
 
   // `npm run test:install` really installs it from a repository.
   it.scoped("is built when npm installs it from a repository, which has no dist/", () =>
