@@ -377,8 +377,8 @@ export const layerMemory: Layer.Layer<RaftCache> = Layer.effect(
  * node. Fails if the node stops after a disk failure or its removal from the cluster.
  *
  * ```ts
- * const running = Effect.runFork(RaftCache.launch(HttpLive).pipe(Effect.provide(CacheLive)))
- * process.once("SIGTERM", () => running.interruptUnsafe())
+ * // For `NodeRuntime.runMain`, which interrupts it on SIGTERM and prints its errors.
+ * const main = RaftCache.launch(HttpLive).pipe(Effect.provide(CacheLive))
  * ```
  */
 export const launch = <A, E, R>(

@@ -1,14 +1,21 @@
 /**
  * Installs the package as its users do, and runs its main job there: `npm run test:install`.
  *
- * Each installation begins with an empty folder, beside Effect 3, Effect 4 and neither, from a
- * package that is packed here and from the Git URL of this repository. npm must not print a
- * warning. One installation also runs on Bun and on Deno.
+ * Each installation begins with an empty folder. A package that is packed here is installed beside
+ * Effect 3, Effect 4 and neither, where npm must not print a warning, and also runs on Bun and on
+ * Deno. The examples of the manual are installed from Git, by the lines above them.
  */
 import assert from "node:assert/strict"
 import { execFile, spawn } from "node:child_process"
 import { once } from "node:events"
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
+import {
+  copyFileSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync
+} from "node:fs"
 import * as Net from "node:net"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -65,8 +72,8 @@ const freePort = async () => {
   return port
 }
 
-/** Runs a cluster with the installed command, and writes and reads with a Redis client. */
-const useCommand = async (folder) => {
+/** Runs a cluster with the installed command, while `use` has its port. */
+const withCluster = async (folder, use) => {
   const port = await freePort()
   const command = join(folder, "node_modules/.bin/raftcache")
   const cluster = spawn(command, ["dev", "--memory", "--nodes", "1", "--port", port], {
@@ -76,17 +83,22 @@ const useCommand = async (folder) => {
   try {
     const ended = once(cluster, "exit")
     for await (const text of cluster.stdout) if (String(text).includes("Ctrl-C")) break
-    const client = createClient({ url: `redis://127.0.0.1:${port}` })
-    await client.connect()
-    await client.set("greeting", "hello")
-    assert.equal(await client.get("greeting"), "hello")
-    await client.close()
+    await use(port)
     cluster.kill("SIGTERM")
     assert.deepEqual(await ended, [0, null])
   } finally {
     cluster.kill("SIGKILL")
   }
 }
+
+const useCommand = (folder) =>
+  withCluster(folder, async (port) => {
+    const client = createClient({ url: `redis://127.0.0.1:${port}` })
+    await client.connect()
+    await client.set("greeting", "hello")
+    assert.equal(await client.get("greeting"), "hello")
+    await client.close()
+  })
 
 const useLibrary = async (folder, effect) => {
   const script = join(folder, effect === undefined ? "app.cjs" : "app.mjs")
@@ -97,7 +109,7 @@ const useLibrary = async (folder, effect) => {
   assert.equal(stderr, "")
 }
 
-const check = async (parent, name, source, effect) => {
+const check = async (parent, source, effect) => {
   const began = performance.now()
   const folder = mkdtempSync(join(parent, "app-"))
   writeFileSync(join(folder, "package.json"), "{}")
@@ -108,9 +120,65 @@ const check = async (parent, name, source, effect) => {
   await useLibrary(folder, effect)
   const seconds = (from, to) => ((to - from) / 1000).toFixed(1)
   console.log(
-    `${name}, beside ${effect ?? "neither"}: installed in ${seconds(began, installed)} s, ` +
+    `the archive, beside ${effect ?? "neither"}: installed in ${seconds(began, installed)} s, ` +
       `used in ${seconds(installed, performance.now())} s`
   )
+}
+
+/** Runs an example whose processes are nodes, as a cluster of one. */
+const runMember = async (folder, code) => {
+  writeFileSync(
+    join(folder, "app.mjs"),
+    code.replace(/"n1=.*"/, `"n1=127.0.0.1:${await freePort()}"`)
+  )
+  rmSync(join(folder, "data"), { recursive: true, force: true })
+  const running = execute(process.execPath, ["app.mjs", "n1"], { cwd: folder, timeout: 60_000 })
+  running.child.stdout.on("data", (text) => text.includes("made visit") && running.child.kill())
+  assert.match((await running).stdout, /n1 made visit 1/)
+}
+
+/** How to run the examples, by the file that their first line names. */
+const RUNNERS = {
+  "app.mjs": runMember,
+  "p.mjs": runMember,
+  "client.mjs": (folder, code) =>
+    withCluster(folder, async (port) => {
+      writeFileSync(join(folder, "client.mjs"), code.replaceAll(/:63\d\d/g, `:${port}`))
+      const { stdout } = await execute(process.execPath, ["client.mjs"], { cwd: folder })
+      assert.match(stdout, /^(this is visit 1|ann)\n$/)
+    }),
+  "visits.test.mjs": async (folder, code) => {
+    writeFileSync(join(folder, "visits.test.mjs"), code)
+    await execute("npx", ["--no", "vitest", "run"], { cwd: folder })
+  }
+}
+
+/** A block of install lines, and the example below it if that is a whole file. */
+const INSTALLATION =
+  /```console\n((?:\$ npm install .*\n)+)```\n(?:\n```js\n(\/\/ ([\w.]+)[^]*?)```)?/g
+
+const checkManual = async (parent) => {
+  const pages = readdirSync(join(root, "docs")).filter((name) => name.endsWith(".md"))
+  /** By their lines, which several pages share. */
+  const folders = new Map()
+  const unused = new Set(Object.keys(RUNNERS))
+  for (const page of ["README.md", ...pages.map((name) => `docs/${name}`)]) {
+    const text = readFileSync(join(root, page), "utf8")
+    for (const [, lines, code, file] of text.matchAll(INSTALLATION)) {
+      if (!folders.has(lines)) {
+        const cwd = mkdtempSync(join(parent, "manual-"))
+        const script = lines.replaceAll(/^\$ /gm, "").replaceAll("$HOME/raftcache", root)
+        const { stderr } = await execute("sh", ["-ec", script], { cwd })
+        // npm warns of the install scripts of other packages.
+        assert.doesNotMatch(stderr, /ERESOLVE|EBADENGINE|raftcache/)
+        folders.set(lines, cwd)
+      }
+      if (file !== undefined) await RUNNERS[file](folders.get(lines), code)
+      unused.delete(file)
+      console.log(`${page}: installs${file === undefined ? "" : `, and runs ${file}`}`)
+    }
+  }
+  assert.deepEqual([...unused], [], "these examples have no install lines")
 }
 
 /** The npm packages of the other runtimes, and the arguments with which they run a file. */
@@ -141,12 +209,10 @@ const parent = mkdtempSync(join(tmpdir(), "raftcache-install-"))
 try {
   const { stdout } = await npm(root, "pack", "--json", "--pack-destination", parent)
   const [{ filename }] = JSON.parse(stdout.slice(stdout.indexOf("[")))
-  const sources = { "the packed project": join(parent, filename), "Git": `git+file://${root}` }
-  for (const [name, source] of Object.entries(sources)) {
-    for (const effect of ["effect@3", "effect@4", undefined]) {
-      await check(parent, name, source, effect)
-    }
+  for (const effect of ["effect@3", "effect@4", undefined]) {
+    await check(parent, join(parent, filename), effect)
   }
+  await checkManual(parent)
   await checkRuntimes(parent, join(parent, filename))
 } finally {
   rmSync(parent, { recursive: true, force: true })

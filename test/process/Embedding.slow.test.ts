@@ -37,7 +37,9 @@ const install = (folder: string, hasEffect: boolean): void => {
   mkdirSync(modules)
   execFileSync("tar", ["-xz", "-C", modules], { input: archive ??= pack() })
   renameSync(join(modules, "package"), join(modules, "raftcache"))
-  if (hasEffect) symlinkSync(`${root}node_modules/effect`, join(modules, "effect"))
+  for (const name of hasEffect ? ["effect", "@effect"] : []) {
+    symlinkSync(`${root}node_modules/${name}`, join(modules, name))
+  }
 }
 
 describe.each([
@@ -62,6 +64,17 @@ describe.each([
     for (const program of programs) {
       assert.deepStrictEqual(await program.signal("SIGTERM"), { code: 0, signal: null })
     }
+  })
+
+  it("says why, and fails, if its node cannot start", async () => {
+    const folder = temporaryFolder()
+    install(folder, hasEffect)
+    const script = join(folder, "app.mjs")
+    writeFileSync(script, await exampleOf(page, file))
+    writeFileSync(join(folder, "data"), "")
+    const program = new Program(["n1"], { script, workingFolder: folder })
+    assert.strictEqual((await program.ended).code, 1)
+    assert.match(program.output, /data\/\w+-n1/)
   })
 })
 
@@ -95,9 +108,7 @@ describe("the README", () => {
   it("has a test that passes in vitest", async () => {
     const folder = temporaryFolder()
     install(folder, true)
-    for (const name of ["@effect", "vitest"]) {
-      symlinkSync(`${root}node_modules/${name}`, join(folder, "node_modules", name))
-    }
+    symlinkSync(`${root}node_modules/vitest`, join(folder, "node_modules/vitest"))
     writeFileSync(join(folder, "visits.test.mjs"), await exampleOf("README.md", "visits.test.mjs"))
     const { status, stderr, stdout } = spawnSync(
       process.execPath,

@@ -4,7 +4,8 @@
  *
  *   node docs/examples/bank/run.mjs n1 & node docs/examples/bank/run.mjs n2 & node docs/examples/bank/run.mjs n3
  */
-import { Cause, Effect, Exit, Fiber, Random } from "effect"
+import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
+import { Effect, Random } from "effect"
 import { StateMachine } from "raftcache"
 import { Bank, invariants, owners } from "./Bank.mjs"
 
@@ -37,15 +38,4 @@ const program = Effect.gen(function*() {
 })
 
 const BankLive = StateMachine.layer(Bank, { id, peers, data: `./data/bank-${id}` })
-const running = Effect.runFork(
-  Effect.raceFirst(program, Bank.stopped).pipe(
-    Effect.provide(BankLive),
-    Effect.tapErrorCause(Effect.logError)
-  )
-)
-running.addObserver((exit) => {
-  if (Exit.isFailure(exit) && !Cause.isInterruptedOnly(exit.cause)) process.exitCode = 1
-})
-for (const signal of ["SIGINT", "SIGTERM"]) {
-  process.once(signal, () => Effect.runFork(Fiber.interrupt(running)))
-}
+Effect.raceFirst(program, Bank.stopped).pipe(Effect.provide(BankLive), NodeRuntime.runMain)
