@@ -37,6 +37,7 @@ export default defineConfig({
     minWorkers: WORKERS,
     // A worker loads Effect and the sources once, not for each file. Tests restore what they change.
     isolate: false,
+    globalSetup: "test/Installed.ts",
     projects: [
       {
         plugins: [page],

@@ -2,16 +2,15 @@
  * Opens a page in headless Chromium, and drives it by the DevTools protocol over a pipe. Tests that
  * use it are skipped unless `isInstalled`.
  */
-import { spawn, spawnSync } from "node:child_process"
+import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import type { Readable, Writable } from "node:stream"
+import * as Installed from "./Installed.js"
 
-/** Prints a warning if it is not, so that skipped tests are not mistaken for passed ones. */
-export const isInstalled: boolean = spawnSync("chromium", ["--version"]).status === 0
-if (!isInstalled) console.warn("SKIPPED: no chromium is installed to open pages in")
+export const isInstalled = Installed.isInstalled("chromium")
 
 export interface Page {
   /** Uncaught exceptions, and errors of the browser such as a script that a policy has blocked. */

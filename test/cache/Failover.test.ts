@@ -1,5 +1,16 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Chunk, Context, Effect, Either, Layer, Logger, LogLevel, Option, Stream } from "effect"
+import {
+  Chunk,
+  Context,
+  Effect,
+  Either,
+  Fiber,
+  Layer,
+  Logger,
+  LogLevel,
+  Option,
+  Stream
+} from "effect"
 import { join } from "node:path"
 import * as Keys from "../../src/cache/Keys.js"
 import * as Messages from "../../src/cache/Messages.js"
@@ -56,17 +67,17 @@ describe("the embedded API on three nodes", () => {
         const synced = (yield* changesOn(others[0]!, 0)).at(-1)
         if (synced?._tag !== "Synced") return assert.fail("the changes have no end")
 
-        const work = Effect.forEach(
+        yield* Effect.forEach(
           Array.from({ length: 40 }, (_, at) => at),
           (at) =>
             Effect.all([
+              // The leader is cut off while the other requests are under way.
+              Effect.sync(() => at === 12 && cut.add(leader!)),
               move(names[at % 4]!, names[(at + 1) % 4]!),
               Effect.flatMap(RaftCache.RaftCache, (cache) => cache.increment("moves"))
             ]).pipe(on(others[at % 2]!)),
           { concurrency: 8 }
         )
-        const cutOff = Effect.sync(() => cut.add(leader!))
-        yield* Effect.all([work, Effect.delay(cutOff, 20)], { concurrency: "unbounded" })
         yield* news.publish("done").pipe(on(others[1]!))
 
         const read = RaftCache.getMany([...names, "moves"])
@@ -94,8 +105,7 @@ describe("the embedded API on three nodes", () => {
         assert.deepInclude(missed, { _tag: "Removed", key: "a", reason: "Deleted" })
         const moves = missed.find((change) => change._tag === "Set" && change.key === "moves")
         assert.deepInclude(moves, { value: new TextEncoder().encode("40") })
-      }).pipe(Logger.withMinimumLogLevel(LogLevel.None)),
-    30_000
+      }).pipe(Logger.withMinimumLogLevel(LogLevel.None))
   )
 })
 
@@ -111,8 +121,12 @@ describe("launch", () => {
             Effect.orDie
           )
       ))
-      const running = RaftCache.launch(application).pipe(Effect.provide(RaftCache.layerMemory))
-      yield* Effect.timeoutOption(running, "2 seconds")
+      const built = yield* Effect.makeLatch()
+      const running = yield* RaftCache.launch(Layer.tap(application, () => built.open)).pipe(
+        Effect.provide(RaftCache.layerMemory),
+        Effect.fork
+      )
+      yield* built.whenOpen(Fiber.interrupt(running))
       assert.deepStrictEqual(events, ["runs"])
     }))
 })

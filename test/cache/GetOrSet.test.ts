@@ -1,7 +1,9 @@
-import { assert, layer } from "@effect/vitest"
+import { assert, layer, vi } from "@effect/vitest"
 import { Data, Deferred, Duration, Effect, Exit, Fiber, Option, Schema } from "effect"
+import { LocalTurns } from "../../src/access/leases/LocalTurns.js"
 import * as Keys from "../../src/cache/Keys.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
+import { until } from "../Turn.js"
 
 const { getOrSet } = RaftCache
 
@@ -20,6 +22,15 @@ const controlled = Effect.gen(function*() {
   })
   return { begun: Deferred.await(begun), make, result, state }
 })
+
+/** Starts callers, and returns when they are overdue: each has then joined its second queue. */
+const forkOverdue = <A, E, R>(count: number, call: Effect.Effect<A, E, R>) =>
+  Effect.gen(function*() {
+    using joined = vi.spyOn(LocalTurns.prototype, "within")
+    const callers = yield* Effect.forkAll(Array.from({ length: count }, () => call))
+    yield* until(() => joined.mock.calls.length === 2 * count)
+    return callers
+  })
 
 layer(RaftCache.layerMemory, { excludeTestServices: true })("getOrSet", (it) => {
   it.effect("computes a value once for all callers, and stores it with its TTL", () =>
@@ -96,12 +107,11 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("getOrSet", (it) => 
       const [first, second] = [yield* controlled, yield* controlled]
       const slow = yield* Effect.fork(getOrSet(key, first.make, options))
       yield* first.begun
-      const waiters = yield* Effect.forkAll(Array.from(
-        { length: 20 },
-        () => Effect.merge(getOrSet(key, second.make, { ...options, maxWait: 0 }))
-      ))
+      const waiters = yield* forkOverdue(
+        20,
+        Effect.merge(getOrSet(key, second.make, { ...options, maxWait: 0 }))
+      )
       yield* second.begun
-      yield* RaftCache.ready
       return { first, second, slow, waiters }
     })
 
@@ -121,8 +131,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("getOrSet", (it) => 
       const call = getOrSet("i", second.make, { ttl, maxWait: 0 })
       yield* Effect.fork(call)
       yield* second.begun
-      const others = yield* Effect.fork(Effect.all([call, call], { concurrency: "unbounded" }))
-      yield* RaftCache.ready
+      const others = yield* forkOverdue(2, call)
       yield* Deferred.succeed(first.result, "first")
       assert.deepStrictEqual(yield* Fiber.join(others), ["first", "first"])
       assert.strictEqual(second.state.runs, 1)
@@ -157,12 +166,11 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("getOrSet", (it) => 
       yield* holder.begun
       yield* call(fourth.make)
       yield* fourth.begun
-      const late = yield* call(second.make)
-      yield* Effect.repeatN(RaftCache.ready, 5)
+      const late = yield* forkOverdue(1, getOrSet("l", second.make, { ttl, maxWait: 0 }))
       yield* Deferred.succeed(third.result, "old")
       yield* Fiber.join(outdated)
       yield* Deferred.succeed(fourth.result, "new")
-      assert.strictEqual(yield* Fiber.join(late), "new")
+      assert.deepStrictEqual(yield* Fiber.join(late), ["new"])
     }))
 
   it.effect("does not store a value that was invalidated by its prefix", () =>

@@ -3,6 +3,7 @@ import { Deferred, Effect, Either, Fiber, Option } from "effect"
 import * as Lease from "../../src/cache/Lease.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as Requests from "../../src/cache/Requests.js"
+import { until } from "../Turn.js"
 import { endLeases } from "./EndLeases.js"
 
 layer(RaftCache.layerMemory, { excludeTestServices: true })("a lease", (it) => {
@@ -42,13 +43,11 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("a lease", (it) => {
       const { store } = (yield* Requests.ofService).local!
       yield* Effect.scoped(Effect.gen(function*() {
         yield* Lease.acquire("c")
-        assert.deepStrictEqual(
-          yield* Effect.timeoutOption(Lease.acquire("c"), 20),
-          Option.none()
-        )
+        const waiter = yield* Effect.fork(Lease.acquire("c"))
+        yield* until(() => store.leases.counts.waiting === 1)
+        yield* Fiber.interrupt(waiter)
         assert.deepStrictEqual(yield* Lease.holders("c"), store.leases.holders("lc"))
-        yield* RaftCache.ready
-        assert.strictEqual(store.leases.counts.waiting, 0)
+        yield* until(() => store.leases.counts.waiting === 0)
       }))
       assert.deepStrictEqual(yield* Lease.holders("c"), [])
     }))

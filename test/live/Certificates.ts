@@ -1,8 +1,9 @@
 /** Makes certificates for tests with the program `openssl`, so that no key is committed. */
-import { execFileSync, spawnSync } from "node:child_process"
+import { execFileSync } from "node:child_process"
 import * as Path from "node:path"
+import { isInstalled } from "../Installed.js"
 
-export const hasOpenssl = spawnSync("openssl", ["version"]).error === undefined
+export const hasOpenssl = isInstalled("openssl")
 
 export interface Pair {
   readonly certFile: string

@@ -10,6 +10,7 @@ import * as Path from "node:path"
 import { fileURLToPath } from "node:url"
 import * as FolderLock from "../../src/live/FolderLock.js"
 import * as StorageFailure from "../../src/node/log/StorageFailure.js"
+import { isInstalled } from "../Installed.js"
 import { temporaryFolder } from "./TemporaryFolder.js"
 
 /** Tries to lock the folder. Returns the result, and an effect that releases the lock. */
@@ -144,32 +145,40 @@ const holdNoSockets = () =>
   })
 
 describe("a folder lock on a file system without sockets", () => {
+  const hasFlock = isInstalled("flock")
+
   afterEach(() => {
     vi.restoreAllMocks()
     vi.unstubAllEnvs()
   })
 
-  it.scoped("has one holder at a time, and leaves no file", () =>
-    Effect.gen(function*() {
-      const folder = yield* temporaryFolder
-      holdNoSockets()
-      const all = yield* Effect.replicateEffect(hold(folder), 4, { concurrency: "unbounded" })
-      assert.lengthOf(all.filter(({ exit }) => Exit.isSuccess(exit)), 1)
-      yield* assertHeld(folder)
-      assert.isTrue(yield* FolderLock.isHeld(folder))
-      yield* Effect.forEach(all, ({ release }) => release)
-      assert.isFalse(yield* FolderLock.isHeld(folder))
-      yield* assertFree(folder)
-      assert.deepStrictEqual(yield* filesIn(folder), [])
-    }))
+  it.scoped.runIf(hasFlock)(
+    "has one holder at a time, and leaves no file",
+    () =>
+      Effect.gen(function*() {
+        const folder = yield* temporaryFolder
+        holdNoSockets()
+        const all = yield* Effect.replicateEffect(hold(folder), 4, { concurrency: "unbounded" })
+        assert.lengthOf(all.filter(({ exit }) => Exit.isSuccess(exit)), 1)
+        yield* assertHeld(folder)
+        assert.isTrue(yield* FolderLock.isHeld(folder))
+        yield* Effect.forEach(all, ({ release }) => release)
+        assert.isFalse(yield* FolderLock.isHeld(folder))
+        yield* assertFree(folder)
+        assert.deepStrictEqual(yield* filesIn(folder), [])
+      })
+  )
 
-  it.scoped("is not available while another process holds it by a socket", () =>
-    Effect.gen(function*() {
-      const folder = yield* temporaryFolder
-      yield* hold(folder)
-      holdNoSockets()
-      yield* assertHeld(folder)
-    }))
+  it.scoped.runIf(hasFlock)(
+    "is not available while another process holds it by a socket",
+    () =>
+      Effect.gen(function*() {
+        const folder = yield* temporaryFolder
+        yield* hold(folder)
+        holdNoSockets()
+        yield* assertHeld(folder)
+      })
+  )
 
   it.scoped("fails with the reason if the system has no other lock, either", () =>
     Effect.gen(function*() {

@@ -91,7 +91,9 @@ describe.concurrent("leadership of three nodes", () => {
       const [here] = others(cluster, leader)
       const { term } = cluster.status(here!)
       const asked = yield* increments(cluster, [leader, leader, leader])
-      yield* Effect.repeatN(Effect.yieldNow(), 10)
+      yield* Effect.repeat(Effect.yieldNow(), {
+        until: () => cluster.status(leader).pendingWrites === 3
+      })
       const startedAt = yield* currentMillis
       yield* elapse(cluster.stop(leader))
       assert.deepStrictEqual((yield* elapse(Fiber.join(asked))).map(told), ["1", "2", "3"])

@@ -1,10 +1,10 @@
 /** `connect` as the documentation shows it, at real servers: right ones and wrong ones. */
 import { afterEach, assert, describe, expect, it } from "@effect/vitest"
-import { spawnSync } from "node:child_process"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { onTestFinished } from "vitest"
 import { command, connect } from "../../src/promise/index.js"
+import { isInstalled } from "../Installed.js"
 import { hasOpenssl } from "../live/Certificates.js"
 import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
 import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.js"
@@ -14,7 +14,7 @@ import * as TlsCluster from "./TlsCluster.js"
 
 type Options = Parameters<typeof connect>[0]
 
-const hasRedis = spawnSync("redis-server", ["--version"]).status === 0
+const hasRedis = isInstalled("redis-server")
 
 const addressOf = ({ nodes }: Cluster): string => `127.0.0.1:${nodes[0]!.redisPort}`
 

@@ -2,8 +2,9 @@
  * External programs, and features that only some machines have. A test that cannot run on this
  * machine prints a warning and is skipped.
  */
-import { spawnSync } from "node:child_process"
 import type { TestContext } from "vitest"
+import { isInstalled } from "../Installed.js"
+import type { Name } from "../Installed.js"
 import { Program } from "./Program.js"
 
 export const skip = (context: TestContext, why: string): never => {
@@ -11,12 +12,9 @@ export const skip = (context: TestContext, why: string): never => {
   return context.skip(why)
 }
 
-const isInstalled = (program: string): boolean =>
-  spawnSync(program, ["--version"], { stdio: "ignore" }).error === undefined
-
 /** Skips the test unless the program is installed. */
-export const need = (context: TestContext, program: string): void => {
-  if (!isInstalled(program)) skip(context, `${program} is not installed`)
+export const need = (context: TestContext, program: Name): void => {
+  if (!isInstalled(program)) context.skip(`${program} is not installed`)
 }
 
 export interface Ran {

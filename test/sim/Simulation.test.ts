@@ -6,10 +6,11 @@ import type { Scenario, Schedule } from "../../src/sim/faults/Scenario.js"
 import * as Swarm from "../../src/sim/faults/Swarm.js"
 import type { Report } from "../../src/sim/report/Report.js"
 import * as Simulation from "../../src/sim/Simulation.js"
+import { runs } from "../Long.js"
 import * as Scenarios from "./Scenarios.js"
 
-/** The reports of the first 25 seeds. */
-const reports = Array.from({ length: 25 }, (_, at) => Simulation.simulate({ seed: at + 1 }))
+/** The reports of the first seeds. */
+const reports = Array.from({ length: runs(40) }, (_, at) => Simulation.simulate({ seed: at + 1 }))
 
 /** The shortest of these runs. */
 const short = reports.reduce((one, other) => other.events < one.events ? other : one)
@@ -29,7 +30,10 @@ describe("the run of a seed", () => {
       assert.isUndefined(violation, `seed ${scenario.seed}: ${violation?.message}`)
       assert.isAbove(ackedReads + ackedWrites, 0)
     }
-    assert.isAbove(reports.filter(({ ackedWrites }) => ackedWrites > 10).length, 15)
+    assert.isAbove(
+      reports.filter(({ ackedWrites }) => ackedWrites > 10).length,
+      0.6 * reports.length
+    )
   })
 
   it("is always the same, including its trace hash", () => {

@@ -17,7 +17,7 @@ import {
   textOf
 } from "./Handmade.js"
 import type { Piece } from "./Handmade.js"
-import { EXPIRES_AT, LIBRARY, sampleOf, servers } from "./Samples.js"
+import { EXPIRES_AT, hasRedis, LIBRARY, sampleOf, servers } from "./Samples.js"
 
 const wordsOf = (value: unknown): ReadonlyArray<string> => {
   if (value instanceof Uint8Array) return [textOf(value)]
@@ -30,7 +30,7 @@ const lineOf = (event: Event): string => wordsOf(event).join(" ")
 const linesOf = (records: Piece, header?: string): ReadonlyArray<string> =>
   eventsOf(fileOf(records, header)).map(lineOf)
 
-describe.each(servers)("a file of %s", (server) => {
+describe.runIf(hasRedis).each(servers)("a file of %s", (server) => {
   it("yields each key with its database and expiry, and the libraries", async () => {
     const { file, hasLibrary, payloads } = await sampleOf(server)
     const events = eventsOf(file)

@@ -11,7 +11,7 @@ import { CHECKSUM_BYTES } from "../../../src/kv/rdb/Format.js"
 import { runs } from "../../Long.js"
 import { bytesOf, eventsOf, withChecksum } from "./Handmade.js"
 import { Restoring } from "./Restoring.js"
-import { sampleOf, servers } from "./Samples.js"
+import { hasRedis, sampleOf, servers } from "./Samples.js"
 
 const CASES = Number(process.env["RAFTCACHE_FUZZ_RDB"] ?? runs(600))
 const SEED = Number(process.env["RAFTCACHE_FUZZ_SEED"] ?? 1)
@@ -83,50 +83,57 @@ const GROUP_USES = [
   "xgroup delconsumer k readers eve"
 ]
 
-describe.each(servers)("damage to what %s has written", { timeout: TIMEOUT_MILLIS }, (server) => {
-  it("makes the reader of a file fail with an offset, unless the checksum is right", async () => {
-    const { file } = await sampleOf(server)
-    forEachCase((draw) => {
-      const way = draw(4)
-      const at = draw(file.length)
-      const bytes = [() => file.subarray(0, at), () => bytesOf(file).with(at, file[at]! ^ 0x10)]
-        .at(way)?.() ?? resealed(file, 0, draw)
-      try {
-        eventsOf(bytes, 1 + draw(2_000), new FileReader(draw(2) === 0 ? bytes.length : Infinity))
-      } catch (error) {
-        if (!(error instanceof RdbError)) throw error
-        return assert.isAtMost(error.offset, bytes.length)
-      }
-      assert.isAtLeast(way, 2, "the damage was not noticed")
+describe.runIf(hasRedis).each(servers)(
+  "damage to what %s has written",
+  { timeout: TIMEOUT_MILLIS },
+  (server) => {
+    it("makes the reader of a file fail with an offset, unless the checksum is right", async () => {
+      const { file } = await sampleOf(server)
+      forEachCase((draw) => {
+        const way = draw(4)
+        const at = draw(file.length)
+        const bytes = [() => file.subarray(0, at), () => bytesOf(file).with(at, file[at]! ^ 0x10)]
+          .at(way)?.() ?? resealed(file, 0, draw)
+        try {
+          eventsOf(bytes, 1 + draw(2_000), new FileReader(draw(2) === 0 ? bytes.length : Infinity))
+        } catch (error) {
+          if (!(error instanceof RdbError)) throw error
+          return assert.isAtMost(error.offset, bytes.length)
+        }
+        assert.isAtLeast(way, 2, "the damage was not noticed")
+      })
     })
-  })
 
-  it("makes RESTORE change nothing, or store a value that works", async () => {
-    const { payloads } = await sampleOf(server)
-    // A stream has the most to check.
-    const all = [...payloads.values(), ...Array<Uint8Array>(12).fill(payloads.get("stream")!)]
-    let accepted = 0
-    const replica = new Restoring()
-    forEachCase((draw) => {
-      replica.run("set k before")
-      replica.events.length = 0
-      const reply = replica.restore("k", resealed(all[draw(all.length)]!, 2, draw))
-      if (reply !== "OK") {
-        assert.match(reply as string, /^ERR (Bad data format at byte \d+: |raftcache cannot hold)/)
-        return assert.deepStrictEqual([replica.run("get k"), replica.events], ["before", []])
-      }
-      accepted++
-      assert.strictEqual(replica.loadedDigest, replica.digest)
-      const type = replica.run("type k") as string
-      if (type !== "none") {
-        assert.strictEqual(
-          replica.restore("k", Latin1.encode(replica.run("dump k") as string)),
-          "OK"
-        )
-      }
-      for (const use of USES[type]!) assert.notMatch(String(replica.run(use)), /^ERR /, use)
-      for (const use of type === "stream" ? GROUP_USES : []) replica.run(use)
+    it("makes RESTORE change nothing, or store a value that works", async () => {
+      const { payloads } = await sampleOf(server)
+      // A stream has the most to check.
+      const all = [...payloads.values(), ...Array<Uint8Array>(12).fill(payloads.get("stream")!)]
+      let accepted = 0
+      const replica = new Restoring()
+      forEachCase((draw) => {
+        replica.run("set k before")
+        replica.events.length = 0
+        const reply = replica.restore("k", resealed(all[draw(all.length)]!, 2, draw))
+        if (reply !== "OK") {
+          assert.match(
+            reply as string,
+            /^ERR (Bad data format at byte \d+: |raftcache cannot hold)/
+          )
+          return assert.deepStrictEqual([replica.run("get k"), replica.events], ["before", []])
+        }
+        accepted++
+        assert.strictEqual(replica.loadedDigest, replica.digest)
+        const type = replica.run("type k") as string
+        if (type !== "none") {
+          assert.strictEqual(
+            replica.restore("k", Latin1.encode(replica.run("dump k") as string)),
+            "OK"
+          )
+        }
+        for (const use of USES[type]!) assert.notMatch(String(replica.run(use)), /^ERR /, use)
+        for (const use of type === "stream" ? GROUP_USES : []) replica.run(use)
+      })
+      assert.isAbove(accepted, CASES / 50)
     })
-    assert.isAbove(accepted, CASES / 50)
-  })
-})
+  }
+)

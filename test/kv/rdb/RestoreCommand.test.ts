@@ -22,7 +22,7 @@ import {
 } from "./Handmade.js"
 import type { Piece } from "./Handmade.js"
 import { Restoring } from "./Restoring.js"
-import { questionsFor, sampleOf, servers } from "./Samples.js"
+import { hasRedis, questionsFor, sampleOf, servers } from "./Samples.js"
 
 /** Leaves out idle times, and the counters of a group, which versions compute differently. */
 const comparable = (question: string, answer: Shown): Shown => {
@@ -31,7 +31,7 @@ const comparable = (question: string, answer: Shown): Shown => {
   return question.startsWith("xinfo") ? rows.map((row) => [row[1]!, row[5]!, row[7]!]) : answer
 }
 
-describe.each(servers)("RESTORE of the payloads of %s", (server) => {
+describe.runIf(hasRedis).each(servers)("RESTORE of the payloads of %s", (server) => {
   it("gives the values that the server has", async () => {
     const { answers, payloads } = await sampleOf(server)
     const replica = new Restoring()

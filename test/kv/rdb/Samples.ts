@@ -3,18 +3,18 @@
  * and each program in RAFTCACHE_RDB_SERVERS (separated by colons).
  */
 import { Redis } from "ioredis"
-import { spawn, spawnSync } from "node:child_process"
+import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { mkdtemp, readFile, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
+import { isInstalled } from "../../Installed.js"
 import type { Shown } from "../types/Replica.js"
 
-const isInstalled = spawnSync("redis-server", ["--version"]).status === 0
-if (!isInstalled) console.warn("SKIPPED: no redis-server is installed to write RDB files")
+export const hasRedis = isInstalled("redis-server")
 
 export const servers: ReadonlyArray<string> = [
-  ...(isInstalled ? ["redis-server"] : []),
+  "redis-server",
   ...(process.env["RAFTCACHE_RDB_SERVERS"]?.split(":") ?? [])
 ]
 

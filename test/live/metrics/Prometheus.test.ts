@@ -12,6 +12,7 @@ import * as Prometheus from "../../../src/live/metrics/Prometheus.js"
 import * as RedisClient from "../../../src/live/RedisClient.js"
 import * as ServerFigures from "../../../src/redis/metrics/ServerFigures.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
+import { isInstalled } from "../../Installed.js"
 import { samplesOf } from "./Samples.js"
 
 const ROOT = join(import.meta.dirname, "../../..")
@@ -22,7 +23,7 @@ const promtool = (words: ReadonlyArray<string>, input = "") => {
   return { status, output: `${stdout}${stderr}` }
 }
 
-const hasPromtool = promtool(["--version"]).status === 0
+const hasPromtool = isInstalled("promtool")
 
 const render = (...rows: ReadonlyArray<Figure.Row<undefined>>): string =>
   Prometheus.render([Figure.bind({ Raft: rows }, undefined)])

@@ -9,6 +9,7 @@ import type { AddressInfo } from "node:net"
 import * as Frame from "../../../src/wire/Frame.js"
 import * as Handshake from "../../../src/wire/Handshake.js"
 import type { Lineage } from "../../../src/wire/Lineage.js"
+import { freePorts } from "../../process/Cluster.js"
 import * as FakeKnownPeers from "../../service/FakeKnownPeers.js"
 
 export const host = "127.0.0.1"
@@ -90,8 +91,8 @@ export const listen: Effect.Effect<RawListener, never, Scope.Scope> = Effect.gen
   return { port: (server.address() as AddressInfo).port, accepted }
 })
 
-/** A port that no process listens on. */
-export const freePort: Effect.Effect<number> = Effect.map(Effect.scoped(listen), (it) => it.port)
+/** A port that no process listens on, and that the system gives to no other test meanwhile. */
+export const freePort: Effect.Effect<number> = Effect.promise(async () => (await freePorts(1))[0]!)
 
 export const write = (peer: RawPeer, ...payloads: ReadonlyArray<Uint8Array>): void => {
   peer.socket.write(Buffer.concat(payloads.map(Frame.encode)))

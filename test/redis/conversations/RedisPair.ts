@@ -5,7 +5,7 @@
  */
 import { Effect, Layer } from "effect"
 import type { Scope } from "effect"
-import { spawn, spawnSync } from "node:child_process"
+import { spawn } from "node:child_process"
 import { once } from "node:events"
 import type * as Net from "node:net"
 import { join } from "node:path"
@@ -13,6 +13,7 @@ import * as RaftCache from "../../../src/cache/RaftCache.js"
 import * as Command from "../../../src/kv/Command.js"
 import { REDIS_VERSION } from "../../../src/redis/metrics/ServerFigures.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
+import * as Installed from "../../Installed.js"
 import { temporaryFolder } from "../../live/TemporaryFolder.js"
 
 const HOST = "127.0.0.1"
@@ -30,13 +31,7 @@ export interface RedisPair extends Pair {
 /** Which of the two. */
 export type Side = keyof Pair
 
-const found = spawnSync("redis-server", ["--version"], { encoding: "utf8" })
-
-/** Prints a warning if it is not, so that skipped tests are not mistaken for passed ones. */
-export const isInstalled = found.status === 0 && found.stdout.includes(`v=${REDIS_VERSION}`)
-if (!isInstalled) {
-  console.warn(`SKIPPED: no redis-server ${REDIS_VERSION} is installed to compare the replies with`)
-}
+export const isInstalled = Installed.isInstalled(`redis-server ${REDIS_VERSION}`)
 
 /** Configures Redis like this server: one database, nothing on disk, and the same value limit. */
 const SETTINGS = [
