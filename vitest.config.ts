@@ -1,8 +1,8 @@
 /**
  * Five kinds of tests, some files of each at once. Those of `test/process` start real processes
  * with real ports, files and time, and wait for most of it: they run last, when nothing else takes
- * their cores. The tests of examples use the built package, as those do. Files whose names end with
- * `.slow.test.ts` take longer than 15 seconds: `npm run test:slow` runs them. Those of
+ * their cores. Files whose names end with `.slow.test.ts` take several seconds each, and so do the
+ * tests of examples, which use the built package: `npm run test:slow` runs them. Those of
  * `test/libraries` need packages of their own: `npm run test:libraries` installs them. The project
  * `client` runs tests of the embedded API again, through `connect` (test/entrances/Connected.ts).
  */
@@ -58,7 +58,7 @@ export default defineConfig({
       {
         test: {
           name: "process",
-          include: [PROCESS_TESTS, EXAMPLE_TESTS],
+          include: [PROCESS_TESTS],
           exclude: [SLOW_TESTS],
           sequence: { groupOrder: 1 },
           testTimeout: 120_000,
@@ -69,7 +69,7 @@ export default defineConfig({
         plugins: [page],
         test: {
           name: "slow",
-          include: [SLOW_TESTS],
+          include: [SLOW_TESTS, EXAMPLE_TESTS],
           exclude: [OTHERS_FILES],
           setupFiles: ["test/setup.ts"],
           sequence: { groupOrder: 2 },

@@ -371,14 +371,14 @@ const uncompared: Readonly<Record<string, ReadonlyArray<string>>> = {
     ..."cluster|info cluster|keyslot cluster|myid cluster|nodes cluster|shards".split(" "),
     "cluster|slots"
   ],
-  "they need users with rules (acl/DryRun.test.ts, acl/Authorization.test.ts)":
+  "they need users with rules (acl/DryRun.slow.test.ts, acl/Authorization.test.ts)":
     "acl|cat acl|dryrun acl|load".split(" "),
   "it turns off the replies that are compared (RedisDifferential.test.ts)": [
     "client|reply"
   ],
   "the replies are push messages (RedisSubscriptions.test.ts)":
     "subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe".split(" "),
-  "it turns the connection into a stream of lines (state/Monitors.test.ts)": ["monitor"],
+  "it turns the connection into a stream of lines (state/Monitors.slow.test.ts)": ["monitor"],
   "it changes later push messages (TrackingDifferential.test.ts)":
     "client|caching client|tracking client|trackinginfo".split(" "),
   "the values describe the state of each server": ["info", "memory|doctor", "memory|stats"],

@@ -226,7 +226,7 @@ describe("a test that fails", () => {
   it("reports the seed, the command that repeats it, and what has happened", async () => {
     const message = await failureOf(failing, { seeds: 5 })
     assert.match(message, /^the third\n/)
-    assert.include(message, "RAFTCACHE_SEED=3 npx vitest run test/testing/ClusterTest.test.ts")
+    assert.include(message, "RAFTCACHE_SEED=3 npx vitest run test/testing/ClusterTest.slow.test.ts")
     assert.match(message, /n1 answers client 1 .*: OK\n(.*\n)*.*n2 loses power/)
   })
 
