@@ -115,7 +115,7 @@ describe("a program on a simulated cluster", () => {
 })
 
 describe("a program that waits for something real", () => {
-  const HERE = String.raw`, which is not simulated, at .*ClusterTest\.test\.ts:\d+`
+  const HERE = String.raw`, which is not simulated, at .*ClusterTest\.slow\.test\.ts:\d+`
 
   it.each<[string, Effect.Effect<unknown, unknown>]>([
     ["a promise", Effect.promise(async () => 1)],
