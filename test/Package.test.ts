@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url"
 import { promisify } from "node:util"
 import { fingerprintOf } from "../scripts/fingerprint.mjs"
 import { linksOf } from "./docs/Markdown.js"
+import { serve } from "./entrances/Connected.js"
 import { temporaryFolder } from "./live/TemporaryFolder.js"
 
 const root = fileURLToPath(new URL("..", import.meta.url))
@@ -109,6 +110,16 @@ describe("the package (built by npm run build)", () => {
       stdout: "raftcache/FiberCurrent,raftcache/GlobalValue\n",
       stderr: ""
     })
+  })
+
+  it("opens a Redacted of the application's Effect 3 in raftcache/promise", async () => {
+    const script = `
+      const { connect } = await import("raftcache/promise")
+      const Redacted = await import("effect/Redacted")
+      const cache = await connect({ at: Redacted.make("${await serve()}"), requestTimeout: "1 minute" })
+      process.stdout.write(String(await cache.increment("visits")))
+      await cache.close()`
+    assert.strictEqual(await run(process.execPath, "--input-type=module", "--eval", script), "1")
   })
 
   it("does not mention Effect in the declarations of raftcache/promise", async () => {
