@@ -7,7 +7,8 @@
  *
  *   node docs/examples/service/run.mjs 127.0.0.1:6379,127.0.0.1:6380 8081
  */
-import { Cause, Effect, Exit, Fiber, FiberSet, Layer, Stream } from "effect"
+import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
+import { Effect, FiberSet, Layer, Stream } from "effect"
 import { createServer } from "node:http"
 import { RaftCache } from "raftcache"
 import * as Shop from "./Shop.mjs"
@@ -118,16 +119,8 @@ const WarehouseLive = Layer.succeed(Shop.Warehouse, {
     Effect.delay(Effect.log(`ships ${id} with the token ${token}`), "50 millis")
 })
 
-const running = Effect.runFork(
-  RaftCache.launch(Layer.merge(HttpLive, Shop.ShippingLive)).pipe(
-    Effect.provide(WarehouseLive),
-    Effect.provide(CacheLive),
-    Effect.tapErrorCause(Effect.logError)
-  )
+RaftCache.launch(Layer.merge(HttpLive, Shop.ShippingLive)).pipe(
+  Effect.provide(WarehouseLive),
+  Effect.provide(CacheLive),
+  NodeRuntime.runMain({ disablePrettyLogger: true })
 )
-running.addObserver((exit) => {
-  if (Exit.isFailure(exit) && !Cause.isInterruptedOnly(exit.cause)) process.exitCode = 1
-})
-for (const signal of ["SIGINT", "SIGTERM"]) {
-  process.once(signal, () => Effect.runFork(Fiber.interrupt(running)))
-}
