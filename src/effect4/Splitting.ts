@@ -5,6 +5,7 @@
  */
 import { Effect } from "effect-4"
 import type { Reply } from "../promise/index.js"
+import { UnknownOutcome } from "./CacheError.js"
 import type { RaftCache, WriteError } from "./CacheService.js"
 import { command } from "./RaftCache.js"
 
@@ -17,11 +18,17 @@ export type Words = ReadonlyArray<string>
 
 export type Request<A> = Effect.Effect<A, WriteError, RaftCache>
 
+const partlyDeleted = (error: WriteError): WriteError =>
+  error._tag === "UnknownOutcome" ? error : new UnknownOutcome({
+    message: `only some of the keys are deleted, so send the command again: ${error.message}`
+  })
+
 const deleteHalves = (keys: Words): Request<Reply> => {
   const middle = Math.floor(keys.length / 2)
   return Effect.zipWith(
     send(["DEL", ...keys.slice(0, middle)]),
-    send(["DEL", ...keys.slice(middle)]),
+    // The other errors would say that nothing was done.
+    Effect.mapError(send(["DEL", ...keys.slice(middle)]), partlyDeleted),
     (first, second) => Number(first) + Number(second)
   )
 }
