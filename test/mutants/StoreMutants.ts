@@ -312,7 +312,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K42",
     "Memory that a frozen view still reads is reused",
     "kv/store/Keys.ts",
-    "    if (this.#views.shows(record.writtenAt, record.place)) this.#views.keep(record.ref)\n    else this.#free(record)\n",
+    "    if (this.#views.shows(record)) this.#views.keep(record)\n    else this.#free(record)\n",
     "    this.#free(record)\n"
   ),
   own(
@@ -347,7 +347,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K47",
     "A value that a frozen view still reads is changed in place",
     "kv/store/Keys.ts",
-    " && !this.#views.shows(before.writtenAt, place)",
+    " && !this.#views.shows(before)",
     ""
   ),
   own(
@@ -431,8 +431,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K59",
     "A snapshot gives up the old value of a key before it has read the key",
     "kv/memory/FrozenViews.ts",
-    "      if (place >= from) return true\n",
-    "      if (place > from + 2 ** 30) return true\n"
+    "      if (place < from) continue\n",
+    "      if (place <= from + 2 ** 30) continue\n"
   ),
   own(
     "K60",

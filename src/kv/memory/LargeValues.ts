@@ -4,13 +4,16 @@
  */
 import type { Value } from "../values/Value.js"
 
-interface Kept {
+export interface Kept {
   readonly value: Value
   // The value's sizes when it was added. The same amounts must be subtracted from the totals when
   // the value is removed, even if it is a hash that was modified in the meantime.
   readonly wordBytes: number
   readonly items: number
   readonly heapBytes: number
+  /** Estimated memory in common with the value of `sharedRevision`, which a frozen view shows. */
+  sharedBytes: number
+  sharedRevision: number
 }
 
 export class LargeValues {

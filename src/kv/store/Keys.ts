@@ -14,19 +14,21 @@ import { ExpiryQueue } from "../memory/ExpiryQueue.js"
 import { FrozenViews } from "../memory/FrozenViews.js"
 import { Index } from "../memory/Index.js"
 import { LargeValues } from "../memory/LargeValues.js"
+import type { Kept } from "../memory/LargeValues.js"
 import type { Layout } from "../memory/Layout.js"
 import { Pages } from "../memory/Pages.js"
 import type { Ref } from "../memory/Pages.js"
 import type { Draw } from "../PseudoRandom.js"
 import { strings } from "../types/string/Strings.js"
 import { typeOf } from "../types/Types.js"
+import type { Type } from "../types/Types.js"
 import { placeOf, placeOfBytes, PLACES } from "../values/HashOrderedMap.js"
+import { LEAF_LIMIT_BYTES } from "../values/Leaf.js"
 import * as Size from "../values/Size.js"
 import type { Value } from "../values/Value.js"
 import { KeyRecord, lengthOf, PACKED_LIMIT } from "./KeyRecord.js"
-import type { Form, Memory, State } from "./KeyRecord.js"
-import { KeysView } from "./KeysView.js"
-import type { Sizes } from "./KeysView.js"
+import type { Form, State } from "./KeyRecord.js"
+import { FrozenKeys, KeysView } from "./KeysView.js"
 
 /**
  * Approximate number of bytes that compaction moves for each byte written. A write compacts the
@@ -40,38 +42,17 @@ const MOVED_PER_WRITTEN = 2
  */
 const FREED_AT_ONCE = 16
 
-/** Ends each `FrozenKeys` that was garbage-collected without a call of its `end`. */
-const forgotten = new FinalizationRegistry<() => void>((end) => end())
-
-/**
- * A view of the keys as they were when `Keys.freeze` was called. Until `end` is called, the view
- * keeps old records in memory.
- */
-export class FrozenKeys extends KeysView {
-  /** Ends the view, which must not be used afterwards. */
-  readonly end: () => void
-  /**
-   * Stops keeping old records for keys whose name hash is less than `place`. The view must not be
-   * used for these keys afterwards.
-   */
-  readonly leaveBefore: (place: number) => void
-
-  constructor(
-    memory: Memory,
-    index: Index<Key>,
-    sizes: Sizes,
-    { end, leaveBefore }: Pick<FrozenKeys, "end" | "leaveBefore">
-  ) {
-    super(memory, index, sizes)
-    this.end = () => {
-      // The registry refers to all keys through `end`. After FLUSHALL, it would keep them in memory
-      // until the second garbage collection, which may never come on an idle node.
-      forgotten.unregister(end)
-      end()
-    }
-    this.leaveBefore = leaveBefore
-    forgotten.register(this, end, end)
+/** Estimates how many bytes of a long value of this type the key's next value does not share. */
+const unsharedBytes = (type: Type, old: Kept, next: Kept): number => {
+  if (type === strings || typeOf(next.value) !== type) {
+    return old.value === next.value
+      ? 0
+      : Infinity
   }
+  // Lists and streams change at their ends. In other collections, each write meets another leaf.
+  const leafBytes = type.name === "list" || type.name === "stream" ? 0 : LEAF_LIMIT_BYTES
+  const itemBytes = Math.ceil(old.wordBytes / Math.max(1, old.items))
+  return Math.max(leafBytes, itemBytes, old.wordBytes - next.wordBytes)
 }
 
 interface Found {
@@ -167,6 +148,11 @@ export class Keys extends KeysView {
     return this.memory.outside.heapBytes
   }
 
+  /** Estimated size of the replaced and removed values that frozen views keep in memory. */
+  get frozenBytes(): number {
+    return this.#views.keptBytes
+  }
+
   /** Returns `count` random keys, or all keys if there are fewer. */
   sample(count: number, draw: Draw): ReadonlyArray<KeyRecord> {
     const found: Array<KeyRecord> = []
@@ -194,18 +180,20 @@ export class Keys extends KeysView {
   /**
    * Returns a view of the current keys, which later writes do not change. Takes the same time for
    * any number of keys, because the view shares the records and the tables of the index. A later
-   * write modifies neither: it adds a new record, and copies the table that it changes.
+   * write modifies neither: it adds a new record, and copies the table that it changes. These keys are
+   * in `viewed` until their last view ends.
    */
-  freeze(): FrozenKeys {
-    const view = this.#views.open(this.#lastRevision)
+  freeze(viewed?: Set<Keys>): FrozenKeys {
     const views = this.#views
     const index = this.index.copy()
+    const view = views.open(this.#lastRevision, index)
+    viewed?.add(this)
     const frozen = new FrozenKeys(this.memory, index, this.sizes.slice(), {
-      end: () => views.end(view),
-      leaveBefore: (place) => {
-        view.from = place
-        index.dropBefore(place)
-      }
+      end: () => {
+        views.end(view)
+        if (views.size === 0) viewed?.delete(this)
+      },
+      leaveBefore: (place) => views.leaveBefore(view, place)
     })
     frozen.leastRevision = this.leastRevision
     return frozen
@@ -220,6 +208,7 @@ export class Keys extends KeysView {
     this.#found.name = undefined
     const form = this.#formOf(value)
     const lengthBytes = lengthOf(name.length, form.bytes?.length ?? 0, state, form.ttls)
+    if (before !== undefined) this.#countFrozen(before, form.bytes ? undefined : form.items)
     const record = this.#at(this.#slotFor(place, entry, before, lengthBytes))
     record.write(place, name, form, state)
     this.#added(record, state)
@@ -259,6 +248,7 @@ export class Keys extends KeysView {
     if (record === undefined) return false
     this.#found.name = undefined
     const { lengthBytes } = record
+    this.#countFrozen(record, undefined)
     this.#leaveQueues(record)
     this.#count(record, -1)
     this.index.remove(place, entry)
@@ -345,7 +335,9 @@ export class Keys extends KeysView {
       value: type.own(value),
       wordBytes: type.wordBytesOf(value),
       items: type.itemsOf(value),
-      heapBytes: type.heapBytesOf(value)
+      heapBytes: type.heapBytesOf(value),
+      sharedBytes: 0,
+      sharedRevision: 0
     })
     return { type: code, bytes: undefined, items: number, ttls }
   }
@@ -363,7 +355,7 @@ export class Keys extends KeysView {
     }
     this.#leaveQueues(before)
     this.#count(before, -1)
-    if (pages.fits(before.ref, lengthBytes) && !this.#views.shows(before.writtenAt, place)) {
+    if (pages.fits(before.ref, lengthBytes) && !this.#views.shows(before)) {
       if (before.outside !== undefined) outside.remove(before.outside)
       return before.ref
     }
@@ -381,8 +373,31 @@ export class Keys extends KeysView {
     }
   }
 
+  /**
+   * Counts what only frozen views need once `record` is replaced or removed. `successor` is the
+   * number of the key's next value, if that is a long one, which may share most of its memory.
+   */
+  #countFrozen(record: KeyRecord, successor: number | undefined): void {
+    if (this.#views.size === 0) return
+    const { outside, place, type, writtenAt } = record
+    const isShown = this.#views.shows(record)
+    if (isShown) this.#views.count(writtenAt, place, record.lengthBytes)
+    if (outside === undefined) return
+    const old = this.memory.outside.at(outside)
+    const sharedBytes = isShown ? record.sizeIn(Size.ofRecords) : old.sharedBytes
+    const revision = isShown ? writtenAt : old.sharedRevision
+    let lostBytes = sharedBytes
+    if (successor !== undefined) {
+      const next = this.memory.outside.at(successor)
+      lostBytes = Math.min(sharedBytes, unsharedBytes(type, old, next))
+      next.sharedBytes = sharedBytes - lostBytes
+      next.sharedRevision = revision
+    }
+    this.#views.count(revision, place, lostBytes)
+  }
+
   #release(record: KeyRecord): void {
-    if (this.#views.shows(record.writtenAt, record.place)) this.#views.keep(record.ref)
+    if (this.#views.shows(record)) this.#views.keep(record)
     else this.#free(record)
   }
 
@@ -418,6 +433,7 @@ export class Keys extends KeysView {
     if (record.hasTtl) this.#expiryQueue.moved(record.queuePlace, moved.ref)
     if (record.hasItemTtls) this.#itemQueue.moved(record.itemQueuePlace, moved.ref)
     this.index.replace(place, entry, moved.ref)
+    if (this.#views.shows(record)) this.#views.count(record.writtenAt, place, lengthBytes)
     this.#release(record)
   }
 }

@@ -57,3 +57,37 @@ export class KeysView {
     return pageOf([this.inOrder(place)], count)
   }
 }
+
+/** Ends each `FrozenKeys` that was garbage-collected without a call of its `end`. */
+const forgotten = new FinalizationRegistry<() => void>((end) => end())
+
+/**
+ * A view of the keys as they were when `Keys.freeze` was called. Until `end` is called, the view
+ * keeps old records in memory.
+ */
+export class FrozenKeys extends KeysView {
+  /** Ends the view, which must not be used afterwards. */
+  readonly end: () => void
+  /**
+   * Stops keeping old records for keys whose name hash is less than `place`. The view must not be
+   * used for these keys afterwards.
+   */
+  readonly leaveBefore: (place: number) => void
+
+  constructor(
+    memory: Memory,
+    index: Index<Key>,
+    sizes: Sizes,
+    { end, leaveBefore }: Pick<FrozenKeys, "end" | "leaveBefore">
+  ) {
+    super(memory, index, sizes)
+    this.end = () => {
+      // The registry refers to all keys through `end`. After FLUSHALL, it would keep them in memory
+      // until the second garbage collection, which may never come on an idle node.
+      forgotten.unregister(end)
+      end()
+    }
+    this.leaveBefore = leaveBefore
+    forgotten.register(this, end, end)
+  }
+}

@@ -96,6 +96,8 @@ export class Store extends Database implements Shared {
   readonly overdue = new Overdue()
   /** Deferred replies of the transaction that was applied last (replies/DeferredReply.ts). */
   deferred: ReadonlyArray<DeferredReply> = NONE
+  /** The keys that have frozen views, also those that a flush or a snapshot has replaced. */
+  readonly #viewed = new Set<Keys>()
   #memory = MemoryPolicy.defaults
   /** The order of eviction, which follows from `memory`. */
   order: MemoryPolicy.Order | undefined
@@ -136,6 +138,16 @@ export class Store extends Database implements Shared {
     return bytes
   }
 
+  /** Estimated memory that only frozen views keep alive. It differs between nodes. */
+  get frozenBytes(): number {
+    let bytes = 0
+    for (const viewed of this.#viewed) {
+      const isReplaced = this.databases.every(({ keys }) => keys !== viewed)
+      bytes += viewed.frozenBytes + (isReplaced ? viewed.sizeIn(Size.ofRecords) : 0)
+    }
+    return bytes
+  }
+
   /** Whether commands that need more memory are refused. */
   get isFull(): boolean {
     return this.limitBytes > 0 && this.usedBytes > this.limitBytes
@@ -171,7 +183,7 @@ export class Store extends Database implements Shared {
   freezeDatabase({ edited, keys: current, number }: Database): Store {
     this.generation++
     edited.forgetAll()
-    const keys = current instanceof Keys ? current.freeze() : undefined
+    const keys = current instanceof Keys ? current.freeze(this.#viewed) : undefined
     const frozen = new Store(this.limits, this.layout, keys ?? current, number)
     frozen.end = keys?.end ?? frozen.end
     frozen.leaveBefore = keys?.leaveBefore ?? frozen.leaveBefore

@@ -4,8 +4,7 @@ import type { Key } from "../../../src/kv/Key.js"
 import * as Layout from "../../../src/kv/memory/Layout.js"
 import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
 import { Keys } from "../../../src/kv/store/Keys.js"
-import type { FrozenKeys } from "../../../src/kv/store/Keys.js"
-import type { KeysView } from "../../../src/kv/store/KeysView.js"
+import type { FrozenKeys, KeysView } from "../../../src/kv/store/KeysView.js"
 import { Hash } from "../../../src/kv/types/hash/Hash.js"
 import { placeOf } from "../../../src/kv/values/HashOrderedMap.js"
 import * as Garbage from "../../Garbage.js"
@@ -53,7 +52,7 @@ const live = (seed: number, spread: number, steps: number): void => {
     if (chance < 60) {
       const value = String.fromCharCode(draw(256)).repeat(draw(longest))
       const expiresAtMillis = draw(3) === 0 ? 1 + draw(50) : undefined
-      keys.set(name, bytesOf(value), { revision: step, expiresAtMillis, usage: 0 })
+      keys.set(name, bytesOf(value), { revision: Math.ceil(step / 20), expiresAtMillis, usage: 0 })
       model.set(name, { value, expiresAtMillis })
     } else if (chance < 90) assert.strictEqual(keys.delete(name), model.delete(name))
     else if (chance < 91) views.push([keys.freeze(), new Map(model)])
