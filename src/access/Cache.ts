@@ -3,6 +3,7 @@
  * read by the servers of that node.
  */
 import { Context, Effect, Layer } from "effect"
+import * as MemoryShares from "../base/MemoryShares.js"
 import * as Footprint from "../kv/Footprint.js"
 import * as Machine from "../kv/Machine.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../kv/scripts/Trial.js"
@@ -38,11 +39,14 @@ export const makeStore = (
  */
 export const layer = (
   memory: MemoryPolicy.Settings = MemoryPolicy.defaults,
-  scriptTimeLimitMillis = DEFAULT_TIME_LIMIT_MILLIS
+  scriptTimeLimitMillis = DEFAULT_TIME_LIMIT_MILLIS,
+  shares = MemoryShares.ample
 ): Layer.Layer<Cache | StateMachine.StateMachine> =>
   Layer.effectContext(
     Effect.sync(() => {
       const store = makeStore(memory)
+      store.shares = shares
+      store.messages.limitBytes = shares.messagesBytes
       store.trials.timeLimitMillis = scriptTimeLimitMillis
       return Context.make(Cache, store).pipe(
         Context.add(StateMachine.StateMachine, {

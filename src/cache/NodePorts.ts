@@ -7,6 +7,7 @@ import * as Path from "node:path"
 import * as DiskThread from "../live/DiskThread.js"
 import * as FolderReader from "../live/FolderReader.js"
 import * as JoinCluster from "../live/JoinCluster.js"
+import * as HeapLimit from "../live/memory/HeapLimit.js"
 import * as NodeDisk from "../live/NodeDisk.js"
 import * as NodeOptions from "../live/NodeOptions.js"
 import type { RedisClientError } from "../live/RedisClient.js"
@@ -70,6 +71,7 @@ export const layer = (
       lineage: recovered.lineage,
       knownPeers,
       listen: bind,
+      limits: { queueLimitBytes: HeapLimit.shares().queueBytes },
       protection: secret && ClusterSecret.protection(secret, clusterTls),
       listed: Members.addressesOf(peers),
       initial: recovered.bootstrap.addresses,

@@ -14,6 +14,7 @@ import type { Connection } from "../api/Connection.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
 import * as Isolation from "../live/Isolation.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
+import * as FullWarning from "../live/memory/FullWarning.js"
 import * as HeapLimit from "../live/memory/HeapLimit.js"
 import * as MemoryRelease from "../live/memory/MemoryRelease.js"
 import * as Monitor from "../live/metrics/Monitor.js"
@@ -99,6 +100,7 @@ const assemble = <E>(
     Effect.withScheduler(
       makeNode({
         limits: HeapLimit.limits(HeapLimit.sizeBytes()),
+        queueBytes: HeapLimit.shares().queueBytes,
         alarm: TimerAlarm.alarm,
         afterIo: ImmediateScheduler.nextTurn,
         ...options
@@ -115,7 +117,9 @@ const assemble = <E>(
   ).pipe(
     Layer.provideMerge(Monitor.layer({ folder, electionTimeoutMillis, heartbeatMillis })),
     Layer.provideMerge(Layer.provide(Layer.merge(node, endpoints), ports)),
-    Layer.provideMerge(Cache.layer(options.memory, options.scriptTimeLimitMillis))
+    Layer.provideMerge(
+      Cache.layer(options.memory, options.scriptTimeLimitMillis, HeapLimit.shares())
+    )
   )
 }
 
@@ -157,7 +161,7 @@ export const layer = (
     validate(options),
     (valid) =>
       Layer.provideMerge(
-        MemoryRelease.layer,
+        Layer.merge(MemoryRelease.layer, FullWarning.layer),
         assemble(valid, NodePorts.layer(valid, world), Path.resolve(valid.options.data))
       )
   )).pipe(Isolation.layer)

@@ -162,6 +162,7 @@ export const layer = <Name extends string, State, Command, Answer>(
           MachineService.orVersionError(
             NodeProgram.make({
               limits,
+              queueBytes: HeapLimit.shares().queueBytes,
               alarm: TimerAlarm.alarm,
               afterIo: ImmediateScheduler.nextTurn,
               ...valid

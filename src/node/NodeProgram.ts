@@ -65,6 +65,8 @@ export interface Options {
   readonly requestTimeoutMillis: number
   /** Limits on the core's use of memory, network and disk. Default `State.defaultLimits`. */
   readonly limits?: Limits
+  /** Maximum size of the waiting writes, and of the forwarded ones. Default 64 MiB. */
+  readonly queueBytes?: number
   /** Highest feature level that this node supports. Default `FeatureLevel.NEWEST`. */
   readonly featureLevel?: number
   /**
@@ -96,10 +98,7 @@ export const defaults = {
 /** How long a stopping node waits for its pending requests. */
 export const STOP_GRACE_MILLIS = 2_000
 
-/**
- * Number of request ids (`Ref` in raft/Event.ts) that are reserved for each start of the node, so
- * that a restarted node never uses an id again.
- */
+/** Request ids (`Ref` in raft/Event.ts) for each start of the node, so that none is used again. */
 const REFS_PER_START = 2 ** 32
 
 /** Number of different seeds for the random election timeouts. */
@@ -337,7 +336,7 @@ const makeShell = (
     const machine = yield* StateMachine
     const { trials } = machine
     const refusal = Refusal.make(() => applying.describe())
-    const writes = new Writes(session, { meters, refusal, isVerdict: trials?.isVerdict })
+    const writes = new Writes(session, { ...options, meters, refusal, trials })
     const clock = yield* Effect.clock
     const wallMillis = (): number => clock.unsafeCurrentTimeMillis()
     const applier = new Applier(machine, session, writes, storage.recovered.bootstrap)
@@ -357,7 +356,7 @@ const makeShell = (
       applying,
       writes,
       reads,
-      forwarded: new ForwardedProposals(),
+      forwarded: new ForwardedProposals(options.queueBytes),
       proposed: new OwnProposals(client),
       transfers: new Transfers(),
       memberships: new Memberships(Math.ceil(requestTimeoutTicks / 4)),

@@ -2,6 +2,7 @@
 import * as TrackingTable from "../../src/access/TrackingTable.js"
 import * as Waiters from "../../src/access/waiters/Waiters.js"
 import * as Pattern from "../../src/base/bytes/Pattern.js"
+import * as MemoryShares from "../../src/base/MemoryShares.js"
 import { VISIT_BYTES } from "../../src/base/Steps.js"
 import * as Lease from "../../src/cache/Lease.js"
 import * as ClientReads from "../../src/connect/client/Reads.js"
@@ -296,7 +297,8 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "messages that a node keeps for clients that change their node",
-      `${bytes(MessageHistory.LIMIT_BYTES)}, with ${MessageHistory.OVERHEAD_BYTES} bytes for each`,
+      `${bytes(MemoryShares.ample.messagesBytes)}, ` +
+      `with ${MessageHistory.OVERHEAD_BYTES} bytes for each`,
       "a subscription that has missed older ones fails with `MessagesLost`"
     ]
   ],

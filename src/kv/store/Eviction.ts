@@ -42,7 +42,7 @@ const POOL_LIMIT = 16
 const FRUITLESS_LIMIT = 16
 
 /**
- * Fractions of a memory area (the V8 heap or the memory outside it). If eviction cannot make room,
+ * Fractions of a memory area (the V8 heap, the pages or the machine). If eviction cannot make room,
  * the leader sets a memory limit when the keys fill `NEARLY_FULL` of an area. It removes the limit
  * when they fill less than `HAS_ROOM`.
  */
@@ -50,8 +50,9 @@ const NEARLY_FULL = 3 / 4
 const HAS_ROOM = 5 / 8
 
 /**
- * If the keys exceed their limit on the V8 heap (`heapLimitBytes`) or outside it (`capacityBytes`)
- * by this factor, eviction is not keeping up. Writes are then refused even if keys can be evicted.
+ * If the keys exceed their limit on the V8 heap (`heapLimitBytes`), outside it (`capacityBytes`) or
+ * in the machine (`keysBytes`) by this factor, eviction is not keeping up. Writes are then refused
+ * even if keys can be evicted.
  */
 const OVERFULL = 9 / 8
 
@@ -68,9 +69,9 @@ interface Excess {
 }
 
 const excessOf = (store: Store): Excess => {
-  const { layout, memory, usedBytes } = store
+  const { layout, memory, shares, usedBytes } = store
   const { heapLimitBytes = Infinity, limitBytes } = memory
-  const overLimitBytes = limitBytes === 0 ? 0 : usedBytes - limitBytes
+  const overLimitBytes = usedBytes - Math.min(limitBytes || Infinity, shares.keysBytes)
   return {
     bytes: Math.max(overLimitBytes, store.total("heldBytes") - layout.capacityBytes),
     heapBytes: store.total("heapBytes") - heapLimitBytes
@@ -87,8 +88,8 @@ const canEvict = (store: Store): boolean =>
   store.order !== undefined && store.total(evictable(store)) > 0
 
 /**
- * Estimates the value of `Store.usedBytes` at which one memory area (the V8 heap or the memory
- * outside it) will be full. Assumes that all new data goes to this area. `roomBytes` is the area's
+ * Estimates the value of `Store.usedBytes` at which one memory area (the V8 heap, the pages or
+ * the machine) will be full. Assumes that all new data goes to this area. `roomBytes` is the area's
  * capacity for keys, and `takenBytes` is how much of that is in use. Returns `Infinity` if the area
  * is too empty to need a limit (`NEARLY_FULL`, `HAS_ROOM`).
  */
@@ -109,17 +110,20 @@ const fullAt = (
  * the policy evicts no keys, if no key is left to evict, or if eviction does not keep up.
  */
 const limitOf = (store: Store): number => {
-  const { layout: { capacityBytes }, memory } = store
+  const { layout: { capacityBytes }, memory, shares: { keysBytes }, usedBytes } = store
   const [heapBytes, heldBytes] = [store.total("heapBytes"), store.total("heldBytes")]
   const { heapLimitBytes = Infinity, limitBytes, policy } = memory
   const evicts = MemoryPolicy.rules[policy].order !== undefined
   const makesRoom = evicts && (!isTooMuch(excessOf(store)) || canEvict(store))
-  const isOverfull = heapBytes > OVERFULL * heapLimitBytes || heldBytes > OVERFULL * capacityBytes
+  const isOverfull = heapBytes > OVERFULL * heapLimitBytes ||
+    heldBytes > OVERFULL * capacityBytes ||
+    usedBytes > OVERFULL * keysBytes
   if (makesRoom && !isOverfull) return 0
   const least = Math.min(
     limitBytes || Infinity,
     fullAt(store, heapBytes, heapLimitBytes),
-    fullAt(store, heldBytes, capacityBytes)
+    fullAt(store, heldBytes, capacityBytes),
+    fullAt(store, usedBytes, keysBytes)
   )
   return least === Infinity ? 0 : least
 }

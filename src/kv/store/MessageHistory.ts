@@ -2,10 +2,8 @@
  * The latest messages of PUBLISH, so that a subscription can go on through another node. They are
  * not part of the replicated state: a node has those of the entries that it has applied itself.
  */
+import * as MemoryShares from "../../base/MemoryShares.js"
 import type { Message } from "./Events.js"
-
-/** Limit for the messages that a node keeps, of all channels together. */
-export const LIMIT_BYTES = 16 * 1024 * 1024
 
 /** About what a message takes in V8 besides its channel and its payload. */
 export const OVERHEAD_BYTES = 400
@@ -24,6 +22,8 @@ export const isOn = ({ channel, reach }: Message, wanted: Uint8Array): boolean =
   channel.every((byte, at) => byte === wanted[at])
 
 export class MessageHistory {
+  /** Limit for the messages of all channels together. */
+  limitBytes = MemoryShares.ample.messagesBytes
   /** The oldest is at `#first`. The places before it are empty. */
   #messages: Array<Message | undefined> = []
   #first = 0
@@ -37,7 +37,7 @@ export class MessageHistory {
     const [channel, payload] = [message.channel.slice(), message.payload.slice()]
     this.#messages.push({ reach: "channel", channel, payload, index: message.index })
     this.#bytes += sizeOf(message)
-    while (this.#bytes > LIMIT_BYTES) {
+    while (this.#bytes > this.limitBytes) {
       const oldest = this.#messages[this.#first]!
       this.#messages[this.#first++] = undefined
       this.#bytes -= sizeOf(oldest)

@@ -9,6 +9,7 @@
  * for hash fields that have a TTL of their own. Expired keys and fields are removed in batches
  * (Expiry.ts).
  */
+import * as MemoryShares from "../../base/MemoryShares.js"
 import type { Steps } from "../../base/Steps.js"
 import { ClientTable } from "../clients/ClientTable.js"
 import { Leases } from "../leases/Leases.js"
@@ -98,6 +99,7 @@ export class Store extends Database implements Shared {
   deferred: ReadonlyArray<DeferredReply> = NONE
   /** The keys that have frozen views, also those that a flush or a snapshot has replaced. */
   readonly #viewed = new Set<Keys>()
+  shares = MemoryShares.ample
   #memory = MemoryPolicy.defaults
   /** The order of eviction, which follows from `memory`. */
   order: MemoryPolicy.Order | undefined

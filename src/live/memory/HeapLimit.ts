@@ -11,6 +11,7 @@ import { Effect, Layer } from "effect"
 import { constants, PerformanceObserver } from "node:perf_hooks"
 import { resourceLimits } from "node:worker_threads"
 import { Cache } from "../../access/Cache.js"
+import * as MemoryShares from "../../base/MemoryShares.js"
 import * as Layout from "../../kv/memory/Layout.js"
 import { defaultLimits } from "../../raft/State.js"
 import type { Limits } from "../../raft/State.js"
@@ -50,6 +51,10 @@ export const sizeBytes = (): number =>
     resourceLimits?.maxYoungGenerationSizeMb
   )
 
+/** The shares of this process. */
+export const shares = (): MemoryShares.Shares =>
+  MemoryShares.of({ heapBytes: sizeBytes(), machineBytes: Heap.machineBytes() })
+
 /**
  * The old generation's part of the heap limit. It is exact if the `flags` of Node.js set it, or in
  * a worker thread, which knows its `youngMib`. Otherwise it may be up to 9% too low.
@@ -77,6 +82,7 @@ export const limits = (heapBytes: number): Limits => {
   const part = Math.min(1, fittingEntries / snapshotEntries)
   return {
     ...defaultLimits,
+    uncommittedBytes: shares().queueBytes,
     snapshotEntries: Math.ceil(part * snapshotEntries),
     trailingEntries: Math.ceil(part * trailingEntries)
   }
@@ -87,10 +93,11 @@ export const keysLimit = (heapBytes: number, othersBytes: number): number =>
   Math.max(1, Math.floor(USABLE_FRACTION * heapBytes - Math.max(othersBytes, PROGRAM_BYTES)))
 
 /** A warning for the operator if keys up to `limitBytes` cannot fit into memory. */
-export const warningFor = (limitBytes: number, machineBytes: number): string | undefined => {
-  if (limitBytes > machineBytes) {
-    return `maxmemory is ${limitBytes} bytes and the machine has ${machineBytes}: the ` +
-      "system may end the process before the cache is full. Set a lower limit"
+export const warningFor = (limitBytes: number, keysBytes: number): string | undefined => {
+  if (limitBytes > keysBytes) {
+    return `maxmemory is ${limitBytes} bytes, but the machine has memory for only ${keysBytes} ` +
+      "bytes of keys. At that size, the node evicts keys or refuses writes. Set a lower limit, " +
+      "or give the machine or container more memory"
   }
   const { capacityBytes } = Layout.standard
   if (limitBytes <= capacityBytes) return undefined
@@ -125,7 +132,7 @@ export const layer: Layer.Layer<never, never, Cache> = Layer.scopedDiscard(
     const setLimit = (othersBytes: number): void => {
       store.memory = { ...store.memory, heapLimitBytes: keysLimit(heapBytes, othersBytes) }
     }
-    const warning = warningFor(store.memory.limitBytes, Heap.machineBytes())
+    const warning = warningFor(store.memory.limitBytes, store.shares.keysBytes)
     if (warning !== undefined) yield* Effect.logWarning(warning)
     setLimit(0)
     const { collect, measure } = ScriptMemory

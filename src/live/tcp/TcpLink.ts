@@ -26,9 +26,6 @@ import * as PeerAdmission from "./PeerAdmission.js"
 import { SendQueue } from "./SendQueue.js"
 import * as TcpConnection from "./TcpConnection.js"
 
-/** Maximum size of the payloads that wait for a peer that reads too slowly. */
-export const QUEUE_LIMIT_BYTES = 64 * 1024 * 1024
-
 /**
  * Maximum size of the payloads that wait for a peer without a connection. The newest payload always
  * waits, whatever its size.

@@ -7,6 +7,7 @@
  */
 import { Array as Arrays, Context, Effect, FiberMap, FiberSet, Layer } from "effect"
 import type { Scope } from "effect"
+import * as MemoryShares from "../../base/MemoryShares.js"
 import * as Members from "../../node/Members.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import { Endpoints } from "../../service/Endpoints.js"
@@ -49,7 +50,7 @@ export interface Limits {
 }
 
 export const defaultLimits: Limits = {
-  queueLimitBytes: TcpLink.QUEUE_LIMIT_BYTES,
+  queueLimitBytes: MemoryShares.ample.queueBytes,
   dialMillis: TcpLink.DIAL_LIMIT_MILLIS,
   handshakeMillis: TcpListener.HANDSHAKE_LIMIT_MILLIS,
   pingMillis: TcpConnection.PING_MILLIS,

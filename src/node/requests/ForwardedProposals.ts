@@ -3,10 +3,8 @@
  * wait here for the next batch. When proposals are refused, the sender is notified and decides when
  * to send them again.
  */
+import * as MemoryShares from "../../base/MemoryShares.js"
 import type { NodeId } from "../../raft/Event.js"
-
-/** Maximum total size of the waiting proposals. Further ones are refused. */
-export const WAITING_BYTES = 64 << 20
 
 export interface ForwardedProposal {
   readonly from: NodeId
@@ -16,6 +14,12 @@ export interface ForwardedProposal {
 export class ForwardedProposals {
   #waiting: Array<ForwardedProposal> = []
   #bytes = 0
+  readonly #limitBytes: number
+
+  /** Proposals beyond a total size of `limitBytes` are refused. */
+  constructor(limitBytes = MemoryShares.ample.queueBytes) {
+    this.#limitBytes = limitBytes
+  }
 
   get isEmpty(): boolean {
     return this.#waiting.length === 0
@@ -24,7 +28,7 @@ export class ForwardedProposals {
   /** Adds proposals to those that wait. Returns false if they are refused. */
   add(from: NodeId, proposals: ReadonlyArray<Uint8Array>): boolean {
     const bytes = proposals.reduce((sum, proposal) => sum + proposal.length, 0)
-    if (this.#bytes + bytes > WAITING_BYTES) return false
+    if (this.#bytes + bytes > this.#limitBytes) return false
     this.#bytes += bytes
     for (const proposal of proposals) this.#waiting.push({ from, proposal })
     return true

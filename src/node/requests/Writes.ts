@@ -8,6 +8,7 @@
  * At its deadline, an unsent write is refused. A sent write is answered with `UnknownOutcome`, and
  * from then on is resent without its command: the session cannot skip a sequence number.
  */
+import * as MemoryShares from "../../base/MemoryShares.js"
 import * as Proposal from "../../wire/Proposal.js"
 import type { Meters } from "../Meters.js"
 import type { Before, WriteOutcome } from "../Node.js"
@@ -16,8 +17,8 @@ import { SequenceMap } from "./SequenceMap.js"
 
 /** Maximum number of pending writes. Further ones are refused. */
 export const PENDING_WRITES = 65_536
-/** Maximum total size of the commands of all pending writes. Further writes are refused. */
-export const PENDING_BYTES = 64 << 20
+/** The default of `Parts.queueBytes`. */
+export const PENDING_BYTES = MemoryShares.ample.queueBytes
 
 /** So many verdicts (service/StateMachine.ts) may exceed these limits: they clear the queue. */
 const SPARE_VERDICTS = 64
@@ -54,9 +55,11 @@ export interface SessionId {
 }
 
 export interface Parts {
+  /** Maximum total size of the commands of all pending writes. Further writes are refused. */
+  readonly queueBytes?: number | undefined
   readonly meters?: Pick<Meters, "unknownWrites">
   readonly refusal?: Refusal.Refusal
-  readonly isVerdict?: ((command: Uint8Array) => boolean) | undefined
+  readonly trials?: { readonly isVerdict: (command: Uint8Array) => boolean } | undefined
 }
 
 export class Writes {
@@ -72,15 +75,17 @@ export class Writes {
   /** The sequence number to send next. It is moved back to send writes again. */
   #cursor = 1
   #bytes = 0
+  readonly #limitBytes: number
   readonly #meters: Pick<Meters, "unknownWrites">
   readonly #refusal: Refusal.Refusal
-  readonly #isVerdict: Parts["isVerdict"]
+  readonly #trials: Parts["trials"]
 
-  constructor(session: SessionId, { isVerdict, meters, refusal }: Parts = {}) {
+  constructor(session: SessionId, { meters, queueBytes, refusal, trials }: Parts = {}) {
+    this.#limitBytes = queueBytes ?? PENDING_BYTES
     this.#session = session
     this.#meters = meters ?? { unknownWrites: 0 }
     this.#refusal = refusal ?? Refusal.make()
-    this.#isVerdict = isVerdict
+    this.#trials = trials
   }
 
   get pending(): number {
@@ -99,9 +104,9 @@ export class Writes {
 
   add(command: Uint8Array | undefined, answer: Answer, deadlineAt: number, before?: Before): void {
     const bytes = command?.length ?? 0
-    if (this.pending >= PENDING_WRITES || this.#bytes + bytes > PENDING_BYTES) {
+    if (this.pending >= PENDING_WRITES || this.#bytes + bytes > this.#limitBytes) {
       const isSpared = command !== undefined && this.pending < PENDING_WRITES + SPARE_VERDICTS &&
-        this.#bytes < 2 * PENDING_BYTES && this.#isVerdict?.(command) === true
+        this.#bytes < 2 * this.#limitBytes && this.#trials?.isVerdict(command) === true
       if (!isSpared) return answer(this.#refusal("Overloaded"))
     }
     this.#bytes += bytes

@@ -380,6 +380,31 @@ describe("a leader with a small heap", () => {
   })
 })
 
+describe("a leader on a small machine", () => {
+  const KEYS_BYTES = 100_000
+
+  /** Writes three times what fits, and returns how many writes were refused. */
+  const fill = (leader: Replica): number => {
+    leader.store.shares = { ...leader.store.shares, keysBytes: KEYS_BYTES }
+    let refused = 0
+    for (let keys = 0; keys < 300; keys++) {
+      leader.lead()
+      leader.run(`set ${keys} ${"v".repeat(1_000)}`)
+      if (!leader.names.includes(`${keys}`)) refused++
+    }
+    assert.closeTo(leader.store.usedBytes, KEYS_BYTES, 2_000)
+    return refused
+  }
+
+  it.each([0, 10 * KEYS_BYTES])("refuses writes at its share with a limit of %d", (limitBytes) => {
+    assert.isAbove(fill(new Replica({ limitBytes })), 0)
+  })
+
+  it("evicts instead if the policy allows it", () => {
+    assert.strictEqual(fill(new Replica({ policy: "allkeys-lru" })), 0)
+  })
+})
+
 describe("a leader whose memory for keys is full", () => {
   const layout = { ...Layout.small, capacityBytes: 64 * 1024 }
 

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { LIMIT_BYTES, MessageHistory } from "../../../src/kv/store/MessageHistory.js"
+import { MessageHistory } from "../../../src/kv/store/MessageHistory.js"
 
 const [NEWS, OTHER] = [Uint8Array.of(1), Uint8Array.of(2)]
 
@@ -24,7 +24,7 @@ describe("the history of messages", () => {
 
   it("says so if it has dropped some for its limit", () => {
     const history = new MessageHistory()
-    for (let index = 1; index <= 10; index++) publish(history, index, LIMIT_BYTES / 4)
+    for (let index = 1; index <= 10; index++) publish(history, index, history.limitBytes / 4)
     assert.isUndefined(lengthsAfter(history, 7))
     assert.lengthOf(lengthsAfter(history, 8)!, 3)
   })

@@ -1,0 +1,59 @@
+/**
+ * How a node divides its JavaScript heap and the memory of its machine or container
+ * (docs/adr/0041-shares-of-memory.md). Nodes may differ in their shares, so a share never decides
+ * what an entry of the log does.
+ */
+
+const MIB = 1024 * 1024
+
+/** The sizing rule: a process needs at most `KEYS_FACTOR` times its keys, and `RESERVED_BYTES`. */
+export const KEYS_FACTOR = 1.5
+export const RESERVED_BYTES = 300_000_000
+
+/** The keys' part of a machine that is too small for the rule. */
+const KEYS_LEAST_FRACTION = 1 / 8
+
+/** A queue always has room for the longest command. */
+const QUEUE_LEAST_BYTES = 16 * MIB
+const QUEUE_MOST_BYTES = 64 * MIB
+
+const MESSAGES_MOST_BYTES = 16 * MIB
+
+export interface Shares {
+  /** All keys, as `maxmemory` counts them. */
+  readonly keysBytes: number
+  /**
+   * Each queue that a write passes: waiting, forwarded, uncommitted, and unsent to a peer. They
+   * mostly hold the same writes.
+   */
+  readonly queueBytes: number
+  /** All connections together, when memory is short (redis/server/ClientMemory.ts). */
+  readonly clientsBytes: number
+  /** Each table of tracked keys: that of Redis clients, and that of near caches. */
+  readonly trackingBytes: number
+  /** The latest published messages. */
+  readonly messagesBytes: number
+  readonly slowLogBytes: number
+}
+
+export interface Sizes {
+  readonly heapBytes: number
+  readonly machineBytes: number
+}
+
+export const of = ({ heapBytes, machineBytes }: Sizes): Shares => {
+  const part = (ofMachine: number, ofHeap = Infinity): number =>
+    Math.floor(Math.min(ofMachine * machineBytes, ofHeap * heapBytes))
+  const byRuleBytes = Math.floor((machineBytes - RESERVED_BYTES) / KEYS_FACTOR)
+  return {
+    keysBytes: Math.max(byRuleBytes, part(KEYS_LEAST_FRACTION)),
+    queueBytes: Math.min(QUEUE_MOST_BYTES, Math.max(QUEUE_LEAST_BYTES, part(1 / 16))),
+    clientsBytes: part(1 / 8, 1 / 4),
+    trackingBytes: part(1 / 32, 1 / 8),
+    messagesBytes: Math.min(MESSAGES_MOST_BYTES, part(1 / 64, 1 / 16)),
+    slowLogBytes: part(1 / 128, 1 / 32)
+  }
+}
+
+/** The shares of a node that does not know its memory, such as a simulated one. */
+export const ample: Shares = of({ heapBytes: Infinity, machineBytes: Infinity })
