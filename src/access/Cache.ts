@@ -55,6 +55,7 @@ export const layer = (
           lastWorkBytes: () => store.lastWorkBytes,
           trials: Machine.trials(store),
           snapshot: (_, featureLevel) => StoreSnapshot.snapshot(store, featureLevel),
+          memory: () => store,
           footprint: Footprint.of,
           indexBumped: (index) => Machine.indexBumped(store, index),
           restore: (index) => StoreSnapshot.restore(store, index),

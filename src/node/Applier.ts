@@ -10,11 +10,13 @@ import type { Steps, StepsTo } from "../base/Steps.js"
 import * as Configurations from "../raft/Configuration.js"
 import type { Configuration } from "../raft/Configuration.js"
 import type { Entry, Plain } from "../raft/Entry.js"
-import type { Index } from "../raft/EntryId.js"
+import type { EntryId, Index } from "../raft/EntryId.js"
 import type { Log } from "../raft/Log.js"
+import * as Logs from "../raft/Log.js"
 import type { Snapshot } from "../raft/snapshots/Snapshot.js"
 import type { StateMachine } from "../service/StateMachine.js"
 import * as Proposal from "../wire/Proposal.js"
+import type { Cursor } from "./LogReader.js"
 import type { SessionId, Writes } from "./requests/Writes.js"
 
 const nothing = new Uint8Array(0)
@@ -40,6 +42,8 @@ export class Applier {
   readonly #writes: Writes
   #sessions = Session.make()
   #applied: Index = 0
+  /** An unfinished `lookAhead`: the table as it will be before the entry `next`. */
+  #looked: { readonly ahead: Session.Table; readonly next: EntryId } | undefined
   /** The work that the state machine has reported for the last command. */
   #workBytes = 0
   #isWithinEntry = false
@@ -113,14 +117,23 @@ export class Applier {
 
   /**
    * Returns the session table as it will be when all of `log` is applied. Undefined while the
-   * snapshot that precedes the log is still being restored.
+   * snapshot that precedes the log is still being restored, or `cursor` waits for the disk. The
+   * next call then goes on from there.
    */
-  lookAhead(log: Log): Session.Table | undefined {
+  lookAhead(log: Log, cursor: Cursor): Session.Table | undefined {
     if (this.#applied < log.base.index) return undefined
-    const ahead = Session.copy(this.#sessions)
-    for (let index = this.#applied + 1; index <= log.last; index++) {
-      const entry = log.at(index)
-      const proposal = entry?.kind === "Command" ? Proposal.decode(entry.bytes) : undefined
+    const begun = this.#looked
+    this.#looked = undefined
+    const continues = begun !== undefined && begun.next.index > this.#applied &&
+      Logs.has(log, begun.next)
+    const ahead = continues ? begun.ahead : Session.copy(this.#sessions)
+    for (let index = continues ? begun.next.index : this.#applied + 1; index <= log.last; index++) {
+      const entry = cursor(log, index)
+      if (entry === undefined) {
+        this.#looked = { ahead, next: { index, term: log.termAt(index)! } }
+        return undefined
+      }
+      const proposal = entry.kind === "Command" ? Proposal.decode(entry.bytes) : undefined
       if (proposal !== undefined) Session.admit(ahead, proposal)
     }
     return ahead
@@ -128,9 +141,9 @@ export class Applier {
 
   /**
    * Returns the replicated state as it is now: the session table, then the parts of the state
-   * machine.
+   * machine. `taken` is called with the size of each of those.
    */
-  snapshot(index: Index): SnapshotParts {
+  snapshot(index: Index, taken?: (bytes: number) => void): SnapshotParts {
     const sessions = Session.encode(this.#sessions)
     const parts = this.#machine.snapshot(index, this.#featureLevel)[Symbol.iterator]()
     let isFirst = true
@@ -141,7 +154,9 @@ export class Applier {
       next: () => {
         if (!isFirst) {
           const { done, value } = parts.next()
-          return done === true ? { done, value: undefined } : { done: false, value }
+          if (done === true) return { done, value: undefined }
+          taken?.(ArrayBuffer.isView(value) ? value.length : value.lengthBytes)
+          return { done: false, value }
         }
         isFirst = false
         return { done: false, value: sessions }
@@ -153,7 +168,7 @@ export class Applier {
     }
   }
 
-  /** Loads a snapshot. The current state stays in place until `done` replaces it in one step. */
+  /** Loads a snapshot. The state must not be read until `done`. */
   restore({ configuration, id: { index } }: Snapshot) {
     const machine = this.#machine.restore(index)
     const addSlice = machine.addSlice ??

@@ -13,8 +13,10 @@ import type { Trials } from "../service/StateMachine.js"
 import type { Applier } from "./Applier.js"
 import type { CorePort } from "./CorePort.js"
 import type { Input, NodeObservation } from "./Input.js"
+import type { Cursor } from "./LogReader.js"
 import type { Reads } from "./requests/Reads.js"
 import type { AfterIo } from "./requests/ReadSlices.js"
+import type { SnapshotPace } from "./SnapshotPace.js"
 import * as Ticker from "./Ticker.js"
 import { Verdicts } from "./Verdicts.js"
 
@@ -27,11 +29,16 @@ export const WORK_BYTES_PER_MICRO = 512
 /** A trial is logged after this time, and again whenever its time has doubled. */
 export const REPORT_AFTER_MILLIS = 2_000
 
+/** Entries wait at most this long for a snapshot, so that a slow one makes no request fail. */
+const PACE_LIMIT_MILLIS = 200
+
 const WAKE: Input = { _tag: "Wake" }
 
 export interface Parts {
   readonly applier: Applier
   readonly trials: Trials | undefined
+  readonly cursor: Cursor
+  readonly pace: Pick<SnapshotPace, "isBehind">
   readonly reads: Pick<Reads, "hold" | "release">
   readonly clock: Clock.Clock
   readonly offer: (input: Input) => void
@@ -45,14 +52,16 @@ export class ApplySteps {
   #steps: StepsTo<Index> | undefined
   #micros = 0
   #isResting = false
-  /** Whether an entry stays partly applied until a snapshot is restored. */
+  /** Whether the state machine is of no use until a snapshot is restored. */
   #isAbandoned = false
+  /** Entries that wait for a snapshot which is behind. */
+  #paced: { readonly entries: ReadonlyArray<Entry>; readonly untilMillis: number } | undefined
   /** The last entry that had a trial. */
   #tried = { index: 0, sinceMillis: 0, reportAtMillis: 0 }
 
   constructor(parts: Parts) {
     this.#parts = parts
-    this.#verdicts = new Verdicts(parts.trials)
+    this.#verdicts = new Verdicts(parts.trials, parts.cursor)
   }
 
   /** Whether entries are being applied, so that the state machine may show a part of one. */
@@ -82,13 +91,32 @@ export class ApplySteps {
   }
 
   begin(entries: ReadonlyArray<Entry>): void {
+    const { clock, pace } = this.#parts
+    if (!pace.isBehind()) return this.#begin(entries)
+    this.#paced = { entries, untilMillis: Ticker.monotonicMillis(clock) + PACE_LIMIT_MILLIS }
+  }
+
+  /** Holds all reads, because a snapshot is about to replace the state. */
+  abandon(): void {
+    this.#steps = undefined
+    this.#isAbandoned = true
+    this.#parts.reads.hold()
+  }
+
+  #begin(entries: ReadonlyArray<Entry>): void {
+    this.#paced = undefined
     this.#steps = this.#parts.applier.apply(entries)
     this.#micros = 0
     this.step()
   }
 
   step(): void {
-    const { applier, clock, offer, reads, trials } = this.#parts
+    const { applier, clock, offer, pace, reads, trials } = this.#parts
+    if (this.#paced !== undefined) {
+      const { entries, untilMillis } = this.#paced
+      if (!pace.isBehind() || Ticker.monotonicMillis(clock) >= untilMillis) this.#begin(entries)
+      return
+    }
     if (this.#steps === undefined || this.#isResting || trials?.current()?.isWaiting === true) {
       return
     }
@@ -122,8 +150,7 @@ export class ApplySteps {
     trial.millis = Ticker.monotonicMillis(clock) - this.#tried.sinceMillis
     if (!trial.isDecided && log.base.index >= trial.index) {
       // The leader's snapshot has replaced the log, so the verdict may never arrive.
-      this.#steps = undefined
-      this.#isAbandoned = true
+      this.abandon()
       core.step({ _tag: "Applied", index: applier.applied, abandonsRest: true })
       return undefined
     }

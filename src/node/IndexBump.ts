@@ -8,11 +8,12 @@
  * first starts, because only the node knows the state machine.
  */
 import { Effect } from "effect"
+import * as Steps from "../base/Steps.js"
 import * as Configurations from "../raft/Configuration.js"
 import * as Entries from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
 import * as EntryIds from "../raft/EntryId.js"
-import * as Log from "../raft/Log.js"
+import * as LogTail from "../raft/LogTail.js"
 import type { Snapshot } from "../raft/snapshots/Snapshot.js"
 import type { State } from "../raft/State.js"
 import type { StateMachine } from "../service/StateMachine.js"
@@ -51,7 +52,7 @@ export interface Parts {
  * either unchanged or replaced.
  */
 export const run = (
-  { applied, configuration: before, log, term }: State,
+  { configuration: before, log, term }: State,
   index: Index,
   { applier, featureLevel, machine, storage }: Parts
 ): Effect.Effect<Snapshot, StorageError> =>
@@ -63,12 +64,19 @@ export const run = (
       index,
       Configurations.withFeatureLevel(before, featureLevel)
     )
-    const verdicts = new Verdicts(machine.trials)
-    for (const _ of applier.apply([...Log.slice(log, applied + 1, log.last, Infinity), last])) {
-      if (verdicts.open !== undefined) verdicts.search(verdicts.open, log, log.last)
-      // No leader will decide a trial whose verdict this log lacks.
-      verdicts.open?.dismiss()
+    let ahead: ReadonlyArray<Entries.Entry> = []
+    const verdicts = new Verdicts(machine.trials, (_, at) => LogTail.validAt(log, ahead, at))
+    while (applier.applied < log.last) {
+      for (const _ of applier.apply(yield* storage.readEntries(applier.applied + 1))) {
+        for (let trial = verdicts.open; trial !== undefined; trial = verdicts.open) {
+          const lacking = verdicts.search(trial, log, log.last)
+          if (lacking !== undefined) ahead = yield* storage.readEntries(lacking)
+          // No leader will decide a trial whose verdict this log lacks.
+          else verdicts.open?.dismiss()
+        }
+      }
     }
+    Steps.finish(applier.apply([last]))
     machine.indexBumped?.(index)
     const snapshot = yield* Effect.acquireUseRelease(
       Effect.sync(() => applier.snapshot(index)),

@@ -1,6 +1,6 @@
 /** The inputs that a node's loop processes (Loop.ts), and the events that it reports. */
 import type { Observation } from "../raft/Action.js"
-import type { NodeId } from "../raft/Event.js"
+import type { EntriesNotRead, EntriesRead, NodeId } from "../raft/Event.js"
 import type { Introduction } from "../service/Network.js"
 import type { Before } from "./Node.js"
 import type { Answer as MembershipAnswer, Change } from "./requests/Memberships.js"
@@ -37,6 +37,8 @@ export type Input =
   | { readonly _tag: "Unreachable"; readonly peer: NodeId }
   | { readonly _tag: "Persisted"; readonly seq: number }
   | WorkerResult
+  | EntriesRead
+  | EntriesNotRead
   | { readonly _tag: "Wake" }
   /** The node is about to stop. A leader transfers its leadership first. */
   | { readonly _tag: "Drain" }

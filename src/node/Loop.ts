@@ -4,7 +4,7 @@
  * by plain callbacks. Everything here is synchronous. NodeProgram.ts runs a turn whenever an input
  * has arrived, in production and in simulation alike.
  */
-import type { Action, Outcome, Write } from "../raft/Action.js"
+import type { Action, Outcome, ReadEntries, Write } from "../raft/Action.js"
 import type { SyncMode } from "../raft/Configuration.js"
 import * as Configurations from "../raft/Configuration.js"
 import type { Event, NodeId, ProposeItem, Ref, Tick } from "../raft/Event.js"
@@ -20,6 +20,7 @@ import type { CorePort } from "./CorePort.js"
 import type { FeatureLevels } from "./FeatureLevels.js"
 import type { Input, NodeObservation } from "./Input.js"
 import type { LeaderChores } from "./LeaderChores.js"
+import type { Cursor, LogReader } from "./LogReader.js"
 import type { Status } from "./Node.js"
 import type { Outbox } from "./Outbox.js"
 import type { OwnAddress } from "./OwnAddress.js"
@@ -61,6 +62,7 @@ interface Parts {
   /** The function that steps the Raft core (`NodeProgram.Options`). */
   readonly step: typeof Raft.step
   readonly snapshots: Pick<SnapshotWorker, "offer" | "take">
+  readonly reader: Pick<LogReader, "cursor" | "read">
   readonly offer: (input: Input) => void
   /** The first request id to use. Later ids count up from it. */
   readonly firstRef: Ref
@@ -71,6 +73,7 @@ export class Loop {
   readonly #parts: Parts
   #state: State
   readonly #deadlines: Deadlines
+  readonly #cursor: Cursor
   /** The write that begins the log with the latest snapshot, and the chunks that wait for it. */
   #compactSeq = 0
   #unsentChunks: Array<Input> = []
@@ -102,6 +105,7 @@ export class Loop {
   constructor(state: State, parts: Parts) {
     this.#parts = parts
     this.#state = state
+    this.#cursor = parts.reader.cursor()
     this.#nextRef = parts.firstRef
     this.#deadlines = new Deadlines(parts.applying, parts.requestTimeoutTicks)
   }
@@ -310,12 +314,12 @@ export class Loop {
   }
 
   #step(event: Event): void {
-    const [state, actions] = this.#parts.step(this.#state, event)
+    const [state, actions] = this.#parts.step<ReadEntries>(this.#state, event)
     this.#state = state
     for (const action of actions) this.#perform(action)
   }
 
-  #perform(action: Action): void {
+  #perform(action: Action | ReadEntries): void {
     switch (action._tag) {
       case "Persist":
       case "InstallSnapshot":
@@ -325,7 +329,11 @@ export class Loop {
         return
       case "TakeSnapshot":
         return this.#parts.snapshots.take(action)
+      case "ReadEntries":
+        return this.#parts.reader.read(action)
       case "RestoreSnapshot":
+        this.#parts.applying.abandon()
+        return this.#parts.snapshots.offer(action)
       case "SendChunk":
       case "StoreChunk":
         return this.#parts.snapshots.offer(action)
@@ -431,7 +439,7 @@ export class Loop {
     const { log, term, transfer, writes: underWay } = this.#state
     // Let commands wait for the next leader during a leadership transfer.
     if (underWay.length > 0 || transfer !== undefined) return
-    if (!proposed.prepare(term, () => applier.lookAhead(log))) return
+    if (!proposed.prepare(term, () => applier.lookAhead(log, this.#cursor))) return
     this.#proposeVerdict()
     const incomplete: Array<NodeId> = []
     const commands: Array<ProposeItem> = []

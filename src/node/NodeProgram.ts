@@ -5,7 +5,7 @@
  * The program is the same in production and in simulation. Only the layers of Network, Storage and
  * StateMachine, and Effect's Clock, Random and Scheduler, differ.
  */
-import { Cause, Deferred, Effect, Exit, FiberSet, Layer, Random, Runtime } from "effect"
+import { Cause, Deferred, Effect, Exit, FiberSet, Layer, Runtime } from "effect"
 import type { Clock, Scope } from "effect"
 import * as Configurations from "../raft/Configuration.js"
 import type { SyncMode } from "../raft/Configuration.js"
@@ -14,26 +14,25 @@ import type { NodeId } from "../raft/Event.js"
 import * as FeatureLevel from "../raft/FeatureLevel.js"
 import * as Raft from "../raft/Raft.js"
 import * as ReadLease from "../raft/reads/ReadLease.js"
-import type { Snapshot } from "../raft/snapshots/Snapshot.js"
-import type { Limits, State } from "../raft/State.js"
+import type { Limits } from "../raft/State.js"
 import * as States from "../raft/State.js"
 import { Network } from "../service/Network.js"
 import type { NetworkError } from "../service/Network.js"
 import { StateMachine } from "../service/StateMachine.js"
 import { Storage } from "../service/Storage.js"
-import { StorageError } from "../service/Storage.js"
-import type { Recovered } from "../service/Storage.js"
+import type { StorageError } from "../service/Storage.js"
 import { Applier } from "./Applier.js"
 import { ApplySteps } from "./ApplySteps.js"
 import * as Background from "./Background.js"
 import * as Backups from "./Backups.js"
+import { boot, higherLevel, orWarn } from "./Boot.js"
 import { FeatureLevels } from "./FeatureLevels.js"
 import * as Inbox from "./Inbox.js"
-import * as IndexBump from "./IndexBump.js"
 import type { Input, Request } from "./Input.js"
 import * as JoinCommand from "./JoinCommand.js"
 import { LeaderChores } from "./LeaderChores.js"
 import * as DiskWriter from "./log/DiskWriter.js"
+import * as LogReader from "./LogReader.js"
 import * as Loop from "./Loop.js"
 import * as MemberStatus from "./MemberStatus.js"
 import { Meters } from "./Meters.js"
@@ -53,6 +52,7 @@ import * as Refusal from "./requests/Refusal.js"
 import { Transfers } from "./requests/Transfers.js"
 import { UnappliedKeys } from "./requests/UnappliedKeys.js"
 import { Writes } from "./requests/Writes.js"
+import { SnapshotPace } from "./SnapshotPace.js"
 import * as SnapshotWorker from "./SnapshotWorker.js"
 import * as Ticker from "./Ticker.js"
 
@@ -101,29 +101,6 @@ export const STOP_GRACE_MILLIS = 2_000
 /** Request ids (`Ref` in raft/Event.ts) for each start of the node, so that none is used again. */
 const REFS_PER_START = 2 ** 32
 
-/** Number of different seeds for the random election timeouts. */
-const SEEDS = 2 ** 31
-
-const bootState = (
-  options: Options,
-  recovered: Recovered,
-  promisedMillis: number,
-  seed: number
-): State =>
-  Raft.boot(
-    {
-      id: recovered.identity.nodeId,
-      bootstrap: recovered.bootstrap,
-      electionTimeoutTicks: Ticker.toTicks(options.electionTimeoutMillis),
-      promisedTicks: Ticker.toTicks(promisedMillis),
-      process: recovered.start,
-      heartbeatTicks: Ticker.toTicks(options.heartbeatMillis),
-      seed,
-      limits: options.limits ?? States.defaultLimits
-    },
-    recovered
-  )
-
 const statusOf = (
   { applier, featureLevels, loop, snapshots: worker, writes }: Shell,
   clusterId: string,
@@ -170,6 +147,7 @@ interface Shell {
   readonly clock: Clock.Clock
   readonly log: NodeLog.NodeLog
   readonly writer: DiskWriter.DiskWriter
+  readonly reader: LogReader.LogReader
   readonly fork: (effect: Effect.Effect<void>) => void
   /**
    * Records in the data folder that the node has caught up after a possible loss of entries. If
@@ -235,67 +213,6 @@ const drain = (self: Shell): Effect.Effect<void> =>
     return Effect.asVoid(Effect.timeoutOption(drained, STOP_GRACE_MILLIS))
   })
 
-/**
- * Returns an error if the feature level of the log is higher than this node supports. The node must
- * then stop, because it could apply entries differently from the other members.
- */
-const higherLevel = (
-  { config: { id }, configuration }: State,
-  highest: number
-): StorageError | undefined => {
-  const inForce = Configurations.featureLevel(configuration)
-  return inForce <= highest ? undefined : new StorageError({
-    reason: "Version",
-    message: `The log of ${id} is at feature level ${inForce}, and this node supports level ` +
-      `${highest} at most. The level cannot be lowered. Run a raftcache version that ` +
-      `supports level ${inForce}, and omit --feature-level.`
-  })
-}
-
-/** For a write that the node can do without. */
-const orWarn = (write: Effect.Effect<void, StorageError>): Effect.Effect<void> =>
-  Effect.catchAll(write, ({ message }) => Effect.logWarning(message))
-
-/**
- * Saves the node's promise to grant no vote for `millis` after each message from a leader
- * (`VotePromise` in service/Storage.ts). The promise must be durable before the first such message.
- *
- * A leader may still rely on the promise that the node made before it restarted. So a shorter
- * promise is saved only after the old one has run out. Returns the longer of the two durations: the
- * node must not vote for that long after this start.
- */
-const promiseVote = (
-  millis: number,
-  { votePromise: { millis: earlier, save } }: Storage["Type"]
-): Effect.Effect<number, StorageError, Scope.Scope> =>
-  Effect.gen(function*() {
-    const boundMillis = earlier()
-    if (millis > boundMillis) yield* save(millis)
-    if (millis >= boundMillis) return millis
-    yield* Effect.forkScoped(orWarn(Effect.delay(save(millis), boundMillis)))
-    return boundMillis
-  })
-
-/**
- * Restores the state machine from the latest snapshot, before any input is processed. Returns the
- * state with which the core begins: `booted`, unless the log must continue at a higher index.
- */
-const restore = (booted: State, parts: IndexBump.Parts): Effect.Effect<State, StorageError> =>
-  Effect.gen(function*() {
-    const { applier, storage: { recovered: { bumpIndexTo = 0, hardState, snapshot }, snapshots } } =
-      parts
-    const load = (saved: Snapshot): Effect.Effect<void, StorageError> => {
-      const { addSlice, done } = applier.restore(saved)
-      return Effect.map(snapshots.load(saved, addSlice), done)
-    }
-    if (snapshot !== undefined) yield* load(snapshot)
-    if (booted.log.last >= bumpIndexTo) return booted
-    const bumped = yield* IndexBump.run(booted, bumpIndexTo, parts)
-    // Load the new snapshot, so that this replica equals those of the members that will receive it.
-    yield* load(bumped)
-    return Raft.boot(booted.config, { hardState, snapshot: bumped, base: bumped.id, entries: [] })
-  })
-
 type Offer = (input: Input) => void
 
 const offerResult = (meters: Meters, offer: Offer) => (result: SnapshotWorker.WorkerResult) => {
@@ -308,17 +225,42 @@ const wake = (meters: Meters, offer: Offer) => (lateMillis: number) => {
   offer({ _tag: "Wake" })
 }
 
-const boot = (options: Options, parts: IndexBump.Parts) =>
+/** The parts that work on the state machine. */
+type Replica = Pick<Shell, "applier" | "applying" | "reader" | "snapshots" | "writes"> & {
+  readonly reads: Reads
+}
+
+const makeReplica = (
+  options: Options,
+  meters: Meters,
+  offer: Offer
+): Effect.Effect<Replica, never, Storage | StateMachine> =>
   Effect.gen(function*() {
-    const { featureLevel, machine, storage } = parts
-    const seed = yield* Random.nextIntBetween(0, SEEDS)
-    const promisedMillis = yield* promiseVote(options.electionTimeoutMillis, storage)
-    const booted = bootState(options, storage.recovered, promisedMillis, seed)
-    const tooNew = higherLevel(booted, featureLevel)
-    if (tooNew !== undefined) return yield* tooNew
-    machine.adopt?.(storage.recovered.memory, booted.log.last)
-    storage.releaseLog()
-    return yield* restore(booted, parts)
+    const storage = yield* Storage
+    const { bootstrap, identity: { incarnation: client }, start: epoch } = storage.recovered
+    const session = { client, epoch }
+    const machine = yield* StateMachine
+    const { trials } = machine
+    const refusal = Refusal.make(() => applying.describe())
+    const writes = new Writes(session, { ...options, meters, refusal, trials })
+    const clock = yield* Effect.clock
+    const applier = new Applier(machine, session, writes, bootstrap)
+    const reads = new Reads(() => clock.unsafeCurrentTimeMillis(), refusal)
+    const reader = yield* LogReader.make(storage, offer)
+    const limits = options.limits ?? States.defaultLimits
+    const pace = new SnapshotPace(machine, limits, () => offer({ _tag: "Wake" }))
+    const applying: ApplySteps = new ApplySteps({
+      applier,
+      trials,
+      cursor: reader.cursor(),
+      pace,
+      reads,
+      clock,
+      offer,
+      rest: options.rest ?? options.afterIo ?? (yield* Background.later)
+    })
+    const snapshots = yield* SnapshotWorker.make(storage, applier, pace, offerResult(meters, offer))
+    return { applier, applying, reader, reads, snapshots, writes }
   })
 
 const makeShell = (
@@ -328,34 +270,23 @@ const makeShell = (
     const network = yield* Network
     const storage = yield* Storage
     const { identity: { incarnation: client }, start: epoch } = storage.recovered
-    const session = { client, epoch }
     const inbox = yield* Inbox.make
     const offer = (input: Input): void => inbox.offer(input)
     const writer = yield* DiskWriter.make(storage, (seq) => offer({ _tag: "Persisted", seq }))
     const meters = new Meters(storage.syncDurations)
     const machine = yield* StateMachine
-    const { trials } = machine
-    const refusal = Refusal.make(() => applying.describe())
-    const writes = new Writes(session, { ...options, meters, refusal, trials })
     const clock = yield* Effect.clock
     const wallMillis = (): number => clock.unsafeCurrentTimeMillis()
-    const applier = new Applier(machine, session, writes, storage.recovered.bootstrap)
-    const reads = new Reads(wallMillis, refusal)
-    const rest = options.rest ?? options.afterIo ?? (yield* Background.later)
-    const applying: ApplySteps = new ApplySteps({ applier, trials, reads, clock, offer, rest })
-    const snapshots = yield* SnapshotWorker.make(storage, applier, offerResult(meters, offer))
+    const replica = yield* makeReplica(options, meters, offer)
     const requestTimeoutTicks = Ticker.toTicks(options.requestTimeoutMillis)
     const fork = yield* FiberSet.makeRuntime()
     const membersCommitted = (index: Index, members: ReadonlyArray<NodeId>): void =>
       void fork(orWarn(storage.knownPeers.membersCommitted(index, members)))
     const featureLevel = options.featureLevel ?? FeatureLevel.NEWEST
     const featureLevels = new FeatureLevels(featureLevel)
-    const state = yield* boot(options, { storage, machine, applier, featureLevel })
+    const state = yield* boot(options, { storage, machine, applier: replica.applier, featureLevel })
     const loop = new Loop.Loop(state, {
-      applier,
-      applying,
-      writes,
-      reads,
+      ...replica,
       forwarded: new ForwardedProposals(options.queueBytes),
       proposed: new OwnProposals(client),
       transfers: new Transfers(),
@@ -368,19 +299,15 @@ const makeShell = (
       chores: new LeaderChores(machine.chores ?? [], wallMillis),
       persist: (batch) => writer.add(batch),
       step: options.step ?? Raft.step,
-      snapshots,
       offer,
       firstRef: epoch * REFS_PER_START,
       requestTimeoutTicks
     })
     return {
+      ...replica,
       loop,
       inbox,
-      snapshots,
       featureLevels,
-      applier,
-      applying,
-      writes,
       meters,
       clock,
       log: new NodeLog.NodeLog(),
@@ -394,6 +321,11 @@ const makeShell = (
       phase: "Running"
     }
   })
+
+const isNeededBy = ({ applier, loop }: Shell) => (index: Index): boolean => {
+  const { base, unloaded } = loop.state.log
+  return index > Math.max(applier.applied, base.index) && index <= unloaded
+}
 
 const submitTo = (shell: Shell) => (input: Request): void => {
   if (shell.phase === "Running") return shell.inbox.offer(input)
@@ -438,7 +370,10 @@ export const make = (
     const offer = (input: Input): void => shell.inbox.offer(input)
     const levelAtStart = Configurations.featureLevel(shell.loop.state.configuration)
 
-    const disk = Effect.raceFirst(shell.writer.run, shell.snapshots.run)
+    const disk = shell.writer.run.pipe(
+      Effect.raceFirst(shell.snapshots.run),
+      Effect.raceFirst(shell.reader.run(isNeededBy(shell)))
+    )
     // Answer pending requests as soon as the loop ends, so that clients do not wait for a stalled
     // disk.
     const turns = Effect.ensuring(shell.inbox.run(turn(shell)), close(shell))

@@ -21,6 +21,7 @@ import type { Snapshot } from "../raft/snapshots/Snapshot.js"
 import * as Snapshots from "../raft/snapshots/Snapshot.js"
 import type { Storage, StorageError } from "../service/Storage.js"
 import type { Applier, SnapshotParts } from "./Applier.js"
+import type { SnapshotPace } from "./SnapshotPace.js"
 
 type Job = SendChunk | StoreChunk | RestoreSnapshot
 
@@ -57,11 +58,18 @@ export interface SnapshotWorker {
 export const make = (
   storage: Storage["Type"],
   applier: Applier,
+  pace: SnapshotPace,
   offer: (result: WorkerResult) => void
 ): Effect.Effect<SnapshotWorker> =>
   Effect.gen(function*() {
     const takeJobs = yield* Mailbox.make<TakeJob>()
     const jobs = yield* Mailbox.make<Job>()
+    const notTaking = yield* Effect.makeLatch(true)
+    const taken = (result: WorkerResult): void => {
+      pace.advance(Infinity)
+      notTaking.unsafeOpen()
+      offer(result)
+    }
     const unsent = new Set<SendChunk>()
     let latestAtMillis: number | undefined
     const recordTime = Effect.map(
@@ -78,7 +86,9 @@ export const make = (
       )
     return {
       take: (action) => {
-        const parts = applier.snapshot(action.id.index)
+        pace.begin()
+        notTaking.unsafeClose()
+        const parts = applier.snapshot(action.id.index, (bytes) => pace.advance(bytes))
         takeJobs.unsafeOffer({ ...action, parts })
       },
       offer: (job) => {
@@ -87,10 +97,14 @@ export const make = (
       },
       latestAtMillis: () => latestAtMillis,
       run: Effect.raceFirst(
-        forever(takeJobs, (job) => take(storage, job, recordTime, offer)),
+        forever(takeJobs, (job) => take(storage, job, recordTime, taken)),
         forever(jobs, (job) => {
-          if (job._tag === "SendChunk" && !unsent.delete(job)) return Effect.void
-          return job._tag === "StoreChunk" ? store(job) : runJob(storage, applier, job, offer)
+          if (job._tag === "StoreChunk") return store(job)
+          if (job._tag === "SendChunk") {
+            return unsent.delete(job) ? read(storage, job, offer) : Effect.void
+          }
+          // A snapshot that is being taken would keep the old state in memory.
+          return Effect.flatMap(notTaking.await, () => restore(storage, applier, job, offer))
         })
       )
     }
@@ -126,24 +140,17 @@ const take = (
     Effect.ensuring(Effect.sync(() => parts.return()))
   )
 
-const runJob = (
-  storage: Storage["Type"],
+const restore = (
+  { snapshots }: Storage["Type"],
   applier: Applier,
-  job: Exclude<Job, StoreChunk>,
+  { snapshot }: RestoreSnapshot,
   offer: (result: WorkerResult) => void
 ): Effect.Effect<void, StorageError> => {
-  switch (job._tag) {
-    case "SendChunk":
-      return read(storage, job, offer)
-    case "RestoreSnapshot": {
-      const { index } = job.snapshot.id
-      const restoring = applier.restore(job.snapshot)
-      return Effect.map(storage.snapshots.load(job.snapshot, restoring.addSlice), () => {
-        restoring.done()
-        offer({ _tag: "Applied", index })
-      })
-    }
-  }
+  const restoring = applier.restore(snapshot)
+  return Effect.map(snapshots.load(snapshot, restoring.addSlice), () => {
+    restoring.done()
+    offer({ _tag: "Applied", index: snapshot.id.index })
+  })
 }
 
 const read = (

@@ -2,10 +2,12 @@
  * Finds the verdict of a trial (service/StateMachine.ts) by looking ahead in the log. The entries
  * between the trial and its verdict wait, so each of them is read once, for all of their trials.
  */
+import type { Entry } from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
 import type { Log } from "../raft/Log.js"
 import type { Trial, Trials } from "../service/StateMachine.js"
 import * as Proposal from "../wire/Proposal.js"
+import type { Cursor } from "./LogReader.js"
 
 interface Found {
   readonly index: Index
@@ -16,12 +18,14 @@ export class Verdicts {
   /** The index of the last verdict that has decided a trial. */
   lastUsed: Index = 0
   readonly #trials: Trials | undefined
+  readonly #cursor: Cursor
   /** The verdicts after the latest trial, up to the index `#searched`. */
   #found: Array<Found> = []
   #searched: Index = 0
 
-  constructor(trials: Trials | undefined) {
+  constructor(trials: Trials | undefined, cursor: Cursor) {
     this.#trials = trials
+    this.#cursor = cursor
   }
 
   /** The current trial, unless it is decided. */
@@ -30,21 +34,28 @@ export class Verdicts {
     return trial?.isDecided === false ? trial : undefined
   }
 
-  /** Decides the trial if its verdict is at most at `committed`. `log` must contain the trial. */
-  search(trial: Trial, log: Log, committed: Index): void {
+  /**
+   * Decides the trial if its verdict is at most at `committed`. `log` must contain the trial. If
+   * the cursor lacks an entry, returns its index, at which the next search continues.
+   */
+  search(trial: Trial, log: Log, committed: Index): Index | undefined {
     this.#found = this.#found.filter(({ index }) => index > trial.index)
     this.#searched = Math.max(this.#searched, trial.index)
     let found = this.#found.find(({ verdict }) => trial.isDecidedBy(verdict))
     while (found === undefined && this.#searched < committed) {
+      const entry = this.#cursor(log, this.#searched + 1)
+      if (entry === undefined) return this.#searched + 1
       const index = ++this.#searched
-      const verdict = this.#at(log, index)
+      const verdict = this.#verdictIn(entry)
       if (verdict === undefined) continue
-      this.#found.push({ index, verdict })
+      // A copy, because the entry may share its memory with many others.
+      this.#found.push({ index, verdict: new Uint8Array(verdict) })
       if (trial.isDecidedBy(verdict)) found = { index, verdict }
     }
-    if (found === undefined) return
+    if (found === undefined) return undefined
     trial.decide(found.verdict, found.index)
     this.lastUsed = Math.max(this.lastUsed, found.index)
+    return undefined
   }
 
   /**
@@ -52,17 +63,17 @@ export class Verdicts {
    * a verdict is proposed again if it was refused, or if a former leader has not replicated it.
    */
   toPropose(trial: Trial, log: Log): Uint8Array | undefined {
+    if (this.#searched < log.unloaded) return undefined
     const proposal = trial.propose()
     for (let index = log.last; proposal !== undefined && index > this.#searched; index--) {
-      const verdict = this.#at(log, index)
+      const verdict = this.#verdictIn(log.at(index)!)
       if (verdict !== undefined && trial.isDecidedBy(verdict)) return undefined
     }
     return proposal
   }
 
-  #at(log: Log, index: Index): Uint8Array | undefined {
-    const entry = log.at(index)
-    const command = entry?.kind === "Command" ? Proposal.decode(entry.bytes)?.command : undefined
+  #verdictIn(entry: Entry): Uint8Array | undefined {
+    const command = entry.kind === "Command" ? Proposal.decode(entry.bytes)?.command : undefined
     return command !== undefined && this.#trials!.isVerdict(command) ? command : undefined
   }
 }

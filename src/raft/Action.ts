@@ -125,6 +125,18 @@ export interface StoreChunk {
   readonly bytes: Uint8Array
 }
 
+/**
+ * Read consecutive entries of the log on disk, from index `from` on: as many as is convenient, and
+ * none only if a later write has removed the first. Answer once, with `EntriesRead` or
+ * `EntriesNotRead`. Only a shell that sets `Limits.tailBytes` or `Recovered.outline` gets this.
+ */
+export interface ReadEntries {
+  readonly _tag: "ReadEntries"
+  /** The follower that needs the entries, or this node. */
+  readonly reader: NodeId
+  readonly from: Index
+}
+
 /** The command is committed at `index` and applied on this node. */
 export interface Committed {
   readonly _tag: "Committed"
@@ -308,7 +320,7 @@ export interface Observe {
   readonly observation: Observation
 }
 
-/** Everything that the core may ask of its shell. */
+/** Everything that the core may ask of every shell. See also `ReadEntries`. */
 export type Action =
   | Write
   | Send

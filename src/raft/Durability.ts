@@ -9,6 +9,7 @@ import type { Action, Persist } from "./Action.js"
 import type { Entry } from "./Entry.js"
 import type { Index } from "./EntryId.js"
 import * as Log from "./Log.js"
+import * as LogTail from "./LogTail.js"
 import * as EffectiveConfiguration from "./membership/EffectiveConfiguration.js"
 import type { Deferred, PendingWrite, State } from "./State.js"
 import type { Draft, DurableMessage, Step } from "./Step.js"
@@ -153,7 +154,8 @@ const apply = (step: Step): void => {
   const upTo = Math.min(next.commit, next.stable)
   if (next.applying > next.applied || next.applying >= upTo) return
   if (next.applying < next.log.base.index) return restore(step, upTo)
-  const entries = Log.slice(next.log, next.applying + 1, upTo, next.config.limits.applyBytes)
+  const { id, limits } = next.config
+  const entries = LogTail.slice(step, id, next.applying + 1, upTo, limits.applyBytes)
   const last = entries[entries.length - 1]
   if (last === undefined) return
   next.applying = last.index

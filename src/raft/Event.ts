@@ -1,5 +1,6 @@
 /** The events that a node can process, as data. They are the only input of the core. */
 import type { SyncMode } from "./Configuration.js"
+import type { Entry } from "./Entry.js"
 import type { EntryId, Index } from "./EntryId.js"
 import type { Message } from "./Message.js"
 import type { Snapshot } from "./snapshots/Snapshot.js"
@@ -235,6 +236,23 @@ export interface ChunkNotSent {
   readonly snapshot: Snapshot
 }
 
+/** The result of `ReadEntries`. */
+export interface EntriesRead {
+  readonly _tag: "EntriesRead"
+  readonly reader: NodeId
+  readonly entries: ReadonlyArray<Entry>
+}
+
+/**
+ * `ReadEntries` has failed. If the entry `from` is applied, followers get a snapshot in its place.
+ * If it is still to be applied, the process must end.
+ */
+export interface EntriesNotRead {
+  readonly _tag: "EntriesNotRead"
+  readonly reader: NodeId
+  readonly from: Index
+}
+
 /** Everything that a node can process. */
 export type Event =
   | Tick
@@ -258,3 +276,5 @@ export type Event =
   | SnapshotReceived
   | SnapshotNotReceived
   | ChunkNotSent
+  | EntriesRead
+  | EntriesNotRead

@@ -18,7 +18,15 @@ export interface Limits {
   readonly uncommittedBytes: number
   /** Maximum size of the entries in one `Apply` action, in bytes. */
   readonly applyBytes: number
-  /** A snapshot is taken when this many entries have been applied since the last one. */
+  /**
+   * Maximum size of the durable entries that stay in memory, in bytes. If this is set, the shell
+   * must carry out `ReadEntries`. By default all entries stay.
+   */
+  readonly tailBytes?: number
+  /**
+   * A snapshot is taken when this many entries have been applied since the last one. With
+   * `tailBytes`, the number grows with a large snapshot (snapshots/LogCompaction.ts).
+   */
   readonly snapshotEntries: number
   /**
    * A snapshot is taken when this many bytes of entries have been applied since the last snapshot.

@@ -3,14 +3,16 @@
  * all older versions unchanged. Versions share pages of entries, but each version sees only the
  * entries up to its own last index, `last`. An append costs about as much as an array push, and a
  * truncation only lowers `last`. The entries up to `base` have been compacted: a snapshot covers
- * them (thesis 5).
+ * them (thesis 5). The next ones, up to `unloaded`, are only on disk (LogTail.ts).
  *
  * Invariant: from one entry to the next, the index grows by 1 and the term never decreases.
  */
 import type { Entry } from "./Entry.js"
+import * as Entries from "./Entry.js"
 import type { EntryId, Index, Term } from "./EntryId.js"
 import * as EntryIds from "./EntryId.js"
 import { LogPage, PAGE_ENTRIES } from "./LogPage.js"
+import * as Outline from "./Outline.js"
 
 /**
  * One immutable version of the log. Several versions share the pages of entries (LogPage.ts). The
@@ -30,23 +32,44 @@ export class Log {
   readonly base: EntryId
   /** Index of the last entry; `base.index` if the log has no entries. */
   readonly last: Index
+  /** Describes the entries after `base` and up to `unloaded`. */
+  readonly outline: Outline.Outline
+  /** Only the entries after this index are in memory. At least `base.index`. */
+  readonly unloaded: Index
+  /** Total size of the entries in memory, as in `Entry.sizeBytes`. */
+  readonly loadedBytes: number
 
-  private constructor(pages: ReadonlyArray<LogPage>, start: Index, base: EntryId, last: Index) {
+  private constructor(
+    pages: ReadonlyArray<LogPage>,
+    start: Index,
+    base: EntryId,
+    last: Index,
+    outline: Outline.Outline,
+    loadedBytes: number
+  ) {
     this.#pages = pages
     this.#start = start
     this.base = base
     this.last = last
+    this.outline = outline
+    this.unloaded = outline.at(-1)?.last ?? base.index
+    this.loadedBytes = loadedBytes
   }
 
-  static readonly empty: Log = new Log([], 0, EntryIds.zero, 0)
+  static readonly empty: Log = new Log([], 0, EntryIds.zero, 0, [], 0)
 
-  /** An empty log whose next entry follows `base`. */
-  static after(base: EntryId): Log {
-    return new Log([], base.index, base, base.index)
+  /** A log that has only the unloaded entries of `outline`, which directly follow `base`. */
+  static after(base: EntryId, outline: Outline.Outline = []): Log {
+    const last = outline.at(-1)?.last ?? base.index
+    return new Log([], last, base, last, outline, 0)
   }
 
-  /** The entry at `index`; undefined if it is compacted or beyond `last`. */
+  /**
+   * The entry at `index`; undefined if it is compacted or beyond `last`, or if it is unloaded and
+   * no configuration.
+   */
   at(index: Index): Entry | undefined {
+    if (index <= this.unloaded) return Outline.find(this.outline, index)?.membership
     return this.#pageOf(index)?.at(this.#slotOf(index), index)
   }
 
@@ -55,12 +78,18 @@ export class Log {
    * entry.
    */
   termAt(index: Index): Term | undefined {
+    if (index <= this.unloaded) return Outline.find(this.outline, index)?.term
     return this.#pageOf(index)?.termAt(this.#slotOf(index))
   }
 
-  /** Size of the entry at `index` in bytes, as in `Entry.sizeBytes`; 0 if there is no entry. */
+  /**
+   * Size of the entry at `index` in bytes, as in `Entry.sizeBytes`; 0 if there is no entry. For an
+   * unloaded entry, it is the average of its neighbours.
+   */
   sizeAt(index: Index): number {
-    return this.#pageOf(index)?.sizeAt(this.#slotOf(index)) ?? 0
+    if (index > this.unloaded) return this.#pageOf(index)?.sizeAt(this.#slotOf(index)) ?? 0
+    const span = Outline.find(this.outline, index)
+    return span === undefined ? 0 : Outline.entryBytes(span)
   }
 
   /** Appends `entries`, the first of which must have index `last + 1`. */
@@ -68,6 +97,7 @@ export class Log {
     if (entries.length === 0) return this
     let pages = this.#pages
     let last = this.last
+    let loadedBytes = this.loadedBytes
     for (const entry of entries) {
       const slot = this.#slotOf(last + 1)
       const number = (last - this.#start - slot) / PAGE_ENTRIES
@@ -83,14 +113,17 @@ export class Log {
       } // Otherwise no version has written after `last`, and the page is shared.
       page.append(entry)
       last += 1
+      loadedBytes += Entries.sizeBytes(entry)
     }
-    return new Log(pages, this.#start, this.base, last)
+    return new Log(pages, this.#start, this.base, last, this.outline, loadedBytes)
   }
 
   /** Removes all entries from index `from` on. `from` must be greater than `base.index`. */
   truncate(from: Index): Log {
     if (from > this.last) return this
-    return new Log(this.#pages, this.#start, this.base, Math.max(this.base.index, from - 1))
+    if (from <= this.unloaded) return Log.after(this.base, Outline.slice(this.outline, 0, from - 1))
+    const loadedBytes = this.loadedBytes - rangeBytes(this, from, this.last)
+    return new Log(this.#pages, this.#start, this.base, from - 1, this.outline, loadedBytes)
   }
 
   /**
@@ -100,19 +133,43 @@ export class Log {
   compact(upTo: Index): Log {
     const term = this.termAt(upTo)
     if (term === undefined) return this
+    const outline = Outline.slice(this.outline, upTo + 1, Infinity)
+    const loadedBytes = this.loadedBytes - rangeBytes(this, this.unloaded + 1, upTo)
+    const [pages, start] = this.#pagesAfter(Math.max(upTo, this.unloaded))
+    return new Log(pages, start, EntryIds.make(term, upTo), this.last, outline, loadedBytes)
+  }
+
+  /** Unloads the oldest entries until `bytes` are freed, but none after `upTo`. */
+  unload(bytes: number, upTo: Index): Log {
+    if (upTo <= this.unloaded) return this
+    const outline = Outline.draft(this.outline)
+    let index = this.unloaded
+    let freedBytes = 0
+    while (freedBytes < bytes && index < Math.min(upTo, this.last)) {
+      const page = this.#pageOf(++index)!
+      const slot = this.#slotOf(index)
+      const entryBytes = page.sizeAt(slot)
+      Outline.add(outline, index, page.termAt(slot), entryBytes, page.membershipAt(slot))
+      freedBytes += entryBytes
+    }
+    const [pages, start] = this.#pagesAfter(index)
+    return new Log(pages, start, this.base, this.last, outline, this.loadedBytes - freedBytes)
+  }
+
+  /** The pages without the entries up to `upTo` inclusive, and their `#start`. */
+  #pagesAfter(upTo: Index): readonly [ReadonlyArray<LogPage>, Index] {
     const removed = upTo - this.#start
     const slot = removed % PAGE_ENTRIES
     const pages = this.#pages.slice((removed - slot) / PAGE_ENTRIES)
-    // Copy the rest of the page, so that the memory of the compacted entries can be freed. Older
+    // Copy the rest of the page, so that the memory of the earlier entries can be freed. Older
     // versions of the log keep the original page.
     if (pages[0] !== undefined && slot > 0) pages[0] = pages[0].copy(slot, pages[0].length)
-    const start = this.#start + removed - slot
-    return new Log(pages, start, EntryIds.make(term, upTo), this.last)
+    return [pages, upTo - slot]
   }
 
   /** The page with the entry at `index`; undefined if there is no entry. */
   #pageOf(index: Index): LogPage | undefined {
-    if (!(index > this.base.index && index <= this.last && Number.isInteger(index))) {
+    if (!(index > this.unloaded && index <= this.last && Number.isInteger(index))) {
       return undefined
     }
     return this.#pages[Math.floor((index - this.#start - 1) / PAGE_ENTRIES)]
@@ -178,7 +235,7 @@ export const has = (self: Log, id: EntryId): boolean => termAt(self, id.index) =
 
 /**
  * The entries from `from` to `upTo` inclusive, as many as fit into `limitBytes`. The first one is
- * always included, even if it is larger.
+ * always included, even if it is larger. They end where `at` returns no entry.
  *
  * ```ts
  * const entries = Log.slice(state.log, 101, 120, 64 << 10) // at most 64 KB
@@ -231,6 +288,10 @@ export const lastPossibleMatch = (self: Log, id: EntryId): EntryId => {
  */
 export const rangeBytes = (self: Log, from: Index, upTo: Index): number => {
   let bytes = 0
-  for (let index = from; index <= Math.min(upTo, self.last); index++) bytes += self.sizeAt(index)
+  if (from <= self.unloaded) {
+    for (const span of Outline.slice(self.outline, from, upTo)) bytes += span.bytes
+  }
+  const last = Math.min(upTo, self.last)
+  for (let at = Math.max(from, self.unloaded + 1); at <= last; at++) bytes += self.sizeAt(at)
   return bytes
 }

@@ -1,14 +1,14 @@
 /**
  * A page of consecutive log entries. It stores the bytes of all commands in one buffer, one after
- * the other, and the offset at which each command ends. The log of a busy node has a million
- * entries. If each were an object, garbage collection would take longer than the writes themselves.
+ * the other, and the offset at which each command ends. A busy node has 100,000 entries in
+ * memory. If each were an object, garbage collection would take longer than the writes themselves.
  *
  * A page is append-only. So several versions of the log (Log.ts) can share a page if each version
  * knows how many entries it may read. The bytes of an entry that was read are a view of the buffer,
  * and never change.
  */
 import * as Entries from "./Entry.js"
-import type { Entry } from "./Entry.js"
+import type { Entry, Membership } from "./Entry.js"
 import type { Index, Term } from "./EntryId.js"
 
 export const PAGE_ENTRIES = 1024
@@ -91,6 +91,12 @@ export class LogPage {
     if (kept !== undefined) return kept
     const bytes = this.#bytes.subarray(this.#endOf(slot), this.#ends[slot])
     return Entries.command(this.termAt(slot), index, bytes)
+  }
+
+  /** The entry at `slot` if it has a configuration. */
+  membershipAt(slot: number): Membership | undefined {
+    const kept = this.#kept?.get(slot)
+    return kept?.kind === "Configuration" ? kept : undefined
   }
 
   /** Size of the entry in bytes, as in `Entry.sizeBytes`. */

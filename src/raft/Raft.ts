@@ -11,7 +11,7 @@
  * Replication.ts, ReadIndex.ts, SnapshotSending.ts and InstallSnapshot.ts handle the messages of
  * the current term.
  */
-import type { Action } from "./Action.js"
+import type { Action, ReadEntries } from "./Action.js"
 import * as Durability from "./Durability.js"
 import * as Election from "./election/Election.js"
 import * as LeadershipTransfer from "./election/LeadershipTransfer.js"
@@ -19,6 +19,7 @@ import * as Rejoining from "./election/Rejoining.js"
 import type { Index } from "./EntryId.js"
 import type { Event, NodeId, PeerIntroduced, Tick } from "./Event.js"
 import * as Log from "./Log.js"
+import * as LogTail from "./LogTail.js"
 import * as EffectiveConfiguration from "./membership/EffectiveConfiguration.js"
 import * as Followers from "./membership/Followers.js"
 import * as MembershipChange from "./membership/MembershipChange.js"
@@ -43,14 +44,18 @@ import * as Validity from "./Validity.js"
 export { boot } from "./State.js"
 
 /**
- * Processes one event. Does not modify `state`, which may be used again.
+ * Processes one event. Does not modify `state`, which may be used again. A shell that sets
+ * `Limits.tailBytes` calls it as `step<Action.ReadEntries>`, because it gets that action, too.
  *
  * ```ts
  * const [next, actions] = Raft.step(state, { _tag: "Tick", count: 1 })
  * for (const action of actions) if (action._tag === "Send") send(action.to, action.message)
  * ```
  */
-export const step = (state: State, event: Event): readonly [State, ReadonlyArray<Action>] => {
+export const step = <Asked extends ReadEntries = never>(
+  state: State,
+  event: Event
+): readonly [State, ReadonlyArray<Action | Asked>] => {
   const current = Steps.begin(state)
   dispatch(current, event)
   LeadershipTransfer.leaderKnown(current)
@@ -59,7 +64,8 @@ export const step = (state: State, event: Event): readonly [State, ReadonlyArray
   Rejoining.proceed(current)
   EffectiveConfiguration.observe(current)
   Durability.seal(current)
-  return [current.next, current.actions]
+  LogTail.trim(current.next)
+  return [current.next, current.actions as Array<Action | Asked>]
 }
 
 /**
@@ -126,7 +132,8 @@ const dispatch = (current: Step, event: Event): void => {
     case "WantSnapshot":
       return LogCompaction.wanted(current, event.ref)
     case "SnapshotTaken":
-      return LogCompaction.taken(current, event)
+      LogCompaction.taken(current, event)
+      return Replication.resume(current)
     case "SnapshotNotTaken":
       return LogCompaction.notTaken(current, event)
     case "ChunkStored":
@@ -137,6 +144,13 @@ const dispatch = (current: Step, event: Event): void => {
       return InstallSnapshot.notReceived(current, event)
     case "ChunkNotSent":
       return SnapshotSending.notSent(current, event)
+    case "EntriesRead":
+      LogTail.read(current.next, event)
+      return Replication.resume(current)
+    case "EntriesNotRead":
+      LogTail.notRead(current.next, event)
+      LogCompaction.consider(current)
+      return Replication.resume(current)
   }
 }
 

@@ -4,7 +4,6 @@
  * requested. `Raft.step` ignores such a report, and so hides the shell's bug. Tests and the
  * simulator therefore call this file's `step`, which throws. Production skips the checks.
  */
-import type { Action } from "./Action.js"
 import * as EntryId from "./EntryId.js"
 import type { EntryId as Id } from "./EntryId.js"
 import type { Event } from "./Event.js"
@@ -12,7 +11,7 @@ import * as Raft from "./Raft.js"
 import type { State } from "./State.js"
 
 /** Like `Raft.step`, but throws if the event breaks the contract of the shell (Action.ts). */
-export const step = (state: State, event: Event): readonly [State, ReadonlyArray<Action>] => {
+export const step: typeof Raft.step = (state, event) => {
   const breach = breachOf(state, event)
   if (breach !== undefined) {
     throw new Error(
@@ -51,6 +50,10 @@ const breachOf = (state: State, event: Event): string | undefined => {
       if (offset >= 0 && offset < upTo && upTo <= sizeBytes) return undefined
       return `the shell stored bytes ${offset} to ${upTo} of a snapshot of ${sizeBytes} bytes`
     }
+    case "EntriesRead":
+    case "EntriesNotRead":
+      if (state.readBack[event.reader] === "Reading") return undefined
+      return `the shell reports a read of the log for ${event.reader}, but none is under way`
     default:
       return undefined
   }

@@ -13,7 +13,9 @@ import type { NodeId, Ref } from "./Event.js"
 import type { Limits } from "./Limits.js"
 import type { Log } from "./Log.js"
 import * as Logs from "./Log.js"
+import type { ReadBack } from "./LogTail.js"
 import * as EffectiveConfiguration from "./membership/EffectiveConfiguration.js"
+import * as Outline from "./Outline.js"
 import * as Random from "./Random.js"
 import type { Lease } from "./reads/LeaderLease.js"
 import * as LeaderLease from "./reads/LeaderLease.js"
@@ -205,6 +207,8 @@ export interface State {
   readonly role: Role
   readonly leader: NodeId | undefined
   readonly log: Log
+  /** Unloaded entries that were read from the disk again, or are being read. */
+  readonly readBack: ReadBack
   /**
    * The latest configuration in the log. If the log contains none, it is that of the snapshot;
    * without a snapshot, the initial one.
@@ -313,11 +317,13 @@ export interface Recovered {
   /** The snapshot from which the state machine has already been restored. Default none. */
   readonly snapshot?: Snapshot | undefined
   /**
-   * The entry directly before `entries`. The snapshot must cover it, so that no entry is missing
-   * between the snapshot and `entries`. Default `EntryId.zero`.
+   * The entry directly before the log. The snapshot must cover it, so that no entry is missing
+   * between the snapshot and the log. Default `EntryId.zero`.
    */
   readonly base?: EntryId | undefined
-  /** Contiguous, starting directly after `base`. */
+  /** The entries directly after `base` that are left on the disk. Default none. */
+  readonly outline?: Outline.Outline | undefined
+  /** Contiguous, starting directly after `base` and `outline`. */
   readonly entries: ReadonlyArray<Entry>
   /**
    * Whether the last entries may be missing, because the machine lost power before they were synced
@@ -340,14 +346,15 @@ export const nothing: Recovered = { hardState: { term: 0, vote: undefined }, ent
  * ```
  */
 export const boot = (config: Config, recovered: Recovered): State => {
-  const log = Logs.fromEntries(recovered.entries, recovered.base ?? EntryIds.zero)
+  const log = Logs.Log.after(recovered.base ?? EntryIds.zero, recovered.outline)
+    .append(recovered.entries)
   const latest = recovered.snapshot ?? Snapshots.none
   const { index } = latest.id
   const { term, vote } = recovered.hardState
   const first = index > 0 ? latest.configuration : config.bootstrap
   const { configuration, earlierConfigurations } = EffectiveConfiguration.recovered(
     first,
-    recovered.entries
+    [...Outline.memberships(log.outline), ...recovered.entries]
   )
   const [random, value] = Random.next(Random.seed(config.seed, config.id))
   const electionTimeout = config.electionTimeoutTicks + value % config.electionTimeoutTicks
@@ -360,6 +367,7 @@ export const boot = (config: Config, recovered: Recovered): State => {
     role: "Follower",
     leader: undefined,
     log,
+    readBack: {},
     configuration,
     earlierConfigurations,
     commit: index,

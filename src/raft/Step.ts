@@ -3,7 +3,7 @@
  * so far. Event handlers modify nothing but this draft, and no other code sees it before
  * `Raft.step` returns.
  */
-import type { Action, Observation, Outcome } from "./Action.js"
+import type { Action, Observation, Outcome, ReadEntries } from "./Action.js"
 import * as Configurations from "./Configuration.js"
 import type { Index } from "./EntryId.js"
 import type { NodeId, Ref } from "./Event.js"
@@ -28,7 +28,7 @@ export interface DurableMessage {
 export interface Step {
   readonly previous: State
   readonly next: Draft
-  readonly actions: Array<Action>
+  readonly actions: Array<Action | ReadEntries>
   readonly durableMessages: Array<DurableMessage>
   /** The lowest index from which this step truncated the log. */
   truncatedFrom: Index | undefined
@@ -47,6 +47,7 @@ const copy = (state: State): Draft => ({
   role: state.role,
   leader: state.leader,
   log: state.log,
+  readBack: state.readBack,
   configuration: state.configuration,
   earlierConfigurations: state.earlierConfigurations,
   commit: state.commit,

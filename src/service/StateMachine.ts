@@ -8,7 +8,8 @@ import type { Part } from "../base/LongPart.js"
 import type { StepsTo } from "../base/Steps.js"
 
 /**
- * A state that is being loaded from a snapshot. `apply` and reads use the old state until `done`.
+ * A state that is being loaded from a snapshot. Until `done`, the node applies nothing and grants
+ * no read, so the old state may be discarded at once.
  */
 export interface Restoring {
   /**
@@ -146,15 +147,20 @@ export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMac
    */
   readonly snapshot: (index: number, featureLevel: number) => Iterable<Part>
   /**
+   * The size of the state, and of the replaced values that are kept for snapshots. With this, the
+   * node slows writes down while a snapshot is behind (node/SnapshotPace.ts). Must be quick.
+   */
+  readonly memory?: () => { readonly usedBytes: number; readonly frozenBytes: number }
+  /**
    * Tells what a command may change, so that other keys can be read before it is applied. If this
    * returns undefined or is absent, the command may change everything. Must be quick.
    */
   readonly footprint?: (command: Uint8Array) => Footprint | undefined
   /**
    * Called when the node starts. `memory` lists the buffers into which the node has read the
-   * commands up to `index` from its Raft log. These buffers are never modified, so the state
-   * machine may keep a slice of a command without copying it. A slice keeps its whole buffer in
-   * memory.
+   * commands up to `index` from its Raft log, if that is short. These buffers are never modified,
+   * so the state machine may keep a slice of a command without copying it. A slice keeps its whole
+   * buffer in memory.
    */
   readonly adopt?: (memory: ReadonlyArray<Uint8Array>, index: number) => void
   /**

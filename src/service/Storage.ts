@@ -1,6 +1,6 @@
 /**
  * The durable state of a node. It is either a write-ahead log on a real disk or kept in memory,
- * behind the same interface. The node reads it once when it starts, and only appends afterwards.
+ * behind the same interface.
  */
 import { Context, Data } from "effect"
 import type { Effect, Exit } from "effect"
@@ -10,6 +10,7 @@ import type { HardState, Write } from "../raft/Action.js"
 import type { Configuration } from "../raft/Configuration.js"
 import type { Entry } from "../raft/Entry.js"
 import type { EntryId, Index } from "../raft/EntryId.js"
+import type { Outline } from "../raft/Outline.js"
 import type { Snapshot } from "../raft/snapshots/Snapshot.js"
 import type { Lineage } from "../wire/Lineage.js"
 
@@ -57,8 +58,10 @@ export interface Recovered {
    * The snapshot that the node starts from, if there is one. `Snapshots.load` returns its parts.
    */
   readonly snapshot: Snapshot | undefined
-  /** The entry before the first of `entries`. It is not after the last entry of the snapshot. */
+  /** The entry before the first of the log. It is not after the last entry of the snapshot. */
   readonly base: EntryId
+  /** Describes a log that is too long for memory. `entries` is then empty. */
+  readonly outline?: Outline | undefined
   /** All entries of the log after `base`, without gaps. */
   readonly entries: ReadonlyArray<Entry>
   /** The buffers that contain the bytes of `entries`. They are never modified. */
@@ -202,6 +205,11 @@ export class Storage extends Context.Tag("raftcache/Storage")<Storage, {
     writes: ReadonlyArray<Write>,
     done: (exit: Exit.Exit<void, StorageError>) => void
   ) => void
+  /**
+   * Reads consecutive entries that `persist` has written, from the index `from` on. Returns none if
+   * the log no longer has that index. A failure does not affect later reads or writes.
+   */
+  readonly readEntries: (from: Index) => Effect.Effect<ReadonlyArray<Entry>, StorageError>
   /** How long each sync of the log took. Absent if the storage has no disk. */
   readonly syncDurations?: Histogram
   readonly snapshots: Snapshots

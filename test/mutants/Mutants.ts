@@ -21,6 +21,7 @@ import { mutants as restores } from "./RestoreMutants.js"
 import { mutants as slips } from "./SlipMutants.js"
 import { mutants as snapshots } from "./SnapshotsMutants.js"
 import { mutants as store } from "./StoreMutants.js"
+import { mutants as tails } from "./TailMutants.js"
 import { mutants as time } from "./TimeMutants.js"
 import { mutants as transfers } from "./TransferMutants.js"
 import { mutants as trials } from "./TrialMutants.js"
@@ -49,6 +50,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...membership,
   ...snapshots,
   ...store,
+  ...tails,
   ...time,
   ...transfers,
   ...trials,

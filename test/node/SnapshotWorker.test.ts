@@ -9,7 +9,7 @@ describe("the snapshot worker", () => {
   it.scoped("drops a follower's queued chunks when the leader goes back to an earlier one", () =>
     Effect.gen(function*() {
       const sent = yield* Queue.unbounded<string>()
-      const worker = yield* SnapshotWorker.make(storage, {} as never, (result) => {
+      const worker = yield* SnapshotWorker.make(storage, {} as never, {} as never, (result) => {
         if (result._tag === "ChunkRead") sent.unsafeOffer(`${result.to} ${result.message.offset}`)
       })
       const request = (to: string, offset: number) =>

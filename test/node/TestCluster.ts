@@ -69,6 +69,8 @@ export const make = (
     const fork = yield* FiberSet.makeRuntime()
     const rest = (work: () => void) => void fork(Effect.delay(Effect.sync(work), STEP_MILLIS))
 
+    const readBytes = limits.tailBytes ?? Infinity
+
     const start = (id: string) =>
       Effect.gen(function*() {
         const disk = Layer.flatMap(MemoryDisk.layer(disks.get(id)!), (services) => {
@@ -78,7 +80,7 @@ export const make = (
         })
         const founding = ids.includes(id) ? members : {}
         const folder = { clusterId: "0123456789abcdef", nodeId: id, members: founding }
-        const storage = Layer.provide(WriteAheadLog.layer(folder), disk)
+        const storage = Layer.provide(WriteAheadLog.layer({ ...folder, readBytes }), disk)
         const options = { ...NodeProgram.defaults, limits, rest, step: ShellContract.step }
         const layer = NodeProgram.layer(options).pipe(
           Layer.provide(Layer.merge(storage, MemoryNetwork.layer(hub, id))),

@@ -1,6 +1,7 @@
 /** Reads and verifies a backup file (wire/BackupHead.ts). */
 import { Effect } from "effect"
 import * as FolderReader from "../../live/FolderReader.js"
+import { LogIndex } from "../../node/log/LogIndex.js"
 import type { OldData } from "../../node/log/NewCluster.js"
 import * as SnapshotFiles from "../../node/log/SnapshotFiles.js"
 import * as Configurations from "../../raft/Configuration.js"
@@ -103,7 +104,8 @@ const readContents = (source: Source, head: BackupHead.BackupHead, { addSlice, v
       SnapshotFiles.make(disk, clusterId, SnapshotFiles.BLOCK_BYTES).load(snapshot, addSlice),
       () => failure ?? damaged(source)
     )
-    return { head, disk, data: { clusterId, term: id.term, snapshot, entries: [], last: id } }
+    const data = { clusterId, term: id.term, snapshot, index: new LogIndex(), last: id }
+    return { head, disk, data }
   }))
 
 /** Reads the configuration from the first frame of the snapshot. */

@@ -78,7 +78,7 @@ export class Store extends Database implements Shared {
   readonly messages = new MessageHistory()
 
   // The fields below are local to this node. They are not part of the replicated state.
-  /** Whether a log entry is partly applied. The store must not be read until the entry is done. */
+  /** Whether a log entry is partly applied, or a snapshot is loaded. Reads must wait. */
   isChanging = false
   /** Random numbers for eviction. They need not be the same on other nodes. */
   readonly draw = PseudoRandom.from(0)
@@ -237,18 +237,24 @@ export class Store extends Database implements Shared {
   }
 
   /**
+   * Frees the keys, so that they and those of a snapshot are never in memory together. This may
+   * interrupt an entry that is partly applied. `load` must follow.
+   */
+  unload(): void {
+    this.isChanging = true
+    this.trials.current = this.undo = undefined
+    for (const each of this.databases) each.replaceKeys(new Keys(this.layout))
+  }
+
+  /**
    * Replaces the contents of the store by those of a snapshot. `index` is the last log entry that
-   * the snapshot includes. It may replace an entry that is partly applied.
+   * the snapshot includes.
    */
   load(loading: Contents, index: number): void {
     this.isChanging = false
-    this.trials.current = this.undo = undefined
     this.lookups.end()
     this.index = index
-    for (const number of loading.keys.keys()) this.database(number)
-    for (const each of this.databases) {
-      each.replaceKeys(loading.keys.get(each.number) ?? new Keys(this.layout))
-    }
+    for (const [number, keys] of loading.keys) this.database(number).replaceKeys(keys)
     this.leases = this.reports.watch(loading.leases)
     this.scripts = loading.scripts
     this.clients = loading.clients

@@ -267,9 +267,11 @@ export const snapshot = (self: Store, featureLevel: number): Generator<Part, und
 
 /**
  * Loads a snapshot whose last log entry is `index`. The caller passes each part to `add` or
- * `addSlice`, then calls `done`, which replaces the contents of the store.
+ * `addSlice`, then calls `done`, which replaces the contents of the store. The store must not be
+ * read until then.
  */
 export const restore = (self: Store, index = 0) => {
+  self.unload()
   const loading = new Loading(self)
   return {
     add: (part: Part): void => {

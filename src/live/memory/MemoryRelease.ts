@@ -1,7 +1,7 @@
 /**
  * Frees memory after many keys were deleted. A node that receives few further writes would keep the
- * memory for a long time: the Raft log still has the entries that wrote these keys, and V8 frees
- * buffers only in a garbage collection, which an idle process rarely needs.
+ * memory for a long time: V8 frees buffers only in a garbage collection, which an idle process
+ * rarely needs. And until the next snapshot, a restart would load the deleted keys again.
  */
 import { Effect, Layer } from "effect"
 import { Buffer } from "node:buffer"
@@ -39,7 +39,7 @@ export const make = (collect: Effect.Effect<void>): Effect.Effect<never, never, 
     for (;;) {
       const { usedBytes } = store
       peakBytes = Math.max(peakBytes, usedBytes)
-      if (peakBytes - usedBytes >= Math.max(usedBytes, FREED_MIN_BYTES)) {
+      if (!store.isChanging && peakBytes - usedBytes >= Math.max(usedBytes, FREED_MIN_BYTES)) {
         peakBytes = usedBytes
         yield* snapshot
         yield* collect

@@ -102,12 +102,10 @@ export const make = (visit: Visit): Effect.Effect<Survey, DiskError | StorageErr
     })
     const found = Effect.gen(function*() {
       const { log: { beginning: { base, snapshot }, entries, hardState }, torn } = yield* read
-      const { index, term } = entries.at(-1) ?? base
+      const { index, term } = entries.lastId ?? base
       const rest = { baseIndex: base.index, lastEntry: { index, term }, torn }
       const first = snapshot.id.index > 0 ? snapshot.configuration : DataFolder.bootstrap(folder)
-      const configuration = entries.findLast(
-        (entry) => entry.kind === "Configuration"
-      )?.configuration ?? first
+      const configuration = entries.configuration ?? first
       const found = yield* checkSnapshot(folder, snapshot)
       return { configuration, hardState, snapshot: found, ...rest }
     })

@@ -20,6 +20,7 @@ import * as Bytes from "../../wire/Bytes.js"
 import * as LogFrame from "../../wire/LogFrame.js"
 import * as LogRecord from "../../wire/LogRecord.js"
 import * as Ticker from "../Ticker.js"
+import type { LogIndex } from "./LogIndex.js"
 import * as Segment from "./Segment.js"
 import * as SnapshotFiles from "./SnapshotFiles.js"
 import * as StorageFailure from "./StorageFailure.js"
@@ -45,6 +46,7 @@ export class LogWriter {
   readonly #limitBytes: number
   readonly #fork: ReturnType<typeof Runtime.runFork<never>>
   readonly #writer = new Bytes.Writer()
+  readonly #index: LogIndex
   #tail: Tail
   #failure: StorageError | undefined
   /**
@@ -66,6 +68,7 @@ export class LogWriter {
     disk: Disk["Type"],
     incarnation: string,
     recovered: Tail,
+    index: LogIndex,
     limitBytes: number,
     runtime: Runtime.Runtime<never>,
     clock: Clock.Clock
@@ -74,6 +77,7 @@ export class LogWriter {
     this.#disk = disk
     this.#incarnation = incarnation
     this.#tail = recovered
+    this.#index = index
     this.#syncedBytes = this.#lastSegment().sizeBytes
     this.#limitBytes = limitBytes
     this.#fork = Runtime.runFork(runtime)
@@ -125,7 +129,7 @@ export class LogWriter {
     const written = (error?: DiskError): void => {
       if (error !== undefined) return done(Exit.fail(this.#fail(error)))
       if (elapsedMicros !== undefined) this.syncDurations.add(elapsedMicros())
-      this.#written(writes, next, frame.length)
+      this.#written(records, next, frame.length)
       if (syncsLater) this.#syncSoon()
       else this.#syncedBytes = this.#lastSegment().sizeBytes
       done(Exit.void)
@@ -177,10 +181,11 @@ export class LogWriter {
   #append(writes: ReadonlyArray<Write>): Effect.Effect<void, DiskError> {
     return Effect.gen(this, function*() {
       const next = advance(this.#tail, writes)
-      const frame = this.#encode(writes.map(toRecord), false)
+      const records = writes.map(toRecord)
+      const frame = this.#encode(records, false)
       yield* this.#disk.append(this.#lastSegment().file, frame)
       yield* this.#disk.sync(this.#lastSegment().file)
-      this.#written(writes, next, frame.length)
+      this.#written(records, next, frame.length)
       this.#syncedBytes = this.#lastSegment().sizeBytes
     })
   }
@@ -245,7 +250,7 @@ export class LogWriter {
   }
 
   /** Updates `#tail` after `writes` have been written in a frame of `frameBytes`. */
-  #written(writes: ReadonlyArray<Write>, next: Advanced, frameBytes: number): void {
+  #written(writes: ReadonlyArray<LogRecord.Write>, next: Advanced, frameBytes: number): void {
     // List the fields one by one: this runs for every batch, and object spreads are slow.
     const { beforeIndex, file, salt, sequence, sizeBytes } = this.#lastSegment()
     const grown = { sequence, file, salt, sizeBytes: sizeBytes + frameBytes, beforeIndex }
@@ -258,7 +263,8 @@ export class LogWriter {
       beginning,
       segments: segments.with(segments.length - 1, grown)
     }
-    if (writes.some((write) => write._tag !== "Persist")) this.#removeUnneeded()
+    this.#index.add(writes, grown, sizeBytes, grown.sizeBytes)
+    if (writes.some((write) => write._tag === "Begins")) this.#removeUnneeded()
   }
 
   #lastSegment(): Segment.LogSegment {

@@ -9,6 +9,7 @@
  * the log continues, so that no revision or fencing token is given twice (../IndexBump.ts).
  */
 import { Clock, Effect } from "effect"
+import type { Write } from "../../raft/Action.js"
 import type { Configuration } from "../../raft/Configuration.js"
 import * as Configurations from "../../raft/Configuration.js"
 import * as Entries from "../../raft/Entry.js"
@@ -21,11 +22,11 @@ import * as Snapshots from "../../raft/snapshots/Snapshot.js"
 import { Disk } from "../../service/Disk.js"
 import type { DiskError } from "../../service/Disk.js"
 import type { StorageError } from "../../service/Storage.js"
-import * as Bytes from "../../wire/Bytes.js"
-import * as LogFrame from "../../wire/LogFrame.js"
 import * as LogRecord from "../../wire/LogRecord.js"
 import * as IndexBump from "../IndexBump.js"
 import * as DataFolder from "./DataFolder.js"
+import { LogIndex } from "./LogIndex.js"
+import { LogWriter } from "./LogWriter.js"
 import * as Recovery from "./Recovery.js"
 import * as Segment from "./Segment.js"
 import * as SnapshotFiles from "./SnapshotFiles.js"
@@ -38,16 +39,13 @@ export const UNFINISHED_FILE = "unfinished"
 
 const UNFINISHED_TEXT = "raftcache recover or restore has begun this folder, and has not finished\n"
 
-/** Entries are written in frames of about this size. */
-const FRAME_BYTES = 1 << 20
-
 /** What the new cluster takes over from the old one. */
 export interface OldData {
   readonly clusterId: string
   readonly term: Term
   readonly snapshot: Snapshot
-  /** Entries after the snapshot. */
-  readonly entries: ReadonlyArray<Entry>
+  /** Finds the entries after the snapshot, up to `last`. */
+  readonly index: LogIndex
   readonly last: EntryId
 }
 
@@ -61,19 +59,16 @@ export interface Survivor extends OldData {
 /** Reads and verifies the whole log. Changes nothing. */
 export const read: Effect.Effect<Survivor, Failure, Disk> = Effect.gen(function*() {
   const folder = yield* DataFolder.read
-  const { log: { beginning: { snapshot }, entries: all, hardState } } = yield* Recovery.read(folder)
+  const { beginning: { snapshot }, entries, hardState, index } = (yield* Recovery.read(folder)).log
   const first = snapshot.id.index > 0 ? snapshot.configuration : DataFolder.bootstrap(folder)
-  const last = all.findLast((entry) => entry.kind === "Configuration")
-  const entries = all.filter(({ index }) => index > snapshot.id.index)
-  const { index, term } = entries.at(-1) ?? snapshot.id
   return {
     folder,
-    configuration: last?.configuration ?? first,
+    configuration: entries.configuration ?? first,
     clusterId: folder.clusterId,
     term: hardState.term,
     snapshot,
-    entries,
-    last: EntryIds.make(term, index)
+    index,
+    last: entries.lastId ?? snapshot.id
   }
 })
 
@@ -92,7 +87,7 @@ export const make = (
     const clusterId = yield* DataFolder.drawIncarnation
     const incarnation = yield* DataFolder.drawIncarnation
     const snapshot = yield* copySnapshot(old, source, disk, clusterId, member)
-    yield* writeLog(old, snapshot, member, incarnation)
+    yield* writeLog(old, source, snapshot, member, incarnation)
     const options = { clusterId, nodeId: member.id, members: { [member.id]: member.address } }
     const bumpIndexTo = IndexBump.target(old.last.index, yield* Clock.currentTimeMillis)
     const folder = { ...DataFolder.unopened(options, incarnation), bumpIndexTo }
@@ -168,37 +163,43 @@ const singleMember = ({ address, id }: NewMember, old: Configuration): Configura
 
 /** Writes the log of the new cluster. It keeps the old term, but not the vote. */
 const writeLog = (
-  { entries, term }: OldData,
+  { index, last, term }: OldData,
+  source: Disk["Type"],
   snapshot: Snapshot,
   member: NewMember,
   incarnation: string
-): Effect.Effect<void, DiskError, Disk> =>
+): Effect.Effect<void, Failure, Disk> =>
   Effect.gen(function*() {
-    const disk = yield* Disk
-    const beginning = { snapshot: Snapshots.none, base: EntryIds.zero }
-    const nothing = { term: 0, vote: undefined }
+    const beginning = { snapshot, base: snapshot.id }
+    const head = {
+      formatVersion: LogRecord.formatOf([{ _tag: "Begins", ...beginning, isAnew: true }]),
+      hardState: { term: 0, vote: undefined },
+      beginning: { snapshot: Snapshots.none, base: EntryIds.zero },
+      lastIndex: 0
+    }
+    const segments = [{ ...(yield* Segment.create(incarnation, 1, head)), beforeIndex: 0 }]
+    const writer = new LogWriter(
+      yield* Disk,
+      incarnation,
+      { ...head, segments },
+      new LogIndex(),
+      Segment.LIMIT_BYTES,
+      yield* Effect.runtime<never>(),
+      yield* Effect.clock
+    )
+    yield* Effect.addFinalizer(() => writer.close)
+    const persist = (write: Write): Effect.Effect<void, StorageError> =>
+      Effect.uninterruptible(Effect.async((resume) => writer.persist([write], resume)))
+    if (snapshot.id.index > 0) yield* persist({ _tag: "InstallSnapshot", seq: 0, snapshot })
     // The term is 0 if the survivor never had a leader, and no snapshot can have that term.
     const hardState = { term: Math.max(1, term), vote: undefined }
-    const writes: Array<LogRecord.Write> = splitIntoFrames(entries.map(forSingleMember(member)))
-      .map((append) => ({ _tag: "Entries", append, hardState, truncateFrom: undefined }))
-    if (snapshot.id.index > 0) {
-      writes.unshift({ _tag: "Begins", snapshot, base: snapshot.id, isAnew: true })
-    }
-    const formatVersion = LogRecord.formatOf(writes)
-    const head = { formatVersion, hardState: nothing, beginning, lastIndex: 0 }
-    const { file, salt, sizeBytes: headBytes } = yield* Segment.create(incarnation, 1, head)
-    let sizeBytes = headBytes
-    const writer = new Bytes.Writer()
-    for (const write of writes) {
-      writer.clear()
-      LogFrame.begin(writer)
-      LogRecord.encodeWrites(writer, [write])
-      LogFrame.seal(writer, salt, sizeBytes)
-      sizeBytes += writer.length
-      yield* disk.append(file, writer.written())
-    }
-    yield* disk.sync(file)
-  })
+    let copied = snapshot.id.index
+    do {
+      const append = (yield* index.read(source, copied + 1)).map(forSingleMember(member))
+      yield* persist({ _tag: "Persist", seq: 0, append, hardState, truncateFrom: undefined })
+      copied += append.length
+    } while (copied < last.index)
+  }).pipe(Effect.scoped)
 
 /**
  * Replaces the members in a configuration entry by the new member. The entry keeps its feature
@@ -211,19 +212,4 @@ const forSingleMember = (member: NewMember) => (entry: Entry): Entry => {
   return configuration.featureLevel === undefined
     ? Entries.noop(term, index)
     : Entries.configuration(term, index, singleMember(member, configuration))
-}
-
-/** Splits entries into frames. Returns at least one frame, which may be empty. */
-const splitIntoFrames = (entries: ReadonlyArray<Entry>): ReadonlyArray<ReadonlyArray<Entry>> => {
-  const frames: Array<Array<Entry>> = [[]]
-  let bytes = 0
-  for (const entry of entries) {
-    if (bytes >= FRAME_BYTES) {
-      frames.push([])
-      bytes = 0
-    }
-    frames[frames.length - 1]!.push(entry)
-    bytes += Entries.sizeBytes(entry)
-  }
-  return frames
 }

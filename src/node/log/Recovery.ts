@@ -11,8 +11,6 @@
  */
 import { Effect } from "effect"
 import type { HardState } from "../../raft/Action.js"
-import type { Entry } from "../../raft/Entry.js"
-import type { Index } from "../../raft/EntryId.js"
 import * as EntryIds from "../../raft/EntryId.js"
 import * as Snapshots from "../../raft/snapshots/Snapshot.js"
 import { Disk } from "../../service/Disk.js"
@@ -21,6 +19,8 @@ import type { StorageError } from "../../service/Storage.js"
 import * as LogFrame from "../../wire/LogFrame.js"
 import * as LogRecord from "../../wire/LogRecord.js"
 import type { DataFolder } from "./DataFolder.js"
+import { EXTENT_BYTES, LogIndex } from "./LogIndex.js"
+import { ScannedEntries } from "./ScannedEntries.js"
 import * as Segment from "./Segment.js"
 import * as SnapshotFiles from "./SnapshotFiles.js"
 import * as StorageFailure from "./StorageFailure.js"
@@ -30,10 +30,8 @@ export interface Recovered {
   readonly formatVersion: number
   readonly hardState: HardState
   readonly beginning: LogRecord.Beginning
-  /** Contiguous, starting after `beginning.base`. */
-  readonly entries: ReadonlyArray<Entry>
-  /** Contents of all segments. The bytes of `entries` point into these buffers. */
-  readonly memory: ReadonlyArray<Uint8Array>
+  readonly entries: ScannedEntries
+  readonly index: LogIndex
   /** Oldest first. New records are appended to the last one. */
   readonly segments: ReadonlyArray<Segment.LogSegment>
   /**
@@ -46,13 +44,14 @@ const nothing: LogRecord.Beginning = { snapshot: Snapshots.none, base: EntryIds.
 
 /** Recovers the log of `folder`, or creates it if the folder has never been opened. */
 export const recover = (
-  folder: DataFolder
+  folder: DataFolder,
+  readBytes?: number
 ): Effect.Effect<Recovered, DiskError | StorageError, Disk> =>
   Effect.gen(function*() {
     const disk = yield* Disk
-    const { log, memory, segments, torn } = yield* read(folder)
-    const { beginning, formatVersion, hardState } = log
-    const { base, snapshot } = beginning
+    const { log, segments, torn } = yield* read(folder, noVisitor, readBytes)
+    const { beginning, entries, formatVersion, hardState, index } = log
+    const { snapshot } = beginning
     // Cut off a torn write only after everything else was found intact: a rejected folder must stay
     // unchanged.
     if (torn !== undefined) yield* removeTorn(torn)
@@ -65,9 +64,8 @@ export const recover = (
     yield* disk.sync(segments[segments.length - 1]!.file)
     yield* SnapshotFiles.removeOthers(disk, snapshot)
     yield* disk.syncDirectory
-    const entries = log.entries.slice(base.index - log.beforeIndex)
     const hadFailedSync = torn?.isInCache === true
-    return { formatVersion, hardState, beginning, entries, memory, segments, hadFailedSync }
+    return { formatVersion, hardState, beginning, entries, index, segments, hadFailedSync }
   })
 
 /** Callbacks for what is read, in order. A record is reported only after it has been verified. */
@@ -84,7 +82,7 @@ export interface Visitor {
 const noVisitor: Visitor = { segment: () => {}, record: () => {} }
 
 /** Reads and checks the whole log of `folder`, and changes nothing. */
-export const read = (folder: DataFolder, visitor: Visitor = noVisitor) =>
+export const read = (folder: DataFolder, visitor: Visitor = noVisitor, readBytes = EXTENT_BYTES) =>
   Effect.gen(function*() {
     const { list, location, read, readBack } = yield* Disk
     const sequences = (yield* list)
@@ -96,15 +94,15 @@ export const read = (folder: DataFolder, visitor: Visitor = noVisitor) =>
       formatVersion: LogRecord.FORMAT_VERSION_MIN,
       hardState: { term: 0, vote: undefined },
       beginning: nothing,
-      beforeIndex: 0,
-      entries: [],
+      entries: new ScannedEntries(readBytes),
+      index: new LogIndex(readBytes),
       isOpen: first > 1
     }
     const segments: Array<Segment.LogSegment> = []
-    const memory: Array<Uint8Array> = []
     let torn: Torn | undefined
     for (const [at, sequence] of sequences.entries()) {
-      const { file, salt } = Segment.make(folder.incarnation, first + at, 0)
+      const segment = Segment.make(folder.incarnation, first + at, 0)
+      const { file } = segment
       if (sequence !== first + at) {
         return yield* StorageFailure.corrupt(location, file, "this part of the log is missing")
       }
@@ -112,10 +110,10 @@ export const read = (folder: DataFolder, visitor: Visitor = noVisitor) =>
       // does not have, if an earlier process stopped after a failed sync. All other segments were
       // synced completely.
       const bytes = yield* (sequence === sequences.at(-1) ? readBack : read)(file)
-      memory.push(bytes)
-      const beforeIndex = lastIndexOf(log)
+      log.entries.beginSegment(bytes)
+      const beforeIndex = log.entries.lastIndex
       visitor.segment(file, bytes.length)
-      const stop = replay(log, bytes, salt, visitor)
+      const stop = replay(log, bytes, segment, visitor)
       if (stop._tag === "OtherFormat") {
         return yield* StorageFailure.otherFormat(location, file, stop.formatVersion)
       }
@@ -137,11 +135,12 @@ export const read = (folder: DataFolder, visitor: Visitor = noVisitor) =>
     }
     const why = gap(log, segments)
     if (why !== undefined) return yield* StorageFailure.corrupt(location, "the log", why)
-    return { log, memory, segments, torn }
+    return { log, segments, torn }
   })
 
 /** Returns an error message if entries are missing that no snapshot covers. */
-const gap = ({ beforeIndex, beginning }: Log, segments: ReadonlyArray<Segment.LogSegment>) => {
+const gap = ({ beginning, entries }: Log, segments: ReadonlyArray<Segment.LogSegment>) => {
+  const { beforeIndex } = entries
   const { base, snapshot } = beginning
   const isCut = (segments[0]?.sequence ?? 1) > 1 && snapshot.id.index === 0
   return isCut || beforeIndex > base.index || base.index > snapshot.id.index
@@ -174,20 +173,14 @@ interface Log {
   formatVersion: number
   hardState: HardState
   beginning: LogRecord.Beginning
-  /**
-   * Index of the entry before the first of `entries`. Earlier entries were in removed segments, or
-   * were replaced by a snapshot.
-   */
-  beforeIndex: Index
-  entries: Array<Entry>
+  readonly entries: ScannedEntries
+  readonly index: LogIndex
   /**
    * Whether it is still unknown where the log begins, because earlier segments were removed. The
    * head record of the first remaining segment supplies the beginning, the term and the vote.
    */
   isOpen: boolean
 }
-
-const lastIndexOf = ({ beforeIndex, entries }: Log): Index => beforeIndex + entries.length
 
 /** Where reading a segment stopped, and why. */
 type Stop =
@@ -205,10 +198,10 @@ const damage = (stop: Stop, isLastSegment: boolean): string | undefined => {
     : undefined
 }
 
-const replay = (log: Log, segment: Uint8Array, salt: number, visitor: Visitor): Stop => {
+const replay = (log: Log, bytes: Uint8Array, segment: Segment.Segment, visitor: Visitor): Stop => {
   let offset = 0
   do {
-    const frame = LogFrame.read(segment, salt, offset)
+    const frame = LogFrame.read(bytes, segment.salt, offset)
     if (frame._tag !== "Whole") return { ...frame, offset }
     const record = LogRecord.decode(frame.body)
     if (record?._tag === "OtherFormat") return { ...record, offset }
@@ -217,9 +210,10 @@ const replay = (log: Log, segment: Uint8Array, salt: number, visitor: Visitor): 
     }
     const why = add(log, record, offset)
     if (why !== undefined) return { _tag: "Damaged", why, offset }
+    if (record._tag === "Writes") log.index.add(record.writes, segment, offset, frame.end)
     visitor.record(record, offset, frame.end - offset)
     offset = frame.end
-  } while (offset < segment.length)
+  } while (offset < bytes.length)
   return { _tag: "End", offset }
 }
 
@@ -245,11 +239,11 @@ const addHead = (
     log.isOpen = false
     log.hardState = hardState
     log.beginning = beginning
-    log.beforeIndex = lastIndex
+    log.entries.restartAfter(lastIndex)
     return undefined
   }
   const { base, snapshot } = log.beginning
-  return lastIndex === lastIndexOf(log) && hardState.term === log.hardState.term &&
+  return lastIndex === log.entries.lastIndex && hardState.term === log.hardState.term &&
       hardState.vote === log.hardState.vote && EntryIds.equals(beginning.base, base) &&
       Snapshots.equals(beginning.snapshot, snapshot)
     ? undefined
@@ -258,9 +252,8 @@ const addHead = (
 
 const begin = (log: Log, { base, isAnew, snapshot }: LogRecord.Begins): string | undefined => {
   if (isAnew) {
-    log.beforeIndex = base.index
-    log.entries = []
-  } else if (snapshot.id.index > lastIndexOf(log)) {
+    log.entries.restartAfter(base.index)
+  } else if (snapshot.id.index > log.entries.lastIndex) {
     return "the record at this offset refers to a snapshot that ends after the end of the log"
   }
   log.beginning = { base, snapshot }
@@ -272,17 +265,13 @@ const addEntries = (log: Log, { append, hardState, truncateFrom }: LogRecord.Ent
     if (truncateFrom <= log.beginning.base.index) {
       return "the record at this offset removes entries that a snapshot has already replaced"
     }
-    log.entries.length = Math.min(
-      log.entries.length,
-      Math.max(0, truncateFrom - 1 - log.beforeIndex)
-    )
-    log.beforeIndex = Math.min(log.beforeIndex, truncateFrom - 1)
+    log.entries.truncate(truncateFrom)
   }
   for (const entry of append) {
-    if (entry.index !== lastIndexOf(log) + 1) {
+    if (entry.index !== log.entries.lastIndex + 1) {
       return "the entries at this offset do not follow the previous ones"
     }
-    log.entries.push(entry)
+    log.entries.add(entry)
   }
   if (hardState !== undefined) log.hardState = hardState
   return undefined

@@ -131,6 +131,19 @@ export const corrupt = (location: string, where: string, why: string): StorageEr
       JoinCommand.replace("ID")
   })
 
+/** The error for entries that could not be read back. The caller adds what follows from it. */
+export const unreadable = (
+  location: string,
+  file: string,
+  reason: "Corrupt" | "Failed",
+  cause: unknown
+): StorageError =>
+  new StorageError({
+    reason,
+    message: `The log in the data folder ${location} cannot be read (${file}: ${describe(cause)}).`,
+    cause
+  })
+
 export const foreign = (location: string, why: string): StorageError =>
   new StorageError({
     reason: "Foreign",

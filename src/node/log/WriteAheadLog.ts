@@ -27,6 +27,8 @@ export interface Options extends DataFolder.Options {
   readonly segmentLimitBytes?: number
   /** Default `SnapshotFiles.BLOCK_BYTES`. */
   readonly snapshotBlockBytes?: number
+  /** About how much of the log is read back at a time. Default `LogIndex.EXTENT_BYTES`. */
+  readonly readBytes?: number
 }
 
 export const layer = (options: Options): Layer.Layer<Storage, StorageError, Disk> =>
@@ -38,19 +40,20 @@ const make = (
   Effect.gen(function*() {
     const disk = yield* Disk
     const opened = yield* DataFolder.open(options)
-    const recovered = yield* Recovery.recover(opened)
-    const { beginning, formatVersion, hardState, segments } = recovered
-    let log: Pick<Recovery.Recovered, "entries" | "memory"> = recovered
+    const recovered = yield* Recovery.recover(opened, options.readBytes)
+    const { beginning, entries: { lastIndex }, formatVersion, hardState, index, segments } =
+      recovered
+    let log = recovered.entries.after(beginning.base.index)
     const mayLackEntries = hasLostEntries(opened, recovered, disk.bootId)
     const folder = yield* DataFolder.countStart(opened, mayLackEntries)
     const identity = yield* makeIdentity(folder)
     const { clusterId, incarnation, nodeId, processes = [], start } = folder
     const { base, snapshot } = beginning
-    const lastIndex = base.index + log.entries.length
     const tail: Tail = { formatVersion, hardState, lastIndex, beginning, segments }
     const limitBytes = options.segmentLimitBytes ?? Segment.LIMIT_BYTES
     const runtime = yield* Effect.runtime<never>()
-    const writer = new LogWriter(disk, incarnation, tail, limitBytes, runtime, yield* Effect.clock)
+    const clock = yield* Effect.clock
+    const writer = new LogWriter(disk, incarnation, tail, index, limitBytes, runtime, clock)
     // Ignore a failure: a folder that is not marked as closed is opened as after a crash.
     yield* Effect.addFinalizer(() =>
       Effect.ignore(Effect.whenEffect(identity.update({ isClosed: true }), writer.close))
@@ -67,6 +70,7 @@ const make = (
         bumpIndexTo: folder.bumpIndexTo,
         snapshot: EntryIds.equals(snapshot.id, EntryIds.zero) ? undefined : snapshot,
         base,
+        outline: log.outline,
         get entries() {
           return log.entries
         },
@@ -78,6 +82,7 @@ const make = (
         log = { entries: [], memory: [] }
       },
       persist: (writes, done) => writer.persist(writes, done),
+      readEntries: (from) => index.read(disk, from),
       syncDurations: writer.syncDurations,
       snapshots: SnapshotFiles.make(disk, clusterId, blockBytes),
       holdSnapshot: (latest) => writer.hold(latest),
@@ -109,8 +114,7 @@ const hasLostEntries = (
   bootId: string | undefined
 ): boolean => {
   if (folder.mayLackEntries === true) return true
-  const last = entries.findLast((entry) => entry.kind === "Configuration")
-  const { sync } = last?.configuration ?? snapshot.configuration
+  const { sync } = entries.configuration ?? snapshot.configuration
   return sync === "everysec" && (hadFailedSync || DataFolder.hasLostPower(folder, bootId))
 }
 

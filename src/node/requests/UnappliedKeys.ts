@@ -44,7 +44,7 @@ export class UnappliedKeys {
     keys: ReadonlyArray<string> | undefined
   ): number | undefined {
     if (applied >= horizon) return 0
-    if (keys === undefined || applied < log.base.index) return undefined
+    if (keys === undefined || applied < log.unloaded) return undefined
     if (this.#examined.index <= applied || !Logs.has(log, this.#examined)) this.#forget()
     const first = Math.max(applied, this.#examined.index) + 1
     if (horizon - first >= EXAMINED_ENTRIES) return undefined

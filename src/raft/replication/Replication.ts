@@ -9,6 +9,7 @@ import type { Index } from "../EntryId.js"
 import * as EntryId from "../EntryId.js"
 import type { NodeId } from "../Event.js"
 import * as Log from "../Log.js"
+import * as LogTail from "../LogTail.js"
 import type { Append, AppendAccepted, AppendRejected, HeartbeatResponse } from "../Message.js"
 import * as ReadGrants from "../reads/ReadGrants.js"
 import * as SnapshotSending from "../snapshots/SnapshotSending.js"
@@ -27,11 +28,17 @@ const windowIsOpen = (next: Draft, { inflight, inflightBytes }: Progress): boole
 const canSend = (next: Draft, progress: Progress): boolean =>
   progress.mode === "Replicate" && progress.next <= next.log.last && windowIsOpen(next, progress)
 
+/** Returns `progress` itself if the entries must first be read from the disk. */
 const sendEntries = (step: Step, peer: NodeId, progress: Progress): Progress => {
-  const { next } = step
-  const { limits } = next.config
-  const entries = Log.slice(next.log, progress.next, next.log.last, limits.appendBytes)
-  return sendAppend(step, peer, progress, entries)
+  const { config: { limits }, log } = step.next
+  if (progress.next <= log.base.index) return SnapshotSending.begin(step, peer, progress)
+  // A probe may be rejected, so nothing is read for it.
+  if (progress.mode === "Probe") {
+    const loaded = Log.slice(log, progress.next, log.last, limits.appendBytes)
+    return sendAppend(step, peer, progress, loaded)
+  }
+  const entries = LogTail.slice(step, peer, progress.next, log.last, limits.appendBytes)
+  return entries.length === 0 ? progress : sendAppend(step, peer, progress, entries)
 }
 
 /**
@@ -120,7 +127,11 @@ export const replicateTo = (step: Step, peer: NodeId): void => {
   } else if (progress.mode === "Probe") {
     if (!progress.paused) progress = sendEntries(step, peer, progress)
   } else {
-    while (canSend(next, progress)) progress = sendEntries(step, peer, progress)
+    while (canSend(next, progress)) {
+      const sent = sendEntries(step, peer, progress)
+      if (sent === progress) break
+      progress = sent
+    }
     const isAwaited = progress.commitSent < Math.max(next.urgent, progress.awaited)
     if (isAwaited && lacksCommit(next, progress)) {
       progress = sendAppend(step, peer, progress, [])
@@ -131,6 +142,14 @@ export const replicateTo = (step: Step, peer: NodeId): void => {
 
 export const replicateToAll = (step: Step): void => {
   for (const peer of Steps.followers(step.next)) replicateTo(step, peer)
+}
+
+/** Continues with the followers that have waited for unloaded entries. */
+export const resume = (step: Step): void => {
+  const { next } = step
+  for (const peer of Steps.followers(next)) {
+    if (canSend(next, next.progress[peer]!)) replicateTo(step, peer)
+  }
 }
 
 /**

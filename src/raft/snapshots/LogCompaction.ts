@@ -12,6 +12,7 @@ import * as EntryId from "../EntryId.js"
 import type { EntryId as Id, Index } from "../EntryId.js"
 import type { Ref, SnapshotNotTaken, SnapshotTaken } from "../Event.js"
 import * as Log from "../Log.js"
+import * as LogTail from "../LogTail.js"
 import * as EffectiveConfiguration from "../membership/EffectiveConfiguration.js"
 import type { Snapshotting, State } from "../State.js"
 import type { Draft, Step } from "../Step.js"
@@ -35,6 +36,18 @@ export const POSTPONED_GROWTH = 2
  * Otherwise short entries that take long, such as scripts, would make a restart replay for minutes.
  */
 export const WORK_PER_BYTE = 16
+
+/**
+ * A snapshot of so many times `snapshotBytes` is worth `snapshotEntries`, and a larger one more in
+ * proportion. By default, a short entry then causes at most 537 bytes of snapshots.
+ */
+const PROPORTIONAL_FROM = 8
+
+/** The number of entries that causes a snapshot. A log in memory must not grow with the store. */
+export const dueEntries = ({ config: { limits }, snapshots: { latest } }: State): number => {
+  const times = latest.sizeBytes / (PROPORTIONAL_FROM * limits.snapshotBytes)
+  return limits.snapshotEntries * (limits.tailBytes === undefined ? 1 : Math.max(1, times))
+}
 
 const change = (next: Draft, fields: Partial<Snapshotting>): void => {
   next.snapshots = Object.assign({}, next.snapshots, fields)
@@ -70,7 +83,10 @@ export const wanted = (step: Step, ref: Ref): void => {
   consider(step)
 }
 
+const hasUnreadable = ({ log, snapshots }: State): boolean => snapshots.unreadable > log.base.index
+
 const isDue = (next: Draft): boolean =>
+  hasUnreadable(next) ||
   (next.snapshots.isWanted || hasGrown(next, 1)) && !isPostponed(next)
 
 /** Whether a snapshot is due, but this leader postpones it because a follower is catching up. */
@@ -87,12 +103,11 @@ const isOverdue = (state: State): boolean =>
   state.snapshots.bytesSince >= state.snapshots.latest.sizeBytes
 
 /** Whether the log's growth since the last snapshot has reached `times` × the threshold. */
-const hasGrown = (
-  { applied: index, config: { limits }, snapshots: { bytesSince, latest } }: State,
-  times: number
-): boolean =>
-  index - latest.id.index >= times * limits.snapshotEntries ||
-  bytesSince >= times * Math.max(limits.snapshotBytes, latest.sizeBytes)
+const hasGrown = (state: State, times: number): boolean => {
+  const { applied: index, config: { limits }, snapshots: { bytesSince, latest } } = state
+  return index - latest.id.index >= times * dueEntries(state) ||
+    bytesSince >= times * Math.max(limits.snapshotBytes, latest.sizeBytes)
+}
 
 /**
  * Whether a reachable follower is being sent a snapshot, or lacks entries that would be removed
@@ -117,7 +132,8 @@ const remainingEntries = ({ applied: index, config: { limits }, snapshots }: Sta
 /** Requests a snapshot if one is due and the state machine is not applying entries. */
 export const consider = (step: Step): void => {
   const { next } = step
-  const { bytesSince, latest, retryAt, taking } = next.snapshots
+  const { bytesSince, latest, retryAt, taking, unreadable } = next.snapshots
+  if (hasUnreadable(next) && unreadable <= latest.id.index) compact(step)
   if (taking !== undefined || next.applying !== next.applied || !isDue(next)) return
   if (next.applied === latest.id.index) return settle(step, latest.id.index)
   const term = Log.termAt(next.log, next.applied)
@@ -194,6 +210,7 @@ const compact = (step: Step): void => {
   const { next } = step
   const { latest } = next.snapshots
   next.log = next.log.compact(trailingFrom(next, latest.id.index))
+  LogTail.compacted(next)
   EffectiveConfiguration.compacted(next)
   next.seq += 1
   next.writes = [...next.writes, { seq: next.seq, last: 0, since: next.now }]
@@ -203,7 +220,9 @@ const compact = (step: Step): void => {
 }
 
 /** Index of the last entry to remove. The entries between it and the snapshot stay in the log. */
-const trailingFrom = ({ config: { limits }, log }: Draft, index: Index): Index => {
+const trailingFrom = (next: Draft, index: Index): Index => {
+  if (hasUnreadable(next)) return index
+  const { config: { limits }, log } = next
   let upTo = index
   let bytes = 0
   while (upTo > log.base.index && index - upTo < limits.trailingEntries) {

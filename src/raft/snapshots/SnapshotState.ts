@@ -2,7 +2,7 @@
  * The state of a node's snapshots: the latest one (a restart begins with it), the one that is being
  * taken, and the one that is being received from a leader.
  */
-import type { EntryId, Term } from "../EntryId.js"
+import type { EntryId, Index, Term } from "../EntryId.js"
 import type { Ref } from "../Event.js"
 import type { Snapshot } from "./Snapshot.js"
 
@@ -32,6 +32,8 @@ export interface Snapshotting {
   readonly taking: { readonly id: EntryId; readonly bytesSince: number } | undefined
   /** Whether a snapshot was requested on this node, or must be retried after a failure. */
   readonly isWanted: boolean
+  /** The last applied entry that could not be read from the disk; 0 if there is none. */
+  readonly unreadable: Index
   readonly waiting: ReadonlyArray<Ref>
   /** Number of consecutive failures to take a snapshot, and when to retry, in ticks. */
   readonly failures: number
@@ -51,6 +53,7 @@ export const begin = (latest: Snapshot): Snapshotting => ({
   bytesSince: 0,
   taking: undefined,
   isWanted: false,
+  unreadable: 0,
   waiting: [],
   failures: 0,
   retryAt: 0,

@@ -201,6 +201,7 @@ export class Host {
     this.#highestLevel = Math.max(this.#highestLevel, nodeProcess.start.featureLevel)
     this.#nodeProcess = nodeProcess
     this.#starts += 1
+    this.disk.hasMisread = false
     this.#isPaused = false
     this.#become("Starting", "starts")
     Runtime.runFork(runtime)(this.#program(nodeProcess), {
@@ -359,6 +360,12 @@ export class Host {
     }
     const { message, reason } = failure.value
     const { marks } = this.#world
+    if (this.disk.hasMisread && message.includes("cannot be read")) {
+      marks.hit("unreadable entry stopped the node")
+      // A supervisor starts it again.
+      nodeProcess.mustRestart ||= !nodeProcess.isStopping
+      return this.#end("Failed", message)
+    }
     if (reason === "Full") marks.hit("full disk stopped the node")
     if (reason === "Failed") marks.hit("fsync failed and stopped the node")
     if (reason === "Corrupt") marks.hit("damaged log refused")

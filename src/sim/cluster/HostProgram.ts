@@ -19,6 +19,7 @@ import type { SimNetwork } from "../network/SimNetwork.js"
 import type { Oracles } from "../oracles/Oracles.js"
 import { RetryOracle } from "../oracles/RetryOracle.js"
 import type { OnStep } from "../oracles/SnapshotOracle.js"
+import * as TailOracle from "../oracles/TailOracle.js"
 import { TickOracle } from "../oracles/TickOracle.js"
 import type { Replica } from "./ReplicaWatch.js"
 import * as ReplicaWatch from "./ReplicaWatch.js"
@@ -51,7 +52,8 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
       isMember ? Array.from({ length: members }, (_, node) => [nodeId(node), ""]) : []
     ),
     segmentLimitBytes: scenario.segmentLimitBytes,
-    snapshotBlockBytes: scenario.snapshotBlockBytes
+    snapshotBlockBytes: scenario.snapshotBlockBytes,
+    readBytes: scenario.disk.logReads?.bytes ?? Infinity
   }
   const storage = Layer.provide(WriteAheadLog.layer(folder), disk.layer())
   const watched = Layer.effect(
@@ -65,6 +67,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   )
   const { heartbeatMillis, limits, requestTimeoutMillis } = scenario
   const ticks = new TickOracle(world, scenario.clocks[number]?.driftPartsPerMillion ?? 0)
+  const step = TailOracle.watch(world, ticks.watch(ShellContract.step))
   return NodeProgram.layer({
     ...start,
     ...(scenario.sync === undefined ? {} : { sync: scenario.sync }),
@@ -72,6 +75,6 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     requestTimeoutMillis,
     limits,
     rest,
-    step: new RetryOracle(world).watch(oracles.restores.watchSteps(ticks.watch(ShellContract.step)))
+    step: new RetryOracle(world).watch(oracles.restores.watchSteps(step))
   }).pipe(Layer.provide(Layer.merge(ports, machine)))
 }

@@ -1,4 +1,5 @@
 /** Checks that idle nodes hold no data of requests that have been answered. */
+import * as LogCompaction from "../../raft/snapshots/LogCompaction.js"
 import type { State } from "../../raft/State.js"
 import type { World } from "../engine/World.js"
 import type { Oracles } from "../oracles/Oracles.js"
@@ -56,8 +57,7 @@ const logLeft = (state: State): ReadonlyArray<string> => {
     left.push(`${state.uncommittedBytes} uncommitted bytes`)
   }
   const { incoming, latest, taking } = state.snapshots
-  const { snapshotEntries } = state.config.limits
-  if (state.applied - latest.id.index >= snapshotEntries) {
+  if (state.applied - latest.id.index >= LogCompaction.dueEntries(state)) {
     left.push(`${state.applied - latest.id.index} entries without a snapshot`)
   }
   if (incoming !== undefined || taking !== undefined) left.push("an unfinished snapshot")

@@ -13,7 +13,7 @@ export interface Replica {
   readonly machine: Machine
   /** The index of the last command applied. */
   appliedIndex: number
-  /** Whether the next command has been applied only in part. */
+  /** Whether the next command has been applied only in part, or a snapshot is being restored. */
   isChanging: boolean
   /** How often the node has found a command on trial for which its requests may still wait. */
   trialsSeen?: number
@@ -93,6 +93,7 @@ export const make = (
     },
     restore: (index) => {
       const restoring = machine.restore(index)
+      replica.isChanging = true
       return {
         ...restoring,
         done: () => {
@@ -103,6 +104,7 @@ export const make = (
       }
     },
     ...(machine.adopt === undefined ? {} : { adopt: machine.adopt }),
+    ...(machine.store === undefined ? {} : { memory: () => machine.store! }),
     ...(machine.footprint === undefined ? {} : { footprint: machine.footprint }),
     ...(machine.trials === undefined
       ? {}

@@ -22,6 +22,8 @@ const HEALED_SYNC_MICROS = 500
 const HEALED_READ_MICROS = 50
 
 export class SimDisk {
+  /** Whether a read of the log has gone wrong since the process started. The data is intact. */
+  hasMisread = false
   readonly #world: World
   readonly #owner: number
   #medium = MemoryDisk.make()
@@ -64,8 +66,11 @@ export class SimDisk {
       ),
       read: (name) => this.#read(name, ({ content }, size) => Files.bytesOf(content, size)),
       readBack: (name) => this.#read(name, (file, size) => Files.mediumBytesOf(file, size)),
-      readPart: (name, offset, target) =>
-        this.#read(name, (file) => Files.fill(file, offset, target), Files.pagesOf(target)),
+      readPart: (name, offset, target) => {
+        const pages = Files.pagesOf(target)
+        const read = this.#read(name, (file) => Files.fill(file, offset, target), pages)
+        return Segment.sequenceOf(name) === undefined ? read : this.#disturb(name, target, read)
+      },
       append: (name, bytes) => this.#append(name, bytes),
       sync: (name) => this.#sync(name),
       truncate: (name, size) =>
@@ -227,6 +232,24 @@ export class SimDisk {
       const bytes = () => Effect.sync(() => take(file, sizeBytes))
       return this.#runAfter(pages * this.#readMicros(), "disk read", bytes)
     }))
+  }
+
+  /** Lets a `read` of the log begin late, fail, or put a wrong bit into its `target`. */
+  #disturb<A>(
+    name: string,
+    target: Uint8Array,
+    read: Effect.Effect<A, DiskError>
+  ): Effect.Effect<A, DiskError> {
+    const { chooser, scenario: { disk: { logReads, stall } } } = this.#world
+    if (logReads === undefined || this.#isHealed) return read
+    const micros = chooser.chance("disk", logReads.stallPerMille) ? this.#micros(stall) : 0
+    return this.#runAfter(micros, "disk read", () => {
+      if (this.#isHealed || !chooser.chance("disk", logReads.failPerMille)) return read
+      this.hasMisread = true
+      return chooser.pick("disk", 2) === 0
+        ? Effect.fail(this.#error("read", name, "Failed", "input/output error"))
+        : Effect.tap(read, () => void (target[chooser.pick("disk", target.length)]! ^= 1))
+    })
   }
 
   #append(name: string, bytes: Uint8Array): Effect.Effect<void, DiskError> {

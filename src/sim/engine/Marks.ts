@@ -5,6 +5,11 @@
 export const required = [
   "leader changed",
   "entries truncated",
+  "entries read back for a follower",
+  "entries read back to be applied",
+  "read of the log overtaken",
+  "unreadable entry replaced by a snapshot",
+  "unreadable entry stopped the node",
   "figure 8: old-term entry on a majority, not committed",
   "candidate collided",
   "vote came a term late",

@@ -53,6 +53,15 @@ export interface DiskConditions {
   readonly stallPerMille: number
   readonly stall: Delay
   /**
+   * How entries are read back from the log (`Limits.tailBytes`): about how many bytes at a time, and
+   * the shares of reads that get the extra delay `stall`, and that fail.
+   */
+  readonly logReads?: {
+    readonly bytes: number
+    readonly stallPerMille: number
+    readonly failPerMille: number
+  }
+  /**
    * How much unsynced data survives a power cut. `none`: nothing. `prefix`: the oldest writes, up
    * to a random byte. `sectors`: such a prefix, with random sectors missing.
    */

@@ -43,6 +43,7 @@ import * as SwarmRestores from "./SwarmRestores.js"
 import * as SwarmShortRuns from "./SwarmShortRuns.js"
 import * as SwarmStarts from "./SwarmStarts.js"
 import * as SwarmSync from "./SwarmSync.js"
+import * as SwarmTails from "./SwarmTails.js"
 import * as SwarmTransfers from "./SwarmTransfers.js"
 
 /** Settings that replace those drawn from the seed. */
@@ -163,7 +164,9 @@ const vary = (scenario: Scenario, isLeaseTest: boolean): Scenario => {
   const restored = isLeaseTest ? started : SwarmRestores.tune(Dice.make(seed, "restores"), started)
   const moved = isLeaseTest ? restored : SwarmMoves.tune(Dice.make(seed, "moves"), restored)
   const synced = SwarmSync.tune(Dice.make(seed, "sync"), moved)
-  return isLeaseTest ? synced : withQueueUsers(Dice.make(seed, "queue users"), synced)
+  if (isLeaseTest) return synced
+  const queued = withQueueUsers(Dice.make(seed, "queue users"), synced)
+  return SwarmTails.tune(Dice.make(seed, "tails"), queued)
 }
 
 const withQueueUsers = (dice: Dice.Dice, scenario: Scenario): Scenario =>

@@ -257,7 +257,7 @@ export class Oracles {
     this.#checkBase(node, watched, log)
     while (watched.commit < commit) {
       const index = ++watched.commit
-      const entry = log.at(index)
+      const entry = this.#storage.entryAt(log, index)
       if (entry === undefined) return
       const known = this.#committed[index - 1]?.entry
       if (known === undefined) {

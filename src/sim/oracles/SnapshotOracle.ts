@@ -108,11 +108,11 @@ export class SnapshotOracle {
    * usual limit. Only a leader may wait longer, until these entries are as large as that snapshot.
    */
   observe(node: number, before: State | undefined, state: State): void {
-    const { applied, applying, config: { limits }, snapshots } = state
+    const { applied, applying, snapshots } = state
     const { failures, latest, taking } = snapshots
     if (applied < applying || taking !== undefined || failures > 0) return
     const entries = applied - latest.id.index
-    if (entries < LogCompaction.POSTPONED_GROWTH * limits.snapshotEntries) return
+    if (entries < LogCompaction.POSTPONED_GROWTH * LogCompaction.dueEntries(state)) return
     // A leader that has just stepped down may wait until it applies the next entry.
     const mayWait = state.role === "Leader" || before?.applied === applied
     if (mayWait && snapshots.bytesSince < latest.sizeBytes) return

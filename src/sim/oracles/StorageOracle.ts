@@ -7,7 +7,8 @@ import type { Write } from "../../raft/Action.js"
 import * as Entries from "../../raft/Entry.js"
 import type { Entry } from "../../raft/Entry.js"
 import type { EntryId, Term } from "../../raft/EntryId.js"
-import type { Storage } from "../../service/Storage.js"
+import { Log } from "../../raft/Log.js"
+import type { Recovered, Storage } from "../../service/Storage.js"
 import type { World } from "../engine/World.js"
 import { nodeId } from "../faults/Scenario.js"
 import type { DurableState } from "./DurableState.js"
@@ -35,10 +36,15 @@ export class StorageOracle {
     this.#durable = durable
   }
 
+  /** The entry of `log` at `index`, even if it is unloaded. */
+  entryAt(log: Log, index: number): Entry | undefined {
+    return log.at(index) ?? this.#entries.get(keyOf(log.termAt(index) ?? 0, index))?.entry
+  }
+
   /** Wraps the storage of a node. Checks what was recovered, and records what becomes durable. */
   watch(node: number, service: Storage["Type"], onStep: OnStep): Storage["Type"] {
     const durable = this.#durable[node]!
-    const { hadMore, wrong } = durable.recovered(service.recovered)
+    const { hadMore, wrong } = durable.recovered(this.#withEntries(service.recovered))
     if (durable.hasLostEntries) this.#world.marks.hit("acknowledged entries lost by a node")
     if (hadMore) this.#world.marks.hit("unacknowledged write survived a crash")
     if (wrong !== undefined) {
@@ -54,6 +60,7 @@ export class StorageOracle {
     return {
       recovered: service.recovered,
       releaseLog: service.releaseLog,
+      readEntries: service.readEntries,
       knownPeers: service.knownPeers,
       votePromise: service.votePromise,
       hasRejoined: Effect.suspend(() => {
@@ -78,6 +85,15 @@ export class StorageOracle {
         })
       }
     }
+  }
+
+  /** Replaces the outline of a long log by the entries that it stands for. */
+  #withEntries(recovered: Recovered): Recovered {
+    const { base, outline } = recovered
+    if (outline === undefined) return recovered
+    const log = Log.after(base, outline)
+    const indexes = Array.from({ length: log.last - base.index }, (_, at) => base.index + at + 1)
+    return { ...recovered, entries: indexes.flatMap((index) => this.entryAt(log, index) ?? []) }
   }
 
   /**

@@ -35,16 +35,18 @@ export const FORMAT = "raftcache replay"
  * - 6: logs that are synced once a second;
  * - 7: processes that support feature level 6, data folders that are restored from a copy, direct
  *   reads, the mode `local`, and the name of the application;
- * - 8: processes that support feature level 7, Redis clients, and the fault `Strand`.
+ * - 8: processes that support feature level 7, Redis clients, and the fault `Strand`;
+ * - 9: logs of which only the tail is in memory.
  *
  * A file has the lowest version that covers its contents. A release rejects files with a newer
  * version than it supports, because it would ignore the additions.
  */
-export const VERSION = 8
+export const VERSION = 9
 
-const versionOf = (
-  { application, disk, faults, leaseUsers = [], network, operations, starts = [], sync }: Scenario
-): number => {
+const versionOf = (scenario: Scenario): number => {
+  const { application, disk, faults, limits, network, operations, sync } = scenario
+  const { leaseUsers = [], starts = [] } = scenario
+  if (limits.tailBytes !== undefined || disk.logReads !== undefined) return 9
   if (starts.flat().some(({ featureLevel }) => featureLevel > 6)) return 8
   if (application === "redis" || faults.some(({ trouble }) => trouble._tag === "Strand")) return 8
   if (application !== undefined) return 7

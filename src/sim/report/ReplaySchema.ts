@@ -48,6 +48,10 @@ const DiskConditions = Schema.Struct({
   sync: Delay,
   stallPerMille: PerMille,
   stall: Delay,
+  logReads: Schema.optionalWith(
+    Schema.Struct({ bytes: Positive, stallPerMille: PerMille, failPerMille: PerMille }),
+    { exact: true }
+  ),
   survival: Schema.Literal("none", "prefix", "sectors")
 })
 
@@ -94,6 +98,7 @@ const Limits = Schema.Struct({
   inflightBytes: Positive,
   uncommittedBytes: Positive,
   applyBytes: Positive,
+  tailBytes: Schema.optionalWith(Count, { exact: true }),
   snapshotEntries: Positive,
   snapshotBytes: Positive,
   trailingEntries: Count,

@@ -48,6 +48,8 @@ const conditions: ReadonlyArray<Edit> = [
   (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, "silence") }),
   disk({ stallPerMille: 0 }),
   (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, "read") }),
+  (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, "logReads") }),
+  (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "tailBytes") }),
   disk({ survival: "none" }),
   (scenario) => disk({ write: withoutMean(scenario.disk.write) })(scenario),
   (scenario) => disk({ sync: withoutMean(scenario.disk.sync) })(scenario),

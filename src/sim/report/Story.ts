@@ -70,7 +70,8 @@ const cluster = ({ decisions, scenario }: Report): string => {
     network.dropPerMille > 0 ? "messages are lost" : undefined,
     network.duplicatePerMille > 0 ? "messages are duplicated" : undefined,
     network.reorderPerMille > 0 || network.isUnordered ? "messages are reordered" : undefined,
-    disk.stallPerMille > 0 ? "disks stall" : undefined
+    disk.stallPerMille > 0 ? "disks stall" : undefined,
+    scenario.limits.tailBytes === undefined ? undefined : "logs are read back"
   ]
   return `Seed ${scenario.seed}: ${parts.filter((part) => part !== undefined).join(", ")}.`
 }

@@ -96,6 +96,7 @@ describe("the session table after the whole log", () => {
   const session = { client, epoch: 1 }
   const restoring = { add: () => {}, done: () => {} }
   const machine = { apply: () => command, snapshot: () => [], restore: () => restoring }
+  const loaded = (log: Log.Log, index: number) => log.at(index)
   const others = { client: "00000000000000b2", epoch: 1 }
   const entry = (index: number, sequence: number): Entry.Entry =>
     Entry.command(1, index, Proposal.encode({ ...others, sequence, command }))
@@ -107,22 +108,34 @@ describe("the session table after the whole log", () => {
     const entries = [entry(1, 1), entry(2, 2), Entry.noop(1, 3), entry(4, 2), entry(5, 3)]
     Steps.finish(applier.apply(entries.slice(0, 2)))
     const log = Log.fromEntries(entries)
-    assert.strictEqual(last(applier.lookAhead(log)), 3)
-    assert.strictEqual(last(applier.lookAhead(Log.fromEntries(entries.slice(0, 2)))), 2)
-    assert.strictEqual(last(applier.lookAhead(log)), 3)
+    assert.strictEqual(last(applier.lookAhead(log, loaded)), 3)
+    assert.strictEqual(last(applier.lookAhead(Log.fromEntries(entries.slice(0, 2)), loaded)), 2)
+    assert.strictEqual(last(applier.lookAhead(log, loaded)), 3)
+  })
+
+  it("goes on where it had to wait for the disk, unless the log has changed there", () => {
+    const applier = new Applier(machine, session, new Writes(session), Configurations.none)
+    const log = Log.fromEntries([entry(1, 1), entry(2, 2), entry(3, 3)])
+    const without = (lacking: number) => (_: Log.Log, index: number) =>
+      index === lacking ? undefined : log.at(index)
+    assert.isUndefined(applier.lookAhead(log, without(3)))
+    assert.strictEqual(last(applier.lookAhead(log, without(1))), 3)
+    assert.isUndefined(applier.lookAhead(log, without(3)))
+    const other = log.truncate(2).append([Entry.noop(2, 2), Entry.noop(2, 3)])
+    assert.strictEqual(last(applier.lookAhead(other, loaded)), 1)
   })
 
   it("is not available while the snapshot before the log is being restored", () => {
     const applier = new Applier(machine, session, new Writes(session), Configurations.none)
     const log = Log.fromEntries([], EntryId.make(1, 7))
-    assert.isUndefined(applier.lookAhead(log))
+    assert.isUndefined(applier.lookAhead(log, loaded))
     const table = Session.make()
     Session.admit(table, { ...others, sequence: 1 })
     const { addSlice, done } = applier.restore({ ...Snapshots.none, id: EntryId.make(1, 7) })
     const bytes = Session.encode(table)
     addSlice(bytes, 0, bytes.length)
-    assert.isUndefined(applier.lookAhead(log))
+    assert.isUndefined(applier.lookAhead(log, loaded))
     done()
-    assert.strictEqual(last(applier.lookAhead(log)), 1)
+    assert.strictEqual(last(applier.lookAhead(log, loaded)), 1)
   })
 })

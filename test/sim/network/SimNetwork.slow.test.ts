@@ -32,6 +32,7 @@ const storage = (incarnation: string, knownPeers: KnownPeers): Layer.Layer<Stora
       memory: []
     },
     releaseLog: () => {},
+    readEntries: () => Effect.succeed([]),
     persist: () => Effect.void,
     knownPeers,
     hasRejoined: Effect.void,

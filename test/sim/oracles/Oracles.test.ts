@@ -113,6 +113,7 @@ class Stage {
         memory: []
       },
       releaseLog: () => {},
+      readEntries: () => Effect.succeed([]),
       persist: (_, done) => done(Exit.void),
       knownPeers: FakeKnownPeers.make(nodeId(node)),
       hasRejoined: Effect.void,

@@ -1,0 +1,91 @@
+/**
+ * Reads unloaded entries back from the disk (raft/LogTail.ts), in a fiber of its own. If an entry
+ * cannot be read and is not applied yet, the node stops.
+ */
+import { Effect, Mailbox } from "effect"
+import type { ReadEntries } from "../raft/Action.js"
+import type { Entry } from "../raft/Entry.js"
+import type { Index } from "../raft/EntryId.js"
+import type { Log } from "../raft/Log.js"
+import * as LogTail from "../raft/LogTail.js"
+import { StorageError } from "../service/Storage.js"
+import type { Storage } from "../service/Storage.js"
+import type { Input } from "./Input.js"
+import * as JoinCommand from "./JoinCommand.js"
+
+/**
+ * Returns an entry of the log to a caller that goes through them in order. Undefined if the entry
+ * must be read first: the node then gets another turn.
+ */
+export type Cursor = (log: Log, index: Index) => Entry | undefined
+
+export interface LogReader {
+  readonly read: (action: ReadEntries) => void
+  readonly cursor: () => Cursor
+  /** Never succeeds. `isNeeded` tells whether this node has still to apply an unloaded entry. */
+  readonly run: (isNeeded: (index: Index) => boolean) => Effect.Effect<never, StorageError>
+}
+
+interface Job {
+  readonly from: Index
+  /** Gets no entries after a failure. */
+  readonly done: (entries?: ReadonlyArray<Entry>) => void
+}
+
+const ADVICE = "Check the disk. A node does not start from a damaged log, so if the damage " +
+  `stays, start a new node in place of this one: ${JoinCommand.replace("ID")}`
+
+export const make = (
+  { readEntries }: Pick<Storage["Type"], "readEntries">,
+  offer: (input: Input) => void
+): Effect.Effect<LogReader> =>
+  Effect.map(Mailbox.make<Job>(), (jobs) => ({
+    read: ({ from, reader }) =>
+      void jobs.unsafeOffer({
+        from,
+        done: (entries) =>
+          offer(
+            entries === undefined
+              ? { _tag: "EntriesNotRead", reader, from }
+              : { _tag: "EntriesRead", reader, entries }
+          )
+      }),
+    cursor: () => makeCursor((job) => jobs.unsafeOffer(job), () => offer({ _tag: "Wake" })),
+    run: (isNeeded) =>
+      Effect.forever(Effect.flatMap(Effect.orDie(jobs.take), ({ done, from }) =>
+        readEntries(from).pipe(
+          Effect.catchAll((error) => isNeeded(from) ? fatal(error, from) : warn(error)),
+          Effect.map(done)
+        )))
+  }))
+
+const fatal = ({ cause, message, reason }: StorageError, index: Index): StorageError =>
+  new StorageError({
+    reason,
+    cause,
+    message: `${message} The node stops, because it has not applied entry ${index}. ${ADVICE}`
+  })
+
+const warn = ({ message }: StorageError): Effect.Effect<undefined> =>
+  Effect.as(
+    Effect.logWarning(`${message} Followers get a snapshot instead of these entries. ${ADVICE}`),
+    undefined
+  )
+
+const makeCursor = (submit: (job: Job) => void, wake: () => void): Cursor => {
+  /** Undefined during a read. */
+  let held: ReadonlyArray<Entry> | undefined = []
+  const done: Job["done"] = (entries = []) => {
+    held = entries
+    wake()
+  }
+  return (log, index) => {
+    if (index > log.unloaded) return log.at(index)
+    if (held === undefined) return undefined
+    const entry = LogTail.validAt(log, held, index)
+    if (entry !== undefined) return entry
+    held = undefined
+    submit({ from: index, done })
+    return undefined
+  }
+}

@@ -1,0 +1,112 @@
+/** Finds entries in the segments of the log, and reads them back (`Storage.readEntries`). */
+import { Effect } from "effect"
+import type { Entry } from "../../raft/Entry.js"
+import type { Index } from "../../raft/EntryId.js"
+import * as Outline from "../../raft/Outline.js"
+import type { Disk } from "../../service/Disk.js"
+import type { StorageError } from "../../service/Storage.js"
+import * as LogFrame from "../../wire/LogFrame.js"
+import * as LogRecord from "../../wire/LogRecord.js"
+import type { Segment } from "./Segment.js"
+import * as StorageFailure from "./StorageFailure.js"
+
+/** An extent takes no more frames when it has this size. */
+export const EXTENT_BYTES = 1 << 20
+
+/**
+ * Consecutive frames of one segment, which are read together. They contain the entries from `first`
+ * to `last`. If they contain an index twice, the later entry has replaced the earlier one.
+ */
+interface Extent extends Pick<Segment, "file" | "salt"> {
+  readonly first: Index
+  last: Index
+  readonly offset: number
+  end: number
+}
+
+export class LogIndex {
+  readonly #extentBytes: number
+  /** Oldest first. */
+  #extents: Array<Extent> = []
+  /** The entries up to this index are compacted. */
+  #base: Index = 0
+
+  constructor(extentBytes: number = EXTENT_BYTES) {
+    this.#extentBytes = extentBytes
+  }
+
+  /** Called for each frame of the log, which lies in its segment from `offset` up to `end`. */
+  add(
+    writes: ReadonlyArray<LogRecord.Write>,
+    { file, salt }: Segment,
+    offset: number,
+    end: number
+  ): void {
+    for (const write of writes) {
+      if (write._tag === "Begins") {
+        this.#base = write.base.index
+        this.#extents = write.isAnew ? [] : this.#extents.filter(({ last }) => last > this.#base)
+        continue
+      }
+      const { append, truncateFrom } = write
+      if (truncateFrom !== undefined) this.#truncate(truncateFrom)
+      if (append.length === 0) continue
+      const open = this.#extents.at(-1)
+      const last = append.at(-1)!.index
+      if (open?.file === file && offset - open.offset < this.#extentBytes) {
+        open.last = last
+        open.end = end
+      } else {
+        this.#extents.push({ file, salt, first: append[0]!.index, last, offset, end })
+      }
+    }
+  }
+
+  read(disk: Disk["Type"], from: Index): Effect.Effect<ReadonlyArray<Entry>, StorageError> {
+    return Effect.suspend(() => {
+      const found = from > this.#base ? Outline.find(this.#extents, from) : undefined
+      if (found === undefined) return Effect.succeed([])
+      const extent = { ...found, first: from }
+      const bytes = new Uint8Array(extent.end - extent.offset)
+      return disk.readPart(extent.file, extent.offset, bytes).pipe(
+        Effect.mapError(({ cause }) =>
+          StorageFailure.unreadable(disk.location, extent.file, "Failed", cause)
+        ),
+        Effect.flatMap((count) => entriesIn(disk, extent, bytes.subarray(0, count))),
+        // A compaction may have removed the file meanwhile.
+        Effect.catchIf(() => from <= this.#base, () => Effect.succeed([]))
+      )
+    })
+  }
+
+  #truncate(from: Index): void {
+    this.#extents = this.#extents.filter(({ first }) => first < from)
+    const open = this.#extents.at(-1)
+    if (open !== undefined) open.last = Math.min(open.last, from - 1)
+  }
+}
+
+const entriesIn = (
+  { location }: Disk["Type"],
+  { end, file, first, last, offset, salt }: Extent,
+  bytes: Uint8Array
+): Effect.Effect<ReadonlyArray<Entry>, StorageError> => {
+  const entries: Array<Entry> = []
+  for (let at = offset; at < end;) {
+    const rest = bytes.subarray(at - offset)
+    const frame = rest.subarray(0, LogFrame.lengthOf(rest, salt, at) ?? 0)
+    const body = frame.length === 0 ? undefined : LogFrame.bodyOf(frame)
+    const record = body && LogRecord.decode(body)
+    if (record?._tag !== "Writes") {
+      const why = `the record at byte ${at} is damaged`
+      return StorageFailure.unreadable(location, file, "Corrupt", why)
+    }
+    for (const write of record.writes) {
+      for (const entry of write._tag === "Entries" ? write.append : []) {
+        if (entry.index >= first && entry.index <= last) entries[entry.index - first] = entry
+      }
+    }
+    at += frame.length
+  }
+  return Effect.succeed(entries)
+}

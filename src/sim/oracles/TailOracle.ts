@@ -1,0 +1,40 @@
+/**
+ * Checks that a node keeps no more of its log in memory than it may, and no less than it must
+ * (raft/LogTail.ts). What it reads back is checked like any entry that it sends or applies.
+ */
+import type { Event } from "../../raft/Event.js"
+import * as Log from "../../raft/Log.js"
+import type * as Raft from "../../raft/Raft.js"
+import type { State } from "../../raft/State.js"
+import type { World } from "../engine/World.js"
+
+/** Returns a function that does what `step` does, and checks each step. */
+export const watch =
+  (world: World, step: typeof Raft.step): typeof Raft.step => (before, event) => {
+    const stepped = step(before, event)
+    const [after] = stepped
+    const wrong = wrongIn(after)
+    if (wrong !== undefined) world.violate("tail-is-bounded", `${after.config.id} ${wrong}`)
+    mark(world, before, event)
+    return stepped
+  }
+
+const wrongIn = ({ commit, config, log, role, stable }: State): string | undefined => {
+  const { tailBytes } = config.limits
+  if (tailBytes === undefined) return undefined
+  if (log.unloaded > Math.max(stable, log.base.index)) {
+    return `has unloaded entry ${log.unloaded}, which is not durable`
+  }
+  const upTo = role === "Leader" ? Math.min(commit, stable) : stable
+  const bytes = Log.rangeBytes(log, log.unloaded + 1, upTo)
+  return bytes > tailBytes ? `keeps ${bytes} bytes of its log, not ${tailBytes}` : undefined
+}
+
+const mark = ({ marks }: World, { config, log }: State, event: Event): void => {
+  if (event._tag === "EntriesNotRead") marks.hit("unreadable entry replaced by a snapshot")
+  if (event._tag !== "EntriesRead") return
+  const last = event.entries.at(-1)
+  if (last === undefined || !Log.has(log, last)) marks.hit("read of the log overtaken")
+  else if (event.reader === config.id) marks.hit("entries read back to be applied")
+  else marks.hit("entries read back for a follower")
+}
