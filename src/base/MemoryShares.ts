@@ -17,11 +17,14 @@ const KEYS_LEAST_FRACTION = 1 / 8
 const QUEUE_LEAST_BYTES = 16 * MIB
 const QUEUE_MOST_BYTES = 64 * MIB
 
+const LOG_MOST_BYTES = 16 * MIB
 const MESSAGES_MOST_BYTES = 16 * MIB
 
 export interface Shares {
   /** All keys, as `maxmemory` counts them. */
   readonly keysBytes: number
+  /** The tail of the log (raft/LogTail.ts). */
+  readonly logBytes: number
   /**
    * Each queue that a write passes: waiting, forwarded, uncommitted, and unsent to a peer. They
    * mostly hold the same writes.
@@ -47,6 +50,7 @@ export const of = ({ heapBytes, machineBytes }: Sizes): Shares => {
   const byRuleBytes = Math.floor((machineBytes - RESERVED_BYTES) / KEYS_FACTOR)
   return {
     keysBytes: Math.max(byRuleBytes, part(KEYS_LEAST_FRACTION)),
+    logBytes: Math.min(LOG_MOST_BYTES, part(1 / 64)),
     queueBytes: Math.min(QUEUE_MOST_BYTES, Math.max(QUEUE_LEAST_BYTES, part(1 / 16))),
     clientsBytes: part(1 / 8, 1 / 4),
     trackingBytes: part(1 / 32, 1 / 8),

@@ -99,7 +99,7 @@ const assemble = <E>(
     Node,
     Effect.withScheduler(
       makeNode({
-        limits: HeapLimit.limits(HeapLimit.sizeBytes()),
+        limits: HeapLimit.limits(HeapLimit.shares(), folder !== undefined),
         queueBytes: HeapLimit.shares().queueBytes,
         alarm: TimerAlarm.alarm,
         afterIo: ImmediateScheduler.nextTurn,

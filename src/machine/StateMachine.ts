@@ -154,7 +154,7 @@ export const layer = <Name extends string, State, Command, Answer>(
   options: Options
 ): Layer.Layer<Replicated<Name>, RaftCache.StartError> =>
   Layer.unwrapEffect(Effect.map(validate(options), (valid) => {
-    const limits = HeapLimit.limits(HeapLimit.sizeBytes())
+    const limits = HeapLimit.limits(HeapLimit.shares())
     const node = (port: Layer.Layer<Port.StateMachine>) => {
       const run = Layer.scoped(
         Node,

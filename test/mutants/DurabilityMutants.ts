@@ -126,8 +126,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The first truncated entry comes back after a restart",
     source: "analysis",
     file: "node/log/Recovery.ts",
-    find: "Math.max(0, truncateFrom - 1 - log.beforeIndex)",
-    replace: "Math.max(0, truncateFrom - log.beforeIndex)"
+    find: "log.entries.truncate(truncateFrom)",
+    replace: "log.entries.truncate(truncateFrom + 1)"
   },
   {
     id: "D16",

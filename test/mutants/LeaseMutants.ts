@@ -92,7 +92,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "L12",
     title: "A restarted node forgets for how long it has promised not to vote",
     source: "analysis",
-    file: "node/NodeProgram.ts",
+    file: "node/Boot.ts",
     find: "      promisedTicks: Ticker.toTicks(promisedMillis),",
     replace:
       "      promisedTicks: Ticker.toTicks(Math.min(promisedMillis, options.electionTimeoutMillis)),"

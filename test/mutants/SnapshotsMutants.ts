@@ -131,7 +131,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "S20",
     title: "A restarted node does not load its snapshot",
     source: "analysis",
-    file: "node/NodeProgram.ts",
+    file: "node/Boot.ts",
     find: `    if (snapshot !== undefined) yield* load(snapshot)
 `,
     replace: ""
@@ -170,11 +170,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A log that a snapshot has replaced comes back with its old entries",
     source: "analysis",
     file: "node/log/Recovery.ts",
-    find: `    log.beforeIndex = base.index
-    log.entries = []
-`,
-    replace: `    log.beforeIndex = base.index
-`
+    find: "log.entries.restartAfter(base.index)",
+    replace: "log.entries.beforeIndex = base.index"
   },
   {
     id: "S27",

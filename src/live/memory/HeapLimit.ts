@@ -37,12 +37,6 @@ const USABLE_FRACTION = 0.85
 /** Size of the heap that a node without any data uses. */
 const PROGRAM_BYTES = 15 * MIB
 
-/** Approximate memory of a log entry, including the bytes of a short command. */
-const LOG_ENTRY_BYTES = 250
-
-/** Maximum size of the log before a snapshot, as a fraction of the heap limit (see `limits`). */
-const LOG_FRACTION = 1 / 8
-
 /** The heap limit without the young generation: the value that `--max-old-space-size` sets. */
 export const sizeBytes = (): number =>
   oldGenerationBytes(
@@ -72,21 +66,14 @@ export const oldGenerationBytes = (
 }
 
 /**
- * The default limits of the Raft core, with fewer log entries if the heap is small. The log itself
- * is outside the heap. But V8 derives the heap limit from the memory of the machine or container,
- * so a small heap means that there is little memory for the log, too.
+ * The limits of the Raft core for these shares. A node without a disk cannot unload entries. It
+ * compacts them instead, which costs it nothing.
  */
-export const limits = (heapBytes: number): Limits => {
-  const { snapshotEntries, trailingEntries } = defaultLimits
-  const fittingEntries = Math.floor(LOG_FRACTION * heapBytes / LOG_ENTRY_BYTES)
-  const part = Math.min(1, fittingEntries / snapshotEntries)
-  return {
-    ...defaultLimits,
-    uncommittedBytes: shares().queueBytes,
-    snapshotEntries: Math.ceil(part * snapshotEntries),
-    trailingEntries: Math.ceil(part * trailingEntries)
-  }
-}
+export const limits = ({ logBytes, queueBytes }: MemoryShares.Shares, hasDisk = true): Limits => ({
+  ...defaultLimits,
+  uncommittedBytes: queueBytes,
+  ...(hasDisk ? { tailBytes: logBytes } : { snapshotBytes: logBytes, trailingBytes: 0 })
+})
 
 /** Maximum size of the keys on the heap if all other data takes `othersBytes`. */
 export const keysLimit = (heapBytes: number, othersBytes: number): number =>

@@ -53,8 +53,8 @@ export interface DiskConditions {
   readonly stallPerMille: number
   readonly stall: Delay
   /**
-   * How entries are read back from the log (`Limits.tailBytes`): about how many bytes at a time, and
-   * the shares of reads that get the extra delay `stall`, and that fail.
+   * How entries are read back from the log (`Limits.tailBytes`): about how many bytes at a time,
+   * and the shares of reads that get the extra delay `stall`, and that fail.
    */
   readonly logReads?: {
     readonly bytes: number

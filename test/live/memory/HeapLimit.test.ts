@@ -1,7 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Layout from "../../../src/kv/memory/Layout.js"
 import * as HeapLimit from "../../../src/live/memory/HeapLimit.js"
-import { defaultLimits } from "../../../src/raft/State.js"
 
 const MIB = 1024 * 1024
 const GIB = 1024 * MIB
@@ -25,15 +24,11 @@ describe("the heap size of a process", () => {
     assert.approximately(oldMib(256 + 3), 246, 10)
   })
 
-  it("does not change the log limits if it is at least 2 GiB", () => {
-    assert.deepStrictEqual(HeapLimit.limits(2 * GIB), defaultLimits)
-    assert.deepStrictEqual(HeapLimit.limits(8 * GIB), defaultLimits)
-  })
-
-  it("reduces all log limits by the same factor if it is small", () => {
-    const { snapshotEntries, trailingEntries } = HeapLimit.limits(256 * MIB)
-    assert.isBelow(snapshotEntries, 150_000)
-    assert.approximately(snapshotEntries / trailingEntries, 10, 0.01)
+  it("bounds the log by its share, also without a disk", () => {
+    const shares = { ...HeapLimit.shares(), logBytes: MIB }
+    assert.strictEqual(HeapLimit.limits(shares).tailBytes, MIB)
+    const { snapshotBytes, tailBytes, trailingBytes } = HeapLimit.limits(shares, false)
+    assert.deepStrictEqual([snapshotBytes + trailingBytes, tailBytes], [MIB, undefined])
   })
 
   it("limits the memory for keys, less what else the heap contains", () => {

@@ -63,6 +63,16 @@ export const stateAfter = (
   return { entries, hardState }
 }
 
+const readAll = ({ readEntries }: InEffects) =>
+  Effect.gen(function*() {
+    const all: Array<Entry.Entry> = []
+    for (let count = -1; count < all.length;) {
+      count = all.length
+      all.push(...yield* readEntries(count + 1))
+    }
+    return all
+  })
+
 const history: ReadonlyArray<Persist> = [
   persist({ hardState: { term: 1, vote: "n1" } }),
   persist({ append: [entry(1, 1, 0), entry(2, 1, 300), entry(3, 1, 1)] }),
@@ -99,6 +109,23 @@ export const contract = (name: string, place: Place): void => {
           (recovered) => assert.deepStrictEqual(state(recovered), stateAfter([]))
         )
     )
+
+    for (const readBytes of [1, Infinity]) {
+      spec(
+        `reads back what no write has replaced, ${readBytes} bytes at a time`,
+        (open) =>
+          Effect.gen(function*() {
+            for (const [at, write] of history.entries()) {
+              const [before, , after] = yield* using(
+                open({ ...options, readBytes, segmentLimitBytes: 600 }),
+                (log) => Effect.all([readAll(log), log.persist([write]), readAll(log)])
+              )
+              assert.deepStrictEqual(before, stateAfter(history.slice(0, at)).entries)
+              assert.deepStrictEqual(after, stateAfter(history.slice(0, at + 1)).entries)
+            }
+          })
+      )
+    }
 
     spec(
       "recovers all writes after each of several restarts",
