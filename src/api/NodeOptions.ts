@@ -105,7 +105,8 @@ export interface NodeOptions<D, S = string> {
   readonly reads?: ReadMode | undefined
   /**
    * Approximate memory limit for the keys, in force while this node is the leader
-   * (docs/operations.md). Use the same value on all nodes. Default no limit.
+   * (docs/operations.md). Use the same value on all nodes. Default: what fits the machine or
+   * container if the application needs nothing.
    */
   readonly maxMemoryBytes?: number | undefined
   /**

@@ -30,7 +30,7 @@ export interface Shares {
    * mostly hold the same writes.
    */
   readonly queueBytes: number
-  /** All connections together, when memory is short (redis/server/ClientMemory.ts). */
+  /** All connections together, when memory is short (redis/state/ClientMemory.ts). */
   readonly clientsBytes: number
   /** Each table of tracked keys: that of Redis clients, and that of near caches. */
   readonly trackingBytes: number

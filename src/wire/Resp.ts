@@ -44,6 +44,10 @@ const LINE_FEED = 0x0a
 const NUL = 0
 
 const EMPTY = new Uint8Array(0)
+const NO_REQUEST: ReadonlyArray<Uint8Array> = []
+
+/** What a number takes in an array that grows. */
+const BOUND_BYTES = 12
 
 /** Value of `missingBytes` between arguments. */
 const NONE = -1
@@ -62,7 +66,7 @@ export type Progress = "Request" | "Refused" | "Broken" | "Incomplete"
 export class Parser {
   /**
    * The arguments of the last `Request`, at least one. They may share memory with the pushed
-   * chunks.
+   * chunks, so `next` drops them: an idle connection would keep its last request.
    */
   request: ReadonlyArray<Uint8Array> = []
   message = ""
@@ -115,6 +119,19 @@ export class Parser {
     return this.owned ? this.buffer.length - this.end : 0
   }
 
+  get memoryBytes(): number {
+    return this.buffer.length + BOUND_BYTES * this.bounds.length
+  }
+
+  /** Frees all input. Nothing more can be parsed. */
+  close(): void {
+    this.broken = true
+    this.buffer = EMPTY
+    this.bounds = []
+    this.request = NO_REQUEST
+    this.from = this.at = this.end = 0
+  }
+
   /**
    * Adds a chunk of the input. The parser takes ownership of it, so it must not be modified
    * afterwards.
@@ -137,6 +154,7 @@ export class Parser {
 
   next(): Progress {
     if (this.broken) return "Broken"
+    this.request = NO_REQUEST
     for (;;) {
       const progress = this.missingArguments === 0 ? this.readStart() : this.readArguments()
       if (progress !== undefined) return progress
@@ -282,10 +300,8 @@ export class Parser {
   }
 
   private fail(message: string): Progress {
-    this.broken = true
+    this.close()
     this.message = `ERR Protocol error: ${message}`
-    this.buffer = EMPTY
-    this.from = this.at = this.end = 0
     return "Broken"
   }
 

@@ -1,16 +1,18 @@
 import { assert, describe, it } from "@effect/vitest"
-import { TrackingTable } from "../../src/access/TrackingTable.js"
+import { KEY_BYTES, READER_BYTES, TrackingTable } from "../../src/access/TrackingTable.js"
 import type { Key } from "../../src/kv/Key.js"
 import { ClientCaching } from "../../src/redis/state/ClientCaching.js"
 import { FakeClient } from "../redis/FakeClient.js"
 
 const key = (name: string): Key => name as Key
 
+const ROW_BYTES = KEY_BYTES + READER_BYTES
+
 const WIDE = { keys: 1_000, bytes: 1_000_000 }
 
 const reader = () => {
   const fake = new FakeClient(1)
-  return { caching: new ClientCaching(fake.client), go: () => fake.go() }
+  return { caching: new ClientCaching(fake.client) }
 }
 
 /** Adds each key with its own reader. */
@@ -33,7 +35,7 @@ describe("the table of tracked keys", () => {
   })
 
   it("evicts no key within its limits", () => {
-    const table = new TrackingTable<ClientCaching>({ keys: 2, bytes: 4 })
+    const table = new TrackingTable<ClientCaching>({ keys: 2, bytes: 4 + 2 * ROW_BYTES })
     addAll(table, "aa", "bb")
     assert.isUndefined(table.evict())
   })
@@ -44,7 +46,7 @@ describe("the table of tracked keys", () => {
     for (const name of ["c", "d", "e", "f"]) {
       addAll(table, name)
       const given = table.evict()
-      assert.strictEqual(given!.readers.size, 1)
+      assert.strictEqual(given!.readers.length, 1)
       assert.deepStrictEqual([...table.take(given!.key)], [])
       assert.isUndefined(table.evict())
       assert.strictEqual(table.size, 2)
@@ -63,7 +65,7 @@ describe("the table of tracked keys", () => {
   })
 
   it("evicts keys until their total length is within the limit", () => {
-    const table = new TrackingTable<ClientCaching>({ keys: 1_000, bytes: 10 })
+    const table = new TrackingTable<ClientCaching>({ keys: 1_000, bytes: 10 + 2 * ROW_BYTES })
     addAll(table, "a".repeat(5), "b".repeat(5), "c".repeat(6))
     let given = 0
     while (table.evict() !== undefined) given++
@@ -73,16 +75,23 @@ describe("the table of tracked keys", () => {
   it("removes disconnected readers each time that the readers of a key double", () => {
     const table = new TrackingTable<ClientCaching>(WIDE)
     for (let count = 0; count < 1_000; count++) {
-      const { caching, go } = reader()
+      const { caching } = reader()
       table.add(key("a"), caching)
-      go()
+      table.forget(caching)
     }
-    assert.strictEqual(table.items, table.take(key("a")).size)
+    assert.strictEqual(table.items, 1)
+    assert.isEmpty(table.take(key("a")))
     const stays = reader().caching
     for (let count = 0; count < 100; count++) {
       table.add(key("b"), count === 50 ? stays : reader().caching)
     }
-    assert.isTrue(table.take(key("b")).has(stays))
+    assert.isTrue(table.take(key("b")).includes(stays))
+  })
+
+  it("counts the readers of a key towards its limit", () => {
+    const table = new TrackingTable<ClientCaching>({ keys: 1_000, bytes: 1 + ROW_BYTES })
+    addAll(table, "a", "a")
+    assert.lengthOf(table.evict()!.readers, 2)
   })
 
   it("is empty after it is cleared", () => {

@@ -297,7 +297,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "messages that a node keeps for clients that change their node",
-      `${bytes(MemoryShares.ample.messagesBytes)}, ` +
+      `at most ${bytes(MemoryShares.ample.messagesBytes)}, ` +
       `with ${MessageHistory.OVERHEAD_BYTES} bytes for each`,
       "a subscription that has missed older ones fails with `MessagesLost`"
     ]
@@ -335,8 +335,8 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "keys tracked for client-side caching",
-      `${number(TrackingTable.LIMITS.keys)} (\`tracking-table-max-keys\`), and ` +
-      `${bytes(TrackingTable.LIMITS.bytes)} of names`,
+      `${number(TrackingTable.KEYS_LIMIT)} (\`tracking-table-max-keys\`), and ` +
+      "a [share of the memory](#memory)",
       "clients receive invalidations for some keys that have not changed"
     ],
     [
@@ -442,7 +442,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
   "the cluster": [["members", number(MEMBERS_LIMIT), "the change is refused"]]
 }
 
-const row = (...cells: ReadonlyArray<string>): string => `| ${cells.join(" | ")} |`
+export const row = (...cells: ReadonlyArray<string>): string => `| ${cells.join(" | ")} |`
 
 export const limits = (): string =>
   [

@@ -11,6 +11,7 @@ import * as FlagsTable from "./FlagsTable.js"
 import * as LimitsTable from "./LimitsTable.js"
 import * as RedisTable from "./RedisTable.js"
 import * as SettingsTable from "./SettingsTable.js"
+import * as SharesTable from "./SharesTable.js"
 
 const writes = process.env["RAFTCACHE_DOCS_WRITE"] === "1"
 
@@ -22,7 +23,7 @@ const pages: Readonly<Record<string, Readonly<Record<string, Effect.Effect<strin
     missing: Effect.sync(RedisTable.missing)
   },
   "monitoring": { metrics: Effect.sync(FiguresTable.figures) },
-  "limits": { limits: Effect.sync(LimitsTable.limits) },
+  "limits": { limits: Effect.sync(LimitsTable.limits), shares: Effect.sync(SharesTable.shares) },
   "configuration": { flags: Effect.sync(FlagsTable.flags), settings: SettingsTable.settings }
 }
 

@@ -22,8 +22,8 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "N02",
     "A read sees a later write of its pipeline",
-    "server/Connection.ts",
-    "const before = this.unanswered.beforeNext()",
+    "server/ConnectionWrites.ts",
+    "const before = this.#unanswered.beforeNext()",
     "const before = undefined"
   ),
   own(

@@ -95,15 +95,25 @@ export const fromWord = (word: Uint8Array): Pattern =>
 const KEPT_LIMIT = 10_000
 const KEPT_BYTES = 256
 
+/** A set such as `[a-z]` takes about as much memory as a whole pattern, so it counts as one. */
+let keptCount = 0
 const kept = new Map<string, Pattern>()
+
+const keep = (source: string, pattern: Pattern): void => {
+  if (keptCount >= KEPT_LIMIT) {
+    kept.clear()
+    keptCount = 0
+  }
+  kept.set(source, pattern)
+  keptCount += source.split("[").length
+}
 
 /** Matches a single text. The parsed pattern comes from the cache, if possible. */
 export const isMatch = (source: string, text: string): boolean => {
   let pattern = kept.get(source)
   if (pattern === undefined) {
     pattern = new Pattern(source)
-    if (kept.size >= KEPT_LIMIT) kept.clear()
-    if (source.length <= KEPT_BYTES) kept.set(source, pattern)
+    if (source.length <= KEPT_BYTES) keep(source, pattern)
   }
   return pattern.isMatch(text)
 }

@@ -48,7 +48,8 @@ export const problems: Readonly<Record<string, FigureCheck>> = {
       `the disk of ${id} is ${percent(1 - free)} full. Free space: a full disk stops the node`
   },
   memory: (id, info) => {
-    const used = Number(info["used_memory"]) / (Number(info["maxmemory"]) || Infinity)
+    const limitBytes = Number(info["maxmemory_effective"] ?? info["maxmemory"])
+    const used = Number(info["used_memory"]) / (limitBytes || Infinity)
     return info["state"] === "leader" && info["maxmemory_policy"] === "noeviction" &&
       used > MEMORY_SHARE &&
       `the keys take ${percent(used)} of the memory limit of ${id}, and none can be evicted. ` +

@@ -5,6 +5,7 @@
  */
 import type { Access, Failure, Fetched, Freshness, Scanned } from "../../access/Access.js"
 import * as NodeAccess from "../../access/NodeAccess.js"
+import { WORDS_AT_ONCE } from "../../base/Steps.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
 import * as ClientCommand from "../../kv/clients/ClientCommand.js"
 import * as Outcome from "../../kv/clients/Outcome.js"
@@ -32,6 +33,10 @@ import { ReplyQueue } from "./ReplyQueue.js"
 export const UNANSWERED_LIMIT = 4_096
 export const UNANSWERED_LIMIT_BYTES = 16 * 1024 * 1024
 
+/** About what V8 takes for an unanswered request, and for each of its keys or arguments. */
+const REQUEST_BYTES = 1_000
+const WORD_BYTES = 250
+
 export type Source = NodeAccess.Source & Pick<Node["Type"], "features">
 
 /** Shows a request to operators, as at least one command. Returns what to call at its reply. */
@@ -39,7 +44,10 @@ export type Account = (calls: Command.Calls) => (told: Told | undefined, error?:
 
 /** What the owner of the link knows. */
 export interface Host {
-  /** Called when there is a reply to `take`, perhaps while an entry is being applied. */
+  /**
+   * Called when there is a reply to `take`, or `memoryBytes` has grown by much, perhaps while an
+   * entry is being applied.
+   */
   readonly onReply: () => void
   /** `Welcome.addresses`. */
   readonly addresses: () => ReadonlyArray<string>
@@ -92,8 +100,8 @@ export class ClientConnection {
   readonly #pushes: Pushes
   #unanswered = 0
   #unansweredBytes = 0
-  /** Whether the reply to a command is being written over several turns. One is at a time. */
-  #isInLongReply = false
+  /** The reply to a command that is being written over several turns. One is at a time. */
+  #longReply: ReplyEncoder | undefined
   #isLeaving = false
 
   constructor(node: Source, store: Store, host: Host) {
@@ -117,6 +125,16 @@ export class ClientConnection {
     return this.#unanswered === 0 && this.#replies.isEmpty
   }
 
+  get isInLongReply(): boolean {
+    return this.#longReply !== undefined
+  }
+
+  get memoryBytes(): number {
+    return this.#unansweredBytes + REQUEST_BYTES * this.#unanswered +
+      this.#replies.bytes + this.#pushes.bytes +
+      (this.#longReply?.lengthBytes ?? 0)
+  }
+
   /** Removes and returns the replies that wait. Call it whenever the link can carry more. */
   take(): ReadonlyArray<Uint8Array> {
     return this.#replies.take()
@@ -133,6 +151,11 @@ export class ClientConnection {
     if (this.#isLeaving) return
     this.#isLeaving = true
     this.#replies.add(Protocol.NOTICE, { _tag: "Leaving" })
+  }
+
+  /** Drops all replies and further requests. Unlike `close`, it may be called from `onReply`. */
+  mute(): void {
+    this.#replies.close()
   }
 
   close(): void {
@@ -166,7 +189,13 @@ export class ClientConnection {
 
   #accounted(asked: Asked, calls: Command.Calls, settle: Settle): Settle {
     const ended = calls.length === 0 ? undefined : this.#host.account?.(calls)
-    return ended === undefined ? settle : (told) => {
+    if (ended === undefined) return settle
+    // The account keeps the arguments, unless they are those of a transaction.
+    const words = calls.length === 1 ? [...calls][0]!.length : 0
+    this.#unansweredBytes += WORD_BYTES * words
+    if (words > WORDS_AT_ONCE) this.#host.onReply()
+    return (told) => {
+      this.#unansweredBytes -= WORD_BYTES * words
       ended(told, Calls.errorOf(asked, told))
       settle(told)
     }
@@ -313,11 +342,11 @@ export class ClientConnection {
     const reply = new ReplyEncoder()
     let [isAsked, isLong] = [false, false]
     const end = (told: Told): void => {
-      if (isLong) this.#isInLongReply = false
+      if (isLong) this.#longReply = undefined
       if (this.#host.rights() === rights) return answer(told)
       this.#command(asked, answer)
     }
-    const begin = this.#replies.reader(() => !this.#isInLongReply)
+    const begin = this.#replies.reader(() => !this.isInLongReply)
     // Once the reply has begun, a read only waits for the next turn. Steps that are dropped release
     // their view of the store when they are collected.
     const read: Source["read"] = (granted, mode, keys) => {
@@ -325,7 +354,9 @@ export class ClientConnection {
       isAsked = true
       if (!hasBegun) return begin(granted, mode, keys)
       if (reply.lengthBytes > Protocol.REPLY_LIMIT_BYTES) return end(REPLY_TOO_LONG)
-      this.#isInLongReply = isLong = true
+      isLong = true
+      this.#longReply = reply
+      this.#host.onReply()
       if (!this.#replies.isClosed) this.#node.read(granted, mode)
     }
     const { mode } = this.#freshness(asked, seen)

@@ -2,7 +2,7 @@
  * Tells a client when keys change that its near cache has fetched (client/NearCache.ts). The
  * clients of a node share one table, so a write costs nothing for those that have not read its key.
  */
-import { LIMITS, TrackingTable } from "../../access/TrackingTable.js"
+import { limitsOf, TrackingTable } from "../../access/TrackingTable.js"
 import type { Key } from "../../kv/Key.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
@@ -14,10 +14,14 @@ export const NAMES_LIMIT_BYTES = 1024 * 1024
 
 /** Observes the store while any of its clients tracks keys. */
 class Trackers implements Observer {
-  readonly table = new TrackingTable<Invalidations>(LIMITS)
+  readonly table: TrackingTable<Invalidations>
   readonly clients = new Set<Invalidations>()
   /** Those that have something to send when the entry ends. */
   readonly due = new Set<Invalidations>()
+
+  constructor({ shares }: Store) {
+    this.table = new TrackingTable(limitsOf(shares))
+  }
 
   readonly touched = (key: Key): void => {
     for (const client of this.table.take(key)) client.add(key)
@@ -33,10 +37,15 @@ class Trackers implements Observer {
   }
 }
 
-const trackersOf = new WeakMap<Store, Trackers>()
+const byStore = new WeakMap<Store, Trackers>()
+
+/** What the node with this store tracks for near caches. */
+export const trackersOf = (store: Store): Trackers => {
+  if (!byStore.has(store)) byStore.set(store, new Trackers(store))
+  return byStore.get(store)!
+}
 
 export class Invalidations {
-  readonly client = { isClosed: (): boolean => this.#replies.isClosed }
   readonly #store: Store
   readonly #replies: ReplyQueue
   readonly #trackers: Trackers
@@ -48,8 +57,7 @@ export class Invalidations {
   constructor(store: Store, replies: ReplyQueue) {
     this.#store = store
     this.#replies = replies
-    this.#trackers = trackersOf.get(store) ?? new Trackers()
-    trackersOf.set(store, this.#trackers)
+    this.#trackers = trackersOf(store)
   }
 
   /** Called right after the reply that shows these keys. */
@@ -60,9 +68,11 @@ export class Invalidations {
     this.#isCaching = true
     clients.add(this)
     this.#store.observers.add(trackers)
-    for (const key of keys) table.add(key, this)
-    for (let evicted = table.evict(); evicted !== undefined; evicted = table.evict()) {
-      for (const client of evicted.readers) client.add(evicted.key)
+    for (const key of keys) {
+      table.add(key, this)
+      for (let evicted = table.evict(); evicted !== undefined; evicted = table.evict()) {
+        for (const client of evicted.readers) client.add(evicted.key)
+      }
     }
     trackers.applied()
   }
@@ -107,6 +117,7 @@ export class Invalidations {
     const { clients, due, table } = this.#trackers
     this.#isCaching = false
     due.delete(this)
+    table.forget(this)
     if (!clients.delete(this) || clients.size > 0) return
     this.#store.observers.delete(this.#trackers)
     table.clear()

@@ -23,7 +23,11 @@ const TOO_MANY = Protocol.rejected(
 const PATTERNS_CHANGED = "NOPERM the key patterns of this user have changed, so a copy of the " +
   "keys would be wrong. Begin a new stream with all keys"
 
+/** About what V8 takes for each of them besides its prefix or channel. */
+const OPEN_BYTES = 1_500
+
 interface Open {
+  readonly bytes: number
   /** The error with which it ends if the user has these rights. */
   readonly refusal: (rights: Rights) => string | undefined
   cancel?: Cancel
@@ -40,6 +44,7 @@ export class Pushes {
   readonly #invalidations: Invalidations
   readonly #rights: () => Rights
   readonly #open = new Map<number, Open>()
+  #bytes = 0
 
   constructor(
     access: Access,
@@ -55,10 +60,14 @@ export class Pushes {
     this.#rights = rights
   }
 
+  get bytes(): number {
+    return this.#bytes
+  }
+
   /** `settled` is called when the node has no request of its own under way for it any more. */
   follow(id: number, prefix: Key, start: Start, settled: () => void): void {
     const patterns = readPatternsOf(this.#rights())
-    const open = this.#add(id, (rights) =>
+    const open = this.#add(id, 2 * prefix.length, (rights) =>
       Permits.toFollow(rights) ??
         (readPatternsOf(rights) === patterns ? undefined : PATTERNS_CHANGED))
     if (open === undefined) return settled()
@@ -94,7 +103,7 @@ export class Pushes {
   subscribe(id: number, given: Uint8Array, from: Position | undefined, settled: () => void): void {
     // A view would keep all requests that arrived with it.
     const channel = given.slice()
-    const open = this.#add(id, (rights) => Permits.toSubscribe(rights, channel))
+    const open = this.#add(id, channel.length, (rights) => Permits.toSubscribe(rights, channel))
     if (open === undefined) return settled()
     this.#access.read({ _tag: "Status" }, { mode: "linearizable" }, (outcome) => {
       settled()
@@ -117,7 +126,7 @@ export class Pushes {
 
   /** Needs no permission: numbers and tokens tell nothing about names. */
   watchLeases(id: number, process: number, freshness: Freshness, settled: () => void): void {
-    const open = this.#add(id, () => undefined)
+    const open = this.#add(id, 0, () => undefined)
     if (open === undefined) return settled()
     const listed = (tokens: ReadonlyMap<number, number>): void => {
       const requests = Array.from(tokens, ([number, token]) => ({ number, token }))
@@ -138,6 +147,7 @@ export class Pushes {
 
   cancel(id: number): void {
     this.#open.get(id)?.cancel?.()
+    this.#bytes -= this.#open.get(id)?.bytes ?? 0
     this.#open.delete(id)
   }
 
@@ -154,12 +164,13 @@ export class Pushes {
   }
 
   /** Replies and returns undefined if it may not be opened. */
-  #add(id: number, refusal: Open["refusal"]): Open | undefined {
+  #add(id: number, nameBytes: number, refusal: Open["refusal"]): Open | undefined {
     this.cancel(id)
     const message = refusal(this.#rights())
     if (message !== undefined) return void this.#replies.add(id, Protocol.rejected(message))
     if (this.#open.size >= OPEN_LIMIT) return void this.#replies.add(id, TOO_MANY)
-    const open: Open = { refusal }
+    const open: Open = { refusal, bytes: OPEN_BYTES + nameBytes }
+    this.#bytes += open.bytes
     this.#open.set(id, open)
     return open
   }

@@ -43,6 +43,10 @@ export class ReplyQueue {
     return this.#isClosed
   }
 
+  get bytes(): number {
+    return this.#bytes
+  }
+
   get hasRoom(): boolean {
     return this.#bytes < ROOM_BYTES
   }
@@ -59,7 +63,9 @@ export class ReplyQueue {
 
   /** Like `add`, but the reply enters the queue only at `release`. */
   hold(id: number, told: Protocol.Told): void {
-    if (!this.#isClosed) this.#held.push(this.#encode(id, told))
+    if (this.#isClosed) return
+    this.#held.push(this.#encode(id, told))
+    this.#onReply()
   }
 
   release(): void {

@@ -1,6 +1,6 @@
 /** Measures the JavaScript heap and the machine. */
 import { totalmem } from "node:os"
-import { getHeapStatistics } from "node:v8"
+import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8"
 import * as Runtime from "../Runtime.js"
 
 export interface Statistics {
@@ -25,3 +25,10 @@ const ofV8 = (): Statistics => {
 }
 
 export const statistics = Runtime.other === "Bun" ? ofBun : ofV8
+
+/** The heap in use without the nursery, which is mostly garbage. Only Node.js tells them apart. */
+export const oldBytes = (): number => {
+  const spaces = Runtime.other === undefined ? getHeapSpaceStatistics() : []
+  const young = spaces.find(({ space_name }) => space_name === "new_space")
+  return statistics().usedBytes - (young?.space_used_size ?? 0)
+}

@@ -49,6 +49,12 @@ export const sizeBytes = (): number =>
 export const shares = (): MemoryShares.Shares =>
   MemoryShares.of({ heapBytes: sizeBytes(), machineBytes: Heap.machineBytes() })
 
+/** Makes a measure of the fraction in use of the heap or of the machine, whichever is greater. */
+export const fullness = (): () => number => {
+  const [heapBytes, machineBytes] = [sizeBytes(), Heap.machineBytes()]
+  return () => Math.max(Heap.oldBytes() / heapBytes, process.memoryUsage.rss() / machineBytes)
+}
+
 /**
  * The old generation's part of the heap limit. It is exact if the `flags` of Node.js set it, or in
  * a worker thread, which knows its `youngMib`. Otherwise it may be up to 9% too low.

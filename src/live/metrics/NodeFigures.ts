@@ -103,10 +103,25 @@ const memory: Rows = [
     "Limit of the size of the keys; 0 for none.",
     ({ store }) => store.memory.limitBytes
   ),
+  gauge(
+    "maxmemory_effective",
+    "memory_max_effective_bytes",
+    "That limit, or the keys' share of the machine or container if it is lower.",
+    ({ store: { memory, shares: { keysBytes } } }) =>
+      keysBytes === Infinity
+        ? memory.limitBytes
+        : Math.min(memory.limitBytes || Infinity, keysBytes)
+  ),
   text(
     "maxmemory_policy",
     "Which keys are evicted at the limit.",
     ({ store }) => store.memory.policy
+  ),
+  gauge(
+    "mem_frozen_views",
+    "memory_frozen_views_bytes",
+    "Replaced values that snapshots and long replies still need.",
+    ({ store }) => store.frozenBytes
   ),
   text("mem_not_counted_for_evict", "Always 0.", () => 0),
   // Tools wait until this is 0 after UNLINK and FLUSHALL ASYNC.

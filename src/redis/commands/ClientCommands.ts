@@ -5,6 +5,7 @@
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Steps from "../../base/Steps.js"
 import type { Writer } from "../../wire/RespReply.js"
+import { shownName } from "../state/ConnectedClient.js"
 import * as Subscriptions from "../state/Subscriptions.js"
 import { INVALID_NAME } from "./Authentication.js"
 import {
@@ -78,7 +79,7 @@ const describe = (client: Client, { loop, monitors }: Server): string => {
     addr: client.address(),
     laddr: client.localAddress(),
     fd: client.descriptor(),
-    name: client.name,
+    name: shownName(client.name),
     age: secondsSince(client.connectedAtMillis),
     idle: secondsSince(client.lastReceivedAtMillis),
     flags: flagsOf(client, monitors.has(client)),
@@ -104,8 +105,8 @@ const describe = (client: Client, { loop, monitors }: Server): string => {
     user: client.user ?? "(none)",
     redir: TrackingCommands.redirectOf(client),
     resp: client.protocol,
-    "lib-name": client.libraryName,
-    "lib-ver": client.libraryVersion
+    "lib-name": shownName(client.libraryName),
+    "lib-ver": shownName(client.libraryVersion)
   }
   return `${Object.entries(fields).map(([name, value]) => `${name}=${value}`).join(" ")}\n`
 }
@@ -299,7 +300,7 @@ const subcommands: ReadonlyArray<RedisCommand> = [
   }),
   local("client|no-evict", ON_OFF, 3, "7.0.0", onOrOff(() => {}), "Does nothing.", {
     ...ADMIN,
-    differs: "No client is ever evicted."
+    differs: "Any connection may be closed when memory is short."
   }),
   local(
     "client|no-touch",

@@ -20,6 +20,7 @@ import type { Endpoint, Endpoints } from "../../service/Endpoints.js"
 import type { EventLoop } from "../../service/EventLoop.js"
 import type { Writer, WriteReply } from "../../wire/RespReply.js"
 import type { CommandStats } from "../metrics/CommandStats.js"
+import type { ClientMemory } from "../state/ClientMemory.js"
 import type { Client } from "../state/ConnectedClient.js"
 import type { Downloads } from "../state/Downloads.js"
 import type { Monitors } from "../state/Monitors.js"
@@ -84,6 +85,7 @@ export interface Server {
   readonly startedAtMillis: number
   readonly connections: Iterable<{ readonly client: Client }> & { readonly size: number }
   readonly connectionsLimit: number
+  readonly clientMemory: ClientMemory
   /** The limit of work for the scripts that this node receives (`--script-work-limit`). */
   readonly scriptWorkBytes: number | undefined
   readonly totals: Totals

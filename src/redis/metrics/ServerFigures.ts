@@ -2,6 +2,7 @@
  * The figures that a Redis server adds to those of its node (live/metrics). In `INFO` they have the
  * names that tools and client libraries look for. Fields of Redis that do not apply are omitted.
  */
+import { trackersOf } from "../../connect/server/Invalidations.js"
 import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Figure.js"
 import type { Row, Table } from "../../live/metrics/Figure.js"
 import type { Client, Server } from "../commands/Command.js"
@@ -22,6 +23,16 @@ type Rows = ReadonlyArray<Row<Source>>
 
 const uptimeSeconds = ({ server }: Source): number =>
   Math.floor((server.loop.nowMillis() - server.startedAtMillis) / 1000)
+
+const trackingBytes = ({ server }: Source): number =>
+  server.tracking.bytes + trackersOf(server.store).table.bytes
+
+const otherBytes = (source: Source): number => {
+  const { clientMemory, store } = source.server
+  const knownBytes = store.usedBytes + store.frozenBytes + trackingBytes(source) +
+    clientMemory.bytes
+  return Math.max(0, process.memoryUsage.rss() - knownBytes)
+}
 
 const stats: Rows = [
   counter(
@@ -71,8 +82,14 @@ const stats: Rows = [
   counter(
     "rejected_connections",
     "rejected_connections_total",
-    "Connections beyond `--max-clients`.",
+    "Connections beyond `--max-clients`, or beyond the memory.",
     ({ server }) => server.totals.rejectedConnections
+  ),
+  counter(
+    "evicted_clients",
+    "evicted_clients_total",
+    "Connections that were closed because memory was short.",
+    ({ server }) => server.totals.evictedClients
   ),
   counter(
     "expired_keys",
@@ -115,6 +132,18 @@ const stats: Rows = [
     "",
     "Prefixes that clients track.",
     ({ server }) => server.tracking.prefixes
+  ),
+  gauge(
+    "near_tracking_keys",
+    "near_tracking_keys",
+    "Keys that are tracked for near caches.",
+    ({ server }) => trackersOf(server.store).table.size
+  ),
+  gauge(
+    "near_tracking_items",
+    "",
+    "Pairs of such a key and a near cache.",
+    ({ server }) => trackersOf(server.store).table.items
   ),
   counter(
     "total_error_replies",
@@ -261,9 +290,33 @@ export const table: Table<Source> = {
       "tracking_clients",
       "Clients with client-side caching.",
       ({ server }) => server.tracking.clients
+    ),
+    gauge(
+      "near_tracking_clients",
+      "near_tracking_clients",
+      "Clients with a near cache.",
+      ({ server }) => trackersOf(server.store).clients.size
     )
   ],
   Memory: [
+    gauge(
+      "mem_tracking",
+      "memory_tracking_bytes",
+      "Tables of the keys that Redis clients and near caches have read.",
+      trackingBytes
+    ),
+    gauge(
+      "mem_clients_normal",
+      "memory_clients_bytes",
+      "Buffers, transactions and subscriptions of all connections.",
+      ({ server }) => server.clientMemory.bytes
+    ),
+    gauge(
+      "mem_other",
+      "memory_other_bytes",
+      "The rest of the process: the program, garbage, and memory that is free for reuse.",
+      otherBytes
+    ),
     gauge(
       "number_of_cached_scripts",
       "scripts",

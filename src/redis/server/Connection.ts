@@ -32,14 +32,16 @@ import * as Authorization from "../acl/Authorization.js"
 import type { Client, Runnable, Words, WriteReply } from "../commands/Command.js"
 import * as Commands from "../commands/Commands.js"
 import * as SubscribeCommands from "../commands/SubscribeCommands.js"
+import type { Holder } from "../state/ClientMemory.js"
 import * as ConnectedClient from "../state/ConnectedClient.js"
 import * as Accounting from "./Accounting.js"
 import * as Blocking from "./Blocking.js"
 import * as ClientLink from "./ClientLink.js"
 import { ConnectionReads } from "./ConnectionReads.js"
+import { ConnectionWrites } from "./ConnectionWrites.js"
 import { isAhead, isStranded, whenSettled } from "./FeatureLevel.js"
 import { Output } from "./Output.js"
-import { IMMEDIATE, pendingReply, STOPPING } from "./PendingReply.js"
+import { immediate, pendingReply, STOPPING } from "./PendingReply.js"
 import type { Outcome, PendingReply } from "./PendingReply.js"
 import * as Phase from "./Phase.js"
 import { redirected } from "./Redirection.js"
@@ -74,6 +76,8 @@ export class Connection {
   private parsedName: string | undefined
   private readonly output: Output
   private readonly reads: ConnectionReads
+  private readonly writes: ConnectionWrites
+  private readonly holder: Holder
   /** Cached `EventLoop.monotonicMillis`, updated in each turn and after possibly slow commands. */
   private nowMillis = 0
   /**
@@ -96,7 +100,8 @@ export class Connection {
     this.socket = socket
     this.shared = shared
     this.output = new Output(socket, shared)
-    this.reads = new ConnectionReads(shared.node, this.resolve.bind(this))
+    const resolve = this.resolve.bind(this)
+    this.reads = new ConnectionReads(shared.node, resolve)
     this.client = ConnectedClient.make(socket, shared.loop.nowMillis(), {
       id,
       kill: (requester) => {
@@ -108,13 +113,15 @@ export class Connection {
       push: (message) => {
         if (this.phase === "Closed") return
         this.output.push(message)
-        shared.turns.schedule(this)
+        this.wake()
       },
-      wake: () => shared.turns.schedule(this),
+      wake: () => this.wake(),
       reads: shared.reads,
       user: shared.server.users.initial
     })
     this.unanswered = new UnansweredRequests(this.client, shared.server, () => this.output.pushes)
+    this.writes = new ConnectionWrites(this.client, shared, this.unanswered, resolve)
+    this.holder = shared.server.clientMemory.add((why) => this.evict(why))
     socket.read({
       received: (chunk) => this.received(chunk),
       drained: () => this.turn(),
@@ -138,6 +145,27 @@ export class Connection {
     if (this.parser.bufferedBytes > chunk.length) ClientLink.showProgress(this.client)
   }
 
+  private wake(): void {
+    this.shared.turns.schedule(this)
+    this.report()
+  }
+
+  private report(): void {
+    const { client, output, parser, transaction, unanswered } = this
+    const bytes = parser.memoryBytes + transaction.memoryBytes + unanswered.memoryBytes +
+      output.memoryBytes + ConnectedClient.memoryBytes(client)
+    const isLong = output.isBehind(unanswered.length > 0) || client.link?.isInLongReply === true
+    this.shared.server.clientMemory.report(this.holder, bytes, isLong)
+  }
+
+  /** Only stops the growth. `release` follows, when nothing of this connection is running. */
+  private evict(why: string): void {
+    this.shared.evicted(this.client, why)
+    this.phase = "Closed"
+    this.client.link?.mute()
+    this.socket.destroy()
+  }
+
   private release(): void {
     this.phase = "Closed"
     this.cancellation?.abort()
@@ -146,7 +174,9 @@ export class Connection {
     this.unanswered.clear()
     this.output.close()
     this.shared.server.tracking.disconnected(this.client)
-    this.transaction.unwatchAll()
+    this.transaction.close()
+    this.parser.close()
+    this.shared.server.clientMemory.remove(this.holder)
     this.shared.closed(this)
   }
 
@@ -159,6 +189,7 @@ export class Connection {
       turns.schedule(this)
     }
     this.socket.setPaused(this.stalled && this.parser.bufferedBytes > INPUT_LIMIT_BYTES)
+    this.report()
   }
 
   /**
@@ -273,20 +304,10 @@ export class Connection {
       close: () => void (this.phase = Phase.drain(this.phase)),
       resolve: (outcome, busyMillis) => {
         this.unanswered.restartNewest(this.shared.loop.monotonicMillis() - busyMillis)
-        if (outcome._tag === "Done") this.applied(pending, outcome.index)
-        this.resolve(pending, outcome)
+        this.writes.settle(pending, outcome)
       }
     })
     if (this.socket.hasEnded) this.client.blocked?.leave()
-  }
-
-  /**
-   * Returns a `PendingReply` that is ready at once. The push messages that are already queued are
-   * written before the reply.
-   */
-  private immediate(): PendingReply {
-    const { pushes } = this.output
-    return pushes === 0 ? IMMEDIATE : pendingReply(IMMEDIATE.outcome, pushes)
   }
 
   private wait(request: Request, pending: PendingReply): void {
@@ -297,6 +318,7 @@ export class Connection {
       sinceMillis: this.nowMillis,
       isRead: request.kind === "Read",
       heldBytes: Requests.heldBytes(request),
+      overheadBytes: Requests.overheadBytes(request, this.parser) + this.transaction.takeEnded(),
       isStarted: false
     })
   }
@@ -306,13 +328,13 @@ export class Connection {
       case "Read":
         return this.reads.start(plan.reads ?? this.client.reads, command, words)
       case "Write":
-        return this.write(plan.encoded, undefined)
+        return this.writes.start(plan.encoded, undefined)
       case "Local":
-        return this.immediate()
+        return immediate(this.output.pushes)
       case "Exec": {
         const encoded = plan.encode()
         if (encoded === undefined) return this.reads.ask(this.client.reads)
-        return this.write(encoded, plan.prepare)
+        return this.writes.start(encoded, plan.prepare)
       }
       case "Wait":
         return pendingReply(undefined)
@@ -326,33 +348,10 @@ export class Connection {
     }
   }
 
-  private write(encoded: Uint8Array, prepare: Requests.Prepare | undefined): PendingReply {
-    const { node, server } = this.shared
-    const pending = pendingReply(undefined)
-    const before = this.unanswered.beforeNext()
-    const write = () =>
-      node.write(encoded, (outcome) => {
-        if (outcome._tag === "Done") this.applied(pending, outcome.index)
-        this.resolve(pending, outcome)
-      }, before)
-    if (prepare === undefined) write()
-    else prepare(this.client, server, write)
-    return pending
-  }
-
-  /** Called right after the node has applied this client's write. */
-  private applied(pending: PendingReply, index: number): void {
-    const { store, subscriptions, tracking } = this.shared.server
-    pending.receivers = subscriptions.receiversOf(index)
-    pending.deferred = store.deferred
-    store.lookups.own(index)
-    tracking.wrote(this.client, index)
-  }
-
   private resolve(pending: PendingReply, outcome: Outcome): void {
-    pending.outcome = outcome
-    pending.pushes = this.output.pushes
-    this.shared.turns.schedule(this)
+    if (this.phase === "Closed") return
+    this.unanswered.resolve(pending, outcome)
+    this.wake()
   }
 
   private parse(): Held | undefined {

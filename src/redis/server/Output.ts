@@ -5,6 +5,7 @@
  * reads, and in time slices that leave time for other connections (TimeSlices.ts). Push messages
  * that arrive meanwhile are written after that reply.
  */
+import * as Slab from "../../base/bytes/Slab.js"
 import type { Steps } from "../../base/Steps.js"
 import type { Socket } from "../../service/Socket.js"
 import * as RespReply from "../../wire/RespReply.js"
@@ -12,6 +13,10 @@ import type { WriteReply } from "../commands/Command.js"
 import { PushQueue } from "./PushQueue.js"
 import { OUTPUT_LIMIT_BYTES, PUSHED_LIMIT_BYTES } from "./ServerContext.js"
 import type { Shared } from "./ServerContext.js"
+
+/** About what V8 takes for a push message in the queue, and for a write that waits in a socket. */
+const PUSH_BYTES = 100
+const PART_BYTES = 400
 
 export class Output {
   readonly #socket: Socket
@@ -23,6 +28,10 @@ export class Output {
   #afterReply: RespReply.Writer | undefined
   /** Number of push messages that had been written when `flush` last returned. */
   #writtenBefore = 0
+  #holdsPushes = false
+  /** What was written to the socket since it was last found empty. */
+  #backlogParts = 0
+  #backlogBytes = 0
 
   constructor(socket: Socket, shared: Shared) {
     this.#socket = socket
@@ -38,6 +47,19 @@ export class Output {
     return this.#steps !== undefined
   }
 
+  get memoryBytes(): number {
+    const { waitingBytes } = this.#socket
+    const parts = waitingBytes && Math.ceil(this.#backlogParts * waitingBytes / this.#backlogBytes)
+    return waitingBytes + PART_BYTES * parts + PUSH_BYTES * this.#pushes.unwritten +
+      (this.#afterReply?.length ?? 0)
+  }
+
+  /** Whether output waits that holds more than `memoryBytes` knows, such as a frozen view. */
+  isBehind(hasReplies: boolean): boolean {
+    return this.isWithinReply || (this.#holdsPushes && this.#pushes.unwritten > 0) ||
+      (hasReplies && this.#socket.waitingBytes >= OUTPUT_LIMIT_BYTES)
+  }
+
   /** Number of push messages ever queued, written or not. */
   get pushes(): number {
     return this.#pushes.count
@@ -49,12 +71,11 @@ export class Output {
 
   /** Writes the push messages that are not written yet, up to message number `upTo`. */
   writePushes(upTo: number): void {
+    if (this.#pushes.unwritten === 0) return
     const { out } = this.#shared
-    if (this.#steps === undefined) return this.#pushes.write(upTo, out)
-    if (this.#pushes.written === this.#pushes.count) return
-    this.#afterReply ??= new RespReply.Writer()
-    this.#afterReply.protocol = out.protocol
-    this.#pushes.write(upTo, this.#afterReply)
+    const writer = this.#steps === undefined ? out : this.#afterReply ??= new RespReply.Writer()
+    writer.protocol = out.protocol
+    if (!this.#pushes.write(upTo, writer)) this.#socket.destroy()
   }
 
   /** Sets the remaining steps of the reply that was just started, if there are any. */
@@ -88,6 +109,7 @@ export class Output {
    * partly applied, and replies that must precede them may be waiting for it.
    */
   flush(holdsPushes: boolean): boolean {
+    this.#holdsPushes = holdsPushes
     if (!holdsPushes) this.writePushes(Infinity)
     this.send()
     const { written } = this.#pushes
@@ -99,6 +121,8 @@ export class Output {
   /** Discards all output, because the connection is closed. */
   close(): void {
     this.#pushes.clear()
+    // Ends the frozen view of the reply, without waiting for the garbage collector.
+    this.#steps?.return?.()
     this.#steps = undefined
     this.#afterReply = undefined
   }
@@ -115,6 +139,11 @@ export class Output {
     const { totals } = this.#shared.server
     totals.outputBytes += writer.length
     totals.outputs++
-    this.#socket.writeAll(writer.written())
+    const parts = writer.written()
+    const isEmpty = this.#socket.waitingBytes === 0
+    this.#backlogParts = (isEmpty ? 0 : this.#backlogParts) + parts.length
+    this.#backlogBytes = (isEmpty ? 0 : this.#backlogBytes) + writer.length
+    // A short message that waits would keep the whole buffer that it shares with other clients.
+    this.#socket.writeAll(isEmpty ? parts : parts.map(Slab.own))
   }
 }

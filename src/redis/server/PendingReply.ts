@@ -48,6 +48,10 @@ export const pendingReply = (outcome: Outcome | undefined, pushes = 0): PendingR
 })
 
 /** The pending reply of requests that do not have to wait. */
-export const IMMEDIATE: PendingReply = pendingReply({ _tag: "Readable" })
+const IMMEDIATE: PendingReply = pendingReply({ _tag: "Readable" })
+
+/** A reply that is ready at once. The `pushes` messages that are queued precede it. */
+export const immediate = (pushes: number): PendingReply =>
+  pushes === 0 ? IMMEDIATE : pendingReply(IMMEDIATE.outcome, pushes)
 
 export const STOPPING: Outcome = { _tag: "Refused", reason: "Stopping" }

@@ -4,6 +4,7 @@
  */
 import type { Writer } from "../../wire/RespReply.js"
 import type { WriteReply } from "../commands/Command.js"
+import { PUSHED_LIMIT_BYTES } from "./ServerContext.js"
 
 export class PushQueue {
   /**
@@ -23,21 +24,30 @@ export class PushQueue {
     return this.#removed + this.#messages.length
   }
 
+  get unwritten(): number {
+    return this.count - this.#written
+  }
+
   add(message: WriteReply): void {
     this.#messages.push(message)
   }
 
-  /** Writes the messages that are not written yet, up to message number `upTo`. */
-  write(upTo: number, out: Writer): void {
-    if (upTo <= this.#written || this.#messages.length === 0) return
+  /**
+   * Writes the messages that are not written yet, up to message number `upTo`. Returns false if it
+   * has stopped at the limit, which one message exceeds if it matches enough patterns.
+   */
+  write(upTo: number, out: Writer): boolean {
+    if (upTo <= this.#written || this.#messages.length === 0) return true
     const unwritten = this.#messages.slice(this.#written - this.#removed, upTo - this.#removed)
     for (const writeMessage of unwritten) {
+      if (out.length > PUSHED_LIMIT_BYTES) return false
       writeMessage(out)
       this.#written++
     }
-    if (this.#written < this.count) return
+    if (this.#written < this.count) return true
     this.#removed = this.#written
     this.#messages = []
+    return true
   }
 
   /** Discards all messages, because the connection is closed. */

@@ -239,6 +239,20 @@ export const heldBytes = (request: Request): number => {
   return bytes
 }
 
+/** About what V8 takes for a request, for an argument, and for a key that a command waits for. */
+const REQUEST_BYTES = 500
+export const WORD_BYTES = 110
+const AWAITED_BYTES = 800
+
+/** The memory of a request besides `heldBytes`. It is the last one that `parser` has returned. */
+export const overheadBytes = (
+  { command, kind, words }: Request,
+  parser: Pick<Resp.Parser, "request">
+): number => {
+  const kept = command?.kind === "Write" && command.replied !== undefined ? parser.request : words
+  return REQUEST_BYTES + kept.length * (kind === "Wait" ? AWAITED_BYTES : WORD_BYTES)
+}
+
 /** Size of a RESP line that gives a length, such as `$5`: the type byte, the number and CRLF. */
 const frameBytes = (count: number): number => 3 + String(count).length
 

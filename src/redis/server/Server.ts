@@ -9,6 +9,7 @@ import type { Cache } from "../../access/Cache.js"
 import * as HashOrderedMap from "../../kv/values/HashOrderedMap.js"
 import * as EventLoopLive from "../../live/EventLoopLive.js"
 import * as Isolation from "../../live/Isolation.js"
+import * as HeapLimit from "../../live/memory/HeapLimit.js"
 import * as NodeOptions from "../../live/NodeOptions.js"
 import * as OptionCheck from "../../live/options/OptionCheck.js"
 import { codeOf } from "../../live/SystemError.js"
@@ -102,12 +103,12 @@ const make = (
     const tls = options.tls && (yield* Effect.mapError(ClientTls.make(options.tls), wrongOption))
     const connectionsLimit = yield* OpenFiles.limitClients(options.connectionsLimit)
     const draw = (): number => randomInt(HashOrderedMap.PLACES)
-    const server = yield* Serving.make({ ...options, connectionsLimit, certificate: tls, draw })
-      .pipe(
-        Effect.provideService(EventLoop, EventLoopLive.service),
-        Effect.provideService(Listener, { listen: listen(options, tls) }),
-        Effect.mapError(({ cause }) => toError(options, cause))
-      )
+    const live = { connectionsLimit, certificate: tls, draw, fullness: HeapLimit.fullness() }
+    const server = yield* Serving.make({ ...options, ...live }).pipe(
+      Effect.provideService(EventLoop, EventLoopLive.service),
+      Effect.provideService(Listener, { listen: listen(options, tls) }),
+      Effect.mapError(({ cause }) => toError(options, cause))
+    )
     yield* Reload.follow(server, tls)
     return { host: options.host, port: server.port() }
   })

@@ -41,5 +41,7 @@ export interface Shared {
   readonly turns: ConnectionTurns
   /** Limits how long slow requests, such as KEYS, run in each event loop iteration. */
   readonly slices: TimeSlices
+  /** Counts and logs that a connection is closed for its memory (ClientMemory.ts). */
+  readonly evicted: (client: Client, why: string) => void
   readonly closed: (connection: { readonly client: Client }) => void
 }

@@ -21,6 +21,9 @@ import type { Server } from "../commands/Command.js"
 import * as Commands from "../commands/Commands.js"
 import { CommandStats } from "../metrics/CommandStats.js"
 import * as ServerFigures from "../metrics/ServerFigures.js"
+import { ClientMemory } from "../state/ClientMemory.js"
+import type { Fullness } from "../state/ClientMemory.js"
+import * as ConnectedClient from "../state/ConnectedClient.js"
 import { Downloads } from "../state/Downloads.js"
 import * as EncodingSettings from "../state/EncodingSettings.js"
 import { Monitors } from "../state/Monitors.js"
@@ -48,7 +51,11 @@ export const CLOSE_GRACE_MILLIS = 2_000
 
 const TOO_MANY = Latin1.encode("-ERR max number of clients reached\r\n")
 
-export type Options = Checked & Pick<Server, "certificate" | "draw">
+const FOR_MEMORY = ", because memory is short. Give the node more memory"
+
+export type Options = Checked & Pick<Server, "certificate" | "draw"> & {
+  readonly fullness?: Fullness
+}
 
 type Needs = Node | Cache | Endpoints | EventLoop | Listener
 
@@ -88,18 +95,21 @@ export const make = (options: Options): Effect.Effect<Server, ListenError, Needs
       startedAtMillis: loop.nowMillis(),
       connections,
       connectionsLimit: options.connectionsLimit,
+      clientMemory: new ClientMemory(store, options.fullness),
       totals,
       rates: new Totals.Rates(totals, loop.monotonicMillis()),
       stats: new CommandStats(),
       nodeFigures: monitor.own,
-      slowLog: new SlowLog(loop.nowMillis),
+      slowLog: new SlowLog(loop.nowMillis, store.shares.slowLogBytes),
       find: Commands.find,
       encodings: EncodingSettings.make(),
       ...logsOf(fork)
     }
     yield* listenTo(server)
     yield* monitor.addServer(Figure.bind(ServerFigures.table, { server }))
-    const acceptor = acceptorOf(connections, makeShared(connections, node, server, options), fork)
+    const warning = warningOf(fork)
+    const shared = makeShared(connections, node, server, options, warning)
+    const acceptor = acceptorOf(connections, shared, fork, warning)
     const bound = yield* Effect.acquireRelease(
       (yield* Listener).listen(acceptor),
       (listener) => close(node, server, listener, connections)
@@ -109,27 +119,31 @@ export const make = (options: Options): Effect.Effect<Server, ListenError, Needs
     return server
   })
 
+const warningOf = (fork: (effect: Effect.Effect<void>) => void): Acceptor["warning"] => {
+  const warn = Warnings.make()
+  return (reason, message) => fork(warn({ reason, peer: "redis", message }))
+}
+
 const acceptorOf = (
   connections: Set<Connection>,
   shared: Shared,
-  fork: (effect: Effect.Effect<void>) => void
+  fork: (effect: Effect.Effect<void>) => void,
+  warning: Acceptor["warning"]
 ): Acceptor => {
-  const { connectionsLimit, totals } = shared.server
-  const warn = Warnings.make()
-  const warning = (reason: string, message: string) =>
-    fork(warn({ reason, peer: "redis", message }))
+  const { clientMemory, connectionsLimit, totals } = shared.server
   const observe = observerOf(shared.server, fork)
   let lastId = 0
   return {
     warning,
     room: () => connectionsLimit - connections.size,
     accept: (socket) => {
-      if (connections.size >= connectionsLimit) {
+      const isAtLimit = connections.size >= connectionsLimit
+      if (isAtLimit || !clientMemory.admitsConnection()) {
         totals.rejectedConnections++
         socket.writeAll([TOO_MANY])
         socket.destroySoon()
-        const message = `${connectionsLimit} Redis clients are connected: more are refused`
-        return warning("connections", message)
+        const message = `${connections.size} Redis clients are connected: more are refused`
+        return warning("connections", isAtLimit ? message : message + FOR_MEMORY)
       }
       totals.connections++
       connections.add(new Connection(socket, ++lastId, shared))
@@ -162,15 +176,16 @@ const logsOf = (fork: (effect: Effect.Effect<void>) => void): Pick<Server, "advi
 
 /**
  * Returns a function to call for each new connection. While any client is connected, the server
- * checks ten times a second for a new leader, and samples the counters from which INFO computes
- * rates. Effect's `Schedule` is not used: on an idle node, it would cost more CPU time than these
- * two jobs.
+ * checks ten times a second for a new leader and for short memory, and samples the counters from
+ * which INFO computes rates. Effect's `Schedule` is not used: on an idle node, it would cost more
+ * CPU time than these jobs.
  */
 const observerOf = (server: Server, fork: (effect: Effect.Effect<void>) => void): () => void => {
   const checkMaster = SwitchMaster.make(server)
   let isObserving = false
   const look: Effect.Effect<void> = Effect.suspend(() => {
     checkMaster()
+    server.clientMemory.check()
     server.rates.sample(server.loop.monotonicMillis())
     isObserving = server.connections.size > 0
     return isObserving ? Effect.delay(look, SwitchMaster.CHECK_MILLIS) : Effect.void
@@ -194,7 +209,8 @@ const makeShared = (
   connections: Set<Pick<Connection, "client">>,
   node: Node["Type"],
   server: Server,
-  { reads }: Options
+  { reads }: Options,
+  warning: Acceptor["warning"]
 ): Shared => ({
   node,
   server,
@@ -203,9 +219,18 @@ const makeShared = (
   out: makeWriter(server),
   turns: new ConnectionTurns(server.store, server.loop),
   slices: new TimeSlices(server.loop),
+  evicted: (client, why) => {
+    server.totals.evictedClients++
+    warning(
+      "memory",
+      `closed the connection of ${client.address()}, because memory is short: ${why}. Let ` +
+        "clients send less at once and read their replies, or give the node more memory"
+    )
+  },
   closed: (connection) => {
     connections.delete(connection)
     server.subscriptions.removeAll(connection.client)
+    ConnectedClient.dropNames(connection.client)
     server.monitors.remove(connection.client)
     server.downloads?.end(connection.client.id)
   }

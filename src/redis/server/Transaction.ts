@@ -81,6 +81,10 @@ interface Refusals {
 /** Estimated memory overhead. Counted once per request, and once per argument. */
 const OVERHEAD_BYTES = 16
 
+/** About what V8 takes for a queued command without its arguments, and for a watched key. */
+const QUEUED_BYTES = 200
+const WATCHED_BYTES = 450
+
 const sizeOf = (words: Words): number =>
   words.reduce((sum, { length }) => sum + OVERHEAD_BYTES + length, OVERHEAD_BYTES)
 
@@ -109,10 +113,32 @@ export class Transaction {
   readonly #watched = new Map<string, Watched>()
   /** Where `#watched` is registered; undefined until the first WATCH. */
   #watches: Watches | undefined
+  #watchedBytes = 0
+  /** The memory of the queue, with all buffers of which its arguments are views. */
+  #heldBytes = 0
+  #lastBuffer: ArrayBufferLike | undefined
+  #endedBytes = 0
+
+  get memoryBytes(): number {
+    return this.#heldBytes + this.#endedBytes + this.#watchedBytes
+  }
+
+  /** Returns the memory of a queue that has just ended, which its EXEC holds from now on. */
+  takeEnded(): number {
+    const bytes = this.#endedBytes
+    this.#endedBytes = 0
+    return bytes
+  }
+
+  close(): void {
+    this.#end()
+    this.unwatchAll()
+  }
 
   unwatchAll(): void {
     for (const watched of this.#watched.values()) this.#watches?.unwatch(watched)
     this.#watched.clear()
+    this.#watchedBytes = 0
   }
 
   usage(): Pick<Usage, "queuedBytes" | "queuedCommands"> {
@@ -175,9 +201,15 @@ export class Transaction {
     if (this.#queueBytes > Command.LIMIT_BYTES) {
       this.#isFailed = true
       this.#queue = []
+      this.#heldBytes = 0
       return Requests.failed(TOO_LONG, false)
     }
     this.#queue?.push(queued)
+    const { buffer } = words[0]!
+    // Each argument of an inline command has a buffer of its own.
+    if (buffer !== this.#lastBuffer) this.#heldBytes += Math.max(buffer.byteLength, sizeOf(words))
+    this.#lastBuffer = buffer
+    this.#heldBytes += QUEUED_BYTES + Requests.WORD_BYTES * words.length
     const refusals = this.#refusals
     // Refuse every command while memory is full, not only writes, as Redis does.
     const run: Run = (_, out, _client, server) => {
@@ -297,7 +329,9 @@ export class Transaction {
     yield* over([words], (word) => {
       const key = Key.fromBytes(word)
       const id = `${database} ${key}`
-      if (!this.#watched.has(id)) this.#watched.set(id, watches.watch(key, database))
+      if (this.#watched.has(id)) return word.length
+      this.#watched.set(id, watches.watch(key, database))
+      this.#watchedBytes += WATCHED_BYTES + key.length + id.length
       return word.length
     })
     out.simple("OK")
@@ -318,6 +352,9 @@ export class Transaction {
   #end(): void {
     this.#queue = undefined
     this.#queueBytes = 0
+    this.#endedBytes = this.#heldBytes
+    this.#heldBytes = 0
+    this.#lastBuffer = undefined
     this.#isFailed = false
   }
 }

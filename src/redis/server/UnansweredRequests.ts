@@ -7,7 +7,7 @@ import type { Before } from "../../node/Node.js"
 import { Pipeline } from "../../node/requests/Pipeline.js"
 import type { Client, Server } from "../commands/Command.js"
 import { pendingReply } from "./PendingReply.js"
-import type { PendingReply } from "./PendingReply.js"
+import type { Outcome, PendingReply } from "./PendingReply.js"
 import type { Request } from "./Request.js"
 
 /**
@@ -37,6 +37,7 @@ export interface Waiting {
   sinceMillis: number
   readonly isRead: boolean
   readonly heldBytes: number
+  readonly overheadBytes: number
   /** Whether the reply was begun, which means that the request has been executed. */
   isStarted: boolean
 }
@@ -55,6 +56,8 @@ export class UnansweredRequests extends Pipeline<Waiting> {
   /** Number of unanswered reads, writes and tasks. `Local` commands, such as PING, do not count. */
   #inFlight = 0
   #heldBytes = 0
+  /** The overhead of the requests, and the answers of the writes among them. */
+  #otherBytes = 0
   /**
    * Whether a request is in flight that must run alone: a `Task` command, or an EXEC with
    * `prepare`. Until it is answered, only `Local` requests may start.
@@ -72,7 +75,12 @@ export class UnansweredRequests extends Pipeline<Waiting> {
   }
 
   get isFull(): boolean {
-    return this.length >= UNANSWERED_LIMIT || this.#heldBytes >= UNANSWERED_LIMIT_BYTES
+    return this.length >= UNANSWERED_LIMIT || this.#heldBytes >= UNANSWERED_LIMIT_BYTES ||
+      (this.length > 0 && this.memoryBytes >= this.#server.clientMemory.requestsLimitBytes)
+  }
+
+  get memoryBytes(): number {
+    return this.#heldBytes + this.#otherBytes + this.#keptBytes
   }
 
   /**
@@ -103,11 +111,18 @@ export class UnansweredRequests extends Pipeline<Waiting> {
     super.add(waiting)
     const { request: { kind, plan } } = waiting
     this.#heldBytes += waiting.heldBytes
+    this.#otherBytes += waiting.overheadBytes
     if (kind === "Local") return
     this.#inFlight++
     // While `prepare` runs, a later write must wait, or it would enter the Raft log first.
     this.#isExclusive = kind === "Task" || (kind === "Exec" && plan.prepare !== undefined)
     if (isInTurn(waiting)) this.#inTurn++
+  }
+
+  resolve(pending: PendingReply, outcome: Outcome): void {
+    pending.outcome = outcome
+    pending.pushes = this.#pushes()
+    this.#otherBytes += answerBytes(outcome)
   }
 
   /** Lets the duration of the newest request count from this time, without its waiting. */
@@ -120,6 +135,7 @@ export class UnansweredRequests extends Pipeline<Waiting> {
     const { first } = this
     if (first === undefined) return
     this.#heldBytes -= first.heldBytes
+    this.#otherBytes -= first.overheadBytes + answerBytes(first.pending.outcome)
     if (first.request.kind !== "Local") this.#inFlight--
     if (isInTurn(first)) this.#inTurn--
     super.shift()
@@ -150,6 +166,9 @@ export class UnansweredRequests extends Pipeline<Waiting> {
     read.pending = pendingReply({ _tag: "Computed", write }, this.#pushes())
   }
 }
+
+const answerBytes = (outcome: Outcome | undefined): number =>
+  outcome?._tag === "Done" ? outcome.answer.length : 0
 
 const isInTurn = ({ isRead, request: { command } }: Waiting): boolean =>
   isRead && (command?.kind !== "Read" || command.runEarly === undefined)

@@ -71,6 +71,8 @@ export class ClientCaching {
   isCachingSet = false
   /** Whether a notification was lost because the REDIRECT target has disconnected. */
   isBroken = false
+  /** The memory of `mode.prefixes`. */
+  prefixesBytes = 0
   #waiting: Array<Batch> = []
   /** Whether the connection is already scheduled to write the waiting batches. */
   #isPushed = false

@@ -2,6 +2,7 @@
  * The state of one client connection that commands read and change: its user, its protocol version
  * and settings, and what the client has said about itself, such as its name.
  */
+import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { ClientConnection } from "../../connect/server/ClientConnection.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
 import type { ReadMode } from "../../node/Node.js"
@@ -116,6 +117,7 @@ export const make = (
   command: "",
   replies: "on",
   subscribed: Subscriptions.nothing(),
+  subscribedBytes: 0,
   protocol: 2,
   database: 0,
   lacksDatabase: false,
@@ -128,6 +130,25 @@ export const make = (
   blocked: undefined,
   link: undefined
 })
+
+/** The memory of what the client's commands have left behind. */
+export const memoryBytes = (self: Client): number =>
+  self.name.length + self.libraryName.length + self.libraryVersion.length + self.subscribedBytes +
+  (self.caching?.prefixesBytes ?? 0) + (self.link?.memoryBytes ?? 0)
+
+/** A client that has gone may still be the target of a REDIRECT. */
+export const dropNames = (self: Client): void => {
+  self.name = self.libraryName = self.libraryVersion = ""
+}
+
+/** CLIENT LIST and the slow log show this much of a name. */
+export const SHOWN_NAME_BYTES = 1024
+
+/** Copies a long name's beginning, because a slice would keep all of it. */
+export const shownName = (name: string): string =>
+  name.length <= SHOWN_NAME_BYTES
+    ? name
+    : Latin1.decode(Latin1.encode(name.slice(0, SHOWN_NAME_BYTES)), 0, SHOWN_NAME_BYTES)
 
 /**
  * Whether the server calls itself a cluster to this client. Redis Cluster has only database 0, so a

@@ -9,6 +9,7 @@ import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Command from "../../kv/Command.js"
 import type { Words } from "../../kv/Command.js"
 import type { Description } from "../../kv/commands/Description.js"
+import { shownName } from "./ConnectedClient.js"
 import type { Client } from "./ConnectedClient.js"
 import * as Settings from "./Settings.js"
 import type { Setting } from "./Settings.js"
@@ -28,6 +29,9 @@ export const WORD_LIMIT_BYTES = 128
  * because few entries are ever shown. A larger one is shortened before it is stored.
  */
 const KEPT_BYTES = 1_024
+
+/** About what an entry takes in memory, and each of its shortened arguments. */
+const PART_BYTES = 400
 
 const MILLI_MICROS = 1_000
 
@@ -63,9 +67,12 @@ export class SlowLog {
   /** The newest is last. Holds up to twice `entriesLimit`, to remove old entries in batches. */
   #entries: Array<Kept> = []
   #lastId = -1
+  #bytes = 0
+  readonly #limitBytes: number
   readonly #nowMillis: () => number
 
-  constructor(nowMillis: () => number) {
+  constructor(nowMillis: () => number, limitBytes = Infinity) {
+    this.#limitBytes = limitBytes
     this.#nowMillis = nowMillis
   }
 
@@ -83,23 +90,29 @@ export class SlowLog {
   }
 
   clear(): void {
-    this.#entries = []
+    this.#drop(Infinity)
   }
 
   /** Records a request, if it executed a command without the flag `skip_slowlog`. */
   add(request: Request, encoded: Uint8Array | undefined, client: Client, millis: number): void {
     const words = wordsOf(request, encoded)
     if (words === undefined) return
-    this.#entries.push({
+    const kept: Kept = {
       id: ++this.#lastId,
       atSeconds: Math.floor(this.#nowMillis() / 1000),
       micros: Math.round(millis * MILLI_MICROS),
       words,
       address: client.address(),
-      clientName: client.name
-    })
-    const extra = this.#entries.length - this.entriesLimit
-    if (extra > this.entriesLimit) this.#entries.splice(0, extra)
+      clientName: shownName(client.name)
+    }
+    const count = this.#entries.push(kept)
+    this.#bytes += sizeOf(kept)
+    if (count > 2 * this.entriesLimit) this.#drop(count - this.entriesLimit)
+    else if (this.#bytes > this.#limitBytes) this.#drop(Math.ceil(count / 2))
+  }
+
+  #drop(count: number): void {
+    for (const kept of this.#entries.splice(0, count)) this.#bytes -= sizeOf(kept)
   }
 
   readonly settings: ReadonlyArray<Setting> = [
@@ -117,6 +130,10 @@ export class SlowLog {
     )
   ]
 }
+
+const sizeOf = ({ clientName, words }: Kept): number =>
+  PART_BYTES + clientName.length +
+  (ArrayBuffer.isView(words) ? words.length : PART_BYTES * words.length)
 
 /** Returns what to store of a request. The arguments of a write are only in its encoded command. */
 const wordsOf = (

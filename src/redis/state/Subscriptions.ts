@@ -31,9 +31,16 @@ export interface Subscriber {
   readonly push: (message: WriteReply) => void
   /** The channels and patterns to which the client subscribes. Changed only by Subscriptions.ts. */
   readonly subscribed: Subscribed
+  /** The memory of these subscriptions. */
+  subscribedBytes: number
   /** The permissions of the client's user. Changed only by acl/Login.ts. */
   permissions: Permissions.Permissions
 }
+
+/** About what V8 takes for a subscription besides its name. */
+const OVERHEAD_BYTES = 300
+
+const sizeOf = (name: string): number => OVERHEAD_BYTES + name.length
 
 export const nothing = (): Subscribed => ({
   channel: new Set(),
@@ -117,6 +124,7 @@ export class Subscriptions {
   }
 
   add(client: Subscriber, kind: Kind, name: string): void {
+    if (!client.subscribed[kind].has(name)) client.subscribedBytes += sizeOf(name)
     client.subscribed[kind].add(name)
     const clients = this.#clients[kind].get(name) ?? new Set()
     this.#clients[kind].set(name, clients.add(client))
@@ -124,7 +132,7 @@ export class Subscriptions {
   }
 
   remove(client: Subscriber, kind: Kind, name: string): void {
-    client.subscribed[kind].delete(name)
+    if (client.subscribed[kind].delete(name)) client.subscribedBytes -= sizeOf(name)
     const clients = this.#clients[kind].get(name)
     if (clients?.delete(client) !== true) return
     if (clients.size === 0) this.#clients[kind].delete(name)

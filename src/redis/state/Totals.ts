@@ -6,6 +6,7 @@
 export interface Totals {
   connections: number
   rejectedConnections: number
+  evictedClients: number
   commands: number
   /** Bytes received from clients, and bytes written to them. */
   inputBytes: number
@@ -21,6 +22,7 @@ export interface Totals {
 const NOTHING: Totals = {
   connections: 0,
   rejectedConnections: 0,
+  evictedClients: 0,
   commands: 0,
   inputBytes: 0,
   outputBytes: 0,

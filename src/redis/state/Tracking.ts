@@ -13,7 +13,7 @@
  * log shows the state at its own log index, but its reply is written later. If a key changes in
  * between, the client is notified directly after the reply.
  */
-import { LIMITS, TrackingTable } from "../../access/TrackingTable.js"
+import { limitsOf, TrackingTable } from "../../access/TrackingTable.js"
 import type { Key } from "../../kv/Key.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
@@ -30,6 +30,9 @@ import type { Setting } from "./Settings.js"
  * clients that have read them takes a few milliseconds.
  */
 export const EVICTED_AT_ONCE_LIMIT = 1_000
+
+/** About what V8 takes for a prefix besides its bytes. */
+const PREFIX_BYTES = 450
 
 const unknown = (): Change => ({ index: Infinity, writer: undefined })
 
@@ -62,7 +65,7 @@ export class Tracking implements Observer {
   /** Whether `#evict` is scheduled to run again. */
   #isEvicting = false
 
-  constructor(store: Store, loop: EventLoop["Type"], limits = LIMITS) {
+  constructor(store: Store, loop: EventLoop["Type"], limits = limitsOf(store.shares)) {
     this.#loop = loop
     this.#store = store
     this.#table = new TrackingTable(limits)
@@ -96,6 +99,10 @@ export class Tracking implements Observer {
     return this.#table.items
   }
 
+  get bytes(): number {
+    return this.#table.bytes
+  }
+
   get prefixes(): number {
     return this.#broadcasts.size
   }
@@ -112,6 +119,8 @@ export class Tracking implements Observer {
     for (const prefix of mode.prefixes ?? []) this.#broadcasts.join(caching, prefix)
     const prefixes = mode.prefixes && new Set([...caching.mode?.prefixes ?? [], ...mode.prefixes])
     caching.mode = { ...mode, prefixes }
+    caching.prefixesBytes = 0
+    for (const { length } of prefixes ?? []) caching.prefixesBytes += PREFIX_BYTES + length
     caching.isBroken = false
   }
 
@@ -119,6 +128,7 @@ export class Tracking implements Observer {
     if (caching === undefined) return
     for (const prefix of caching.mode?.prefixes ?? []) this.#broadcasts.leave(caching, prefix)
     caching.mode = undefined
+    caching.prefixesBytes = 0
     caching.isCachingSet = false
     caching.isBroken = false
   }
@@ -127,6 +137,7 @@ export class Tracking implements Observer {
     this.stop(client)
     if (client.caching === undefined) return
     this.#clients.delete(client.caching)
+    this.#table.forget(client.caching)
     if (this.#clients.size > 0) return
     this.#store.observers.delete(this)
     this.#table.clear()

@@ -11,6 +11,7 @@ import type { Client, Server } from "../../../src/redis/commands/Command.js"
 import * as Commands from "../../../src/redis/commands/Commands.js"
 import * as Unsupported from "../../../src/redis/commands/Unsupported.js"
 import { CommandStats } from "../../../src/redis/metrics/CommandStats.js"
+import { ClientMemory } from "../../../src/redis/state/ClientMemory.js"
 import { Monitors } from "../../../src/redis/state/Monitors.js"
 import { Notifications } from "../../../src/redis/state/Notifications.js"
 import { SlowLog } from "../../../src/redis/state/SlowLog.js"
@@ -61,6 +62,7 @@ const connection = () => {
     rates: new Totals.Rates(totals, 0),
     stats: new CommandStats(),
     nodeFigures: Monitor.make(node, node.store).own,
+    clientMemory: new ClientMemory(node.store),
     slowLog: new SlowLog(Date.now),
     find: Commands.find,
     encodings: [],
@@ -87,6 +89,7 @@ const connection = () => {
     replies: "on",
     kill: () => {},
     push: () => {},
+    subscribedBytes: 0,
     subscribed: Subscriptions.nothing(),
     protocol: 2,
     countsAccess: true,

@@ -28,6 +28,7 @@ const waitingFor = (line: string): Waiting => {
     sinceMillis: 0,
     isRead: request.kind === "Read",
     heldBytes: Requests.heldBytes(request),
+    overheadBytes: 0,
     isStarted: false
   }
 }

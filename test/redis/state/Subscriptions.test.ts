@@ -16,7 +16,13 @@ const listener = (id: number) => {
     tell(out)
     heard.push(textOf(out).split("\r\n").slice(2).join(" "))
   }
-  const client = { id, push, subscribed: Subscriptions.nothing(), permissions: Permissions.ALL }
+  const client = {
+    id,
+    push,
+    subscribed: Subscriptions.nothing(),
+    subscribedBytes: 0,
+    permissions: Permissions.ALL
+  }
   return { client, heard }
 }
 

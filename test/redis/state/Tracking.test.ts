@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { setImmediate } from "node:timers/promises"
-import { LIMITS } from "../../../src/access/TrackingTable.js"
+import type { Limits } from "../../../src/access/TrackingTable.js"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Command from "../../../src/kv/Command.js"
 import type { Key } from "../../../src/kv/Key.js"
@@ -27,7 +27,7 @@ const broadcast = (...prefixes: ReadonlyArray<string>): Mode => ({
 })
 
 /** A node: a store that executes commands, and clients that receive invalidation messages. */
-const node = (limits = LIMITS) => {
+const node = (limits?: Limits) => {
   const store = new Store.Store()
   const tracking = new Tracking(store, EventLoopLive.service, limits)
   let index = 0

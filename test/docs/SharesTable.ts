@@ -1,0 +1,37 @@
+/** The table of shares in docs/limits.md. */
+import * as MemoryShares from "../../src/base/MemoryShares.js"
+import { row } from "./LimitsTable.js"
+
+const MIB = 1024 * 1024
+
+/** The machine and its heap, in MiB. */
+const SIZES = [[256, 128], [512, 256], [1024, 512], [4096, 2048], [16_384, 4096]] as const
+
+const holders: Readonly<Record<keyof MemoryShares.Shares, readonly [string, string]>> = {
+  keysBytes: ["keys", "keys are evicted, or writes are refused with `-OOM`"],
+  queueBytes: ["each queue of writes", "writes are refused with `-TRYAGAIN`, or wait"],
+  clientsBytes: ["all connections together", "the largest may be closed"],
+  trackingBytes: [
+    "keys tracked for Redis clients, and as much for near caches",
+    "some keys are invalidated"
+  ],
+  messagesBytes: ["latest messages", "the oldest are dropped"],
+  slowLogBytes: ["slow log", "the older half is dropped"]
+}
+
+const columns = SIZES.map(([machine, heap]) =>
+  MemoryShares.of({ machineBytes: machine * MIB, heapBytes: heap * MIB })
+)
+
+export const shares = (): string =>
+  [
+    row("machine / heap", ...SIZES.map((sizes) => sizes.join(" / ")), "above the share"),
+    row("---", ...SIZES.map(() => "--:"), "---"),
+    ...Object.entries(holders).map(([name, [what, above]]) =>
+      row(
+        what,
+        ...columns.map((each) => `${Math.floor(each[name as keyof typeof each] / MIB)}`),
+        above
+      )
+    )
+  ].join("\n")
