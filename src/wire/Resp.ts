@@ -126,10 +126,9 @@ export class Parser {
   /** Frees all input. Nothing more can be parsed. */
   close(): void {
     this.broken = true
-    this.buffer = EMPTY
     this.bounds = []
     this.request = NO_REQUEST
-    this.from = this.at = this.end = 0
+    this.dropBuffer()
   }
 
   /**
@@ -146,7 +145,10 @@ export class Parser {
       return
     }
     if (!this.owned || this.end + chunk.length > this.buffer.length) {
-      this.move(kept + chunk.length + (kept > chunk.length ? kept : 0))
+      // The last argument says where the request ends, so a long value needs no spare room.
+      const isLast = this.missingArguments === 1 && this.missingBytes > this.end - this.at
+      const restBytes = isLast ? this.at + this.missingBytes - this.end : Infinity
+      this.move(kept + chunk.length + (kept > chunk.length ? Math.min(kept, restBytes) : 0))
     }
     this.buffer.set(chunk, this.end)
     this.end += chunk.length
@@ -167,12 +169,7 @@ export class Parser {
    */
   private readStart(): Progress | undefined {
     if (this.at === this.end) {
-      this.buffer = EMPTY
-      this.from =
-        this.at =
-        this.end =
-        this.searched =
-          0
+      this.dropBuffer()
       return "Incomplete"
     }
     if (this.buffer[this.at] !== ASTERISK) return this.readInline()
@@ -251,6 +248,7 @@ export class Parser {
       request[index] = new Uint8Array(memory, byteOffset + from, bounds[2 * index + 1]! - from)
     }
     this.request = request
+    if (this.at === this.end) this.dropBuffer()
     return "Request"
   }
 
@@ -303,6 +301,12 @@ export class Parser {
     this.close()
     this.message = `ERR Protocol error: ${message}`
     return "Broken"
+  }
+
+  private dropBuffer(): void {
+    this.buffer = EMPTY
+    this.from = this.at = this.end = 0
+    this.searched = 0
   }
 
   /** Moves the bytes that are still needed to the front of a new buffer. */

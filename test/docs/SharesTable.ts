@@ -10,6 +10,7 @@ const SIZES = [[256, 128], [512, 256], [1024, 512], [4096, 2048], [16_384, 4096]
 const holders: Readonly<Record<keyof MemoryShares.Shares, readonly [string, string]>> = {
   keysBytes: ["keys", "keys are evicted, or writes are refused with `-OOM`"],
   queueBytes: ["each queue of writes", "writes are refused with `-TRYAGAIN`, or wait"],
+  logBytes: ["latest entries of the log", "older ones are read from the disk"],
   clientsBytes: ["all connections together", "the largest may be closed"],
   trackingBytes: [
     "keys tracked for Redis clients, and as much for near caches",

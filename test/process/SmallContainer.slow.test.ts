@@ -128,7 +128,7 @@ describe("a node in a small container", () => {
       for (let batch = 0; batch < 24; batch++) await write(client, batch)
       await once(await stall(node, encode(["MGET", ...times(3_000, String)])), "readable")
     }
-    await node.program.said(/grew during its long reply/)
+    await node.program.said(/its long reply/)
   })
 
   it("outlives a message that matches many patterns with many sets", async () => {

@@ -53,7 +53,8 @@ export const problems: Readonly<Record<string, FigureCheck>> = {
     return info["state"] === "leader" && info["maxmemory_policy"] === "noeviction" &&
       used > MEMORY_SHARE &&
       `the keys take ${percent(used)} of the memory limit of ${id}, and none can be evicted. ` +
-        "Raise --max-memory, or delete keys"
+        (limitBytes === Number(info["maxmemory"]) ? "Raise --max-memory" : "Give it more memory") +
+        ", or delete keys"
   },
   certificate: (id, info) => {
     const end = new Date(1_000 * Number(info["tls_certificate_expiry"]))

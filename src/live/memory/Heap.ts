@@ -13,6 +13,8 @@ export interface Statistics {
 export const machineBytes = (): number =>
   Math.min(totalmem(), process.constrainedMemory() || Infinity)
 
+export const processBytes = (): number => process.memoryUsage.rss()
+
 /** Bun's heap has no limit, and its `getHeapStatistics` visits every object. */
 const ofBun = (): Statistics => {
   const { external, heapUsed } = process.memoryUsage()

@@ -52,7 +52,7 @@ export const shares = (): MemoryShares.Shares =>
 /** Makes a measure of the fraction in use of the heap or of the machine, whichever is greater. */
 export const fullness = (): () => number => {
   const [heapBytes, machineBytes] = [sizeBytes(), Heap.machineBytes()]
-  return () => Math.max(Heap.oldBytes() / heapBytes, process.memoryUsage.rss() / machineBytes)
+  return () => Math.max(Heap.oldBytes() / heapBytes, Heap.processBytes() / machineBytes)
 }
 
 /**

@@ -118,9 +118,6 @@ const snapshot: Task["begin"] = (_words, _client, server, done) =>
     })
   )
 
-/** Maximum size of the piece of a backup in one reply. */
-const PIECE_BYTES = 1024 * 1024
-
 const backupErrors = {
   NoLeader: "CLUSTERDOWN No Raft leader: this node may lack acknowledged writes. Try again",
   Overloaded: "TRYAGAIN Too many requests are pending. Try again later",
@@ -149,7 +146,7 @@ const continueBackup: Task["begin"] = (words, client, { downloads }, done) => {
   const text = quotable(words[2]!, QUOTED_CHARACTERS)
   const offset = /^\d+$/.test(text) ? Number(text) : Infinity
   if (offset >= backup.sizeBytes) return done((out) => out.error(backupErrors.Offset))
-  backup.read(offset, PIECE_BYTES, (piece) => {
+  backup.read(offset, downloads!.pieceBytes, (piece) => {
     if (piece === undefined || offset + piece.length === backup.sizeBytes) downloads?.end(client.id)
     done((out) => piece === undefined ? out.error(backupErrors.Unreadable) : out.bulk(piece))
   })

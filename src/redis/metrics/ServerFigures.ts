@@ -3,6 +3,7 @@
  * names that tools and client libraries look for. Fields of Redis that do not apply are omitted.
  */
 import { trackersOf } from "../../connect/server/Invalidations.js"
+import * as Heap from "../../live/memory/Heap.js"
 import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Figure.js"
 import type { Row, Table } from "../../live/metrics/Figure.js"
 import type { Client, Server } from "../commands/Command.js"
@@ -31,7 +32,7 @@ const otherBytes = (source: Source): number => {
   const { clientMemory, store } = source.server
   const knownBytes = store.usedBytes + store.frozenBytes + trackingBytes(source) +
     clientMemory.bytes
-  return Math.max(0, process.memoryUsage.rss() - knownBytes)
+  return Math.max(0, Heap.processBytes() - knownBytes)
 }
 
 const stats: Rows = [

@@ -6,7 +6,7 @@
  * decides whether any must be.
  *
  * What a long reply holds has no estimate: a frozen view, or the names that KEYS has found. Its
- * connection is closed if the process grows too much meanwhile.
+ * connection is closed if frozen views or the process grow too much meanwhile.
  */
 import type { Store } from "../../kv/store/Store.js"
 
@@ -18,6 +18,9 @@ export const SHORT = 0.75
 
 /** A long reply may take half of what was free when it began, and at least this much fullness. */
 const LEAST_GROWTH = 0.03
+
+/** Frozen views of this fraction of the keys may be a snapshot's, and not those of clients. */
+const SNAPSHOT_FRACTION = 1 / 8
 
 /** Connections are closed until this fraction of their share is in use, so sorting is rare. */
 const RELIEVED = 7 / 8
@@ -35,6 +38,8 @@ export const CONNECTION_BYTES = 64 * 1024
 /** The fraction that is in use of the heap or of the machine's memory, whichever is greater. */
 export type Fullness = () => number
 
+type Figures = Pick<Store, "frozenBytes" | "shares" | "usedBytes">
+
 /** One connection. Only `ClientMemory` changes its fields. */
 export class Holder {
   bytes = 0
@@ -49,7 +54,7 @@ export class Holder {
 }
 
 export class ClientMemory {
-  readonly #store: Pick<Store, "shares">
+  readonly #store: Figures
   readonly #fullness: Fullness
   readonly #holders = new Set<Holder>()
   /** Those in a long reply, with the fullness at which it ends. The next `check` sets that. */
@@ -57,7 +62,7 @@ export class ClientMemory {
   #bytes = 0
   #unmeasuredBytes = 0
 
-  constructor(store: Pick<Store, "shares">, fullness: Fullness = () => 0) {
+  constructor(store: Figures, fullness: Fullness = () => 0) {
     this.#store = store
     this.#fullness = fullness
   }
@@ -109,6 +114,14 @@ export class ClientMemory {
     this.#closeLargest()
     if (this.#ceilings.size === 0) return
     const fullness = this.#fullness()
+    const { frozenBytes, shares, usedBytes } = this.#store
+    if (fullness >= CROWDED && frozenBytes > shares.clientsBytes + SNAPSHOT_FRACTION * usedBytes) {
+      const [oldest] = this.#ceilings.keys()
+      this.#close(
+        oldest!,
+        `its long reply was the oldest, and frozen views held ${frozenBytes} bytes`
+      )
+    }
     const newCeiling = Math.max(SHORT, fullness + Math.max((1 - fullness) / 2, LEAST_GROWTH))
     for (const [holder, ceiling] of this.#ceilings) {
       if (ceiling === undefined) this.#ceilings.set(holder, newCeiling)

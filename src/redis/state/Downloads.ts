@@ -9,6 +9,10 @@ import type { Client } from "./ConnectedClient.js"
 /** A backup is released if its client asks for no piece for this long. */
 export const IDLE_LIMIT_MILLIS = 60_000
 
+/** Maximum size of the piece of a backup in one reply, and of one piece for each download. */
+const PIECE_BYTES = 1024 * 1024
+const ALL_PIECES_BYTES = 8 * PIECE_BYTES
+
 interface Download {
   readonly backup: Backup
   cancelTimeout: Cancel
@@ -24,6 +28,10 @@ export class Downloads {
   constructor(take: TakeBackup, after: EventLoop["Type"]["after"]) {
     this.#take = take
     this.#after = after
+  }
+
+  get pieceBytes(): number {
+    return Math.min(PIECE_BYTES, Math.ceil(ALL_PIECES_BYTES / this.#byClient.size))
   }
 
   /** Takes a backup for the client, in place of one that it may have. */

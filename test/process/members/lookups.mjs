@@ -1,4 +1,4 @@
-// For SmallContainer.slow.test.ts: `node lookups.mjs ADDRESS` looks up 80 MB of names, and stays.
+// For SmallContainer.slow.test.ts: `node lookups.mjs ADDRESS` looks up 12 MB of names, and stays.
 import { connect } from "raftcache/promise"
 
 const cache = await connect({
@@ -6,7 +6,7 @@ const cache = await connect({
   requestTimeout: 30_000,
   near: { maxBytes: "1mb" }
 })
-for (let first = 0; first < 20_000; first += 200) {
+for (let first = 0; first < 3_000; first += 200) {
   await cache.getMany(Array.from({ length: 200 }, (_, at) => `${first + at}`.padEnd(4_000, "x")))
 }
 console.log("looked up")

@@ -9,10 +9,10 @@ import {
 
 const MIB = 1024 * 1024
 
-const make = (fullness: number) => {
+const make = (fullness: number, frozenBytes = 0) => {
   const process = { fullness }
   const shares = { ...MemoryShares.ample, clientsBytes: 10 * MIB }
-  const memory = new ClientMemory({ shares }, () => process.fullness)
+  const memory = new ClientMemory({ shares, frozenBytes, usedBytes: 0 }, () => process.fullness)
   const closed: Array<string> = []
   const hold = (name: string, mib: number, isLong = false) => {
     const holder = memory.add(() => closed.push(name))
@@ -64,6 +64,13 @@ describe("the connections of a server", () => {
     closedAt(0.8)
     assert.deepStrictEqual(closedAt(0.89), ["early"])
     assert.deepStrictEqual(closedAt(0.91), ["early", "late"])
+  })
+
+  it("lose the oldest long reply if frozen views exceed their share", () => {
+    const { closedAt, hold } = make(0.2, 11 * MIB)
+    for (const name of ["old", "new"]) hold(name, 0, true)
+    assert.isEmpty(closedAt(0.2))
+    assert.deepStrictEqual(closedAt(CROWDED), ["old"])
   })
 
   it("admit no further one only if they are many and memory is short", () => {
