@@ -249,8 +249,10 @@ export const overheadBytes = (
   { command, kind, words }: Request,
   parser: Pick<Resp.Parser, "request">
 ): number => {
+  // Its arguments keep the whole buffer in which they arrived, for as long as it waits.
+  if (kind === "Wait") return AWAITED_BYTES * words.length + words[0]!.buffer.byteLength
   const kept = command?.kind === "Write" && command.replied !== undefined ? parser.request : words
-  return REQUEST_BYTES + kept.length * (kind === "Wait" ? AWAITED_BYTES : WORD_BYTES)
+  return REQUEST_BYTES + kept.length * WORD_BYTES
 }
 
 /** Size of a RESP line that gives a length, such as `$5`: the type byte, the number and CRLF. */

@@ -151,8 +151,11 @@ describe("a node whose maxmemory is lowered", () => {
         `used_memory_peak_human:${3 * KEY_BYTES}B`,
         `maxmemory:${2 * KEY_BYTES}`,
         `maxmemory_human:${2 * KEY_BYTES}B`,
+        `maxmemory_effective:${2 * KEY_BYTES}`,
         "maxmemory_policy:allkeys-random",
+        "evicted_clients:0",
         "evicted_keys:1",
+        "evicted_clients:0",
         "evicted_keys:0"
       ])
     }))

@@ -41,6 +41,14 @@ describe("the backup of a client", () => {
     assert.deepStrictEqual([downloads.use(1), released], [undefined, [1]])
   })
 
+  it("has shorter pieces while many clients download", () => {
+    const { begin, downloads } = make()
+    begin(1)
+    assert.strictEqual(downloads.pieceBytes, 1024 * 1024)
+    for (let id = 2; id <= 64; id++) begin(id)
+    assert.strictEqual(downloads.pieceBytes, 128 * 1024)
+  })
+
   it("is released when the client begins another one", () => {
     const { begin, downloads, released } = make()
     begin(1)
