@@ -32,6 +32,10 @@ export interface Shares {
   readonly queueBytes: number
   /** All connections together, when memory is short (redis/state/ClientMemory.ts). */
   readonly clientsBytes: number
+  /** The reply of one entry, beyond the size of the keys (kv/Entry.ts). */
+  readonly replyBytes: number
+  /** The frozen views of reads whose replies wait (kv/commands/BufferedReply.ts). */
+  readonly viewsBytes: number
   /** Each table of tracked keys: that of Redis clients, and that of near caches. */
   readonly trackingBytes: number
   /** The latest published messages. */
@@ -53,6 +57,8 @@ export const of = ({ heapBytes, machineBytes }: Sizes): Shares => {
     logBytes: Math.min(LOG_MOST_BYTES, part(1 / 64)),
     queueBytes: Math.min(QUEUE_MOST_BYTES, Math.max(QUEUE_LEAST_BYTES, part(1 / 16))),
     clientsBytes: part(1 / 8, 1 / 4),
+    replyBytes: part(1 / 8, 1),
+    viewsBytes: part(1 / 8, 1 / 3),
     trackingBytes: part(1 / 32, 1 / 8),
     messagesBytes: Math.min(MESSAGES_MOST_BYTES, part(1 / 64, 1 / 16)),
     slowLogBytes: part(1 / 128, 1 / 32)

@@ -38,8 +38,21 @@ export interface Entry {
  * Applies the command in `bytes`. Never throws. A command that cannot be decoded or executed gets
  * an error reply and changes nothing.
  */
-export const applyEntry = (entry: Entry, bytes: Uint8Array): Steps.Steps | void =>
-  applyCommand(entry, Command.decode(bytes))
+export const applyEntry = (entry: Entry, bytes: Uint8Array): Steps.Steps | void => {
+  entry.writer.limitBytes = replyLimitOf(entry)
+  return applyCommand(entry, Command.decode(bytes))
+}
+
+/** An encoded reply is one array, and V8 has none of twice this length. */
+const REPLY_MOST_BYTES = 2 ** 31
+
+/**
+ * A reply always has room for all that the entry can take out of the store. If no client waits, it
+ * is needed only as far as the table of clients keeps it, which must be the same on all replicas.
+ */
+const replyLimitOf = ({ isAsked, store }: Entry): number =>
+  ClientEntry.REPLY_LIMIT_BYTES +
+  (isAsked ? Math.min(REPLY_MOST_BYTES, store.usedBytes + store.shares.replyBytes) : 0)
 
 const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps.Steps | void => {
   const { store, writer } = entry

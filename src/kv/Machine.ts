@@ -114,6 +114,7 @@ export const read = (store: Store, query: Uint8Array, nowMillis?: number): Uint8
   if (command?.kind !== "Read") return EncodedReply.error(NOT_UNDERSTOOD)
   if (!fits(command.arity, words)) return EncodedReply.error(wrongArity(command.name))
   const { writer } = tools
+  writer.limitBytes = Infinity
   const context = { store: database, index: 0, featureLevel: Infinity, reply: writer, draw: 0 }
   Steps.finish(store.overdue.hide(nowMillis, () => command.run(words, context)))
   return writer.take()

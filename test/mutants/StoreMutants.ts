@@ -312,8 +312,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K42",
     "Memory that a frozen view still reads is reused",
     "kv/store/Keys.ts",
-    "    if (this.#views.shows(record)) this.#views.keep(record)\n    else this.#free(record)\n",
-    "    this.#free(record)\n"
+    "    else if (this.#views.shows(record)) this.#views.keep(record)\n",
+    ""
   ),
   own(
     "K43",

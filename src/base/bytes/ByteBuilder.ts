@@ -9,7 +9,7 @@ import * as VarInt from "./VarInt.js"
 const CHUNK_BYTES = 16 * 1024
 
 /** Maximum length of a piece that is copied when it is added. Only `join` copies longer ones. */
-const COPIED_BYTES = 1024
+const COPIED_BYTES = 4 * 1024
 
 export class ByteBuilder {
   #pieces: Array<Uint8Array> = []

@@ -105,7 +105,7 @@ function* finish(steps: Steps, ...applied: Parameters<typeof conclude>): Steps {
 const conclude = (entry: Entry, row: Row, command: Command.Command | undefined): void => {
   const { index, isAsked, store, writer } = entry
   // Deferred replies have no bound on their length or their work, so nobody gets them.
-  const isWhole = store.deferred.length === 0
+  const isWhole = store.deferred.length === 0 && !writer.isDropped
   const isShort = isWhole && writer.lengthBytes <= REPLY_LIMIT_BYTES
   const reply = isShort || (isWhole && isAsked) ? writer.take() : undefined
   if (reply === undefined) writer.forget()

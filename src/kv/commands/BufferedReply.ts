@@ -7,13 +7,18 @@
 import { Slab } from "../../base/bytes/Slab.js"
 import * as Steps from "../../base/Steps.js"
 import type { Words } from "../Command.js"
-import { isRead } from "../replies/DeferredReply.js"
-import type { DeferredReply } from "../replies/DeferredReply.js"
+import { isRead, VIEW_BYTES } from "../replies/DeferredReply.js"
+import type { DeferredRead, DeferredReply } from "../replies/DeferredReply.js"
 import * as EncodedReply from "../replies/EncodedReply.js"
 import type { Reply } from "../replies/Reply.js"
 import { ReplyDecoder } from "../replies/ReplyDecoder.js"
 import { ReplyEncoder } from "../replies/ReplyEncoder.js"
 import type { Context, DataCommand } from "./DataCommand.js"
+
+export const TOO_MANY_VIEWS = "ERR too many long reads wait for their replies at this node, so " +
+  "this read was not executed. Send fewer at once"
+
+const REFUSED: DeferredRead = { reply: (reply) => reply.error(TOO_MANY_VIEWS), end: () => {} }
 
 type Reading = Pick<DataCommand, "run" | "work">
 
@@ -33,6 +38,11 @@ export const read = (
   const isShort = bytes <= store.limits.lookedAtOnceBytes && words.length <= Steps.WORDS_AT_ONCE
   if (isShort) return run(words, context)
   const frozen = store.freeze()
+  if (store.shared.hasTooManyViews) {
+    // All replicas must freeze and defer: later costs and the table of clients depend on it.
+    frozen.end()
+    return writer.deferRead(REFUSED)
+  }
   writer.deferRead({
     reply: (reply) => run(words, { ...context, store: frozen, reply }),
     end: frozen.end
@@ -44,12 +54,6 @@ export interface BufferedReply {
   readonly bytes: number
   readonly give: (reply: Reply) => Steps.Steps | void
 }
-
-/**
- * Estimated memory that a frozen view of the store retains: the old versions of data that is
- * written while the view is open.
- */
-const VIEW_BYTES = 64 * 1024
 
 /** Short replies share buffers of this size. */
 const PIECE_BYTES = 16 * 1024

@@ -10,9 +10,11 @@ import * as Steps from "../../base/Steps.js"
 import type { Words } from "../Command.js"
 import type { Key } from "../Key.js"
 import * as Keys from "../Key.js"
+import { RefStack } from "../memory/RefStack.js"
 import { tooLong } from "../replies/Reply.js"
 import type { Reply } from "../replies/Reply.js"
 import type { Database } from "../store/Database.js"
+import { KeyRecord } from "../store/KeyRecord.js"
 import { keyAt } from "./DataCommand.js"
 import type { Context, Run } from "./DataCommand.js"
 import { onFrozen } from "./FrozenSteps.js"
@@ -63,11 +65,12 @@ export const keys: Run = (words, context) => {
 }
 
 function* findKeys(pattern: Matcher, { charge, reply, store }: Context): Steps.Steps {
-  const found: Array<Key> = []
+  // The names would take ten times the memory of the references, or far more.
+  const found = new RefStack()
   let lengthBytes = 0
   yield* Steps.over([store.keys.inOrder()], ({ held, name }) => {
     if (pattern.isMatch(name) && !store.isExpired(held)) {
-      found.push(name)
+      found.push(held.ref)
       lengthBytes += name.length
     }
     charge?.(pattern.steps)
@@ -75,10 +78,11 @@ function* findKeys(pattern: Matcher, { charge, reply, store }: Context): Steps.S
   })
   const { repliedBytes } = store.limits
   if (lengthBytes > repliedBytes) return reply.error(tooLong(repliedBytes))
-  reply.array(found.length)
-  yield* Steps.over([found], (key) => {
-    reply.text(key)
-    return key.length
+  reply.array(found.size)
+  yield* Steps.over([found.inOrder()], (ref) => {
+    const { name } = new KeyRecord(store.keys, ref)
+    reply.text(name)
+    return name.length
   })
 }
 

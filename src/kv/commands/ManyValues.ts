@@ -22,7 +22,7 @@ export const replyAll = (
 ): Steps.Steps | void => {
   if (sizeBytes > repliedBytes) return reply.error(tooLong(repliedBytes))
   reply.array(values.length)
-  if (sizeBytes > Steps.STEP_BYTES || values.length > Steps.WORDS_AT_ONCE) {
+  if (sizeBytes > Steps.STEP_BYTES) {
     return Steps.over([values], (value) => {
       replyOne(value, reply)
       return value?.length ?? 0
@@ -31,23 +31,34 @@ export const replyAll = (
   for (const value of values) replyOne(value, reply)
 }
 
+/** Values are copies. Those after this length are not kept, but found again for the reply. */
+const KEPT_BYTES = 1024 * 1024
+
+type Find = (word: Uint8Array) => Uint8Array | undefined
+
 /**
  * Replies to a request with many arguments. `valueOf` finds the value for each argument in a frozen
- * view of the store.
+ * view of the store. `findAgain` does the same, but counts no access.
  */
 export function* findAndReply(
   words: ReadonlyArray<Uint8Array>,
-  valueOf: (word: Uint8Array) => Uint8Array | undefined,
-  context: Context
+  valueOf: Find,
+  { reply, store: { limits: { repliedBytes } } }: Context,
+  findAgain = valueOf
 ): Steps.Steps {
   const values: Array<Uint8Array | undefined> = []
   let sizeBytes = 0
   yield* Steps.over([words], (word) => {
     const value = valueOf(word)
-    values.push(value)
-    sizeBytes += value?.length ?? 0
+    if ((sizeBytes += value?.length ?? 0) <= KEPT_BYTES) values.push(value)
     return word.length
   })
-  const rest = replyAll(values, sizeBytes, context)
-  if (rest !== undefined) yield* rest
+  if (sizeBytes > repliedBytes) return reply.error(tooLong(repliedBytes))
+  reply.array(words.length)
+  let at = 0
+  yield* Steps.over([words], (word) => {
+    const value = at < values.length ? values[at++] : findAgain(word)
+    replyOne(value, reply)
+    return value?.length ?? 0
+  })
 }

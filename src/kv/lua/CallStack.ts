@@ -7,6 +7,7 @@ import type { Variable } from "./Bytecode.js"
 import type { Context } from "./Context.js"
 import { ArgumentError, LuaError, runtimeError } from "./Errors.js"
 import { Closure, Frame, isList } from "./Frame.js"
+import { flattened } from "./JoinedStrings.js"
 import { metamethodOf, typeError } from "./Metamethods.js"
 import { INSTRUCTION_WORK } from "./Meter.js"
 import type { Meter } from "./Meter.js"
@@ -230,7 +231,9 @@ export class CallStack {
     const { chunkName } = this.context.environment
     const position = frame === undefined ? "" : `${chunkName}:${frame.current.line}: `
     this.meter.charge(value.length * INSTRUCTION_WORK)
-    return position + (error instanceof ArgumentError ? this.#blame(error.position, value) : value)
+    this.meter.reserve(value.length)
+    const message = error instanceof ArgumentError ? this.#blame(error.position, value) : value
+    return flattened(position + message)
   }
 
   /** The frame that is `level` calls below the running function, if it is one of the script. */

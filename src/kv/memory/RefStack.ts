@@ -42,6 +42,11 @@ export class RefStack {
     return ref
   }
 
+  /** The refs from the bottom of the stack to its top. */
+  *inOrder(): Generator<Ref> {
+    for (const block of this.#blocks) yield* block.subarray(1, 1 + block[0]!)
+  }
+
   /** Moves all refs of `other` to this stack. */
   takeAll(other: RefStack): void {
     for (const block of other.#blocks.splice(0)) this.#blocks.push(block)

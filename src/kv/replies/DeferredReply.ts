@@ -8,6 +8,9 @@
 import type { Steps } from "../../base/Steps.js"
 import type { Reply } from "./Reply.js"
 
+/** Estimated heap of a frozen view, most of which is its list of the tables of the index. */
+export const VIEW_BYTES = 64 * 1024
+
 /** A read that is executed when its reply is written. */
 export interface DeferredRead {
   readonly reply: (reply: Reply) => Steps | void
@@ -18,11 +21,11 @@ export interface DeferredRead {
   readonly end: () => void
 }
 
-/** Either a bulk string (as bytes or text) or a `DeferredRead`. */
-export type DeferredReply = Uint8Array | string | DeferredRead
+/** Either a bulk string or a `DeferredRead`. */
+export type DeferredReply = Uint8Array | DeferredRead
 
 export const isRead = (deferred: DeferredReply): deferred is DeferredRead =>
-  typeof deferred !== "string" && !ArrayBuffer.isView(deferred)
+  !ArrayBuffer.isView(deferred)
 
 /** Releases deferred replies that no client waits for. */
 export const endAll = (deferred: ReadonlyArray<DeferredReply>): void => {

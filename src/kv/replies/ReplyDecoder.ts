@@ -77,7 +77,6 @@ export class ReplyDecoder {
     // This does not happen, because a node that decodes a reply also has all its deferred replies.
     if (value === undefined) return reply.error(EncodedReply.UNREADABLE)
     if (ArrayBuffer.isView(value)) reply.bulk(value)
-    else if (typeof value === "string") reply.text(value)
     else {
       try {
         yield* value.reply(reply) ?? []

@@ -1,18 +1,32 @@
 /**
  * Encodes the replies of commands (EncodedReply.ts). A long value is copied only once, by `take`.
  *
- * The replies of a transaction may be far larger than its requests. So strings that would make the
- * encoded reply longer than a limit are deferred (DeferredReply.ts).
+ * The replies of a transaction may be far larger than its requests. So long values that would make
+ * the encoded reply longer than a limit are deferred (DeferredReply.ts). A list that would hold
+ * more memory than `limitBytes` is dropped as a whole, which its commands do not notice.
  */
 import { ByteBuilder } from "../../base/bytes/ByteBuilder.js"
 import type { Integer } from "../../base/bytes/Integer.js"
 import type { Slab } from "../../base/bytes/Slab.js"
 import * as Steps from "../../base/Steps.js"
+import { endAll, VIEW_BYTES } from "./DeferredReply.js"
 import type { DeferredRead, DeferredReply } from "./DeferredReply.js"
 import * as EncodedReply from "./EncodedReply.js"
 import type { Reply } from "./Reply.js"
 
+export const DROPPED = "ERR the request was executed, but its reply needs more memory than this " +
+  "node has for it, and was dropped. Ask for less at once"
+
+const dropped = EncodedReply.error(DROPPED)
+
+/**
+ * Values up to this fraction of `gatheredBytes` are copied and never deferred: as an object, each
+ * would take some hundred bytes of the heap.
+ */
+const COPIED = 1 / 16
+
 export class ReplyEncoder implements Reply {
+  limitBytes = Infinity
   /** The encoded reply, if it is neither a list nor a bulk string. */
   #encoded: Uint8Array = EncodedReply.nil
   /** The encoded reply, if it is a list or a bulk string. */
@@ -24,6 +38,10 @@ export class ReplyEncoder implements Reply {
    */
   #deferred: Array<DeferredReply> | undefined
   #gatheredBytes = 0
+  /** The memory of the deferred replies. A value that is replied many times counts once. */
+  #deferredBytes = 0
+  #buffers: Set<ArrayBufferLike> | undefined
+  #isDropped = false
 
   /**
    * Returns what was replied since the last call of `take` or `forget`. A caller that does not keep
@@ -40,17 +58,23 @@ export class ReplyEncoder implements Reply {
     return this.#pieces.lengthBytes > 0 ? this.#pieces.lengthBytes : this.#encoded.length
   }
 
+  /** Whether `take` would return the error `DROPPED`. */
+  get isDropped(): boolean {
+    return this.#isDropped
+  }
+
   /** Discards what was replied since the last call of `take` or `forget`. */
   forget(): void {
     this.#encoded = EncodedReply.nil
     this.#pieces.clear()
-    this.#isList = false
-    this.#deferred = undefined
+    this.#isList = this.#isDropped = false
+    this.#deferred = this.#buffers = undefined
+    this.#deferredBytes = 0
   }
 
   /**
-   * Begins the reply of a transaction of `count` commands. Values that would make the encoded reply
-   * longer than `gatheredBytes` are added to `deferred` instead.
+   * Begins the reply of a transaction of `count` commands. Long values that would make the encoded
+   * reply longer than `gatheredBytes` are added to `deferred` instead.
    */
   transaction(count: number, gatheredBytes: number, deferred: Array<DeferredReply>): void {
     this.array(count)
@@ -63,7 +87,8 @@ export class ReplyEncoder implements Reply {
    * executed at once.
    */
   deferRead(read: DeferredRead): void {
-    if (this.#deferred !== undefined) return this.#defer(this.#deferred, read)
+    if (!this.#hasRoom(VIEW_BYTES)) return read.end()
+    if (this.#deferred !== undefined) return this.#defer(read, VIEW_BYTES)
     Steps.finish(read.reply(this))
     read.end()
   }
@@ -86,18 +111,15 @@ export class ReplyEncoder implements Reply {
   }
 
   bulk(value: Uint8Array): void {
-    if (this.#deferred !== undefined && this.#isFull(value)) {
-      return this.#defer(this.#deferred, value)
-    }
+    if (this.#isDeferred(value)) return this.#deferValue(value)
+    if (!this.#hasRoom(value.length)) return
     if (this.#isList) this.#pieces.number(1 + value.length)
     this.#pieces.byte(EncodedReply.BULK)
     this.#pieces.bytes(value)
   }
 
   text(value: string): void {
-    if (this.#deferred !== undefined && this.#isFull(value)) {
-      return this.#defer(this.#deferred, value)
-    }
+    if (!this.#hasRoom(value.length)) return
     if (this.#isList) this.#pieces.number(1 + value.length)
     this.#pieces.byte(EncodedReply.BULK)
     this.#pieces.text(value)
@@ -152,6 +174,7 @@ export class ReplyEncoder implements Reply {
   keyedPair(): void {}
 
   #begin(kind: number, count: number): void {
+    if (!this.#hasRoom(0)) return
     if (this.#isList) this.#pieces.byte(EncodedReply.LIST_INSIDE)
     this.#isList = true
     this.#pieces.byte(kind)
@@ -163,18 +186,42 @@ export class ReplyEncoder implements Reply {
       this.#encoded = encoded
       return
     }
+    if (!this.#hasRoom(encoded.length)) return
     this.#pieces.number(encoded.length)
     this.#pieces.bytes(encoded)
   }
 
-  /** Whether this value would make the encoded reply longer than `#gatheredBytes`. */
-  #isFull({ length }: Uint8Array | string): boolean {
-    return this.#pieces.lengthBytes + length > this.#gatheredBytes
+  /** Drops the reply if it is a list that cannot hold so many bytes more. */
+  #hasRoom(bytes: number): boolean {
+    if (this.#isDropped) return false
+    const heldBytes = this.#pieces.lengthBytes + this.#deferredBytes
+    if (!this.#isList || heldBytes + bytes <= this.limitBytes) return true
+    if (this.#deferred !== undefined) endAll(this.#deferred.splice(0))
+    this.forget()
+    this.#isList = this.#isDropped = true
+    this.#encoded = dropped
+    return false
   }
 
-  #defer(deferred: Array<DeferredReply>, reply: DeferredReply): void {
+  #isDeferred({ length }: Uint8Array): boolean {
+    return this.#deferred !== undefined && length > COPIED * this.#gatheredBytes &&
+      this.#pieces.lengthBytes + length > this.#gatheredBytes
+  }
+
+  #deferValue(value: Uint8Array): void {
+    const buffers = this.#buffers ??= new Set()
+    const { buffer, length } = value
+    // A short buffer may be a copy that only this part of it keeps alive.
+    const heldBytes = buffer.byteLength <= this.#gatheredBytes ? buffer.byteLength : length
+    const bytes = buffers.has(buffer) ? 0 : heldBytes
+    buffers.add(buffer)
+    if (this.#hasRoom(bytes)) this.#defer(value, bytes)
+  }
+
+  #defer(reply: DeferredReply, bytes: number): void {
     this.#pieces.byte(EncodedReply.LIST_INSIDE)
     this.#pieces.byte(EncodedReply.DEFERRED)
-    deferred.push(reply)
+    this.#deferred!.push(reply)
+    this.#deferredBytes += bytes
   }
 }

@@ -191,7 +191,7 @@ function* tableOf(words: Words, meter: Meter): StepsTo<Table> {
 /** The text of what a script has raised. */
 export const messageOf = (error: Value, meter: Meter): string => {
   if (error instanceof Table) return toText(error.get("err"), meter) ?? "ERR unknown error"
-  const text = toText(error, meter)
+  const text = toText(error, meter)?.slice(0, ValueToReply.LINE_LIMIT_BYTES)
   return `ERR ${text ?? (typeof error === "boolean" ? String(error) : typeOf(error))}`
 }
 

@@ -5,6 +5,7 @@
 import { Sha1 } from "../../base/bytes/Sha1.js"
 import { STEP_BYTES } from "../../base/Steps.js"
 import { LuaError } from "../lua/Errors.js"
+import { flattened } from "../lua/JoinedStrings.js"
 import type { Meter } from "../lua/Meter.js"
 import { library } from "../lua/Native.js"
 import type { Body } from "../lua/Native.js"
@@ -114,7 +115,7 @@ export const VERSION = { REDIS_VERSION: "7.0.15", REDIS_VERSION_NUM: 0x07_00_0f 
 const FUNCTIONS = {
   call: call(true),
   pcall: call(false),
-  error_reply: wrapping((text) => ({ err: errorOf(text) })),
+  error_reply: wrapping((text) => ({ err: flattened(errorOf(text)) })),
   status_reply: wrapping((ok) => ({ ok })),
   sha1hex,
   log,

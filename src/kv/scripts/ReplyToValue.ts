@@ -17,6 +17,10 @@ import type { Reply } from "../replies/Reply.js"
 /** Estimated memory of an item besides its bytes and its place in a table. */
 const ITEM_BYTES = 16
 
+/** A full array grows by allocating this much for each item. Room is checked after so many. */
+const GROWTH_BYTES = 12
+const CHECKED_ITEMS = 2 ** 14
+
 /** The most items of one list. An array of V8 holds four times as many. */
 export const ITEMS_LIMIT = 2 ** 25
 
@@ -141,8 +145,12 @@ export class ReplyToValue implements Reply {
     if (this.#thrown !== undefined) return
     try {
       this.#meter.allocate(ITEM_BYTES + bytes)
+      // A long string is decoded in pieces, which are then joined.
+      this.#meter.reserve(2 * bytes)
       let value = make()
       for (let list = this.#open.at(-1); list !== undefined; list = this.#open.at(-1)) {
+        const { length } = list.items
+        if (length % CHECKED_ITEMS === 0) this.#meter.reserve(GROWTH_BYTES * length)
         if (list.items.push(value) < list.count) return
         this.#open.pop()
         value = this.#tableOf(list)

@@ -63,7 +63,7 @@ export class Supervision {
     for (let step = steps.next();; step = steps.next()) {
       const outcome = this.#trialIfLong()?.outcome
       if (step.done === true) return step.value
-      if ((outcome ?? "Keep") !== "Keep" || undo.isFull || !this.#hasRoom(0)) {
+      if ((outcome ?? "Keep") !== "Keep" || undo.isFull || !this.#hasRoom(undo.growthBytes)) {
         steps.return(undefined)
         return undefined
       }

@@ -27,7 +27,7 @@ import { lists } from "../types/list/Lists.js"
 import { MemberSet } from "../values/Members.js"
 import { SEARCH_BYTES, sequenceOf, sort } from "./SortOrder.js"
 import type { Sequence } from "./SortOrder.js"
-import { parse, valueFor } from "./SortRequest.js"
+import { parse, peek, valueFor } from "./SortRequest.js"
 import type { Find, Request } from "./SortRequest.js"
 
 /** Each value counts as this much longer, so that a result has a limited number of empty ones. */
@@ -67,8 +67,6 @@ function* eachValue(
     }
   }
 }
-
-const peek: Find = ({ store }, key) => store.find(key)
 
 /** Returns the error to reply if the result is too long. */
 function* refusalOf(

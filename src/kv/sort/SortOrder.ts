@@ -19,8 +19,8 @@ import { allocate, partOf } from "../values/Leaf.js"
 import { MemberSet, PLACE_BYTES } from "../values/Members.js"
 import { Tree } from "../values/Tree.js"
 import type { Value } from "../values/Value.js"
-import { valueFor } from "./SortRequest.js"
-import type { Request } from "./SortRequest.js"
+import { peek, valueFor } from "./SortRequest.js"
+import type { Find, Request } from "./SortRequest.js"
 
 /** Elements in some order, one in each item of a tree that no write changes. */
 export interface Sequence {
@@ -74,20 +74,13 @@ const numberOf = (weight: Uint8Array): number | undefined => {
 
 const RANK_BYTES = 4
 
-/**
- * An item that sorts by `weight`, a missing one first, and then by `rank`. The weight ends with two
- * zeros, and has a one after each zero of its own, so that it sorts before all that it begins.
- */
-const rankedItemOf = (weight: Uint8Array | undefined, rank: number): Uint8Array => {
-  const zeros = weight?.reduce((sum, byte) => sum + Number(byte === 0), 0) ?? 0
-  const item = allocate(1 + (weight?.length ?? 0) + zeros + 2 + RANK_BYTES)
-  let at = 0
-  item[at++] = Number(weight !== undefined)
-  for (const byte of weight ?? []) {
-    item[at++] = byte
-    if (byte === 0) item[at++] = 1
+/** An item that sorts by the rank of its weight, and then by its own. */
+const rankedItemOf = (weightRank: number, rank: number): Uint8Array => {
+  const item = allocate(2 * RANK_BYTES)
+  for (let at = 0; at < RANK_BYTES; at++) {
+    item[RANK_BYTES - 1 - at] = weightRank >>> 8 * at
+    item[2 * RANK_BYTES - 1 - at] = rank >>> 8 * at
   }
-  for (at = 1; at <= RANK_BYTES; at++) item[item.length - at] = rank >>> 8 * (at - 1)
   return item
 }
 
@@ -103,7 +96,11 @@ interface Order extends Pick<Sequence, "elementIn"> {
   ) => Uint8Array | undefined
 }
 
-const orderOf = ({ elementIn, tree }: Sequence, { by, isAlpha, isDescending }: Request): Order => {
+const orderOf = (
+  { elementIn, tree }: Sequence,
+  { by, isAlpha, isDescending }: Request,
+  weights: Tree
+): Order => {
   if (!isAlpha) {
     return {
       itemFor: (element, weight) => {
@@ -117,9 +114,34 @@ const orderOf = ({ elementIn, tree }: Sequence, { by, isAlpha, isDescending }: R
   // Elements of equal weight keep their order, even if the result is read backwards.
   const turned = (rank: number): number => isDescending ? tree.size - 1 - rank : rank
   return {
-    itemFor: (_, weight, rank) => rankedItemOf(weight, turned(rank)),
+    itemFor: (_, weight, rank) =>
+      rankedItemOf(weight === undefined ? 0 : 1 + weights.rankOf(weight), turned(rank)),
     elementIn: (item) => elementIn(tree.get(turned(rankIn(item))))
   }
+}
+
+/** Calls `visit` for each element. Returns false if the weights are too long together. */
+function* weigh(
+  source: Sequence,
+  { by, patternBytes }: Request,
+  context: Context,
+  find: Find,
+  visit: (element: Uint8Array, weight: Uint8Array | undefined) => void
+): StepsTo<boolean> {
+  const { repliedBytes } = context.store.limits
+  let weightBytes = 0
+  yield* Items.each(source.tree.items(), (held) => {
+    if (weightBytes > repliedBytes) return 0
+    const element = source.elementIn(held)
+    const weight = valueFor(by, element, context, find)
+    // The cost of the command cannot foresee these. Short ones are left out, to limit no size.
+    const moreBytes = by === "Element" ? 0 : Math.max(0, (weight?.length ?? 0) - VISIT_BYTES)
+    weightBytes += moreBytes
+    if (find === lookUp) context.charge?.(moreBytes)
+    visit(element, weight)
+    return SEARCH_BYTES + patternBytes + moreBytes
+  })
+  return weightBytes <= repliedBytes
 }
 
 /**
@@ -131,25 +153,24 @@ export function* sort(
   request: Request,
   context: Context
 ): StepsTo<Sequence | string> {
-  const { by, count, isDescending, offset, patternBytes } = request
-  const { repliedBytes } = context.store.limits
-  const { elementIn, itemFor } = orderOf(source, request)
-  const tree = new Tree()
-  let [rank, weightBytes, areValid] = [0, 0, true]
-  yield* Items.each(source.tree.items(), (held) => {
-    if (weightBytes > repliedBytes) return 0
-    const element = source.elementIn(held)
-    const weight = valueFor(by, element, context, lookUp)
-    // The cost of the command cannot foresee these. Short ones are left out, to limit no size.
-    const moreBytes = by === "Element" ? 0 : Math.max(0, (weight?.length ?? 0) - VISIT_BYTES)
-    weightBytes += moreBytes
-    context.charge?.(moreBytes)
+  const { by, count, isAlpha, isDescending, offset } = request
+  const [weights, tree] = [new Tree(), new Tree()]
+  const { elementIn, itemFor } = orderOf(source, request, weights)
+  let [rank, areValid] = [0, true]
+  const addWeight = (_: Uint8Array, weight: Uint8Array | undefined): void => {
+    const found = weight === undefined ? 0 : weights.search(weight)
+    if (found < 0) weights.insert(~found, weight!)
+  }
+  const addElement = (element: Uint8Array, weight: Uint8Array | undefined): void => {
     const item = itemFor(element, weight, rank++)
     if (item === undefined) areValid = false
     else tree.insert(tree.rankOf(item), item)
     if (tree.size > offset + count) tree.remove(isDescending ? 0 : tree.size - 1)
-    return SEARCH_BYTES + patternBytes + moreBytes
-  })
-  if (weightBytes > repliedBytes) return weightsTooLong(repliedBytes)
+  }
+  // Millions of elements may have the same long weight, so the distinct weights are sorted first.
+  const isRanked = isAlpha && by !== "Element"
+  const fits = yield* weigh(source, request, context, lookUp, isRanked ? addWeight : addElement)
+  if (!fits) return weightsTooLong(context.store.limits.repliedBytes)
+  if (isRanked) yield* weigh(source, request, context, peek, addElement)
   return areValid ? { tree, elementIn } : NOT_A_NUMBER
 }

@@ -87,6 +87,9 @@ export const parse = (words: Words, mayStore: boolean): Request | string => {
 
 export type Find = (context: Context, key: Key) => KeyRecord | undefined
 
+/** For a second pass, which counts neither accesses nor work. */
+export const peek: Find = ({ store }, key) => store.find(key)
+
 /** Undefined if the key or field does not exist, or if the key has another type. */
 export const valueFor = (
   pattern: Pattern,

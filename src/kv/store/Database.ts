@@ -39,6 +39,7 @@ export interface Shared extends Audience {
   readonly limitBytes: number
   readonly usedBytes: number
   readonly isFull: boolean
+  readonly hasTooManyViews: boolean
   readonly nextExpiryMillis: number
   readonly memory: MemoryPolicy.Settings
   readonly order: MemoryPolicy.Order | undefined

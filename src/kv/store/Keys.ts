@@ -80,6 +80,9 @@ export class Keys extends KeysView {
    * its type, its value, and twice to write it.
    */
   readonly #found: Found = { name: undefined, place: 0, entry: 0, record: undefined }
+  /** The record that was pinned last, until it has left the index; otherwise 0. */
+  #pinned: Ref = 0
+  #pinnedRecords = 0
 
   constructor(layout: Layout) {
     const memory = { pages: new Pages(layout), outside: new LargeValues() }
@@ -148,6 +151,10 @@ export class Keys extends KeysView {
     return this.memory.outside.heapBytes
   }
 
+  get openViews(): number {
+    return this.#views.size
+  }
+
   /** Estimated size of the replaced and removed values that frozen views keep in memory. */
   get frozenBytes(): number {
     return this.#views.keptBytes
@@ -180,8 +187,8 @@ export class Keys extends KeysView {
   /**
    * Returns a view of the current keys, which later writes do not change. Takes the same time for
    * any number of keys, because the view shares the records and the tables of the index. A later
-   * write modifies neither: it adds a new record, and copies the table that it changes. These keys are
-   * in `viewed` until their last view ends.
+   * write modifies neither: it adds a new record, and copies the table that it changes. These keys
+   * are in `viewed` until their last view ends.
    */
   freeze(viewed?: Set<Keys>): FrozenKeys {
     const views = this.#views
@@ -257,6 +264,17 @@ export class Keys extends KeysView {
     return true
   }
 
+  /** Keeps a record intact until `unpin`. The next write must replace or delete its key. */
+  pin({ ref }: KeyRecord): Ref {
+    this.#pinnedRecords++
+    return this.#pinned = ref
+  }
+
+  unpin(ref: Ref): void {
+    this.#pinnedRecords--
+    this.#release(this.#at(ref))
+  }
+
   /**
    * Asserts that the index and the expiry queues match the records, and that no memory is used by
    * records or long values that are no longer needed.
@@ -287,7 +305,7 @@ export class Keys extends KeysView {
         throw new Error("the expiry queue and the record of a key have different expiry times")
       }
     }
-    const kept = this.#views.keptRecords
+    const kept = this.#views.keptRecords + this.#pinnedRecords
     if (due !== this.#expiryQueue.size || withItems !== this.#itemQueue.size) {
       throw new Error("an expiry queue has an entry without a key")
     }
@@ -344,7 +362,7 @@ export class Keys extends KeysView {
 
   /**
    * Returns the slot for the key's new record: the slot of the old record if the new one fits there
-   * and no frozen view shows the old one, otherwise a new slot.
+   * and the old one is neither pinned nor shown by a view, otherwise a new slot.
    */
   #slotFor(place: number, entry: number, before: KeyRecord | undefined, lengthBytes: number): Ref {
     const { memory: { outside, pages } } = this
@@ -355,7 +373,8 @@ export class Keys extends KeysView {
     }
     this.#leaveQueues(before)
     this.#count(before, -1)
-    if (pages.fits(before.ref, lengthBytes) && !this.#views.shows(before)) {
+    const isFree = before.ref !== this.#pinned && !this.#views.shows(before)
+    if (isFree && pages.fits(before.ref, lengthBytes)) {
       if (before.outside !== undefined) outside.remove(before.outside)
       return before.ref
     }
@@ -397,7 +416,8 @@ export class Keys extends KeysView {
   }
 
   #release(record: KeyRecord): void {
-    if (this.#views.shows(record)) this.#views.keep(record)
+    if (record.ref === this.#pinned) this.#pinned = 0
+    else if (this.#views.shows(record)) this.#views.keep(record)
     else this.#free(record)
   }
 

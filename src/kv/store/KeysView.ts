@@ -10,6 +10,17 @@ import type { Memory } from "./KeyRecord.js"
 /** The estimated memory usage of all keys: one total for each formula in `Size.accounts`. */
 export type Sizes = Array<number>
 
+/** Longer names are decoded only when they are used: a page of them could fill the heap. */
+const DECODED_BYTES = 1024
+
+const undecoded = (held: KeyRecord): Placed<Key, KeyRecord> => ({
+  place: held.place,
+  held,
+  get name() {
+    return held.name
+  }
+})
+
 export class KeysView {
   readonly memory: Memory
   /** The index of the last SWAPDB, which counts as a write of all keys (`KeyRecord.revision`). */
@@ -43,9 +54,12 @@ export class KeysView {
   }
 
   /** Like `all`, but also yields the name of each key and its place (the hash of the name). */
-  *inOrder(place = 0): Generator<Placed<Key, KeyRecord>, undefined> {
-    for (const record of this.all(place)) {
-      yield { place: record.place, name: record.name, held: record }
+  *inOrder(from = 0): Generator<Placed<Key, KeyRecord>, undefined> {
+    for (const record of this.all(from)) {
+      const { nameBytes, place } = record
+      yield nameBytes > DECODED_BYTES
+        ? undecoded(record)
+        : { place, name: record.name, held: record }
     }
   }
 

@@ -17,6 +17,7 @@ import * as Levels from "../Levels.js"
 import * as Limits from "../Limits.js"
 import * as Layout from "../memory/Layout.js"
 import * as PseudoRandom from "../PseudoRandom.js"
+import { VIEW_BYTES } from "../replies/DeferredReply.js"
 import type { DeferredReply } from "../replies/DeferredReply.js"
 import { Trials } from "../scripts/Trial.js"
 import * as Size from "../values/Size.js"
@@ -148,6 +149,13 @@ export class Store extends Database implements Shared {
       bytes += viewed.frozenBytes + (isReplaced ? viewed.sizeIn(Size.ofRecords) : 0)
     }
     return bytes
+  }
+
+  /** Whether the frozen views themselves exceed their share of the heap. */
+  get hasTooManyViews(): boolean {
+    let views = 0
+    for (const { openViews } of this.#viewed) views += openViews
+    return views * VIEW_BYTES > this.shares.viewsBytes
   }
 
   /** Whether commands that need more memory are refused. */

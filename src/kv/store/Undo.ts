@@ -1,17 +1,21 @@
 /**
- * What a script has replaced in the store (`Store.beginUndo`). A saved collection stays intact,
- * because the store copies it at the script's first change. A long string is too costly to copy, so
- * only its overwritten bytes are saved.
+ * What a script has replaced in the store (`Store.beginUndo`). Nothing is copied: the old record of
+ * a key stays where it is (`Keys.pin`). A long collection stays intact, because the store copies on
+ * write. Of a long string that is edited in place, the overwritten bytes are saved.
  */
 import type { Steps } from "../../base/Steps.js"
 import type { Key } from "../Key.js"
-import type { Value } from "../values/Value.js"
-import type { KeyRecord, State } from "./KeyRecord.js"
+import type { Ref } from "../memory/Pages.js"
+import { KeyRecord } from "./KeyRecord.js"
 import type { Keys } from "./Keys.js"
 
 /** A `Map` of V8 holds twice as many keys, and an array four times as many items. */
 export const KEYS_LIMIT = 2 ** 23
 const ITEMS_LIMIT = 2 ** 25
+
+/** What V8 allocates for each entry when it enlarges a full `Map`, and a full array. */
+const MAP_GROWTH_BYTES = 56
+const ARRAY_GROWTH_BYTES = 12
 
 /** Number of keys or patches that are put back, or of reports that are made, in one step. */
 const SETTLED_AT_ONCE = 1_000
@@ -19,16 +23,12 @@ const SETTLED_AT_ONCE = 1_000
 /** A range of bytes, from the first number up to but not including the second. */
 export type Span = readonly [from: number, to: number]
 
-interface Saved extends State {
-  readonly value: Value
-}
-
 export class Undo {
   /**
    * Each key as it was before its first change; undefined if it did not exist. FLUSHALL leaves
    * these `Keys` as they are, and makes new ones, of which nothing need be saved.
    */
-  readonly #before = new Map<Keys, Map<Key, Saved | undefined>>()
+  readonly #before = new Map<Keys, Map<Key, Ref | undefined>>()
   #savedKeys = 0
   /** For each database whose `Keys` were replaced, the function that gives them back. */
   readonly #wholes = new Map<object, () => void>()
@@ -41,6 +41,11 @@ export class Undo {
       this.#patches.length + this.#reports.length >= ITEMS_LIMIT
   }
 
+  /** The heap that the next change may need at once. */
+  get growthBytes(): number {
+    return Math.max(MAP_GROWTH_BYTES * this.#savedKeys, ARRAY_GROWTH_BYTES * this.#reports.length)
+  }
+
   /** Makes `save` keep the changes of these keys. */
   cover(keys: Keys): void {
     this.#before.set(keys, new Map())
@@ -51,15 +56,15 @@ export class Undo {
     const before = this.#before.get(keys)
     if (before === undefined || before.has(key)) return
     this.#savedKeys++
-    if (record === undefined) return void before.set(key, undefined)
-    const { expiresAtMillis, usage, value, writtenAt: revision } = record
-    before.set(key, { value, revision, expiresAtMillis, usage })
+    before.set(key, record && keys.pin(record))
   }
 
   /** Called before `spans` of `value`, which is the key's string or a copy, are overwritten. */
   saveBytes(keys: Keys, key: Key, value: Uint8Array, spans: ReadonlyArray<Span>): void {
     this.save(keys, key, keys.get(key))
-    if (this.#before.get(keys)?.get(key)?.value !== value) return
+    const ref = this.#before.get(keys)?.get(key)
+    const saved = ref === undefined ? undefined : new KeyRecord(keys, ref)
+    if (saved?.outside === undefined || saved.value !== value) return
     for (const [from, to] of spans) {
       const bytes = new Uint8Array(value.subarray(from, to))
       this.#patches.push(() => value.set(bytes, from))
@@ -76,9 +81,12 @@ export class Undo {
     this.#reports.push(report)
   }
 
-  /** Makes the reports that were held. */
-  commit(): Steps {
-    return each(this.#reports, (report) => report())
+  /** Makes the reports that were held, and frees what was saved. */
+  *commit(): Steps {
+    yield* each(this.#reports, (report) => report())
+    for (const [keys, before] of this.#before) {
+      yield* each(before.values(), (ref) => ref === undefined || keys.unpin(ref))
+    }
   }
 
   /** Puts back what was saved. */
@@ -86,9 +94,11 @@ export class Undo {
     for (const giveBack of this.#wholes.values()) giveBack()
     yield* each(this.#patches.toReversed(), (patch) => patch())
     for (const [keys, before] of this.#before) {
-      yield* each(before, ([key, saved]) => {
-        if (saved === undefined) keys.delete(key)
-        else keys.set(key, saved.value, saved)
+      yield* each(before, ([key, ref]) => {
+        if (ref === undefined) return void keys.delete(key)
+        const { expiresAtMillis, usage, value, writtenAt: revision } = new KeyRecord(keys, ref)
+        keys.set(key, value, { revision, expiresAtMillis, usage })
+        keys.unpin(ref)
       })
     }
   }

@@ -16,8 +16,10 @@
  * - `copy` takes almost no time, so that a snapshot or a long reply shows a consistent state while
  *   writes continue.
  */
+import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Key } from "../Key.js"
 import { mix } from "../PseudoRandom.js"
+import { Tree } from "./Tree.js"
 
 /**
  * Maximum number of names in a part. A part with more names is split in two. A write copies at most
@@ -257,7 +259,9 @@ export class HashOrderedMap<
   indexed(): (index: number) => Placed<Name, A> {
     const parts = this.#slots.filter((part, slot) => part !== this.#slots[slot - 1])
       .map((part) => this.#namesOf(part))
-    const sorted = new Map<number, ReadonlyArray<Placed<Name, A>>>()
+    // The names of the sorted parts, outside the heap, and the rank at which each part begins.
+    const sorted = new Tree()
+    const ranks = new Map<number, number>()
     const begins = new Float64Array(parts.length + 1)
     for (const [at, { size }] of parts.entries()) begins[at + 1] = begins[at]! + size
     return (index) => {
@@ -267,9 +271,13 @@ export class HashOrderedMap<
         if (begins[middle]! <= index) low = middle
         else high = middle
       }
-      const part = sorted.get(low) ?? inOrder(parts[low]!)
-      sorted.set(low, part)
-      return part[index - begins[low]!]!
+      if (!ranks.has(low)) {
+        ranks.set(low, sorted.size)
+        for (const { name } of inOrder(parts[low]!)) sorted.push(Latin1.encode(name))
+      }
+      const bytes = sorted.get(ranks.get(low)! + index - begins[low]!)
+      const name = Latin1.decode(bytes, 0, bytes.length) as Name
+      return { place: placeOf(name), name, held: parts[low]!.get(name)! }
     }
   }
 

@@ -1,7 +1,6 @@
 /**
  * Tells a long script when to give up, before its memory ends the process (kv/scripts/Trial.ts).
- * The measures include garbage. V8 collects that before the heap is as full as `FULL`, unless well
- * over a third of it is alive.
+ * The measures include garbage, so that is collected before a script is stopped.
  */
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
@@ -15,6 +14,15 @@ export const FULL = 0.7
 /** On a node that is fuller already, a script may add `SPARE`, but not go beyond `OVERFULL`. */
 const SPARE = 0.05
 const OVERFULL = 0.9
+
+/** A script may always take this part of the machine's free memory, so that it can delete keys. */
+const OF_FREE = 1 / 4
+
+/**
+ * A script that has added this much, and half the heap, is stopped without a collection, which
+ * would stall the node for seconds. V8 lets the heap grow so far only if much of that is alive.
+ */
+const HOARDED_BYTES = 512 * 1024 * 1024
 
 /**
  * Outside the heap, a script may add as much as the heap can hold, and at least this. The machine
@@ -52,12 +60,30 @@ export const guards = (
     if (Math.min(measure().heapBytes, lastBytes) - firstBytes > LITTER * heapLimitBytes) collect()
     const before = measure()
     firstBytes = before.heapBytes
-    return (bytes) => {
+    const ceiling: Usage = {
+      heapBytes: ceilingOf(before.heapBytes, heapLimitBytes),
+      outsideBytes: before.outsideBytes + Math.max(heapLimitBytes, LEAST_OUTSIDE_BYTES),
+      processBytes: Math.max(
+        ceilingOf(before.processBytes, machineBytes),
+        before.processBytes + OF_FREE * (machineBytes - before.processBytes)
+      )
+    }
+    const processMarginBytes = OF_FREE * (machineBytes - ceiling.processBytes)
+    const fits = (bytes: number, marginBytes: number): boolean => {
       const { heapBytes, outsideBytes, processBytes } = measure()
       lastBytes = heapBytes
-      return heapBytes + bytes < ceilingOf(before.heapBytes, heapLimitBytes) &&
-        processBytes + bytes < ceilingOf(before.processBytes, machineBytes) &&
-        outsideBytes - before.outsideBytes < Math.max(heapLimitBytes, LEAST_OUTSIDE_BYTES)
+      return heapBytes + bytes < ceiling.heapBytes + marginBytes &&
+        processBytes + bytes < ceiling.processBytes + Math.min(marginBytes, processMarginBytes) &&
+        outsideBytes < ceiling.outsideBytes + marginBytes
+    }
+    // Without a margin for new garbage, a script near its ceiling would collect at every step.
+    let marginBytes = 0
+    return (bytes) => {
+      if (fits(bytes, marginBytes)) return true
+      if (lastBytes - firstBytes > Math.max(HOARDED_BYTES, heapLimitBytes / 2)) return false
+      collect()
+      marginBytes = SPARE * heapLimitBytes
+      return fits(bytes, 0)
     }
   }
 }
@@ -76,22 +102,27 @@ export const measure = (): Usage => {
   return { heapBytes, outsideBytes, processBytes: resident.bytes }
 }
 
-let gc: (() => void) | undefined
+type Gc = (options?: { readonly type: "minor" }) => void
+
+let gc: Gc | undefined
 
 /** Collects garbage at once. That is quick if little is alive. */
 export const collect = (): void => {
   try {
-    gc ??= globalThis.gc ?? exposedGc()
+    gc ??= globalThis.gc as Gc | undefined ?? exposedGc()
   } catch {
-    // Other runtimes lack V8's flags. There the next script may be stopped too early.
+    // Other runtimes lack V8's flags. There a script may be stopped too early.
     gc = () => {}
   }
   gc()
+  // Buffers are freed by another thread, which the next collection waits for.
+  gc({ type: "minor" })
+  resident.untilMillis = 0
 }
 
-const exposedGc = (): () => void => {
+const exposedGc = (): Gc => {
   setFlagsFromString("--expose-gc")
-  const exposed = runInNewContext("gc") as () => void
+  const exposed = runInNewContext("gc") as Gc
   setFlagsFromString("--no-expose-gc")
   return exposed
 }

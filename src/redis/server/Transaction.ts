@@ -14,6 +14,7 @@ import * as Key from "../../kv/Key.js"
 import * as Levels from "../../kv/Levels.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import { ReplyDecoder } from "../../kv/replies/ReplyDecoder.js"
+import { DROPPED } from "../../kv/replies/ReplyEncoder.js"
 import * as Eviction from "../../kv/store/Eviction.js"
 import type { Done } from "../../node/Node.js"
 import type { Writer } from "../../wire/RespReply.js"
@@ -250,7 +251,7 @@ export class Transaction {
     this.#isWatching = false
     refusals.isDecided = isIndependent
     const writeReply: Requests.WriteLoggedReply = (done, ...others) =>
-      EncodedReply.isList(done.answer)
+      EncodedReply.isList(done.answer) || EncodedReply.errorIn(done.answer) === DROPPED
         ? writeReplies(queue, done, ...others)
         : EncodedReply.writeTo(done.answer, others[1])
     const { database } = client
@@ -441,6 +442,7 @@ function* writeReplies(
   server: Server
 ): Steps {
   const answers = new ReplyDecoder(answer, deferred)
+  const isDropped = !EncodedReply.isList(answer)
   const reads = new TransactionReads()
   let message = 0
   out.array(queue.length)
@@ -450,7 +452,8 @@ function* writeReplies(
     else if (each._tag === "Local") yield* each.run(each.words, out, client, server) ?? []
     else {
       client.database = selectedBy(each) ?? client.database
-      const item = answers.take()
+      // If the reply was dropped, each command says so, because an error of EXEC means no effect.
+      const item = isDropped ? answer : answers.take()
       if (item === undefined) yield* answers.rest(out)
       else if (each.countsReceivers) Requests.writeCount(item, receivers?.[message++], out)
       else out.answer(item)

@@ -1,4 +1,5 @@
 /** Builds a string from pieces, and counts its memory as it grows. */
+import { flattened } from "../JoinedStrings.js"
 import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Meter } from "../Meter.js"
 
@@ -14,7 +15,7 @@ export type Pausing<A> = Generator<undefined, A, unknown>
 export class TextBuilder {
   readonly #meter: Meter
   #pieces: Array<string> = []
-  #joined = ""
+  readonly #joined: Array<string> = []
   #length = 0
 
   constructor(meter: Meter) {
@@ -30,7 +31,7 @@ export class TextBuilder {
     this.#meter.allocate(piece.length, this.#length)
     this.#length += piece.length
     if (this.#pieces.push(piece) < PIECES_AT_ONCE) return
-    this.#joined = this.toString()
+    this.#joined.push(this.#pieces.join(""))
     this.#pieces = []
   }
 
@@ -53,6 +54,8 @@ export class TextBuilder {
   }
 
   toString(): string {
-    return this.#joined + this.#pieces.join("")
+    if (this.#joined.length === 0) return flattened(this.#pieces.join(""))
+    this.#meter.reserve(this.#length)
+    return flattened([...this.#joined, ...this.#pieces].join(""))
   }
 }

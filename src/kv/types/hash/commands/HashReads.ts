@@ -230,7 +230,7 @@ export const random: Run = (words, context) => {
     }
     const selection = withValues ? PAIRS : NAMES
     if (size === 0 || count >= size) return replyAll(hash, selection, context)
-    const indexes = Drawing.positions(size, count, draw)
+    const indexes = () => Drawing.positions(size, count, draw)
     return replyDrawn(hash.indexed(), indexes, selection, context)
   })(words, context)
 }
@@ -255,23 +255,27 @@ const SORTED_VISITS = 16
 
 const NO_WORD = new Uint8Array(0)
 
+/** Draws the same fields twice, first to add up the lengths, so that none is kept in memory. */
 function* replyDrawn(
   find: (index: number) => Field,
-  indexes: Generator<number>,
+  indexes: () => Generator<number>,
   selection: Selection,
   { reply, store }: Context
 ): Steps.Steps {
-  const found: Array<Field> = []
-  let lengthBytes = 0
-  yield* Steps.over([indexes], (index) => {
-    const field = find(index)
-    found.push(field)
-    lengthBytes += selection.lengthOf(field)
+  let [count, lengthBytes] = [0, 0]
+  yield* Steps.over([indexes()], (index) => {
+    count++
+    lengthBytes += selection.lengthOf(find(index))
     // A large hash is stored in parts, and `find` sorts each part on first use. Every field may be
     // in a different part, so count the cost of one sort for each field.
     return SORTED_VISITS * Steps.VISIT_BYTES
   })
   const { repliedBytes } = store.limits
   if (lengthBytes > repliedBytes) return reply.error(tooLong(repliedBytes))
-  yield* replyParts([found], found.length, selection, reply)
+  selection.begin(count, reply)
+  yield* Steps.over([indexes()], (index) => {
+    const field = find(index)
+    selection.write(field, reply)
+    return selection.lengthOf(field)
+  })
 }

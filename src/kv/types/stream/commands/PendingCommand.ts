@@ -52,23 +52,34 @@ const candidatesOf = (group: Group, filter: Filter): Span<Pending> => {
   return idleMillis > 0 ? all : all.take(count)
 }
 
+/** Returns how many entries it has visited. */
+function* eachFound(
+  group: Group,
+  filter: Filter,
+  idleOf: (pending: Pending) => number,
+  visit: (pending: Pending) => void
+): Steps.StepsTo<number> {
+  let [found, passed] = [0, 0]
+  for (const pending of candidatesOf(group, filter).items()) {
+    if (found === filter.count) break
+    if (++passed % (Steps.STEP_BYTES / Steps.VISIT_BYTES) === 0) yield
+    if (idleOf(pending) < filter.idleMillis) continue
+    found++
+    visit(pending)
+  }
+  return found
+}
+
 function* replyFiltered({ reply, store }: Context, group: Group, filter: Filter): Steps.Steps {
   const idleOf = ({ deliveredMillis }: Pending): number => store.timeMillis - deliveredMillis
-  const found: Array<Pending> = []
-  let visits = 0
-  for (const pending of candidatesOf(group, filter).items()) {
-    if (found.length === filter.count) break
-    if (idleOf(pending) >= filter.idleMillis) found.push(pending)
-    if (++visits % Steps.WORDS_AT_ONCE === 0) yield
-  }
-  reply.array(found.length)
-  yield* Steps.over([found], (pending) => {
+  // The entries are counted first, so that they are not kept in memory.
+  reply.array(yield* eachFound(group, filter, idleOf, () => {}))
+  yield* eachFound(group, filter, idleOf, (pending) => {
     reply.array(4)
     replyId(reply, pending.id)
     reply.text(pending.consumer)
     reply.integer(idleOf(pending))
     replyCounter(reply, pending.deliveries)
-    return pending.consumer.length
   })
 }
 
@@ -111,7 +122,7 @@ const work = groupCostAt(1, ({ group }, words) => {
   return (filter === undefined ? group.consumers : candidatesOf(group, filter)).workBytes
 })
 
-/** The entries that are found are held in memory, so only the search for them has no limit. */
+/** The reply is held in memory, so only the search for its entries has no limit. */
 const ifLarge: LargeWrites.Check = ({ store, words }) => {
   const request = parse(words)
   const count = typeof request === "string" ? 0 : request.filter?.count ?? Infinity

@@ -36,6 +36,7 @@ import {
   isNoString,
   lengthAt,
   lengthOf,
+  peek,
   put,
   readString,
   stringAt,
@@ -108,7 +109,8 @@ const getMany: Run = (words, context) => {
     return onFrozen(context.store, (store) => {
       const frozen = { ...context, store }
       const valueOf = (word: Uint8Array) => readValue(frozen, Keys.fromBytes(word))
-      return ManyValues.findAndReply(words.slice(1), valueOf, frozen)
+      const findAgain = (word: Uint8Array) => peek(store, Keys.fromBytes(word))
+      return ManyValues.findAndReply(words.slice(1), valueOf, frozen, findAgain)
     })
   }
   const values: Array<Uint8Array | undefined> = []
