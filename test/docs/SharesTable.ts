@@ -12,6 +12,8 @@ const holders: Readonly<Record<keyof MemoryShares.Shares, readonly [string, stri
   queueBytes: ["each queue of writes", "writes are refused with `-TRYAGAIN`, or wait"],
   logBytes: ["latest entries of the log", "older ones are read from the disk"],
   clientsBytes: ["all connections together", "the largest may be closed"],
+  replyBytes: ["one reply, beyond the size of the keys", "it is [dropped](#large-replies)"],
+  viewsBytes: ["views of long reads that wait", "further ones are refused"],
   trackingBytes: [
     "keys tracked for Redis clients, and as much for near caches",
     "some keys are invalidated"

@@ -80,7 +80,7 @@ describe("a node with a small heap", () => {
     ) {
       const script = `local s, t = ('x'):rep(5e6), {} for i = 1, 40 do t[i] = ${lazy} end
         for i = 1, 40 do t[i]:byte(5) end`
-      expect(JSON.stringify(await evaluate(script)), lazy).toContain("it needed more memory")
+      expect(JSON.stringify(await evaluate(script))).toContain("it needed more memory")
     }
   })
 })

@@ -7,7 +7,7 @@
 import { Slab } from "../../base/bytes/Slab.js"
 import * as Steps from "../../base/Steps.js"
 import type { Words } from "../Command.js"
-import { isRead, VIEW_BYTES } from "../replies/DeferredReply.js"
+import { sizeOf } from "../replies/DeferredReply.js"
 import type { DeferredRead, DeferredReply } from "../replies/DeferredReply.js"
 import * as EncodedReply from "../replies/EncodedReply.js"
 import type { Reply } from "../replies/Reply.js"
@@ -52,6 +52,8 @@ export const read = (
 export interface BufferedReply {
   /** Approximate memory that is retained until `give` is called. */
   readonly bytes: number
+  /** Must be ended if `give` is not called. */
+  readonly deferred: ReadonlyArray<DeferredReply>
   readonly give: (reply: Reply) => Steps.Steps | void
 }
 
@@ -60,8 +62,6 @@ const PIECE_BYTES = 16 * 1024
 
 const slab = new Slab(PIECE_BYTES)
 const writer = new ReplyEncoder()
-
-const sizeOf = (deferred: DeferredReply): number => isRead(deferred) ? VIEW_BYTES : deferred.length
 
 /** Executes a read on the current state of the store. `give` writes the reply later. */
 export const keep = (
@@ -77,7 +77,8 @@ export const keep = (
   Steps.finish(read(command, words, bytes, context, writer))
   const encoded = writer.take(slab)
   return {
-    bytes: deferred.reduce((sum, each) => sum + sizeOf(each), encoded.length),
+    bytes: encoded.length + sizeOf(deferred),
+    deferred,
     give: (reply) => {
       const replies = new ReplyDecoder(encoded, deferred)
       const short = replies.take()

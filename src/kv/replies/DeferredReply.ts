@@ -24,10 +24,18 @@ export interface DeferredRead {
 /** Either a bulk string or a `DeferredRead`. */
 export type DeferredReply = Uint8Array | DeferredRead
 
-export const isRead = (deferred: DeferredReply): deferred is DeferredRead =>
-  !ArrayBuffer.isView(deferred)
+const isRead = (deferred: DeferredReply): deferred is DeferredRead => !ArrayBuffer.isView(deferred)
+
+/** Estimated memory. A value that is replied many times counts once. */
+export const sizeOf = (deferred: ReadonlyArray<DeferredReply> | undefined): number =>
+  deferred === undefined || deferred.length === 0
+    ? 0
+    : [...new Set(deferred)].reduce(
+      (sum, each) => sum + (isRead(each) ? VIEW_BYTES : each.length),
+      0
+    )
 
 /** Releases deferred replies that no client waits for. */
-export const endAll = (deferred: ReadonlyArray<DeferredReply>): void => {
+export const endAll = (deferred: ReadonlyArray<DeferredReply> = []): void => {
   for (const each of deferred) if (isRead(each)) each.end()
 }

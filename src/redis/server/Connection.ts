@@ -24,6 +24,7 @@
  * is not read while requests wait. If a client never reads, only the replies that were already
  * written take up memory.
  */
+import { endAll } from "../../kv/replies/DeferredReply.js"
 import type { ReadOutcome } from "../../node/Node.js"
 import { explain } from "../../node/requests/Refusal.js"
 import type { Socket } from "../../service/Socket.js"
@@ -349,7 +350,7 @@ export class Connection {
   }
 
   private resolve(pending: PendingReply, outcome: Outcome): void {
-    if (this.phase === "Closed") return
+    if (this.phase === "Closed") return endAll(pending.deferred)
     this.unanswered.resolve(pending, outcome)
     this.wake()
   }

@@ -14,7 +14,7 @@ export interface PendingReply {
   /** For a completed write: number of clients that received each message that it published. */
   receivers: ReadonlyArray<number> | undefined
   /**
-   * For a completed transaction: the long replies, which are not part of its encoded answer
+   * For a completed transaction or an early read: the long replies, which are not encoded yet
    * (kv/replies/DeferredReply.ts).
    */
   deferred: ReadonlyArray<DeferredReply> | undefined

@@ -3,6 +3,7 @@
  * may start. Requests take effect in order. node/requests/Pipeline.ts explains how reads and writes
  * keep this order without waiting for each other.
  */
+import { endAll, sizeOf } from "../../kv/replies/DeferredReply.js"
 import type { Before } from "../../node/Node.js"
 import { Pipeline } from "../../node/requests/Pipeline.js"
 import type { Client, Server } from "../commands/Command.js"
@@ -122,7 +123,7 @@ export class UnansweredRequests extends Pipeline<Waiting> {
   resolve(pending: PendingReply, outcome: Outcome): void {
     pending.outcome = outcome
     pending.pushes = this.#pushes()
-    this.#otherBytes += answerBytes(outcome)
+    this.#otherBytes += answerBytes(pending)
   }
 
   /** Lets the duration of the newest request count from this time, without its waiting. */
@@ -131,11 +132,17 @@ export class UnansweredRequests extends Pipeline<Waiting> {
     if (newest !== undefined) newest.sinceMillis = sinceMillis
   }
 
+  /** Ends the frozen views of the replies, which must not be written on afterwards. */
+  override clear(): void {
+    for (const { pending } of this.all()) endAll(pending.deferred)
+    super.clear()
+  }
+
   override shift(): void {
     const { first } = this
     if (first === undefined) return
     this.#heldBytes -= first.heldBytes
-    this.#otherBytes -= first.overheadBytes + answerBytes(first.pending.outcome)
+    this.#otherBytes -= first.overheadBytes + answerBytes(first.pending)
     if (first.request.kind !== "Local") this.#inFlight--
     if (isInTurn(first)) this.#inTurn--
     super.shift()
@@ -157,18 +164,19 @@ export class UnansweredRequests extends Pipeline<Waiting> {
       read.pending = MISSED
       return
     }
-    const { bytes, give } = command.runEarly(words, this.#client, this.#server)
+    const { bytes, deferred, give } = command.runEarly(words, this.#client, this.#server)
     this.#keptBytes += bytes
     const write: typeof give = (out) => {
       this.#keptBytes -= bytes
       return give(out)
     }
     read.pending = pendingReply({ _tag: "Computed", write }, this.#pushes())
+    read.pending.deferred = deferred
   }
 }
 
-const answerBytes = (outcome: Outcome | undefined): number =>
-  outcome?._tag === "Done" ? outcome.answer.length : 0
+const answerBytes = ({ deferred, outcome }: PendingReply): number =>
+  outcome?._tag === "Done" ? outcome.answer.length + sizeOf(deferred) : 0
 
 const isInTurn = ({ isRead, request: { command } }: Waiting): boolean =>
   isRead && (command?.kind !== "Read" || command.runEarly === undefined)

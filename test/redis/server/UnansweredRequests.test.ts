@@ -54,6 +54,16 @@ const told = ({ pending: { outcome } }: Waiting): string | undefined => {
 }
 
 describe("a read that a later write of its connection overtakes", () => {
+  it("ends its frozen view when the connection closes", () => {
+    const { store, unanswered } = open("v".repeat(100_000))
+    unanswered.add(waitingFor("bitcount a"))
+    unanswered.beforeNext()!(true)
+    Machine.apply(store, Command.encodeCall(Command.words("del", "a")), 2)
+    assert.isAbove(store.frozenBytes, 100_000)
+    unanswered.clear()
+    assert.strictEqual(store.frozenBytes, 0)
+  })
+
   it("returns the value from before the write", () => {
     const { store, unanswered } = open("old")
     const read = waitingFor("get a")
