@@ -9,7 +9,7 @@ import type { Steps } from "../../base/Steps.js"
 import type { Reply } from "./Reply.js"
 
 /** Estimated heap of a frozen view, most of which is its list of the tables of the index. */
-export const VIEW_BYTES = 64 * 1024
+export const VIEW_BYTES = 40 * 1024
 
 /** A read that is executed when its reply is written. */
 export interface DeferredRead {
