@@ -37,6 +37,7 @@ const ask = (port: number, ...requests: ReadonlyArray<ReadonlyArray<string>>): P
     const socket = Net.connect({ host: "127.0.0.1", port })
     let [sizeBytes, end] = [0, ""]
     socket.on("error", reject)
+    socket.on("end", () => reject(new Error(`closed after ${sizeBytes} bytes of replies`)))
     socket.on("data", (bytes) => {
       sizeBytes += bytes.length
       end = (end + bytes.subarray(-END_BYTES).toString("latin1")).slice(-END_BYTES)

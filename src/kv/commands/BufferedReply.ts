@@ -7,7 +7,7 @@
 import { Slab } from "../../base/bytes/Slab.js"
 import * as Steps from "../../base/Steps.js"
 import type { Words } from "../Command.js"
-import { sizeOf } from "../replies/DeferredReply.js"
+import { isRead, valueBytes, VIEW_BYTES } from "../replies/DeferredReply.js"
 import type { DeferredRead, DeferredReply } from "../replies/DeferredReply.js"
 import * as EncodedReply from "../replies/EncodedReply.js"
 import type { Reply } from "../replies/Reply.js"
@@ -77,7 +77,7 @@ export const keep = (
   Steps.finish(read(command, words, bytes, context, writer))
   const encoded = writer.take(slab)
   return {
-    bytes: encoded.length + sizeOf(deferred),
+    bytes: encoded.length + (deferred.some(isRead) ? VIEW_BYTES : valueBytes(deferred)),
     deferred,
     give: (reply) => {
       const replies = new ReplyDecoder(encoded, deferred)

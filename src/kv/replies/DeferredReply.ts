@@ -24,16 +24,14 @@ export interface DeferredRead {
 /** Either a bulk string or a `DeferredRead`. */
 export type DeferredReply = Uint8Array | DeferredRead
 
-const isRead = (deferred: DeferredReply): deferred is DeferredRead => !ArrayBuffer.isView(deferred)
+export const isRead = (deferred: DeferredReply): deferred is DeferredRead =>
+  !ArrayBuffer.isView(deferred)
 
-/** Estimated memory. A value that is replied many times counts once. */
-export const sizeOf = (deferred: ReadonlyArray<DeferredReply> | undefined): number =>
+/** The length of the distinct values. Views have a share of their own. */
+export const valueBytes = (deferred: ReadonlyArray<DeferredReply> | undefined): number =>
   deferred === undefined || deferred.length === 0
     ? 0
-    : [...new Set(deferred)].reduce(
-      (sum, each) => sum + (isRead(each) ? VIEW_BYTES : each.length),
-      0
-    )
+    : [...new Set(deferred)].reduce((sum, each) => sum + (isRead(each) ? 0 : each.length), 0)
 
 /** Releases deferred replies that no client waits for. */
 export const endAll = (deferred: ReadonlyArray<DeferredReply> = []): void => {

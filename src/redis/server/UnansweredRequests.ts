@@ -3,7 +3,7 @@
  * may start. Requests take effect in order. node/requests/Pipeline.ts explains how reads and writes
  * keep this order without waiting for each other.
  */
-import { endAll, sizeOf } from "../../kv/replies/DeferredReply.js"
+import { endAll, valueBytes } from "../../kv/replies/DeferredReply.js"
 import type { Before } from "../../node/Node.js"
 import { Pipeline } from "../../node/requests/Pipeline.js"
 import type { Client, Server } from "../commands/Command.js"
@@ -176,7 +176,7 @@ export class UnansweredRequests extends Pipeline<Waiting> {
 }
 
 const answerBytes = ({ deferred, outcome }: PendingReply): number =>
-  outcome?._tag === "Done" ? outcome.answer.length + sizeOf(deferred) : 0
+  outcome?._tag === "Done" ? outcome.answer.length + valueBytes(deferred) : 0
 
 const isInTurn = ({ isRead, request: { command } }: Waiting): boolean =>
   isRead && (command?.kind !== "Read" || command.runEarly === undefined)
