@@ -3,7 +3,8 @@
  * with the benchmark, which also removes their temporary folders.
  */
 import { buildSync } from "esbuild"
-import { readFileSync } from "node:fs"
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 
 const HARNESS = new URL("../process/", import.meta.url)
@@ -63,11 +64,31 @@ export const untilListening = async (port) => {
   client.close()
 }
 
-/** Resident memory in bytes. Linux only. */
-export const memoryOf = ({ pid }) => {
-  const status = readFileSync(`/proc/${pid}/status`, "utf8")
-  return 1024 * Number(/^VmRSS:\s+(\d+)/m.exec(status)[1])
+/** A number from a file about the process. Linux only. */
+const figureOf = ({ pid }, file, name) =>
+  Number(
+    new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(readFileSync(`/proc/${pid}/${file}`, "utf8"))[1]
+  )
+
+/** Resident memory in bytes. */
+export const memoryOf = (program) => 1024 * figureOf(program, "status", "VmRSS")
+
+/** The most resident memory since the last call, in bytes. */
+export const takePeak = (program) => {
+  const bytes = 1024 * figureOf(program, "status", "VmHWM")
+  writeFileSync(`/proc/${program.pid}/clear_refs`, "5")
+  return bytes
 }
+
+/** All bytes that the process has written to disks. */
+export const writtenBy = (program) => figureOf(program, "io", "write_bytes")
+
+/** The size of a node's folder in bytes. A file may be removed meanwhile. */
+export const diskOf = ({ folder }) =>
+  readdirSync(folder).reduce(
+    (sum, name) => sum + (statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0),
+    0
+  )
 
 const TICKS_PER_SECOND = 100
 

@@ -2,6 +2,7 @@
  * Starts three raftcache nodes on this machine, connects to them, and runs redis-benchmark.
  */
 import * as Net from "node:net"
+import { setTimeout } from "node:timers/promises"
 import * as Processes from "./Processes.mjs"
 
 /** The length of a bulk string that stands for a missing value. */
@@ -59,6 +60,27 @@ export const sendTo = async (port, command) => {
 export const ask = async (port, name) => {
   const text = await sendTo(port, "INFO raft")
   return new RegExp(`^${name}:(\\S+)`, "m").exec(text ?? "")?.[1]
+}
+
+const CATCH_UP_MILLIS = 600_000
+const POLL_MILLIS = 50
+
+/** Waits until the node serves a linearizable read, which takes long with a large store. */
+export const caughtUp = async ({ id, program, redisPort }) => {
+  const deadline = performance.now() + CATCH_UP_MILLIS
+  while (await sendTo(redisPort, "EXISTS absent") !== ":0") {
+    if (program.hasEnded || performance.now() > deadline) throw new Error(`${id} does not serve`)
+    await setTimeout(POLL_MILLIS)
+  }
+}
+
+/** Ends the nodes with `kill -9`, and starts them. Returns the seconds until all serve reads. */
+export const restart = async (cluster) => {
+  await cluster.stop("SIGKILL")
+  const beganAt = performance.now()
+  for (const node of cluster.nodes) node.launch()
+  await Promise.all(cluster.nodes.map(caughtUp))
+  return (performance.now() - beganAt) / 1_000
 }
 
 /**

@@ -7,8 +7,6 @@
  *
  *   npm run bench -- memory [--minutes N] [--keys N] [--bytes N]
  */
-import { readdirSync, statSync } from "node:fs"
-import { join } from "node:path"
 import { parseArgs } from "node:util"
 import * as Processes from "./Processes.mjs"
 import * as Raftcache from "./Raftcache.mjs"
@@ -33,13 +31,6 @@ const PARTS = 6
 const RELEASE_MILLIS = 10_000
 
 const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis))
-
-/** A file may be removed meanwhile. */
-const diskOf = (node) =>
-  readdirSync(node.folder).reduce((sum, name) => {
-    const found = statSync(join(node.folder, name), { throwIfNoEntry: false })
-    return sum + (found?.size ?? 0)
-  }, 0)
 
 const megabytes = (bytes) => String(Math.round(bytes / 1e6)).padStart(6)
 
@@ -102,7 +93,7 @@ for (let part = 0; part < PARTS; part++) {
     await sleep(LOOK_MILLIS)
     for (const [at, node] of nodes.entries()) {
       most[at].memory = Math.max(most[at].memory, Processes.memoryOf(node.program))
-      most[at].disk = Math.max(most[at].disk, diskOf(node))
+      most[at].disk = Math.max(most[at].disk, Processes.diskOf(node))
     }
   }
   const rate = (told.done - before) / (performance.now() - began) * 1_000
