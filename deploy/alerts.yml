@@ -79,7 +79,7 @@ groups:
       # A cache that evicts keys stays at its limit, and refuses nothing.
       - alert: RaftcacheOutOfMemory
         expr: >-
-          raftcache_memory_used_bytes > 0.9 * (raftcache_memory_max_bytes > 0)
+          raftcache_memory_used_bytes > 0.9 * (raftcache_memory_max_effective_bytes > 0)
           unless increase(raftcache_evicted_keys_total[10m]) > 0
         for: 5m
         labels:

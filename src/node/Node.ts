@@ -214,6 +214,8 @@ export interface Status {
    */
   readonly readLeaseHolders?: ReadonlyArray<NodeId>
   readonly localReads?: LocalReads
+  /** Size of the entries of the log that are in memory. */
+  readonly logMemoryBytes?: number
   /**
    * Present while requests wait for one long command. Says what is running and, if it is a script,
    * how to end it.

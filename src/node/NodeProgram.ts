@@ -126,6 +126,7 @@ const statusOf = (
     mayLackEntries: loop.state.rejoining !== undefined,
     readLeaseHolders: ReadLease.holders(loop.state),
     localReads,
+    logMemoryBytes: log.loadedBytes,
     ...loop.longEntry,
     pending: loop.pending,
     pendingWrites: writes.pending,

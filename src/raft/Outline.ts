@@ -26,7 +26,7 @@ export type Outline = ReadonlyArray<Span>
 export type Draft = Array<{ -readonly [Key in keyof Span]: Span[Key] }>
 
 export const draft = (self: Outline): Draft =>
-  self.length === 0 ? [] : self.with(-1, { ...self.at(-1)! })
+  self.length === 0 ? [] : self.with(self.length - 1, { ...self.at(-1)! })
 
 /** Adds the entry that follows the last one. */
 export const add = (

@@ -3,7 +3,7 @@ import { SnapshotPace } from "../../src/node/SnapshotPace.js"
 import { defaultLimits } from "../../src/raft/State.js"
 
 const taking = () => {
-  const [state, wake] = [{ usedBytes: 1_600, frozenBytes: 0 }, vi.fn()]
+  const [state, wake] = [{ usedBytes: 1_600, frozenBytes: 0 }, vi.fn<() => void>()]
   const pace = new SnapshotPace({ memory: () => state }, { ...defaultLimits, tailBytes: 10 }, wake)
   pace.begin()
   return { pace, state, wake }

@@ -118,6 +118,12 @@ const memory: Rows = [
     ({ store }) => store.memory.policy
   ),
   gauge(
+    "mem_log",
+    "memory_log_bytes",
+    "Entries of the log that are in memory.",
+    ({ status }) => status.logMemoryBytes ?? 0
+  ),
+  gauge(
     "mem_frozen_views",
     "memory_frozen_views_bytes",
     "Replaced values that snapshots and long replies still need.",

@@ -19,7 +19,7 @@ tests:
       - { series: 'raftcache_disk_free_bytes{instance="healthy"}', values: 50x30 }
       - { series: 'raftcache_disk_size_bytes{instance="healthy"}', values: 100x30 }
       - { series: 'raftcache_memory_used_bytes{instance="healthy"}', values: 99x30 }
-      - { series: 'raftcache_memory_max_bytes{instance="healthy"}', values: 100x30 }
+      - { series: 'raftcache_memory_max_effective_bytes{instance="healthy"}', values: 100x30 }
       - { series: 'raftcache_evicted_keys_total{instance="healthy"}', values: 0+9x30 }
       - { series: 'raftcache_tls_certificate_expiry_timestamp_seconds{instance="healthy"}', values: 1296000x30 }
       - { series: 'raftcache_has_leader{instance="sick"}', values: 0x30 }
@@ -37,7 +37,7 @@ tests:
       - { series: 'raftcache_disk_free_bytes{instance="sick"}', values: 5x30 }
       - { series: 'raftcache_disk_size_bytes{instance="sick"}', values: 100x30 }
       - { series: 'raftcache_memory_used_bytes{instance="sick"}', values: 99x30 }
-      - { series: 'raftcache_memory_max_bytes{instance="sick"}', values: 100x30 }
+      - { series: 'raftcache_memory_max_effective_bytes{instance="sick"}', values: 100x30 }
       - { series: 'raftcache_evicted_keys_total{instance="sick"}', values: 0x30 }
       - { series: 'raftcache_tls_certificate_expiry_timestamp_seconds{instance="sick"}', values: 1123200x30 }
     promql_expr_test:
