@@ -4,6 +4,7 @@
  */
 import type { Event } from "../../raft/Event.js"
 import * as Log from "../../raft/Log.js"
+import * as EffectiveConfiguration from "../../raft/membership/EffectiveConfiguration.js"
 import type * as Raft from "../../raft/Raft.js"
 import type { State } from "../../raft/State.js"
 import type { World } from "../engine/World.js"
@@ -13,7 +14,7 @@ export const watch =
   (world: World, step: typeof Raft.step): typeof Raft.step => (before, event) => {
     const stepped = step(before, event)
     const [after] = stepped
-    const wrong = wrongIn(after)
+    const wrong = wrongIn(after) ?? keptUnreadable(after, event)
     if (wrong !== undefined) world.violate("tail-is-bounded", `${after.config.id} ${wrong}`)
     mark(world, before, event)
     return stepped
@@ -28,6 +29,16 @@ const wrongIn = ({ commit, config, log, role, stable }: State): string | undefin
   const upTo = role === "Leader" ? Math.min(commit, stable) : stable
   const bytes = Log.rangeBytes(log, log.unloaded + 1, upTo)
   return bytes > tailBytes ? `keeps ${bytes} bytes of its log, not ${tailBytes}` : undefined
+}
+
+const keptUnreadable = (state: State, event: Event): string | undefined => {
+  const { applied, applying, log, now, snapshots: { retryAt, taking } } = state
+  if (event._tag !== "EntriesNotRead" || state.role !== "Leader") return undefined
+  const mayWait = applied < applying || taking !== undefined || now < retryAt
+  if (mayWait || event.from > applied || event.from <= log.base.index) return undefined
+  // A new member takes no snapshot until it has applied a configuration.
+  if (EffectiveConfiguration.asOf(state, applied).voters.length === 0) return undefined
+  return `takes no snapshot, although it cannot read entry ${event.from}`
 }
 
 const mark = ({ marks }: World, { config, log }: State, event: Event): void => {
