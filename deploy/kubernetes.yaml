@@ -87,7 +87,7 @@ spec:
             - --redis=0.0.0.0:6379
             - --announce=$(POD).raftcache-peers.$(NAMESPACE).svc:6379
             - --http=0.0.0.0:7180
-            # The memory below is three times this, and 150 MB (docs/performance.md).
+            # The memory below exceeds 1.5 times this and 350 MB (docs/performance.md).
             - --max-memory=256mb
             - --log-format=json
           env:

@@ -6,7 +6,7 @@
 
 const MIB = 1024 * 1024
 
-/** The sizing rule: a process needs at most `KEYS_FACTOR` times its keys, and `RESERVED_BYTES`. */
+/** A process is expected to need `KEYS_FACTOR` times its keys, and `RESERVED_BYTES`. */
 export const KEYS_FACTOR = 1.5
 export const RESERVED_BYTES = 300_000_000
 

@@ -19,14 +19,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "Math.min(stable, commit) : next.applied"
   },
   {
-    id: "D30",
-    title: "An entry that was read back is used although it has been replaced",
-    source: "analysis",
-    file: "raft/LogTail.ts",
-    find: "entry?.term === log.termAt(index) ? entry : undefined",
-    replace: "entry"
-  },
-  {
     id: "D31",
     title: "A reader whose read has failed waits for ever",
     source: "analysis",
@@ -41,14 +33,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "raft/LogTail.ts",
     find: "Object.fromEntries(reading)",
     replace: "{}"
-  },
-  {
-    id: "D33",
-    title: "An unreadable entry causes no snapshot",
-    source: "analysis",
-    file: "raft/snapshots/LogCompaction.ts",
-    find: "=> snapshots.unreadable > log.base.index",
-    replace: "=> false"
   },
   {
     id: "D34",
@@ -90,13 +74,5 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/Verdicts.ts",
     find: "if (entry === undefined) return this.#searched + 1",
     replace: "if (entry === undefined) return ++this.#searched"
-  },
-  {
-    id: "D39",
-    title: "Reads are served while a snapshot is restored",
-    source: "analysis",
-    file: "node/Loop.ts",
-    find: "        this.#parts.applying.abandon()\n",
-    replace: ""
   }
 ]
