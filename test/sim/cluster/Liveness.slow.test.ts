@@ -26,7 +26,7 @@ const healthyOf = (report: Report): ReadonlyArray<string> =>
 /** Runs with five nodes and a random healthy majority. */
 const five = Array.from(
   { length: 32 },
-  (_, at) => runWith({ seed: at + 11, nodes: 5, schedule: { _tag: "Random" } })
+  (_, at) => runWith({ seed: at + 43, nodes: 5, schedule: { _tag: "Random" } })
 )
 
 /** The cache with faulty state machines. `nth` is the number of the machine. */
