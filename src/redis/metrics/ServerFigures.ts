@@ -29,9 +29,9 @@ const trackingBytes = ({ server }: Source): number =>
   server.tracking.bytes + trackersOf(server.store).table.bytes
 
 const otherBytes = (source: Source): number => {
-  const { clientMemory, node, store } = source.server
+  const { clientMemory, status, store } = source.server
   const knownBytes = store.usedBytes + store.frozenBytes + trackingBytes(source) +
-    clientMemory.bytes + (node.status().logMemoryBytes ?? 0)
+    clientMemory.bytes + (status().logMemoryBytes ?? 0)
   return Math.max(0, Heap.processBytes() - knownBytes)
 }
 

@@ -163,7 +163,7 @@ describe("a snapshot of the store", () => {
     )
   })
 
-  it("replaces the state at once, when it is complete", () => {
+  it("frees the old keys first, and shows the new ones when it is complete", () => {
     const key = "k" as never
     const set = Command.encodeCall(Command.words("set", "k", "1"))
     const store = new Store.Store()
@@ -172,7 +172,7 @@ describe("a snapshot of the store", () => {
     Machine.apply(store, set, 2)
     const restoring = StoreSnapshot.restore(store)
     for (const part of parts) restoring.add(part)
-    assert.strictEqual(store.revision(key), 2)
+    assert.deepStrictEqual([store.revision(key), store.isChanging], [0, true])
     restoring.done()
     assert.strictEqual(store.revision(key), 1)
   })
