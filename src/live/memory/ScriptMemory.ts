@@ -97,7 +97,7 @@ export const measure = (): Usage => {
   const { externalBytes: outsideBytes, usedBytes: heapBytes } = Heap.statistics()
   const now = SystemTime.monotonicMillis()
   if (now >= resident.untilMillis) {
-    resident = { bytes: process.memoryUsage.rss(), untilMillis: now + RESIDENT_MILLIS }
+    resident = { bytes: Heap.processBytes(), untilMillis: now + RESIDENT_MILLIS }
   }
   return { heapBytes, outsideBytes, processBytes: resident.bytes }
 }
