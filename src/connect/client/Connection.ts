@@ -59,8 +59,9 @@ export class Connection {
   #hasLeader = false
   #hadLeader = false
   #hellos = 0
-  /** `Status.busy`, from the notice before the next `Welcome`, and from that before the last. */
-  #nextBusy: string | undefined
+  /** Why requests wait, as the node says before a `Welcome` or a `Refused`. */
+  #notice: string | undefined
+  /** `Status.busy`: the notice before the last `Welcome`. */
   #busy: string | undefined
   /** Whether a reply has come since the last check, and the oldest request at that check. */
   #wasHeard = false
@@ -136,8 +137,8 @@ export class Connection {
       if (told._tag !== "Welcome") return
       this.#hasLeader = told.hasLeader
       this.#hadLeader ||= told.hasLeader
-      this.#busy = this.#nextBusy
-      this.#nextBusy = undefined
+      this.#busy = this.#notice
+      this.#notice = undefined
       this.#events.welcomed(told, index)
       then?.(told)
     })
@@ -197,7 +198,7 @@ export class Connection {
 
   #troubleOf(reason: keyof typeof TROUBLES): Trouble {
     const message = `the node at ${this.address} ${TROUBLES[reason]}`
-    return { reason, message: explain(message, { busy: this.#busy }) }
+    return { reason, message: explain(message, { busy: this.#notice ?? this.#busy }) }
   }
 
   #received(message: Uint8Array): void {
@@ -216,7 +217,7 @@ export class Connection {
     else if (told._tag === "UnknownOutcome") this.leave("NoLeader")
     else if (told._tag === "Invalidated") this.#events.invalidated(told.keys)
     else if (told._tag === "Leaving") this.leave("Stopping")
-    else if (told._tag === "Rejected" && id === Protocol.NOTICE) this.#nextBusy = told.message
+    else if (told._tag === "Rejected" && id === Protocol.NOTICE) this.#notice = told.message
     const handler = this.#awaited.take(id)?.handler ?? this.#streams.get(id)
     handler?.(told, index)
     if (this.#trouble !== undefined && this.#awaited.size === 0) this.end(this.#trouble)

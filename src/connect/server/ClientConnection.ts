@@ -234,11 +234,14 @@ export class ClientConnection {
     if (features.level() >= Levels.CLIENTS) return undefined
     // A node that has not caught up since its start does not know the level of the cluster.
     if (status().leader === undefined) return { _tag: "Refused", reason: "NoLeader" }
-    const isImminent = features.logged() >= Levels.CLIENTS ||
-      features.membersBlocking(Levels.CLIENTS).length === 0
-    return isImminent
-      ? { _tag: "Refused", reason: "Behind" }
-      : Protocol.rejected(`ERR ${FeatureLevels.refusal("connect()", Levels.CLIENTS, features)}`)
+    const blocking = features.membersBlocking(Levels.CLIENTS)
+    if (features.logged() < Levels.CLIENTS && blocking.length > 0) {
+      const why = FeatureLevels.refusal("connect()", Levels.CLIENTS, features)
+      if (blocking.some((each) => !each.isDisconnected)) return Protocol.rejected(`ERR ${why}`)
+      // The last member of a new cluster may be a moment late, so the client is to try again.
+      this.#replies.add(Protocol.NOTICE, Protocol.rejected(why))
+    }
+    return { _tag: "Refused", reason: "Behind" }
   }
 
   /**
