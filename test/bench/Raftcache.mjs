@@ -56,9 +56,9 @@ export const sendTo = async (port, command) => {
   return reply
 }
 
-/** A field of `INFO raft` on a node. Undefined if the node is down or does not know the value. */
-export const ask = async (port, name) => {
-  const text = await sendTo(port, "INFO raft")
+/** A field of `INFO` on a node. Undefined if the node is down or does not know the value. */
+export const ask = async (port, name, section = "raft") => {
+  const text = await sendTo(port, `INFO ${section}`)
   return new RegExp(`^${name}:(\\S+)`, "m").exec(text ?? "")?.[1]
 }
 

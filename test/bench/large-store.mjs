@@ -5,6 +5,7 @@
  *
  *   npm run bench -- large-store [--mb 256,2560]
  */
+import { fail } from "node:assert"
 import { parseArgs } from "node:util"
 import * as Processes from "./Processes.mjs"
 import * as Raftcache from "./Raftcache.mjs"
@@ -25,11 +26,13 @@ const measure = async (mb) => {
   const [node] = cluster.nodes
   const port = node.redisPort
   const count = (requests) => Raftcache.load({ ...COUNTING, port, requests })
+  const snapshotIndex = async () =>
+    await Raftcache.ask(port, "snapshot_index", "persistence") ?? fail("INFO has no snapshot_index")
   /** Writes until the next snapshot is complete. Returns the number of writes. */
   const cycle = async () => {
-    const before = await Raftcache.ask(port, "snapshot_index")
+    const before = await snapshotIndex()
     let writes = 0
-    for (; await Raftcache.ask(port, "snapshot_index") === before; writes += ROUND_WRITES) {
+    for (; await snapshotIndex() === before; writes += ROUND_WRITES) {
       await count(ROUND_WRITES)
     }
     return writes
