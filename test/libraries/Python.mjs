@@ -1,21 +1,25 @@
 /** Installs the libraries of Python for the tests of one file. */
-import { execFileSync } from "node:child_process"
+import { execFile } from "node:child_process"
 import { join } from "node:path"
+import { promisify } from "node:util"
 import { beforeAll } from "vitest"
 import { temporaryFolder } from "../process/Cluster.js"
 import { Program } from "../process/Program.js"
 
 const INSTALL_MILLIS = 300_000
 
+/** A synchronous call would block the worker, and vitest fails after a minute of that. */
+const run = promisify(execFile)
+
 /** Returns a function that starts one of the installed programs in this folder. */
 export const installed = () => {
   let programs
-  beforeAll(() => {
+  beforeAll(async () => {
     const folder = temporaryFolder()
     programs = join(folder, "bin")
-    execFileSync("python3", ["-m", "venv", folder])
+    await run("python3", ["-m", "venv", folder])
     const requirements = join(import.meta.dirname, "requirements.txt")
-    execFileSync(join(programs, "pip"), ["install", "--quiet", "--requirement", requirements])
+    await run(join(programs, "pip"), ["install", "--quiet", "--requirement", requirements])
   }, INSTALL_MILLIS)
   return (program, words, environment) =>
     new Program(words, {
