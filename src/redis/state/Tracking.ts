@@ -168,9 +168,11 @@ export class Tracking implements Observer {
   ): void {
     if (caching === undefined || hasReadTooMuch(caching, read.size + overwritten.size)) return
     for (const key of read) this.#rememberAt(caching, key, index)
+    // A write may have changed nothing. So a client that is not notified here may keep the value.
+    const isNotified = caching.isReader && caching.mode?.isNoLoop === false
     for (const key of overwritten) {
-      if (this.#isKnownSince(key, index - 1)) this.#rememberAt(caching, key, index)
-      else if (caching.isReader) caching.add(single({ key, change: { index, writer: caching } }))
+      if (!isNotified || this.#isKnownSince(key, index - 1)) this.#rememberAt(caching, key, index)
+      else caching.add(single({ key, change: { index, writer: caching } }))
     }
   }
 

@@ -312,6 +312,15 @@ describe("a client with tracking that reads in a transaction", () => {
     assert.deepStrictEqual(one.hear(), [["a"]])
   })
 
+  it("with NOLOOP still tracks a key that its own write has not changed", () => {
+    const { client, readIn, transact, write } = node()
+    const one = client({ ...ALL, isNoLoop: true })
+    const lines = ["get a", "del a", "set b 1"]
+    readIn(one, transact(lines, one), lines)
+    write("set a 1")
+    assert.deepStrictEqual(one.hear(), [["a"]])
+  })
+
   it("receives two messages for a key that it also read before, as Redis sends", () => {
     const { client, read, readIn, transact } = node()
     const one = client(ALL)
@@ -414,6 +423,18 @@ describe("a client in broadcasting mode whose read goes through the log", () => 
       else readAt(one, index, "a", "b")
       assert.deepStrictEqual(one.reply(index), [["a"]])
     }
+  })
+
+  // Seed 75760039 of the simulator's application `redis` found this.
+  it("receives such a change again if its own write of the key has changed nothing", () => {
+    const { client, readIn, transact, write } = node()
+    const one = client(broadcast(""))
+    const lines = ["get a", "del a"]
+    const index = transact(lines, one)
+    write("set a 1")
+    assert.deepStrictEqual(one.hear(), [["a"]])
+    readIn(one, index, lines)
+    assert.deepStrictEqual(one.hear(), [["a"]])
   })
 
   it("receives the writes of its transaction once, and is not in the table", () => {
