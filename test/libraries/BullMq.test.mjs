@@ -155,6 +155,18 @@ describe("BullMQ, with 200,000 jobs,", () => {
     return { ...opened, jobsLeft, redis }
   }
 
+  it("drains them, although the leader is killed in the middle", async () => {
+    const { connect, jobsLeft, kill, queue, redis, revive } = await filled("drained", "wait")
+    const watcher = connect({ enableReadyCheck: false })
+    await watcher.ping()
+    const draining = queue.drain()
+    await until(async () => (await watcher.info()).includes("running_script:sha="))
+    await kill()
+    await draining
+    assert.deepStrictEqual([await queue.getWaitingCount(), await jobsLeft()], [0, 0])
+    assert.strictEqual(await revive(LIMIT_MILLIS), await redis.dbsize())
+  }, LIMIT_MILLIS)
+
   it("cleans them in one call", async () => {
     const { jobsLeft, queue } = await filled("cleaned", "completed")
     assert.lengthOf(await queue.clean(0, JOBS, "completed"), JOBS)
@@ -172,17 +184,5 @@ describe("BullMQ, with 200,000 jobs,", () => {
     const worker = work(async () => {}, { removeOnComplete: { count: 10 }, lockDuration: 60_000 })
     await new Promise((resolve) => worker.once("completed", resolve))
     assert.deepStrictEqual([await queue.getCompletedCount(), await jobsLeft()], [10, 10])
-  }, LIMIT_MILLIS)
-
-  // This comes last, because another test would wait for the killed node to replay both scripts.
-  it("drains them, although the leader is killed in the middle", async () => {
-    const { connect, jobsLeft, kill, queue } = await filled("drained", "wait")
-    const watcher = connect({ enableReadyCheck: false })
-    await watcher.ping()
-    const draining = queue.drain()
-    await until(async () => (await watcher.info()).includes("running_script:sha="))
-    await kill()
-    await draining
-    assert.deepStrictEqual([await queue.getWaitingCount(), await jobsLeft()], [0, 0])
   }, LIMIT_MILLIS)
 })

@@ -82,6 +82,13 @@ export const sharedCluster = () => {
       /** The address of a node that stays, for clients that take only one. */
       follower: cluster.others(leader)[0].address,
       kill: () => leader.end("SIGKILL"),
+      /** Starts the killed node, and returns its number of keys when it has caught up. */
+      revive: async (limitMillis) => {
+        await leader.start()
+        const client = await leader.connect()
+        const keys = async () => [await client.send("DBSIZE")].find(Number.isInteger)
+        return eventually(keys, undefined, limitMillis)
+      },
       throughKill: (act) => throughKill(leader, act)
     }
   }

@@ -10,13 +10,14 @@ const RETRY_MILLIS = 20
 /** Repeats the request until the result is not undefined. `details` are added to a failure. */
 export const eventually = async <A>(
   question: () => Promise<A | undefined>,
-  details: () => ReadonlyArray<string> = () => []
+  details: () => ReadonlyArray<string> = () => [],
+  limitMillis = LIMIT_MILLIS
 ): Promise<A> => {
-  const until = performance.now() + LIMIT_MILLIS
+  const until = performance.now() + limitMillis
   while (performance.now() < until) {
     const answer = await question()
     if (answer !== undefined) return answer
     await setTimeout(RETRY_MILLIS)
   }
-  throw new Error([`no result after ${LIMIT_MILLIS} ms`, ...details()].join("\n"))
+  throw new Error([`no result after ${limitMillis} ms`, ...details()].join("\n"))
 }
