@@ -21,6 +21,7 @@ const FILES = new Map([
   ["jobs", "../libraries/jobs.mjs"],
   ["keys", "keys.mjs"],
   ["large-store", "large-store.mjs"],
+  ["maintenance", "maintenance.mjs"],
   ["memory", "memory.mjs"],
   ["metrics", "metrics.mjs"],
   ["reads", "reads.mjs"],
