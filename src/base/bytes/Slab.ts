@@ -42,12 +42,15 @@ export class Slab {
  */
 const ON_HEAP_BYTES = 64
 
+/** How much longer than a kept array its buffer may be. No limit of memory counts that part. */
+export const SPARE_FRACTION = 1 / 8
+
 /**
- * Returns the bytes in a form that can be kept for a long time. A long array that takes up at least
- * half of its buffer is returned as it is. Any other is copied, so that a short array never retains
+ * Returns the bytes in a form that can be kept for a long time. A long array that takes up nearly
+ * all of its buffer is returned as it is. Any other is copied, so that a short array never retains
  * a large buffer.
  */
 export const own = (bytes: Uint8Array): Uint8Array =>
-  bytes.length > ON_HEAP_BYTES && 2 * bytes.length >= bytes.buffer.byteLength
+  bytes.length > ON_HEAP_BYTES && (1 + SPARE_FRACTION) * bytes.length >= bytes.buffer.byteLength
     ? bytes
     : bytes.slice()

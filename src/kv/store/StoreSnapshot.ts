@@ -75,6 +75,8 @@ function* encodeAll(
   featureLevel: number
 ): Generator<Part, undefined> {
   try {
+    // `snapshot` takes this away: a generator that has not begun would skip its `finally`.
+    yield new Uint8Array(0)
     yield head
     if (featureLevel >= Levels.LEASES) { for (const row of leases) yield LeaseSnapshot.encode(row) }
     yield* scripts
@@ -255,8 +257,8 @@ export class Loading {
  * Encodes the current state of the store as the parts of a snapshot. Commands may continue to
  * change the store while the parts are generated.
  */
-export const snapshot = (self: Store, featureLevel: number): Generator<Part, undefined> =>
-  encodeAll(
+export const snapshot = (self: Store, featureLevel: number): Generator<Part, undefined> => {
+  const parts = encodeAll(
     encodeHead(self, featureLevel),
     self.leases.rows(),
     self.scripts.parts(),
@@ -264,6 +266,9 @@ export const snapshot = (self: Store, featureLevel: number): Generator<Part, und
     self.databases.map((each) => each.freeze()),
     featureLevel
   )
+  parts.next()
+  return parts
+}
 
 /**
  * Loads a snapshot whose last log entry is `index`. The caller passes each part to `add` or

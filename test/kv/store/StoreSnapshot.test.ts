@@ -22,6 +22,17 @@ const restored = (parts: Iterable<Part>): Store.Store => {
 const commands = fc.array(command(), { maxLength: 30 })
 
 describe("a snapshot of the store", () => {
+  it("keeps no value after its end, even if none of it was read", () => {
+    const store = new Store.Store()
+    const set = Command.encode({ _tag: "Call", words: Command.words("set", "k", "v") })
+    Machine.apply(store, set, 1, NEWEST)
+    const parts = StoreSnapshot.snapshot(store, NEWEST)
+    Machine.apply(store, set, 2, NEWEST)
+    assert.isAbove(store.frozenBytes, 0)
+    parts.return(undefined)
+    assert.strictEqual(store.frozenBytes, 0)
+  })
+
   it.prop(
     "contains the state at its start, whatever is applied while it is read",
     [commands, commands, fc.array(fc.boolean(), { maxLength: 60 })],

@@ -3,8 +3,9 @@
  * with spare room at the end. The next append writes into this room and returns a longer view. The
  * shorter string does not change, because its view ends before the room.
  */
+import { SPARE_FRACTION } from "../../../base/bytes/Slab.js"
 
-/** A new buffer gets as much spare room as the old string is long, up to this limit. */
+/** A new buffer gets spare room in proportion to the old string, up to this limit. */
 const ROOM_LIMIT_BYTES = 1024 * 1024
 
 /** For each string that may grow in place: the buffer that begins with the string. */
@@ -15,7 +16,8 @@ export const append = (value: Uint8Array, part: Uint8Array): Uint8Array => {
   const length = value.length + part.length
   let room = rooms.get(value)
   if (room === undefined || room.length < length) {
-    room = new Uint8Array(length + Math.min(value.length, ROOM_LIMIT_BYTES))
+    const spareBytes = Math.min(Math.floor(SPARE_FRACTION * value.length), ROOM_LIMIT_BYTES)
+    room = new Uint8Array(length + spareBytes)
     room.set(value)
   }
   room.set(part, value.length)

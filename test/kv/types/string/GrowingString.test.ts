@@ -16,13 +16,14 @@ describe("a string that is appended to", () => {
     for (const { model, value } of all) assert.deepStrictEqual([...value], model)
   })
 
-  it("is copied only a few times while it grows", () => {
+  it("is rarely copied while it grows, and has at most an eighth of spare room", () => {
     let value: Uint8Array = new Uint8Array(0)
     const memories = new Set<ArrayBufferLike>()
     for (let times = 0; times < 5_000; times++) {
       value = append(value, new Uint8Array(1_000))
       memories.add(value.buffer)
+      assert.isAtMost(value.buffer.byteLength, 9 / 8 * value.length)
     }
-    assert.isBelow(memories.size, 25)
+    assert.isBelow(memories.size, 70)
   })
 })
