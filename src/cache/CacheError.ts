@@ -3,6 +3,7 @@ import { Data } from "effect"
 import type { Failure, Unserved } from "../access/Access.js"
 import { OUT_OF_MEMORY } from "../kv/commands/DataCommand.js"
 import { LEASE_LOST } from "../kv/Entry.js"
+import { DROPPED } from "../kv/replies/ReplyEncoder.js"
 import type { Refused } from "../node/Node.js"
 import { explain } from "../node/requests/Refusal.js"
 
@@ -124,6 +125,10 @@ export const ofAnswer = (message: string): Unavailable | Invalid =>
   message.endsWith(OUT_OF_MEMORY)
     ? unavailable({ reason: "OutOfMemory" })
     : new Invalid({ message: Buffer.from(withoutCode(message), "latin1").toString() })
+
+/** Like `ofAnswer`, for a request whose reply may be long. */
+export const ofLongAnswer = (message: string): Unavailable | Invalid | UnknownOutcome =>
+  message === DROPPED ? new UnknownOutcome({ message: withoutCode(message) }) : ofAnswer(message)
 
 export const ofFailure = (failure: Failure): Unavailable | Invalid =>
   failure._tag === "Refused" ? unavailable(failure) : ofAnswer(failure.message)

@@ -147,8 +147,8 @@ export interface Settings {
 
 const LATE = "no answer in time: the write may have happened, or may still happen"
 
-const REPLY_LOST = "the write has happened, but its long reply was lost with the connection. " +
-  "Read the keys again"
+const REPLY_LOST = "the write has happened, but its long reply was lost with the connection, " +
+  "or did not fit the node's memory. Read the keys again"
 
 /** Ends the wait for `request` after the time limit of the calling effect, if there is one. */
 const within = <A, E, E2>(
@@ -206,7 +206,7 @@ export const replicate = <A>(
 const decoded = (written: Written): Either.Either<Applied, WriteError> => {
   const answer = EncodedReply.read(written.answer)
   return answer._tag === "Error"
-    ? Either.left(CacheError.ofAnswer(answer.message))
+    ? Either.left(CacheError.ofLongAnswer(answer.message))
     : Either.right({ answer, index: written.index, revision: written.revision })
 }
 

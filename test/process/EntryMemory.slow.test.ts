@@ -1,15 +1,18 @@
 /** Single requests that handle much data, on a node with a small heap. */
 import { afterEach, describe, expect, it } from "@effect/vitest"
+import { fileURLToPath } from "node:url"
 import { DROPPED } from "../../src/kv/replies/ReplyEncoder.js"
 import { cleanUp, Cluster } from "./Cluster.js"
+import { Program } from "./Program.js"
 
 afterEach(cleanUp)
 
 const ITEMS = 400_000
 const AT_ONCE = 10_000
 
+const program = { environment: { NODE_OPTIONS: "--max-old-space-size=64" } }
+
 const start = async () => {
-  const program = { environment: { NODE_OPTIONS: "--max-old-space-size=64" } }
   const cluster = await Cluster.start({ size: 1, program })
   const node = await cluster.leader()
   const client = await node.connect()
@@ -38,6 +41,11 @@ describe("a node with a small heap", () => {
     const replies = await exec(...reads, ["SELECT", "1"], ["INCR", "n"])
     expect(replies.at(-1)).toMatchObject({ message: DROPPED })
     expect(await client.send("INCR", "n")).toBe(2)
+  })
+
+  it("does not tell its own application that such a request was invalid", async () => {
+    const script = fileURLToPath(new URL("members/dropped.mjs", import.meta.url))
+    await new Program([], { ...program, script }).said(/UnknownOutcome: the request was executed/)
   })
 
   it("draws from a large hash", async () => {

@@ -52,7 +52,9 @@ export const command = <Bytes extends boolean = false>(
     const answered = Effect.flatMap(
       CommandRequests.send(yield* Requests.ofService, checked, reply, mode),
       () =>
-        reply.failure === undefined ? Effect.void : Effect.fail(CacheError.ofAnswer(reply.failure))
+        reply.failure === undefined
+          ? Effect.void
+          : Effect.fail(CacheError.ofLongAnswer(reply.failure))
     )
     yield* Traces.traced(() => CommandRequests.nameOf(checked), answered)
     return reply.result as Reply<Bytes>
