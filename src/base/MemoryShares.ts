@@ -8,7 +8,7 @@ const MIB = 1024 * 1024
 
 /** A process is expected to need `KEYS_FACTOR` times its keys, and `RESERVED_BYTES`. */
 export const KEYS_FACTOR = 1.5
-export const RESERVED_BYTES = 300_000_000
+export const RESERVED_BYTES = 350_000_000
 
 /** The keys' part of a machine that is too small for the rule. */
 const KEYS_LEAST_FRACTION = 1 / 8

@@ -10,6 +10,7 @@ import { fits, OUT_OF_MEMORY, wrongArity } from "./commands/DataCommand.js"
 import type { DataCommand } from "./commands/DataCommand.js"
 import { WRITES_TOO_MUCH } from "./commands/EntryBudget.js"
 import type { EntryBudget } from "./commands/EntryBudget.js"
+import * as Growth from "./commands/Growth.js"
 import { namesKeys } from "./commands/KeyPositions.js"
 import * as Selection from "./commands/Selection.js"
 import * as CommandTable from "./CommandTable.js"
@@ -179,7 +180,8 @@ function* refusalOf(
     if (command?.kind === "Write") areAllowed &&= costs.expects(database, command, words)
     if (++passed % store.limits.callsAtOnce === 0) yield
   }
-  return areAllowed ? undefined : WRITES_TOO_MUCH
+  if (!areAllowed) return WRITES_TOO_MUCH
+  return Growth.fits(store, costs.expectedGrowthBytes) ? undefined : OUT_OF_MEMORY
 }
 
 /**

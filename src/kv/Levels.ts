@@ -77,3 +77,6 @@ export const FUNCTIONS = 7
  * whose scores differ, the order of a small hash, and the lag of a group after a trim.
  */
 export const CORRECTED_REPLIES = 7
+
+/** From this level on, an entry cannot store far beyond the memory limit (commands/Growth.ts). */
+export const LIMITED_GROWTH = 8

@@ -48,6 +48,8 @@ export interface Limits {
    * itself.
    */
   readonly copied: Sum
+  /** How far one entry may take the store beyond its memory limit (commands/Growth.ts). */
+  readonly excessBytes: number
   /**
    * Maximum total size of the leases that applications hold or wait for (leases/Leases.ts). Each
    * counts as the length of its name plus `REQUEST_BYTES`. This bounds the work of a log entry that
@@ -71,6 +73,7 @@ export const standard: Limits = {
   callsAtOnce: 2_000,
   copiedAtOnceBytes: MIB,
   copied: { one: 128 * MIB, others: 64 * MIB },
+  excessBytes: 16 * MIB,
   leaseBytes: 4 * MIB,
   recentScripts: 500,
   trialBytes: 2 * MIB

@@ -26,6 +26,7 @@
  * - 7: a script that is stopped changes nothing, and a verdict in the log decides a long one
  *   (kv/scripts/Trial.ts). Writes that visit their collections once have no limit of size.
  *   Databases 1 to 15, functions, and the other commands of Redis 7.0 that kv/Levels.ts names.
+ * - 8: one entry cannot store far beyond the memory limit (kv/commands/Growth.ts).
  */
 export const FIRST = 1
 
@@ -48,4 +49,4 @@ export const SNAPSHOT_FORMAT_5 = 6
 export const SNAPSHOT_FORMAT_6 = 7
 
 /** The highest level that this version supports. */
-export const NEWEST = 7
+export const NEWEST = 8

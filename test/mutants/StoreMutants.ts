@@ -461,5 +461,26 @@ export const mutants: ReadonlyArray<Mutant> = [
     "kv/types/string/commands/RateLimitCommand.ts",
     "index, next.expiresAtMillis)",
     "index, undefined)"
+  ),
+  own(
+    "K64",
+    "A short write may store any amount beyond the memory limit",
+    "kv/commands/EntryBudget.ts",
+    "    if (isMuch && !Growth.fits(store, growthBytes)) return OUT_OF_MEMORY\n",
+    ""
+  ),
+  own(
+    "K65",
+    "A transaction that would store too much is executed in part",
+    "kv/Entry.ts",
+    "Growth.fits(store, costs.expectedGrowthBytes)",
+    "Growth.fits(store, 0)"
+  ),
+  own(
+    "K66",
+    "What a write stores is limited before all members do so",
+    "kv/commands/Growth.ts",
+    " || featureLevel < Levels.LIMITED_GROWTH",
+    ""
   )
 ]

@@ -302,6 +302,8 @@ export class Cluster {
   static async start(options?: Options): Promise<Cluster> {
     const cluster = await Cluster.make(options)
     await cluster.complete()
+    // Most commands are refused until the leader has heard from every member.
+    await cluster.agreed()
     return cluster
   }
 
@@ -314,6 +316,7 @@ export class Cluster {
     return async () => {
       const started = await (cluster ??= Cluster.make(options))
       await started.complete()
+      await started.agreed()
       return started
     }
   }

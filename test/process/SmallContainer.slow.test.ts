@@ -118,7 +118,7 @@ describe("a node in a small container", () => {
       await client.send("CLIENT", "KILL", "SKIPME", "yes")
       await reaches(client, "mem_clients_normal", (bytes) => bytes === 0)
     }
-    await node.program.said(/closed the connection of .* because memory is short/)
+    await node.program.said(/closed the connection of .* to free memory/)
   })
 
   it("closes readers whose long replies keep replaced values", async () => {
@@ -138,6 +138,20 @@ describe("a node in a small container", () => {
     await reaches(client, "pubsub_patterns", (count) => count === patterns.length)
     await client.send("PUBLISH", "a".repeat(81), text(15_000))
     await reaches(client, "pubsub_patterns", (count) => count === 0)
+    await node.program.said(/bytes of messages wait for it/)
+  })
+
+  it("bounds short writes that store much, in a transaction, a script or a pipeline", async () => {
+    const { client } = await start()
+    await client.send("SET", "long", text(MIB))
+    const copies = times(60, (at) => ["COPY", "long", `${at}`])
+    const replies = await client.sendAll([["MULTI"], ...copies, ["EXEC"]])
+    assert.match((replies.at(-1) as Refusal).message, /^EXECABORT.* OOM/)
+    const script = "for i = 1, 1e5 do redis.call('copy', 'long', i) end"
+    assert.match((await client.send("EVAL", script, "0") as Refusal).message, /more memory/)
+    assert.strictEqual(await client.send("DBSIZE"), 1)
+    await client.sendAll(times(1_000, (at) => ["SETRANGE", `${at}`, `${MIB}`, "x"]))
+    assert.closeTo(await figure(client, "used_memory"), shares.keysBytes, 2 * MIB)
   })
 
   it("keeps its slow log within its share", async () => {

@@ -35,7 +35,7 @@ const ALWAYS_ANSWERED = [
 /** Each release, a command that it lacks, and why it refuses the folder of an upgraded cluster. */
 const releases = [
   { commit: "fcb4abf", command: "BITOP NOT new counter", level: 2, refusal: /format 4/ },
-  { commit: "6a32a0df", command: "RATELIMIT new WINDOW 5 3600000 1", level: 6, refusal: /level 7/ }
+  { commit: "6a32a0df", command: "RATELIMIT new WINDOW 5 3600000 1", level: 6, refusal: /level 8/ }
 ]
 
 /** Asks for every command that needs `level` or more, and expects a refusal that names it. */
@@ -153,6 +153,46 @@ describe("a rolling upgrade from 729048f9", () => {
     }
     await eventually(async () => /changed nothing/.exec(await move(cluster.nodes[0]!))?.[0])
     await cluster.agreed()
+    const clients = await Promise.all(cluster.nodes.map((node) => node.connect()))
+    const [first, ...others] = await Promise.all(clients.map(contentOf))
+    assert.deepStrictEqual(others, [first, first])
+  }, LIMIT_MILLIS)
+})
+
+describe("a rolling upgrade from a08cf7f7", () => {
+  /** Stores 40 MB for a moment. */
+  const COPIES = [
+    ["MULTI"],
+    ...Array.from({ length: 40 }, (_, at) => ["COPY", "long", `${at}`]),
+    ["DEL", ...Array.from({ length: 40 }, (_, at) => `${at}`)],
+    ["INCR", "executed"],
+    ["EXEC"]
+  ]
+
+  it("limits what a transaction stores only when all replicas do", async (context) => {
+    const built = ReleasedProgram.build("a08cf7f7", join(temporaryFolder(), "released"))
+    if ("why" in built) return context.skip(built.why)
+    const cluster = await Cluster.make({ flags: ["--max-memory", "8mb"] })
+    for (const node of cluster.nodes) node.script = built.main
+    await cluster.complete()
+    const copy = async (node: Node) => {
+      const client = await node.connect()
+      const replies = await client.sendAll([["SETRANGE", "long", "1000000", "x"], ...COPIES])
+      client.close()
+      return JSON.stringify(replies.at(-1))
+    }
+    const load = new Load(cluster)
+    for (const node of cluster.nodes) {
+      await load.more(A_WHILE)
+      assert.match(await copy(cluster.nodes[0]!), /^\[1,/)
+      await node.end("SIGTERM")
+      node.script = undefined
+      await node.start()
+      await cluster.agreed()
+    }
+    await eventually(async () => /EXECABORT.* OOM/.exec(await copy(cluster.nodes[0]!))?.[0])
+    await load.stop()
+    await load.verify()
     const clients = await Promise.all(cluster.nodes.map((node) => node.connect()))
     const [first, ...others] = await Promise.all(clients.map(contentOf))
     assert.deepStrictEqual(others, [first, first])

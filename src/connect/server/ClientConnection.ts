@@ -172,7 +172,7 @@ export class ClientConnection {
     const { asked, id } = request
     if (asked._tag === "Next") return this.#pushes.next(id)
     if (asked._tag === "Cancel") return this.#pushes.cancel(id)
-    const hindrance = this.#hindrance()
+    const hindrance = this.#announceHindrance()
     if (hindrance !== undefined) return this.#replies.add(id, hindrance)
     const { length } = message
     this.#unanswered++
@@ -227,8 +227,8 @@ export class ClientConnection {
     }
   }
 
-  /** Why the node serves no client now, if that is so. */
-  #hindrance(): Failure | undefined {
+  /** Why the node serves no client now, if that is so. A notice names a missing member. */
+  #announceHindrance(): Failure | undefined {
     if (this.#isLeaving) return STOPPING
     const { features, status } = this.#node
     if (features.level() >= Levels.CLIENTS) return undefined

@@ -13,6 +13,7 @@ import type { KeyRecord } from "../store/KeyRecord.js"
 import type { Collection, CollectionType } from "../values/Value.js"
 import * as CommandCost from "./CommandCost.js"
 import type { Description, Group, ReplyTypes } from "./Description.js"
+import type * as Growth from "./Growth.js"
 import type { Keys } from "./KeyPositions.js"
 import type * as LargeWrites from "./LargeWrites.js"
 import type { ScriptBudget } from "./ScriptBudget.js"
@@ -82,6 +83,8 @@ export interface DataCommand extends Description {
   readonly work: CommandCost.CommandCost | undefined
   /** Present if the command runs in steps, so that its cost may exceed the limit of one write. */
   readonly ifLarge?: LargeWrites.Check
+  /** Present if the command can store far more than its arguments. */
+  readonly growth?: Growth.Estimate
   /** Whether the command changes a part of the string at its first key (`Database.edit`). */
   readonly edits?: boolean
   /** For a blocking command: what a request waits for. `run` itself never waits. */

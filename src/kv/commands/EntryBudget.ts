@@ -12,6 +12,7 @@ import * as Levels from "../Levels.js"
 import type { Database } from "../store/Database.js"
 import { keyAt, OUT_OF_MEMORY } from "./DataCommand.js"
 import type { DataCommand } from "./DataCommand.js"
+import * as Growth from "./Growth.js"
 import { indexesOf } from "./KeyPositions.js"
 import type * as LargeWrites from "./LargeWrites.js"
 import { ScriptBudget } from "./ScriptBudget.js"
@@ -45,12 +46,25 @@ class Spent {
   }
 }
 
+const writeOf = (
+  store: Database,
+  command: DataCommand,
+  words: Words,
+  bytes: number
+): LargeWrites.LargeWrite => {
+  const keys = indexesOf(command, words).map((at) => keyAt(words, at))
+  return { store, words, keys, bytes }
+}
+
 export class EntryBudget {
   readonly scripts = new ScriptBudget()
   #featureLevel = 0
   #lookedBytes = 0
+  #growthBytes = 0
   readonly #copied = new Spent()
   readonly #expected = new Spent()
+  /** What the writes that were given to `expects` may add to the store (Growth.ts). */
+  expectedGrowthBytes = 0
   /**
    * Databases and keys of the strings whose first edit was already counted, by the method
    * `expects`.
@@ -63,6 +77,8 @@ export class EntryBudget {
     this.scripts.begin(featureLevel)
     this.#copied.reset()
     this.#expected.reset()
+    this.#growthBytes = 0
+    this.expectedGrowthBytes = 0
     if (this.#edited.size > 0) this.#edited.clear()
   }
 
@@ -81,7 +97,9 @@ export class EntryBudget {
       this.#edited.add(key)
     }
     const bytes = work(words, store)
-    return bytes === 0 || this.#take(this.#expected, store, command, words, bytes) === "Allowed"
+    if (bytes === 0) return true
+    this.expectedGrowthBytes += command.growth?.(writeOf(store, command, words, bytes)) ?? 0
+    return this.#take(this.#expected, store, command, words, bytes) === "Allowed"
   }
 
   /**
@@ -96,6 +114,11 @@ export class EntryBudget {
       return this.#lookedBytes > store.limits.lookedBytes ? READS_TOO_MUCH : undefined
     }
     if (kind === "Write" && this.#featureLevel < Levels.LIMITED_WRITES) return undefined
+    const growthBytes = command.growth?.(writeOf(store, command, words, bytes)) ?? 0
+    this.#growthBytes += growthBytes
+    // A transaction is not cut short because its other writes have filled the store.
+    const isMuch = this.#growthBytes > store.limits.excessBytes
+    if (isMuch && !Growth.fits(store, growthBytes)) return OUT_OF_MEMORY
     // Like a write, a `Timed` command runs on every replica and cannot be deferred.
     switch (this.#take(this.#copied, store, command, words, bytes)) {
       case "Allowed":
@@ -117,8 +140,7 @@ export class EntryBudget {
     const { one, others } = store.limits.copied
     if (bytes > one) {
       if (this.#featureLevel < Levels.LARGE_WRITES) return "TooMuch"
-      const keys = indexesOf(command, words).map((at) => keyAt(words, at))
-      const found = command.ifLarge?.({ store, words, keys, bytes }) ?? "TooMuch"
+      const found = command.ifLarge?.(writeOf(store, command, words, bytes)) ?? "TooMuch"
       if (found !== "Allowed") return found
     }
     return spent.take(bytes, others) ? "Allowed" : "TooMuch"

@@ -31,6 +31,7 @@ import {
 } from "./DataCommand.js"
 import type { Context, DataCommand, Run } from "./DataCommand.js"
 import type { ReplyTypes } from "./Description.js"
+import * as Growth from "./Growth.js"
 import * as KeyReads from "./KeyReads.js"
 import * as Scanning from "./Scanning.js"
 import * as Selection from "./Selection.js"
@@ -259,6 +260,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     {
       flags: ["write", "denyoom"],
       access: [READS_VALUE, OVERWRITES],
+      growth: Growth.largestKey,
       work: added,
       values: { "destination-db": Selection.SOME_NUMBERS }
     }

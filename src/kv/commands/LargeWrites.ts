@@ -21,7 +21,7 @@ export type Check = (write: LargeWrite) => "Allowed" | "TooMuch" | "Full"
 /** For a command that visits one collection, and has a short reply. */
 export const visiting: Check = () => "Allowed"
 
-const sizeOf = (store: Database, keys: ReadonlyArray<Key>): number =>
+export const sizeOf = (store: Database, keys: ReadonlyArray<Key>): number =>
   keys.reduce((sum, key) => {
     const record = store.find(key)
     return sum + (record === undefined ? 0 : store.sizeOf(record))

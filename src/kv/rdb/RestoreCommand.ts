@@ -192,6 +192,8 @@ export const commands: ReadonlyArray<DataCommand> = [
       access: OVERWRITES,
       featureLevel: Levels.ALL_COMMANDS,
       work,
+      // A higher cost only says that the size is not known yet.
+      growth: ({ bytes, store }) => Math.min(bytes, store.limits.copiedAtOnceBytes),
       ifLarge: LargeWrites.visiting,
       differs: "Takes the payloads of Redis up to 8.8 and of Valkey up to 9.1, if raftcache can " +
         "hold all of the value. Checks them fully, and `Bad data format` goes on to say why."

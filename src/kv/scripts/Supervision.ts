@@ -6,6 +6,7 @@
 import type { StepsTo } from "../../base/Steps.js"
 import type { Context } from "../commands/DataCommand.js"
 import type { Meter } from "../lua/Meter.js"
+import { ceilingOf } from "../store/Eviction.js"
 import type { Undo } from "../store/Undo.js"
 import { Trial } from "./Trial.js"
 import type { MemoryGuard, Outcome, Subject } from "./Trial.js"
@@ -23,6 +24,7 @@ export class Supervision {
   readonly #subject: Subject
   readonly #meter: Meter
   readonly #context: Context
+  readonly #beforeBytes: number
   #trial: Trial | undefined
   #guard: MemoryGuard | undefined
   #isShortOfMemory = false
@@ -31,6 +33,7 @@ export class Supervision {
     this.#subject = subject
     this.#meter = meter
     this.#context = context
+    this.#beforeBytes = context.store.shared.usedBytes
   }
 
   /** Returns the result of the script, or why it was stopped. */
@@ -75,8 +78,14 @@ export class Supervision {
   #hasRoom(bytes: number): boolean {
     if (this.#trialIfLong() === undefined) return true
     this.#guard ??= this.#context.store.shared.trials.guardMemory()
-    this.#isShortOfMemory ||= !this.#guard(bytes)
+    this.#isShortOfMemory ||= this.#hasOutgrown() || !this.#guard(bytes)
     return !this.#isShortOfMemory
+  }
+
+  /** The guard misses copies of a long value, which share its memory until the next restart. */
+  #hasOutgrown(): boolean {
+    const { limits, shared } = this.#context.store
+    return shared.usedBytes > Math.max(this.#beforeBytes, ceilingOf(shared) + limits.excessBytes)
   }
 
   #trialIfLong(): Trial | undefined {

@@ -19,6 +19,7 @@ import {
 } from "../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../commands/DataCommand.js"
 import { onFrozen } from "../commands/FrozenSteps.js"
+import * as Growth from "../commands/Growth.js"
 import type * as LargeWrites from "../commands/LargeWrites.js"
 import type { Key } from "../Key.js"
 import * as Levels from "../Levels.js"
@@ -87,8 +88,9 @@ function* refusalOf(
   // A script can be stopped here, because nothing is written yet.
   context.charge?.(bytes)
   // As in `LargeWrites.storing`, but only now is the length known. A script is not refused midway.
-  const isChecked = destination !== undefined && bytes > copied.one && context.isScripted !== true
-  return isChecked && limitBytes > 0 && usedBytes + bytes > limitBytes ? OUT_OF_MEMORY : undefined
+  if (destination === undefined || context.isScripted === true) return undefined
+  const isFull = bytes > copied.one && limitBytes > 0 && usedBytes + bytes > limitBytes
+  return isFull || !Growth.fits(context.store, bytes) ? OUT_OF_MEMORY : undefined
 }
 
 function* save(sorted: Sequence, request: Request, key: Key, context: Context): Steps {
@@ -179,7 +181,13 @@ export const commands: ReadonlyArray<DataCommand> = [
     "1.0.0",
     running(true),
     "Sorts the elements of a list, set or sorted set, and returns or stores the result.",
-    { ...SHARED, flags: ["write", "denyoom"], access: [READS_VALUE, OVERWRITES], ifLarge }
+    {
+      ...SHARED,
+      flags: ["write", "denyoom"],
+      access: [READS_VALUE, OVERWRITES],
+      growth: Growth.visitedItems,
+      ifLarge
+    }
   ),
   read("sort_ro", SYNTAX, "array", "7.0.0", running(false), "Like SORT, but only reads.", {
     ...SHARED,

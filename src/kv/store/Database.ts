@@ -6,6 +6,7 @@
  * A database is made when it is first used, also by a read on one node. So an empty one must not
  * differ from one that was never made.
  */
+import type { Shares } from "../../base/MemoryShares.js"
 import type { Steps } from "../../base/Steps.js"
 import type { Watched } from "../Command.js"
 import type { Key } from "../Key.js"
@@ -42,6 +43,7 @@ export interface Shared extends Audience {
   readonly hasTooManyViews: boolean
   readonly nextExpiryMillis: number
   readonly memory: MemoryPolicy.Settings
+  readonly shares: Shares
   readonly order: MemoryPolicy.Order | undefined
   readonly draw: Draw
   readonly overdue: Overdue

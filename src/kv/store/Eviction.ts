@@ -42,9 +42,9 @@ const POOL_LIMIT = 16
 const FRUITLESS_LIMIT = 16
 
 /**
- * Fractions of a memory area (the V8 heap, the pages or the machine). If eviction cannot make room,
- * the leader sets a memory limit when the keys fill `NEARLY_FULL` of an area. It removes the limit
- * when they fill less than `HAS_ROOM`.
+ * Fractions of a memory area (the V8 heap or the pages). If eviction cannot make room, the leader
+ * sets a memory limit when the keys fill `NEARLY_FULL` of an area. It removes the limit when they
+ * fill less than `HAS_ROOM`.
  */
 const NEARLY_FULL = 3 / 4
 const HAS_ROOM = 5 / 8
@@ -68,10 +68,17 @@ interface Excess {
   readonly heapBytes: number
 }
 
+/** The lower of `maxmemory` and the keys' share of the machine. */
+const allowedBytes = ({ memory, shares }: Store): number =>
+  Math.min(memory.limitBytes || Infinity, shares.keysBytes)
+
+/** The size above which this node wants no writes, even if it can evict keys. */
+export const ceilingOf = ({ shares }: Pick<Store, "shares">): number =>
+  Math.floor(OVERFULL * shares.keysBytes)
+
 const excessOf = (store: Store): Excess => {
-  const { layout, memory, shares, usedBytes } = store
-  const { heapLimitBytes = Infinity, limitBytes } = memory
-  const overLimitBytes = usedBytes - Math.min(limitBytes || Infinity, shares.keysBytes)
+  const { layout, memory: { heapLimitBytes = Infinity }, usedBytes } = store
+  const overLimitBytes = usedBytes - allowedBytes(store)
   return {
     bytes: Math.max(overLimitBytes, store.total("heldBytes") - layout.capacityBytes),
     heapBytes: store.total("heapBytes") - heapLimitBytes
@@ -88,17 +95,14 @@ const canEvict = (store: Store): boolean =>
   store.order !== undefined && store.total(evictable(store)) > 0
 
 /**
- * Estimates the value of `Store.usedBytes` at which one memory area (the V8 heap, the pages or
- * the machine) will be full. Assumes that all new data goes to this area. `roomBytes` is the area's
+ * Estimates the value of `Store.usedBytes` at which one memory area (the V8 heap or the pages)
+ * will be full. Assumes that all new data goes to this area. `roomBytes` is the area's
  * capacity for keys, and `takenBytes` is how much of that is in use. Returns `Infinity` if the area
  * is too empty to need a limit (`NEARLY_FULL`, `HAS_ROOM`).
  */
-const fullAt = (
-  { limitBytes, memory, usedBytes }: Store,
-  takenBytes: number,
-  roomBytes: number
-): number => {
-  const isTold = limitBytes !== 0 && limitBytes !== memory.limitBytes
+const fullAt = (store: Store, takenBytes: number, roomBytes: number): number => {
+  const { limitBytes, usedBytes } = store
+  const isTold = limitBytes !== 0 && limitBytes < allowedBytes(store)
   const least = isTold ? HAS_ROOM : NEARLY_FULL
   if (takenBytes < least * roomBytes || roomBytes === Infinity) return Infinity
   const grain = Math.ceil(GRAIN * roomBytes)
@@ -106,24 +110,23 @@ const fullAt = (
 }
 
 /**
- * The value of `usedBytes` above which writes are refused, or 0 for no limit. A limit is needed if
- * the policy evicts no keys, if no key is left to evict, or if eviction does not keep up.
+ * The value of `usedBytes` above which writes are refused, or 0 for no limit. It is in the log
+ * long before it is reached, because short writes that are under way may store any amount. It is
+ * lower if the policy evicts no keys, if no key is left to evict, or if eviction does not keep up.
  */
 const limitOf = (store: Store): number => {
-  const { layout: { capacityBytes }, memory, shares: { keysBytes }, usedBytes } = store
+  const { layout: { capacityBytes }, memory, usedBytes } = store
   const [heapBytes, heldBytes] = [store.total("heapBytes"), store.total("heldBytes")]
-  const { heapLimitBytes = Infinity, limitBytes, policy } = memory
+  const { heapLimitBytes = Infinity, policy } = memory
   const evicts = MemoryPolicy.rules[policy].order !== undefined
   const makesRoom = evicts && (!isTooMuch(excessOf(store)) || canEvict(store))
   const isOverfull = heapBytes > OVERFULL * heapLimitBytes ||
     heldBytes > OVERFULL * capacityBytes ||
-    usedBytes > OVERFULL * keysBytes
-  if (makesRoom && !isOverfull) return 0
-  const least = Math.min(
-    limitBytes || Infinity,
+    usedBytes > ceilingOf(store)
+  const least = makesRoom && !isOverfull ? ceilingOf(store) : Math.min(
+    allowedBytes(store),
     fullAt(store, heapBytes, heapLimitBytes),
-    fullAt(store, heldBytes, capacityBytes),
-    fullAt(store, usedBytes, keysBytes)
+    fullAt(store, heldBytes, capacityBytes)
   )
   return least === Infinity ? 0 : least
 }
@@ -194,7 +197,7 @@ interface Candidate {
   readonly record: KeyRecord
 }
 
-const idOf = ({ database, record }: Candidate): string => `${database} ${record.ref}`
+const idOf = ({ database, record }: Candidate): number => record.ref * Command.DATABASES + database
 
 /** Yields each key once, in the order in which they should be evicted. */
 const candidatesOf = (store: Store): Iterator<Candidate, undefined> => {
@@ -206,16 +209,17 @@ const candidatesOf = (store: Store): Iterator<Candidate, undefined> => {
 function* none(): Generator<Candidate, undefined> {}
 
 function* sampled(store: Store, order: MemoryPolicy.Order): Generator<Candidate, undefined> {
-  const seen = new Set<string>()
+  const seen = new Set<number>()
   /** The candidates, in ascending order of their scores. The last one is evicted first. */
   const pool: Array<Candidate & { readonly score: number }> = []
   for (let fruitless = 0; fruitless < FRUITLESS_LIMIT;) {
     for (const candidate of sample(store, order)) {
       if (seen.has(idOf(candidate))) continue
       seen.add(idOf(candidate))
-      const score = scoreOf(store, order, candidate.record)
+      const { database, record } = candidate
+      const score = scoreOf(store, order, record)
       const place = pool.findIndex((each) => each.score > score)
-      pool.splice(place < 0 ? pool.length : place, 0, { ...candidate, score })
+      pool.splice(place < 0 ? pool.length : place, 0, { database, record, score })
     }
     // Let a key that is removed from the pool be sampled again, because it may be among the best
     // candidates later.

@@ -16,7 +16,7 @@ export class ForwardedProposals {
   #bytes = 0
   readonly #limitBytes: number
 
-  /** Proposals beyond a total size of `limitBytes` are refused. */
+  /** Proposals beyond a total size of `limitBytes` are refused, but one message always fits. */
   constructor(limitBytes = MemoryShares.ample.queueBytes) {
     this.#limitBytes = limitBytes
   }
@@ -28,7 +28,7 @@ export class ForwardedProposals {
   /** Adds proposals to those that wait. Returns false if they are refused. */
   add(from: NodeId, proposals: ReadonlyArray<Uint8Array>): boolean {
     const bytes = proposals.reduce((sum, proposal) => sum + proposal.length, 0)
-    if (this.#bytes + bytes > this.#limitBytes) return false
+    if (!this.isEmpty && this.#bytes + bytes > this.#limitBytes) return false
     this.#bytes += bytes
     for (const proposal of proposals) this.#waiting.push({ from, proposal })
     return true

@@ -100,7 +100,7 @@ export class Connection {
   constructor(socket: Socket, id: number, shared: Shared) {
     this.socket = socket
     this.shared = shared
-    this.output = new Output(socket, shared)
+    this.output = new Output(socket, shared, this.evict.bind(this))
     const resolve = this.resolve.bind(this)
     this.reads = new ConnectionReads(shared.node, resolve)
     this.client = ConnectedClient.make(socket, shared.loop.nowMillis(), {
@@ -161,6 +161,7 @@ export class Connection {
 
   /** Only stops the growth. `release` follows, when nothing of this connection is running. */
   private evict(why: string): void {
+    if (this.phase === "Closed") return
     this.shared.evicted(this.client, why)
     this.phase = "Closed"
     this.client.link?.mute()
@@ -216,8 +217,8 @@ export class Connection {
     this.reads.endTurn()
     const { isChanging } = this.shared.server.store
     if (isChanging) turns.afterEntry(this)
-    if (!output.flush(isChanging)) this.socket.destroy()
-    else if (!hasMore && this.isFinished()) {
+    output.flush(isChanging)
+    if (!hasMore && this.isFinished()) {
       // Close only this side for a dismissed client. A request that arrives at a closed socket
       // resets the connection, which can destroy the reply to a write that the client then repeats.
       if (this.phase === "Parting") this.socket.end()

@@ -35,8 +35,9 @@ export const whenSettled = (
   const untilMillis = server.loop.monotonicMillis() + RAISE_LIMIT_MILLIS
   const look = (): void => {
     if (!isWanted()) return
+    const [{ features }, needed] = [server, command.featureLevel!]
     const isImminent = isAhead(command, server) &&
-      server.features.membersBlocking(command.featureLevel!).length === 0
+      (features.logged() >= needed || features.membersBlocking(needed).length === 0)
     if (isImminent && server.loop.monotonicMillis() < untilMillis) {
       server.loop.after(POLL_MILLIS, look)
     } else then()

@@ -18,9 +18,12 @@ import type { Shared } from "./ServerContext.js"
 const PUSH_BYTES = 100
 const PART_BYTES = 400
 
+const UNREAD = `more than ${PUSHED_LIMIT_BYTES} bytes of messages wait for it`
+
 export class Output {
   readonly #socket: Socket
   readonly #shared: Shared
+  readonly #evict: (why: string) => void
   readonly #pushes = new PushQueue()
   /** The remaining steps of the reply that is being written; undefined between two replies. */
   #steps: Steps | undefined
@@ -33,9 +36,10 @@ export class Output {
   #backlogParts = 0
   #backlogBytes = 0
 
-  constructor(socket: Socket, shared: Shared) {
+  constructor(socket: Socket, shared: Shared, evict: (why: string) => void) {
     this.#socket = socket
     this.#shared = shared
+    this.#evict = evict
   }
 
   /** Whether more may be written: the unsent output is below `OUTPUT_LIMIT_BYTES`. */
@@ -75,7 +79,7 @@ export class Output {
     const { out } = this.#shared
     const writer = this.#steps === undefined ? out : this.#afterReply ??= new RespReply.Writer()
     writer.protocol = out.protocol
-    if (!this.#pushes.write(upTo, writer)) this.#socket.destroy()
+    if (!this.#pushes.write(upTo, writer)) this.#evict(UNREAD)
   }
 
   /** Sets the remaining steps of the reply that was just started, if there are any. */
@@ -104,18 +108,19 @@ export class Output {
 
   /**
    * Called at the end of `Connection.turn`. Writes all push messages, whether or not replies
-   * are pending, and sends the output. Returns false if the client reads push messages so slowly
-   * that its connection must be closed. `holdsPushes`: the messages wait, because an entry is
-   * partly applied, and replies that must precede them may be waiting for it.
+   * are pending, and sends the output. Evicts a client that reads push messages too slowly.
+   * `holdsPushes`: the messages wait, because an entry is partly applied, and replies that must
+   * precede them may be waiting for it.
    */
-  flush(holdsPushes: boolean): boolean {
+  flush(holdsPushes: boolean): void {
     this.#holdsPushes = holdsPushes
     if (!holdsPushes) this.writePushes(Infinity)
     this.send()
     const { written } = this.#pushes
-    if (written === this.#writtenBefore) return true
+    if (written === this.#writtenBefore) return
     this.#writtenBefore = written
-    return this.#socket.waitingBytes + (this.#afterReply?.length ?? 0) <= PUSHED_LIMIT_BYTES
+    const unreadBytes = this.#socket.waitingBytes + (this.#afterReply?.length ?? 0)
+    if (unreadBytes > PUSHED_LIMIT_BYTES) this.#evict(UNREAD)
   }
 
   /** Discards all output, because the connection is closed. */

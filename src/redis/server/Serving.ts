@@ -223,7 +223,7 @@ const makeShared = (
     server.totals.evictedClients++
     warning(
       "memory",
-      `closed the connection of ${client.address()}, because memory is short: ${why}. Let ` +
+      `closed the connection of ${client.address()} to free memory: ${why}. Let ` +
         "clients send less at once and read their replies, or give the node more memory"
     )
   },

@@ -22,7 +22,7 @@ import * as HashModel from "./HashModel.js"
 import * as InvalidRequests from "./InvalidRequests.js"
 import * as KeyModel from "./KeyModel.js"
 import * as LeaseModel from "./LeaseModel.js"
-import { commandAt, find, parse, sizeOf, text } from "./ModelState.js"
+import { commandAt, find, parse, text, usedBytes } from "./ModelState.js"
 import type { Commands, State } from "./ModelState.js"
 import * as StringModel from "./StringModel.js"
 
@@ -86,7 +86,8 @@ const apply = (state: State, command: Command.Command, place: Place): Uint8Array
     }
     case "Transaction": {
       const calls = Array.from(command.calls, (words) => words.map(text))
-      if (isFull(state) && calls.some((words) => needsMemory(words, place))) {
+      const hasNoRoom = isFull(state) && calls.some((words) => needsMemory(words, place))
+      if (hasNoRoom || EntryModel.isTooLarge(state, calls, place.featureLevel)) {
         return refused("EXECABORT Transaction discarded because of: ")
       }
       const isChanged = command.watched.some(({ key, revision }) =>
@@ -183,11 +184,8 @@ const refused = (why: string): Uint8Array =>
  */
 const RECORD_SIZES_SINCE = 3
 
-const isFull = ({ account, entries, limitBytes }: State): boolean => {
-  let usedBytes = 0
-  for (const [key, entry] of entries) usedBytes += sizeOf(account, key, entry)
-  return limitBytes > 0 && usedBytes > limitBytes
-}
+const isFull = (state: State): boolean =>
+  state.limitBytes > 0 && usedBytes(state) > state.limitBytes
 
 const published: Commands[string] = ({ state, words: [channel, payload] }) => {
   state.told.push(`${channel}: ${payload}`)

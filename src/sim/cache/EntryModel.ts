@@ -3,6 +3,7 @@
  * the entry costs too much. Simulated clusters have low limits, which a few keys are enough to
  * reach.
  */
+import { OUT_OF_MEMORY } from "../../kv/commands/DataCommand.js"
 import { READS_TOO_MUCH, WRITES_TOO_MUCH } from "../../kv/commands/EntryBudget.js"
 import { standard } from "../../kv/Limits.js"
 import type { Limits, Sum } from "../../kv/Limits.js"
@@ -10,9 +11,9 @@ import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import * as BitModel from "./BitModel.js"
 import * as HashModel from "./HashModel.js"
 import * as KeyModel from "./KeyModel.js"
-import { costOf } from "./ModelCosts.js"
+import { costOf, heldBytes } from "./ModelCosts.js"
 import type { Costs } from "./ModelCosts.js"
-import { commandAt, descriptions, find, parse } from "./ModelState.js"
+import { commandAt, descriptions, find, parse, sizeOf, usedBytes } from "./ModelState.js"
 import type { State } from "./ModelState.js"
 import * as StringModel from "./StringModel.js"
 
@@ -24,6 +25,7 @@ export const limits: Limits = {
   callsAtOnce: 2,
   copiedAtOnceBytes: 50,
   copied: { one: 1_000, others: 250 },
+  excessBytes: 20,
   leaseBytes: 2_500
 }
 
@@ -56,6 +58,27 @@ const areWithin = (costs: ReadonlyArray<number>, { one, others }: Sum): boolean 
 /** The first feature level of the cluster (raft/FeatureLevel.ts) that limits the cost of writes. */
 const WRITES_LIMITED_SINCE = 2
 
+/** The first feature level at which an entry cannot store far beyond the memory limit. */
+const GROWTH_LIMITED_SINCE = 8
+
+/** What a write of this cost may store besides its arguments. */
+const growthOf = (state: State, request: Words, cost: number): number => {
+  if (cost === 0) return 0
+  const edited = editedKey(request)
+  if (edited !== undefined) return Math.max(0, cost - heldBytes(state, edited))
+  const { name, words } = parse(request)
+  const keys = name === "copy" ? words.slice(0, 2) : name === "bitop" ? words.slice(1) : []
+  const sizes = keys.map((key) => {
+    const entry = find(state, key)
+    return entry === undefined ? 0 : sizeOf(state.account, key, entry)
+  })
+  return Math.max(0, ...sizes)
+}
+
+const outgrows = (state: State, bytes: number, level: number): boolean =>
+  level >= GROWTH_LIMITED_SINCE && bytes > 0 && state.limitBytes > 0 &&
+  usedBytes(state) + bytes > state.limitBytes + limits.excessBytes
+
 /**
  * Returns the error of a command that must be refused, given what earlier commands of the same
  * entry have spent. Otherwise adds the cost of the command to `spent`.
@@ -67,6 +90,9 @@ const refusalOf = (state: State, words: Words, spent: Spent, level: number): str
   if (looked > 0 && spent.looked > limits.lookedBytes) return READS_TOO_MUCH
   if (level < WRITES_LIMITED_SINCE) return undefined
   const copied = spent.edited.has(editedKey(words)) ? 0 : copiedBytes(state, words)
+  const grown = growthOf(state, words, copied)
+  spent.grown += grown
+  if (spent.grown > limits.excessBytes && outgrows(state, grown, level)) return OUT_OF_MEMORY
   if (copied > 0 && !areWithin([...spent.copied, copied], limits.copied)) return WRITES_TOO_MUCH
   spent.copied.push(copied)
   noteEdited(state, words, spent.edited)
@@ -100,11 +126,12 @@ const noteEdited = (state: State, words: Words, edited: Set<string | undefined>)
 
 interface Spent {
   looked: number
+  grown: number
   readonly copied: Array<number>
   readonly edited: Set<string | undefined>
 }
 
-const nothing = (): Spent => ({ looked: 0, copied: [], edited: new Set() })
+const nothing = (): Spent => ({ looked: 0, grown: 0, copied: [], edited: new Set() })
 
 type Words = ReadonlyArray<string>
 
@@ -138,6 +165,13 @@ const expectedBytes = (
     edited.add(key)
     return copiedBytes(state, words)
   })
+}
+
+/** Whether a transaction that does not cost too much is expected to store too much. */
+export const isTooLarge = (state: State, calls: ReadonlyArray<Words>, level: number): boolean => {
+  const expected = expectedBytes(state, calls, level)
+  const bytes = calls.reduce((sum, words, at) => sum + growthOf(state, words, expected[at]!), 0)
+  return areWithin(expected, limits.copied) && outgrows(state, bytes, level)
 }
 
 /** Answers a transaction with the reply to each call, or with one error if it costs too much. */

@@ -188,3 +188,6 @@ export const sizeOf = (
   }
   return sizeBytes
 }
+
+export const usedBytes = ({ account, entries }: State): number =>
+  [...entries].reduce((sum, [key, entry]) => sum + sizeOf(account, key, entry), 0)

@@ -11,12 +11,17 @@ import type { Scenario } from "./Scenario.js"
 /** Share of runs in which nodes have memory settings. */
 const PRESENT_PER_MILLE = 300
 
+/** Share of those in which no key is evicted, and the store is nearly full most of the time. */
+const TIGHT_PER_MILLE = 200
+
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   if (!dice.chance(PRESENT_PER_MILLE)) return scenario
   const isAlike = dice.chance(500)
   const first = draw(dice)
   const memory = Array.from({ length: scenario.nodes }, () => isAlike ? first : draw(dice))
-  return { ...scenario, memory }
+  if (!dice.chance(TIGHT_PER_MILLE)) return { ...scenario, memory }
+  const tight = { ...MemoryPolicy.defaults, limitBytes: dice.between(300, 900) }
+  return { ...scenario, memory: memory.map(() => tight) }
 }
 
 /** Share of the memory settings that also have a small heap limit. */

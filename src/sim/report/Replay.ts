@@ -47,6 +47,7 @@ const versionOf = (scenario: Scenario): number => {
   const { application, disk, faults, limits, network, operations, sync } = scenario
   const { leaseUsers = [], starts = [] } = scenario
   if (limits.tailBytes !== undefined || disk.logReads !== undefined) return 9
+  if (starts.flat().some(({ featureLevel }) => featureLevel > 7)) return 9
   if (starts.flat().some(({ featureLevel }) => featureLevel > 6)) return 8
   if (application === "redis" || faults.some(({ trouble }) => trouble._tag === "Strand")) return 8
   if (application !== undefined) return 7

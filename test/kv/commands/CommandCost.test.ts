@@ -29,6 +29,7 @@ const LIMITS: Limits = {
   callsAtOnce: 5,
   copiedAtOnceBytes: 500,
   copied: { one: 10 * TEXT_BYTES, others: 5 * TEXT_BYTES },
+  excessBytes: 0,
   leaseBytes: 1_000,
   trialBytes: Infinity,
   recentScripts: 1

@@ -19,6 +19,7 @@ import {
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as Drawing from "../../../commands/Drawing.js"
+import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
 import * as MemberReads from "../../../commands/MemberReads.js"
@@ -227,6 +228,7 @@ const algebra = (
       flags: ["write", "denyoom"],
       access: [ofDestination, READS_VALUE],
       work: SetAlgebra.storeWork(operation),
+      growth: Growth.visitedItems,
       ifLarge: LargeWrites.storing
     }
   )

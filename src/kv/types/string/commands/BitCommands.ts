@@ -21,6 +21,7 @@ import {
   WRONG_TYPE
 } from "../../../commands/DataCommand.js"
 import type { DataCommand, Run } from "../../../commands/DataCommand.js"
+import * as Growth from "../../../commands/Growth.js"
 import type { Reply } from "../../../replies/Reply.js"
 import {
   accessOfFields,
@@ -259,6 +260,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     {
       flags: ["write", "denyoom"],
       access: READS_AND_CHANGES,
+      growth: Growth.padding,
       edits: true,
       values: { value: ["0", "1"] },
       differs: ALWAYS_WRITES,
@@ -290,6 +292,7 @@ export const commands: ReadonlyArray<DataCommand> = [
       access: "RW access update variable_flags",
       differs: ALWAYS_WRITES,
       accessIn: accessOfFields,
+      growth: Growth.padding,
       edits: true,
       values: FIELDS,
       work: (words, store) => {
@@ -313,6 +316,7 @@ export const commands: ReadonlyArray<DataCommand> = [
       values: { operation: ["AND", "OR", "XOR", "NOT"] },
       work: (words, store) =>
         COMBINED_BYTES * CommandCost.ofKeys({ keys: [3, -1, 1] })(words, store),
+      growth: Growth.largestKey,
       featureLevel: 2
     }
   )

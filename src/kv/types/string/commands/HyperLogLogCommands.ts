@@ -8,6 +8,7 @@ import type { CommandCost } from "../../../commands/CommandCost.js"
 import { entriesOf, keyAt, READS_VALUE } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import { onFrozen } from "../../../commands/FrozenSteps.js"
+import * as Growth from "../../../commands/Growth.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
 import * as Levels from "../../../Levels.js"
 import * as HyperLogLog from "../HyperLogLog.js"
@@ -176,6 +177,7 @@ export const commands: ReadonlyArray<DataCommand> = [
       flags: ["write", "denyoom"],
       keys: [1, -1, 1],
       access: ["RW access insert", READS_VALUE],
+      growth: Growth.largestKey,
       work: mergeWork,
       ifLarge: LargeWrites.visiting
     }

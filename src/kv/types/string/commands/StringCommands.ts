@@ -27,6 +27,7 @@ import {
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as ExpiryOptions from "../../../commands/ExpiryOptions.js"
 import { onFrozen } from "../../../commands/FrozenSteps.js"
+import * as Growth from "../../../commands/Growth.js"
 import * as ManyValues from "../../../commands/ManyValues.js"
 import type { Key } from "../../../Key.js"
 import * as Keys from "../../../Key.js"
@@ -306,6 +307,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "Overwrites a part of a string value, from an offset.",
     {
       flags: ["write", "denyoom"],
+      growth: Growth.padding,
       edits: true,
       work: (words, store) => {
         const endBytes = Number(Integer.parse(words[2]!) ?? 0) + words[3]!.length

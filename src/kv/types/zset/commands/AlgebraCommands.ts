@@ -18,6 +18,7 @@ import {
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import { onFrozen } from "../../../commands/FrozenSteps.js"
+import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import { indexesOf } from "../../../commands/KeyPositions.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
@@ -229,6 +230,7 @@ const entry = (operation: Operation, outcome: Outcome, since: string, summary: s
   const run = running(operation, outcome)
   if (outcome === "store") {
     return write(name, `destination ${inputs}`, "integer", since, run, summary, {
+      growth: Growth.visitedItems,
       flags: ["write", "denyoom"],
       access: [OVERWRITES, READS_VALUE],
       work,

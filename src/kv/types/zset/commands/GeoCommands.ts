@@ -15,6 +15,7 @@ import {
   SYNTAX_ERROR
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
+import * as Growth from "../../../commands/Growth.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
 import * as Levels from "../../../Levels.js"
 import type { Reply } from "../../../replies/Reply.js"
@@ -129,7 +130,7 @@ const byRadius = (name: string, from: "position" | "member"): ReadonlyArray<Data
       "3.2.0",
       { from, stores: "optionally" },
       `Returns or stores the members within a distance of a ${from}.`,
-      { access: [READS_VALUE, OVERWRITES], ifLarge: GeoSearch.ifLarge }
+      { access: [READS_VALUE, OVERWRITES], growth: Growth.visitedItems, ifLarge: GeoSearch.ifLarge }
     ),
     searching(
       `${name}_ro`,
@@ -186,6 +187,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "Like GEOSEARCH, but stores the members with their positions or distances in a key.",
     {
       access: [OVERWRITES, READS_VALUE],
+      growth: Growth.visitedItems,
       ifLarge: LargeWrites.storing,
       differs: "With STOREDIST, here and in GEORADIUS, the last digits of a score may differ."
     }

@@ -16,6 +16,7 @@ import {
   SYNTAX_ERROR
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
+import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
 import { sortedSets } from "../SortedSet.js"
@@ -198,6 +199,7 @@ export const commands: ReadonlyArray<DataCommand> = [
         const set = Access.peek(store, words, 2)
         return typeof query === "string" ? 0 : Access.workOn(set, query.interval(set))
       },
+      growth: Growth.visitedItems,
       ifLarge: LargeWrites.storing
     }
   ),
