@@ -112,7 +112,8 @@ describe("a bug that the simulator has found does not return:", () => {
       ["a waiter's timeout was judged by the store of a node that was behind", "types", 920_107],
       ["clients sent their writes again faster than the log took them", "clients", 225_610_955],
       ["a subscriber was not told that a snapshot had skipped its messages", "redis", 7],
-      ["the answer of a follower was overlooked after the leader had refused it", "types", 550_451]
+      ["the answer of a follower was overlooked after the leader had refused it", "types", 550_451],
+      ["a write of a failed process reached the disk after the next start", "clients", 2_101_198]
     ] as const
   )("%s", (_, name, seed) => {
     const application = Applications.byName[name]

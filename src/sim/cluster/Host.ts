@@ -391,6 +391,7 @@ export class Host {
     this.#nodeProcess = undefined
     this.#isPaused = false
     nodeProcess?.scheduler.kill()
+    if (status === "Failed") this.disk.dropPending()
     this.#network.detach(this.number, this.#isMachineDown)
     this.#oracles.ended(this.number)
     this.#hooks.ended(how)
