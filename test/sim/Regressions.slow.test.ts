@@ -113,6 +113,7 @@ describe("a bug that the simulator has found does not return:", () => {
       ["clients sent their writes again faster than the log took them", "clients", 225_610_955],
       ["a subscriber was not told that a snapshot had skipped its messages", "redis", 7],
       ["the answer of a follower was overlooked after the leader had refused it", "types", 550_451],
+      ["a request behind two long scripts was given time for only one", "redis", 2_103_163],
       ["a write of a failed process reached the disk after the next start", "clients", 2_101_198]
     ] as const
   )("%s", (_, name, seed) => {

@@ -40,10 +40,11 @@ const watchedTrials = (
     current: () => {
       const trial = trials.current()
       if (trial === undefined) return undefined
-      if (trial !== latest) watch(trial)
+      const isNew = trial !== latest
+      if (isNew) watch(trial)
       // If another replica is done with the command, this one must soon get the verdict or give up.
       const isOpen = trial.index > (oracles.commands.at(-1)?.index ?? 0)
-      if (isOpen || trial.isDecided) replica.trialsSeen = (replica.trialsSeen ?? 0) + 1
+      if (isNew || isOpen || trial.isDecided) replica.trialsSeen = (replica.trialsSeen ?? 0) + 1
       return trial
     }
   }
