@@ -17,10 +17,12 @@ import * as CommandTable from "./CommandTable.js"
 import type { LeaseCommand } from "./leases/LeaseCommand.js"
 import * as Levels from "./Levels.js"
 import { mix } from "./PseudoRandom.js"
+import { endAll } from "./replies/DeferredReply.js"
 import type { DeferredReply } from "./replies/DeferredReply.js"
 import type { ReplyEncoder } from "./replies/ReplyEncoder.js"
 import { isKill } from "./scripts/Trial.js"
 import type { Database } from "./store/Database.js"
+import { ScriptTable } from "./store/ScriptTable.js"
 import type { Store } from "./store/Store.js"
 import { placeOf } from "./values/HashOrderedMap.js"
 
@@ -139,49 +141,76 @@ const applyLease = (entry: Entry, command: LeaseCommand): Steps.Steps | void => 
 
 function* transact(entry: Entry, transaction: Command.Transaction): Steps.Steps {
   const { store, writer } = entry
-  const { calls, watched } = transaction
-  let database = store.database(transaction.database ?? 0)
-  const refusal = yield* refusalOf(entry, database, calls)
+  const { hasScripts, mayOutgrow, refusal } = yield* examine(entry, transaction)
   if (refusal === OUT_OF_MEMORY) return writer.error(`${DISCARDED} ${OUT_OF_MEMORY}`)
   const hasChanged = ({ database = 0, key, revision }: Command.Watched): boolean =>
     store.database(database).revision(key) !== revision
-  if (watched.some(hasChanged)) return writer.nilArray()
+  if (transaction.watched.some(hasChanged)) return writer.nilArray()
   if (refusal !== undefined) return writer.error(refusal.replace(/^ERR/, DISCARDED))
+  if (!mayOutgrow) return void (yield* runAll(entry, transaction, false))
+  const scripts = hasScripts ? store.scripts.parts() : undefined
+  store.beginUndo()
+  const isWhole = yield* runAll(entry, transaction, true)
+  yield* store.endUndo(isWhole)
+  if (isWhole) return
+  if (scripts !== undefined) store.scripts = ScriptTable.fromParts(store.limits, scripts)
+  writer.error(`${DISCARDED} ${OUT_OF_MEMORY}`)
+}
+
+/** Returns false, and has replied nothing, if it has stopped at a write that stores too much. */
+function* runAll(
+  entry: Entry,
+  { calls, database: first = 0 }: Command.Transaction,
+  mayStop: boolean
+): Steps.StepsTo<boolean> {
+  const { store, writer } = entry
   const deferred: Array<DeferredReply> = []
   store.deferred = deferred
   writer.transaction(calls.length, store.limits.gatheredBytes, deferred)
+  let database = store.database(first)
   let at = 0
   for (const words of calls) {
+    writer.lastError = undefined
     const selected = Selection.selectedBy(words, database)
     const steps = selected === undefined ? run(entry, database, words, at) : writer.simple("OK")
     if (steps !== undefined) yield* steps
+    if (mayStop && writer.lastError === OUT_OF_MEMORY && find(entry, words)?.growth !== undefined) {
+      endAll(deferred.splice(0))
+      writer.forget()
+      return false
+    }
     database = selected ?? database
     if (++at % store.limits.callsAtOnce === 0) yield
   }
+  return true
 }
 
-/**
- * Checks a transaction before its first request is executed. Returns the error if the whole
- * transaction is refused, otherwise undefined.
- */
-function* refusalOf(
-  entry: Entry,
-  first: Database,
-  calls: Command.Calls
-): Steps.StepsTo<string | undefined> {
+/** What is known of a transaction before its first request is executed. */
+interface Prospect {
+  /** The error, if the whole transaction is refused. */
+  refusal: string | undefined
+  /** Whether a write may turn out to store too much (commands/Growth.ts). */
+  mayOutgrow: boolean
+  hasScripts: boolean
+}
+
+function* examine(entry: Entry, transaction: Command.Transaction): Steps.StepsTo<Prospect> {
   const { costs, store } = entry
-  let database = first
-  let areAllowed = true
+  const prospect: Prospect = { refusal: undefined, mayOutgrow: false, hasScripts: false }
+  let database = store.database(transaction.database ?? 0)
   let passed = 0
-  for (const words of calls) {
+  for (const words of transaction.calls) {
     database = Selection.selectedBy(words, database) ?? database
     const command = findWellFormed(entry, words)
-    if (store.isFull && needsMemory(command)) return OUT_OF_MEMORY
-    if (command?.kind === "Write") areAllowed &&= costs.expects(database, command, words)
+    if (store.isFull && needsMemory(command)) return { ...prospect, refusal: OUT_OF_MEMORY }
+    if (command?.kind === "Write") {
+      prospect.refusal ??= costs.expects(database, command, words) ? undefined : WRITES_TOO_MUCH
+    }
+    prospect.mayOutgrow ||= command?.growth !== undefined && Growth.isLimited(store)
+    prospect.hasScripts ||= command?.group === "scripting"
     if (++passed % store.limits.callsAtOnce === 0) yield
   }
-  if (!areAllowed) return WRITES_TOO_MUCH
-  return Growth.fits(store, costs.expectedGrowthBytes) ? undefined : OUT_OF_MEMORY
+  return prospect
 }
 
 /**

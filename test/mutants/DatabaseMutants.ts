@@ -34,8 +34,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "I04",
     "The writes of a stopped script stay in the databases other than 0",
     "kv/store/Store.ts",
-    "for (const { ownKeys } of this.databases) this.undo.cover(ownKeys)",
-    "this.undo.cover(this.ownKeys)"
+    "new Undo(this.databases.map(({ ownKeys }) => ownKeys)",
+    "new Undo([this.ownKeys]"
   ),
   inServer(
     "I06",

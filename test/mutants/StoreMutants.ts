@@ -83,8 +83,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K10",
     "A transaction ignores changes of its watched keys",
     "kv/Entry.ts",
-    "if (watched.some(",
-    "if (watched.length > 9 && watched.some("
+    "if (transaction.watched.some(",
+    "if (transaction.watched.length > 9 && transaction.watched.some("
   ),
   own(
     "K11",
@@ -473,14 +473,14 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K65",
     "A transaction that would store too much is executed in part",
     "kv/Entry.ts",
-    "Growth.fits(store, costs.expectedGrowthBytes)",
-    "Growth.fits(store, 0)"
+    "store.endUndo(isWhole)",
+    "store.endUndo(true)"
   ),
   own(
     "K66",
     "What a write stores is limited before all members do so",
     "kv/commands/Growth.ts",
-    " || featureLevel < Levels.LIMITED_GROWTH",
+    "featureLevel >= Levels.LIMITED_GROWTH && ",
     ""
   )
 ]

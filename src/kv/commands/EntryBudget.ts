@@ -63,8 +63,6 @@ export class EntryBudget {
   #growthBytes = 0
   readonly #copied = new Spent()
   readonly #expected = new Spent()
-  /** What the writes that were given to `expects` may add to the store (Growth.ts). */
-  expectedGrowthBytes = 0
   /**
    * Databases and keys of the strings whose first edit was already counted, by the method
    * `expects`.
@@ -78,7 +76,6 @@ export class EntryBudget {
     this.#copied.reset()
     this.#expected.reset()
     this.#growthBytes = 0
-    this.expectedGrowthBytes = 0
     if (this.#edited.size > 0) this.#edited.clear()
   }
 
@@ -98,7 +95,6 @@ export class EntryBudget {
     }
     const bytes = work(words, store)
     if (bytes === 0) return true
-    this.expectedGrowthBytes += command.growth?.(writeOf(store, command, words, bytes)) ?? 0
     return this.#take(this.#expected, store, command, words, bytes) === "Allowed"
   }
 
@@ -116,7 +112,7 @@ export class EntryBudget {
     if (kind === "Write" && this.#featureLevel < Levels.LIMITED_WRITES) return undefined
     const growthBytes = command.growth?.(writeOf(store, command, words, bytes)) ?? 0
     this.#growthBytes += growthBytes
-    // A transaction is not cut short because its other writes have filled the store.
+    // A transaction is not discarded because its other writes have filled the store.
     const isMuch = this.#growthBytes > store.limits.excessBytes
     if (isMuch && !Growth.fits(store, growthBytes)) return OUT_OF_MEMORY
     // Like a write, a `Timed` command runs on every replica and cannot be deferred.

@@ -23,6 +23,9 @@ export const largestKey: Estimate = ({ keys, store }) =>
 export const visitedItems: Estimate = ({ bytes, keys, store }) =>
   keys.length === 1 ? 0 : Math.min(bytes, sizeOf(store, [...new Set(keys)]))
 
-export const fits = ({ featureLevel, limits, shared }: Database, bytes: number): boolean =>
-  bytes === 0 || featureLevel < Levels.LIMITED_GROWTH || shared.limitBytes === 0 ||
-  shared.usedBytes + bytes <= shared.limitBytes + limits.excessBytes
+export const isLimited = ({ featureLevel, shared }: Database): boolean =>
+  featureLevel >= Levels.LIMITED_GROWTH && shared.limitBytes > 0
+
+export const fits = (store: Database, bytes: number): boolean =>
+  bytes === 0 || !isLimited(store) ||
+  store.shared.usedBytes + bytes <= store.shared.limitBytes + store.limits.excessBytes

@@ -27,6 +27,8 @@ const COPIED = 1 / 16
 
 export class ReplyEncoder implements Reply {
   limitBytes = Infinity
+  /** The latest argument of `error`, also if the reply was dropped. */
+  lastError: string | undefined
   /** The encoded reply, if it is neither a list nor a bulk string. */
   #encoded: Uint8Array = EncodedReply.nil
   /** The encoded reply, if it is a list or a bulk string. */
@@ -103,6 +105,7 @@ export class ReplyEncoder implements Reply {
   }
 
   error(message: string): void {
+    this.lastError = message
     this.#add(EncodedReply.error(message))
   }
 

@@ -85,7 +85,7 @@ export class Supervision {
   /** The guard misses copies of a long value, which share its memory until the next restart. */
   #hasOutgrown(): boolean {
     const { limits, shared } = this.#context.store
-    return shared.usedBytes > Math.max(this.#beforeBytes, ceilingOf(shared) + limits.excessBytes)
+    return shared.usedBytes > Math.max(this.#beforeBytes, ceilingOf(shared)) + limits.excessBytes
   }
 
   #trialIfLong(): Trial | undefined {

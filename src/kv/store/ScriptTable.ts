@@ -35,6 +35,13 @@ export class ScriptTable {
     this.#recentLimit = recentScripts
   }
 
+  /** The table as it was when `parts` was called. */
+  static fromParts(limits: Limits, parts: Iterable<Uint8Array>): ScriptTable {
+    const table = new ScriptTable(limits)
+    for (const part of parts) table.restore(part, 0, part.length)
+    return table
+  }
+
   get size(): number {
     return this.#loaded.size + this.#recent.size
   }

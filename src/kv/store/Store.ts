@@ -207,13 +207,11 @@ export class Store extends Database implements Shared {
     return frozen
   }
 
-  /** Until `endUndo`, writes can be taken back, and nobody is notified of them. */
+  /** Until `endUndo`, writes can be taken back, and nobody is notified of them. Calls nest. */
   beginUndo(): Undo {
     this.generation++
     for (const { edited } of this.databases) edited.endEdits(undefined)
-    this.undo = new Undo()
-    for (const { ownKeys } of this.databases) this.undo.cover(ownKeys)
-    return this.undo
+    return this.undo = new Undo(this.databases.map(({ ownKeys }) => ownKeys), this.undo)
   }
 
   /** Keeps the writes since `beginUndo` and reports them, or takes them back. */
@@ -221,7 +219,7 @@ export class Store extends Database implements Shared {
     const undo = this.undo!
     if (!areKept) { for (const { edited } of this.databases) edited.forgetAll() }
     yield* areKept ? undo.commit() : undo.rollBack()
-    this.undo = undefined
+    this.undo = undo.outer
   }
 
   /**

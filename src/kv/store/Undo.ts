@@ -1,7 +1,8 @@
 /**
- * What a script has replaced in the store (`Store.beginUndo`). Nothing is copied: the old record of
- * a key stays where it is (`Keys.pin`). A long collection stays intact, because the store copies on
- * write. Of a long string that is edited in place, the overwritten bytes are saved.
+ * What a script or a transaction has replaced in the store (`Store.beginUndo`). Nothing is copied:
+ * the old record of a key stays where it is (`Keys.pin`). A long collection stays intact, because
+ * the store copies on write. Of a long string that is edited in place, the overwritten bytes are
+ * saved.
  */
 import type { Steps } from "../../base/Steps.js"
 import type { Key } from "../Key.js"
@@ -24,30 +25,42 @@ const SETTLED_AT_ONCE = 1_000
 export type Span = readonly [from: number, to: number]
 
 export class Undo {
+  /** That of the transaction in which a script runs. It takes over what the script commits. */
+  readonly outer: Undo | undefined
   /**
    * Each key as it was before its first change; undefined if it did not exist. FLUSHALL leaves
    * these `Keys` as they are, and makes new ones, of which nothing need be saved.
    */
   readonly #before = new Map<Keys, Map<Key, Ref | undefined>>()
+  /** These two include what `outer` has. */
   #savedKeys = 0
+  #savedItems = 0
   /** For each database whose `Keys` were replaced, the function that gives them back. */
   readonly #wholes = new Map<object, () => void>()
   readonly #patches: Array<() => void> = []
   readonly #reports: Array<() => void> = []
 
+  constructor(covered: ReadonlyArray<Keys>, outer: Undo | undefined) {
+    this.outer = outer
+    for (const keys of covered) this.#before.set(keys, new Map())
+    if (outer === undefined) return
+    this.#savedKeys = outer.#savedKeys
+    this.#savedItems = outer.#savedItems
+  }
+
   /** Whether the script must be given up, because there is soon no room for more. */
   get isFull(): boolean {
-    return this.#savedKeys >= KEYS_LIMIT ||
-      this.#patches.length + this.#reports.length >= ITEMS_LIMIT
+    return this.#savedKeys >= KEYS_LIMIT || this.#savedItems >= ITEMS_LIMIT
   }
 
   /** The heap that the next change may need at once. */
   get growthBytes(): number {
-    return Math.max(MAP_GROWTH_BYTES * this.#savedKeys, ARRAY_GROWTH_BYTES * this.#reports.length)
+    return Math.max(MAP_GROWTH_BYTES * this.#savedKeys, ARRAY_GROWTH_BYTES * this.#savedItems)
   }
 
-  /** Makes `save` keep the changes of these keys. */
+  /** Makes `save` keep the changes of a new database. */
   cover(keys: Keys): void {
+    this.outer?.cover(keys)
     this.#before.set(keys, new Map())
   }
 
@@ -67,6 +80,7 @@ export class Undo {
     if (saved?.outside === undefined || saved.value !== value) return
     for (const [from, to] of spans) {
       const bytes = new Uint8Array(value.subarray(from, to))
+      this.#savedItems++
       this.#patches.push(() => value.set(bytes, from))
     }
   }
@@ -78,14 +92,32 @@ export class Undo {
 
   /** Puts off a report of a change until `commit`. */
   hold(report: () => void): void {
+    this.#savedItems++
     this.#reports.push(report)
   }
 
   /** Makes the reports that were held, and frees what was saved. */
   *commit(): Steps {
+    if (this.outer !== undefined) return yield* this.#passTo(this.outer)
     yield* each(this.#reports, (report) => report())
     for (const [keys, before] of this.#before) {
       yield* each(before.values(), (ref) => ref === undefined || keys.unpin(ref))
+    }
+  }
+
+  *#passTo(outer: Undo): Steps {
+    for (const [database, giveBack] of this.#wholes) outer.saveWhole(database, giveBack)
+    yield* each(this.#patches, (patch) => outer.#patches.push(patch))
+    yield* each(this.#reports, (report) => outer.#reports.push(report))
+    outer.#savedItems = this.#savedItems
+    for (const [keys, before] of this.#before) {
+      const earlier = outer.#before.get(keys)
+      yield* each(before, ([key, ref]) => {
+        if (earlier?.has(key) === false) {
+          outer.#savedKeys++
+          earlier.set(key, ref)
+        } else if (ref !== undefined) keys.unpin(ref)
+      })
     }
   }
 

@@ -86,8 +86,7 @@ const apply = (state: State, command: Command.Command, place: Place): Uint8Array
     }
     case "Transaction": {
       const calls = Array.from(command.calls, (words) => words.map(text))
-      const hasNoRoom = isFull(state) && calls.some((words) => needsMemory(words, place))
-      if (hasNoRoom || EntryModel.isTooLarge(state, calls, place.featureLevel)) {
+      if (isFull(state) && calls.some((words) => needsMemory(words, place))) {
         return refused("EXECABORT Transaction discarded because of: ")
       }
       const isChanged = command.watched.some(({ key, revision }) =>

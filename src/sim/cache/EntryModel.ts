@@ -11,6 +11,7 @@ import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import * as BitModel from "./BitModel.js"
 import * as HashModel from "./HashModel.js"
 import * as KeyModel from "./KeyModel.js"
+import * as LeaseModel from "./LeaseModel.js"
 import { costOf, heldBytes } from "./ModelCosts.js"
 import type { Costs } from "./ModelCosts.js"
 import { commandAt, descriptions, find, parse, sizeOf, usedBytes } from "./ModelState.js"
@@ -167,14 +168,10 @@ const expectedBytes = (
   })
 }
 
-/** Whether a transaction that does not cost too much is expected to store too much. */
-export const isTooLarge = (state: State, calls: ReadonlyArray<Words>, level: number): boolean => {
-  const expected = expectedBytes(state, calls, level)
-  const bytes = calls.reduce((sum, words, at) => sum + growthOf(state, words, expected[at]!), 0)
-  return areWithin(expected, limits.copied) && outgrows(state, bytes, level)
-}
-
-/** Answers a transaction with the reply to each call, or with one error if it costs too much. */
+/**
+ * Answers a transaction with the reply to each call, or with one error if it costs or stores too
+ * much.
+ */
 export const transact = (
   state: State,
   calls: ReadonlyArray<Words>,
@@ -189,8 +186,15 @@ export const transact = (
     )
   }
   const spent = nothing()
-  return EncodedReply.array(calls.map((words) => {
+  const before = { entries: new Map(state.entries), leases: LeaseModel.copy(state.leases) }
+  const replies: Array<Uint8Array> = []
+  for (const words of calls) {
     const refusal = refusalOf(state, words, spent, level)
-    return refusal === undefined ? run(words) : EncodedReply.error(refusal)
-  }))
+    if (refusal === OUT_OF_MEMORY) {
+      Object.assign(state, before, { told: [] })
+      return EncodedReply.error(`EXECABORT Transaction discarded because of: ${refusal}`)
+    }
+    replies.push(refusal === undefined ? run(words) : EncodedReply.error(refusal))
+  }
+  return EncodedReply.array(replies)
 }

@@ -28,6 +28,13 @@ export const make = (): Leases => ({
   events: []
 })
 
+export const copy = ({ events, lastToken, renewals, requests }: Leases): Leases => ({
+  requests: requests.map((request) => ({ ...request })),
+  renewals: new Map(renewals),
+  lastToken,
+  events: [...events]
+})
+
 const isOfKey = ({ name }: Request): boolean => name.startsWith("k")
 
 const holders = ({ requests }: Leases, name: string): ReadonlyArray<Request> =>

@@ -67,8 +67,50 @@ describe("a short write that would store far beyond the memory limit", () => {
     expect(replies).toEqual(["OK", 1, 1])
   })
 
-  it("is refused alone if its source is made by the same transaction", () => {
-    const replies = withRoom(25_000).exec(["RENAME", "k", "new"], ...copies(3, "new"))
-    expect(replies).toEqual(["OK", 1, 1, OUT_OF_MEMORY])
+  const script = (text: string) => ["EVAL", text, "0"]
+  const library = "#!lua name=l\nredis.register_function('f', function() return 1 end)"
+  const earlier = Object.entries({
+    "a further edit": [["SETRANGE", "k", "0", "a"], ["SETRANGE", "k", "10001", "b"]],
+    "a long read": [["SMEMBERS", "s"], ["SREM", "s", "member:1"], ["ZRANGE", "z", "0", "-1"]],
+    "a flush": [["MOVE", "h", "1"], ["SWAPDB", "1", "2"], ["SELECT", "2"], ["FLUSHDB"]],
+    "scripts": [
+      ["SET", "a", "1"],
+      script("redis.call('incr', 'a') redis.call('setrange', 'k', 1, 'x') redis.call('spop', 's')"),
+      script("redis.call('select', 5) redis.call('set', 'b', 1) redis.call('swapdb', 5, 6)"),
+      ["SETRANGE", "k", "2", "y"]
+    ],
+    "a library": [["SCRIPT", "FLUSH"], ["FUNCTION", "LOAD", library]]
+  })
+
+  it.each(earlier)("undoes a transaction that has made its source, after %s", (_, calls) => {
+    const replica = withRoom(25_000)
+    replica.send("SCRIPT", "LOAD", "return 1")
+    const state = () => [digest(replica.store), replica.store.keyChanges, replica.store.frozenBytes]
+    const before = state()
+    const reply = replica.exec(...calls, ["SELECT", "0"], ["RENAME", "k", "n"], ...copies(9, "n"))
+    expect(reply).toMatch(/^EXECABORT.* OOM/)
+    expect(state()).toEqual(before)
+    expect(replica.send("FUNCTION", "LIST")).toEqual([])
+    for (const { ownKeys } of replica.store.databases) ownKeys.check()
+  })
+
+  it.each(earlier)("leaves a transaction that fits as it is without a limit: %s", (_, calls) => {
+    const [undoable, plain] = [0, 1].map((lower) => {
+      const replica = withRoom(25_000)
+      replica.featureLevel -= lower
+      const reply = replica.exec(...calls, ["SELECT", "0"], ...copies(1))
+      replica.featureLevel += lower
+      replica.send("DEL", "none")
+      for (const { ownKeys } of replica.store.databases) ownKeys.check()
+      return [reply, digest(replica.store), replica.store.keyChanges]
+    })
+    expect(undoable).toEqual(plain)
+  })
+
+  it("undoes a transaction if its size shows only while it runs", () => {
+    const replica = withRoom(1_000)
+    const sort = "sort short alpha get * store y".split(" ")
+    expect(replica.exec(["SET", "a", "1"], sort)).toMatch(/^EXECABORT.* OOM/)
+    expect(replica.send("EXISTS", "a", "y")).toBe(0)
   })
 })
