@@ -110,3 +110,10 @@ export const load = async (options) => {
   const value = (name) => Number(values[names.indexOf(name)])
   return { rate: value("rps"), p50: value("p50_latency_ms"), p99: value("p99_latency_ms") }
 }
+
+const FILLING = { operation: "set", connections: 32, pipeline: 4, keys: 1e9, valueBytes: 4_000 }
+const KEY_BYTES = FILLING.valueBytes + 60
+
+/** Writes so many MiB of new keys. */
+export const fillStore = (port, mb) =>
+  load({ ...FILLING, port, requests: Math.round(mb * 2 ** 20 / KEY_BYTES) })

@@ -13,8 +13,6 @@ import { row } from "./Table.mjs"
 
 const { values: flags } = parseArgs({ options: { mb: { type: "string", default: "256,2560" } } })
 
-const FILLING = { operation: "set", connections: 32, pipeline: 4, keys: 1e9, valueBytes: 4_000 }
-const KEY_BYTES = FILLING.valueBytes + 60
 const COUNTING = { operation: "incr", connections: 32, pipeline: 32, keys: 1_000, valueBytes: 1 }
 /** The node is asked for its latest snapshot after so many writes. */
 const ROUND_WRITES = 51_200
@@ -37,7 +35,7 @@ const measure = async (mb) => {
     }
     return writes
   }
-  await Raftcache.load({ ...FILLING, port, requests: Math.round(mb * 2 ** 20 / KEY_BYTES) })
+  await Raftcache.fillStore(port, mb)
   await cycle()
   const [beganAt, beforeBytes] = [performance.now(), Processes.writtenBy(node.program)]
   let writes = 0

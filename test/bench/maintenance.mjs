@@ -18,8 +18,6 @@ const { values: flags } = parseArgs({ options: { mb: { type: "string", default: 
 
 const MAIN = join(import.meta.dirname, "../../dist/main.js")
 const MIB = 2 ** 20
-const FILLING = { operation: "set", connections: 32, pipeline: 4, keys: 1e9, valueBytes: 4_000 }
-const KEY_BYTES = FILLING.valueBytes + 60
 const WRITERS = 8
 const LOOK_MILLIS = 100
 
@@ -56,7 +54,7 @@ const measure = async (name, act) => {
 console.log(row("", ["seconds", "writes/s", "memory", "folder"]))
 await measure("filling", async () => {
   const { redisPort: port } = await cluster.agreed()
-  await Raftcache.load({ ...FILLING, port, requests: Math.round(flags.mb * MIB / KEY_BYTES) })
+  await Raftcache.fillStore(port, Number(flags.mb))
 })
 const writers = Array.from({ length: WRITERS }, (_, writer) => write(writer))
 for (const node of cluster.nodes) {
