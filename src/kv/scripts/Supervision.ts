@@ -66,7 +66,9 @@ export class Supervision {
     for (let step = steps.next();; step = steps.next()) {
       const outcome = this.#trialIfLong()?.outcome
       if (step.done === true) return step.value
-      if ((outcome ?? "Keep") !== "Keep" || undo.isFull || !this.#hasRoom(undo.growthBytes)) {
+      // What its transaction has saved differs between replicas, so it counts only on trial.
+      const isFull = this.#trial !== undefined && undo.isFull
+      if ((outcome ?? "Keep") !== "Keep" || isFull || !this.#hasRoom(undo.growthBytes)) {
         steps.return(undefined)
         return undefined
       }
@@ -85,7 +87,7 @@ export class Supervision {
   /** The guard misses copies of a long value, which share its memory until the next restart. */
   #hasOutgrown(): boolean {
     const { limits, shared } = this.#context.store
-    return shared.usedBytes > Math.max(this.#beforeBytes, ceilingOf(shared)) + limits.excessBytes
+    return shared.usedBytes > Math.max(this.#beforeBytes, ceilingOf(shared) + limits.excessBytes)
   }
 
   #trialIfLong(): Trial | undefined {
