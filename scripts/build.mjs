@@ -126,7 +126,7 @@ const bundle = async () => {
     entryPoints: Object.fromEntries(
       Object.entries(library).map(([name, module]) => [name, `${module}.js`])
     ),
-    packages: "external"
+    external: ["effect", "@effect/*"]
   })
   // CommonJS, so that `require` loads it in every version of Node.js and in every bundler.
   await build({

@@ -103,7 +103,8 @@ const packages: Readonly<Record<string, RegExp>> = {
   sim: /^(effect|node:zlib)$/,
   live: /^(effect|node:.*)$/,
   redis: /^(effect|node:.*)$/,
-  cache: /^(effect|node:.*)$/,
+  // The build bundles devalue.
+  cache: /^(devalue|effect|node:.*)$/,
   promise: /^effect$/,
   effect4: /^effect-4(\/persistence\/\w+)?$/,
   adapters: /^(effect|node:crypto|@effect\/(cluster|experimental|platform)(\/\w+)?)$/,

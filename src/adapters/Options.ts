@@ -36,7 +36,9 @@ export const check = <Name extends string = never>(
     const checked: Record<string, unknown> = { prefix }
     for (const name of durations) {
       const duration = given?.[name]
-      if (Either.isRight(Arguments.ttlMillis(duration))) checked[name] = duration
+      if (duration === undefined) continue
+      const millis = Arguments.ttlMillis(duration)
+      if (Either.isRight(millis)) checked[name] = millis.right
       else yield* warn(`${name} is not a duration such as "1 hour", so its default is used`)
     }
     return checked as Options<Name>

@@ -48,6 +48,11 @@ export interface Connection<D, S = string> {
     /** Default 100 milliseconds. */
     readonly maxAge?: D | undefined
   } | undefined
+  /**
+   * Whether the start waits for a connection, and fails without one. With `false`, a process can
+   * start while the cluster is down. Default `true`.
+   */
+  readonly wait?: boolean | undefined
   /** Time limit for a request, and for connecting. Default 5 seconds. */
   readonly requestTimeout?: D | undefined
 }

@@ -19,7 +19,7 @@ export interface TlsFiles {
   readonly caFile?: string | undefined
 }
 
-/** The eviction policies of Redis. */
+/** The eviction policies of Redis, and `lrfu`, which weighs both recency and frequency. */
 export type MaxMemoryPolicy =
   | "volatile-lru"
   | "volatile-lfu"
@@ -29,6 +29,8 @@ export type MaxMemoryPolicy =
   | "allkeys-lfu"
   | "allkeys-random"
   | "noeviction"
+  | "volatile-lrfu"
+  | "allkeys-lrfu"
 
 /** How a node joins a running cluster. */
 export interface Join<S = string> {

@@ -4,6 +4,9 @@
  */
 import type { Grant, Position, ReadMode } from "./Data.js"
 
+/** A duration such as `"500ms"`, `"30s"`, `"5m"`, `"1h"` or `"7d"`. */
+export type ShortDuration = `${number}${"ms" | "s" | "m" | "h" | "d" | "w"}`
+
 /** The options of writes that can set a TTL, but do not have the option `keepTtl`. */
 export interface Ttl<D> {
   /**
@@ -58,12 +61,13 @@ export interface GetOrSet<D, A> {
   /**
    * For how long after `ttl` the old value is still returned, while one caller computes the next
    * value in the background. If the computation fails, the old value remains. Default zero. All
-   * callers for a key must use the same duration.
+   * callers for a key should use the same duration: a value with far more time left is refreshed.
    */
   readonly staleFor?: D | undefined
   /**
    * How long to wait for the result of another caller. After that, one waiting caller of each
-   * process computes, too, and the others take whichever result comes first. Default 5 seconds.
+   * process computes, too, and the others take whichever result comes first. If a computation
+   * fails, all callers that have waited for so long compute at once. Default 5 seconds.
    */
   readonly maxWait?: D | undefined
 }

@@ -233,3 +233,15 @@ export interface Channel<T extends Types, A, R> {
     T["Scope"] | T["RaftCache"]
   >
 }
+
+/** An id is a string, a number, or an object with a `toString` of its own. */
+export interface Cached<T extends Types, Id, A, E, R> {
+  /** Returns the value, from the cache or else from the source. */
+  readonly get: (id: Id) => Effect<T, A, E | T["ReadError"], R | T["RaftCache"]>
+  /** Returns the values in the order of the ids. */
+  readonly getMany: (
+    ids: Iterable<Id>
+  ) => Effect<T, Array<A>, E | T["ReadError"], R | T["RaftCache"]>
+  /** Run it after the source has changed. If it fails, it must be repeated. */
+  readonly invalidate: (id: Id) => Effect<T, void, T["WriteError"], T["RaftCache"]>
+}

@@ -7,13 +7,14 @@
 import { Duration, Either, Option, Predicate } from "effect"
 import * as Command from "../kv/Command.js"
 import * as Key from "../kv/Key.js"
+import { shortMillis } from "../live/options/Quantities.js"
 import { readModes } from "../node/Node.js"
 import type { ReadMode } from "../node/Node.js"
 import { Invalid } from "./CacheError.js"
-import type { Revision, Value, WriteOptions } from "./CacheService.js"
+import type { DurationInput, Revision, Value, WriteOptions } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"
 import { kindOf, typeOf } from "./CallOptions.js"
-import type { RequestOptions } from "./Requests.js"
+import type { CheckedOptions, RequestOptions } from "./Requests.js"
 
 type Checked<A> = Either.Either<A, Invalid>
 
@@ -149,11 +150,17 @@ export const reads = (given: ReadMode | undefined): Checked<ReadMode | undefined
 }
 
 /** Converts a duration to whole milliseconds, rounded up. A negative one gives 0. */
-export const millis = (what: string, given: Duration.DurationInput): Checked<number> => {
+export const millis = (
+  what: string,
+  given: DurationInput
+): Checked<number> => {
   if (typeof given === "number" && Number.isSafeInteger(given) && given > 0) {
     return Either.right(given)
   }
-  const duration = Number.isNaN(given) ? Option.none() : Duration.decodeUnknown(given)
+  const short = shortMillis(given)
+  const duration = Number.isNaN(given)
+    ? Option.none()
+    : Duration.decodeUnknown(Number.isNaN(short) ? given : short)
   if (Option.isNone(duration)) {
     return invalid(
       `${what}: ${show(given)} is not a duration. Pass a number of milliseconds, a text such as ` +
@@ -165,13 +172,13 @@ export const millis = (what: string, given: Duration.DurationInput): Checked<num
 }
 
 /** Converts an optional TTL: 0 if the key is to be deleted, `Infinity` if it does not expire. */
-export const ttlMillis = (ttl: Duration.DurationInput | undefined): Checked<number> =>
+export const ttlMillis = (ttl: DurationInput | undefined): Checked<number> =>
   ttl === undefined ? Either.right(Infinity) : millis("ttl", ttl)
 
-export const timeout = (given: Duration.DurationInput | undefined): Checked<number | undefined> =>
+export const timeout = (given: DurationInput | undefined): Checked<number | undefined> =>
   Predicate.isNullable(given) ? Either.right(undefined) : millis("timeout", given)
 
-export const requestOptions = (given: RequestOptions): Checked<RequestOptions> =>
+export const requestOptions = (given: RequestOptions): Checked<CheckedOptions> =>
   Either.flatMap(
     CallOptions.check(given, CallOptions.request),
     (options) => Either.all({ reads: reads(options.reads), timeout: timeout(options.timeout) })

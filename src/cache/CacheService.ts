@@ -14,6 +14,9 @@ import type * as Errors from "./CacheError.js"
 export type { CompareAndSet, Entry, Revision, Value } from "../api/Data.js"
 export { node } from "../api/Shapes.js"
 
+/** A duration of Effect, or a text such as `"5m"`. */
+export type DurationInput = Duration.DurationInput | Options.ShortDuration
+
 /** The errors of a write. */
 export type WriteError = Errors.Unavailable | Errors.UnknownOutcome | Errors.Invalid
 
@@ -21,10 +24,10 @@ export type WriteError = Errors.Unavailable | Errors.UnknownOutcome | Errors.Inv
 export type ReadError = Errors.Unavailable | Errors.Invalid
 
 /** The options of writes that can set a TTL, but do not have the option `keepTtl`. */
-export interface TtlOption extends Options.Ttl<Duration.DurationInput> {}
+export interface TtlOption extends Options.Ttl<DurationInput> {}
 
 /** Options of a write. */
-export interface WriteOptions extends Options.Write<Duration.DurationInput> {}
+export interface WriteOptions extends Options.Write<DurationInput> {}
 
 /** Which members to add, with their addresses, and which to remove, by id. */
 export interface MembersChange {
@@ -44,7 +47,7 @@ export interface Types extends Shapes.Types {
   Either: Either.Either<this["A"], this["E"]>
   Option: Option.Option<this["A"]>
   Duration: Duration.Duration
-  DurationInput: Duration.DurationInput
+  DurationInput: DurationInput
   Scope: Scope.Scope
   RaftCache: RaftCache
   TtlOption: TtlOption

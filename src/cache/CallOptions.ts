@@ -49,6 +49,25 @@ export const collection: Form = form(
   "older",
   "write"
 )
+export const cached: Form = {
+  names: new Set([
+    "prefix",
+    "ttl",
+    "staleFor",
+    "load",
+    "loadMany",
+    "tags",
+    "schema",
+    "codec",
+    "ifUnavailable",
+    "maxWait",
+    "retryAfter",
+    "onError"
+  ]),
+  example: `{ prefix: "user:", ttl: "5m", load: (id) => find(id) }`
+}
+/** The calls of a loading cache. */
+export const loading: Form = { ...request, ignoresIndex: true }
 
 /** The built-in type of a value, such as `Object` or `Date`, whichever realm has created it. */
 export const typeOf = (given: unknown): string =>

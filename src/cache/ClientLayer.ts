@@ -18,12 +18,13 @@ export const of = (
 ): Layer.Layer<RaftCache, Invalid | RedisClientError> =>
   Effect.gen(function*() {
     for (const warning of warnings) yield* Effect.logWarning(warning)
-    const { near, reads, requestTimeout, ...link } = yield* options
+    const { near, reads, requestTimeout, wait, ...link } = yield* options
     const network = Layer.succeed(ClientNetwork, yield* RedisLinks.make(link))
     const settings = {
       reads,
       requestTimeoutMillis: requestTimeout,
       randomBytes,
+      wait,
       near: near && { ...near, reads, afterIo }
     }
     return Layer.provide(ClientService.layer(settings), network)

@@ -19,20 +19,25 @@ const NO_MEMBER = "a client cannot change the members. Use the command `raftcach
 /** A client never stops by itself: it keeps looking for a node. */
 const stopped: Effect.Effect<never> = Effect.async<never>(() => {})
 
-/** Is built when the client is connected. */
+/** Is built when the client is connected, unless `wait` is false. */
 export const layer = (
-  settings: Requests.Settings & Client.Settings
+  settings: Requests.Settings & Client.Settings & { readonly wait?: boolean | undefined }
 ): Layer.Layer<RaftCache, RedisClientError, ClientNetwork> =>
   Layer.scoped(
     RaftCache,
     Effect.gen(function*() {
-      const { access, connected, near } = yield* Client.make(settings)
-      yield* Effect.mapError(connected, (failure) => new RedisClientError(failure))
+      const { access, connected, hasLeader, near } = yield* Client.make(settings)
+      const awaitsStart = settings.wait !== false
+      if (awaitsStart) {
+        yield* Effect.mapError(connected, (failure) => new RedisClientError(failure))
+      }
       // A client can connect only at a feature level that has all that it may ask for.
       const backend: Requests.Backend = {
         access,
         local: undefined,
         near,
+        hasLeader,
+        awaitsStart,
         level: () => Infinity,
         whenSupported: () => Effect.void
       }
@@ -41,7 +46,9 @@ export const layer = (
       return RaftCache.of({
         ...KeyRequests.make(requests),
         status,
-        metrics: Effect.sync(() => near === undefined ? "" : NearFigures.metrics(near)),
+        metrics: Effect.sync(() =>
+          (near === undefined ? "" : NearFigures.metrics(near)) + requests.loadFigures.metrics()
+        ),
         members: Effect.map(status, ({ membership }) => membership),
         changeMembers: () => new Invalid({ message: NO_MEMBER }),
         stopped: yield* Lifetime.untilClosed(stopped),

@@ -1,12 +1,12 @@
 /** Keys with a common prefix, whose values have a schema and are stored as JSON. */
 import { Chunk, Effect, Either, Option, Predicate, Stream } from "effect"
-import type { Duration, Schema } from "effect"
+import type { Schema } from "effect"
 import type * as Options from "../api/Options.js"
 import type * as Shapes from "../api/Shapes.js"
 import * as Arguments from "./Arguments.js"
 import type { Invalid, Undecodable } from "./CacheError.js"
 import { RaftCache } from "./CacheService.js"
-import type { Types, WriteOptions } from "./CacheService.js"
+import type { DurationInput, Types, WriteOptions } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"
 import * as Changes from "./Changes.js"
 import type { Change } from "./Changes.js"
@@ -24,9 +24,7 @@ import * as Values from "./Values.js"
 export type SchemaOf<A> = Schema.Schema.AnyNoContext & { readonly Type: A }
 
 /** Options of `collection`. */
-export interface CollectionOptions<A>
-  extends Options.Collection<Duration.DurationInput, SchemaOf<A>>
-{}
+export interface CollectionOptions<A> extends Options.Collection<DurationInput, SchemaOf<A>> {}
 
 /**
  * The requests for the values of a collection. Keys are given without the prefix of the collection.
@@ -76,7 +74,8 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
               maxWait: own.maxWait
             }, {
               encode: codec.encode,
-              decode: (text) => Either.getRight(codec.decode(key, text))
+              decode: (text) => codec.decode(key, text),
+              isOlder: codec.isOlder
             })
         )
     )

@@ -14,6 +14,8 @@ import * as StoredJson from "./StoredJson.js"
 export interface Codec<A> {
   readonly encode: (value: A) => Either.Either<StoredJson.Stored<A>, Invalid>
   readonly decode: (key: string, text: string) => Either.Either<A, Undecodable>
+  /** Whether the text has a lower version than that of the collection. */
+  readonly isOlder: (text: string) => boolean
 }
 
 const FIRST = 1
@@ -54,6 +56,7 @@ export const make = <A>(newest: SchemaOf<A>, options: Partial<CollectionOptions<
       Number.isSafeInteger(Number(write)) && write >= 0
         ? Either.map(encode(value), ({ text, value }) => ({ text: mark + text, value }))
         : Arguments.invalid(`version: ${Arguments.show(write)} is not a whole number`),
+    isOlder: (text) => Number(VERSIONED.exec(text)?.[1] ?? FIRST) < version,
     decode: (key, text) => {
       const versioned = VERSIONED.exec(text)
       const stored = versioned?.[1] ?? FIRST

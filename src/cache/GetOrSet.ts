@@ -2,10 +2,11 @@
  * Reads a value, or computes and stores it: a read-through cache in which normally one caller in
  * the cluster computes (access/leases/SharedComputations.ts).
  */
-import { Effect, Either, Option } from "effect"
-import type { Clock, Duration, Scope } from "effect"
+import { Cause, Effect, Either, Option } from "effect"
+import type { Clock, Scope } from "effect"
 import type { Fetch, Fetched } from "../access/Access.js"
-import type { Found } from "../access/leases/SharedComputations.js"
+import type { Found, Work } from "../access/leases/SharedComputations.js"
+import { LONGEST_MILLIS } from "../access/loading/Envelope.js"
 import type * as Options from "../api/Options.js"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
@@ -15,8 +16,8 @@ import * as AsyncContext from "../live/AsyncContext.js"
 import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
-import type { Invalid } from "./CacheError.js"
-import type { RaftCache, WriteError } from "./CacheService.js"
+import type { Invalid, Undecodable } from "./CacheError.js"
+import type { DurationInput, RaftCache, WriteError } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Requests from "./Requests.js"
@@ -24,33 +25,42 @@ import type { Stored } from "./StoredJson.js"
 import * as Traces from "./Traces.js"
 
 /** Options of `getOrSet`. */
-export interface GetOrSetOptions<A> extends Options.GetOrSet<Duration.DurationInput, A> {}
+export interface GetOrSetOptions<A> extends Options.GetOrSet<DurationInput, A> {}
 
-const MAX_WAIT_MILLIS = 5_000
+export const MAX_WAIT_MILLIS = 5_000
 
 /**
- * A longer `staleFor`, also an infinite one, counts as these 1,000 years, because the remaining TTL
+ * A longer `staleFor`, also an infinite one, counts as 1,000 years, because the remaining TTL
  * of a key tells whether its value is fresh. With such a `staleFor`, every value is stored with a
  * TTL, and a key without one has an unknown age.
  */
-const LONGEST_STALE_MILLIS = 1_000 * 365 * 24 * 60 * 60 * 1_000
+const LONGEST_STALE_MILLIS = LONGEST_MILLIS
+
+/**
+ * A value that would be fresh for more than so many times its `ttl` was stored with a longer
+ * `staleFor`. Not 1, because applications add a random time to their TTLs.
+ */
+const MOST_TTLS = 2
+
+type Decoded<A> = Either.Either<A, Undecodable>
 
 /**
  * Converts values to the texts that are stored, and back. If a stored text cannot be decoded, the
- * value is computed anew, but the stored text is not overwritten.
+ * value is computed anew, but the stored text is overwritten only if it `isOlder`.
  */
 export interface Codec<A> {
   readonly encode: (value: A) => Either.Either<Stored<A>, Invalid>
-  readonly decode: (text: string) => Option.Option<A>
+  readonly decode: (text: string) => Decoded<A>
+  readonly isOlder?: (text: string) => boolean
 }
 
 /**
  * Stores a computed value, but only if this process still holds the lease to compute it (the
  * "claim", see kv/leases/Leases.ts). Fails only if an argument is invalid. Other errors are
- * ignored, because `getOrSet` returns the value even if it could not be stored.
+ * logged, because `getOrSet` returns the value even if it could not be stored.
  */
 const fill = (
-  { write }: Requests.Requests,
+  { mishaps, write }: Requests.Requests,
   key: Key.Key,
   name: string,
   text: string,
@@ -62,7 +72,10 @@ const fill = (
     const request = Requests.whileHeld(Leases.claimOf(key), claim, Command.encodeCall(words))
     yield* Effect.catchAll(
       write(request),
-      (error) => error._tag !== "Invalid" || CacheError.isLeaseLost(error) ? Effect.void : error
+      (error) => {
+        if (error._tag === "Invalid") return CacheError.isLeaseLost(error) ? Effect.void : error
+        return mishaps.warn("getOrSet", "NotStored", name, Cause.fail(error))
+      }
     )
   })
 
@@ -74,6 +87,10 @@ export interface Call<A> {
   readonly ttl: GetOrSetOptions<A>["ttl"]
   readonly maxWaitMillis: number
   readonly staleMillis: number
+  /**
+   * Whether the call names `staleFor`, and so expects that values are replaced before they expire.
+   */
+  readonly refreshes: boolean
 }
 
 /** Does without `Either.gen`, which would take longer than a hit. */
@@ -94,7 +111,15 @@ export const callOf = <A>(
         ])
         return Either.map(durations, ([, maxWaitMillis, givenMillis]) => {
           const staleMillis = Math.min(givenMillis, LONGEST_STALE_MILLIS)
-          return { name, key, codec, ttl, maxWaitMillis, staleMillis }
+          return {
+            name,
+            key,
+            codec,
+            ttl,
+            maxWaitMillis,
+            staleMillis,
+            refreshes: own.staleFor !== undefined
+          }
         })
       })
   )
@@ -108,22 +133,40 @@ const ttlOf = <A>({ staleMillis, ttl }: Call<A>, value: A): Either.Either<number
   )
 }
 
-/** Judges the stored value. One that cannot be decoded is found as a fresh `None`. */
+/** Whether a value is fresh whose key expires in `leftMillis`. */
+const isFresh = <A>(
+  { refreshes, staleMillis, ttl }: Call<A>,
+  value: A,
+  leftMillis: number
+): boolean => {
+  if (leftMillis === Infinity) return staleMillis !== LONGEST_STALE_MILLIS
+  if (leftMillis <= staleMillis) return false
+  if (!refreshes) return true
+  const given = typeof ttl === "function" ? Either.try(() => ttl(value)) : Either.right(ttl)
+  const fresh = Either.flatMap(given, (duration) => Arguments.millis("ttl", duration))
+  return leftMillis - staleMillis <= MOST_TTLS * (Either.getOrUndefined(fresh) || Infinity)
+}
+
+/** Judges the stored value. One that can be neither decoded nor replaced is found as its error. */
 const foundIn = <A>(
   requests: Requests.Requests,
-  { codec, name, staleMillis }: Call<A>,
+  call: Call<A>,
   fetched: Fetched,
   clock: Clock.Clock
-): Either.Either<Option.Option<Found<Option.Option<A>>>, Invalid> => {
+): Either.Either<Option.Option<Found<Decoded<A>>>, Invalid> => {
   const stored = fetched.found[0]
-  const isFresh = stored?.expiresAtMillis === undefined
-    ? staleMillis !== LONGEST_STALE_MILLIS
-    : stored.expiresAtMillis - staleMillis > Requests.nowOf(requests, fetched, clock)
+  const leftMillis = (stored?.expiresAtMillis ?? Infinity) -
+    Requests.nowOf(requests, fetched, clock)
   return Either.map(
-    KeyRequests.entryOf(name, stored),
-    Option.map((entry) => {
-      const value = codec.decode(KeyRequests.textOf(entry))
-      return { value, isFresh: Option.isNone(value) || isFresh }
+    KeyRequests.entryOf(call.name, stored),
+    Option.flatMap((entry) => {
+      const text = KeyRequests.textOf(entry)
+      const value = call.codec.decode(text)
+      if (Either.isLeft(value) && call.codec.isOlder?.(text) === true) return Option.none()
+      return Option.some({
+        value,
+        isFresh: Either.isLeft(value) || isFresh(call, value.right, leftMillis)
+      })
     })
   )
 }
@@ -140,7 +183,10 @@ export const hitNow = <A>(
   const fetched = requests.readNow(query, reads)
   const result = fetched && foundIn(requests, call, fetched, clock)
   if (result === undefined || Either.isLeft(result)) return Option.none()
-  const hit = Option.flatMap(result.right, ({ isFresh, value }) => isFresh ? value : Option.none())
+  const hit = Option.flatMap(
+    result.right,
+    ({ isFresh, value }) => isFresh ? Either.getRight(value) : Option.none()
+  )
   if (Option.isNone(hit)) return hit
   requests.local?.store.lookups.countUnlogged(true)
   Traces.direct(query)
@@ -189,22 +235,29 @@ const getOrCompute = <A, E, R>(
         if (claim !== undefined && ttlMillis > 0) {
           yield* fill(requests, key, name, text, ttlMillis, claim)
         }
-        return { value: Option.some(value), text }
+        return { value: Either.right(value), text }
       })
-    const found = yield* requests.computations.get<
-      Option.Option<A>,
-      E | WriteError,
-      Exclude<R, Scope.Scope>
-    >({ key, look, compute, decode, maxWaitMillis, rejected: CacheError.ofFailure }).pipe(
-      AsyncContext.keep
-    )
-    return Option.isSome(found) ? found.value : (yield* computed).value
+    const work: Required<Work<Decoded<A>, E | WriteError, Exclude<R, Scope.Scope>>> = {
+      key,
+      look,
+      compute,
+      decode,
+      maxWaitMillis,
+      rejected: CacheError.ofFailure,
+      report: (mishap, cause) => requests.mishaps.warn("getOrSet", mishap, name, cause)
+    }
+    const found = yield* AsyncContext.keep(requests.computations.get(work))
+    if (Either.isRight(found)) return found.right
+    yield* work.report("Undecodable", Cause.fail(found.left))
+    // The caller with which it is shared may have another schema.
+    const shared = yield* AsyncContext.keep(requests.computations.getUnstored(work))
+    return Either.isRight(shared) ? shared.right : (yield* computed).value
   })
 
 export const plain: Codec<string> = {
   encode: (text) =>
     Either.map(Arguments.text("the computed value", text), () => ({ text, value: text })),
-  decode: Option.some
+  decode: Either.right
 }
 
 /**

@@ -15,7 +15,7 @@ import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, LeaseLost, Unavailable } from "./CacheError.js"
-import type { RaftCache, ReadError } from "./CacheService.js"
+import type { DurationInput, RaftCache, ReadError } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"
 import * as Lifetime from "./Lifetime.js"
 import * as Requests from "./Requests.js"
@@ -33,7 +33,7 @@ export interface Held extends Grant {
 }
 
 /** Options of a request for a lease. */
-export interface Options extends Shared.Lease<Duration.DurationInput> {}
+export interface Options extends Shared.Lease<DurationInput> {}
 
 const encoder = new TextEncoder()
 

@@ -86,6 +86,8 @@ export const make = (
   const backend: Requests.Backend = {
     access: NodeAccess.make(node, store),
     local: { node, store },
+    hasLeader: () => node.state().leader !== undefined,
+    awaitsStart: true,
     level: () => node.features.level(),
     whenSupported: whenSupported(node, settings.requestTimeoutMillis, clock)
   }

@@ -91,7 +91,7 @@ export const layer = (
       const cache = RaftCache.of({
         ...KeyRequests.make(requests),
         status: Effect.sync(node.status),
-        metrics: Effect.sync(monitor.metrics),
+        metrics: Effect.sync(() => monitor.metrics() + requests.loadFigures.metrics()),
         members: Effect.sync(() => node.status().membership),
         changeMembers: (change) =>
           Traces.traced(() => "RAFT MEMBERS", Effect.flatMap(check(change), changeMembers(node))),

@@ -7,7 +7,7 @@
  * consists of both.
  */
 import { Config, Effect, Either, Layer, Redacted } from "effect"
-import type { Clock, ConfigError, Duration } from "effect"
+import type { Clock, ConfigError } from "effect"
 import * as Path from "node:path"
 import * as Cache from "../access/Cache.js"
 import type { Connection } from "../api/Connection.js"
@@ -17,6 +17,7 @@ import * as LeaderWatch from "../live/LeaderWatch.js"
 import * as FullWarning from "../live/memory/FullWarning.js"
 import * as HeapLimit from "../live/memory/HeapLimit.js"
 import * as MemoryRelease from "../live/memory/MemoryRelease.js"
+import * as SharedUses from "../live/memory/SharedUses.js"
 import * as Monitor from "../live/metrics/Monitor.js"
 import * as NodeOptions from "../live/NodeOptions.js"
 import { check } from "../live/options/OptionCheck.js"
@@ -31,12 +32,15 @@ import type { Network } from "../service/Network.js"
 import type { NetworkError } from "../service/Network.js"
 import type { Storage, StorageError } from "../service/Storage.js"
 import { Invalid } from "./CacheError.js"
+import type { DurationInput } from "./CacheService.js"
 import { RaftCache } from "./CacheService.js"
 import * as ClientLayer from "./ClientLayer.js"
 import * as MemoryNode from "./MemoryNode.js"
 import * as NodePorts from "./NodePorts.js"
 import * as NodeService from "./NodeService.js"
 
+export { cached, invalidateTags } from "./cached/Cached.js"
+export type { Cached, CachedOptions } from "./cached/Cached.js"
 export {
   Invalid,
   LeaseLost,
@@ -58,6 +62,7 @@ export type {
   WriteError,
   WriteOptions
 } from "./CacheService.js"
+export type { DurationInput } from "./CacheService.js"
 export { collection } from "./Collection.js"
 export type { Collection, CollectionOptions, SchemaOf } from "./Collection.js"
 export { command } from "./commands/Commands.js"
@@ -161,7 +166,7 @@ export const layer = (
     validate(options),
     (valid) =>
       Layer.provideMerge(
-        Layer.merge(MemoryRelease.layer, FullWarning.layer),
+        Layer.mergeAll(MemoryRelease.layer, FullWarning.layer, SharedUses.layer),
         assemble(valid, NodePorts.layer(valid, world), Path.resolve(valid.options.data))
       )
   )).pipe(Isolation.layer)
@@ -183,9 +188,7 @@ export const layerConfig = (
   Layer.unwrapEffect(Effect.map(Config.unwrap(options), (unwrapped) => layer(unwrapped)))
 
 /** The options of a client. */
-export interface ClientOptions
-  extends Connection<Duration.DurationInput, string | Redacted.Redacted>
-{}
+export interface ClientOptions extends Connection<DurationInput, string | Redacted.Redacted> {}
 
 /**
  * A client of a cluster of servers: the same service, in a process that is not a member. Each write

@@ -3,7 +3,7 @@
  * calling effect, and with the errors of CacheError.ts.
  */
 import { Context, Effect, Either } from "effect"
-import type { Clock, Duration, Fiber, Scope } from "effect"
+import type { Clock, Fiber, Scope } from "effect"
 import type {
   Access,
   Answer,
@@ -18,6 +18,8 @@ import type {
 } from "../access/Access.js"
 import * as LeaseKeeper from "../access/leases/LeaseKeeper.js"
 import { SharedComputations } from "../access/leases/SharedComputations.js"
+import { Outages } from "../access/loading/Outages.js"
+import * as Pacing from "../access/loading/Pacing.js"
 import * as NodeAccess from "../access/NodeAccess.js"
 import type * as Options from "../api/Options.js"
 import type { NearCache } from "../connect/client/NearCache.js"
@@ -26,28 +28,33 @@ import type * as Key from "../kv/Key.js"
 import * as EncodedReply from "../kv/replies/EncodedReply.js"
 import type { Store } from "../kv/store/Store.js"
 import * as AsyncContext from "../live/AsyncContext.js"
+import { LoadFigures } from "../live/metrics/LoadFigures.js"
 import type { Node, ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, UnknownOutcome } from "./CacheError.js"
 import type { Unavailable } from "./CacheError.js"
 import * as CacheService from "./CacheService.js"
-import type { ReadError, WriteError } from "./CacheService.js"
+import type { DurationInput, ReadError, WriteError } from "./CacheService.js"
 import * as Lifetime from "./Lifetime.js"
+import { Mishaps } from "./Mishaps.js"
 import * as Traces from "./Traces.js"
 
 /** Options for all requests of an effect. */
-export interface RequestOptions extends Options.Request<Duration.DurationInput> {}
+export interface RequestOptions extends Options.Request<DurationInput> {}
+
+/** The same, once they are checked. */
+export type CheckedOptions = Options.Request<number>
 
 class CurrentOptions extends Context.Reference<CurrentOptions>()("raftcache/RequestOptions", {
-  defaultValue: (): RequestOptions => ({})
+  defaultValue: (): CheckedOptions => ({})
 }) {}
 
 /** The options that `withRequestOptions` has set for the calling effect. */
-export const currentOptions: Effect.Effect<RequestOptions> = CurrentOptions
+export const currentOptions: Effect.Effect<CheckedOptions> = CurrentOptions
 
 /** The same for a caller that has the fiber, which saves a few steps of it. */
-export const optionsOf = (fiber: Fiber.RuntimeFiber<unknown, unknown>): RequestOptions =>
+export const optionsOf = (fiber: Fiber.RuntimeFiber<unknown, unknown>): CheckedOptions =>
   Context.get(fiber.currentContext, CurrentOptions)
 
 /**
@@ -82,6 +89,9 @@ export interface Backend {
   readonly local: { readonly node: Node["Type"]; readonly store: Store } | undefined
   /** Answers the lookups that name no mode, if a client has a near cache. */
   readonly near?: Pick<NearCache, "now" | "read"> | undefined
+  /** These two are for access/loading/Outages.ts. */
+  readonly hasLeader: () => boolean
+  readonly awaitsStart: boolean
   /** The feature level of the cluster, as far as this process knows. */
   readonly level: () => number
   /**
@@ -92,7 +102,18 @@ export interface Backend {
   readonly whenSupported: (level: number, what: string) => Effect.Effect<void, Unavailable>
 }
 
-export interface Requests extends Backend {
+/** What the calls that load values share in one process. */
+interface Loading {
+  /** The scope of the node or the client, for work in the background. */
+  readonly scope: Scope.Scope
+  readonly computations: SharedComputations
+  readonly outages: Outages
+  readonly pace: Pacing.Pace
+  readonly mishaps: Mishaps
+  readonly loadFigures: LoadFigures
+}
+
+export interface Requests extends Backend, Loading {
   /**
    * Replicates a command. An error reply of the command becomes a failure. `watched` is as for
    * `Access.write`.
@@ -133,7 +154,6 @@ export interface Requests extends Backend {
   readonly lifetime: Lifetime.Lifetime
   /** The leases (locks with a TTL) that the application takes in this process. */
   readonly leases: LeaseKeeper.LeaseKeeper
-  readonly computations: SharedComputations
 }
 
 /** Begins a request. May return a function that is called if the caller stops waiting. */
@@ -151,9 +171,9 @@ const REPLY_LOST = "the write has happened, but its long reply was lost with the
   "or did not fit the node's memory. Read the keys again"
 
 /** Ends the wait for `request` after the time limit of the calling effect, if there is one. */
-const within = <A, E, E2>(
+export const within = <A, E, E2>(
   request: Effect.Effect<A, E>,
-  { timeout }: RequestOptions,
+  { timeout }: CheckedOptions,
   onTimeout: () => E2
 ): Effect.Effect<A, E | E2> =>
   timeout === undefined
@@ -241,6 +261,23 @@ export const ask =
       })
     })
 
+const makeLoading = (
+  backend: Backend,
+  leases: LeaseKeeper.LeaseKeeper,
+  clock: Clock.Clock
+): Effect.Effect<Loading, never, Scope.Scope> =>
+  Effect.gen(function*() {
+    const scope = yield* Effect.scope
+    return {
+      scope,
+      outages: yield* Outages.make({ ...backend, clock }),
+      pace: yield* Pacing.make(clock),
+      computations: new SharedComputations(leases, scope),
+      mishaps: new Mishaps(),
+      loadFigures: new LoadFigures()
+    }
+  })
+
 /** `stopped` fails if the node stops by itself. `clock` is that of the node or the client. */
 export const make = (
   backend: Backend,
@@ -290,7 +327,7 @@ export const make = (
         const fetched = local === undefined
           ? named === undefined ? near?.now(query) : undefined
           : NodeAccess.fetchNow(local.node, local.store, query, named ?? reads)
-        // Another purpose is that of `getOrSet`, which knows only later whether it has a hit.
+        // Another purpose is that of a load, which knows only later whether it has a hit.
         if (fetched !== undefined && query.purpose === "Lookup") Traces.direct(query)
         return fetched
       },
@@ -301,7 +338,7 @@ export const make = (
       repeating: yield* Effect.makeSemaphore(1),
       lifetime,
       leases,
-      computations: new SharedComputations(leases, yield* Effect.scope)
+      ...yield* makeLoading(backend, leases, clock)
     }
   })
 

@@ -58,6 +58,7 @@ export const nameOfQuery = (query: Query): string => {
 export const nameOfWrite = (encoded: Uint8Array): string => {
   const command = Command.decode(encoded)
   if (command?._tag === "Guarded") return nameOfWrite(command.command)
+  if (command?._tag === "Fill") return "SET"
   if (command?._tag !== "Call") return "MULTI"
   return String.fromCharCode(...command.words[0]!).toUpperCase()
 }

@@ -10,6 +10,7 @@ import * as Arguments from "./Arguments.js"
 import type { Unavailable } from "./CacheError.js"
 import { RaftCache } from "./CacheService.js"
 import type {
+  DurationInput,
   ReadError,
   Revision,
   TtlOption,
@@ -108,7 +109,7 @@ export const setIfAbsent = (
  */
 export const expire = (
   key: string,
-  ttl: Duration.DurationInput
+  ttl: DurationInput
 ): Effect.Effect<boolean, WriteError, RaftCache> =>
   Effect.gen(function*() {
     const checked = yield* Arguments.key(key)
@@ -166,7 +167,7 @@ const touch = (key: Key.Key, ttlMillis: number): Uint8Array => {
  */
 export const getAndTouch = (
   key: string,
-  ttl: Duration.DurationInput
+  ttl: DurationInput
 ): Effect.Effect<Option.Option<string>, WriteError, RaftCache> =>
   Effect.gen(function*() {
     const checked = yield* Arguments.key(key)

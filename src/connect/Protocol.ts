@@ -72,6 +72,20 @@ export type Asked =
    * 0.3.0 reject it.
    */
   | { readonly _tag: "Resume"; readonly channel: Uint8Array; readonly position: Position }
+  /**
+   * Hits of a near cache, for eviction. The reply is `Replied`, or `Rejected` if the node has no
+   * use for them. Nodes before 0.4.0 reject it, too.
+   */
+  | { readonly _tag: "Used"; readonly hits: ReadonlyArray<Hits> }
+
+export interface Hits {
+  readonly key: Key
+  readonly count: number
+}
+
+/** Maximum number of keys in one `Used`, and of the hits of each that count. */
+export const USED_KEYS = 1_024
+export const USED_COUNT = 16
 
 export interface Request {
   /** Above 0, and used once on a link, except by `Next` and `Cancel`. */
@@ -185,7 +199,8 @@ const request = struct<Request>({
     WatchLeases: { process: number, seen: number },
     Cancel: {},
     Track: fetched,
-    Resume: { channel: bytes, position: struct<Position>({ index: number, count: number }) }
+    Resume: { channel: bytes, position: struct<Position>({ index: number, count: number }) },
+    Used: { hits: list(struct<Hits>({ key, count: number }), USED_KEYS) }
   })
 })
 

@@ -11,6 +11,9 @@ import type * as Errors from "./CacheError.js"
 
 export { node } from "../api/Shapes.js"
 
+/** A duration of Effect, or a text such as `"5m"`. */
+export type DurationInput = Duration.Input | Options.ShortDuration
+
 /** The errors of a write. */
 export type WriteError = Errors.Unavailable | Errors.UnknownOutcome | Errors.Invalid
 
@@ -18,10 +21,10 @@ export type WriteError = Errors.Unavailable | Errors.UnknownOutcome | Errors.Inv
 export type ReadError = Errors.Unavailable | Errors.Invalid
 
 /** The option `ttl`, for writes that have no option `keepTtl`. */
-export interface TtlOption extends Options.Ttl<Duration.Input> {}
+export interface TtlOption extends Options.Ttl<DurationInput> {}
 
 /** Options of a write. */
-export interface WriteOptions extends Options.Write<Duration.Input> {}
+export interface WriteOptions extends Options.Write<DurationInput> {}
 
 /** The types with which the interfaces of api/Shapes.ts become those of Effect 4. */
 export interface Types extends Shapes.Types {
@@ -30,7 +33,7 @@ export interface Types extends Shapes.Types {
   Either: Result.Result<this["A"], this["E"]>
   Option: Option.Option<this["A"]>
   Duration: Duration.Duration
-  DurationInput: Duration.Input
+  DurationInput: DurationInput
   Scope: Scope.Scope
   RaftCache: RaftCache
   TtlOption: TtlOption

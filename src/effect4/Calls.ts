@@ -2,8 +2,7 @@
  * Runs calls of `raftcache/promise` as effects of Effect 4, with the options that
  * `withRequestOptions` has set for the caller.
  */
-import { Context, Duration, Effect, Exit, Option, Predicate, Scope, Stream } from "effect-4"
-import type { Cause } from "effect-4"
+import { Cause, Context, Duration, Effect, Exit, Option, Predicate, Scope, Stream } from "effect-4"
 import * as Direct from "../api/Direct.js"
 import type * as Options from "../api/Options.js"
 import * as Tracing from "../api/Tracing.js"
@@ -17,7 +16,7 @@ import type {
 import * as CacheError from "./CacheError.js"
 import { RaftCache } from "./CacheService.js"
 import * as CacheService from "./CacheService.js"
-import type { WriteOptions } from "./CacheService.js"
+import type { DurationInput, WriteOptions } from "./CacheService.js"
 import * as Spans from "./Spans.js"
 
 /** The codes of the errors of a read. */
@@ -27,7 +26,7 @@ export type Reading = "Unavailable" | "Invalid"
 export type Writing = Reading | "UnknownOutcome"
 
 /** Options for all requests of an effect. */
-export interface RequestOptions extends Options.Request<Duration.Input> {}
+export interface RequestOptions extends Options.Request<DurationInput> {}
 
 const CurrentOptions = Context.Reference<RequestOptions>("raftcache/RequestOptions", {
   defaultValue: () => ({})
@@ -76,17 +75,18 @@ const hasUnits = (input: object): boolean => {
  * Converts a duration to milliseconds. This and the next functions leave a wrong argument as it is,
  * so that `raftcache/promise` refuses it and says what is wrong.
  */
-export const toMillis = (input: Duration.Input): number => {
+export const toMillis = (input: DurationInput): number => {
   const isParts = Predicate.isObject(input) && !Duration.isDuration(input)
   if (typeof input === "number" || (isParts && !hasUnits(input))) return input as number
-  return Option.match(Duration.fromInput(input), {
+  return Option.match(Duration.fromInput(input as Duration.Input), {
     onNone: () => input as unknown as number,
     onSome: Duration.toMillis
   })
 }
 
-export const millis = (input: Duration.Input | undefined): number | undefined =>
-  input === undefined ? undefined : toMillis(input)
+export const millis = (
+  input: DurationInput | undefined
+): number | undefined => input === undefined ? undefined : toMillis(input)
 
 /** Adds the options of a call to `common`, after `convert` has converted their durations. */
 export const merge = <C extends object, O extends object, B extends object>(
@@ -101,7 +101,7 @@ export const merge = <C extends object, O extends object, B extends object>(
 }
 
 /** Converts the option `ttl` to milliseconds, and adds the options to `common`. */
-export const withMillis = <O extends { readonly ttl?: Duration.Input | undefined }>(
+export const withMillis = <O extends { readonly ttl?: DurationInput | undefined }>(
   given: O | undefined,
   common: ReadOptions = {}
 ) => merge(common, given, ({ ttl }) => ({ ttl: millis(ttl) }))
@@ -255,10 +255,15 @@ export const request = <C extends Code = Writing>() =>
 ) => Effect.flatMap(cache, (found) => call<C>()((options) => body(found, options), reads))
 
 /** Carries the failure of an effect of the application through a promise. */
-class Failed<E> {
+export class Failed<E> {
   readonly cause: Cause.Cause<E>
   constructor(cause: Cause.Cause<E>) {
     this.cause = cause
+  }
+
+  /** For a warning, if no caller gets the failure. */
+  get message(): string {
+    return Cause.pretty(this.cause).split("\n")[0]!
   }
 }
 

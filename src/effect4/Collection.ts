@@ -2,13 +2,12 @@
  * Keys with a common prefix, whose values have a schema of Effect 4.
  */
 import { Effect, Option, Result } from "effect-4"
-import type { Duration } from "effect-4"
 import type * as Options from "../api/Options.js"
 import type * as Shapes from "../api/Shapes.js"
 import { RaftCacheError } from "../promise/index.js"
 import type * as Promised from "../promise/index.js"
 import * as CacheError from "./CacheError.js"
-import type { Types } from "./CacheService.js"
+import type { DurationInput, Types } from "./CacheService.js"
 import * as Calls from "./Calls.js"
 import { optional } from "./Calls.js"
 import * as GetOrSet from "./GetOrSet.js"
@@ -18,7 +17,7 @@ import * as Transactions from "./Transaction.js"
 import type { Transaction } from "./Transaction.js"
 
 /** Options of `collection`. */
-export interface CollectionOptions<A> extends Options.Collection<Duration.Input, SchemaOf<A>> {}
+export interface CollectionOptions<A> extends Options.Collection<DurationInput, SchemaOf<A>> {}
 
 /** The methods of a collection. They take keys without the collection's prefix. */
 export interface Collection<A>

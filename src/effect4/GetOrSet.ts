@@ -2,16 +2,16 @@
  * Reads a value, or computes and stores it, for Effect 4.
  */
 import { Effect } from "effect-4"
-import type { Duration, Scope } from "effect-4"
+import type { Scope } from "effect-4"
 import * as Direct from "../api/Direct.js"
 import type * as Options from "../api/Options.js"
 import type * as Promised from "../promise/index.js"
 import { Invalid } from "./CacheError.js"
-import type { RaftCache, WriteError } from "./CacheService.js"
+import type { DurationInput, RaftCache, WriteError } from "./CacheService.js"
 import * as Calls from "./Calls.js"
 
 /** Options of `getOrSet`. */
-export interface GetOrSetOptions<A> extends Options.GetOrSet<Duration.Input, A> {}
+export interface GetOrSetOptions<A> extends Options.GetOrSet<DurationInput, A> {}
 
 const NO_EFFECT = "the computation is not an effect. Pass one such as Effect.promise(() => load())"
 

@@ -3,14 +3,14 @@
  * cluster.
  */
 import { Effect, Option } from "effect-4"
-import type { Duration, Scope } from "effect-4"
+import type { Scope } from "effect-4"
 import type * as Shared from "../api/Options.js"
 import * as Tracing from "../api/Tracing.js"
 import { RaftCacheError } from "../promise/index.js"
 import type * as Promised from "../promise/index.js"
 import * as CacheError from "./CacheError.js"
 import type { LeaseLost } from "./CacheError.js"
-import type { RaftCache, ReadError } from "./CacheService.js"
+import type { DurationInput, RaftCache, ReadError } from "./CacheService.js"
 import * as Calls from "./Calls.js"
 import type { Reading } from "./Calls.js"
 
@@ -23,7 +23,7 @@ export interface Held extends Promised.Grant {
 }
 
 /** Options of a request for a lease. */
-export interface Options extends Shared.Lease<Duration.Input> {}
+export interface Options extends Shared.Lease<DurationInput> {}
 
 /** Fails when the signal of a lease is aborted because the lease was lost. */
 const lossOf = (lost: AbortSignal): Effect.Effect<never, LeaseLost> =>

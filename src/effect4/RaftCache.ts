@@ -19,7 +19,14 @@ import type {
 } from "./CacheError.js"
 import * as CacheService from "./CacheService.js"
 import { RaftCache } from "./CacheService.js"
-import type { ReadError, Service, TtlOption, WriteError, WriteOptions } from "./CacheService.js"
+import type {
+  DurationInput,
+  ReadError,
+  Service,
+  TtlOption,
+  WriteError,
+  WriteOptions
+} from "./CacheService.js"
 import * as Calls from "./Calls.js"
 import { optional } from "./Calls.js"
 import type { Reading } from "./Calls.js"
@@ -38,6 +45,8 @@ export type {
   Value,
   Word
 } from "../promise/index.js"
+export { cached, invalidateTags } from "./Cached.js"
+export type { Cached, CachedOptions } from "./Cached.js"
 export {
   Invalid,
   LeaseLost,
@@ -53,6 +62,7 @@ export {
 } from "./CacheError.js"
 export { RaftCache } from "./CacheService.js"
 export type { ReadError, Service, TtlOption, WriteError, WriteOptions } from "./CacheService.js"
+export type { DurationInput } from "./CacheService.js"
 export { withRequestOptions } from "./Calls.js"
 export type { RequestOptions } from "./Calls.js"
 export { collection } from "./Collection.js"
@@ -160,7 +170,7 @@ export const setIfAbsent = (
  */
 export const expire = (
   key: string,
-  ttl: Duration.Input
+  ttl: DurationInput
 ): Effect.Effect<boolean, WriteError, RaftCache> =>
   Calls.request()((cache, options) => cache.expire(key, Calls.toMillis(ttl), options))
 
@@ -189,7 +199,7 @@ export const ttl = (
  */
 export const getAndTouch = (
   key: string,
-  ttl: Duration.Input
+  ttl: DurationInput
 ): Effect.Effect<Option.Option<string>, WriteError, RaftCache> =>
   optional(
     Calls.request()((cache, options) => cache.getAndTouch(key, Calls.toMillis(ttl), options))
@@ -254,7 +264,7 @@ type WithSecrets = "join" | "redis" | "secret"
 export type Options =
   & Omit<Promised.Options, Timeout | WithSecrets | "log">
   & Secrets.Redactable<Pick<Promised.Options, WithSecrets>>
-  & { readonly [Key in Timeout]?: Duration.Input | undefined }
+  & { readonly [Key in Timeout]?: DurationInput | undefined }
 
 /** Opens a cache, and closes it with the scope. */
 const scoped = <C extends Promised.Code>(
@@ -327,7 +337,7 @@ export const layerConfig = (
   Layer.unwrap(Effect.map(Config.unwrap(options), (unwrapped) => layer(unwrapped)))
 
 /** The options of a client. */
-export interface ClientOptions extends Connection<Duration.Input, Secrets.Secret> {}
+export interface ClientOptions extends Connection<DurationInput, Secrets.Secret> {}
 
 /**
  * A client of a cluster of servers: the same service, in a process that is not a member. Each write

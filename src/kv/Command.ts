@@ -132,8 +132,8 @@ const TRANSACTION = 8
 const TIME = 9
 const MEMORY = 10
 /**
- * ScriptSettings, and the call or transaction that has them. 11 to 15 are the commands for leases,
- * 17 to 20 those for clients.
+ * ScriptSettings, and the call or transaction that has them. 11 to 15 and 23 are the commands for
+ * leases, 17 to 20 those for clients.
  */
 const WITH_SETTINGS = 16
 const VERDICT = 21
@@ -341,6 +341,7 @@ const isRequest = ([kind]: Uint8Array): boolean => kind === CALL || kind === TRA
  */
 export const countItems = (bytes: Uint8Array): number => {
   if (ClientCommand.isOnce(bytes) || LeaseCommand.isGuarded(bytes)) return 1
+  if (LeaseCommand.isFill(bytes)) return LeaseCommand.TAGS_LIMIT
   if (!isRequest(bytes)) return bytes.length
   const cursor: VarInt.Cursor = { bytes, at: 1 }
   let count = bytes[0] === TRANSACTION ? VarInt.read(cursor) ?? 0 : 0

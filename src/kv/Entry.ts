@@ -10,6 +10,7 @@ import { fits, OUT_OF_MEMORY, wrongArity } from "./commands/DataCommand.js"
 import type { DataCommand } from "./commands/DataCommand.js"
 import { WRITES_TOO_MUCH } from "./commands/EntryBudget.js"
 import type { EntryBudget } from "./commands/EntryBudget.js"
+import * as Filling from "./commands/Filling.js"
 import * as Growth from "./commands/Growth.js"
 import { namesKeys } from "./commands/KeyPositions.js"
 import * as Selection from "./commands/Selection.js"
@@ -102,6 +103,10 @@ const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps
       return entry.featureLevel < Levels.CLAIMS_END_BY_PREFIX
         ? writer.error(NOT_UNDERSTOOD)
         : applyLease(entry, command)
+    case "Fill":
+      return entry.featureLevel < Levels.TAGS
+        ? writer.error(NOT_UNDERSTOOD)
+        : applyLease(entry, command)
     case "OpenClient":
     case "Once":
     case "CloseClient":
@@ -136,6 +141,11 @@ const applyLease = (entry: Entry, command: LeaseCommand): Steps.Steps | void => 
       return leases.isHeld(command.name, command.token)
         ? applyEntry(entry, command.command)
         : writer.error(LEASE_LOST)
+    case "Fill":
+      if (!Filling.isCurrent(entry.store, command)) return writer.error(LEASE_LOST)
+      if (entry.store.isFull) return writer.error(OUT_OF_MEMORY)
+      Filling.fill(entry.store, command)
+      return writer.simple("OK")
   }
 }
 

@@ -27,6 +27,8 @@ export const of = (bytes: Uint8Array): Footprint | undefined => {
       return ofCalls(command.calls)
     case "Guarded":
       return of(command.command)
+    case "Fill":
+      return { keys: [command.key, ...command.tags] }
     case "Once":
       return command.command.length === 0 ? { keys: [] } : of(command.command)
     case "Time":

@@ -80,3 +80,6 @@ export const CORRECTED_REPLIES = 7
 
 /** From this level on, an entry cannot store far beyond the memory limit (commands/Growth.ts). */
 export const LIMITED_GROWTH = 8
+
+/** From this level on, loaded values can have tags (leases/Tags.ts). */
+export const TAGS = 8

@@ -6,6 +6,7 @@ import { Array as Arrays, Effect, Either } from "effect"
 import type { Duration, Redacted } from "effect"
 import { createHash } from "node:crypto"
 import type * as Api from "../api/NodeOptions.js"
+import type { ShortDuration } from "../api/Options.js"
 import * as MemoryPolicy from "../kv/store/MemoryPolicy.js"
 import * as Members from "../node/Members.js"
 import type { ReadMode } from "../node/Node.js"
@@ -26,7 +27,7 @@ type Secret = string | Redacted.Redacted
 
 export type Join = Api.Join<Secret>
 
-export type Options = Api.NodeOptions<Duration.DurationInput, Secret>
+export type Options = Api.NodeOptions<Duration.DurationInput | ShortDuration, Secret>
 
 /**
  * Returns a hash of the initial members and their addresses. Nodes whose data folders were created

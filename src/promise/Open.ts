@@ -31,6 +31,7 @@ import { optional, optionals } from "./Calls.js"
 import * as Channels from "./Channels.js"
 import * as Collections from "./Collections.js"
 import * as Leases from "./Leases.js"
+import * as Loaders from "./Loaders.js"
 import type { ClientOptions, MemoryOptions, Options } from "./OpenOptions.js"
 import type { GetOrSetOptions, OpenCache, RaftCache } from "./PromiseCache.js"
 import { RaftCacheError } from "./RaftCacheError.js"
@@ -86,6 +87,8 @@ const requestsOf = (
       (key, options: GetOrSetOptions<string>) => GetOrSet.callOf(key, options, GetOrSet.plain),
       Effects.getOrSet
     ),
+    cached: Loaders.make(parts),
+    invalidateTags: (tags, options) => run(Effects.invalidateTags(tags), options, Forms.plain),
     collection: Collections.make(calls, parts),
     command: (words, options) => run(Effects.command(words, options), options),
     keys: {

@@ -5,6 +5,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Change, CompareAndSet, Entry, Grant, Reply, Value, Word } from "../api/Data.js"
 import type * as Options from "../api/Options.js"
+import type { Cached, CachedOptions } from "./Cached.js"
 import type { MembersChange, Membership, Status } from "./Members.js"
 import type {
   CallOptions,
@@ -306,6 +307,19 @@ export interface RaftCache extends AsyncDisposable {
     options: GetOrSetOptions<string>
   ): Promise<string>
   /**
+   * Makes a loading cache. A `get` that begins after an invalidation has returned, in any process,
+   * gets no value whose load began before that invalidation. Make it once: its callers share loads.
+   *
+   * Only a mock lacks this method and the next: see `OpenCache`.
+   */
+  cached?<Id, A>(options: CachedOptions<Id, A> & { readonly loadMany?: undefined }): Cached<Id, A>
+  cached?<Id, A>(options: CachedOptions<Id, A, undefined>): Cached<Id, A | undefined>
+  /**
+   * Invalidates the values of all loading caches that have one of these tags, also those that are
+   * being loaded, by one write. If it rejects, it must be repeated.
+   */
+  invalidateTags?(tags: Iterable<string>, options?: CallOptions): Promise<void>
+  /**
    * Returns a collection: the keys with a common prefix, whose values have a schema.
    *
    * ```ts
@@ -354,6 +368,8 @@ export interface RaftCache extends AsyncDisposable {
 
 /** What `open`, `connect` and `openMemory` return: a cache that lacks no method. */
 export interface OpenCache extends RaftCache {
+  cached: NonNullable<RaftCache["cached"]>
+  invalidateTags: NonNullable<RaftCache["invalidateTags"]>
   command: NonNullable<RaftCache["command"]>
   metrics: NonNullable<RaftCache["metrics"]>
 }

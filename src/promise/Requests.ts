@@ -8,8 +8,8 @@ export type { CompareAndSet, Entry, ReadMode, Reply, Value, Word } from "../api/
 
 type Unit = "milli" | "second" | "minute" | "hour" | "day" | "week"
 
-/** A number of milliseconds, or a text such as `"5 minutes"`. */
-export type Duration = number | `${number} ${Unit | `${Unit}s`}`
+/** A number of milliseconds, or a text such as `"5 minutes"` or `"5m"`. */
+export type Duration = number | `${number} ${Unit | `${Unit}s`}` | Options.ShortDuration
 
 /** Options of every call. */
 export interface CallOptions {

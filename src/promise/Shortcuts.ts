@@ -36,7 +36,10 @@ export const partsOf = (runtime: Runtime.Runtime<Service>, { run }: Calls.Calls)
 const NO_OPTIONS: ReadOptions = {}
 
 /** The options of a call, unless they end it at once: they are invalid, or it is aborted. */
-const accepted = (given: ReadOptions | undefined, form?: Forms.Form): Calls.Common | undefined => {
+export const accepted = (
+  given: ReadOptions | undefined,
+  form?: Forms.Form
+): Calls.Common | undefined => {
   if (given === undefined) return NO_OPTIONS
   const options = Either.getOrUndefined(Calls.common(given, form))
   if (options === undefined || options.signal?.aborted === true) return undefined

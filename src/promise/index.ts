@@ -2,6 +2,7 @@
  * `raftcache/promise`: the embedded API without Effect, for any Node.js application. The build
  * bundles it into one file without dependencies.
  */
+export type * from "./Cached.js"
 export { command } from "./Commands.js"
 export { json } from "./Json.js"
 export type * from "./Members.js"

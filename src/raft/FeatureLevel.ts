@@ -48,5 +48,8 @@ export const SNAPSHOT_FORMAT_5 = 6
 /** From this level on, snapshots have format 6, with databases and libraries of functions. */
 export const SNAPSHOT_FORMAT_6 = 7
 
+/** From this level on, snapshots have format 7, with the tags that were deleted during loads. */
+export const SNAPSHOT_FORMAT_7 = 8
+
 /** The highest level that this version supports. */
 export const NEWEST = 8

@@ -18,6 +18,13 @@ export interface PeerSubscriptions {
   receivers(reach: Exclude<Kind, "pattern">, channel: string): number
 }
 
+/** The reads that nodes tell each other, for eviction (kv/store/Uses.ts). */
+export interface PeerUses {
+  /** A peer whose connection is closed or full misses them. */
+  readonly send: (uses: ReadonlyArray<number>) => void
+  onReceived?: ((uses: ReadonlyArray<number>) => void) | undefined
+}
+
 export interface Endpoint {
   readonly host: string
   readonly port: number
@@ -41,4 +48,5 @@ export class Endpoints extends Context.Tag("raftcache/Endpoints")<Endpoints, {
   readonly isConnected: (peer: NodeId) => boolean
   /** The subscription counts that peers exchange. */
   readonly subscriptions: PeerSubscriptions
+  readonly uses?: PeerUses
 }>() {}

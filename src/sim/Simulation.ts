@@ -122,8 +122,8 @@ export const run = (scenario: Scenario, options: RunOptions = {}): Report => {
   const leaseUsers = new LeaseUsers(world, hosts)
   const queueUsers = new QueueUsers(world, hosts)
   const redisClients = new RedisClients(world, network, hosts)
-  const embedded = [leaseUsers, queueUsers, redisClients]
   const fleet = new Fleet(world, network, hosts, application)
+  const embedded = [leaseUsers, queueUsers, redisClients, fleet.loadUsers]
   const operator = new Operator(world, oracles)
   const injector = new FaultInjector(world, network, hosts, oracles, operator)
   const programs = { clients, leaseUsers, queueUsers, redisClients, fleet, injector, operator }

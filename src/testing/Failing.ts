@@ -1,5 +1,5 @@
 /** Makes requests fail, to test how an application handles the errors of the cache. */
-import { Context, Effect } from "effect"
+import { Context, Effect, Either } from "effect"
 import * as CacheError from "../cache/CacheError.js"
 import { UnknownOutcome } from "../cache/CacheError.js"
 import * as CacheService from "../cache/CacheService.js"
@@ -64,7 +64,9 @@ const failingRequests = (
       read: () => unavailable,
       ask: () => unavailable,
       lookUp: () => unavailable,
-      readNow: () => undefined
+      readNow: () => undefined,
+      readThen: (_query, _reads, answer) => answer(Either.left(unavailable)),
+      writeThen: (_, answer) => answer(Either.left(unavailable))
     }
   }
   const unknown = new UnknownOutcome({
@@ -72,6 +74,10 @@ const failingRequests = (
   })
   return {
     ...requests,
-    write: (...given) => applied ? Effect.zipRight(requests.write(...given), unknown) : unknown
+    write: (...given) => applied ? Effect.zipRight(requests.write(...given), unknown) : unknown,
+    writeThen: (command, answer) => {
+      const fail = (): void => answer(Either.left(unknown))
+      return applied ? requests.writeThen(command, fail) : fail()
+    }
   }
 }

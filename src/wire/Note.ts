@@ -42,13 +42,20 @@ export interface Subscriptions {
   readonly counts: ReadonlyArray<SubscriptionCounts.SubscriptionCount>
 }
 
-export type Note = RedisAddress | VotePromise | Subscriptions
+/** Keys that were read at the node, for eviction (kv/store/Uses.ts). It is sent only once. */
+export interface Uses {
+  readonly _tag: "Uses"
+  readonly uses: ReadonlyArray<number>
+}
+
+export type Note = RedisAddress | VotePromise | Subscriptions | Uses
 
 // The numbers of the kinds of notes. Nodes of different versions exchange notes, so a number never
 // gets another meaning.
 const REDIS_ADDRESS = 1
 const VOTE_PROMISE = 2
 const SUBSCRIPTIONS = 3
+const USES = 4
 
 export const encode = (note: Note): Uint8Array => {
   const writer = new Bytes.Writer()
@@ -65,6 +72,10 @@ export const encode = (note: Note): Uint8Array => {
       writer.u8(SUBSCRIPTIONS)
       SubscriptionCounts.write(writer, note.counts)
       break
+    case "Uses":
+      writer.u8(USES)
+      for (const use of note.uses) writer.integer(use)
+      break
   }
   return writer.written()
 }
@@ -79,6 +90,11 @@ export const decode = (bytes: Uint8Array): Note | undefined =>
         return { _tag: "VotePromise", electionTimeoutMillis: reader.integer() }
       case SUBSCRIPTIONS:
         return { _tag: "Subscriptions", counts: SubscriptionCounts.read(reader) }
+      case USES: {
+        const uses: Array<number> = []
+        while (reader.remaining > 0) uses.push(reader.integer())
+        return { _tag: "Uses", uses }
+      }
       default:
         throw new Bytes.Malformed()
     }

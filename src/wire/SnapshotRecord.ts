@@ -18,13 +18,15 @@ import * as LogFrame from "./LogFrame.js"
 
 /**
  * Format versions of the file. Version 2 is the oldest. Version 3 is written if the configuration
- * has a feature level above 1, version 4 if it has a sync mode, version 5 at feature level 6, and
- * version 6 from level 7 on. A release rejects files with a version that it does not support.
+ * has a feature level above 1, version 4 if it has a sync mode, version 5 at feature level 6,
+ * version 6 at level 7, and version 7 from level 8 on. A release rejects files with a version that
+ * it does not support.
  */
 export const FORMAT_VERSION_MIN = 2
-export const FORMAT_VERSION_MAX = 6
+export const FORMAT_VERSION_MAX = 7
 
 const formatOf = ({ featureLevel, sync }: Configuration): number => {
+  if (featureLevel !== undefined && featureLevel >= FeatureLevel.SNAPSHOT_FORMAT_7) return 7
   if (featureLevel !== undefined && featureLevel >= FeatureLevel.SNAPSHOT_FORMAT_6) return 6
   if (featureLevel !== undefined && featureLevel >= FeatureLevel.SNAPSHOT_FORMAT_5) return 5
   if (sync !== undefined) return 4

@@ -36,7 +36,7 @@ describe("the options of an adapter", () => {
     Effect.gen(function*() {
       const store = Experimental.layerPersistedQueueStore({
         prefix: "q:",
-        rememberIds: "1h" as never
+        rememberIds: "an hour" as never
       })
       const work = Effect.gen(function*() {
         const queue = yield* PersistedQueue.make({ name: "mails", schema: Schema.String })

@@ -7,6 +7,7 @@ const FOLDERS = [
   "adapters",
   "api",
   "cache",
+  "cache/cached",
   "cache/commands",
   "effect4",
   "live",

@@ -1,4 +1,5 @@
 /** The table of docs/limits.md, generated from the constants that it describes. */
+import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
 import * as TrackingTable from "../../src/access/TrackingTable.js"
 import * as Waiters from "../../src/access/waiters/Waiters.js"
 import * as Pattern from "../../src/base/bytes/Pattern.js"
@@ -22,6 +23,7 @@ import { DRAWS_LIMIT } from "../../src/kv/commands/Drawing.js"
 import * as Scanning from "../../src/kv/commands/Scanning.js"
 import * as ScriptBudget from "../../src/kv/commands/ScriptBudget.js"
 import * as Key from "../../src/kv/Key.js"
+import { TAGGED_LIMIT_MILLIS, TAGS_LIMIT } from "../../src/kv/leases/LeaseCommand.js"
 import { REQUEST_BYTES } from "../../src/kv/leases/Leases.js"
 import * as Limits from "../../src/kv/Limits.js"
 import { CALLS_LIMIT, TASKS_LIMIT } from "../../src/kv/lua/CallStack.js"
@@ -234,6 +236,15 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "the request fails with `Unavailable`; `getOrSet` computes without storing the value"
     ],
     ["name of a lease", bytes(Lease.NAME_LIMIT_BYTES), "the request is refused"]
+  ],
+  "`cached`": [
+    ["tags of one value", number(TAGS_LIMIT), "the value is returned, but not stored"],
+    [
+      "`ttl` and `staleFor` of a value with tags together",
+      `${TAGGED_LIMIT_MILLIS / 86_400_000} days`,
+      "the value expires then"
+    ],
+    ["ids in one call of `loadMany`", number(BATCH_KEYS), "it is called again for the next ones"]
   ],
   "clients of `connect`": [
     [

@@ -1,102 +1,51 @@
-/**
- * Client-side caching: node-redis caches what it reads from one node, while other clients write
- * through another one.
- */
-import { afterAll, assert, describe, it } from "@effect/vitest"
-import { once } from "node:events"
-import * as NodeRedis from "redis"
-import * as NodeRedis6 from "redis-6"
+/** A cluster of real processes as a cache: its eviction, and `cached` when it is down or full. */
+import { afterEach, expect, it, vi } from "vitest"
+import { connect } from "../../src/promise/index.js"
 import { cleanUp, Cluster } from "./Cluster.js"
-import type { Node } from "./Cluster.js"
 
-const shared = Cluster.shared()
+afterEach(cleanUp)
 
-afterAll(cleanUp)
+const PATIENT = { timeout: 30_000, interval: 20 }
 
-/** The common interface of both versions. */
-interface Reader {
-  readonly get: (key: string) => Promise<string | null>
-  /** Number of cache hits. */
-  readonly hits: () => number
-  /** Resolves when it receives an invalidation message. */
-  readonly invalidated: () => Promise<unknown>
-  readonly close: () => void
-}
-
-/** The parts of either version's client that the tests use. */
-interface Client {
-  readonly on: (event: "error", listener: () => void) => unknown
-  readonly connect: () => Promise<unknown>
-  readonly get: (key: string) => Promise<string | null>
-  readonly destroy: () => void
-}
-
-type Cache = NodeRedis.BasicClientSideCache | NodeRedis6.BasicClientSideCache
-
-const readerOf = async (client: Client, cache: Cache): Promise<Reader> => {
-  client.on("error", () => {})
-  await client.connect()
-  return {
-    get: (key) => client.get(key),
-    hits: () => cache.stats().hitCount,
-    invalidated: () => once(cache, "invalidate"),
-    close: () => client.destroy()
-  }
-}
-
-type Connect = (node: Node) => Promise<Reader>
-
-const options = ({ redisPort }: Node) =>
-  ({ RESP: 3, url: `redis://127.0.0.1:${redisPort}` }) as const
-
-const nodeRedis5: Connect = (node) => {
-  const cache = new NodeRedis.BasicClientSideCache()
-  return readerOf(NodeRedis.createClient({ ...options(node), clientSideCache: cache }), cache)
-}
-
-const nodeRedis6: Connect = (node) => {
-  const cache = new NodeRedis6.BasicClientSideCache()
-  return readerOf(NodeRedis6.createClient({ ...options(node), clientSideCache: cache }), cache)
-}
-
-/** Two nodes for reading, and a client that writes through the third one. */
-const start = async () => {
-  const cluster = await shared()
-  const leader = await cluster.leader()
-  const [follower, other] = cluster.others(leader)
-  return { leader, follower, writer: await other.connect() }
-}
-
-describe.each([["node-redis 5", nodeRedis5], ["node-redis 6", nodeRedis6]] as const)(
-  "the client-side cache of %s",
-  (_, connect) => {
-    it("keeps a value until another client writes it through another node", async () => {
-      const { follower, leader, writer } = await start()
-      for (const node of [leader, follower]) {
-        const reader = await connect(node)
-        await writer.send("SET", "k", "old")
-        assert.strictEqual(await reader.get("k"), "old")
-        assert.strictEqual(await reader.get("k"), "old")
-        assert.strictEqual(reader.hits(), 1)
-        const invalidated = reader.invalidated()
-        await writer.send("SET", "k", "new")
-        await invalidated
-        assert.strictEqual(await reader.get("k"), "new")
-        assert.strictEqual(reader.hits(), 1)
-        reader.close()
+it("every node counts the reads at a follower and in a near cache", async () => {
+  const cluster = await Cluster.make({ flags: ["--max-memory-policy", "allkeys-lfu"] })
+  await cluster.heal()
+  const [node] = cluster.others(await cluster.agreed())
+  const follower = await node!.connect()
+  await using near = await connect({ at: `127.0.0.1:${node!.redisPort}`, near: {} })
+  await follower.send("MSET", "plain", "1", "near", "1", "cold", "1")
+  for (const each of cluster.nodes) {
+    const client = await each.connect()
+    await vi.waitFor(async () => {
+      await Promise.all(Array.from({ length: 10 }, () => follower.send("GET", "plain")))
+      for (let read = 0; read < 10; read++) await near.get("near")
+      for (const key of ["plain", "near"]) {
+        expect(await client.send("OBJECT", "FREQ", key)).toBeGreaterThan(8)
       }
-    })
-
-    it("is empty after the loss of its node", async () => {
-      const { leader, writer } = await start()
-      await writer.send("SET", "k", "old")
-      const reader = await connect(leader)
-      assert.strictEqual(await reader.get("k"), "old")
-      await leader.end("SIGKILL")
-      while (await writer.send("SET", "k", "new") !== "OK");
-      await leader.start()
-      assert.strictEqual(await reader.get("k"), "new")
-      reader.close()
-    })
+    }, PATIENT)
+    expect(await client.send("OBJECT", "FREQ", "cold")).toBeLessThanOrEqual(5)
   }
-)
+})
+
+it("a process starts without its cluster, stores once it is there, and loads when it is full", async () => {
+  const { nodes: [node] } = await Cluster.make({ size: 1 })
+  await using cache = await connect({
+    at: `127.0.0.1:${node!.redisPort}`,
+    wait: false,
+    log: () => {}
+  })
+  let loads = 0
+  const options = { prefix: "p:", ttl: "1h", load: () => ++loads, tags: () => ["a"] } as const
+  const { get } = cache.cached(options)
+  expect([await get(1), await get(1)]).toEqual([1, 2])
+  await node!.start()
+  await vi.waitFor(async () => expect(await get(1)).toBe(await get(1)), PATIENT)
+  await (await node!.connect()).send("CONFIG", "SET", "maxmemory", "1")
+  await vi.waitFor(() => expect(cache.set("a", "1")).rejects.toThrow(/memory limit/), PATIENT)
+  expect(await get(2)).not.toBe(await get(2))
+  await expect(cache.cached({ ...options, ifUnavailable: "fail" }).get(2)).rejects.toMatchObject({
+    reason: "OutOfMemory"
+  })
+  await cache.invalidateTags(["a"])
+  expect(await get(1)).toBe(loads)
+})

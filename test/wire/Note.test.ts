@@ -24,8 +24,13 @@ describe("a note", () => {
     assert.deepStrictEqual(Note.decode(Note.encode(note)), note)
   })
 
+  it.prop("contains the uses of keys", [fc.array(fc.maxSafeNat())], ([uses]) => {
+    const note = { _tag: "Uses", uses } as const
+    assert.deepStrictEqual(Note.decode(Note.encode(note)), note)
+  })
+
   it.prop("is ignored if its kind is unknown", [fc.uint8Array()], ([bytes]) => {
-    if (![1, 2, 3].includes(bytes[0]!)) assert.isUndefined(Note.decode(bytes))
+    if (![1, 2, 3, 4].includes(bytes[0]!)) assert.isUndefined(Note.decode(bytes))
     else assert.doesNotThrow(() => Note.decode(bytes))
   })
 })

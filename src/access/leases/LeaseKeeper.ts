@@ -74,9 +74,12 @@ export interface Lease {
   readonly lost: Deferred.Deferred<void>
 }
 
+/** `isLate` tells whether the lease was not renewed in time. */
+export type OnLost = (isLate: boolean) => void
+
 interface Own extends Lease {
   readonly ttlMillis: number
-  readonly onLost: () => void
+  readonly onLost: OnLost
   /** Whether the write of the request has been answered. */
   isApplied: boolean
   /** What the last list of all requests has said of this one, while its write was unanswered. */
@@ -141,7 +144,7 @@ export class LeaseKeeper {
   }
 
   /** Requests a lease. Calls `onLost` at the moment at which `Lease.lost` succeeds. */
-  take({ mode, name, permits, ttlMillis }: Wanted, onLost: () => void = () => {}): Lease {
+  take({ mode, name, permits, ttlMillis }: Wanted, onLost: OnLost = () => {}): Lease {
     const { access, nowMillis, process, wakeAt } = this.#parts
     const number = ++this.#lastNumber
     const own: Own = {
@@ -329,7 +332,7 @@ export class LeaseKeeper {
     if (!own.isHeld) return this.#refuse(own, refusal)
     own.isHeld = false
     Deferred.unsafeDone(own.lost, Effect.void)
-    own.onLost()
+    own.onLost(this.#parts.nowMillis() >= this.#endOf(own))
   }
 
   #refuse({ granted }: Own, refusal: Refusal): void {

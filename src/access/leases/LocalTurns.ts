@@ -49,6 +49,13 @@ export class LocalTurns {
     }
   }
 
+  /** Lets all callers of the key proceed at once. Later ones begin a new queue. */
+  release(key: Key): void {
+    for (const caller of this.#queues.get(key) ?? []) begin(caller)
+    this.#queues.get(key)?.clear()
+    this.#queues.delete(key)
+  }
+
   #join(key: Key, arrival: number): Turn {
     const caller: Caller = { arrival, begins: Deferred.unsafeMake(FiberId.none) }
     const queue = this.#queues.get(key) ?? new Set()

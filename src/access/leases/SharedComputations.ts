@@ -8,20 +8,28 @@
  * held. So a value that was read before an invalidation is never stored after it.
  *
  * A caller that has waited for too long is overdue. One overdue caller of each process computes
- * beside the holder of the claim, and the others take whichever result comes first.
+ * beside the holder of the claim, and the others take whichever result comes first. After a
+ * failure they all compute at once, or each would wait for the failures of all before it.
  */
-import { Clock, Deferred, Effect, Either, Option } from "effect"
+import { Cause, Clock, Deferred, Effect, Either, Fiber, Option } from "effect"
 import type { Scope } from "effect"
 import type { Key } from "../../kv/Key.js"
 import type { Mode } from "../../kv/leases/LeaseCommand.js"
 import * as Leases from "../../kv/leases/Leases.js"
 import type { Rejected } from "../Access.js"
+import { SLOW_REFRESH } from "../loading/Ports.js"
+import type { Mishap } from "../loading/Ports.js"
 import type { LeaseKeeper, Refusal } from "./LeaseKeeper.js"
 import { LocalTurns } from "./LocalTurns.js"
 import type { Turn } from "./LocalTurns.js"
 
 /** The TTL of a claim: how long other callers wait after the process that computes has died. */
 export const CLAIM_MILLIS = 3_000
+
+/** The least time after which a computation is taken to hang. */
+const HANG_MILLIS = 5_000
+
+const hangMillisOf = (maxWaitMillis: number): number => Math.max(maxWaitMillis, HANG_MILLIS)
 
 export interface Found<A> {
   readonly value: A
@@ -47,6 +55,8 @@ export interface Work<A, E, R> {
   readonly compute: (claim: number | undefined) => Effect.Effect<Computed<A>, E, R>
   /** The error of a client that may not claim the key, and so could never store a value. */
   readonly rejected?: (rejected: Rejected) => E
+  /** Receives the errors that no caller sees. */
+  readonly report?: (mishap: Mishap, cause: Cause.Cause<unknown>) => Effect.Effect<void>
   /** Converts the text that another caller has computed to a value for this caller. */
   readonly decode: (text: string) => A
   /** How long a caller waits for another caller's result before it is overdue. */
@@ -83,6 +93,27 @@ export class SharedComputations {
     })
   }
 
+  /** Computes a value that must not be stored. Concurrent callers of this process share it. */
+  getUnstored<A, E, R>(work: Work<A, E, R>): Effect.Effect<A, E, R> {
+    return this.#overdue.within(
+      work.key,
+      ++this.#arrivals,
+      ({ begins }) =>
+        Effect.gen(this, function*() {
+          const endsAtMillis = (yield* Clock.currentTimeMillis) + work.maxWaitMillis
+          const shared = Option.getOrUndefined(yield* before(endsAtMillis, begins))
+          return shared === undefined
+            ? yield* this.#orRelease(work.key, this.#compute(work, undefined))
+            : work.decode(shared)
+        })
+    )
+  }
+
+  /** If `attempt` fails, lets all overdue callers try for themselves. */
+  #orRelease<A, E, R>(key: Key, attempt: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+    return Effect.tapErrorCause(attempt, () => Effect.sync(() => this.#overdue.release(key)))
+  }
+
   /**
    * Waits for earlier callers in this process, and then for the claim of the key, which another
    * process may hold.
@@ -113,7 +144,12 @@ export class SharedComputations {
             waiting.leave()
             overdue.leave()
           }
-          return Effect.map(this.#claim(work, leave, undefined), Option.getOrThrow)
+          const hangMillis = hangMillisOf(work.maxWaitMillis)
+          return Effect.acquireUseRelease(
+            Effect.fork(Effect.interruptible(Effect.delay(Effect.sync(overdue.leave), hangMillis))),
+            () => Effect.map(this.#claim(work, leave, undefined), Option.getOrThrow),
+            Fiber.interruptFork
+          )
         })
     )
   }
@@ -147,17 +183,23 @@ export class SharedComputations {
           if (Either.isLeft(claim) && claim.left._tag === "Rejected" && work.rejected) {
             return yield* Effect.fail(work.rejected(claim.left))
           }
+          if (Either.isLeft(claim) && work.report) {
+            yield* work.report("NotStored", Cause.fail(claim.left))
+          }
           return Option.some(yield* this.#compute(work, Either.getOrUndefined(claim)))
         })
     )
-    return Effect.gen(function*() {
-      while (true) {
-        const found = yield* work.look(true)
-        if (Option.isSome(found)) return Option.some(found.value.value)
-        const result = yield* attempt
-        if (result !== "Again") return result
-      }
-    })
+    return this.#orRelease(
+      work.key,
+      Effect.gen(function*() {
+        while (true) {
+          const found = yield* work.look(true)
+          if (Option.isSome(found)) return Option.some(found.value.value)
+          const result = yield* attempt
+          if (result !== "Again") return result
+        }
+      })
+    )
   }
 
   /**
@@ -197,8 +239,14 @@ export class SharedComputations {
       ({ leave }) =>
         this.#whileClaimed(work, "IfFree", leave, (granted) =>
           Effect.gen(this, function*() {
-            const claim = yield* Effect.tapErrorTag(granted, "Rejected", ({ message }) =>
-              Effect.logWarning(`getOrSet may not refresh a stale value: ${message}`))
+            const outcome = yield* Effect.either(granted)
+            if (Either.isLeft(outcome) && ["NotFree", "Ended"].includes(outcome.left._tag)) return
+            const claim = yield* Either.mapLeft(outcome, (refusal) =>
+              refusal._tag === "Rejected"
+                ? `getOrSet may not refresh a stale value: ${refusal.message}`
+                : refusal)
+            const slow = work.report?.("NotRefreshed", Cause.fail(new Error(SLOW_REFRESH)))
+            if (slow) yield* Effect.fork(Effect.delay(slow, hangMillisOf(work.maxWaitMillis)))
             const found = yield* work.look(true)
             if (Option.isNone(found) || !found.value.isFresh) {
               yield* this.#compute(work, claim)
@@ -206,9 +254,7 @@ export class SharedComputations {
           }))
     )
     return Effect.suspend(() => this.#waiting.isBusy(key) ? Effect.void : refresh).pipe(
-      Effect.catchAllCause((cause) =>
-        Effect.logDebug("A value could not be refreshed, and the old one stays in use", cause)
-      ),
+      Effect.catchAllCause((cause) => work.report?.("NotRefreshed", cause) ?? Effect.void),
       // Closing the scope must end the refresh, even if its caller was uninterruptible.
       Effect.interruptible,
       Effect.forkIn(this.#scope),

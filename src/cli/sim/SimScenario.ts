@@ -117,6 +117,7 @@ export const describe = (self: Scenario): string => {
     ...self.redisClients === undefined
       ? []
       : [`  redis      ${plural(self.redisClients, "client")}`],
+    ...self.loadUsers ? [`  cached     ${plural(self.loadUsers, "program")} in a process`] : [],
     ...self.clientProcesses === undefined
       ? []
       : [`  clients    ${plural(self.clientProcesses, "machine")} without a node`],

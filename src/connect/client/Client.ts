@@ -29,6 +29,8 @@ export interface Client {
   /** May be used at once: requests wait for a connection. */
   readonly access: Access
   readonly near: NearCache | undefined
+  /** Whether it is connected to a node that has a leader. */
+  readonly hasLeader: () => boolean
   /**
    * Succeeds when a node serves this client for the first time. Fails if all given addresses refuse
    * it, or none answers within the request timeout. The client keeps trying nevertheless.
@@ -89,5 +91,6 @@ export const make = (
       Effect.async<void>((resume) => session.close(() => resume(Effect.void)))
     )
     session.tick()
-    return { access: session, near: session.near, connected: Deferred.await(connected) }
+    const { hasLeader, near } = session
+    return { access: session, near, hasLeader, connected: Deferred.await(connected) }
   })

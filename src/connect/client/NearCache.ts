@@ -11,6 +11,8 @@ import type { Key } from "../../kv/Key.js"
 import { ReadSlices } from "../../node/requests/ReadSlices.js"
 import type { AfterIo } from "../../node/requests/ReadSlices.js"
 import { NearEntries } from "./NearEntries.js"
+import { NearHits } from "./NearHits.js"
+import type { Send } from "./NearHits.js"
 
 export interface Settings {
   readonly maxBytes: number
@@ -26,6 +28,7 @@ export interface Parts {
   readonly track: (query: Fetch, sending: () => void, answer: Answer<Fetched>) => void
   /** Reads as a client without a near cache does. */
   readonly fetch: (query: Fetch, answer: Answer<Fetched>) => void
+  readonly used: Send
 }
 
 /** When a request was sent, by both clocks. */
@@ -53,6 +56,7 @@ export class NearCache {
   readonly entries: NearEntries
   readonly #maxAgeMillis: number
   readonly #parts: Parts
+  readonly #unsent: NearHits
   readonly #slices: ReadSlices
   /** The reads that wait for the event loop to turn. */
   #waiting: Array<() => void> = []
@@ -65,6 +69,7 @@ export class NearCache {
     this.entries = new NearEntries(maxBytes)
     this.#maxAgeMillis = maxAge
     this.#parts = parts
+    this.#unsent = new NearHits(parts.used)
     this.#slices = new ReadSlices(parts.afterIo, () => {
       for (const resume of this.#waiting.splice(0)) resume()
     })
@@ -75,9 +80,11 @@ export class NearCache {
     const proof = this.#proof
     if (proof === undefined || this.#slices.isSpent) return undefined
     const wallMillis = this.#parts.wallMillis()
+    const nowMillis = this.#parts.nowMillis()
+    this.#unsent.flush(nowMillis)
     // The monotonic clock stands still while the machine is suspended, and the other can be set.
     const ageMillis = GRAIN_MILLIS +
-      Math.max(this.#parts.nowMillis() - proof.millis, wallMillis - proof.wallMillis)
+      Math.max(nowMillis - proof.millis, wallMillis - proof.wallMillis)
     if (ageMillis > this.#maxAgeMillis) return undefined
     const timeMillis = proof.nodeMillis + ageMillis
     const found: Array<Found | undefined> = []
@@ -86,6 +93,7 @@ export class NearCache {
       // Only the log can say that a key has expired: a write may have extended its TTL.
       if (entry === undefined || (entry.found?.expiresAtMillis ?? Infinity) <= timeMillis) return
       found.push(entry.found)
+      this.#unsent.add(key, entry, nowMillis)
     }
     if (!this.#slices.spend(wallMillis)) return undefined
     if (ageMillis > RENEWAL_SHARE * this.#maxAgeMillis) this.#renew()

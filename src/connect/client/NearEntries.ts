@@ -4,6 +4,7 @@
  */
 import type { Found } from "../../access/Access.js"
 import type { Key } from "../../kv/Key.js"
+import type { Counted } from "./NearHits.js"
 
 /** About what an entry takes in V8 besides its key and its value. */
 export const ENTRY_BYTES = 320
@@ -11,7 +12,7 @@ export const ENTRY_BYTES = 320
 /** A `Map` of V8 holds twice as many. */
 const ENTRIES_LIMIT = 2 ** 23
 
-interface Entry {
+interface Entry extends Counted {
   /** Undefined if the key does not exist. */
   readonly found: Found | undefined
   readonly sizeBytes: number
@@ -34,7 +35,7 @@ export class NearEntries {
     return this.#entries.size
   }
 
-  get(key: Key): Pick<Entry, "found"> | undefined {
+  get(key: Key): Pick<Entry, "found" | "hits"> | undefined {
     const entry = this.#entries.get(key)
     if (entry !== undefined) entry.isUsed = true
     return entry
@@ -51,7 +52,7 @@ export class NearEntries {
       this.#evict()
     }
     const found = given && { ...given, value: new Uint8Array(value!) }
-    this.#entries.set(key, { found, sizeBytes, isUsed: false })
+    this.#entries.set(key, { found, sizeBytes, isUsed: false, hits: 0 })
     this.sizeBytes += sizeBytes
   }
 

@@ -170,6 +170,8 @@ export class Session implements Access {
   readonly commitIndex = (): number =>
     Math.max(this.#failover.seen, this.#failover.welcome?.commitIndex ?? 0)
 
+  readonly hasLeader = (): boolean => this.#failover.connection?.hasLeader === true
+
   readonly name = (): string => this.#parts.name
 
   /** No lease is granted before a node has said this. */
@@ -230,6 +232,10 @@ export class Session implements Access {
       ...near,
       nowMillis: this.#parts.nowMillis,
       fetch: (query, answer) => this.read(query, { mode: near.reads }, answer),
+      used: (hits, rejected) =>
+        this.#failover.connection?.ask({ _tag: "Used", hits }, ({ _tag }) => {
+          if (_tag === "Rejected") rejected()
+        }),
       track: ({ keys, purpose }, sending, answer) => {
         const asked: Read["asked"] = () => {
           sending()

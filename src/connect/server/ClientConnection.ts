@@ -15,7 +15,9 @@ import { fits } from "../../kv/commands/DataCommand.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import * as Key from "../../kv/Key.js"
 import * as Levels from "../../kv/Levels.js"
+import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import { ReplyEncoder } from "../../kv/replies/ReplyEncoder.js"
+import { needsReads } from "../../kv/store/MemoryPolicy.js"
 import type { Store } from "../../kv/store/Store.js"
 import { PLACES } from "../../kv/values/HashOrderedMap.js"
 import * as FeatureLevels from "../../node/FeatureLevels.js"
@@ -81,6 +83,8 @@ const NAME_TOO_LONG = Protocol.rejected(
 const REPLY_TOO_LONG = Protocol.rejected(
   `ERR the reply is longer than ${Protocol.REPLY_LIMIT_BYTES} bytes. Read less at once`
 )
+
+const NO_USE = Protocol.rejected("ERR the eviction policy of this node does not depend on reads")
 
 const READS = new Set(CommandTable.all.filter(({ kind }) => kind === "Read"))
 
@@ -211,6 +215,8 @@ export class ClientConnection {
         return this.#track(asked, settle)
       case "Command":
         return this.#command(asked, settle)
+      case "Used":
+        return settle(this.#used(asked))
       case "Follow":
         if (asked.prefix.length > Key.LIMIT_BYTES) return settle(NAME_TOO_LONG)
         return this.#pushes.follow(id, asked.prefix, asked.start, settle)
@@ -323,6 +329,22 @@ export class ClientConnection {
       }
       answer({ _tag: "Result", result: { _tag: query._tag, value } as Protocol.Result })
     })
+  }
+
+  #used({ hits }: Of<"Used">): Told {
+    const store = this.#store
+    if (!needsReads(store.order)) return NO_USE
+    const keys = hits.map(({ key }) => key)
+    const refusal = Permits.toRead(this.#host.rights(), { _tag: "Fetch", keys, purpose: "Use" })
+    if (refusal !== undefined) return Protocol.rejected(refusal)
+    for (const { count, key } of hits) {
+      const record = store.keys.get(key)
+      if (record === undefined) continue
+      for (let left = Math.min(count, Protocol.USED_COUNT); left > 0; left--) {
+        store.countAccess(record)
+      }
+    }
+    return { _tag: "Replied", answer: EncodedReply.ok }
   }
 
   #track({ keys, purpose }: Of<"Track">, answer: Answer): void {

@@ -9,6 +9,7 @@ import * as LoggedRequest from "../commands/LoggedRequest.js"
 import * as CommandTable from "../CommandTable.js"
 import * as Key from "../Key.js"
 import type { EndClaims, RenewLeases, TakeLease } from "../leases/LeaseCommand.js"
+import { STAMP_BYTES } from "../leases/Tags.js"
 import * as ClientCommand from "./ClientCommand.js"
 import type { CloseClient, Once, OpenClient } from "./ClientCommand.js"
 
@@ -117,6 +118,13 @@ const ofWrite = (bytes: Uint8Array): Contents | string => {
       if (typeof inner === "string") return inner
       // A guarded request cannot have settings, so its scripts could do everything.
       return inner.hasScripts ? GUARDED_SCRIPT : { ...inner, guard: write.name }
+    }
+    case "Fill": {
+      // It needs the permissions of the requests that write the same keys.
+      const ofTags = write.tags.map((tag) => Command.words("set", tag, "", "get"))
+      return write.value.length + STAMP_BYTES * ofTags.length > Command.VALUE_LIMIT_BYTES
+        ? ARGUMENT_TOO_LONG
+        : ofCalls([Command.words("set", write.key, write.value), ...ofTags], [])
     }
     case "TakeLease":
       return isName(write.name) && write.node.length <= HOLDER_LIMIT_BYTES

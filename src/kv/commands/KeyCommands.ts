@@ -8,7 +8,6 @@ import type { Key } from "../Key.js"
 import * as Keys from "../Key.js"
 import type { Database } from "../store/Database.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
-import * as MemoryPolicy from "../store/MemoryPolicy.js"
 import type { Stored } from "../store/Stored.js"
 import * as Usage from "../store/Usage.js"
 import { typeOf, types } from "../types/Types.js"
@@ -124,7 +123,7 @@ const NO_IDLE_TIME = `ERR An LFU maxmemory policy is selected, idle time not tra
  * because they differ between nodes, and a transaction must get the same reply on all nodes.
  */
 const hasFrequencies = ({ index, store }: Context): boolean =>
-  index === 0 && MemoryPolicy.rules[store.shared.memory.policy].order === "frequency"
+  index === 0 && (store.shared.order === "frequency" || store.shared.order === "weighted")
 
 const idleTime = ({ usage }: KeyRecord, context: Context): void => {
   const { index, reply, store } = context
@@ -134,8 +133,9 @@ const idleTime = ({ usage }: KeyRecord, context: Context): void => {
 
 const frequency = ({ usage }: KeyRecord, context: Context): void => {
   const { reply, store } = context
-  if (hasFrequencies(context)) reply.integer(Usage.frequency(usage, store.timeMillis))
-  else reply.error(NO_FREQUENCY)
+  if (!hasFrequencies(context)) reply.error(NO_FREQUENCY)
+  else if (store.shared.order === "weighted") reply.integer(Usage.uses(usage))
+  else reply.integer(Usage.frequency(usage, store.timeMillis))
 }
 
 const { read, write } = entriesOf("generic")

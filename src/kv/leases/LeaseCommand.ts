@@ -5,6 +5,7 @@
  * another meaning.
  */
 import * as Layout from "../../base/bytes/Layout.js"
+import type { Key } from "../Key.js"
 
 /**
  * What happens if the lease is not free. `Wait`: the request waits for its turn. `IfFree`: the
@@ -72,11 +73,33 @@ export interface Guarded {
   readonly command: Uint8Array
 }
 
-export type LeaseCommand = TakeLease | RenewLeases | EndLeases | EndClaims | Guarded
+/**
+ * Stores a value with tags, if `token` still holds the claim of the key, and no tag was deleted
+ * since it was granted (Tags.ts). Needs feature level `Levels.TAGS`.
+ */
+export interface Fill {
+  readonly _tag: "Fill"
+  readonly key: Key
+  readonly token: number
+  readonly ttlMillis: number
+  /** The keys of the tags. */
+  readonly tags: ReadonlyArray<Key>
+  readonly value: Uint8Array
+}
+
+export const TAGS_LIMIT = 1_000
+
+/** The longest TTL of a value with tags, so that the keys of unused tags expire: 30 days. */
+export const TAGGED_LIMIT_MILLIS = 30 * 24 * 60 * 60 * 1_000
+
+export type LeaseCommand = TakeLease | RenewLeases | EndLeases | EndClaims | Guarded | Fill
 
 const GUARDED = 14
+const FILL = 23
 
 const { bytes, list, number, oneOf, struct, text } = Layout
+
+const key = text as Layout.Layout<unknown> as Layout.Layout<Key>
 
 const kinds = Layout.kinds<LeaseCommand>({
   TakeLease: [11, {
@@ -93,12 +116,15 @@ const kinds = Layout.kinds<LeaseCommand>({
     overdue: list(struct<Overdue>({ process: number, renewal: number, ttlMillis: number }))
   }],
   Guarded: [GUARDED, { name: text, token: number, command: bytes }],
-  EndClaims: [15, { prefix: text }]
+  EndClaims: [15, { prefix: text }],
+  Fill: [FILL, { key, token: number, ttlMillis: number, tags: list(key, TAGS_LIMIT), value: bytes }]
 })
 
 export const { encode } = kinds
 
 export const isGuarded = (encoded: Uint8Array): boolean => encoded[0] === GUARDED
+
+export const isFill = (encoded: Uint8Array): boolean => encoded[0] === FILL
 
 /**
  * Decodes a command. Never throws: returns undefined for bytes that `encode` does not produce.
@@ -109,5 +135,6 @@ export const decode = (
   isInner: (command: Uint8Array) => boolean
 ): LeaseCommand | undefined => {
   const command = kinds.decode(encoded)
+  if (command?._tag === "Fill" && command.ttlMillis > TAGGED_LIMIT_MILLIS) return undefined
   return command?._tag === "Guarded" && !isInner(command.command) ? undefined : command
 }

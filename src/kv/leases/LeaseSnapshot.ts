@@ -1,12 +1,13 @@
 /**
  * Encodes applications' leases for a snapshot (store/StoreSnapshot.ts): one part for each process
- * that uses leases, then one part for each request for a lease.
+ * that uses leases, then one part for each request for a lease, then the deleted tags, if any.
  */
 import * as Fields from "../../base/bytes/Fields.js"
-import { LEASE, PROCESS } from "../values/SnapshotKind.js"
+import { DELETED_TAGS, LEASE, PROCESS } from "../values/SnapshotKind.js"
 import type { Leases, Row } from "./Leases.js"
 
 export const encode = (row: Row): Uint8Array => {
+  if (row._tag === "DeletedTags") return row.part
   if (row._tag === "Process") {
     const { process: { id, node }, renewal } = row
     return Fields.encode(PROCESS, [id, node, renewal])
@@ -20,8 +21,12 @@ export const encode = (row: Row): Uint8Array => {
  */
 export const load = (leases: Leases, bytes: Uint8Array, from: number, to: number): boolean => {
   const kind = bytes[from]
-  if (kind !== PROCESS && kind !== LEASE) return false
+  if (kind !== PROCESS && kind !== LEASE && kind !== DELETED_TAGS) return false
   const reader = new Fields.Reader(bytes, from, to)
+  if (kind === DELETED_TAGS) {
+    leases.deletedTags.load(reader)
+    return true
+  }
   const process = reader.number()
   if (kind === PROCESS) {
     leases.loadProcess(process, reader.text(), reader.number())

@@ -14,6 +14,7 @@ import type { Key } from "../Key.js"
 import type { Overdue, RenewLeases, TakeLease } from "./LeaseCommand.js"
 import { LeaseQueue, LeaseRequest } from "./LeaseQueue.js"
 import type { LeaseProcess } from "./LeaseQueue.js"
+import { DeletedTags } from "./Tags.js"
 
 /**
  * Each request for a lease counts as this many bytes plus the length of its name. The total is
@@ -40,10 +41,11 @@ export interface Holder {
 /** Called when a lease is granted, and when a request for a lease ends for whatever reason. */
 export type OnChange = (request: LeaseRequest, isOver: boolean) => void
 
-/** A process or a request, as a part of a snapshot (LeaseSnapshot.ts). */
+/** A part of a snapshot (LeaseSnapshot.ts). */
 export type Row =
   | { readonly _tag: "Process"; readonly process: LeaseProcess; readonly renewal: number }
   | { readonly _tag: "Request"; readonly request: LeaseRequest; readonly token: number }
+  | { readonly _tag: "DeletedTags"; readonly part: Uint8Array }
 
 export class Leases {
   /** The fencing token of the last lease that was granted. */
@@ -51,6 +53,8 @@ export class Leases {
   /** Increases whenever a process renews its leases, and whenever a request is added or removed. */
   version = 0
   onChange: OnChange = () => {}
+  /** Empty while there is no claim. */
+  readonly deletedTags = new DeletedTags()
   readonly #limitBytes: number
   readonly #processes = new Map<number, LeaseProcess>()
   readonly #queues = new Map<string, LeaseQueue>()
@@ -165,6 +169,11 @@ export class Leases {
     if (this.#claims > 0) this.#clear(claimOf(key))
   }
 
+  /** Called when the key of a tag is deleted, even if it does not exist. Undefined for any tag. */
+  tagDeleted(tag: Key | undefined): void {
+    if (this.#claims > 0) this.deletedTags.add(tag, this.lastToken)
+  }
+
   /** Ends the claims of all keys that begin with `prefix`, and the requests that wait for them. */
   endClaims(prefix = ""): void {
     if (this.#claims === 0) return
@@ -189,6 +198,8 @@ export class Leases {
         }
       }
     }
+    const part = this.deletedTags.encode()
+    if (part !== undefined) rows.push({ _tag: "DeletedTags", part })
     return rows
   }
 
@@ -240,7 +251,7 @@ export class Leases {
     queue.remove(request)
     if (queue.isEmpty) {
       this.#queues.delete(name)
-      if (name.startsWith(CLAIM)) this.#claims--
+      if (name.startsWith(CLAIM) && --this.#claims === 0) this.deletedTags.clear()
     }
     this.onChange(request, true)
   }

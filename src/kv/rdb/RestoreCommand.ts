@@ -134,14 +134,15 @@ const optionsIn = (words: Words): Options | string => {
 /** As in Redis, only the option that suits this node's eviction policy has an effect. */
 const setUsage = (record: KeyRecord, options: Options, { store }: Context): void => {
   const { frequency, idleSeconds } = options
-  const { order, timeMillis } = store.shared
+  const { order, timeMillis, turnover } = store.shared
   if (order === "frequency" && frequency !== undefined) {
     record.usage += frequency - Usage.frequency(record.usage, timeMillis)
   } else if (order !== "frequency" && idleSeconds !== undefined) {
-    record.usage = Usage.first(
+    record.usage = Usage.first({
       order,
-      timeMillis - 1_000 * Math.min(idleSeconds, IDLE_LIMIT_SECONDS)
-    )
+      turnover,
+      timeMillis: timeMillis - 1_000 * Math.min(idleSeconds, IDLE_LIMIT_SECONDS)
+    })
   }
 }
 

@@ -24,7 +24,7 @@ import type { HitCounts } from "./HitCounts.js"
 import type { KeyRecord } from "./KeyRecord.js"
 import { Keys } from "./Keys.js"
 import type { KeysView } from "./KeysView.js"
-import type * as MemoryPolicy from "./MemoryPolicy.js"
+import * as MemoryPolicy from "./MemoryPolicy.js"
 import type { Overdue } from "./Overdue.js"
 import { Reports } from "./Reports.js"
 import type { Audience } from "./Reports.js"
@@ -32,11 +32,11 @@ import type { ScriptTable } from "./ScriptTable.js"
 import type { Stored } from "./Stored.js"
 import type { Span, Undo } from "./Undo.js"
 import * as Usage from "./Usage.js"
+import type { Uses } from "./Uses.js"
 
 /** What the databases of a store have in common. Store.ts describes each member. */
 export interface Shared extends Audience {
   readonly timeMillis: number
-  readonly featureLevel: number
   readonly limitBytes: number
   readonly usedBytes: number
   readonly isFull: boolean
@@ -51,7 +51,10 @@ export interface Shared extends Audience {
   readonly scripts: ScriptTable
   readonly trials: Trials
   readonly generation: number
+  readonly uses: Uses
+  turnover: number
   evictedKeys: number
+  total(figure: "size"): number
   database(number: number): Database
   freezeDatabase(database: Database): Database
   clearAll(): void
@@ -168,7 +171,11 @@ export abstract class Database {
 
   /** Counts an access to the key, for eviction (Usage.ts). */
   countAccess(record: KeyRecord): void {
-    record.usage = this.#nextUsage(record)
+    const usage = this.#nextUsage(record)
+    if (usage === record.usage) return
+    record.usage = usage
+    const { lookups, order, uses } = this.shared
+    if (MemoryPolicy.needsReads(order) && !lookups.isLogged) uses.add(this.number, record.place)
   }
 
   /**
@@ -203,9 +210,7 @@ export abstract class Database {
       return this.#remove(key) ? undefined : this.notify("new", "new", key)
     }
     const before = this.keys.get(key)
-    const usage = before === undefined
-      ? Usage.first(this.shared.order, this.timeMillis)
-      : this.#nextUsage(before)
+    const usage = before === undefined ? this.#firstUsage() : this.#nextUsage(before)
     const wasExpired = before !== undefined && this.#discard(key, before)
     const typeBefore = before?.type
     this.shared.undo?.save(this.ownKeys, key, before)
@@ -263,6 +268,7 @@ export abstract class Database {
 
   /** Deletes the key. Returns whether it existed and had not expired. */
   drop(key: Key): boolean {
+    this.reports.deleted(key)
     this.reports.written(key)
     return this.#remove(key)
   }
@@ -365,8 +371,16 @@ export abstract class Database {
     })
   }
 
+  #firstUsage(): number {
+    const { shared } = this
+    if (shared.order === "weighted") {
+      shared.turnover = Usage.turned(shared.turnover, shared.total("size"))
+    }
+    return Usage.first(shared)
+  }
+
   #nextUsage({ usage }: KeyRecord): number {
-    return Usage.next(usage, this.shared.order, this.timeMillis, this.shared.draw)
+    return Usage.next(usage, this.shared, this.shared.draw)
   }
 
   /**

@@ -217,7 +217,7 @@ function* sampled(store: Store, order: MemoryPolicy.Order): Generator<Candidate,
       if (seen.has(idOf(candidate))) continue
       seen.add(idOf(candidate))
       const { database, record } = candidate
-      const score = scoreOf(store, order, record)
+      const score = Usage.score(record.usage, store)
       const place = pool.findIndex((each) => each.score > score)
       pool.splice(place < 0 ? pool.length : place, 0, { database, record, score })
     }
@@ -271,13 +271,4 @@ const sample = (store: Store, order: MemoryPolicy.Order): ReadonlyArray<Candidat
     ? ownKeys.sample(count, draw)
     : ownKeys.sampleWithTtl(count, draw)
   return found.map((record) => ({ database, record }))
-}
-
-const scoreOf = (
-  { timeMillis }: Store,
-  order: MemoryPolicy.Order,
-  { usage }: KeyRecord
-): number => {
-  if (order === "frequency") return -Usage.frequency(usage, timeMillis)
-  return order === "idle" ? Usage.idleSeconds(usage, timeMillis) : 0
 }

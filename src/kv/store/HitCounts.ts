@@ -15,6 +15,11 @@ export class HitCounts {
   #loggedMisses = 0
   #isLogged = false
 
+  /** Whether reads belong to a log entry, and so are made by all replicas. */
+  get isLogged(): boolean {
+    return this.#isLogged
+  }
+
   count(isThere: boolean): void {
     if (!this.#isLogged) this.countUnlogged(isThere)
     else if (isThere) this.#loggedHits++

@@ -4,8 +4,8 @@
  * the whole cluster (Eviction.ts).
  * https://redis.io/docs/latest/develop/reference/eviction
  */
-/** The policies, in the order in which Redis lists them. */
-export const policies = [
+/** In the order in which Redis lists them. */
+export const policiesOfRedis = [
   "volatile-lru",
   "volatile-lfu",
   "volatile-random",
@@ -15,6 +15,8 @@ export const policies = [
   "allkeys-random",
   "noeviction"
 ] as const
+
+export const policies = [...policiesOfRedis, "volatile-lrfu", "allkeys-lrfu"] as const
 
 export type Policy = typeof policies[number]
 
@@ -35,10 +37,14 @@ export interface Settings {
 export const defaults: Settings = { limitBytes: 0, policy: "noeviction", samples: 5 }
 
 /**
- * Which key is evicted first: the longest unused, the least frequently used, the next to expire, or
- * a random one.
+ * Which key is evicted first: the longest unused, the least frequently used, that with the highest
+ * age for each of its uses, the next to expire, or a random one.
  */
-export type Order = "idle" | "frequency" | "due" | "random"
+export type Order = "idle" | "frequency" | "weighted" | "due" | "random"
+
+/** Whether the order depends on which keys are read. */
+export const needsReads = (order: Order | undefined): boolean =>
+  order === "idle" || order === "frequency" || order === "weighted"
 
 export interface Rule {
   /** The order in which keys are evicted; undefined if no keys are evicted. */
@@ -55,6 +61,8 @@ export const rules: Readonly<Record<Policy, Rule>> = {
   "allkeys-lru": { order: "idle", isVolatile: false },
   "allkeys-lfu": { order: "frequency", isVolatile: false },
   "allkeys-random": { order: "random", isVolatile: false },
+  "volatile-lrfu": { order: "weighted", isVolatile: true },
+  "allkeys-lrfu": { order: "weighted", isVolatile: false },
   noeviction: { order: undefined, isVolatile: false }
 }
 

@@ -5,6 +5,8 @@
  */
 import type { Key } from "../Key.js"
 import type { Leases } from "../leases/Leases.js"
+import * as Tags from "../leases/Tags.js"
+import * as Levels from "../Levels.js"
 import type { Type } from "../types/Types.js"
 import type { ChangeHistory } from "./ChangeHistory.js"
 import type { Class, Listener, Message, Observer, Removal } from "./Events.js"
@@ -16,6 +18,7 @@ export interface Audience {
   /** Receives the reports instead, while it is set. */
   readonly undo: Undo | undefined
   readonly index: number
+  readonly featureLevel: number
   readonly listeners: ReadonlySet<Listener>
   readonly observers: ReadonlySet<Observer>
   readonly history: ChangeHistory | undefined
@@ -73,6 +76,13 @@ export class Reports {
   written(key: Key): void {
     const claims = this.#claims()
     if (claims?.isEmpty === false) this.#make(() => claims.written(key))
+  }
+
+  /** A command deletes the key, whether or not it exists. */
+  deleted(key: Key): void {
+    const claims = this.#claims()
+    if (claims?.isEmpty !== false || this.#database.shared.featureLevel < Levels.TAGS) return
+    if (key.startsWith(Tags.PREFIX)) this.#make(() => claims.tagDeleted(key))
   }
 
   replaced(key: Key, before: Type | undefined, wasExpired: boolean, type: Type): void {

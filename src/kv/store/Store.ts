@@ -34,6 +34,7 @@ import { MessageHistory } from "./MessageHistory.js"
 import { Overdue } from "./Overdue.js"
 import { ScriptTable } from "./ScriptTable.js"
 import { Undo } from "./Undo.js"
+import { Uses } from "./Uses.js"
 
 /** The replicated state, as a snapshot holds it. */
 interface Contents extends Pick<Store, Tables | "featureLevel" | "limitBytes" | "timeMillis"> {
@@ -95,6 +96,9 @@ export class Store extends Database implements Shared {
   /** Set while writes can be taken back (`beginUndo`). */
   undo: Undo | undefined
   lookups = new HitCounts()
+  uses = new Uses()
+  /** The clock of the policy LRFU (Usage.ts). */
+  turnover = 0
   readonly overdue = new Overdue()
   /** Deferred replies of the transaction that was applied last (replies/DeferredReply.ts). */
   deferred: ReadonlyArray<DeferredReply> = NONE
@@ -203,6 +207,8 @@ export class Store extends Database implements Shared {
     frozen.limitBytes = this.limitBytes
     frozen.memory = this.#memory
     frozen.lookups = this.lookups
+    frozen.uses = this.uses
+    frozen.turnover = this.turnover
     for (const listener of this.listeners) frozen.listeners.add(listener)
     return frozen
   }
@@ -227,6 +233,10 @@ export class Store extends Database implements Shared {
    * entry.
    */
   begin(index: number, featureLevel: number): void {
+    // Lower levels have not noted which tags were deleted during the claims that are held.
+    if (this.featureLevel < Levels.TAGS && featureLevel >= Levels.TAGS) {
+      this.leases.tagDeleted(undefined)
+    }
     this.index = index
     this.featureLevel = featureLevel
     for (const { edited } of this.databases) edited.begin()

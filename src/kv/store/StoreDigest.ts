@@ -18,7 +18,7 @@ export const digest = (store: Store): string => {
   // Sort only by the name of the lease, and keep the order of the requests for the same lease. This
   // order decides which process gets the lease next.
   const rows = leases.rows().map((row) =>
-    [row._tag === "Process" ? "" : row.request.name, LeaseSnapshot.encode(row)] as const
+    [row._tag === "Request" ? row.request.name : "", LeaseSnapshot.encode(row)] as const
   )
   for (const [, row] of rows.sort(byName)) digest.addBytes(row)
   for (const part of scripts.parts()) digest.addBytes(part)

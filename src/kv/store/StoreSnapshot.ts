@@ -30,8 +30,6 @@ import { CLIENT, DATABASE, FLAGS, LIBRARY, SCRIPT, STRING } from "../values/Snap
 import type { Database } from "./Database.js"
 import type { KeyRecord } from "./KeyRecord.js"
 import { Keys } from "./Keys.js"
-import * as MemoryPolicy from "./MemoryPolicy.js"
-import type { Order } from "./MemoryPolicy.js"
 import * as ScriptTable from "./ScriptTable.js"
 import type { Store } from "./Store.js"
 import * as Usage from "./Usage.js"
@@ -169,7 +167,7 @@ export class Loading {
   timeMillis = 0
   limitBytes = 0
   featureLevel = Levels.FIRST
-  readonly #order: Order | undefined
+  readonly #now: Omit<Usage.Now, "timeMillis">
   readonly #layout: Layout
   /** The keys of the database that is being loaded. */
   #keys: Keys
@@ -184,12 +182,12 @@ export class Loading {
    * Begins without keys. Snapshots do not contain when or how often keys were used (Usage.ts), so
    * eviction treats all loaded keys as new.
    */
-  constructor({ layout, limits, memory }: Store) {
+  constructor({ layout, limits, order, turnover }: Store) {
     this.#layout = layout
     this.#keys = this.#begin(0)
     this.leases = new Leases(limits.leaseBytes)
     this.scripts = new ScriptTable.ScriptTable(limits)
-    this.#order = MemoryPolicy.rules[memory.policy].order
+    this.#now = { order, turnover }
   }
 
   #begin(database: number): Keys {
@@ -218,7 +216,7 @@ export class Loading {
     if (this.#isFirst) {
       this.#isFirst = false
       this.timeMillis = FixedIntegers.readInteger(bytes, from)
-      this.#usage = Usage.first(this.#order, this.timeMillis)
+      this.#usage = Usage.first({ ...this.#now, timeMillis: this.timeMillis })
       this.limitBytes = FixedIntegers.readInteger(bytes, from + LIMIT_AT)
       if (to - from > LEVEL_AT) {
         this.featureLevel = FixedIntegers.readInteger(bytes, from + LEVEL_AT)

@@ -1,10 +1,10 @@
 /**
  * How recently or how often a key was used, as one small number. Eviction needs it, as in Redis. If
  * the policy is LFU, the number contains a counter of accesses and the minute of its last update.
- * The counter has 8 bits, and grows more slowly the higher it is. With any other policy, the number
- * is the time of the last access.
+ * The counter has 8 bits, and grows more slowly the higher it is. With LRFU, it contains a count of
+ * uses and the turnover at the last one. With any other policy, it is the time of the last access.
  *
- * Each node counts only the accesses that it executes itself. So the numbers differ between
+ * Nodes tell each other of reads late, and not of all (Uses.ts). So the numbers differ between
  * replicas, and the effect of a command must not depend on them.
  * https://redis.io/docs/latest/develop/reference/eviction
  */
@@ -45,26 +45,59 @@ const counted = (counter: number, nowMillis: number): number =>
   minutesOf(nowMillis) << COUNTER_BITS | counter
 
 /**
- * The usage of a new key: the current time or, if the policy is LFU, the counter `COUNTER_FIRST`.
+ * The turnover is the clock of LRFU. It advances by this many ticks while as many keys are added as
+ * the store has, so ages do not depend on the rate of requests.
  */
-export const first = (order: Order | undefined, nowMillis: number): number =>
-  order === "frequency" ? counted(COUNTER_FIRST, nowMillis) : secondsOf(nowMillis)
+const TURNOVER_TICKS = 256
 
-/**
- * The usage of a key after one more access: the current time or, if the policy is LFU, the counter,
- * which is incremented with a certain probability (`LOG_FACTOR`).
- */
-export const next = (
-  usage: number,
-  order: Order | undefined,
-  nowMillis: number,
-  draw: Draw
-): number => {
-  if (order !== "frequency") return secondsOf(nowMillis)
-  const counter = frequency(usage, nowMillis)
+/** Uses within so many ticks count as one, because a burst says little about later reads. */
+const BURST_TICKS = TURNOVER_TICKS / 32
+
+/** With LRFU, the low 4 bits are the count of uses, and the 26 bits above are the turnover. */
+const USES_BITS = 4
+const USES_MASK = 2 ** USES_BITS - 1
+const TICKS_MASK = 2 ** 26 - 1
+
+/** The policy of a store, and its clocks. */
+export interface Now {
+  readonly order: Order | undefined
+  readonly timeMillis: number
+  readonly turnover: number
+}
+
+/** The turnover after a key was added to a store that has `keys`. */
+export const turned = (turnover: number, keys: number): number =>
+  (turnover + TURNOVER_TICKS / Math.max(keys, TURNOVER_TICKS)) % (TICKS_MASK + 1)
+
+/** The usage of a new key. */
+export const first = ({ order, timeMillis, turnover }: Now): number => {
+  if (order === "weighted") return turnover << USES_BITS | 1
+  return order === "frequency" ? counted(COUNTER_FIRST, timeMillis) : secondsOf(timeMillis)
+}
+
+/** The usage of a key after one more access. With LFU, it counts only if `draw` returns 0. */
+export const next = (usage: number, { order, timeMillis, turnover }: Now, draw: Draw): number => {
+  if (order === "weighted") {
+    const isBurst = ((usage >> USES_BITS) ^ turnover) < BURST_TICKS
+    return turnover << USES_BITS | Math.min(USES_MASK, uses(usage) + (isBurst ? 0 : 1))
+  }
+  if (order !== "frequency") return secondsOf(timeMillis)
+  const counter = frequency(usage, timeMillis)
   const arity = Math.max(0, counter - COUNTER_FIRST) * LOG_FACTOR + 1
   const grows = counter < COUNTER_MASK && (arity === 1 || draw(arity) === 0)
-  return counted(grows ? counter + 1 : counter, nowMillis)
+  return grows ? counted(counter + 1, timeMillis) : usage
+}
+
+/** The count of uses under LRFU. */
+export const uses = (usage: number): number => Math.max(1, usage & USES_MASK)
+
+/** The key with the highest score is evicted first. */
+export const score = (usage: number, { order, timeMillis, turnover }: Now): number => {
+  if (order === "weighted") {
+    return (1 + ((turnover - (usage >> USES_BITS)) & TICKS_MASK)) / uses(usage)
+  }
+  if (order === "frequency") return -frequency(usage, timeMillis)
+  return order === "idle" ? idleSeconds(usage, timeMillis) : 0
 }
 
 export const idleSeconds = (usage: number, nowMillis: number): number =>

@@ -25,6 +25,8 @@ export const DATABASE = 11
 export const LIBRARY = 12
 /** In place of `HASH`, if all replicas have the fields in this order (`Hash.isOrderShared`). */
 export const ORDERED_HASH = 13
+/** The tags that were deleted while claims were held (leases/Tags.ts). */
+export const DELETED_TAGS = 14
 
 /** The bits that a type may add to the kind of its part, with a meaning of its own. */
 export const FLAGS = 64 | 128

@@ -386,7 +386,7 @@ export const table: Table<Source> = {
     gauge(
       "keys_being_computed",
       "keys_being_computed",
-      "Keys that `getOrSet` is computing.",
+      "Keys that `cached` or `getOrSet` is loading.",
       ({ store }) => store.leases.counts.claims
     ),
     gauge(

@@ -239,8 +239,8 @@ export const table: Table<Checked> = {
     flag: {
       placeholder: "P",
       section: "memory",
-      help: "what to do at the limit, as in Redis: noeviction refuses writes; allkeys-lru, " +
-        "volatile-ttl and others evict keys"
+      help: "what to do at the limit: noeviction refuses writes; allkeys-lru and the other " +
+        "policies of Redis evict keys, as do allkeys-lrfu and volatile-lrfu"
     }
   },
   scriptTimeLimit: {
@@ -275,6 +275,7 @@ export interface Client extends Pick<Checked, "requestTimeout" | "reads" | "log"
   readonly name?: string
   readonly tls?: TlsFiles.Given | boolean
   readonly near?: NearSettings
+  readonly wait?: boolean
 }
 
 const near: Table<NearSettings> = {
@@ -290,6 +291,7 @@ export const client: Table<Client> = {
   tls: { kind: TlsOptions.ofConnect, ifWrong: "refuse" },
   reads: { kind: Kinds.choice(readModes), default: "linearizable", ifWrong: "refuse" },
   requestTimeout: { ...table.requestTimeout, ifWrong: "refuse" },
+  wait: { kind: Kinds.boolean, ifWrong: "refuse" },
   near: { kind: group(near), ifWrong: "refuse" },
   log: { kind: Kinds.callback(), ifWrong: "refuse", only: ["connect"] }
 }

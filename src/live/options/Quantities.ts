@@ -20,16 +20,34 @@ export const toBytes = (given: unknown): number => {
     : Math.ceil(Number(count) * MemoryPolicy.parseBytes(`1${unit}`)!)
 }
 
+const DAY_MILLIS = 86_400_000
+
 const UNIT_MILLIS = new Map(
-  Object.entries({ ms: 1, s: 1000, sec: 1000, m: 60_000, min: 60_000, h: 3_600_000 })
+  Object.entries({
+    ms: 1,
+    s: 1000,
+    sec: 1000,
+    m: 60_000,
+    min: 60_000,
+    h: 3_600_000,
+    d: DAY_MILLIS,
+    w: 7 * DAY_MILLIS
+  })
 )
+
+/** The milliseconds of a text such as `5m`. NaN for anything else. */
+export const shortMillis = (given: unknown): number => {
+  const [, count, unit = ""] = typeof given === "string" && /^([\d.]+)\s*([a-z]+)$/.exec(given) ||
+    []
+  return Number(count) * (UNIT_MILLIS.get(unit) ?? NaN)
+}
 
 /** A plain number is milliseconds. NaN if `given` is no duration. */
 export const toMillis = (given: unknown): number => {
   if (typeof given === "number" || Number.isFinite(toNumber(given))) return toNumber(given)
   const input = typeof given === "string" ? given.trim().toLowerCase() : given
-  const [, count, unit = ""] = typeof input === "string" && /^([\d.]+)\s*(\w+)$/.exec(input) || []
-  return UNIT_MILLIS.has(unit)
-    ? Number(count) * UNIT_MILLIS.get(unit)!
-    : Option.match(Duration.decodeUnknown(input), { onNone: () => NaN, onSome: Duration.toMillis })
+  return Option.match(Duration.decodeUnknown(input), {
+    onNone: () => shortMillis(input),
+    onSome: Duration.toMillis
+  })
 }

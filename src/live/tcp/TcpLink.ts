@@ -71,6 +71,8 @@ export interface Link {
   readonly send: (payload: Uint8Array) => void
   /** Sends this node's notes (wire/Note.ts), such as its Redis address, if connected. */
   readonly sendNotes: () => void
+  /** Sends a note, unless the connection is closed or full. */
+  readonly offer: (note: Uint8Array) => void
   readonly isConnected: () => boolean
   /** Closes the connection, if there is one. The link then dials again. */
   readonly disconnect: () => void
@@ -135,6 +137,7 @@ export const make = (options: Options): Link => {
   return {
     send,
     sendNotes,
+    offer: (note) => connection?.isFull() === false ? connection.writeNote(note) : undefined,
     isConnected: () => connection !== undefined,
     disconnect: () => connection?.close("Lost", "this node closed it"),
     wake: () => void peerSeen.unsafeOpen(),

@@ -11,7 +11,7 @@ import * as MemoryShares from "../../base/MemoryShares.js"
 import * as Members from "../../node/Members.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import { Endpoints } from "../../service/Endpoints.js"
-import type { Endpoint } from "../../service/Endpoints.js"
+import type { Endpoint, PeerUses } from "../../service/Endpoints.js"
 import { Network } from "../../service/Network.js"
 import type { Addresses, Introduction, NetworkError, Receiver } from "../../service/Network.js"
 import type { KnownPeers } from "../../service/Storage.js"
@@ -92,6 +92,7 @@ export const layer = (options: Options): Layer.Layer<Network | Endpoints> =>
       featureLevel: FeatureLevel.FIRST,
       endpoints: new Map(),
       subscriptions: new ClusterSubscriptions(),
+      uses: { send: (uses) => state.running?.offer(Note.encode({ _tag: "Uses", uses })) },
       redisAddress: undefined,
       running: undefined
     }
@@ -117,7 +118,8 @@ export const layer = (options: Options): Layer.Layer<Network | Endpoints> =>
       },
       of: (peer) => state.endpoints.get(peer),
       isConnected: (peer) => state.running?.isConnected(peer) === true,
-      subscriptions: state.subscriptions
+      subscriptions: state.subscriptions,
+      uses: state.uses
     })
     return Context.make(Network, network).pipe(Context.add(Endpoints, endpoints))
   })
@@ -130,6 +132,7 @@ interface NetworkState {
   /** Where each peer serves clients, as it reported last. */
   readonly endpoints: Map<string, Endpoint>
   readonly subscriptions: ClusterSubscriptions
+  readonly uses: PeerUses
   /** This node's address for Redis clients, encoded as a message for peers (wire/Note.ts). */
   redisAddress: Uint8Array | undefined
   running: Running | undefined
@@ -140,6 +143,7 @@ interface Running {
   readonly disconnect: (peer: string) => void
   readonly send: (to: string, payload: Uint8Array) => void
   readonly sendNotes: () => void
+  readonly offer: (note: Uint8Array) => void
   readonly isConnected: (peer: string) => boolean
 }
 
@@ -210,6 +214,7 @@ const run = (
         link?.send(payload)
       },
       sendNotes: links.sendNotes,
+      offer: links.offer,
       isConnected: (peer) => links.get(peer)?.isConnected() === true
     }
     links.update(state.addresses)
@@ -273,6 +278,8 @@ const makeIntroductions = (state: NetworkState, { introduced }: Receiver) => {
         introduce(peer, { featureLevel, electionTimeoutMillis })
       } else if (note?._tag === "Subscriptions") {
         state.subscriptions.received(peer, note.counts)
+      } else if (note?._tag === "Uses") {
+        state.uses.onReceived?.(note.uses)
       }
     }
   }
@@ -315,6 +322,7 @@ const makeLinks = (
     return {
       get: (peer: string) => links.get(peer)?.link,
       sendNotes: () => links.forEach(({ link }) => link.sendNotes()),
+      offer: (note: Uint8Array) => links.forEach(({ link }) => link.offer(note)),
       update: (addresses: Addresses): void => {
         const wanted = new Map(Object.entries(addresses))
         wanted.delete(options.identity.nodeId)

@@ -23,7 +23,8 @@ export const make = (store: Store): ReadonlyArray<Setting> => {
       "maxmemory-policy",
       MemoryPolicy.policies,
       () => store.memory.policy,
-      (policy) => set({ policy })
+      (policy) => set({ policy }),
+      MemoryPolicy.policiesOfRedis
     ),
     Settings.integer(
       "maxmemory-samples",

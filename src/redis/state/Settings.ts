@@ -80,12 +80,13 @@ export const duration = (
   }
 })
 
-/** A setting whose value is one of `values`, in upper or lower case. */
+/** A setting whose value is one of `values`, in upper or lower case. An error names `listed`. */
 export const choice = <A extends string>(
   name: string,
   values: ReadonlyArray<A>,
   get: () => A,
-  set: (value: A) => void
+  set: (value: A) => void,
+  listed: ReadonlyArray<A> = values
 ): Setting => ({
   name,
   get,
@@ -93,7 +94,7 @@ export const choice = <A extends string>(
     const text = textOf(word).toLowerCase()
     const value = values.find((each) => each === text)
     return value === undefined
-      ? `argument(s) must be one of the following: ${values.join(", ")}`
+      ? `argument(s) must be one of the following: ${listed.join(", ")}`
       : () => set(value)
   }
 })

@@ -14,6 +14,7 @@ import { indexesOf, namesAllKeys } from "../../kv/commands/KeyPositions.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import * as Footprint from "../../kv/Footprint.js"
+import * as Tags from "../../kv/leases/Tags.js"
 import * as CacheMachine from "../../kv/Machine.js"
 import * as Layout from "../../kv/memory/Layout.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
@@ -179,6 +180,8 @@ const describe = ({ bytes }: Request): string => {
       return `end leases of ${command.overdue.length} processes`
     case "EndClaims":
       return `end claims of ${command.prefix}*`
+    case "Fill":
+      return `fill ${command.key} for claim ${command.token}, tags ${command.tags.join(" ")}`
     case "OpenClient":
       return "open client"
     case "Once": {
@@ -251,7 +254,9 @@ const markOf: Application["markOf"] = (bytes, answer) => {
 const isOwn = (bytes: Uint8Array): boolean => {
   const command = Command.decode(bytes)
   if (command === undefined || command._tag === "Transaction") return false
-  return command._tag !== "Call" || textOf(command.words[1] ?? NOTHING).startsWith(COMPUTED)
+  if (command._tag !== "Call") return true
+  const key = textOf(command.words[1] ?? NOTHING)
+  return key.startsWith(COMPUTED) || key.startsWith(Tags.PREFIX)
 }
 
 /**

@@ -101,7 +101,8 @@ const apply = (state: State, command: Command.Command, place: Place): Uint8Array
           (words) => call(state, words, place)
         )
     }
-    // The model has no scripts, and no table of clients.
+    // The model has no scripts, no tags, and no table of clients.
+    case "Fill":
     case "Verdict":
     case "OpenClient":
     case "Once":

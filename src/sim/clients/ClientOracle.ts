@@ -10,7 +10,7 @@ import { clientId } from "./ClientHost.js"
 import * as Counter from "./Counter.js"
 
 /** A client measures the age of its near cache by its own clock, which may be 10 % slow. */
-const SLOWEST_CLOCK = 1 / 0.9
+export const SLOWEST_CLOCK = 1 / 0.9
 
 export type Ending =
   | { readonly outcome: "done"; readonly index: number; readonly answer: Uint8Array }

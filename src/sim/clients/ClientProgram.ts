@@ -25,6 +25,7 @@ import type { Dice } from "../engine/Dice.js"
 import type { LeaseOracle } from "../oracles/LeaseOracle.js"
 import type { Caller, ClientOracle, Ending } from "./ClientOracle.js"
 import * as Counter from "./Counter.js"
+import type { LoadUsers } from "./LoadUsers.js"
 import type { MessageOracle } from "./MessageOracle.js"
 
 const LEASE = "fleet"
@@ -40,6 +41,8 @@ export interface Parts {
   /** The number of the machine. */
   readonly number: number
   readonly access: Access
+  readonly hasLeader: () => boolean
+  readonly loadUsers: LoadUsers
   readonly near: { readonly cache: NearCache; readonly maxAgeMillis: number } | undefined
   readonly dice: Dice
   readonly calls: ClientOracle
@@ -94,7 +97,8 @@ export class ClientProgram {
       repeat(this.#read, 300),
       ...this.#parts.near ? [repeat(this.#readNear, dice.oneOf([40, 300]))] : [],
       ...this.#parts.near && dice.chance(300) ? [repeat(this.#proveNear, 100)] : [],
-      ...dice.chance(600) ? [repeat(this.#hold(keeper), 300)] : []
+      ...dice.chance(600) ? [repeat(this.#hold(keeper), 300)] : [],
+      this.#parts.loadUsers.run({ ...this.#parts, leases: keeper })
     ], { concurrency: "unbounded" })
     while (!(yield* this.#write)) yield* Effect.sleep(RETRY_MILLIS)
     while (this.#followedIndex < this.#caller.lastWrite!.index!) yield* Effect.sleep(RETRY_MILLIS)

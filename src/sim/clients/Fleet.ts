@@ -20,6 +20,7 @@ import { LeaseOracle } from "../oracles/LeaseOracle.js"
 import { ClientHost, clientId } from "./ClientHost.js"
 import { ClientOracle } from "./ClientOracle.js"
 import { ClientProgram } from "./ClientProgram.js"
+import { LoadUsers } from "./LoadUsers.js"
 import { MessageOracle } from "./MessageOracle.js"
 import { SimClientNetwork } from "./SimClientNetwork.js"
 
@@ -38,6 +39,7 @@ const FAULTS = [["crash", 2], ["stop", 1], ["pause", 2], ["cut", 4], ["reset", 4
 
 export class Fleet {
   readonly calls: ClientOracle
+  readonly loadUsers: LoadUsers
   readonly links: SimClientNetwork
   readonly #world: World
   readonly #hosts: ReadonlyArray<Host>
@@ -58,6 +60,7 @@ export class Fleet {
     this.#world = world
     this.#hosts = hosts
     this.#dice = Dice.make(seed, "faults of clients")
+    this.loadUsers = new LoadUsers(world)
     this.calls = new ClientOracle(world, application)
     this.#leases = new LeaseOracle(world, (number) => this.#machines[number]!.isAwake, clientId)
     this.#messages = new MessageOracle(world)
@@ -96,7 +99,7 @@ export class Fleet {
     const [newest] = replicas.sort((one, other) => other.appliedIndex - one.appliedIndex)
     const { keptBytes = 0, size = 0 } = newest?.machine.store?.clients ?? {}
     return size + keptBytes === 0
-      ? undefined
+      ? this.loadUsers.unfinished(nodes)
       : `${size} rows and ${keptBytes} bytes remain of clients that have ended`
   }
 
@@ -122,7 +125,7 @@ export class Fleet {
       const { number } = machine
       const maxAgeMillis = dice.oneOf(NEAR_AGES_MILLIS)
       const afterIo = (work: () => void) => scheduler.scheduleTask(work, 0)
-      const { access, near: cache } = yield* Client.make({
+      const { access, hasLeader, near: cache } = yield* Client.make({
         requestTimeoutMillis,
         idleMillis,
         near: maxAgeMillis === 0
@@ -131,7 +134,16 @@ export class Fleet {
       })
       const near = cache && { cache, maxAgeMillis }
       const oracles = { calls: this.calls, leases: this.#leases, messages: this.#messages }
-      const parts = { number, access, near, dice, isOver, ...oracles }
+      const parts = {
+        number,
+        access,
+        hasLeader,
+        near,
+        dice,
+        isOver,
+        loadUsers: this.loadUsers,
+        ...oracles
+      }
       yield* Effect.raceFirst(new ClientProgram(parts).run, this.#unsupported)
     }).pipe(
       Effect.andThen(() =>

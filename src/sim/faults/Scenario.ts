@@ -329,6 +329,8 @@ export interface Scenario {
   readonly queueUsers?: number
   /** Number of machines whose processes use the cluster as clients (clients/Fleet.ts). */
   readonly clientProcesses?: number
+  /** Number of programs in a process that use a loading cache (clients/LoadUsers.ts). */
+  readonly loadUsers?: number
   /** Number of Redis clients (redis/RedisClients.ts). Without it, nodes run no Redis server. */
   readonly redisClients?: number
   /** Sorted by time. */

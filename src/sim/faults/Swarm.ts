@@ -179,7 +179,12 @@ const withOutsiders = (application: Application, scenario: Scenario): Scenario =
   const dice = Dice.make(scenario.seed, "fleet")
   return {
     ...(application === clients
-      ? { ...scenario, application: "clients", clientProcesses: dice.between(2, 4) }
+      ? {
+        ...scenario,
+        application: "clients",
+        clientProcesses: dice.between(2, 4),
+        loadUsers: dice.oneOf([0, 0, 2, 3])
+      }
       : SwarmRedis.tune(dice, scenario)),
     memory: [],
     starts: (scenario.starts ?? []).map((starts) =>

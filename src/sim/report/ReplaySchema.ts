@@ -265,6 +265,9 @@ export const Scenario = Schema.Struct({
   queueUsers: Schema.optionalWith(Schema.Int.pipe(Schema.between(0, QUEUE_USERS_LIMIT)), {
     exact: true
   }),
+  loadUsers: Schema.optionalWith(Schema.Int.pipe(Schema.between(0, QUEUE_USERS_LIMIT)), {
+    exact: true
+  }),
   clientProcesses: Schema.optionalWith(Schema.Int.pipe(Schema.between(0, CLIENT_PROCESSES_LIMIT)), {
     exact: true
   }),

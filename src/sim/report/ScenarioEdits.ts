@@ -77,6 +77,7 @@ const conditions: ReadonlyArray<Edit> = [
   (scenario) => ({ ...scenario, leaseUsers: [] }),
   (scenario) => scenario.queueUsers === undefined ? scenario : { ...scenario, queueUsers: 0 },
   (scenario) => Struct.omit(scenario, "clientProcesses"),
+  (scenario) => Struct.omit(scenario, "loadUsers"),
   (scenario) => Struct.omit(scenario, "redisClients"),
   (scenario) => ({ ...scenario, starts: [] }),
   (scenario) => ({

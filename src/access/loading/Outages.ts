@@ -1,0 +1,110 @@
+/**
+ * Notices that the cluster does not serve this process, so that loading caches go to their sources
+ * without a timeout for each call. One fiber watches all requests, and only while some wait.
+ */
+import { Deferred, Duration, Effect } from "effect"
+import type { Clock, Scope } from "effect"
+import type { Access, Fetch } from "../Access.js"
+
+const TICK_MILLIS = 50
+
+/** For how long requests wait without a leader. A client that changes its node needs less. */
+const LEADERLESS_MILLIS = 100
+
+/** For how long the oldest request waits although there seems to be a leader. */
+const SILENCE_MILLIS = 1_000
+
+const PROBE: Fetch = { _tag: "Fetch", keys: [], purpose: "Peek" }
+
+export interface Parts {
+  readonly hasLeader: () => boolean
+  readonly access: Pick<Access, "read">
+  readonly clock: Clock.Clock
+  /** Whether requests wait for the first leader as for an answer: the cluster may be starting. */
+  readonly awaitsStart?: boolean
+}
+
+export class Outages {
+  readonly #parts: Parts
+  /** The functions that end the waits for requests, the oldest first. */
+  readonly #waiting = new Set<() => void>()
+  /** The same for waits that may rightly take long, and so say nothing about silence. */
+  readonly #queued = new Set<() => void>()
+  readonly #isNeeded = Effect.unsafeMakeLatch()
+  #state: "Up" | "Leaderless" | "Silent" = "Up"
+  #isStarting: boolean
+
+  private constructor(parts: Parts) {
+    this.#parts = parts
+    this.#isStarting = parts.awaitsStart === true && !parts.hasLeader()
+  }
+
+  static make(parts: Parts): Effect.Effect<Outages, never, Scope.Scope> {
+    const outages = new Outages(parts)
+    const watch = Effect.forever(outages.#isNeeded.whenOpen(outages.#watch))
+    return Effect.as(Effect.forkScoped(Effect.interruptible(watch)), outages)
+  }
+
+  #isDown(): boolean {
+    this.#isStarting &&= !this.#parts.hasLeader()
+    if (this.#state === "Leaderless" && this.#parts.hasLeader()) this.#state = "Up"
+    return this.#state !== "Up"
+  }
+
+  /**
+   * Calls `begin` and waits for `result`. Fails it with `error` as soon as the cluster is known to
+   * be down, which may be at once.
+   */
+  within<A, E>(
+    result: Deferred.Deferred<A, E>,
+    error: E,
+    begin: () => void,
+    isQueued = false
+  ): Effect.Effect<A, E> {
+    const waits = isQueued ? this.#queued : this.#waiting
+    const release = (): void => Deferred.unsafeDone(result, Effect.fail(error))
+    const waited = Effect.suspend(() => {
+      if (this.#isDown()) release()
+      else {
+        waits.add(release)
+        this.#isNeeded.unsafeOpen()
+        begin()
+      }
+      return Deferred.await(result)
+    })
+    return Effect.ensuring(waited, Effect.sync(() => waits.delete(release)))
+  }
+
+  /** Makes a request by which silence shows while all others are queued. */
+  #ping(): void {
+    const end = (): void => void this.#waiting.delete(end)
+    this.#waiting.add(end)
+    this.#parts.access.read(PROBE, { mode: "linearizable" }, end)
+  }
+
+  /** Counts ticks and not time, so that a pause of this process is not held against the cluster. */
+  readonly #watch: Effect.Effect<void> = Effect.gen(this, function*() {
+    const { access, clock, hasLeader } = this.#parts
+    const probe = Effect.async<boolean>((resume) =>
+      access.read(
+        PROBE,
+        { mode: "linearizable" },
+        ({ _tag }) => resume(Effect.succeed(_tag !== "Refused"))
+      )
+    )
+    const tick = clock.sleep(Duration.millis(TICK_MILLIS))
+    let [silentMillis, leaderlessMillis] = [0, 0]
+    while (silentMillis < SILENCE_MILLIS && leaderlessMillis < LEADERLESS_MILLIS) {
+      if (this.#waiting.size + this.#queued.size === 0) return this.#isNeeded.unsafeClose()
+      if (this.#waiting.size === 0) this.#ping()
+      const [oldest] = this.#waiting
+      yield* tick
+      silentMillis = oldest && this.#waiting.has(oldest) ? silentMillis + TICK_MILLIS : 0
+      leaderlessMillis = hasLeader() || this.#isStarting ? 0 : leaderlessMillis + TICK_MILLIS
+    }
+    this.#state = "Silent"
+    for (const release of [...this.#waiting, ...this.#queued]) release()
+    while (hasLeader() && !(yield* probe)) yield* tick
+    this.#state = hasLeader() ? "Up" : "Leaderless"
+  })
+}

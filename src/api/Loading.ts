@@ -1,0 +1,65 @@
+/** What the loading caches (`cached`) of all entrances share: their options and their metrics. */
+
+/** Converts values to text or to bytes, and back. `decode` throws if it cannot. */
+export type Codec<A> =
+  | { readonly encode: (value: A) => string; readonly decode: (text: string) => A }
+  | { readonly encode: (value: A) => Uint8Array; readonly decode: (bytes: Uint8Array) => A }
+
+/**
+ * The options of `cached`, without those that load. `D` is what an entrance takes as a duration.
+ */
+export interface Options<D, Schema, Id, A> {
+  /** The key of a value is this text, such as `"product:"`, followed by its id. */
+  readonly prefix: string
+  /**
+   * For how long a value is fresh. Zero: it is not stored. A function also gets `undefined`, which
+   * is cached as "not found".
+   */
+  readonly ttl: D | ((value: A, id: Id) => D)
+  /** For how long after `ttl` a value is still returned, while it is loaded anew. Default zero. */
+  readonly staleFor?: D | undefined
+  /** The names by which `invalidateTags` invalidates a value. `undefined` has none. */
+  readonly tags?: ((value: Exclude<A, undefined>, id: Id) => Iterable<string>) | undefined
+  /** Stores values as JSON, as a collection does. One that does not fit is loaded anew. */
+  readonly schema?: Schema | undefined
+  /** Without this and `schema`, plain data with dates, bigints, maps, sets and bytes is stored. */
+  readonly codec?: Codec<Exclude<A, undefined>> | undefined
+  /** What `get` does while the cluster is down or full. Default `load`: it asks the source. */
+  readonly ifUnavailable?: "load" | "fail" | undefined
+  /** How long to wait for an earlier load before another begins beside it. Default 5 seconds. */
+  readonly maxWait?: D | undefined
+  /** For how long a stale value is not refreshed after that has failed. Default 1 second. */
+  readonly retryAfter?: D | undefined
+  /** Receives the errors that no caller sees. Default: a warning a minute for each kind. */
+  readonly onError?: ((error: unknown, context: { readonly key: string }) => unknown) | undefined
+}
+
+/** The name of each metric, after `raftcache_`, and its meaning. All have the label `prefix`. */
+export const metrics = {
+  hits: ["cached_hits_total", "Fresh values that were found."],
+  staleHits: ["cached_stale_hits_total", "Stale values that were returned."],
+  misses: ["cached_misses_total", "Values for which a caller had to wait."],
+  loads: ["cached_loads_total", "Calls of the source."],
+  loadErrors: ["cached_load_errors_total", "Calls of the source that have failed."],
+  notStored: ["cached_not_stored_total", "Loaded values that were not stored."],
+  loadSeconds: ["cached_load_duration_seconds", "Time of a call of the source."]
+} as const
+
+export type Measure = keyof typeof metrics
+
+export type Meter = (measure: Measure, amount: number) => void
+
+/** The buckets of `loadSeconds` as a metric of Effect. */
+export const BUCKETS = { start: 0.001, factor: 2, count: 16 } as const
+
+export const SPAN = "raftcache.load"
+
+export const spanOptions = (prefix: string, count: number) => ({
+  attributes: { "raftcache.prefix": prefix, "raftcache.ids": count }
+})
+
+/** The option of `cached` by which `raftcache/effect4` gets the metrics. Not for applications. */
+export const meter: unique symbol = Symbol.for("raftcache/meter")
+
+/** The option of `get` that is passed on to the loads that it begins. Not for applications. */
+export const caller: unique symbol = Symbol.for("raftcache/caller")

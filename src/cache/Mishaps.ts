@@ -1,0 +1,48 @@
+/** Warns of the errors of `cached` and `getOrSet` that no caller sees, at a bounded rate. */
+import { Cause, Clock, Effect, Predicate } from "effect"
+import { inspect } from "node:util"
+import type { Mishap } from "../access/loading/Ports.js"
+import { INTERVAL_MILLIS } from "../live/Warnings.js"
+
+/** A warning shows so many characters of a key, and of an error. */
+const SHOWN_CHARACTERS = 400
+
+const WHAT: Readonly<Record<Mishap, string>> = {
+  Unavailable: "is taken from its source, without the cache",
+  Undecodable: "cannot be decoded, and is taken from its source",
+  NotStored: "is returned, but not stored",
+  NotRefreshed: "could not be refreshed, and the old one stays in use"
+}
+
+const quoted = (text: string): string => JSON.stringify(text.slice(0, SHOWN_CHARACTERS))
+
+const describe = (error: unknown): string =>
+  Predicate.hasProperty(error, "message") && typeof error.message === "string" && error.message ||
+  (typeof error === "string" ? error : inspect(error))
+
+export class Mishaps {
+  readonly #kinds = new Map<string, { atMillis: number; leftOut: number }>()
+
+  /** Each kind of mishap in each `place` is logged once in an interval. Places must be few. */
+  warn(
+    place: string,
+    mishap: Mishap,
+    name: string,
+    cause: Cause.Cause<unknown>
+  ): Effect.Effect<void> {
+    return Effect.flatMap(Clock.currentTimeMillis, (atMillis) => {
+      const last = this.#kinds.get(mishap + place)
+      if (last !== undefined && Math.abs(atMillis - last.atMillis) < INTERVAL_MILLIS) {
+        last.leftOut++
+        return Effect.void
+      }
+      this.#kinds.set(mishap + place, { atMillis, leftOut: 0 })
+      const why = quoted(describe(Cause.squash(cause)))
+      const more = last?.leftOut ? ` (and ${last.leftOut} more since the last warning)` : ""
+      // A logger that throws must not fail the call.
+      return Effect.exit(
+        Effect.logWarning(`the value of ${quoted(name)} ${WHAT[mishap]}: ${why}${more}`)
+      )
+    })
+  }
+}

@@ -1,0 +1,160 @@
+/** A loading cache with exact invalidation, for Effect 4 (docs/caching.md). */
+import { Cause, Effect, Metric, Record } from "effect-4"
+import type { Context, Scope } from "effect-4"
+import * as Direct from "../api/Direct.js"
+import * as Loading from "../api/Loading.js"
+import type * as Shapes from "../api/Shapes.js"
+import { RaftCacheError } from "../promise/index.js"
+import type * as Promised from "../promise/index.js"
+import * as CacheError from "./CacheError.js"
+import type { DurationInput, RaftCache, Types, WriteError } from "./CacheService.js"
+import * as Calls from "./Calls.js"
+import * as StandardSchema from "./StandardSchema.js"
+import type { SchemaOf } from "./StandardSchema.js"
+
+/** Options of `cached`. At least one of `load` and `loadMany` is needed. */
+export interface CachedOptions<Id, A, E = never, R = never, Absent = never> extends
+  Loading.Options<
+    DurationInput,
+    SchemaOf<NoInfer<Exclude<A, undefined>>>,
+    Id,
+    NoInfer<A | Absent>
+  >
+{
+  readonly load?: ((id: Id) => Effect.Effect<A, E, R>) | undefined
+  /** An id that the map lacks has the value `undefined`. */
+  readonly loadMany?: ((ids: Array<Id>) => Effect.Effect<ReadonlyMap<Id, A>, E, R>) | undefined
+}
+
+/** A loading cache. `E` and `R` are those of its source. */
+export interface Cached<Id, A, E = never, R = never> extends Shapes.Cached<Types, Id, A, E, R> {}
+
+const meterOf = (context: Context.Context<never>) => (prefix: string): Loading.Meter => {
+  const boundaries = Metric.exponentialBoundaries(Loading.BUCKETS)
+  const attributes = { prefix }
+  const metrics = Record.map(
+    Loading.metrics,
+    ([name, description], measure) =>
+      measure === "loadSeconds"
+        ? Metric.histogram(`raftcache_${name}`, { attributes, description, boundaries })
+        : Metric.counter(`raftcache_${name}`, { attributes, description, incremental: true })
+  )
+  return (measure, amount) => metrics[measure].updateUnsafe(amount, context)
+}
+
+const exposed = (error: unknown): unknown => {
+  if (error instanceof Calls.Failed) return Cause.squash(error.cause)
+  return error instanceof RaftCacheError ? CacheError.of(error) : error
+}
+
+const NO_EFFECT = "the load is not an effect. Return one such as Effect.promise(() => load(id))"
+
+/** Runs a load with the services of the caller that has begun it. */
+const promised = <Given, A, E, R>(
+  prefix: string,
+  load: ((given: Given) => Effect.Effect<A, E, R>) | undefined
+) =>
+  typeof load !== "function" ? load : (given: Given, context: Promised.LoadContext): Promise<A> => {
+    const run: Calls.Run<E, R> = Reflect.get(context, Loading.caller)
+    const effect = load(given)
+    if (!Effect.isEffect(effect)) throw new RaftCacheError("Invalid", NO_EFFECT)
+    const span = Loading.spanOptions(prefix, Array.isArray(given) ? given.length : 1)
+    return run(Effect.withSpan(Effect.scoped(effect), Loading.SPAN, span), context.signal)
+  }
+
+/** `context` is that of the first call. It has the registry of metrics, and the loggers. */
+const optionsOf = <Id, A, E, R>(
+  given: CachedOptions<Id, A, E, R, A>,
+  context: Context.Context<never>
+) =>
+  Calls.merge({}, given, ({ load, loadMany, onError, prefix = "", schema, ttl, ...times }) => ({
+    load: promised(prefix, load),
+    loadMany: promised(prefix, loadMany),
+    schema: schema && StandardSchema.toPromised(schema),
+    ttl: typeof ttl === "function"
+      ? (value: A, id: Id) => Calls.toMillis(ttl(value, id))
+      : Calls.millis(ttl)!,
+    staleFor: Calls.millis(times.staleFor),
+    maxWait: Calls.millis(times.maxWait),
+    retryAfter: Calls.millis(times.retryAfter),
+    onError: typeof onError !== "function" ? onError : (error: unknown, where: { key: string }) => {
+      const result = onError(exposed(error), where)
+      return Effect.isEffect(result)
+        ? Effect.runPromiseWith(context)(result as Effect.Effect<unknown>)
+        : result
+    },
+    [Loading.meter]: meterOf(context)
+  }))
+
+/**
+ * Makes a loading cache. A `get` that begins after an invalidation has returned, in any process,
+ * gets no value whose load began before that invalidation. Make it once: its callers share loads.
+ *
+ * ```ts
+ * const pages = RaftCache.cached({
+ *   prefix: "page:",
+ *   ttl: "5m",
+ *   load: (path: string) => Effect.succeed(`<h1>${path}</h1>`),
+ *   tags: () => ["layout"]
+ * })
+ * const page = yield* pages.get("home")
+ * ```
+ */
+export const cached: {
+  <Id, A, E = never, R = never>(
+    options: CachedOptions<Id, A, E, R> & { readonly loadMany?: undefined }
+  ): Cached<Id, A, E, Exclude<R, Scope.Scope>>
+  <Id, A, E = never, R = never>(
+    options: CachedOptions<Id, A, E, R, undefined>
+  ): Cached<Id, A | undefined, E, Exclude<R, Scope.Scope>>
+} = <Id, A, E, R>(
+  options: CachedOptions<Id, A, E, R, A>
+): Cached<Id, A, E, Exclude<R, Scope.Scope>> => {
+  const made = new WeakMap<Promised.RaftCache, Promised.Cached<Id, A>>()
+  const own = Effect.flatMap(Calls.cache, (cache) =>
+    Effect.withFiber(({ context }) => {
+      if (!made.has(cache)) {
+        made.set(cache, cache.cached!<Id, A>(optionsOf(options, context) as never))
+      }
+      return Effect.succeed(made.get(cache)!)
+    }))
+  const getMany = (given: Iterable<Id>) => {
+    const ids = Calls.repeatable(given)
+    return Effect.flatMap(
+      own,
+      (found) =>
+        Calls.requestRunning<Calls.Reading, E, Exclude<R, Scope.Scope>>()((_, common, run) =>
+          found.getMany(ids, Object.assign(common, { [Loading.caller]: run }))
+        )
+    )
+  }
+  return {
+    get: (id) =>
+      Effect.flatMap(own, (found) =>
+        Effect.flatMap(Calls.optionsOf(undefined), (common) => {
+          const get: Direct.Twinned<[Id, Promised.ReadOptions], A> = found.get
+          const hit = get[Direct.twin]?.(id, common)
+          return hit
+            ? Effect.succeed(hit.value)
+            : Effect.map(getMany([id]), ([value]) => value as A)
+        })),
+    getMany,
+    invalidate: (id) =>
+      Effect.flatMap(own, (found) => Calls.call()((common) => found.invalidate(id, common)))
+  }
+}
+
+/**
+ * Invalidates the values of all loading caches that have one of these tags, also those that are
+ * being loaded, by one write. If it fails, it must be repeated.
+ *
+ * ```ts
+ * yield* RaftCache.invalidateTags(["shop:3"])
+ * ```
+ */
+export const invalidateTags = (
+  tags: Iterable<string>
+): Effect.Effect<void, WriteError, RaftCache> => {
+  const listed = Calls.repeatable(tags)
+  return Calls.request()((cache, options) => cache.invalidateTags!(listed, options))
+}

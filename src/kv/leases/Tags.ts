@@ -1,0 +1,57 @@
+/**
+ * The tags of loaded values (docs/adr/0043-cached.md). A tag is a key that holds a stamp. A value
+ * records the stamps of its tags, and is valid while they stay, so deleting the key invalidates it.
+ *
+ * The tags of a value are known only after its load. So a table remembers which were deleted while
+ * claims are held. Its clock is the fencing token, which orders a deletion among the claims.
+ */
+import * as Fields from "../../base/bytes/Fields.js"
+import type { Key } from "../Key.js"
+import { placeOf } from "../values/HashOrderedMap.js"
+import { DELETED_TAGS } from "../values/SnapshotKind.js"
+
+export const PREFIX = "raftcache:tag:"
+
+export const STAMP_BYTES = 22
+
+/** The time tells it from the stamps that were imported from another cluster. */
+export const stampOf = (index: number, timeMillis: number): string =>
+  [index, timeMillis].map((each) => each.toString(36).padStart(STAMP_BYTES / 2, "0")).join("")
+
+/** Tags with the same hash share a slot, which only costs a load. */
+const SLOTS = 2 ** 16
+
+/** The slot that stands for all tags. */
+const ALL = SLOTS
+
+export class DeletedTags {
+  /** By slot: the last token that was granted before the latest deletion. */
+  readonly #tokens = new Map<number, number>()
+
+  /** Without `tag`, any may have been deleted. */
+  add(tag: Key | undefined, lastToken: number): void {
+    this.#tokens.set(tag === undefined ? ALL : placeOf(tag) % SLOTS, lastToken)
+  }
+
+  /** Whether the tag may have been deleted since the claim with this token was granted. */
+  hasSince(tag: Key, token: number): boolean {
+    return [ALL, placeOf(tag) % SLOTS].some((slot) => (this.#tokens.get(slot) ?? 0) >= token)
+  }
+
+  clear(): void {
+    if (this.#tokens.size > 0) this.#tokens.clear()
+  }
+
+  /** The part of a snapshot; undefined if there is nothing to store. */
+  encode(): Uint8Array | undefined {
+    const fields = [this.#tokens.size]
+    for (const [slot, token] of this.#tokens) fields.push(slot, token)
+    return this.#tokens.size === 0 ? undefined : Fields.encode(DELETED_TAGS, fields)
+  }
+
+  load(reader: Fields.Reader): void {
+    for (let left = reader.number(); left > 0; left--) {
+      this.#tokens.set(reader.number(), reader.number())
+    }
+  }
+}

@@ -1,0 +1,33 @@
+/** The types of a loading cache in `raftcache/promise` (docs/caching.md). */
+import type * as Loading from "../api/Loading.js"
+import type { CallOptions, Duration, ReadOptions, Schema } from "./Requests.js"
+
+/** The second argument of `load` and `loadMany`. */
+export interface LoadContext {
+  /** Is aborted when all callers that wait for the load have gone, or the cache is closed. */
+  readonly signal: AbortSignal
+}
+
+/** Options of `cached`. At least one of `load` and `loadMany` is needed. */
+export interface CachedOptions<Id, A, Absent = never>
+  extends Loading.Options<Duration, Schema<NoInfer<Exclude<A, undefined>>>, Id, NoInfer<A | Absent>>
+{
+  readonly load?: ((id: Id, context: LoadContext) => A | PromiseLike<A>) | undefined
+  /** An id that the map lacks has the value `undefined`. */
+  readonly loadMany?:
+    | ((
+      ids: Array<Id>,
+      context: LoadContext
+    ) => ReadonlyMap<Id, A> | PromiseLike<ReadonlyMap<Id, A>>)
+    | undefined
+}
+
+/** A loading cache. An id is a string, a number, or an object with a `toString` of its own. */
+export interface Cached<Id, A> {
+  /** Returns the value, from the cache or else from the source. Rejects as the source does. */
+  get(id: Id, options?: ReadOptions): Promise<A>
+  /** Returns the values in the order of the ids. */
+  getMany(ids: Iterable<Id>, options?: ReadOptions): Promise<Array<A>>
+  /** Call it after the source has changed. If it rejects, it must be repeated. */
+  invalidate(id: Id, options?: CallOptions): Promise<void>
+}
