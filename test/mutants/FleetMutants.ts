@@ -1,4 +1,4 @@
-/** Bugs in the table of clients and in the client. They show in the application "clients". */
+/** Bugs in the table of clients, the client and `cached`. They show in the application "clients". */
 import type { Mutant } from "./Mutant.js"
 
 const own = (id: string, title: string, file: string, find: string, replace: string): Mutant => ({
@@ -123,5 +123,68 @@ export const mutants: ReadonlyArray<Mutant> = [
     "connect/client/Subscriptions.ts",
     "if (isLive && index >",
     "if ((isLive || position) && index >"
+  ),
+  own(
+    "E30",
+    "A value is stored although its tag was invalidated during the load",
+    "kv/commands/Filling.ts",
+    "leases.deletedTags.hasSince(tag, token)",
+    "leases.deletedTags.hasSince(tag, Infinity)"
+  ),
+  own(
+    "E31",
+    "The latest claim misses the invalidation of a tag",
+    "kv/leases/Tags.ts",
+    "?? 0) >= token",
+    "?? 0) > token"
+  ),
+  own(
+    "E32",
+    "A value with tags is stored although its key was invalidated",
+    "kv/commands/Filling.ts",
+    "leases.isHeld(claimOf(key), token) && ",
+    ""
+  ),
+  own(
+    "E33",
+    "A tag that is made anew has its old stamp",
+    "kv/commands/Filling.ts",
+    "Tags.stampOf(store.index, store.timeMillis)",
+    "Tags.stampOf(0, 0)"
+  ),
+  own(
+    "E34",
+    "A value whose tag is missing counts as a hit",
+    "access/loading/Envelope.ts",
+    "if (tag === undefined) return false",
+    "if (tag === undefined) return true"
+  ),
+  own(
+    "E35",
+    "A direct hit ignores its tags",
+    "access/loading/Shelf.ts",
+    " || !Envelope.isValid(envelope, tags)",
+    ""
+  ),
+  own(
+    "E36",
+    "A value that was not stored goes to callers that came during its load",
+    "access/loading/Loader.ts",
+    "isStored ? arrivals : job.began",
+    "arrivals"
+  ),
+  own(
+    "E37",
+    "A snapshot does not restore the tags that were invalidated during loads",
+    "kv/leases/LeaseSnapshot.ts",
+    "    leases.deletedTags.load(reader)\n",
+    ""
+  ),
+  own(
+    "E38",
+    "The callers that a load cannot serve are not woken",
+    "access/loading/Flights.ts",
+    "    this.lapse(flight)\n",
+    "    for (const each of line.callers) if (each.arrival <= arrival) each.news.unsafeOpen()\n"
   )
 ]
