@@ -17,6 +17,10 @@ export interface Sample {
   /** Undefined if no request was answered. */
   readonly medianMicros: number | undefined
   readonly p99Micros: number | undefined
+  /** Undefined if no key was looked up. */
+  readonly hitPercent: number | undefined
+  readonly keys: number
+  readonly evictionsPerSecond: number
   readonly usedBytes: number
   readonly residentBytes: number
   /** The leader, if the latest one that the node knew before was another. */
@@ -29,8 +33,8 @@ export type Read = (metric: string) => ReadonlyArray<Value>
 export class History {
   readonly samples: Array<Sample> = []
   #atMillis: number
-  #commands = 0
-  #errors = 0
+  /** The counters at the previous sample, by metric. */
+  readonly #counts = new Map<string, number>()
   #durations = new Histogram()
   #leader: string | undefined
 
@@ -40,17 +44,22 @@ export class History {
 
   add(atMillis: number, leader: string | undefined, read: Read): void {
     const numberOf = (metric: string): number => Number(read(metric)[0])
-    // CONFIG RESETSTAT sets the counters back.
-    const rate = (now: number, before: number): number =>
-      (now < before ? now : now - before) * 1_000 / (atMillis - this.#atMillis)
-    const commands = numberOf("commands_processed_total")
-    const errors = numberOf("error_replies_total")
+    const rate = (metric: string): number => {
+      const [now, before] = [numberOf(metric), this.#counts.get(metric) ?? 0]
+      this.#counts.set(metric, now)
+      // CONFIG RESETSTAT sets the counters back.
+      return (now < before ? now : now - before) * 1_000 / (atMillis - this.#atMillis)
+    }
+    const [hits, misses] = [rate("keyspace_hits_total"), rate("keyspace_misses_total")]
     const durations = Histogram.sum(read("command_duration_seconds") as ReadonlyArray<Histogram>)
     const recent = durations.since(this.#durations)
     this.samples.push({
       atMillis,
-      commandsPerSecond: rate(commands, this.#commands),
-      errorsPerSecond: rate(errors, this.#errors),
+      commandsPerSecond: rate("commands_processed_total"),
+      errorsPerSecond: rate("error_replies_total"),
+      hitPercent: hits + misses > 0 ? 100 * hits / (hits + misses) : undefined,
+      keys: numberOf("keys"),
+      evictionsPerSecond: rate("evicted_keys_total"),
       medianMicros: recent.count === 0 ? undefined : recent.percentileMicros(50),
       p99Micros: recent.count === 0 ? undefined : recent.percentileMicros(99),
       usedBytes: numberOf("memory_used_bytes"),
@@ -59,8 +68,6 @@ export class History {
     })
     if (this.samples.length > SAMPLES_LIMIT) this.samples.shift()
     this.#atMillis = atMillis
-    this.#commands = commands
-    this.#errors = errors
     this.#durations = durations
     this.#leader = leader ?? this.#leader
   }

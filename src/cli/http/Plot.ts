@@ -18,6 +18,7 @@ export interface Plot {
 }
 
 const [LEFT, TOP, RIGHT, BOTTOM] = [56, 16, 340, 146]
+const CHARACTER_WIDTH = 7
 const WINDOW_MILLIS = SAMPLES_LIMIT * SAMPLE_MILLIS
 
 /** The largest unit that is not above `value`. */
@@ -57,10 +58,17 @@ export const render = ({ lines, title, unit }: Plot, samples: ReadonlyArray<Samp
     html`<path class="grid" d="M${LEFT} ${y(value)}H${RIGHT}"/>
       <text x="${LEFT - 6}" y="${y(value)}" dy="4" text-anchor="end">${format(value, unit)}</text>`
   )
-  const marks = shown.filter(({ newLeader }) => newLeader !== undefined).map((sample) =>
-    html`<path class="mark" d="M${x(sample)} ${TOP - 4}V${BOTTOM}"/>
+  // Of close elections, only the last has a label.
+  let freeX = Infinity
+  const marks = shown.filter(({ newLeader }) => newLeader !== undefined).toReversed().map(
+    (sample) => {
+      const line = html`<path class="mark" d="M${x(sample)} ${TOP - 4}V${BOTTOM}"/>`
+      if (Number(x(sample)) > freeX) return line
+      freeX = Number(x(sample)) - CHARACTER_WIDTH * (sample.newLeader!.length + 1)
+      return html`${line}
       <text x="${x(sample)}" y="${TOP - 7}" text-anchor="end">${sample.newLeader!}</text>`
-  )
+    }
+  ).toReversed()
   const paths = values.map((line, index) => {
     // "h0" makes a dot of a value that has no neighbours.
     const steps = line.map((value, at) =>

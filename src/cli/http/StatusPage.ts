@@ -10,10 +10,12 @@ import type { Html } from "./Html.js"
 import * as PageAssets from "./PageAssets.js"
 import * as Plot from "./Plot.js"
 
+const COUNT: Plot.Unit = { step: 1000, names: ["", " k", " M"] }
+
 const plots: ReadonlyArray<Plot.Plot> = [
   {
     title: "Throughput",
-    unit: { step: 1000, names: ["", " k", " M"] },
+    unit: COUNT,
     lines: { "commands/s": (it) => it.commandsPerSecond, "errors/s": (it) => it.errorsPerSecond }
   },
   {
@@ -25,7 +27,14 @@ const plots: ReadonlyArray<Plot.Plot> = [
     title: "Memory",
     unit: { step: 1024, names: [" B", " KiB", " MiB", " GiB", " TiB"] },
     lines: { "keys": (it) => it.usedBytes, "process": (it) => it.residentBytes }
-  }
+  },
+  {
+    title: "Hit ratio",
+    unit: { step: 1000, names: [" %"] },
+    lines: { "hits": (it) => it.hitPercent }
+  },
+  { title: "Keys", unit: COUNT, lines: { "keys": (it) => it.keys } },
+  { title: "Evictions", unit: COUNT, lines: { "keys/s": (it) => it.evictionsPerSecond } }
 ]
 
 const entries = (count: number): string =>

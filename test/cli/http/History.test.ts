@@ -34,6 +34,23 @@ describe("the history of a node", () => {
     )
   })
 
+  it("has the share of hits since the previous sample, and none without a lookup", () => {
+    const history = new History(0)
+    for (const [at, hits] of [3, 5, 5].entries()) {
+      const counts: Record<string, number> = { keyspace_hits_total: hits, keyspace_misses_total: 1 }
+      history.add(
+        at + 1,
+        "n1",
+        (metric) => metric in counts ? [counts[metric]] : reading(0)(metric)
+      )
+    }
+    assert.deepStrictEqual(history.samples.map(({ hitPercent }) => hitPercent), [
+      75,
+      100,
+      undefined
+    ])
+  })
+
   it("marks each new leader once", () => {
     const history = new History(0)
     for (const [at, leader] of ["n1", "n1", undefined, "n1", undefined, "n2"].entries()) {

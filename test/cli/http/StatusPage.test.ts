@@ -37,6 +37,9 @@ const sample: Sample = {
   errorsPerSecond: 0,
   medianMicros: undefined,
   p99Micros: 2_048,
+  hitPercent: 97.5,
+  keys: 2_000,
+  evictionsPerSecond: 3,
   usedBytes: 3 * 2 ** 20,
   residentBytes: 2 ** 30,
   newLeader: undefined
@@ -68,6 +71,19 @@ describe("the status page", () => {
     assert.include(text, "commands/s 12.3 k errors/s 0 0 10 k 20 k")
     assert.include(text, "median – 99th percentile 2.05 ms 0 µs 2 ms 4 ms")
     assert.include(text, "keys 3 MiB process 1 GiB 0 B 512 MiB 1 GiB")
+    assert.match(text, /hits 97.5 % 0 % 50 % 100 % .* keys 2 k .* keys\/s 3 /)
+  })
+
+  it("labels only the last of close elections", () => {
+    const samples = [0, 60, 62].map((second) => ({
+      ...sample,
+      atMillis: 1_000 * second,
+      newLeader: `at${second}`
+    }))
+    assert.include(
+      textOf(StatusPage.render(statusOf("n1", "n2", "n1"), samples)),
+      "k at0 at62 3 min"
+    )
   })
 
   it("shows names as text", () => {
