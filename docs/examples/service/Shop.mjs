@@ -44,13 +44,22 @@ export const accountOf = (session) =>
     })
   )
 
-const prices = RaftCache.collection(Schema.Number, { prefix: "price:", ttl: "1 minute" })
+const prices = RaftCache.cached({
+  prefix: "price:",
+  ttl: "1m",
+  staleFor: "1h",
+  load: (item) => Effect.flatMap(Warehouse, (warehouse) => warehouse.priceOf(item)),
+  tags: () => ["prices"]
+})
 
-/** Asks the warehouse once for all processes. While it is down, the last price remains valid. */
-export const priceOf = (item) =>
-  prices.getOrSet(item, Effect.flatMap(Warehouse, (warehouse) => warehouse.priceOf(item)), {
-    staleFor: "1 hour"
-  })
+/**
+ * Asks the warehouse once for all processes. While it is down, the last price remains valid. While
+ * the cluster is down, each process asks it.
+ */
+export const priceOf = prices.get
+
+/** For when the warehouse has changed its prices. */
+export const forgetPrices = RaftCache.invalidateTags(["prices"])
 
 /** A client reads them from its near cache, where they may be a moment behind. */
 export const likesOf = (item) =>

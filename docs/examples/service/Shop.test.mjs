@@ -101,6 +101,19 @@ describe("the shop", () => {
       })
     ))
 
+  it("tells prices through half a minute without a cluster", () =>
+    run(
+      { clients: 1 },
+      Effect.gen(function*() {
+        const price = ClusterTest.on("c1", Shop.priceOf("tea"))
+        yield* price
+        yield* Effect.forEach(NODES, ClusterTest.crash)
+        for (let second = 0; second < 30; second++) {
+          assert.strictEqual(yield* Effect.timeout(price, "2500 millis"), 5)
+        }
+      })
+    ))
+
   it("sends each notice to all processes, also to one that was cut off", () =>
     run(
       {},

@@ -18,7 +18,7 @@ const [, , where = "", port, peers = PEERS] = process.argv
 const maxAge = Number(process.env.MAX_AGE_MILLIS ?? 100)
 
 const CacheLive = where.includes(":")
-  ? RaftCache.layerClient({ at: where, near: { maxAge } })
+  ? RaftCache.layerClient({ at: where, near: { maxAge }, wait: false })
   : RaftCache.layer({ id: where, peers, data: `./data/shop-${where}` })
 
 const status = Effect.flatMap(RaftCache.RaftCache, (cache) => cache.status)
@@ -29,6 +29,7 @@ const routes = {
   "GET /metrics": () => RaftCache.metrics,
   "POST /sessions": ({ name }) => Shop.signIn(name),
   "GET /prices": ({ name }) => Shop.priceOf(name),
+  "DELETE /prices": () => Shop.forgetPrices,
   "GET /likes": ({ name }) => Shop.likesOf(name),
   "POST /likes": ({ name }) => Shop.like(name),
   "PUT /orders": ({ account, name, query: { item = "" } }) =>
