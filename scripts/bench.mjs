@@ -9,11 +9,13 @@ import { join } from "node:path"
 
 const FILES = new Map([
   ["bulk", "bulk.mjs"],
+  ["caching", "../libraries/caching.mjs"],
   ["catch-up", "catch-up.mjs"],
   ["connect", "connect.mjs"],
   ["connections", "connections.mjs"],
   ["counts", "counts.mjs"],
   ["encryption", "encryption.mjs"],
+  ["eviction", "eviction.mjs"],
   ["failover", "kills.mjs"],
   ["full-cache", "full-cache.mjs"],
   ["handover", "handover.mjs"],
