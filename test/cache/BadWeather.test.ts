@@ -1,6 +1,7 @@
 /** `cached` and `getOrSet` with a bad source, a bad value or no cluster, in simulated time. */
 import { describe, expect, it } from "@effect/vitest"
 import { Array, Clock, Duration, Effect, Logger, LogLevel, Metric, Option, Schema } from "effect"
+import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
 import { ROUND_KEYS } from "../../src/access/loading/Pacing.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as ClusterTest from "../../src/testing/ClusterTest.js"
@@ -39,6 +40,37 @@ const numbered = () => {
 }
 
 describe("cached", () => {
+  scenario("spreads the encoding of long values over time", () =>
+    on(
+      "c1",
+      Effect.gen(function*() {
+        const clock = yield* Effect.clock
+        const times = new Set<number>()
+        const encode = () => {
+          times.add(clock.unsafeCurrentTimeMillis())
+          return new Uint8Array(2 ** 20)
+        }
+        const codec = { encode, decode: () => 1 }
+        const load = () => Effect.succeed(1)
+        yield* RaftCache.cached({ prefix: "p:", ttl: 0, codec, load }).getMany(Array.range(1, 5))
+        expect(times.size).toBeGreaterThanOrEqual(3)
+      })
+    ))
+
+  scenario(
+    "returns the parts of a long batch in order, with a copy for each repeated id",
+    () =>
+      Effect.gen(function*() {
+        const ids = Array.makeBy(BATCH_KEYS + 2, (at) => at % 3)
+        const load = (id: number) => Effect.succeed([id])
+        const values = yield* on(
+          "c1",
+          RaftCache.cached({ prefix: "p:", ttl: "1h", load }).getMany(ids)
+        )
+        expect([values.flat(), new Set(values).size]).toEqual([ids, ids.length])
+      })
+  )
+
   scenario(
     "stops waiting for the load of another process when the cluster falls silent",
     () =>

@@ -67,14 +67,17 @@ export class Loader<Id, A, E, T extends Trouble> {
     load: Load<Id, A, E, R>
   ): Effect.Effect<Array<A>, E | T, R> {
     return Effect.suspend(() => {
-      const caller = new Caller<A, E | T>(++this.#flights.arrivals)
-      const parts = Array.chunksOf(new Map(wanted), BATCH_KEYS)
-      const got = Effect.forEach(parts, (part) =>
-        Effect.ensuring(
-          run(this.#getPart(caller, part, load)),
-          Effect.sync(() => this.#flights.leave(caller, part.map(([key]) => key)))
-        ))
-      return Effect.map(got, () => wanted.map(([key]) => caller.results.get(key)!()))
+      const arrival = ++this.#flights.arrivals
+      const parts = Effect.forEach(Array.chunksOf(wanted, BATCH_KEYS), (part) => {
+        // A caller for each part, because its results also hold the encoded values.
+        const caller = new Caller<A, E | T>(arrival)
+        const keys = part.map(([key]) => key)
+        return run(this.#getPart(caller, [...new Map(part)], load)).pipe(
+          Effect.ensuring(Effect.sync(() => this.#flights.leave(caller, keys))),
+          Effect.map(() => keys.map((key) => caller.results.get(key)!()))
+        )
+      })
+      return Effect.map(parts, Array.flatten)
     })
   }
 
@@ -290,11 +293,8 @@ export class Loader<Id, A, E, T extends Trouble> {
 
   /** Stores a loaded value if it can, and gives it to the callers. */
   *#finish<R>(job: Job<Id>, value: A, errand: Errand<Id, A, E, R>): Effect.fn.Return<void, T> {
-    const { meter, pack, report } = this.#definition
-    const encoded = Either.try(() => {
-      const packed = pack(value, job.id)
-      return { packed, copy: this.shelf.copierOf(packed) }
-    })
+    const { meter, report } = this.#definition
+    const encoded = yield* Effect.either(this.shelf.encode(value, job.id))
     if (Either.isLeft(encoded)) {
       this.#isRefused = true
       yield* report("NotStored", job.key, Cause.fail(encoded.left))
@@ -317,7 +317,7 @@ export class Loader<Id, A, E, T extends Trouble> {
         yield* this.#endure("NotStored", key, written.left, errand)
       }
     }
-    if (job.isLate) yield* report("NotStored", key, Cause.fail(new Error(LATE)))
+    if (job.isLate && !isStored) yield* report("NotStored", key, Cause.fail(new Error(LATE)))
     if (!isStored) meter("notStored", 1)
     this.#release(job)
     this.#flights.succeed(job, isStored ? arrivals : job.began, copy)
@@ -337,8 +337,7 @@ export class Loader<Id, A, E, T extends Trouble> {
   }
 
   #lost(job: Job<Id>, isLate: boolean): void {
-    if (job.token === undefined) return
-    this.#flights.lapse(job)
+    if (job.token !== undefined) this.#flights.lapse(job)
     job.isLate = isLate
     job.token = undefined
   }

@@ -8,10 +8,16 @@ import type { ReadMode } from "../../node/Node.js"
 import type { Failure, Fetch, Fetched, Found } from "../Access.js"
 import type { Lease, OnLost, Refusal } from "../leases/LeaseKeeper.js"
 import * as Envelope from "./Envelope.js"
+import { FairSemaphore } from "./FairSemaphore.js"
 import type { Cluster, Definition, Trouble, Wait } from "./Ports.js"
 
 export interface Hit<A> {
   readonly isFresh: boolean
+  readonly copy: () => A
+}
+
+interface Encoded<A> {
+  readonly packed: Envelope.Packed
   readonly copy: () => A
 }
 
@@ -35,7 +41,8 @@ export class Shelf<Id, A, T extends Trouble> {
   readonly #cluster: Cluster<T>
   readonly #definition: Definition<Id, A>
   readonly #down: T
-  readonly #longFills = Effect.unsafeMakeSemaphore(LONG_FILLS)
+  readonly #longFills = new FairSemaphore(LONG_FILLS)
+  readonly #encoder = new FairSemaphore(1)
 
   constructor(cluster: Cluster<T>, definition: Definition<Id, A>) {
     this.#cluster = cluster
@@ -90,11 +97,16 @@ export class Shelf<Id, A, T extends Trouble> {
     return hits
   }
 
-  /** Returns a function that makes a value at each call. Throws if it cannot be decoded. */
-  copierOf(contents: Envelope.Contents): () => A {
-    const { unpack } = this.#definition
-    const spare = [unpack(contents)]
-    return () => spare.length > 0 ? spare.pop()! : unpack(contents)
+  /** A long value counts as several keys of a round, and the next one waits for that round. */
+  encode(value: A, id: Id): Effect.Effect<Encoded<A>, unknown> {
+    return this.#encoder.withPermit(Effect.suspend(() => {
+      const encoded = Either.try(() => {
+        const packed = this.#definition.pack(value, id)
+        return { packed, copy: this.#copierOf(packed) }
+      })
+      const weight = (Either.getOrUndefined(encoded)?.packed.payload.length ?? 0) / LONG_BYTES
+      return weight < 1 ? encoded : Effect.zipRight(this.#cluster.pace(weight), encoded)
+    }))
   }
 
   take(key: Key, mode: Mode, onLost: OnLost): Lease {
@@ -134,16 +146,23 @@ export class Shelf<Id, A, T extends Trouble> {
         ? Effect.fail(this.#cluster.troubleOf({ _tag: "Rejected", message: TOO_LONG }))
         : this.#cluster.write(this.#wait, command)
     })
-    return packed.payload.length < LONG_BYTES ? stored : this.#longFills.withPermits(1)(stored)
+    return packed.payload.length < LONG_BYTES ? stored : this.#longFills.withPermit(stored)
   }
 
   remove(key: Key, token: number): Effect.Effect<boolean, T> {
     return this.#cluster.write(this.#wait, Envelope.remove(key, token))
   }
 
+  /** Returns a function that makes a value at each call. Throws if it cannot be decoded. */
+  #copierOf(contents: Envelope.Contents): () => A {
+    const { unpack } = this.#definition
+    const spare = [unpack(contents)]
+    return () => spare.length > 0 ? spare.pop()! : unpack(contents)
+  }
+
   #open(key: Key, found: Found): readonly [Key, Envelope.Envelope, () => A] {
     const envelope = Envelope.open(found)
-    return [key, envelope, this.copierOf(envelope)]
+    return [key, envelope, this.#copierOf(envelope)]
   }
 
   #claimOf(granted: Effect.Effect<number, Refusal>): Effect.Effect<Claim<T>> {
