@@ -79,6 +79,11 @@ export class ApplySteps {
     return this.#steps !== undefined && this.#verdicts.open !== undefined
   }
 
+  /** The index up to which this node has looked for that verdict. */
+  get searched(): Index {
+    return this.#verdicts.searched
+  }
+
   /** The index of the last verdict on which the state machine depends. */
   get lastVerdict(): Index {
     return this.#verdicts.lastUsed

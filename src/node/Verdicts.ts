@@ -28,6 +28,10 @@ export class Verdicts {
     this.#cursor = cursor
   }
 
+  get searched(): Index {
+    return this.#searched
+  }
+
   /** The current trial, unless it is decided. */
   get open(): Trial | undefined {
     const trial = this.#trials?.current()

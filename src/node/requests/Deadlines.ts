@@ -1,9 +1,9 @@
 /**
  * The clock by which reads and writes time out. It stands still while they wait only for a long
  * entry, so that they get their real replies. But an entry on trial ends only by its verdict, which
- * a node that is cut off never gets, even if it hears the leader's heartbeats. So the node must
- * prove again and again that it has all that the leader has committed: by a read index (thesis
- * 6.4).
+ * a node never finds if it is cut off or its disk hangs, even if it hears the leader's heartbeats.
+ * So the node must prove again and again that it has searched all that the leader has committed: by
+ * a read index (thesis 6.4).
  */
 import * as Durability from "../../raft/Durability.js"
 import type { Ref } from "../../raft/Event.js"
@@ -14,16 +14,18 @@ import type { CorePort } from "../CorePort.js"
 /** A proof lasts for one request timeout, in which the node asks for so many new ones. */
 const PROBES_PER_TIMEOUT = 4
 
+type Applying = Pick<ApplySteps, "isBusy" | "needsVerdict" | "searched">
+
 export class Deadlines {
-  readonly #applying: Pick<ApplySteps, "isBusy" | "needsVerdict">
+  readonly #applying: Applying
   readonly #timeoutTicks: number
   #suspendedTicks = 0
-  /** The latest read whose index this node has, and when that was found. */
+  /** The latest read whose index this node has searched, and when that was found. */
   #proof: Ref | undefined
   #provenAt = 0
   #probedAt = 0
 
-  constructor(applying: Pick<ApplySteps, "isBusy" | "needsVerdict">, timeoutTicks: number) {
+  constructor(applying: Applying, timeoutTicks: number) {
     this.#applying = applying
     this.#timeoutTicks = timeoutTicks
   }
@@ -50,8 +52,8 @@ export class Deadlines {
     if (this.isSuspended(state)) this.#suspendedTicks += ticks
   }
 
-  #probe({ commit, confirmedReads, now, stable }: State, core: CorePort): void {
-    const proof = confirmedReads.findLast(({ index }) => index <= Math.min(commit, stable))?.ref
+  #probe({ confirmedReads, now }: State, core: CorePort): void {
+    const proof = confirmedReads.findLast(({ index }) => index <= this.#applying.searched)?.ref
     if (proof !== undefined && proof !== this.#proof) this.#provenAt = now
     this.#proof = proof
     if (now < this.#probedAt + this.#timeoutTicks / PROBES_PER_TIMEOUT) return
