@@ -114,7 +114,9 @@ describe("a bug that the simulator has found does not return:", () => {
       ["a subscriber was not told that a snapshot had skipped its messages", "redis", 7],
       ["the answer of a follower was overlooked after the leader had refused it", "types", 550_451],
       ["a request behind two long scripts was given time for only one", "redis", 2_103_163],
-      ["a write of a failed process reached the disk after the next start", "clients", 2_101_198]
+      ["a write of a failed process reached the disk after the next start", "clients", 2_101_198],
+      ["requests had no timeout while the disk hung before a verdict", "clients", 6_400_087],
+      ["a member released a claim in the final idle period", "clients", 6_400_050]
     ] as const
   )("%s", (_, name, seed) => {
     const application = Applications.byName[name]

@@ -127,10 +127,13 @@ export class LoadUsers {
     Effect.gen(this, function*() {
       if (store === undefined || !this.#world.scenario.loadUsers || number >= MEMBERS) return
       const access = NodeAccess.make(node, store)
-      const leases = yield* LeaseKeeper.make(access, store, yield* Effect.clock)
       const hasLeader = (): boolean => node.state().leader !== undefined
       this.#running.add(number)
-      const programs = this.run({ access, hasLeader, leases, store })
+      // Refreshes and releases end with the programs, or they would disturb the idle cluster.
+      const programs = Effect.scoped(Effect.flatMap(
+        LeaseKeeper.make(access, store, yield* Effect.clock),
+        (leases) => this.run({ access, hasLeader, leases, store })
+      ))
       yield* Effect.forkScoped(Effect.andThen(programs, () => this.processEnded(number)))
     })
 
