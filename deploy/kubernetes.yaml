@@ -31,6 +31,8 @@ metadata:
   name: raftcache
 spec:
   maxUnavailable: 1
+  # Otherwise pods that all crash could not be replaced.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: { app.kubernetes.io/name: raftcache }
 ---

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Replaces the pods of deploy/kubernetes.yaml that are older than their StatefulSet. It evicts them,
-# so the disruption budget lets a ready pod go only while all others are ready.
+# so the disruption budget lets a ready pod go only while all others are ready. A pod that is not
+# ready goes at once.
 #
 #   sh deploy/rollout.sh [options of kubectl, such as --namespace NAME]
 set -eu
@@ -10,10 +11,13 @@ PAUSE_SECONDS=2
 EVICTION='{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%s"}}'
 STATE='{.metadata.namespace} {.metadata.generation}/{.spec.replicas} {.status.updateRevision}'
 STATE="$STATE {.status.observedGeneration} {.status.readyReplicas}"
+READINESS='{range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}'
+READINESS="$READINESS"'{"\n"}{end}'
 
 # Without the budget, all pods would go at once.
 kubectl "$@" get poddisruptionbudget raftcache >/dev/null
 
+told=
 for _ in $(seq "$ROUNDS"); do
   state=$(kubectl "$@" get statefulset raftcache --output "jsonpath=$STATE")
   read -r namespace wanted revision observed ready <<END
@@ -37,6 +41,12 @@ END
       esac
     fi
   done
+  unready=$(kubectl "$@" get pods --selector app.kubernetes.io/name=raftcache \
+    --output "jsonpath=$READINESS" | awk '$2 != "True" { printf "%s ", $1 }')
+  waiting="waiting: ${ready:-0} of ${wanted#*/} pods are ready"
+  waiting="$waiting${unready:+. Not ready: ${unready% }}${outdated:+. Outdated: $outdated}"
+  [ "$waiting" = "$told" ] || echo "$waiting"
+  told=$waiting
   sleep "$PAUSE_SECONDS"
 done
 echo "the rollout is not complete, because a pod does not get ready: see kubectl get pods" >&2

@@ -80,3 +80,30 @@ describe("the systemd unit", () => {
     client.close()
   })
 })
+
+describe("a rollout", () => {
+  /** Stands in for a cluster whose pods all crash until they are evicted. */
+  const KUBECTL = `#!/bin/sh
+case "$*" in
+  *eviction*) cat >> evicted ;;
+  *statefulset*) echo default 2/2 new 2 $([ -f evicted ] && echo 2) ;;
+  *revision-hash*) [ -f evicted ] || echo a b ;;
+  *Ready*) echo a False; echo b ;;
+esac`
+
+  it("may evict pods that are not ready, and says what it waits for", async () => {
+    assert.include(readDeployFile("kubernetes.yaml"), "unhealthyPodEvictionPolicy: AlwaysAllow")
+    const workingFolder = temporaryFolder()
+    writeFileSync(Path.join(workingFolder, "kubectl"), KUBECTL, { mode: 0o700 })
+    const rollout = new Program(["-c", readDeployFile("rollout.sh")], {
+      command: "sh",
+      workingFolder,
+      environment: { PATH: `${workingFolder}:${process.env["PATH"]}` }
+    })
+    assert.strictEqual((await rollout.ended).code, 0)
+    assert.include(
+      rollout.output,
+      "b is being replaced\nwaiting: 0 of 2 pods are ready. Not ready: a b."
+    )
+  })
+})
