@@ -140,7 +140,12 @@ export class RestoreOracle {
   watchSteps(step: typeof Raft.step): typeof Raft.step {
     return (before, event) => {
       const stepped = step(before, event)
-      if (event._tag !== "Receive" || event.message._tag !== "AppendRejected") return stepped
+      if (event._tag !== "Receive") return stepped
+      // After a late acknowledgement, the leader needs a new round for its proof.
+      if (event.message._tag === "AppendAccepted") {
+        this.#rejections.delete(`${before.term}/${event.from}`)
+      }
+      if (event.message._tag !== "AppendRejected") return stepped
       const [after, actions] = stepped
       const isAccused = actions.some((action) =>
         action._tag === "Observe" && action.observation._tag === "FollowerWentBack"
