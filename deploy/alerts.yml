@@ -95,3 +95,49 @@ groups:
         annotations:
           summary: "The TLS certificate of {{ $labels.instance }} has less than 14 days left"
           runbook: docs/security.md#tls-for-clients
+
+      - alert: RaftcacheReplicasDiffer
+        expr: raftcache_replicas_differ == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has found that the data of the members differ"
+          runbook: docs/operations.md#replicas-differ
+
+      # An idle cluster compares nothing, and neither does a single node.
+      - alert: RaftcacheNotCompared
+        expr: >-
+          raftcache_comparison_age_seconds > 7200 and raftcache_members > 1
+          and delta(raftcache_applied_index[1h]) > 0
+        for: 2h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} last compared its data {{ $value }} s ago"
+          runbook: docs/operations.md#replicas-differ
+
+      - alert: RaftcacheWrongClock
+        expr: raftcache_clock_error_seconds != 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is off by {{ $value }} s"
+          runbook: docs/operations.md#a-wrong-clock
+
+      - alert: RaftcacheLogTimeAhead
+        expr: raftcache_log_time_ahead_seconds > 0 and raftcache_is_leader == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No key expires for {{ $value }} s. If the clocks are right: raftcache reset-time"
+          runbook: docs/operations.md#a-wrong-clock
+
+      - alert: RaftcacheDamagedFile
+        expr: increase(raftcache_damaged_files_total[1d]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has found a damaged file: check its disk"
+          runbook: docs/operations.md#a-file-rots-while-the-node-runs

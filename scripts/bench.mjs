@@ -22,6 +22,7 @@ const FILES = new Map([
   ["items", "items.mjs"],
   ["jobs", "../libraries/jobs.mjs"],
   ["keys", "keys.mjs"],
+  ["compare", "compare.mjs"],
   ["large-store", "large-store.mjs"],
   ["maintenance", "maintenance.mjs"],
   ["memory", "memory.mjs"],

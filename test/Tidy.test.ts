@@ -129,7 +129,7 @@ const importsGoDown: Rule = everyLine(({ lines }) => lines, (line, { floor, path
 
 /** The floors within kv/, lowest first. A file imports from its own floor and from those below. */
 const kvFloors: ReadonlyArray<RegExp> = [
-  /^kv\/(Key|Levels|Limits|PseudoRandom|Command|\w+\/(Lease|Client)Command)\.ts$/,
+  /^kv\/(Key|Levels|Limits|PseudoRandom|(Operator)?Command|\w+\/(Lease|Client)Command)\.ts$/,
   /^kv\/values\//,
   /^kv\/(memory|leases|replies|lua)\//,
   /^kv\/(clients\/(ClientTable|Outcome)|scripts\/Trial)\.ts$/,
@@ -139,7 +139,7 @@ const kvFloors: ReadonlyArray<RegExp> = [
   /^kv\/commands\//,
   /^kv\/acl\//,
   /^kv\/(types\/\w+\/commands|rdb|scripts|sort)\//,
-  /^kv\/(CommandTable|Entry|Footprint|Machine|clients\/\w+)\.ts$/
+  /^kv\/(CommandTable|CommandText|Entry|Footprint|Machine|clients\/\w+)\.ts$/
 ]
 
 const kvFloorOf = (path: string): number => kvFloors.findIndex((floor) => floor.test(path))

@@ -4,6 +4,7 @@
  */
 import { Context, Effect, Layer } from "effect"
 import * as MemoryShares from "../base/MemoryShares.js"
+import * as CommandText from "../kv/CommandText.js"
 import * as Footprint from "../kv/Footprint.js"
 import * as Machine from "../kv/Machine.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../kv/scripts/Trial.js"
@@ -54,6 +55,8 @@ export const layer = (
             Machine.begin(store, command, index, level, isAsked),
           lastWorkBytes: () => store.lastWorkBytes,
           trials: Machine.trials(store),
+          comparable: Machine.comparable(store),
+          describe: (command) => CommandText.describe(command),
           snapshot: (_, featureLevel) => StoreSnapshot.snapshot(store, featureLevel),
           memory: () => store,
           footprint: Footprint.of,

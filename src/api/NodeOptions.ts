@@ -121,4 +121,6 @@ export interface NodeOptions<D, S = string> {
    * (docs/scripts.md). Default 60 seconds.
    */
   readonly scriptTimeLimit?: D | undefined
+  /** Whether this node compares its data with the others' (docs/operations.md). Default true. */
+  readonly compareReplicas?: boolean | undefined
 }

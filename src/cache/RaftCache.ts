@@ -11,6 +11,7 @@ import type { Clock, ConfigError } from "effect"
 import * as Path from "node:path"
 import * as Cache from "../access/Cache.js"
 import type { Connection } from "../api/Connection.js"
+import * as Alarms from "../live/Alarms.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
 import * as Isolation from "../live/Isolation.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
@@ -166,7 +167,7 @@ export const layer = (
     validate(options),
     (valid) =>
       Layer.provideMerge(
-        Layer.mergeAll(MemoryRelease.layer, FullWarning.layer, SharedUses.layer),
+        Layer.mergeAll(MemoryRelease.layer, FullWarning.layer, Alarms.layer, SharedUses.layer),
         assemble(valid, NodePorts.layer(valid, world), Path.resolve(valid.options.data))
       )
   )).pipe(Isolation.layer)

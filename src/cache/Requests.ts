@@ -347,7 +347,13 @@ export const make = (
  * nothing says that its own agrees with the cluster's.
  */
 export const nowOf = ({ local }: Backend, { timeMillis }: Fetched, clock: Clock.Clock): number =>
-  local === undefined ? timeMillis : Math.max(timeMillis, clock.unsafeCurrentTimeMillis())
+  local === undefined ? timeMillis : Math.max(timeMillis, timeAt(local.node, clock))
+
+/** The time of `clock`, corrected as the node corrects its own. */
+export const timeAt = (
+  { clockErrorMillis }: Pick<Node["Type"], "clockErrorMillis">,
+  clock: Clock.Clock
+): number => clock.unsafeCurrentTimeMillis() - (clockErrorMillis?.() ?? 0)
 
 /** Gets the `Requests` object of the `RaftCache` service. Dies if the service is a mock. */
 export const ofService: Effect.Effect<Requests, never, CacheService.RaftCache> = Effect.flatMap(

@@ -52,7 +52,7 @@ const runOnStore = <A, E>(
   Effect.flatMap(Effect.clock, (clock) => {
     const run = (): Running<A, E> => {
       if (guard !== undefined && !store.leases.isHeld(guard.name, guard.token)) return guard.lost
-      const now = Math.max(store.timeMillis, clock.unsafeCurrentTimeMillis())
+      const now = Math.max(store.timeMillis, Requests.timeAt(node, clock))
       return Effect.succeed(Draft.run(body, (key) => Queries.use(store, key), now))
     }
     const look = NodeRequests.look(node, store, requests.ask, store.overdue)

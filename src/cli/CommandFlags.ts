@@ -98,7 +98,7 @@ export const ofTls = Flags.ofOptions(TlsOptions.server)
 
 export const node: Flags.Table = Flags.byName(ofOptions, ofJoin, ofProcess, ofServer, ofTls)
 
-/** For `status`, `members`, `transfer`, `snapshot`, `backup`, `export` and `doctor`. */
+/** For the commands that ask a running node. */
 export const operate = {
   at: {
     ...redisAddress,
@@ -116,6 +116,11 @@ export const operate = {
   requirepass: secret,
   requirepassFile: file,
   users: file
+} satisfies Flags.Table
+
+export const doctor = {
+  ...operate,
+  compare: { ...Flag.toggle, help: "first compare the data of all members, and wait for that" }
 } satisfies Flags.Table
 
 /**
@@ -160,6 +165,11 @@ export const recover = {
     ...listen,
     otherwise: "as before",
     help: "where new nodes reach this one"
+  },
+  before: {
+    ...positive,
+    placeholder: "INDEX",
+    help: "leave out this entry of the log, and all later ones"
   },
   force: { ...Flag.toggle, help: "do it. Without this, only report what would be lost" }
 } satisfies Flags.Table
@@ -260,4 +270,4 @@ export const demo = {
   }
 } satisfies Flags.Table
 
-export const all = [node, operate, dev, wal, recover, restore, importing, sim, demo]
+export const all = [node, doctor, dev, wal, recover, restore, importing, sim, demo]

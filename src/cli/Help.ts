@@ -27,6 +27,7 @@ Copy data
 
 When something is broken
   raftcache doctor                  say why there is no leader, or all is well
+  raftcache reset-time              set the log's time back after a wrong clock
   raftcache wal                     read or check the log in a data folder
   raftcache recover                 start anew after the loss of a majority
 
@@ -120,6 +121,18 @@ Example:
   raftcache snapshot --at 10.0.0.1:6379
 `
 
+const resetTime = `Set the log's time back to the clock, after a wrong clock has moved it ahead
+
+  raftcache reset-time [options]
+
+Correct the clocks first. What has expired is removed. Deadlines that were set
+while the time was ahead stay late.
+${CONNECTION}
+Example:
+
+  raftcache reset-time --at 10.0.0.1:6379
+`
+
 const backup = `Save the data of a running cluster in a file, through any of its nodes
 
   raftcache backup FILE [options]
@@ -207,7 +220,9 @@ const doctor = `Examine all members of a cluster, through any of its nodes
 
 The first line says why there is no leader, what else is wrong, or that all is
 well. Nothing is changed. Exit code 1: something is wrong.
-${CONNECTION}
+
+${FlagsHelp.of(CommandFlags.doctor)}
+
 Example:
 
   raftcache doctor --at 10.0.0.1:6379 --password-file password
@@ -219,8 +234,12 @@ const wal = `Read or check the log in the data folder of a node
       Print the records of the log, with terms, votes and entries.
   raftcache wal verify --data FOLDER [--json]
       Check everything that the node reads when it starts. Exit code 1: damaged.
+  raftcache wal replay --data FOLDER [--to N]
+      Apply the log of a cache, and print each entry before it is applied.
+  raftcache wal keys --data FOLDER [--to N]
+      Apply it, and print each key with its database, revision and digest.
 
-Both commands only read, so the node may be running.
+All commands only read, so the node may be running.
 
 ${FlagsHelp.of(CommandFlags.wal)}
 
@@ -235,6 +254,9 @@ const recover = `Make a new cluster from one node, after a majority was lost for
 
 Writes that only the lost nodes have are lost. If the lost nodes can still be
 started with their data, start them instead.
+
+With --before, it gets past an entry that stops every node, or takes back a
+mistaken write. All nodes must be stopped.
 
 ${FlagsHelp.of(CommandFlags.recover)}
 
@@ -282,6 +304,7 @@ export const texts: Readonly<Record<string, string>> = {
   export: exporting,
   "hash-password": hashPassword,
   doctor,
+  "reset-time": resetTime,
   wal,
   recover,
   sim,

@@ -32,6 +32,15 @@ export const starting = (
  */
 const RETRY_MILLIS = 100
 
+/** Completes when the node has served a linearizable read. */
+export const caughtUp = (node: Node["Type"]): Effect.Effect<void> =>
+  Effect.gen(function*() {
+    const read = Effect.async<ReadOutcome>((resume) =>
+      node.read((outcome) => resume(Effect.succeed(outcome)))
+    )
+    while ((yield* read)._tag !== "Readable") yield* Effect.sleep(RETRY_MILLIS)
+  })
+
 /**
  * Logs two lines. The first says that Redis clients can connect to `url`. This line must not depend
  * on other nodes, because scripts wait for it before they start the next node. The second says that
@@ -41,10 +50,7 @@ const RETRY_MILLIS = 100
 export const serving = (node: Node["Type"], url: string): Effect.Effect<void> =>
   Effect.gen(function*() {
     yield* Effect.logInfo(`ready for Redis clients at ${url}`)
-    const read = Effect.async<ReadOutcome>((resume) =>
-      node.read((outcome) => resume(Effect.succeed(outcome)))
-    )
-    while ((yield* read)._tag !== "Readable") yield* Effect.sleep(RETRY_MILLIS)
+    yield* caughtUp(node)
     yield* Effect.logInfo(`this node serves requests: the leader is ${node.status().leader}`)
   })
 

@@ -1,6 +1,6 @@
 /**
- * `raftcache status`, `members`, `transfer` and `snapshot`: an operator's requests to a running
- * cluster, through the Redis port of any of its nodes.
+ * `raftcache status`, `members`, `transfer`, `snapshot` and `reset-time`: an operator's requests to
+ * a running cluster, through the Redis port of any of its nodes.
  */
 import { Effect } from "effect"
 import * as RedisClient from "../live/RedisClient.js"
@@ -119,6 +119,14 @@ const members = ([action = "list", ...operands]: ReadonlyArray<string>): Request
 const unexpectedArguments = (name: string, operands: ReadonlyArray<string>): string =>
   `${name} does not take ${operands.map((operand) => `"${operand}"`).join(" ")}`
 
+const describeReset = (millis: number): string =>
+  millis === 0
+    ? "the log's time is not ahead, so nothing was changed\n"
+    : `removed all that had expired, and set the log's time back by ${
+      Math.ceil(millis / 1000)
+    } s\n` +
+      "Deadlines that were set meanwhile stay late: delete such locks, or set their TTLs again\n"
+
 const requests: Readonly<Record<string, (operands: ReadonlyArray<string>) => Request | string>> = {
   status: (operands) =>
     operands.length > 0 ? unexpectedArguments("status", operands) : {
@@ -141,6 +149,11 @@ const requests: Readonly<Record<string, (operands: ReadonlyArray<string>) => Req
         text: `wrote a snapshot up to log entry ${String(reply)}\n`,
         json: { index: reply }
       })
+    },
+  "reset-time": (operands) =>
+    operands.length > 0 ? unexpectedArguments("reset-time", operands) : {
+      command: ["RAFT", "RESETTIME"],
+      format: (reply) => ({ text: describeReset(Number(reply)), json: { set_back_ms: reply } })
     }
 }
 

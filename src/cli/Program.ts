@@ -7,6 +7,7 @@ import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Cause, Effect, Exit, LogLevel } from "effect"
 import { Invalid } from "../cache/RaftCache.js"
 import * as TypedText from "../live/options/TypedText.js"
+import { VERSION } from "../live/Version.js"
 import { Removed } from "../node/Node.js"
 import * as Backup from "./backup/Backup.js"
 import * as Restore from "./backup/Restore.js"
@@ -69,7 +70,8 @@ export const describe = (
 ): string => {
   const failure = Cause.failureOption(cause)
   if (failure._tag === "None") {
-    return `raftcache: stopped by a defect, please report it:\n${Cause.pretty(cause)}\n`
+    return `raftcache: stopped by a defect, please report it:\n${Cause.pretty(cause)}\n` +
+      `raftcache ${VERSION}, Node.js ${process.version}, ${process.platform} ${process.arch}\n`
   }
   const hint = isUsage(failure.value) ? `\nsee ${helpFor(argv)}` : ""
   return `raftcache: ${TypedText.conceal(failure.value.message)}${hint}\n`

@@ -1,10 +1,12 @@
 /**
  * `raftcache recover`: makes a new cluster of one node from the data of a surviving node, after a
- * majority of the old cluster is permanently lost. Without `--force` it changes nothing, and only
- * reports which members still answer and what may be lost.
+ * majority of the old cluster is permanently lost, or without the entries from `--before` on.
+ * Without `--force` it changes nothing, and only reports which members still answer and what may be
+ * lost.
  */
 import { Data, Effect, Either, Layer } from "effect"
 import * as Path from "node:path"
+import { isVerdict } from "../kv/scripts/Trial.js"
 import * as FolderReader from "../live/FolderReader.js"
 import * as NodeDisk from "../live/NodeDisk.js"
 import * as TcpProbe from "../live/tcp/TcpProbe.js"
@@ -16,10 +18,13 @@ import * as Members from "../node/Members.js"
 import type { Configuration } from "../raft/Configuration.js"
 import * as Configurations from "../raft/Configuration.js"
 import * as Quorum from "../raft/election/Quorum.js"
+import type { Entry } from "../raft/Entry.js"
+import type { Index } from "../raft/EntryId.js"
 import type { NewMember } from "../raft/Event.js"
 import { Disk } from "../service/Disk.js"
 import type { DiskError } from "../service/Disk.js"
 import type { StorageError } from "../service/Storage.js"
+import * as Proposal from "../wire/Proposal.js"
 import * as CommandFlags from "./CommandFlags.js"
 import * as Flags from "./Flags.js"
 
@@ -49,10 +54,15 @@ export const run = (argv: ReadonlyArray<string>) =>
       const survivor = yield* Effect.provideService(NewCluster.read, Disk, source)
       const self = yield* memberOf(survivor, options.listen)
       const others = yield* probeOthers(survivor)
-      yield* print(describe(from, survivor, others))
-      yield* requireLostMajority(survivor, others, options.force)
+      const { before, force } = options
+      if (before !== undefined) yield* requireInLog(survivor, before)
+      yield* print(describe(from, survivor, others, before))
+      yield* before === undefined
+        ? requireLostMajority(survivor, others, force)
+        : requireStopped(others, force)
+      const old = { ...survivor, keeps: keepsBefore(before ?? Infinity) }
       const target = NodeDisk.layer(to)
-      const folder = yield* Effect.provide(NewCluster.make(survivor, source, self), target).pipe(
+      const folder = yield* Effect.provide(NewCluster.make(old, source, self), target).pipe(
         Effect.mapError(explainErrors(to))
       )
       yield* print(nextSteps(to, folder, self))
@@ -87,7 +97,8 @@ const probeOthers = ({ configuration, folder }: NewCluster.Survivor) =>
 const describe = (
   location: string,
   { configuration, folder: { nodeId }, last }: NewCluster.Survivor,
-  others: ReadonlyArray<OtherVoter>
+  others: ReadonlyArray<OtherVoter>,
+  before: Index | undefined
 ): string =>
   [
     `${location}: node ${nodeId} of ${Configurations.describe(configuration)}, entries up to ` +
@@ -97,7 +108,11 @@ const describe = (
         ? `${id} at ${address} answers`
         : `${id} at ${address} does not answer: ${failure}`
     ),
-    `The new cluster keeps all entries of this node, up to entry ${last.index}, committed or not.`,
+    before === undefined
+      ? `The new cluster keeps all entries of this node, up to entry ${last.index}, ` +
+        "committed or not."
+      : `The new cluster leaves out the entries from ${before} on, ${last.index - before + 1} in ` +
+        "all. Their writes will be lost, even if they were acknowledged.",
     "Writes that this node lacks will be lost, even if they were acknowledged.",
     "Revisions and fencing tokens will continue at numbers of 16 digits, above all old ones.",
     ""
@@ -140,6 +155,40 @@ const requireLostMajority = (
     message: "nothing was changed, because --force is missing. If a member that does not answer " +
       "can be started with its data, start it instead. If all unreachable members are " +
       "permanently lost, run this again with --force, on the survivor that has the most entries"
+  })
+}
+
+/** A later verdict stays, because it decides a script that stays. It changes nothing else. */
+const keepsBefore = (before: Index) => (entry: Entry): boolean => {
+  if (entry.index < before) return true
+  const command = Proposal.commandIn(entry)
+  return command !== undefined && isVerdict(command)
+}
+
+const requireInLog = (
+  { last, snapshot: { id } }: NewCluster.Survivor,
+  before: Index
+): Effect.Effect<void, RecoverError> => {
+  if (before > id.index && before <= last.index) return Effect.void
+  return new RecoverError({
+    message: before <= id.index
+      ? `entry ${before} cannot be left out, because the snapshot of this node covers all ` +
+        `entries up to ${id.index}. Try the folder of another node, or restore a backup`
+      : `this node has no entry ${before}: its log ends at entry ${last.index}. Check --before, ` +
+        "or take the folder of another node"
+  })
+}
+
+const requireStopped = (
+  others: ReadonlyArray<OtherVoter>,
+  force: boolean
+): Effect.Effect<void, RecoverError> => {
+  const alive = others.filter(({ failure }) => failure === undefined).map(({ id }) => id)
+  if (alive.length === 0 && force) return Effect.void
+  return new RecoverError({
+    message: alive.length > 0
+      ? `nothing was changed, because the old cluster still runs. Stop ${alive.join(" and ")}`
+      : "nothing was changed, because --force is missing. Add it to give up these entries"
   })
 }
 

@@ -1,6 +1,6 @@
 /**
- * `raftcache wal inspect` and `raftcache wal verify`: show and check the log in a node's data
- * folder without changing anything, whether or not the node is running.
+ * `raftcache wal`: shows, checks or replays the log in a node's data folder without changing
+ * anything, whether or not the node is running.
  */
 import { Data, Effect, Either } from "effect"
 import * as Path from "node:path"
@@ -9,25 +9,44 @@ import * as FolderReader from "../live/FolderReader.js"
 import * as LogSurvey from "../node/log/LogSurvey.js"
 import type { DiskError } from "../service/Disk.js"
 import type { StorageError } from "../service/Storage.js"
+import type { CommandError } from "./CommandError.js"
 import * as CommandFlags from "./CommandFlags.js"
 import * as Flags from "./Flags.js"
+import * as WalReplay from "./WalReplay.js"
 import * as WalText from "./WalText.js"
 
 /** The log is damaged or cannot be read. */
 export class WalError extends Data.TaggedError("WalError")<{ readonly message: string }> {}
+
+const ACTIONS = ["inspect", "verify", "replay", "keys"] as const
+
+const WHILE_RUNNING =
+  "the check has failed, but the node runs, and may have replaced a file meanwhile. " +
+  "Do not stop it: \"raftcache backup\" at this node makes it check and mend its files. " +
+  "Then verify again"
 
 export const run = (
   argv: ReadonlyArray<string>
 ): Effect.Effect<void, Flags.UsageError | WalError> =>
   Effect.gen(function*() {
     const { positionals, given } = yield* Flags.parse(argv, CommandFlags.wal)
-    const [action] = positionals
-    if (positionals.length !== 1 || (action !== "inspect" && action !== "verify")) {
+    const action = ACTIONS.find((each) => each === positionals[0])
+    if (positionals.length !== 1 || action === undefined) {
       const given = positionals.length === 0 ? "" : `, not "${positionals.join(" ")}"`
-      return yield* new Flags.UsageError({ message: `wal can "inspect" and "verify"${given}` })
+      return yield* new Flags.UsageError({
+        message: `wal takes "inspect", "verify", "replay" or "keys"${given}`
+      })
     }
     const options = yield* Flags.read(CommandFlags.wal, given)
     const { from, json, lines, to } = options
+    const folder = Path.resolve(options.data)
+    if (action === "replay" || action === "keys") {
+      yield* Flags.warnOfUnused(given, ["from", "lines", "json"], `${action} takes only --to`)
+      return yield* WalReplay.run(action, to).pipe(
+        Effect.provide(FolderReader.layer(folder)),
+        Effect.mapError(unreadable(folder))
+      )
+    }
     if (action === "verify") {
       yield* Flags.warnOfUnused(given, ["from", "to", "lines"], "verify checks the whole log")
     }
@@ -35,7 +54,6 @@ export const run = (
       ? undefined
       : { from: from ?? 1, to: to ?? Number.MAX_SAFE_INTEGER }
     const listing = WalText.makeListing(range, action === "inspect" ? lines : 0)
-    const folder = Path.resolve(options.data)
     const isRunning = yield* Effect.mapError(FolderLock.isHeld(folder), unreadable(folder))
     const survey = yield* LogSurvey.make(listing.visit).pipe(
       Effect.provide(FolderReader.layer(folder)),
@@ -46,16 +64,21 @@ export const run = (
     const text = json ? WalText.json(action, report) : describe(report)
     yield* Effect.sync(() => void process.stdout.write(text))
     if (Either.isLeft(survey.outcome)) {
-      return yield* new WalError({ message: survey.outcome.left.message })
+      const { message, reason } = survey.outcome.left
+      return yield* new WalError({
+        message: isRunning && reason === "Corrupt" ? WHILE_RUNNING : message
+      })
     }
   })
 
-const unreadable = (folder: string) => (error: DiskError | StorageError): WalError => {
-  if (error._tag === "StorageError") return new WalError({ message: error.message })
-  const { cause, file, operation } = error
-  const why = cause instanceof Error ? cause.message : String(cause)
-  return new WalError({
-    message: `The data folder ${folder} cannot be read (${operation} of ${file}: ${why}). Check ` +
-      "that --data is the node's data folder, and that your user may read it."
-  })
-}
+const unreadable =
+  (folder: string) => (error: CommandError | DiskError | StorageError): WalError => {
+    if (error._tag !== "DiskError") return new WalError({ message: error.message })
+    const { cause, file, operation } = error
+    const why = cause instanceof Error ? cause.message : String(cause)
+    return new WalError({
+      message:
+        `The data folder ${folder} cannot be read (${operation} of ${file}: ${why}). Check ` +
+        "that --data is the node's data folder, and that your user may read it."
+    })
+  }

@@ -3,6 +3,7 @@
  * programs.
  */
 import { Either } from "effect"
+import * as CommandText from "../kv/CommandText.js"
 import type * as LogSurvey from "../node/log/LogSurvey.js"
 import * as SnapshotFiles from "../node/log/SnapshotFiles.js"
 import type { HardState } from "../raft/Action.js"
@@ -11,6 +12,7 @@ import * as Entries from "../raft/Entry.js"
 import type { Entry } from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
 import type * as LogRecord from "../wire/LogRecord.js"
+import * as Proposal from "../wire/Proposal.js"
 
 /** The log indexes to show, both inclusive. */
 export interface Range {
@@ -65,6 +67,7 @@ interface EntryLine {
   readonly term: number
   readonly kind: Entry["kind"]
   readonly bytes: number
+  readonly command: string | undefined
 }
 
 /**
@@ -124,11 +127,18 @@ const beginsOf = ({ base, snapshot }: LogRecord.Beginning, isAnew: boolean): Beg
   isAnew
 })
 
+/** Names the command of the cache in an entry, if it has one. */
+export const commandOf = (entry: Entry): string | undefined => {
+  const command = Proposal.commandIn(entry)
+  return command && CommandText.describe(command, true)
+}
+
 const lineOf = (entry: Entry): EntryLine => ({
   index: entry.index,
   term: entry.term,
   kind: entry.kind,
-  bytes: Entries.sizeBytes(entry) - Entries.OVERHEAD_BYTES
+  bytes: Entries.sizeBytes(entry) - Entries.OVERHEAD_BYTES,
+  command: commandOf(entry)
 })
 
 export interface Report {
@@ -190,7 +200,8 @@ const describeRecord = ({ bytes, kind, offset, parts }: RecordLines): ReadonlyAr
     ...(truncateFrom === undefined ? [] : [`    removes entries from ${truncateFrom} on`]),
     ...(begins === undefined ? [] : [`    ${describeBegins(begins)}`]),
     ...entries.map((each) =>
-      `    entry ${each.index}  term ${each.term}  ${ENTRIES[each.kind]}  ${each.bytes} bytes`
+      `    entry ${each.index}  term ${each.term}  ${ENTRIES[each.kind]}  ${each.bytes} bytes` +
+      (each.command === undefined ? "" : `  ${each.command}`)
     ),
     ...(hardState === undefined ? [] : [`    ${describeHardState(hardState)}`])
   ])

@@ -13,6 +13,7 @@ import * as VarInt from "../base/bytes/VarInt.js"
 import * as ClientCommand from "./clients/ClientCommand.js"
 import * as Key from "./Key.js"
 import * as LeaseCommand from "./leases/LeaseCommand.js"
+import * as OperatorCommand from "./OperatorCommand.js"
 
 /**
  * Maximum length of a value that may be written. It is checked before a command is proposed to the
@@ -126,6 +127,7 @@ export type Command =
   | Verdict
   | LeaseCommand.LeaseCommand
   | ClientCommand.ClientCommand
+  | OperatorCommand.OperatorCommand
 
 const CALL = 7
 const TRANSACTION = 8
@@ -133,7 +135,7 @@ const TIME = 9
 const MEMORY = 10
 /**
  * ScriptSettings, and the call or transaction that has them. 11 to 15 and 23 are the commands for
- * leases, 17 to 20 those for clients.
+ * leases, 17 to 20 those for clients, 24 and 25 those of OperatorCommand.ts.
  */
 const WITH_SETTINGS = 16
 const VERDICT = 21
@@ -177,6 +179,9 @@ export const encode = (command: Command): Uint8Array => {
     case "CloseClient":
     case "EndClients":
       return ClientCommand.encode(command)
+    case "Compare":
+    case "ResetTime":
+      return OperatorCommand.encode(command)
     default:
       return LeaseCommand.encode(command)
   }
@@ -324,7 +329,7 @@ export const decode = (bytes: Uint8Array): Command | undefined => {
     default:
       return ClientCommand.isOne(bytes)
         ? ClientCommand.decode(bytes)
-        : LeaseCommand.decode(bytes, isRequest)
+        : LeaseCommand.decode(bytes, isRequest) ?? OperatorCommand.decode(bytes)
   }
 }
 

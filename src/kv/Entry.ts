@@ -84,6 +84,10 @@ const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps
     }
     case "Verdict":
       return entry.featureLevel < Levels.TRIALS ? writer.error(NOT_UNDERSTOOD) : writer.simple("OK")
+    case "Compare":
+    case "ResetTime":
+      if (entry.featureLevel < Levels.CHECKS) return writer.error(NOT_UNDERSTOOD)
+      return command._tag === "Compare" ? writer.simple("OK") : resetTime(entry, command.millis)
     case "Call":
       if (entry.featureLevel >= Levels.TRIALS && isKill(command.words)) return writer.simple("OK")
       if (store.isFull && needsMemory(findWellFormed(entry, command.words))) {
@@ -115,6 +119,19 @@ const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps
         ? writer.error(NOT_UNDERSTOOD)
         : ClientEntry.apply(entry, command, applyCommand)
   }
+}
+
+function* resetTime({ index, store, writer }: Entry, millis: number): Steps.Steps {
+  const aheadMillis = store.timeMillis - millis
+  if (aheadMillis <= 0) return writer.integer(0)
+  // What has expired but is only hidden would come back.
+  while (store.nextExpiryMillis <= store.timeMillis) {
+    store.advance(store.timeMillis, index)
+    yield
+  }
+  store.timeMillis = millis
+  store.timeResetIndex = index
+  writer.integer(aheadMillis)
 }
 
 const applyLease = (entry: Entry, command: LeaseCommand): Steps.Steps | void => {

@@ -20,6 +20,7 @@ export const of = (bytes: Uint8Array): Footprint | undefined => {
   const command = Command.decode(bytes)
   switch (command?._tag) {
     case undefined:
+    case "ResetTime":
       return undefined
     case "Call":
       return ofCalls([command.words])
@@ -36,6 +37,7 @@ export const of = (bytes: Uint8Array): Footprint | undefined => {
     case "Memory":
       return { keys: command.evicted.map(({ key }) => key) }
     case "Verdict":
+    case "Compare":
     case "TakeLease":
     case "RenewLeases":
     case "EndLeases":

@@ -83,3 +83,9 @@ export const LIMITED_GROWTH = 8
 
 /** From this level on, loaded values can have tags (leases/Tags.ts). */
 export const TAGS = 8
+
+/**
+ * From this level on, there are the commands of OperatorCommand.ts, and a kill that a client sends
+ * again ends no script (scripts/Trial.ts).
+ */
+export const CHECKS = 8

@@ -10,12 +10,14 @@ import { applyEntry, NOT_UNDERSTOOD } from "./Entry.js"
 import type { Entry } from "./Entry.js"
 import { LeaseTimeouts } from "./leases/LeaseTimeouts.js"
 import * as Levels from "./Levels.js"
+import { isCompare } from "./OperatorCommand.js"
 import * as DeferredReply from "./replies/DeferredReply.js"
 import * as EncodedReply from "./replies/EncodedReply.js"
 import { ReplyEncoder } from "./replies/ReplyEncoder.js"
 import { isVerdict } from "./scripts/Trial.js"
 import type { Trial } from "./scripts/Trial.js"
 import * as Eviction from "./store/Eviction.js"
+import * as ReplicaDigest from "./store/ReplicaDigest.js"
 import type { Store } from "./store/Store.js"
 
 const makeTools = (): Pick<Entry, "costs" | "writer"> => ({
@@ -96,6 +98,13 @@ export const apply = (...given: Parameters<typeof begin>): Uint8Array => {
 export const trials = (store: Store) => ({
   current: (): Trial | undefined => store.trials.current,
   isVerdict
+})
+
+/** How nodes compare their stores (service/StateMachine.ts). */
+export const comparable = (store: Store) => ({
+  command: Command.encode({ _tag: "Compare" }),
+  isCommand: isCompare,
+  digest: (): Iterator<number, string> => ReplicaDigest.begin(store)
 })
 
 const callOf = (query: Uint8Array): Command.Call => {

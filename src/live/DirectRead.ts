@@ -10,7 +10,7 @@
 import { Effect } from "effect"
 import * as FileSystem from "node:fs/promises"
 import * as Path from "node:path"
-import type { DiskError } from "../service/Disk.js"
+import type { Disk, DiskError } from "../service/Disk.js"
 import * as SystemError from "./SystemError.js"
 
 /** The flag for direct reads; undefined on systems that have none. */
@@ -32,35 +32,60 @@ const MEMORY_STEP_BYTES = 16
  */
 export const readBack = (
   folder: string,
-  file: string,
+  name: string,
   otherwise: Effect.Effect<Uint8Array, DiskError>
 ): Effect.Effect<Uint8Array, DiskError> =>
+  directly(folder, name, otherwise, async (file) => {
+    const bytes = new Uint8Array((await file.stat()).size)
+    const count = await fill(file, 0, bytes)
+    return count === undefined ? undefined : bytes.subarray(0, count)
+  })
+
+/** The same for `Disk.readPart`. */
+export const readPartBack = (
+  folder: string,
+  otherwise: Disk["Type"]["readPart"]
+): Disk["Type"]["readPart"] =>
+(name, offset, target) =>
+  directly(folder, name, otherwise(name, offset, target), (file) => fill(file, offset, target))
+
+const directly = <A>(
+  folder: string,
+  name: string,
+  otherwise: Effect.Effect<A, DiskError>,
+  read: (file: FileSystem.FileHandle) => Promise<A | undefined>
+): Effect.Effect<A, DiskError> =>
   Effect.tryPromise({
-    try: () => read(Path.join(folder, file)),
-    catch: (cause) => SystemError.toDisk("read", file, cause)
+    try: async () => {
+      if (O_DIRECT === undefined) return undefined
+      const flags = FileSystem.constants.O_RDONLY | O_DIRECT
+      const file = await refusable(FileSystem.open(Path.join(folder, name), flags))
+      return file && read(file).finally(() => file.close())
+    },
+    catch: (cause) => SystemError.toDisk("read", name, cause)
   }).pipe(
     Effect.uninterruptible,
-    Effect.flatMap((bytes) => bytes === undefined ? otherwise : Effect.succeed(bytes))
+    Effect.flatMap((result) => result === undefined ? otherwise : Effect.succeed(result))
   )
 
-const read = async (path: string): Promise<Uint8Array | undefined> => {
-  if (O_DIRECT === undefined) return undefined
-  const file = await refusable(FileSystem.open(path, FileSystem.constants.O_RDONLY | O_DIRECT))
-  if (file === undefined) return undefined
-  try {
-    const bytes = new Uint8Array((await file.stat()).size)
-    const memory = await alignedMemory(file, Math.min(PIECE_BYTES, roundUp(bytes.length)))
-    if (memory === undefined) return undefined
-    for (let at = 0; at < bytes.length;) {
-      const { bytesRead } = await file.read(memory, 0, memory.length, at)
-      if (bytesRead === 0) return bytes.subarray(0, at)
-      bytes.set(memory.subarray(0, Math.min(bytesRead, bytes.length - at)), at)
-      at += bytesRead
-    }
-    return bytes
-  } finally {
-    await file.close()
+const fill = async (
+  file: FileSystem.FileHandle,
+  offset: number,
+  target: Uint8Array
+): Promise<number | undefined> => {
+  const wholeBytes = roundUp(offset % BLOCK_BYTES + target.length)
+  const memory = await alignedMemory(file, Math.min(PIECE_BYTES, wholeBytes))
+  if (memory === undefined) return undefined
+  let at = 0
+  while (at < target.length) {
+    const skipped = (offset + at) % BLOCK_BYTES
+    const { bytesRead } = await file.read(memory, 0, memory.length, offset + at - skipped)
+    const piece = memory.subarray(skipped, Math.min(bytesRead, skipped + target.length - at))
+    if (piece.length === 0) break
+    target.set(piece, at)
+    at += piece.length
   }
+  return at
 }
 
 const roundUp = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES

@@ -94,8 +94,7 @@ const make = (
       ),
       read,
       readBack: (file) => DirectRead.readBack(folder, file, read(file)),
-      readPart: (file, offset, target) =>
-        attempt<number>("read", file, (done) => readPart(pathOf(file), offset, target, done)),
+      ...makePartReads(folder),
       append: (file, bytes) => attempt("append", file, (done) => append(file, bytes, done)),
       sync: (file) => attempt("sync", file, (done) => sync(file, done)),
       ...makeAppends(append, sync),
@@ -115,6 +114,12 @@ const make = (
       syncDirectory
     })
   })
+
+const makePartReads = (folder: string): Pick<Disk["Type"], "readPart" | "readPartBack"> => {
+  const cached: Disk["Type"]["readPart"] = (file, offset, target) =>
+    attempt("read", file, (done) => readPart(Path.join(folder, file), offset, target, done))
+  return { readPart: cached, readPartBack: DirectRead.readPartBack(folder, cached) }
+}
 
 type Append = (file: string, bytes: Uint8Array, done: Done<void>) => void
 

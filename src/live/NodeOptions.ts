@@ -180,6 +180,7 @@ const combine = (
       reads,
       memory: { ...MemoryPolicy.defaults, limitBytes, policy },
       scriptTimeLimitMillis: options.scriptTimeLimit,
+      comparisons: options.compareReplicas === false ? "off" : "on",
       options
     }
   })

@@ -10,6 +10,7 @@ import type { WriteError } from "../cache/CacheService.js"
 import * as MemoryNode from "../cache/MemoryNode.js"
 import * as NodePorts from "../cache/NodePorts.js"
 import type * as RaftCache from "../cache/RaftCache.js"
+import * as Alarms from "../live/Alarms.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
 import * as Isolation from "../live/Isolation.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
@@ -109,7 +110,7 @@ export const make = <const Name extends string, State, Command, Answer, Part>(
 export type Options =
   & Omit<
     RaftCache.Options,
-    "join" | "maxMemoryBytes" | "maxMemoryPolicy" | "peers" | "scriptTimeLimit"
+    "compareReplicas" | "join" | "maxMemoryBytes" | "maxMemoryPolicy" | "peers" | "scriptTimeLimit"
   >
   & { readonly peers: NonNullable<RaftCache.Options["peers"]> }
 
@@ -172,7 +173,7 @@ export const layer = <Name extends string, State, Command, Answer>(
         )
       )
       return Layer.provideMerge(
-        LeaderWatch.layer(valid.electionTimeoutMillis),
+        Layer.merge(LeaderWatch.layer(valid.electionTimeoutMillis), Alarms.layerOf()),
         Layer.provide(run, port)
       )
     }

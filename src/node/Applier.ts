@@ -16,6 +16,7 @@ import * as Logs from "../raft/Log.js"
 import type { Snapshot } from "../raft/snapshots/Snapshot.js"
 import type { StateMachine } from "../service/StateMachine.js"
 import * as Proposal from "../wire/Proposal.js"
+import { EntryDefect } from "./EntryDefect.js"
 import type { Cursor } from "./LogReader.js"
 import type { SessionId, Writes } from "./requests/Writes.js"
 
@@ -37,6 +38,8 @@ export interface SnapshotParts extends IterableIterator<Part, undefined> {
 }
 
 export class Applier {
+  /** Called when `Comparable.command` has been applied. */
+  onCompare: (index: Index) => void = () => {}
   readonly #machine: StateMachine["Type"]
   readonly #own: SessionId
   readonly #writes: Writes
@@ -79,11 +82,16 @@ export class Applier {
       }
       if (entry.kind === "Command") {
         this.#workBytes = 0
-        const applying = this.#applyCommand(entry)
-        if (applying !== undefined) {
-          this.#isWithinEntry = true
-          yield* applying
-          this.#isWithinEntry = false
+        try {
+          const applying = this.#applyCommand(entry)
+          if (applying !== undefined) {
+            this.#isWithinEntry = true
+            yield* applying
+            this.#isWithinEntry = false
+          }
+        } catch (thrown) {
+          const command = Proposal.commandIn(entry)
+          throw new EntryDefect(entry.index, command && this.#machine.describe?.(command), thrown)
         }
         doneBytes += VISIT_BYTES + entry.bytes.length + this.#workBytes
       } else if (entry.kind === "Configuration") this.#follow(entry.configuration)
@@ -206,6 +214,7 @@ export class Applier {
       ? nothing
       : this.#machine.apply(command, index, this.#featureLevel, isOwn)
     if (!ArrayBuffer.isView(applied)) return finish(applied, answered)
+    if (command !== undefined && this.#machine.comparable?.isCommand(command)) this.onCompare(index)
     answered(applied)
     return undefined
   }

@@ -10,12 +10,14 @@ import type { Entry } from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
 import type { State } from "../raft/State.js"
 import type { Trials } from "../service/StateMachine.js"
+import type { Progress } from "../wire/CheckupMessage.js"
 import type { Applier } from "./Applier.js"
 import type { CorePort } from "./CorePort.js"
 import type { Input, NodeObservation } from "./Input.js"
 import type { Cursor } from "./LogReader.js"
 import type { Reads } from "./requests/Reads.js"
 import type { AfterIo } from "./requests/ReadSlices.js"
+import { DIVERGED } from "./requests/Refusal.js"
 import type { SnapshotPace } from "./SnapshotPace.js"
 import * as Ticker from "./Ticker.js"
 import { Verdicts } from "./Verdicts.js"
@@ -52,16 +54,19 @@ export class ApplySteps {
   #steps: StepsTo<Index> | undefined
   #micros = 0
   #isResting = false
+  #hasDiverged = false
   /** Whether the state machine is of no use until a snapshot is restored. */
   #isAbandoned = false
   /** Entries that wait for a snapshot which is behind. */
   #paced: { readonly entries: ReadonlyArray<Entry>; readonly untilMillis: number } | undefined
   /** The last entry that had a trial. */
   #tried = { index: 0, sinceMillis: 0, reportAtMillis: 0 }
+  /** The leader's first progress beyond the open trial, or else its latest. */
+  #passed: Progress = { applied: 0, commit: 0 }
 
   constructor(parts: Parts) {
     this.#parts = parts
-    this.#verdicts = new Verdicts(parts.trials, parts.cursor)
+    this.#verdicts = new Verdicts(parts.trials)
   }
 
   /** Whether entries are being applied, so that the state machine may show a part of one. */
@@ -71,12 +76,30 @@ export class ApplySteps {
 
   /** Whether the node is at work on one long entry, behind which all requests wait. */
   get isBusy(): boolean {
-    return this.#steps !== undefined && this.#parts.applier.isWithinEntry
+    return this.#steps !== undefined && this.#parts.applier.isWithinEntry && !this.hasDiverged
   }
 
   /** Whether the current entry is on trial, and this node has not seen its verdict. */
   get needsVerdict(): boolean {
-    return this.#steps !== undefined && this.#verdicts.open !== undefined
+    return this.#steps !== undefined && this.#verdicts.open !== undefined && !this.hasDiverged
+  }
+
+  /**
+   * Whether the leader has applied the current entry without the verdict that this node needs. The
+   * two have counted its work differently. A kill would now undo it on this node alone.
+   */
+  get hasDiverged(): boolean {
+    return this.#hasDiverged
+  }
+
+  /** The last index at which the open trial can have its verdict. */
+  #verdictLimit(): Index {
+    const { applied, commit } = this.#passed
+    return (this.#verdicts.open?.index ?? Infinity) <= applied ? commit : Infinity
+  }
+
+  leaderPassed(progress: Progress): void {
+    if (this.#verdictLimit() === Infinity) this.#passed = progress
   }
 
   /** The index up to which this node has looked for that verdict. */
@@ -91,6 +114,7 @@ export class ApplySteps {
 
   /** See `Status.busy`. */
   describe(): string | undefined {
+    if (this.hasDiverged) return DIVERGED.busy
     if (!this.isBusy) return undefined
     return this.#parts.trials?.current()?.describe() ?? "a long command is running"
   }
@@ -104,6 +128,7 @@ export class ApplySteps {
   /** Holds all reads, because a snapshot is about to replace the state. */
   abandon(): void {
     this.#steps = undefined
+    this.#hasDiverged = false
     this.#isAbandoned = true
     this.#parts.reads.hold()
   }
@@ -125,6 +150,7 @@ export class ApplySteps {
     if (this.#steps === undefined || this.#isResting || trials?.current()?.isWaiting === true) {
       return
     }
+    if (this.hasDiverged) return
     const before = applier.applied
     const elapsedMicros = Ticker.stopwatch(clock)
     const step = this.#steps.next()
@@ -149,7 +175,7 @@ export class ApplySteps {
 
   /** Looks for the verdict of the current trial. Returns what to log about it. */
   follow({ commit, log, stable }: State, core: CorePort): NodeObservation | undefined {
-    const { applier, clock, offer, trials } = this.#parts
+    const { applier, clock, cursor, offer, trials } = this.#parts
     const trial = trials?.current()
     if (trial === undefined || this.#steps === undefined) return undefined
     trial.millis = Ticker.monotonicMillis(clock) - this.#tried.sinceMillis
@@ -159,9 +185,13 @@ export class ApplySteps {
       core.step({ _tag: "Applied", index: applier.applied, abandonsRest: true })
       return undefined
     }
+    if (this.hasDiverged) return undefined
     if (!trial.isDecided) {
-      this.#verdicts.search(trial, log, Math.min(commit, stable))
+      const committed = Math.min(commit, stable)
+      const entryAt = (index: Index): Entry | undefined => cursor(log, index)
+      this.#verdicts.search(trial, entryAt, Math.min(committed, this.#verdictLimit()))
       if (trial.isDecided) offer(WAKE)
+      else this.#hasDiverged = this.#verdicts.searched >= this.#verdictLimit()
     }
     if (trial.millis < this.#tried.reportAtMillis) return undefined
     this.#tried.reportAtMillis = 2 * trial.millis

@@ -16,6 +16,8 @@ export interface Parts {
   readonly submit: (request: Request) => void
   readonly applied: () => Index
   readonly latestSnapshot: () => Snapshot
+  /** See `Scrubber.checkNow`. */
+  readonly checkFiles: Effect.Effect<boolean>
   readonly fork: (effect: Effect.Effect<void>) => void
 }
 
@@ -32,8 +34,11 @@ export const make = (
         answer: (outcome) => {
           if (outcome._tag !== "SnapshotTaken") return answer(outcome)
           if (outcome.index < index) return snapshotUpTo(index, takenAtMillis)
-          const snapshot = latestSnapshot()
-          answer(backupOf(snapshot, takenAtMillis, holdSnapshot(snapshot), parts))
+          parts.fork(Effect.map(parts.checkFiles, (areSound) => {
+            if (!areSound) return answer({ _tag: "SnapshotNotTaken" })
+            const snapshot = latestSnapshot()
+            answer(backupOf(snapshot, takenAtMillis, holdSnapshot(snapshot), parts))
+          }))
         }
       })
     submit({

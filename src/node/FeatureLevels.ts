@@ -56,6 +56,15 @@ export class FeatureLevels {
       .filter((id) => this.#highestOf(id, state) !== undefined)
   }
 
+  /** The other members with which this node is known to have `level` in common. */
+  peersWith(level: number, { config, configuration }: State): ReadonlyArray<NodeId> {
+    const inForce = Configurations.featureLevel(configuration)
+    return Configurations.members(configuration).filter((id) =>
+      id !== config.id &&
+      Math.max(inForce, Math.min(this.highest, this.#peers.get(id) ?? 0)) >= level
+    )
+  }
+
   /**
    * Asks the core to raise the feature level if this node is the leader and all members support a
    * higher one. The core ignores the request while it cannot append the change, so the request is

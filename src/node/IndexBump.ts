@@ -13,13 +13,12 @@ import * as Configurations from "../raft/Configuration.js"
 import * as Entries from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
 import * as EntryIds from "../raft/EntryId.js"
-import * as LogTail from "../raft/LogTail.js"
 import type { Snapshot } from "../raft/snapshots/Snapshot.js"
 import type { State } from "../raft/State.js"
 import type { StateMachine } from "../service/StateMachine.js"
 import type { Storage, StorageError } from "../service/Storage.js"
 import type { Applier } from "./Applier.js"
-import { Verdicts } from "./Verdicts.js"
+import * as Replay from "./Replay.js"
 
 /** More entries than a cluster appends on average in a millisecond. */
 const INDEXES_PER_MILLI = 1_000
@@ -64,18 +63,9 @@ export const run = (
       index,
       Configurations.withFeatureLevel(before, featureLevel)
     )
-    let ahead: ReadonlyArray<Entries.Entry> = []
-    const verdicts = new Verdicts(machine.trials, (_, at) => LogTail.validAt(log, ahead, at))
-    while (applier.applied < log.last) {
-      for (const _ of applier.apply(yield* storage.readEntries(applier.applied + 1))) {
-        for (let trial = verdicts.open; trial !== undefined; trial = verdicts.open) {
-          const lacking = verdicts.search(trial, log, log.last)
-          if (lacking !== undefined) ahead = yield* storage.readEntries(lacking)
-          // No leader will decide a trial whose verdict this log lacks.
-          else verdicts.open?.dismiss()
-        }
-      }
-    }
+    const { readEntries } = storage
+    const apply = Replay.make({ applier, trials: machine.trials, readEntries, last: log.last })
+    while (applier.applied < log.last) yield* apply(yield* readEntries(applier.applied + 1))
     Steps.finish(applier.apply([last]))
     machine.indexBumped?.(index)
     const snapshot = yield* Effect.acquireUseRelease(

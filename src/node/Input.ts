@@ -23,7 +23,7 @@ export type Request =
     readonly to: NodeId | undefined
     readonly answer: TransferAnswer
   }
-  | { readonly _tag: "Snapshot"; readonly answer: SnapshotAnswer }
+  | { readonly _tag: "Snapshot"; readonly answer: SnapshotAnswer; readonly isRepair?: true }
   | {
     readonly _tag: "ChangeMembers"
     readonly change: Change

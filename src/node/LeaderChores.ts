@@ -90,8 +90,10 @@ export class LeaderChores {
   }
 
   #propose(state: ChoreState, wallMillis: number, hasCommands: boolean): ChoreProposal | undefined {
+    const now = this.#timeOf(state.chore, wallMillis)
+    // The clock has been set back.
+    if (now < state.proposedAtMillis) state.proposedAtMillis = -Infinity
     const { chore, pending, proposedAtMillis } = state
-    const now = this.#timeOf(chore, wallMillis)
     const isDue = chore.dueMillis(now) <= now
     const isStale = hasCommands && now >= proposedAtMillis + chore.grainMillis
     // A chore stays due until its command is applied. Repeating the command until then would fill

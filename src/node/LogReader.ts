@@ -68,7 +68,9 @@ const fatal = ({ cause, message, reason }: StorageError, index: Index): StorageE
 
 const warn = ({ message }: StorageError): Effect.Effect<undefined> =>
   Effect.as(
-    Effect.logWarning(`${message} Followers get a snapshot instead of these entries. ${ADVICE}`),
+    Effect.logWarning(
+      `${message} Followers get a snapshot instead of these entries. Check the disk`
+    ),
     undefined
   )
 

@@ -16,6 +16,8 @@ import type { State } from "../raft/State.js"
 import * as PeerMessage from "../wire/PeerMessage.js"
 import type { Applier } from "./Applier.js"
 import type { ApplySteps } from "./ApplySteps.js"
+import type { Checkups } from "./checks/Checkups.js"
+import type { Comparisons } from "./checks/Comparisons.js"
 import type { CorePort } from "./CorePort.js"
 import type { FeatureLevels } from "./FeatureLevels.js"
 import type { Input, NodeObservation } from "./Input.js"
@@ -30,6 +32,7 @@ import type { ForwardedProposals } from "./requests/ForwardedProposals.js"
 import type { Memberships } from "./requests/Memberships.js"
 import type { OwnProposals } from "./requests/OwnProposals.js"
 import type { Reads } from "./requests/Reads.js"
+import { DIVERGED } from "./requests/Refusal.js"
 import { SnapshotRequests } from "./requests/SnapshotRequests.js"
 import type { Transfers } from "./requests/Transfers.js"
 import type { Writes } from "./requests/Writes.js"
@@ -55,6 +58,8 @@ interface Parts {
   readonly sync: SyncMode | undefined
   readonly outbox: Outbox
   readonly chores: LeaderChores
+  readonly checkups: Checkups
+  readonly comparisons: Pick<Comparisons, "abandon" | "isOutvoted">
   /**
    * Passes a batch to the disk writer, which adds a `Persisted` input when the batch is written.
    */
@@ -165,6 +170,10 @@ export class Loop {
     this.#agreeOnSync()
     this.#serveReads()
     this.#parts.ownAddress.turn(this.#state, this.#core, this.#parts.outbox)
+    // After a suspension, the readings of the peers' clocks are as old as that was long.
+    if (heldUp) this.#parts.checkups.hasten()
+    this.#parts.checkups.turn(this.#state, this.#core)
+    if (this.#parts.comparisons.isOutvoted) this.#parts.transfers.resign(this.#state, this.#core)
     this.#parts.transfers.turn(this.#state, this.#core)
     this.#parts.memberships.turn(this.#state, this.#core)
     this.#parts.chores.turn(this.#state)
@@ -217,21 +226,24 @@ export class Loop {
       case "Payload":
         return this.#receive(input.from, input.payload)
       case "Introduced":
+        this.#parts.checkups.hasten()
         return this.#step(this.#parts.featureLevels.introduced(input.peer, input.introduction))
       case "Unreachable":
         this.#parts.featureLevels.lost(input.peer)
         if (input.peer === this.#state.leader) writes.resendAll()
         return this.#step({ _tag: "PeerUnreachable", peer: input.peer })
       case "Write":
+        if (this.#parts.applying.hasDiverged) return input.answer(DIVERGED)
         return writes.add(input.command, input.answer, dataDeadlineAt, input.before)
       case "Read":
+        if (this.#parts.applying.hasDiverged) return input.answer(DIVERGED)
         return reads.add(input.answer, dataDeadlineAt, input.mode)
       case "Transfer":
         return transfers.add(this.#nextRef++, input.to, input.answer, deadlineAt)
       case "Snapshot": {
         const ref = this.#nextRef++
         this.#snapshotRequests.add(ref, input.answer)
-        return this.#step({ _tag: "WantSnapshot", ref })
+        return this.#step({ _tag: "WantSnapshot", ref, isRepair: input.isRepair })
       }
       case "ChangeMembers":
         return memberships.add(this.#nextRef++, input.change, input.answer, deadlineAt)
@@ -284,6 +296,8 @@ export class Loop {
         this.#parts.memberships.requested(from, message, this.#state, this.#core)
       } else if (message._tag === "MembershipResponse") {
         this.#parts.memberships.answered(message.id, message.outcome, this.#state.now)
+      } else if (message._tag === "Checkup" || message._tag === "ClockReading") {
+        this.#parts.checkups.receive(from, message, this.#state, this.#core)
       } else if (message._tag === "Moved") {
         this.#step({ _tag: "ChangeAddress", id: from, address: message.address })
       } else {
@@ -333,6 +347,7 @@ export class Loop {
         return this.#parts.reader.read(action)
       case "RestoreSnapshot":
         this.#parts.applying.abandon()
+        this.#parts.comparisons.abandon()
         return this.#parts.snapshots.offer(action)
       case "SendChunk":
       case "StoreChunk":

@@ -14,6 +14,7 @@ export class Meters {
   snapshotsTaken = 0
   snapshotsReceived = 0
   snapshotsFailed = 0
+  damagedFiles = 0
   /** From the arrival of a write until this node has applied it. */
   readonly commits = new Histogram()
   /** By how much the node's timer rang late. */

@@ -18,6 +18,7 @@ import type { Index, Term } from "../raft/EntryId.js"
 import type { NodeId } from "../raft/Event.js"
 import type { Role, State } from "../raft/State.js"
 import type { StorageError } from "../service/Storage.js"
+import type { Comparison } from "../wire/CheckupMessage.js"
 import type { BlockingMember } from "./FeatureLevels.js"
 import type { Meters } from "./Meters.js"
 import type { Change } from "./requests/Memberships.js"
@@ -173,6 +174,18 @@ export interface LocalReads {
   readonly fromMemory: number
 }
 
+export type { Comparison }
+
+/** What a node knows of the comparisons of the replicas. */
+export interface Comparing {
+  /** Whether this node takes part in them. */
+  readonly isOn: boolean
+  /** The latest result. One with suspects stays until these agree with a majority. */
+  readonly last: Comparison | undefined
+  /** The members that are computing their digests. */
+  readonly digesting: ReadonlyArray<NodeId>
+}
+
 /** The state of a node. */
 export interface Status {
   readonly id: NodeId
@@ -223,6 +236,13 @@ export interface Status {
   readonly busy?: string | undefined
   /** Whether the timeouts of these requests stand still, because their replies will come. */
   readonly suspendsTimeouts?: boolean
+  /** Whether this node has counted a script otherwise than the leader, and refuses requests. */
+  readonly hasDiverged?: boolean
+  readonly comparing?: Comparing
+  /** The time by which this node expires keys, in milliseconds since 1970. */
+  readonly nowMillis?: number
+  /** By how much its own clock is ahead of that: 0, unless a majority of the voters contradicts. */
+  readonly clockErrorMillis?: number
   /** Number of requests in progress. */
   readonly pending: number
   /** Number of writes among them. */
@@ -320,6 +340,8 @@ export class Node extends Context.Tag("raftcache/Node")<Node, {
    */
   readonly drain: Effect.Effect<void>
   readonly status: () => Status
+  /** `Status.clockErrorMillis`, at little cost. */
+  readonly clockErrorMillis?: () => number
   /** What the node has counted and timed, for its metrics. */
   readonly meters?: Meters
   readonly features: Features

@@ -14,25 +14,25 @@ import type { NodeId } from "../raft/Event.js"
 import * as FeatureLevel from "../raft/FeatureLevel.js"
 import * as Raft from "../raft/Raft.js"
 import * as ReadLease from "../raft/reads/ReadLease.js"
-import type { Limits } from "../raft/State.js"
-import * as States from "../raft/State.js"
+import type { Limits, State } from "../raft/State.js"
 import { Network } from "../service/Network.js"
 import type { NetworkError } from "../service/Network.js"
 import { StateMachine } from "../service/StateMachine.js"
 import { Storage } from "../service/Storage.js"
 import type { StorageError } from "../service/Storage.js"
-import { Applier } from "./Applier.js"
-import { ApplySteps } from "./ApplySteps.js"
 import * as Background from "./Background.js"
 import * as Backups from "./Backups.js"
 import { boot, higherLevel, orWarn } from "./Boot.js"
+import { Checkups } from "./checks/Checkups.js"
+import { Comparisons } from "./checks/Comparisons.js"
+import type { Mode as ComparisonMode } from "./checks/Comparisons.js"
+import * as Scrubber from "./checks/Scrubber.js"
 import { FeatureLevels } from "./FeatureLevels.js"
 import * as Inbox from "./Inbox.js"
 import type { Input, Request } from "./Input.js"
 import * as JoinCommand from "./JoinCommand.js"
 import { LeaderChores } from "./LeaderChores.js"
 import * as DiskWriter from "./log/DiskWriter.js"
-import * as LogReader from "./LogReader.js"
 import * as Loop from "./Loop.js"
 import * as MemberStatus from "./MemberStatus.js"
 import { Meters } from "./Meters.js"
@@ -42,18 +42,14 @@ import * as NodeLog from "./NodeLog.js"
 import { Outbox } from "./Outbox.js"
 import { OwnAddress } from "./OwnAddress.js"
 import { Peers } from "./Peers.js"
+import * as Replica from "./Replica.js"
 import { DirectReads } from "./requests/DirectReads.js"
 import { ForwardedProposals } from "./requests/ForwardedProposals.js"
 import { Memberships } from "./requests/Memberships.js"
 import { OwnProposals } from "./requests/OwnProposals.js"
-import { Reads } from "./requests/Reads.js"
 import type { AfterIo } from "./requests/ReadSlices.js"
-import * as Refusal from "./requests/Refusal.js"
 import { Transfers } from "./requests/Transfers.js"
 import { UnappliedKeys } from "./requests/UnappliedKeys.js"
-import { Writes } from "./requests/Writes.js"
-import { SnapshotPace } from "./SnapshotPace.js"
-import * as SnapshotWorker from "./SnapshotWorker.js"
 import * as Ticker from "./Ticker.js"
 
 export interface Options {
@@ -87,6 +83,10 @@ export interface Options {
   readonly afterIo?: AfterIo
   /** Lets time pass between two steps of a command that is on trial. Default `afterIo`. */
   readonly rest?: AfterIo
+  /** Whether the replicas are compared. Default `passive`. */
+  readonly comparisons?: ComparisonMode
+  /** How often the node checks its files. Default once a day. */
+  readonly scrubMillis?: number | undefined
 }
 
 export const defaults = {
@@ -102,7 +102,7 @@ export const STOP_GRACE_MILLIS = 2_000
 const REFS_PER_START = 2 ** 32
 
 const statusOf = (
-  { applier, featureLevels, loop, snapshots: worker, writes }: Shell,
+  { applier, applying, comparisons, featureLevels, loop, snapshots: worker, time, writes }: Shell,
   clusterId: string,
   { localReads }: DirectReads
 ): Status => {
@@ -128,6 +128,10 @@ const statusOf = (
     localReads,
     logMemoryBytes: log.loadedBytes,
     ...loop.longEntry,
+    hasDiverged: applying.hasDiverged,
+    comparing: comparisons.status,
+    nowMillis: time.nowMillis(),
+    clockErrorMillis: time.errorMillis(),
     pending: loop.pending,
     pendingWrites: writes.pending,
     questions: loop.questions
@@ -135,20 +139,16 @@ const statusOf = (
 }
 
 /** State that the fibers of one node share. */
-interface Shell {
+interface Shell extends Replica.Replica {
+  readonly comparisons: Comparisons
   readonly loop: Loop.Loop
   readonly inbox: Inbox.Inbox
   readonly ticker: Ticker.Ticker
-  readonly snapshots: SnapshotWorker.SnapshotWorker
   readonly featureLevels: FeatureLevels
-  readonly applier: Applier
-  readonly applying: ApplySteps
-  readonly writes: Writes
   readonly meters: Meters
   readonly clock: Clock.Clock
   readonly log: NodeLog.NodeLog
   readonly writer: DiskWriter.DiskWriter
-  readonly reader: LogReader.LogReader
   readonly fork: (effect: Effect.Effect<void>) => void
   /**
    * Records in the data folder that the node has caught up after a possible loss of entries. If
@@ -162,31 +162,36 @@ interface Shell {
   phase: "Running" | "Stopping" | "Stopped"
 }
 
-const turn = (self: Shell): Inbox.Turn<Removed | StorageError> => (inputs) => {
-  const { loop, ticker } = self
-  const due = Raft.ticksUntilDue(loop.state)
-  // Advance the clock first, so that an expired leader lease does not serve reads that have just
-  // arrived.
-  loop.turn(inputs, ticker.elapsed(due, loop.state.config.heartbeatTicks))
-  ticker.arm(loop.ticksUntilDue)
-  if (loop.state.leader !== undefined) self.meters.sawLeader(loop.state.term)
-  if (self.phase === "Stopping" && loop.pending === 0 && loop.mayStop) {
-    Deferred.unsafeDone(self.drained, Exit.void)
-  }
-  for (const observation of loop.takeObservations()) {
-    if (observation._tag === "Rejoined") self.fork(self.hasRejoined)
-    if (observation._tag === "FollowerWentBack") self.fork(self.refuse(observation.peer))
-    if (observation._tag === "Removed") return removed(loop.state.config.id, observation.index)
-    if (observation._tag === "ConfigurationChanged") {
-      // Stop if this node does not support the cluster's feature level. The check on connecting is
-      // not enough: a joining node may have connected before the level was raised.
-      const refusal = higherLevel(loop.state, self.featureLevels.highest)
-      if (refusal !== undefined) return refusal
+const turn =
+  (self: Shell, scrubber?: Scrubber.Scrubber): Inbox.Turn<Removed | StorageError> => (inputs) => {
+    const { loop, ticker } = self
+    const due = Raft.ticksUntilDue(loop.state)
+    // Advance the clock first, so that an expired leader lease does not serve reads that have just
+    // arrived.
+    loop.turn(inputs, ticker.elapsed(due, loop.state.config.heartbeatTicks))
+    ticker.arm(loop.ticksUntilDue)
+    for (const { _tag } of inputs) {
+      if (_tag === "ChunkNotSent") scrubber?.suspect("snapshot")
+      else if (_tag === "EntriesNotRead") scrubber?.suspect("log")
     }
-    self.fork(self.log.report(loop.state, observation))
+    if (loop.state.leader !== undefined) self.meters.sawLeader(loop.state.term)
+    if (self.phase === "Stopping" && loop.pending === 0 && loop.mayStop) {
+      Deferred.unsafeDone(self.drained, Exit.void)
+    }
+    for (const observation of loop.takeObservations()) {
+      if (observation._tag === "Rejoined") self.fork(self.hasRejoined)
+      if (observation._tag === "FollowerWentBack") self.fork(self.refuse(observation.peer))
+      if (observation._tag === "Removed") return removed(loop.state.config.id, observation.index)
+      if (observation._tag === "ConfigurationChanged") {
+        // Stop if this node does not support the cluster's feature level. The check on connecting
+        // is not enough: a joining node may have connected before the level was raised.
+        const refusal = higherLevel(loop.state, self.featureLevels.highest)
+        if (refusal !== undefined) return refusal
+      }
+      self.fork(self.log.report(loop.state, observation))
+    }
+    return undefined
   }
-  return undefined
-}
 
 const removed = (id: NodeId, index: Index): Removed =>
   new Removed({
@@ -216,52 +221,33 @@ const drain = (self: Shell): Effect.Effect<void> =>
 
 type Offer = (input: Input) => void
 
-const offerResult = (meters: Meters, offer: Offer) => (result: SnapshotWorker.WorkerResult) => {
-  meters.countSnapshot(result)
-  offer(result)
-}
-
 const wake = (meters: Meters, offer: Offer) => (lateMillis: number) => {
   meters.timerDelays.add(lateMillis * 1_000)
   offer({ _tag: "Wake" })
 }
 
-/** The parts that work on the state machine. */
-type Replica = Pick<Shell, "applier" | "applying" | "reader" | "snapshots" | "writes"> & {
-  readonly reads: Reads
-}
-
-const makeReplica = (
+const makeChecks = (
   options: Options,
-  meters: Meters,
-  offer: Offer
-): Effect.Effect<Replica, never, Storage | StateMachine> =>
+  parts: Replica.Replica & Pick<Shell, "featureLevels" | "inbox">,
+  booted: State,
+  state: () => State
+): Effect.Effect<{ checkups: Checkups; comparisons: Comparisons }, never, StateMachine> =>
   Effect.gen(function*() {
-    const storage = yield* Storage
-    const { bootstrap, identity: { incarnation: client }, start: epoch } = storage.recovered
-    const session = { client, epoch }
-    const machine = yield* StateMachine
-    const { trials } = machine
-    const refusal = Refusal.make(() => applying.describe())
-    const writes = new Writes(session, { ...options, meters, refusal, trials })
-    const clock = yield* Effect.clock
-    const applier = new Applier(machine, session, writes, bootstrap)
-    const reads = new Reads(() => clock.unsafeCurrentTimeMillis(), refusal)
-    const reader = yield* LogReader.make(storage, offer)
-    const limits = options.limits ?? States.defaultLimits
-    const pace = new SnapshotPace(machine, limits, () => offer({ _tag: "Wake" }))
-    const applying: ApplySteps = new ApplySteps({
-      applier,
-      trials,
-      cursor: reader.cursor(),
-      pace,
-      reads,
-      clock,
-      offer,
-      rest: options.rest ?? options.afterIo ?? (yield* Background.later)
+    const comparisons = new Comparisons(booted, {
+      ...parts,
+      mode: options.comparisons ?? "passive",
+      comparable: (yield* StateMachine).comparable,
+      state,
+      connected: () => parts.featureLevels.connected(state()),
+      nowMillis: parts.time.nowMillis,
+      digested: () => {
+        checkups.hasten()
+        parts.inbox.offer({ _tag: "Wake" })
+      }
     })
-    const snapshots = yield* SnapshotWorker.make(storage, applier, pace, offerResult(meters, offer))
-    return { applier, applying, reader, reads, snapshots, writes }
+    const checkups: Checkups = new Checkups({ ...parts, comparisons, clock: yield* Effect.clock })
+    parts.applier.onCompare = (index) => comparisons.begin(index)
+    return { checkups, comparisons }
   })
 
 const makeShell = (
@@ -277,8 +263,7 @@ const makeShell = (
     const meters = new Meters(storage.syncDurations)
     const machine = yield* StateMachine
     const clock = yield* Effect.clock
-    const wallMillis = (): number => clock.unsafeCurrentTimeMillis()
-    const replica = yield* makeReplica(options, meters, offer)
+    const replica = yield* Replica.make(options, meters, offer)
     const requestTimeoutTicks = Ticker.toTicks(options.requestTimeoutMillis)
     const fork = yield* FiberSet.makeRuntime()
     const membersCommitted = (index: Index, members: ReadonlyArray<NodeId>): void =>
@@ -286,8 +271,16 @@ const makeShell = (
     const featureLevel = options.featureLevel ?? FeatureLevel.NEWEST
     const featureLevels = new FeatureLevels(featureLevel)
     const state = yield* boot(options, { storage, machine, applier: replica.applier, featureLevel })
-    const loop = new Loop.Loop(state, {
+    const checks = yield* makeChecks(
+      options,
+      { ...replica, featureLevels, inbox },
+      state,
+      () => loop.state
+    )
+    const chores = [...machine.chores ?? [], ...checks.comparisons.chores]
+    const loop: Loop.Loop = new Loop.Loop(state, {
       ...replica,
+      ...checks,
       forwarded: new ForwardedProposals(options.queueBytes),
       proposed: new OwnProposals(client),
       transfers: new Transfers(),
@@ -297,7 +290,7 @@ const makeShell = (
       featureLevels,
       sync: options.sync,
       outbox: new Outbox(network),
-      chores: new LeaderChores(machine.chores ?? [], wallMillis),
+      chores: new LeaderChores(chores, replica.time.nowMillis),
       persist: (batch) => writer.add(batch),
       step: options.step ?? Raft.step,
       offer,
@@ -306,6 +299,7 @@ const makeShell = (
     })
     return {
       ...replica,
+      ...checks,
       loop,
       inbox,
       featureLevels,
@@ -350,10 +344,37 @@ const makeDirectReads = (
       wantReadLease: () => shell.phase === "Running" ? loop.wantReadLease() : undefined,
       ticksSinceTurn: ticker.ticksSinceTurn,
       wallMillis: () => clock.unsafeCurrentTimeMillis(),
+      correct: shell.time.nowMillis,
       afterIo: afterIo ?? (yield* Background.later),
       submit: (answer, mode) => submit({ _tag: "Read", answer, mode })
     })
   })
+
+const makeScrubber = (
+  shell: Shell,
+  { scrubMillis }: Options
+): Effect.Effect<Scrubber.Scrubber | undefined, never, Storage | Scope.Scope> =>
+  Effect.flatMap(Storage, ({ fileChecks }) => {
+    if (fileChecks === undefined) return Effect.succeed(undefined)
+    const { loop, meters } = shell
+    const parts = { fileChecks, meters, state: () => loop.state, submit: submitTo(shell) }
+    return Scrubber.make(parts, scrubMillis)
+  })
+
+/** Runs the loop and the fibers that use the disk, until one of them fails. */
+const run = (
+  shell: Shell,
+  scrubber: Scrubber.Scrubber | undefined
+): Effect.Effect<never, StorageError | Removed> => {
+  const disk = shell.writer.run.pipe(
+    Effect.raceFirst(shell.snapshots.run),
+    Effect.raceFirst(shell.reader.run(isNeededBy(shell)))
+  )
+  // Answer pending requests as soon as the loop ends, so that clients do not wait for a stalled
+  // disk.
+  const turns = Effect.ensuring(shell.inbox.run(turn(shell, scrubber)), close(shell))
+  return Effect.raceFirst(turns, disk)
+}
 
 /** Starts the node. Closing the scope stops it gracefully. */
 export const make = (
@@ -369,17 +390,11 @@ export const make = (
     const stopped = yield* Deferred.make<never, StorageError | Removed>()
     const shell = yield* makeShell(options)
     const offer = (input: Input): void => shell.inbox.offer(input)
+    const scrubber = yield* makeScrubber(shell, options)
     const levelAtStart = Configurations.featureLevel(shell.loop.state.configuration)
 
-    const disk = shell.writer.run.pipe(
-      Effect.raceFirst(shell.snapshots.run),
-      Effect.raceFirst(shell.reader.run(isNeededBy(shell)))
-    )
-    // Answer pending requests as soon as the loop ends, so that clients do not wait for a stalled
-    // disk.
-    const turns = Effect.ensuring(shell.inbox.run(turn(shell)), close(shell))
     yield* Effect.forkScoped(Effect.onError(
-      Effect.raceFirst(turns, disk),
+      run(shell, scrubber),
       (cause) => Cause.isInterruptedOnly(cause) ? Effect.void : Deferred.failCause(stopped, cause)
     ))
     yield* network.run({
@@ -412,6 +427,7 @@ export const make = (
         submit,
         applied: () => shell.applier.applied,
         latestSnapshot: () => shell.loop.state.snapshots.latest,
+        checkFiles: scrubber?.checkNow ?? Effect.succeed(true),
         fork: shell.fork
       }),
       changeMembers: (change, answer) => submit({ _tag: "ChangeMembers", change, answer }),
@@ -423,6 +439,7 @@ export const make = (
       },
       historyId: () => storage.recovered.identity.clusterId + shell.applier.firstClient,
       status: () => statusOf(shell, storage.recovered.identity.clusterId, direct),
+      clockErrorMillis: () => shell.time.errorMillis(),
       meters,
       state: () => shell.loop.state,
       stopped: Deferred.await(stopped)

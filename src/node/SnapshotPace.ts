@@ -2,6 +2,7 @@
  * Lets a snapshot keep ahead of the writes. Its frozen view holds the values that are replaced
  * before it has passed them. When those take too much memory, entries wait before they are applied.
  * That gives the snapshot the processor, and slows down the clients that wait for their writes.
+ * A digest (checks/Digester.ts) has such a view, too, and is paced in the same way.
  */
 import type { Config } from "../raft/State.js"
 import type { StateMachine } from "../service/StateMachine.js"

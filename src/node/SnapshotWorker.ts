@@ -166,8 +166,8 @@ const read = (
         message: { _tag: "SnapshotChunk", term, round, snapshot, offset, bytes }
       })
     ),
-    // A failed read is harmless: the core requests the chunk again, unless a newer snapshot has
-    // replaced this one.
+    // The node then checks the file (checks/Scrubber.ts). The core requests the chunk again, unless
+    // a newer snapshot has replaced this one.
     Effect.catchAll(() => Effect.sync(() => offer({ _tag: "ChunkNotSent", to, snapshot })))
   )
 

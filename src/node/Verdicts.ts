@@ -7,7 +7,6 @@ import type { Index } from "../raft/EntryId.js"
 import type { Log } from "../raft/Log.js"
 import type { Trial, Trials } from "../service/StateMachine.js"
 import * as Proposal from "../wire/Proposal.js"
-import type { Cursor } from "./LogReader.js"
 
 interface Found {
   readonly index: Index
@@ -18,14 +17,12 @@ export class Verdicts {
   /** The index of the last verdict that has decided a trial. */
   lastUsed: Index = 0
   readonly #trials: Trials | undefined
-  readonly #cursor: Cursor
   /** The verdicts after the latest trial, up to the index `#searched`. */
   #found: Array<Found> = []
   #searched: Index = 0
 
-  constructor(trials: Trials | undefined, cursor: Cursor) {
+  constructor(trials: Trials | undefined) {
     this.#trials = trials
-    this.#cursor = cursor
   }
 
   get searched(): Index {
@@ -39,15 +36,19 @@ export class Verdicts {
   }
 
   /**
-   * Decides the trial if its verdict is at most at `committed`. `log` must contain the trial. If
-   * the cursor lacks an entry, returns its index, at which the next search continues.
+   * Decides the trial if its verdict is at most at `committed`. If `entryAt` lacks an entry,
+   * returns its index, at which the next search continues.
    */
-  search(trial: Trial, log: Log, committed: Index): Index | undefined {
+  search(
+    trial: Trial,
+    entryAt: (index: Index) => Entry | undefined,
+    committed: Index
+  ): Index | undefined {
     this.#found = this.#found.filter(({ index }) => index > trial.index)
     this.#searched = Math.max(this.#searched, trial.index)
     let found = this.#found.find(({ verdict }) => trial.isDecidedBy(verdict))
     while (found === undefined && this.#searched < committed) {
-      const entry = this.#cursor(log, this.#searched + 1)
+      const entry = entryAt(this.#searched + 1)
       if (entry === undefined) return this.#searched + 1
       const index = ++this.#searched
       const verdict = this.#verdictIn(entry)
@@ -77,7 +78,7 @@ export class Verdicts {
   }
 
   #verdictIn(entry: Entry): Uint8Array | undefined {
-    const command = entry.kind === "Command" ? Proposal.decode(entry.bytes)?.command : undefined
+    const command = Proposal.commandIn(entry)
     return command !== undefined && this.#trials!.isVerdict(command) ? command : undefined
   }
 }

@@ -191,6 +191,11 @@ export interface PeerUnreachable {
 export interface WantSnapshot {
   readonly _tag: "WantSnapshot"
   readonly ref: Ref
+  /**
+   * A file is damaged. The snapshot is taken even if the latest one is as new, and none of the
+   * entries that it covers stay in the log.
+   */
+  readonly isRepair?: true | undefined
 }
 
 /** The snapshot requested by `TakeSnapshot` is durable: it survives a power failure. */

@@ -26,7 +26,8 @@
  * - 7: a script that is stopped changes nothing, and a verdict in the log decides a long one
  *   (kv/scripts/Trial.ts). Writes that visit their collections once have no limit of size.
  *   Databases 1 to 15, functions, and the other commands of Redis 7.0 that kv/Levels.ts names.
- * - 8: one entry cannot store far beyond the memory limit (kv/commands/Growth.ts).
+ * - 8: one entry cannot store far beyond the memory limit (kv/commands/Growth.ts). Loaded values
+ *   have tags. Nodes compare their clocks and their replicas (node/checks).
  */
 export const FIRST = 1
 
@@ -50,6 +51,9 @@ export const SNAPSHOT_FORMAT_6 = 7
 
 /** From this level on, snapshots have format 7, with the tags that were deleted during loads. */
 export const SNAPSHOT_FORMAT_7 = 8
+
+/** From this level on, nodes compare their clocks and their replicas. */
+export const CHECKS = 8
 
 /** The highest level that this version supports. */
 export const NEWEST = 8

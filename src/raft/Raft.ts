@@ -130,7 +130,7 @@ const dispatch = (current: Step, event: Event): void => {
       Replication.unreachable(current, event.peer)
       return LeadershipTransfer.unreachable(current, event.peer)
     case "WantSnapshot":
-      return LogCompaction.wanted(current, event.ref)
+      return LogCompaction.wanted(current, event)
     case "SnapshotTaken":
       LogCompaction.taken(current, event)
       return Replication.resume(current)

@@ -62,6 +62,12 @@ export class Disk extends Context.Tag("raftcache/Disk")<Disk, {
     offset: number,
     target: Uint8Array
   ) => Effect.Effect<number, DiskError>
+  /** Like `readPart`, but from the disk itself, as `readBack`. Absent if there is no page cache. */
+  readonly readPartBack?: (
+    file: string,
+    offset: number,
+    target: Uint8Array
+  ) => Effect.Effect<number, DiskError>
   /** Appends to the file, and creates it if it does not exist. Not durable before `sync`. */
   readonly append: (file: string, bytes: Uint8Array) => Effect.Effect<void, DiskError>
   /** Completes when the file's content and length would survive a power cut (fdatasync). */

@@ -92,6 +92,18 @@ export interface Trials {
   readonly isVerdict: (command: Uint8Array) => boolean
 }
 
+/** Lets nodes compare their replicas (node/checks/Comparisons.ts). */
+export interface Comparable {
+  /** A command that changes nothing, and at which each node digests its state. */
+  readonly command: Uint8Array
+  readonly isCommand: (command: Uint8Array) => boolean
+  /**
+   * Digests the state as it is now, in short steps, while `apply` continues. Each step yields the
+   * number of bytes that it has passed. If the node stops early, it calls `return`.
+   */
+  readonly digest: () => Iterator<number, string>
+}
+
 /** What a command may change when it is applied. */
 export interface Footprint {
   readonly keys: ReadonlyArray<string>
@@ -134,6 +146,9 @@ export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMac
    * instead: its steps are then dropped, and `restore` must replace the partly changed state.
    */
   readonly trials?: Trials
+  readonly comparable?: Comparable
+  /** Names a command whose `apply` has thrown, without the data that it holds. */
+  readonly describe?: (command: Uint8Array) => string | undefined
   /**
    * Returns the current state, in parts of any size and number from which `restore` can rebuild it.
    * `index` is that of the last applied log entry, which need not be a command. All members that

@@ -114,6 +114,7 @@ export interface Snapshots {
    * cut.
    */
   readonly finish: (snapshot: Snapshot) => Effect.Effect<void, StorageError>
+  /** Fails at the last chunk if all were read in order, and their checksum is wrong. */
   readonly read: (
     snapshot: Snapshot,
     offset: number,
@@ -187,6 +188,23 @@ export interface VotePromise {
   readonly save: (millis: number) => Effect.Effect<void, StorageError>
 }
 
+/**
+ * `quick`: as fast as possible, and as other readers see the file. `thorough`: slowly, and from the
+ * disk itself.
+ */
+export type CheckMode = "quick" | "thorough"
+
+/** Finds damage while the node runs. Each check describes the first that it finds, if any. */
+export interface FileChecks {
+  readonly snapshot: (snapshot: Snapshot, mode: CheckMode) => Effect.Effect<string | undefined>
+  readonly log: (mode: CheckMode) => Effect.Effect<string | undefined>
+  /**
+   * Lets the next write begin a new file of the log. The present files go when the log is compacted
+   * up to the returned index, and up to the end of a write that is under way.
+   */
+  readonly retireLog: () => Index
+}
+
 export class Storage extends Context.Tag("raftcache/Storage")<Storage, {
   /** What was read from the storage when the layer was built. */
   readonly recovered: Recovered
@@ -218,6 +236,8 @@ export class Storage extends Context.Tag("raftcache/Storage")<Storage, {
    * replace it. Absent if the storage keeps no snapshots.
    */
   readonly holdSnapshot?: (latest: Snapshot) => () => void
+  /** Absent if the storage has no disk. */
+  readonly fileChecks?: FileChecks
   readonly knownPeers: KnownPeers
   readonly votePromise: VotePromise
   /**

@@ -9,7 +9,7 @@
 import type { StepsTo } from "../base/Steps.js"
 import type { Settings } from "../kv/store/MemoryPolicy.js"
 import type { Store } from "../kv/store/Store.js"
-import type { Chore, Footprint, Restoring, Trials } from "../service/StateMachine.js"
+import type { Chore, Comparable, Footprint, Restoring, Trials } from "../service/StateMachine.js"
 import type { Mark } from "./engine/Marks.js"
 
 /** A command in the log. */
@@ -87,6 +87,8 @@ export interface Machine extends Model {
   readonly footprint?: (command: Uint8Array) => Footprint | undefined
   /** The commands that wait for a verdict (`trials` in service/StateMachine.ts). */
   readonly trials?: Trials
+  /** How nodes compare their replicas (service/StateMachine.ts). It needs `store`. */
+  readonly comparable?: Comparable
   /** The keys on which alone the answer to a query depends. Undefined if they are not known. */
   readonly keysRead?: (query: Uint8Array) => ReadonlyArray<string> | undefined
   /** The keys and leases of the cache, for programs that embed a node (cluster/LeaseUsers.ts). */

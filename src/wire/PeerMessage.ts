@@ -15,6 +15,7 @@ import type {
 } from "../raft/Message.js"
 import * as AppendMessage from "./AppendMessage.js"
 import * as Bytes from "./Bytes.js"
+import * as CheckupMessage from "./CheckupMessage.js"
 import * as MembershipMessage from "./MembershipMessage.js"
 import * as ReadLeaseMessage from "./ReadLeaseMessage.js"
 import * as RejoinMessage from "./RejoinMessage.js"
@@ -53,12 +54,13 @@ export type PeerMessage =
   | Moved
   | OperatorMessage
 
-/** Requests of an operator that a node forwards to the leader, and the leader's answers. */
+/** An operator's requests that a node forwards to the leader, their answers, and checkups. */
 export type OperatorMessage =
   | TransferMessage.TransferRequest
   | TransferMessage.TransferResponse
   | MembershipMessage.MembershipRequest
   | MembershipMessage.MembershipResponse
+  | CheckupMessage.CheckupMessage
 
 /** Short payloads share buffers of this size. */
 const PIECE_BYTES = 64 * 1024
@@ -118,7 +120,10 @@ const tags = {
   ReadLeaseRequest: 32,
   ReadLeaseGranted: 33,
   ReadLeaseRecalled: 34,
-  ReadLeaseReturned: 35
+  ReadLeaseReturned: 35,
+  // CheckupMessage.ts tells these two apart.
+  Checkup: 36,
+  ClockReading: 36
 } as const satisfies Record<PeerMessage["_tag"], number>
 
 /**
@@ -238,6 +243,9 @@ const writeOperatorMessage = (writer: Bytes.Writer, message: OperatorMessage): v
       return MembershipMessage.writeRequest(writer, message)
     case "MembershipResponse":
       return MembershipMessage.writeResponse(writer, message)
+    case "Checkup":
+    case "ClockReading":
+      return CheckupMessage.write(writer, message)
   }
 }
 
@@ -345,6 +353,8 @@ const readOperatorMessage = (tag: number, reader: Bytes.Reader): OperatorMessage
       return MembershipMessage.readRequest(reader)
     case tags.MembershipResponse:
       return MembershipMessage.readResponse(reader)
+    case tags.Checkup:
+      return CheckupMessage.read(reader)
     default:
       throw new Bytes.Malformed()
   }

@@ -8,6 +8,7 @@
 import * as FixedIntegers from "../base/bytes/FixedIntegers.js"
 import * as Latin1 from "../base/bytes/Latin1.js"
 import { Slab } from "../base/bytes/Slab.js"
+import type { Entry } from "../raft/Entry.js"
 
 export interface Proposal {
   /**
@@ -62,6 +63,10 @@ export const decode = (bytes: Uint8Array): Proposal | undefined => {
   const command = kind === COMMAND ? bytes.subarray(OVERHEAD_BYTES) : undefined
   return { client, epoch, sequence, command }
 }
+
+/** The command that an entry of the log holds, if any. */
+export const commandIn = (entry: Entry): Uint8Array | undefined =>
+  entry.kind === "Command" ? decode(entry.bytes)?.command : undefined
 
 let lastClient = ""
 

@@ -117,6 +117,7 @@ const round = async (nodes: number, names: ReadonlyArray<string>, draw: Draw): P
   await clients.stop()
   const answeredAlone = await counted.stop()
   await clients.readAll()
+  await cluster.compare()
   await cluster.close()
   const endedAt = performance.now()
   const history = values.lie ? lie(clients.operations) : clients.operations

@@ -2,6 +2,7 @@
  * All bugs that the simulator must find.
  */
 import { mutants as changes } from "./ChangesMutants.js"
+import { mutants as checks } from "./CheckMutants.js"
 import { mutants as clients } from "./ClientsMutants.js"
 import { mutants as databases } from "./DatabaseMutants.js"
 import { mutants as durability } from "./DurabilityMutants.js"
@@ -47,6 +48,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...redis,
   ...quorums,
   ...changes,
+  ...checks,
   ...membership,
   ...snapshots,
   ...store,

@@ -42,7 +42,7 @@ const snapshots: ReadonlyArray<Mutant> = [
     title: "A node's own snapshot replaces a newer one that a leader has sent",
     source: "analysis",
     file: "raft/snapshots/LogCompaction.ts",
-    find: "snapshot.id.index > latest.id.index",
+    find: "snapshot.id.index >= latest.id.index",
     replace: "snapshot.id.index !== latest.id.index"
   },
   {

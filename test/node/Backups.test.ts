@@ -21,6 +21,7 @@ const begin = () => {
     submit: (request) => void requests.push(request),
     applied: () => 20,
     latestSnapshot: () => latest,
+    checkFiles: Effect.succeed(true),
     fork: Effect.runSync
   })!(({ _tag }) => outcomes.push(_tag))
   const read = requests.shift()

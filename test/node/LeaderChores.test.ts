@@ -53,10 +53,11 @@ describe("a leader chore", () => {
     assert.deepStrictEqual(state!.asked, [1_000, 1_010])
   })
 
-  it("is not proposed again when the clock is set back", () => {
+  it("goes on at its interval when the clock is set back", () => {
     const { clock, commands } = make(GRAIN_MILLIS)
     commands(BEFORE_COMMANDS)
     clock.millis = 500
+    assert.deepStrictEqual(commands(BEFORE_COMMANDS), [GRAIN_MILLIS])
     assert.deepStrictEqual(commands(BEFORE_COMMANDS), [])
   })
 

@@ -68,7 +68,7 @@ describe("a follower that was away", () => {
   )
 
   test(
-    "gets a snapshot if they are damaged there",
+    "gets a snapshot if they are damaged there, and the leader replaces the file",
     (cluster, leader, follower, logged) =>
       Effect.gen(function*() {
         yield* elapse(cluster.stop(follower))
@@ -77,7 +77,8 @@ describe("a follower that was away", () => {
         yield* cluster.start(follower)
         expect(yield* elapse(cluster.read(follower, "n"))).toBe(`${WRITES}`)
         expect(cluster.meters(follower).snapshotsReceived).toBe(1)
-        expect(logged.filter((line) => line.includes(SEGMENT))).toHaveLength(1)
+        expect(logged.filter((line) => line.includes(SEGMENT))).toHaveLength(2)
+        yield* until(() => !MemoryDisk.exists(cluster.disks.get(leader)!, SEGMENT))
       })
   )
 })

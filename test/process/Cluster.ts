@@ -355,6 +355,25 @@ export class Cluster {
     for (const node of this.nodes) await this.leader(node)
   }
 
+  /** Compares the data of all nodes, and throws unless they agree. */
+  async compare(): Promise<void> {
+    const leader = await this.agreed()
+    const index = await eventually(async () => {
+      const reply = await leader.ask((client) => client.send("RAFT", "COMPARE"))
+      return typeof reply === "number" ? reply : undefined
+    })
+    let info: Info | undefined
+    await eventually(async () => {
+      info = await leader.ask(raftInfo)
+      const isComplete = Number(info?.["comparison_index"]) >= index &&
+        this.nodes.every(({ id }) => info!["comparison_members"]!.split(",").includes(id))
+      return isComplete || undefined
+    }, () => [JSON.stringify(info)])
+    const alarmed = this.nodes.filter(({ program }) => program.output.includes("replicas-differ"))
+    if (info!["comparison"] === "agree" && alarmed.length === 0) return
+    throw new Error(`the replicas differ: ${JSON.stringify(info)}\n${alarmed[0]?.program.output}`)
+  }
+
   /** Ends all nodes that run. */
   async stop(signal: "SIGKILL" | "SIGTERM" = "SIGTERM"): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.running && node.end(signal)))

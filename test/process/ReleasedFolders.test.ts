@@ -101,7 +101,7 @@ describe("the data folders of a released version", () => {
     ["6a32a0df", fifthLevel],
     ["729048f9", sixthLevel],
     ["a08cf7f7", seventhLevel]
-  ])("%s still contain all data", async (commit, held) => {
+  ])("%s still contain all data, and raise no alarm", async (commit, held) => {
     const folders = fileURLToPath(new URL(`../folders/${commit}`, import.meta.url))
     const cluster = await Cluster.make()
     for (const { folder, id } of cluster.nodes) {
@@ -115,5 +115,6 @@ describe("the data folders of a released version", () => {
       const found: Held = held.map(([request], at) => [request, replies[at]!])
       assert.deepStrictEqual(found, held, node.id)
     }
+    await cluster.compare()
   })
 })

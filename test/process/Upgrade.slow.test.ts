@@ -108,6 +108,7 @@ describe.each(releases)("a rolling upgrade from $commit", ({ command, commit, le
       return client.send("GET", "new")
     }))
     assert.deepStrictEqual(written, [written[0], written[0], written[0]])
+    await cluster.compare()
 
     // From now on, the old version refuses the folder without changing it.
     await second.end("SIGTERM")
@@ -152,7 +153,7 @@ describe("a rolling upgrade from 729048f9", () => {
       await cluster.leader(node)
     }
     await eventually(async () => /changed nothing/.exec(await move(cluster.nodes[0]!))?.[0])
-    await cluster.agreed()
+    await cluster.compare()
     const clients = await Promise.all(cluster.nodes.map((node) => node.connect()))
     const [first, ...others] = await Promise.all(clients.map(contentOf))
     assert.deepStrictEqual(others, [first, first])
@@ -191,6 +192,7 @@ describe("a rolling upgrade from a08cf7f7", () => {
       await cluster.agreed()
     }
     await eventually(async () => /EXECABORT.* OOM/.exec(await copy(cluster.nodes[0]!))?.[0])
+    await cluster.compare()
     await load.stop()
     await load.verify()
     const clients = await Promise.all(cluster.nodes.map((node) => node.connect()))

@@ -116,7 +116,9 @@ describe("a bug that the simulator has found does not return:", () => {
       ["a request behind two long scripts was given time for only one", "redis", 2_103_163],
       ["a write of a failed process reached the disk after the next start", "clients", 2_101_198],
       ["requests had no timeout while the disk hung before a verdict", "clients", 6_400_087],
-      ["a member released a claim in the final idle period", "clients", 6_400_050]
+      ["a member released a claim in the final idle period", "clients", 6_400_050],
+      ["late acknowledgements delayed the proof of an old copy", "cache", 6_500_666],
+      ["a peer got no checkups after a late introduction of its old process", "cache", 291]
     ] as const
   )("%s", (_, name, seed) => {
     const application = Applications.byName[name]

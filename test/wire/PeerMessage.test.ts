@@ -25,6 +25,9 @@ const vote = fc.constantFrom<Pick<VoteResponse, "granted" | "isConditional">>(
 const bytes = fc.uint8Array({ maxLength: 40 })
 const entryId = fc.tuple(term, index).map(([term, index]) => EntryId.make(term, index))
 
+const ids = fc.array(fc.string(), { maxLength: 3 })
+const maybe = <A>(value: fc.Arbitrary<A>) => fc.option(value, { nil: undefined })
+
 const snapshot = fc.record({
   id: entryId,
   configuration: Arbitraries.configuration,
@@ -76,6 +79,16 @@ const arbitraries: Arbitraries = {
   Forward: fc.record({ proposals: fc.array(bytes, { maxLength: 8 }) }),
   ForwardRefused: fc.record({ reason: fc.constantFrom("NotLeader", "Overloaded", "Gap") }),
   TimeoutNow: fc.record({ term }),
+  Checkup: fc.record({
+    id,
+    finding: maybe(fc.record({ index, digest: maybe(fc.string()) })),
+    comparison: maybe(
+      fc.record({ index, atMillis: id, members: ids, suspects: ids, outvoted: ids })
+    ),
+    compareAfter: maybe(index),
+    progress: maybe(fc.record({ applied: index, commit: index }))
+  }),
+  ClockReading: fc.record({ id, millis: fc.maxSafeNat() }),
   Moved: fc.record({ address: fc.string() }),
   Dismissed: fc.record({ term, index }),
   TransferRequest: fc.record({ id, to: fc.option(fc.string(), { nil: undefined }) }),

@@ -1,5 +1,6 @@
 /** Judges what the members have reported, and says what is wrong and what to do. */
 import { Record } from "effect"
+import * as Judgement from "../../node/checks/Judgement.js"
 import type { Member, Report } from "./Examination.js"
 import * as FigureChecks from "./FigureChecks.js"
 
@@ -18,7 +19,18 @@ export interface MemberState {
   readonly state: string
 }
 
+/** The last comparison of the replicas. */
+export interface Comparison {
+  readonly result: string
+  readonly age_seconds: number
+  readonly index: number
+  readonly members: ReadonlyArray<string>
+  readonly suspects: ReadonlyArray<string>
+  readonly outvoted: ReadonlyArray<string>
+}
+
 export interface Diagnosis {
+  readonly comparison?: Comparison | undefined
   /** One line: the most important problem, or that all is well. */
   readonly summary: string
   readonly leader: string | undefined
@@ -34,6 +46,9 @@ interface Cluster {
   readonly examined: ReadonlyArray<Examined>
   /** The members that do not answer, and to which no node that answers is connected. */
   readonly down: ReadonlyArray<Member>
+  readonly comparison: Comparison | undefined
+  /** Why `--compare` has not reached all members. */
+  readonly uncompared: string | undefined
   readonly leader: string | undefined
 }
 
@@ -106,13 +121,15 @@ const clocks: Check = ({ examined }) => {
   const millis = ahead.report.clockOffset.min - behind.report.clockOffset.max
   return millis <= CLOCK_DIFFERENCE_MILLIS ? [] : [
     `the clock of ${ahead.id} is at least ${(millis / 1000).toFixed(1)} s ahead of that of ` +
-    `${behind.id}, so keys expire early or late. Synchronize the clocks`
+    `${behind.id}, so keys may expire early or late. Synchronize the clocks`
   ]
 }
 
 /** In the order of their importance. */
 const problems: Readonly<Record<string, Check>> = {
   leader: (cluster) => cluster.leader === undefined ? [`no leader: ${whyNoLeader(cluster)}`] : [],
+  replicas: ({ comparison }) =>
+    comparison?.result === "differ" ? [Judgement.describe(comparison)] : [],
   down: ({ down }) =>
     down.map(({ failure = "no node is connected to it", id }) => `${id} is down: ${failure}`),
   connection: ofEach(({ id, report }, { down, members }) => {
@@ -135,7 +152,8 @@ const problems: Readonly<Record<string, Check>> = {
   clocks,
   "election-timeout": differing("election_timeout_ms", "--election-timeout", "Give all the same"),
   heartbeat: differing("heartbeat_ms", "--heartbeat", "Give all the same"),
-  version: differing("raftcache_version", "the version", "Complete the upgrade")
+  version: differing("raftcache_version", "the version", "Complete the upgrade"),
+  compare: ({ uncompared }) => uncompared === undefined ? [] : [uncompared]
 }
 
 const notes: Readonly<Record<string, Check>> = {
@@ -150,8 +168,20 @@ const leaderOf = (examined: ReadonlyArray<Examined>): string | undefined =>
   examined.toSorted((a, b) => figureOf(b, "current_term") - figureOf(a, "current_term"))
     .map(({ report }) => report.info["leader_id"]).find((id) => id !== "")
 
+/** The most recent and complete one that any member knows. */
+const comparisonOf = (examined: ReadonlyArray<Examined>): Comparison | undefined =>
+  examined.map(({ report: { info } }) => ({
+    result: info["comparison"] ?? "",
+    age_seconds: Number(info["comparison_age_seconds"]),
+    index: Number(info["comparison_index"]),
+    members: FigureChecks.idsOf(info["comparison_members"]),
+    suspects: FigureChecks.idsOf(info["comparison_suspects"]),
+    outvoted: FigureChecks.idsOf(info["comparison_outvoted"])
+  })).filter(({ index }) => index > 0)
+    .sort((a, b) => b.index - a.index || b.members.length - a.members.length)[0]
+
 /** At least one of `members` has a report. */
-export const of = (members: ReadonlyArray<Member>): Diagnosis => {
+export const of = (members: ReadonlyArray<Member>, uncompared?: string): Diagnosis => {
   const examined = members.filter((member): member is Examined => member.report !== undefined)
   const lists = examined.map(({ report }) => report.unconnected).filter((ids) => ids !== undefined)
   const down = members.filter(({ failure, id, report }) =>
@@ -159,9 +189,11 @@ export const of = (members: ReadonlyArray<Member>): Diagnosis => {
     (lists.length > 0 ? lists.every((ids) => ids.includes(id)) : failure !== undefined)
   )
   const leader = leaderOf(examined)
+  const comparison = comparisonOf(examined)
+  const cluster = { members, examined, down, leader, comparison, uncompared }
   const find = (checks: Readonly<Record<string, Check>>, severity: Finding["severity"]) =>
     Object.entries(checks).flatMap(([check, run]) =>
-      run({ members, examined, down, leader }).map((message) => ({ check, severity, message }))
+      run(cluster).map((message) => ({ check, severity, message }))
     )
   const found = find(problems, "problem")
   const summary = found[0] === undefined
@@ -175,5 +207,6 @@ export const of = (members: ReadonlyArray<Member>): Diagnosis => {
     address: member.address,
     state: member.report?.info["state"] ?? (down.includes(member) ? "down" : "unknown")
   }))
-  return { summary, leader, findings: [...found, ...find(notes, "note")], members: states }
+  const findings = [...found, ...find(notes, "note")]
+  return { summary, leader, findings, members: states, comparison }
 }

@@ -4,6 +4,7 @@ import type { RedisClientError } from "../../live/RedisClient.js"
 import * as CommandFlags from "../CommandFlags.js"
 import * as Flags from "../Flags.js"
 import * as Target from "../Target.js"
+import * as Comparing from "./Comparing.js"
 import * as Diagnosis from "./Diagnosis.js"
 import * as Examination from "./Examination.js"
 
@@ -19,12 +20,18 @@ const unexamined = (error: RedisClientError): Diagnosis.Diagnosis => {
 const lineOf = ({ address = "", id, state }: Diagnosis.MemberState): string =>
   `  ${id.padEnd(10)}  ${address.padEnd(24)}  ${state}\n`
 
+const describeComparison = (
+  { age_seconds, index, members, result }: Diagnosis.Comparison
+): string =>
+  `compared ${members.join(", ")} at entry ${index}, ${age_seconds} s ago: the data ${result}\n`
+
 /** The summary contains the first problem. Blocks are separated by an empty line. */
-const textOf = ({ findings, members, summary }: Diagnosis.Diagnosis): string => {
+const textOf = ({ comparison, findings, members, summary }: Diagnosis.Diagnosis): string => {
   const further = findings.filter(({ message }) => !summary.endsWith(message))
   return [
     `${summary}\n`,
     members.map(lineOf).join(""),
+    comparison === undefined ? "" : describeComparison(comparison),
     further.map(({ message, severity }) => `${severity}: ${message}\n`).join("")
   ].filter((block) => block !== "").join("\n")
 }
@@ -33,15 +40,24 @@ export const run = (
   argv: ReadonlyArray<string>
 ): Effect.Effect<void, Flags.UsageError | Unhealthy> =>
   Effect.gen(function*() {
-    const given = yield* Flags.given(argv, CommandFlags.operate)
-    const { json, ...options } = yield* Flags.read(CommandFlags.operate, given)
-    const diagnosis = yield* Effect.match(Examination.examine(yield* Target.of(options, given)), {
-      onSuccess: Diagnosis.of,
+    const given = yield* Flags.given(argv, CommandFlags.doctor)
+    const { compare, json, ...options } = yield* Flags.read(CommandFlags.doctor, given)
+    const at = yield* Target.of(options, given)
+    const uncompared = compare ? yield* Comparing.run(at) : undefined
+    const diagnosis = yield* Effect.match(Examination.examine(at), {
+      onSuccess: (members) => Diagnosis.of(members, uncompared),
       onFailure: unexamined
     })
-    const { findings, leader = "", members, summary } = diagnosis
+    const { comparison, findings, leader = "", members, summary } = diagnosis
     const count = findings.filter(({ severity }) => severity === "problem").length
-    const document = { healthy: count === 0, summary, leader_id: leader, findings, members }
+    const document = {
+      healthy: count === 0,
+      summary,
+      leader_id: leader,
+      findings,
+      members,
+      comparison
+    }
     process.stdout.write(json ? `${JSON.stringify(document)}\n` : textOf(diagnosis))
     if (count > 0) {
       return yield* new Unhealthy({ message: `found ${count} problem${count === 1 ? "" : "s"}` })

@@ -51,7 +51,7 @@ const membersAt = (at: Address) =>
     return { clusterId: String(fields["cluster_id"]), members: listOf(fields["members"]) }
   })
 
-const infoAt = (at: Address) =>
+export const infoAt = (at: Address) =>
   Effect.map(ask(at, ["INFO"]), (reply): Info =>
     Object.fromEntries(
       [...String(reply).matchAll(/^([^#:\s]+):(.*)$/gm)].map(([, name, value]) => [name, value])

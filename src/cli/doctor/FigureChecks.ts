@@ -2,6 +2,7 @@
  * The checks that need only the `INFO` of one member. Their limits are those of deploy/alerts.yml.
  * Each returns a message if it finds something. A field that an older version lacks finds nothing.
  */
+import { describeLogAhead } from "../../live/Alarms.js"
 
 export type Info = Readonly<Record<string, string>>
 
@@ -20,6 +21,8 @@ const textOf = (field: string | undefined, name: string): string | undefined =>
   new RegExp(`(?:^|,)${name}=([^,]*)`).exec(field ?? "")?.[1]
 
 const partOf = (field: string | undefined, name: string): number => Number(textOf(field, name))
+
+export const idsOf = (field = ""): ReadonlyArray<string> => field === "" ? [] : field.split(",")
 
 export const hasLongScript = (info: Info): boolean =>
   partOf(info["running_script"], "seconds") >= SCRIPT_SECONDS
@@ -41,6 +44,10 @@ export const problems: Readonly<Record<string, FigureCheck>> = {
     return hasLongScript(info) &&
       `requests to ${id} wait for the script ${textOf(script, "sha")}, which has run for ` +
         `${partOf(script, "seconds")} s. SCRIPT KILL at any node ends it and undoes its writes`
+  },
+  "log-time": (id, info) => {
+    const seconds = Number(info["log_time_ahead_seconds"])
+    return info["state"] === "leader" && seconds > 0 && describeLogAhead(seconds, id)
   },
   disk: (id, info) => {
     const free = Number(info["disk_free_bytes"]) / Number(info["disk_size_bytes"])
@@ -83,5 +90,6 @@ export const notes: Readonly<Record<string, FigureCheck>> = {
   "slow-disk": slow("sync_percentiles_usec", "syncs", "Check its disk"),
   pauses: slow("event_loop_delay_percentiles_usec", "timer delays", "Check its processor"),
   "unknown-writes": counted("unknown_writes", "writes with an unknown outcome"),
-  snapshots: counted("snapshots_failed", "failed snapshots")
+  snapshots: counted("snapshots_failed", "failed snapshots"),
+  "damaged-files": counted("damaged_files", "damaged files, a sign of a failing disk,")
 }

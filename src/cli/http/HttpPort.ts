@@ -13,6 +13,7 @@ import { codeOf } from "../../live/SystemError.js"
 import * as Members from "../../node/Members.js"
 import { Node } from "../../node/Node.js"
 import type { Endpoint } from "../../service/Endpoints.js"
+import * as NodeReports from "../NodeReports.js"
 import { History, SAMPLE_MILLIS } from "./History.js"
 import * as Routes from "./Routes.js"
 
@@ -84,7 +85,9 @@ export const open = (address: Endpoint): Effect.Effect<HttpPort, HttpPortError, 
     yield* Effect.logInfo(`serves HTTP at http://${Members.formatAddress(bound)}`)
     const attach = Effect.gen(function*() {
       const [node, monitor] = [yield* Node, yield* Monitor.current]
-      running = { node, monitor, history: yield* record(node, monitor) }
+      const catchingUp = yield* Effect.forkScoped(NodeReports.caughtUp(node))
+      const hasServed = (): boolean => catchingUp.unsafePoll() !== null
+      running = { node, monitor, hasServed, history: yield* record(node, monitor) }
     })
     return { attach }
   })

@@ -1,5 +1,6 @@
 /** Whether a load balancer should send clients to a node: the answer of `/readyz`. */
 import { Effect, Option } from "effect"
+import * as Judgement from "../../node/checks/Judgement.js"
 import type { Node, ReadOutcome, Refused } from "../../node/Node.js"
 
 /** A ready node serves a linearizable read in this time. */
@@ -12,21 +13,29 @@ const refusals: Readonly<Record<Refused["reason"], string>> = {
   Stopping: "this node is stopping"
 }
 
-/** Why the node is not ready, or nothing if it is. */
+/**
+ * Why the node is not ready, or nothing if it is. All nodes run a long script at the same time, so
+ * one that `hasServed` since its start stays ready while the replies to its requests will come.
+ */
 export const obstacle = (
-  node: Pick<Node["Type"], "read" | "status">
+  node: Pick<Node["Type"], "read" | "status">,
+  hasServed: boolean
 ): Effect.Effect<Option.Option<string>> =>
   Effect.gen(function*() {
-    const { id, membership } = node.status()
+    const { comparing, id, membership } = node.status()
     if (!membership.members.some((member) => member.id === id && member.role === "Voter")) {
       return Option.some("this node is not a voter")
+    }
+    if (comparing?.last?.outvoted.includes(id)) {
+      return Option.some(Judgement.describe(comparing.last))
     }
     const outcome = yield* Effect.timeoutOption(
       Effect.async<ReadOutcome>((resume) => node.read((each) => resume(Effect.succeed(each)))),
       READ_MILLIS
     )
     if (Option.isNone(outcome)) {
-      const { busy, leader } = node.status()
+      const { busy, leader, suspendsTimeouts } = node.status()
+      if (hasServed && suspendsTimeouts === true) return Option.none()
       const slow = busy ?? `a read takes over ${READ_MILLIS} ms`
       return Option.some(leader === undefined ? refusals.NoLeader : slow)
     }

@@ -17,14 +17,19 @@ export interface Running {
   readonly node: Node["Type"]
   readonly monitor: Monitor["Type"]
   readonly history: History
+  /** Whether the node has caught up since its start. */
+  readonly hasServed: () => boolean
 }
 
 const ok = Response.text("ok\n")
 
 const unavailable = (reason: string) => Response.text(`${reason}\n`, { status: 503 })
 
-const readiness = ({ node }: Running) =>
-  Effect.map(Readiness.obstacle(node), Option.match({ onNone: () => ok, onSome: unavailable }))
+const readiness = ({ hasServed, node }: Running) =>
+  Effect.map(
+    Readiness.obstacle(node, hasServed()),
+    Option.match({ onNone: () => ok, onSome: unavailable })
+  )
 
 const metrics = ({ monitor }: Running) =>
   Response.text(monitor.metrics(), { contentType: "text/plain; version=0.0.4; charset=utf-8" })

@@ -5,6 +5,7 @@
  */
 import type { StepsTo } from "../../base/Steps.js"
 import type { Context } from "../commands/DataCommand.js"
+import * as Levels from "../Levels.js"
 import type { Meter } from "../lua/Meter.js"
 import { ceilingOf } from "../store/Eviction.js"
 import type { Undo } from "../store/Undo.js"
@@ -95,6 +96,9 @@ export class Supervision {
     const isLong = this.#meter.total - scripts!.triedBytes > limits.trialBytes
     if (this.#trial !== undefined || !isLong) return this.#trial
     const ordinal = scripts!.trials++
-    return this.#trial = trials.current = new Trial(trials, { index, ordinal, ...this.#subject })
+    const { featureLevel, shared } = this.#context.store
+    const clients = featureLevel >= Levels.CHECKS ? shared.clients : undefined
+    this.#trial = new Trial(trials, { index, ordinal, ...this.#subject }, clients)
+    return trials.current = this.#trial
   }
 }

@@ -5,6 +5,8 @@
  * verdict, which is the first entry after the script that concerns it.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
+import type { Once } from "../clients/ClientCommand.js"
+import type { ClientTable } from "../clients/ClientTable.js"
 import * as Command from "../Command.js"
 import type { Ruling } from "../Command.js"
 
@@ -35,9 +37,16 @@ export const isKill = (words: Command.Words): boolean =>
   words.length === 2 && is(words[1]!, "kill") &&
   (is(words[0]!, "script") || is(words[0]!, "function"))
 
-const verdictIn = (bytes: Uint8Array): Command.Verdict | "Kill" | undefined => {
+/** Whether the client's write was applied before the trial, or its client had ended by then. */
+const isSpent = (write: Once, clients: ClientTable, trialIndex: number): boolean =>
+  write.client < trialIndex && write.sequence <= (clients.find(write)?.sequence ?? Infinity)
+
+const verdictIn = (
+  bytes: Uint8Array,
+  counts: (write: Once) => boolean = () => true
+): Command.Verdict | "Kill" | undefined => {
   const command = Command.decode(bytes)
-  if (command?._tag === "Once") return verdictIn(command.command)
+  if (command?._tag === "Once") return counts(command) ? verdictIn(command.command) : undefined
   if (command?._tag === "Call") return isKill(command.words) ? "Kill" : undefined
   return command?._tag === "Verdict" ? command : undefined
 }
@@ -64,11 +73,15 @@ export class Trial {
   finding: Ruling | undefined
   outcome: Outcome | undefined
   readonly #trials: Trials
+  readonly #clients: ClientTable | undefined
 
+  /** Without `clients`, every copy of a client's kill counts. */
   constructor(
     trials: Trials,
-    { call, index, ordinal, sha }: Subject & Omit<Command.Verdict, "_tag" | "ruling">
+    { call, index, ordinal, sha }: Subject & Omit<Command.Verdict, "_tag" | "ruling">,
+    clients?: ClientTable
   ) {
+    this.#clients = clients
     this.#trials = trials
     this.index = index
     this.ordinal = ordinal
@@ -112,7 +125,8 @@ export class Trial {
   }
 
   #outcomeBy(bytes: Uint8Array): Outcome | undefined {
-    const verdict = verdictIn(bytes)
+    const clients = this.#clients
+    const verdict = verdictIn(bytes, (write) => !(clients && isSpent(write, clients, this.index)))
     if (typeof verdict !== "object") return verdict
     const { index, ordinal, ruling, sha } = verdict
     if (index === this.index && ordinal === this.ordinal) return ruling

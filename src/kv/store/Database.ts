@@ -8,6 +8,7 @@
  */
 import type { Shares } from "../../base/MemoryShares.js"
 import type { Steps } from "../../base/Steps.js"
+import type { ClientTable } from "../clients/ClientTable.js"
 import type { Watched } from "../Command.js"
 import type { Key } from "../Key.js"
 import type { Limits } from "../Limits.js"
@@ -37,6 +38,7 @@ import type { Uses } from "./Uses.js"
 /** What the databases of a store have in common. Store.ts describes each member. */
 export interface Shared extends Audience {
   readonly timeMillis: number
+  readonly timeResetIndex: number
   readonly limitBytes: number
   readonly usedBytes: number
   readonly isFull: boolean
@@ -49,6 +51,7 @@ export interface Shared extends Audience {
   readonly overdue: Overdue
   readonly lookups: HitCounts
   readonly scripts: ScriptTable
+  readonly clients: ClientTable
   readonly trials: Trials
   readonly generation: number
   readonly uses: Uses

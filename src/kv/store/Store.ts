@@ -37,11 +37,12 @@ import { Undo } from "./Undo.js"
 import { Uses } from "./Uses.js"
 
 /** The replicated state, as a snapshot holds it. */
-interface Contents extends Pick<Store, Tables | "featureLevel" | "limitBytes" | "timeMillis"> {
+interface Contents extends Pick<Store, Tables | Numbers> {
   /** By the number of their database. */
   readonly keys: ReadonlyMap<number, Keys>
 }
 
+type Numbers = "featureLevel" | "limitBytes" | "timeMillis" | "timeResetIndex"
 type Tables = "clients" | "leases" | "scripts"
 
 /** The figures of keys that add up over the databases. */
@@ -55,9 +56,11 @@ export class Store extends Database implements Shared {
   readonly databases: Array<Database> = [this]
   /**
    * The log's clock: the latest time that a leader has written to the log, in milliseconds since
-   * 1970. It never goes back.
+   * 1970. Only an operator can set it back.
    */
   timeMillis = 0
+  /** The last entry that has set the log's clock back; 0 if none has. */
+  timeResetIndex = 0
   /** The feature level in force at the last log entry applied (raft/FeatureLevel.ts). */
   featureLevel = Levels.FIRST
   /**
@@ -275,6 +278,7 @@ export class Store extends Database implements Shared {
     this.scripts = loading.scripts
     this.clients = loading.clients
     this.timeMillis = loading.timeMillis
+    this.timeResetIndex = loading.timeResetIndex
     this.featureLevel = loading.featureLevel
     this.limitBytes = loading.limitBytes
     this.reports.loaded()

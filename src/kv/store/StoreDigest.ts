@@ -1,5 +1,9 @@
-/** Computes a digest of a store's contents. Tests and the simulator compare replicas by it. */
+/**
+ * The digest by which tests and the simulator compare stores of one version. It is stricter than
+ * that of running nodes (ReplicaDigest.ts), and is computed at once.
+ */
 import { Digest } from "../../base/bytes/Digest.js"
+import * as Steps from "../../base/Steps.js"
 import * as ClientTable from "../clients/ClientTable.js"
 import * as LeaseSnapshot from "../leases/LeaseSnapshot.js"
 import { typeOf } from "../types/Types.js"
@@ -28,7 +32,8 @@ export const digest = (store: Store): string => {
     const held = [...keys.all()].map((each) => [each.name, each] as const)
     for (const [name, { expiresAtMillis, revision, value }] of held.sort(byName)) {
       digest.addText(`${name.length} ${revision} ${expiresAtMillis ?? ""} ${name}`)
-      typeOf(value).addTo(digest, value)
+      digest.addText(typeOf(value).name)
+      Steps.finish(typeOf(value).addTo(digest, value))
     }
   }
   return digest.toString()

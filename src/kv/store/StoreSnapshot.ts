@@ -37,7 +37,9 @@ import * as Usage from "./Usage.js"
 const LIMIT_AT = FixedIntegers.INTEGER_BYTES
 const LEVEL_AT = LIMIT_AT + FixedIntegers.INTEGER_BYTES
 const TOKEN_AT = LEVEL_AT + FixedIntegers.INTEGER_BYTES
-const HEAD_BYTES = TOKEN_AT + FixedIntegers.INTEGER_BYTES
+/** Only if the log's clock was ever set back. */
+const RESET_AT = TOKEN_AT + FixedIntegers.INTEGER_BYTES
+const HEAD_BYTES = RESET_AT + FixedIntegers.INTEGER_BYTES
 
 const REVISION_AT = 1
 /** Offset of a key's expiration time in its snapshot part. The time is 0 if there is no TTL. */
@@ -52,7 +54,7 @@ const KEY_AT = LENGTH_AT + FixedIntegers.WORD_BYTES
 const PARTS_BYTES = 64 * 1024
 
 const encodeHead = (
-  { leases: { lastToken }, limitBytes, featureLevel: inForce, timeMillis }: Store,
+  { leases: { lastToken }, limitBytes, featureLevel: inForce, timeMillis, timeResetIndex }: Store,
   featureLevel: number
 ): Uint8Array => {
   const head = new Uint8Array(HEAD_BYTES)
@@ -60,7 +62,9 @@ const encodeHead = (
   FixedIntegers.writeInteger(limitBytes, head, LIMIT_AT)
   FixedIntegers.writeInteger(inForce, head, LEVEL_AT)
   FixedIntegers.writeInteger(lastToken, head, TOKEN_AT)
-  if (featureLevel >= Levels.LEASES) return head
+  FixedIntegers.writeInteger(timeResetIndex, head, RESET_AT)
+  if (timeResetIndex > 0) return head
+  if (featureLevel >= Levels.LEASES) return head.subarray(0, RESET_AT)
   return head.subarray(0, featureLevel >= Levels.RECORD_SIZES ? TOKEN_AT : LEVEL_AT)
 }
 
@@ -165,6 +169,7 @@ export class Loading {
   readonly scripts: ScriptTable.ScriptTable
   readonly clients = new ClientTable.ClientTable()
   timeMillis = 0
+  timeResetIndex = 0
   limitBytes = 0
   featureLevel = Levels.FIRST
   readonly #now: Omit<Usage.Now, "timeMillis">
@@ -223,6 +228,9 @@ export class Loading {
       }
       if (to - from > TOKEN_AT) {
         this.leases.lastToken = FixedIntegers.readInteger(bytes, from + TOKEN_AT)
+      }
+      if (to - from > RESET_AT) {
+        this.timeResetIndex = FixedIntegers.readInteger(bytes, from + RESET_AT)
       }
       return
     }

@@ -3,8 +3,10 @@
  * sorted sets and streams. The store needs the same of each: its packed form, its parts in a
  * snapshot, its digest and its size. None of these depends on what the items mean.
  */
+import type { Digest } from "../../base/bytes/Digest.js"
 import * as VarInt from "../../base/bytes/VarInt.js"
-import { VISIT_BYTES } from "../../base/Steps.js"
+import { over, VISIT_BYTES } from "../../base/Steps.js"
+import type { Steps } from "../../base/Steps.js"
 import { allocate, copyBytes, ENTRY_BYTES, Leaf, LEAF_LIMIT_BYTES, partOf } from "./Leaf.js"
 import { Tree } from "./Tree.js"
 import type { BeginPart, Collection, CollectionType, Packed } from "./Value.js"
@@ -169,6 +171,15 @@ const load = <A extends TreeValue>(value: A, bytes: Uint8Array, isFirst: boolean
   return value
 }
 
+function* addTo(digest: Digest, { head, trees }: TreeValue): Steps {
+  digest.addBytes(head)
+  for (const { size } of trees) digest.addNumber(size)
+  yield* over(trees.map((tree) => tree.items()), (item) => {
+    digest.addBytes(item)
+    return item.length
+  })
+}
+
 export const treeType = <A extends TreeValue, Name extends string>(
   definition: Definition<A, Name>
 ): CollectionType<A, Name> => {
@@ -209,14 +220,7 @@ export const treeType = <A extends TreeValue, Name extends string>(
       return value
     },
     copy: ({ head, trees }) => new Value(trees.map((tree) => tree.copy()), head),
-    addTo: (digest, { head, trees }) => {
-      digest.addText(name)
-      digest.addBytes(head)
-      for (const tree of trees) {
-        digest.addText(`${tree.size} items `)
-        for (const item of tree.items()) digest.addBytes(item)
-      }
-    },
+    addTo,
     partsOf: (value, begin) => partsOf(value, partKind, begin),
     load: (kind, bytes, earlier) =>
       (kind & CONTINUED) === 0 ? load(create(), bytes, true) : load(earlier(), bytes, false)

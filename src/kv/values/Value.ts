@@ -4,6 +4,7 @@
  */
 import type { Digest } from "../../base/bytes/Digest.js"
 import type { Part } from "../../base/LongPart.js"
+import type { Steps } from "../../base/Steps.js"
 import type { Account } from "./Size.js"
 import type { Shape } from "./Tree.js"
 
@@ -114,8 +115,8 @@ export interface ValueType<A extends Value = Value, Name extends string = string
   own(value: A): A
   /** Returns the value for a copy of the key. Writes to either key do not change the other. */
   copy(value: A): A
-  /** Adds the contents to `digest`. Equal values give equal digests. */
-  addTo(digest: Digest, value: A): void
+  /** Adds the contents to `digest`. Equal values give equal digests, in every version. */
+  addTo(digest: Digest, value: A): Steps | void
   /** Encodes the value for a snapshot that members at this feature level can read. */
   partsOf(value: A, begin: BeginPart, featureLevel: number): Part | Iterable<Part>
   /**

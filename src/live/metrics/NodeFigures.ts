@@ -8,6 +8,7 @@ import type { Store } from "../../kv/store/Store.js"
 import type { Meters } from "../../node/Meters.js"
 import type { MemberStatus, Status } from "../../node/Node.js"
 import { VERSION } from "../Version.js"
+import * as CheckFigures from "./CheckFigures.js"
 import { counter, decimals, gauge, group, histogram, text } from "./Figure.js"
 import type { Row, Table } from "./Figure.js"
 
@@ -178,6 +179,12 @@ const persistence: Rows = [
     "snapshots_failed_total",
     "Snapshots that it could not write.",
     ({ meters }) => meters.snapshotsFailed
+  ),
+  counter(
+    "damaged_files",
+    "damaged_files_total",
+    "Files of the data folder that it has found damaged while it ran.",
+    ({ meters }) => meters.damagedFiles
   )
 ]
 
@@ -252,15 +259,17 @@ const raft: Rows = [
   text(
     "running_script",
     "The long script for which requests wait, if any: its SHA-1, its time, and how to end it.",
-    ({ store: { trials: { current } } }) =>
-      current && `sha=${current.sha},seconds=${(current.millis / 1000).toFixed(1)},` +
+    ({ status, store: { trials: { current } } }) =>
+      current === undefined || status.hasDiverged ?
+        undefined :
+        `sha=${current.sha},seconds=${(current.millis / 1000).toFixed(1)},` +
         `end_with=${current.isDecided ? "nothing" : "SCRIPT KILL"}`
   ),
   gauge(
     "",
     "running_script_seconds",
     "For how long that script has run; 0 if there is none.",
-    ({ store }) => (store.trials.current?.millis ?? 0) / 1000
+    ({ status, store }) => status.hasDiverged ? 0 : (store.trials.current?.millis ?? 0) / 1000
   ),
   counter(
     "unknown_writes",
@@ -312,6 +321,7 @@ const raft: Rows = [
     "Their share.",
     ({ status }) => fromMemoryPercent(status)
   ),
+  ...CheckFigures.rows,
   group<Source, MemberStatus & { readonly isConnected: boolean }>("member_", "member", members, [
     text("role", "`voter`, `learner` or `leaving`.", ({ role }) => role.toLowerCase()),
     gauge(

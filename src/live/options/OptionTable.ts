@@ -252,6 +252,16 @@ export const table: Table<Checked> = {
       help: "time after which a script is stopped and undone. The leader's value counts"
     }
   },
+  compareReplicas: {
+    kind: Kinds.boolean,
+    ifWrong: "default",
+    only: OF_CACHES,
+    flag: {
+      otherwise: "yes",
+      section: "tuning",
+      help: "compare the data of the nodes once an hour, and after a node has started"
+    }
+  },
   // The default would raise the level, and that cannot be undone.
   featureLevel: {
     kind: Kinds.integer(FeatureLevel.FIRST, FeatureLevel.NEWEST),

@@ -62,6 +62,10 @@ export class LogWriter {
   #isRemoving = false
   /** The snapshots that backups read. Replaced on each change, so that a removal notices it. */
   #held: ReadonlyArray<Snapshot> = []
+  /** The snapshots that the log has begun with since the last removal. */
+  #replaced: Array<Snapshot> = []
+  /** The segments up to this number get no more writes. */
+  #retired = 0
   #isClosed = false
 
   constructor(
@@ -107,6 +111,21 @@ export class LogWriter {
     }
   }
 
+  /** The segments that a start would read, oldest first. */
+  get segments(): ReadonlyArray<Segment.LogSegment> {
+    return this.#tail.segments
+  }
+
+  /** Completes when no files are being removed. */
+  readonly removed: Effect.Effect<unknown> = Effect.suspend(() => Fiber.await(this.#removal))
+
+  /** See `FileChecks.retireLog`. */
+  retire(): Index {
+    const { lastIndex, segments } = this.#tail
+    this.#retired = this.#lastSegment().sequence
+    return Math.max(lastIndex, ...segments.map(({ beforeIndex }) => beforeIndex))
+  }
+
   /** Writes to the log; see `Storage.persist`. */
   persist(writes: ReadonlyArray<Write>, done: (exit: Exit.Exit<void, StorageError>) => void): void {
     if (this.#failure !== undefined) return done(Exit.fail(this.#failure))
@@ -114,6 +133,7 @@ export class LogWriter {
     const records = writes.map(toRecord)
     const formatVersion = Math.max(this.#tail.formatVersion, LogRecord.formatOf(records))
     const needsSegment = formatVersion > this.#tail.formatVersion ||
+      this.#lastSegment().sequence === this.#retired ||
       this.#lastSegment().sizeBytes >= this.#limitBytes
     if (needsSegment) {
       // Run this in a fiber of its own, which is never interrupted: an interrupted write would
@@ -217,7 +237,7 @@ export class LogWriter {
       for (let held = this.#held; done !== this.#tail.beginning || held !== this.#held;) {
         done = this.#tail.beginning
         held = this.#held
-        yield* SnapshotFiles.removeOlder(this.#disk, done.snapshot, held)
+        yield* SnapshotFiles.removeOlder(this.#disk, done.snapshot, held, this.#replaced.splice(0))
         yield* this.#removeSegments(done.base.index)
       }
       this.#isRemoving = false
@@ -231,7 +251,8 @@ export class LogWriter {
         const [oldest, following] = this.#tail.segments
         if (oldest === undefined || following === undefined) return
         if (following.beforeIndex > upTo) return
-        yield* this.#disk.remove(oldest.file)
+        // A repair also replaces a segment that is missing.
+        yield* Effect.catchIf(this.#disk.remove(oldest.file), isNotFound, () => Effect.void)
         // Sync after each removal, so that the remaining segments are contiguous after a power cut.
         yield* this.#disk.syncDirectory
         this.#tail = { ...this.#tail, segments: this.#tail.segments.slice(1) }
@@ -256,6 +277,7 @@ export class LogWriter {
     const grown = { sequence, file, salt, sizeBytes: sizeBytes + frameBytes, beforeIndex }
     const { formatVersion, segments } = this.#tail
     const { beginning, hardState, lastIndex } = next
+    if (beginning !== this.#tail.beginning) this.#replaced.push(this.#tail.beginning.snapshot)
     this.#tail = {
       formatVersion,
       hardState,
@@ -276,6 +298,8 @@ export class LogWriter {
     return this.#failure
   }
 }
+
+const isNotFound = ({ reason }: DiskError): boolean => reason === "NotFound"
 
 type Advanced = Omit<Tail, "formatVersion" | "segments">
 

@@ -47,6 +47,8 @@ export interface OldData {
   /** Finds the entries after the snapshot, up to `last`. */
   readonly index: LogIndex
   readonly last: EntryId
+  /** The entries for which this is false become empty ones. By default, all are kept. */
+  readonly keeps?: (entry: Entry) => boolean
 }
 
 /** Contents of a data folder of the old cluster. */
@@ -163,7 +165,7 @@ const singleMember = ({ address, id }: NewMember, old: Configuration): Configura
 
 /** Writes the log of the new cluster. It keeps the old term, but not the vote. */
 const writeLog = (
-  { index, last, term }: OldData,
+  { index, keeps = () => true, last, term }: OldData,
   source: Disk["Type"],
   snapshot: Snapshot,
   member: NewMember,
@@ -195,7 +197,9 @@ const writeLog = (
     const hardState = { term: Math.max(1, term), vote: undefined }
     let copied = snapshot.id.index
     do {
-      const append = (yield* index.read(source, copied + 1)).map(forSingleMember(member))
+      const append = (yield* index.read(source, copied + 1))
+        .map((entry) => keeps(entry) ? entry : Entries.noop(entry.term, entry.index))
+        .map(forSingleMember(member))
       yield* persist({ _tag: "Persist", seq: 0, append, hardState, truncateFrom: undefined })
       copied += append.length
     } while (copied < last.index)

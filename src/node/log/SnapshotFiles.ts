@@ -45,6 +45,9 @@ const UNSYNCED_LIMIT_BYTES = 2 * 1024 * 1024
 /** Size of one read, which covers many blocks. */
 const READ_BYTES = 4 * 1024 * 1024
 
+/** So many reads are remembered for their checksums: more than all transfers have in flight. */
+const REMEMBERED_READS = 1_024
+
 const TAKEN_PARTIAL = "taken.partial"
 const RECEIVED_PARTIAL = "received.partial"
 
@@ -68,20 +71,20 @@ export const removeOthers = (disk: Disk["Type"], current: Snapshot) =>
   removeIf(disk, (file) => isSnapshotFile(file) && file !== fileOf(current))
 
 /**
- * Removes snapshots older than `current`, except the `held` ones. Keeps newer ones, which may be
- * about to replace it.
+ * Removes the `replaced` snapshots and all that are older than `current`, except the `held` ones.
+ * Any other may be about to replace it, in a repair even one of the same entry.
  */
 export const removeOlder = (
   disk: Disk["Type"],
   current: Snapshot,
-  held: ReadonlyArray<Snapshot> = []
+  held: ReadonlyArray<Snapshot> = [],
+  replaced: ReadonlyArray<Snapshot> = []
 ) => {
   const kept = [current, ...held].map(fileOf)
   const after = fileOf(current).slice(0, INDEX_DIGITS)
-  return removeIf(
-    disk,
-    (file) => file.endsWith(SUFFIX) && !kept.includes(file) && file.slice(0, INDEX_DIGITS) <= after
-  )
+  const isOld = (file: string): boolean =>
+    file.slice(0, INDEX_DIGITS) < after || replaced.map(fileOf).includes(file)
+  return removeIf(disk, (file) => file.endsWith(SUFFIX) && !kept.includes(file) && isOld(file))
 }
 
 const removeIf = (
@@ -115,20 +118,33 @@ export const make = (
           Effect.catchTag("DiskError", (error) => Effect.fail(failure(error)))
         ),
     ...makeReceiver(disk, clean),
-    read: (snapshot, offset, lengthBytes) =>
-      Effect.suspend(() => {
-        const bytes = new Uint8Array(lengthBytes)
-        return disk.readPart(fileOf(snapshot), offset, bytes).pipe(
-          Effect.mapError(failure),
-          Effect.flatMap((count) =>
-            count === lengthBytes
-              ? Effect.succeed(bytes)
-              : corrupt(disk, snapshot, "the file is too short")
-          )
-        )
-      }),
+    read: makeReader(disk),
     load: (snapshot, addSlice) => load(disk, clusterId, snapshot, addSlice)
   }
+}
+
+const makeReader = (disk: Disk["Type"]): Snapshots["read"] => {
+  /** For each snapshot: the checksums from its start up to the ends of the latest reads. */
+  const checksums = new WeakMap<Snapshot, Map<number, number>>()
+  const isSound = (snapshot: Snapshot, offset: number, bytes: Uint8Array): boolean => {
+    const known = checksums.get(snapshot) ?? new Map<number, number>()
+    const before = offset === 0 ? 0 : known.get(offset)
+    if (before === undefined) return true
+    const [end, checksum] = [offset + bytes.length, crc32(bytes, before)]
+    checksums.set(snapshot, known.set(end, checksum))
+    if (known.size > REMEMBERED_READS) known.delete(known.keys().next().value!)
+    return end < snapshot.sizeBytes || checksum === snapshot.checksum
+  }
+  return (snapshot, offset, lengthBytes) =>
+    Effect.gen(function*() {
+      const bytes = new Uint8Array(lengthBytes)
+      const count = yield* disk.readPart(fileOf(snapshot), offset, bytes).pipe(
+        Effect.mapError(StorageFailure.ofSnapshot(disk.location))
+      )
+      if (count < lengthBytes) return yield* corrupt(disk, snapshot, "the file is too short")
+      if (isSound(snapshot, offset, bytes)) return bytes
+      return yield* corrupt(disk, snapshot, "the checksum of the file is wrong")
+    })
 }
 
 /** Writes a snapshot to a temporary file, makes it durable and renames it. */
@@ -246,7 +262,9 @@ const makeReceiver = (
         syncedBytes = 0
         checksum = 0
       }
-      if (!isNext(snapshot, offset)) return yield* corrupt(disk, snapshot, "a part is missing")
+      if (!isNext(snapshot, offset)) {
+        return yield* StorageFailure.arrivedDamaged("a part is missing")
+      }
       yield* disk.append(RECEIVED_PARTIAL, bytes)
       sizeBytes += bytes.length
       checksum = crc32(bytes, checksum)
@@ -258,7 +276,7 @@ const makeReceiver = (
   const finish = (snapshot: Snapshot) =>
     Effect.gen(function*() {
       if (!isNext(snapshot, snapshot.sizeBytes) || checksum !== snapshot.checksum) {
-        return yield* corrupt(disk, snapshot, "the snapshot was altered on the way from the leader")
+        return yield* StorageFailure.arrivedDamaged("its checksum is wrong")
       }
       yield* publish(disk, RECEIVED_PARTIAL, snapshot)
       receiving = undefined

@@ -78,7 +78,7 @@ export const fromDisk = (folder: string) => (cause: DiskError): StorageError => 
 
 /**
  * The error for a snapshot that could not be written. The log is not affected. A failed read of a
- * chunk for a follower also yields this error, which SnapshotWorker.ts then ignores.
+ * chunk for a follower also yields this error, which is not logged.
  */
 export const ofSnapshot = (location: string) => (cause: DiskError): StorageError =>
   new StorageError({
@@ -105,6 +105,14 @@ export const ofReceived = (location: string) => (cause: DiskError): StorageError
       "This node stays behind the others until it has stored the leader's snapshot. It tries " +
       "again by itself",
     cause
+  })
+
+/** The error for a snapshot that is not what the leader has described. */
+export const arrivedDamaged = (why: string): StorageError =>
+  new StorageError({
+    reason: "Corrupt",
+    message: `it did not arrive intact: ${why}. The data folder of this node is not the cause. ` +
+      "The node asks again. If that goes on, check the leader's disk, and transfer leadership"
   })
 
 /** The error if the file of known peers (KnownPeers.ts) could not be written. */

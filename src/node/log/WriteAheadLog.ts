@@ -14,6 +14,7 @@ import { Disk } from "../../service/Disk.js"
 import { Storage } from "../../service/Storage.js"
 import type { StorageError } from "../../service/Storage.js"
 import * as DataFolder from "./DataFolder.js"
+import * as FileChecks from "./FileChecks.js"
 import * as KnownPeers from "./KnownPeers.js"
 import { LogWriter } from "./LogWriter.js"
 import type { Tail } from "./LogWriter.js"
@@ -86,6 +87,7 @@ const make = (
       syncDurations: writer.syncDurations,
       snapshots: SnapshotFiles.make(disk, clusterId, blockBytes),
       holdSnapshot: (latest) => writer.hold(latest),
+      fileChecks: FileChecks.make(disk, clusterId, writer),
       knownPeers: yield* KnownPeers.make(nodeId),
       votePromise: {
         millis: () => identity.current().votePromiseMillis ?? 0,

@@ -26,6 +26,8 @@ export interface Parts {
   readonly wantReadLease: () => void
   readonly ticksSinceTurn: Ticker["ticksSinceTurn"]
   readonly wallMillis: () => number
+  /** Corrects a reading of the wall clock (checks/ClusterClock.ts). */
+  readonly correct: (wallMillis: number) => number
   readonly afterIo: AfterIo
   /** Passes a read to the node's loop. */
   readonly submit: (answer: Answer, mode: ReadMode) => void
@@ -82,14 +84,15 @@ export class DirectReads {
    * The `Readable.nowMillis` of a read at this very moment. Undefined if the state machine is not
    * as current as `mode` requires.
    */
-  #readAt(mode: ReadMode, keys: Keys, nowMillis: number): number | undefined {
+  #readAt(mode: ReadMode, keys: Keys, wallMillis: number): number | undefined {
     const shown = this.#parts.shown()
     if (shown === undefined) return undefined
+    const nowMillis = this.#parts.correct(wallMillis)
     if (mode === "stale") return nowMillis
     const state = this.#parts.state()
     if (mode === "lease" && state.role !== "Leader") return undefined
     // The process may have been paused since the last turn, so the core's time is not enough.
-    const ticks = this.#parts.ticksSinceTurn(nowMillis)
+    const ticks = this.#parts.ticksSinceTurn(wallMillis)
     const horizon = ticks === undefined ? undefined : ReadLease.horizon(state, ticks)
     if (horizon === undefined) return undefined
     const logMillis = this.#parts.unapplied.timeIfUntouched(state.log, shown, horizon, keys)

@@ -21,6 +21,9 @@ export const PENDING_TRANSFERS = 64
 /** How long a stopping leader tries to transfer its leadership, in election timeouts. */
 export const DRAIN_ELECTION_TIMEOUTS = 2
 
+/** How often a leader with wrong data tries to, in election timeouts. Each try holds up writes. */
+const RESIGN_ELECTION_TIMEOUTS = 10
+
 export type Answer = (outcome: TransferOutcome) => void
 
 interface Own {
@@ -55,6 +58,7 @@ export class Transfers {
   #drainUntil: number | undefined
   /** No requests are sent before this time, in ticks. Each retry waits for the next tick. */
   #heldUntil = 0
+  #resignAt = 0
 
   /** Number of pending requests that were made on this node. */
   get pending(): number {
@@ -99,6 +103,13 @@ export class Transfers {
     if (role !== "Leader" || this.#drainUntil === undefined || transfer !== undefined) return
     this.#drainRef = core.newRef()
     core.step({ _tag: "TransferLeadership", ref: this.#drainRef, to: undefined })
+  }
+
+  /** Transfers the leadership, if this node has it. Called in each turn while it should not. */
+  resign({ config, now, role }: State, core: CorePort): void {
+    if (role !== "Leader" || now < this.#resignAt) return
+    this.#resignAt = now + RESIGN_ELECTION_TIMEOUTS * config.electionTimeoutTicks
+    core.step({ _tag: "TransferLeadership", ref: core.newRef(), to: undefined })
   }
 
   /** Passes a peer's request to this node's core, unless the request is already in progress. */

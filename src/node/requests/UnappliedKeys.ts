@@ -64,11 +64,13 @@ export class UnappliedKeys {
   #examine(log: Log, index: Index): void {
     const entry = log.at(index)!
     this.#examined = EntryIds.make(entry.term, index)
-    const command = entry.kind === "Command" ? Proposal.decode(entry.bytes)?.command : undefined
+    const command = Proposal.commandIn(entry)
     const footprint = command === undefined ? NOTHING : this.#footprintOf?.(command)
     if (footprint === undefined || this.#touchedAt.size + footprint.keys.length > REMEMBERED_KEYS) {
       this.#touchedAt.clear()
       this.#allTouchedAt = index
+      // The entry may set the time back.
+      this.#timeMillis = 0
       return
     }
     for (const key of footprint.keys) this.#touchedAt.set(key, index)

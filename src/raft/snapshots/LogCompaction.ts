@@ -10,7 +10,7 @@
  */
 import * as EntryId from "../EntryId.js"
 import type { EntryId as Id, Index } from "../EntryId.js"
-import type { Ref, SnapshotNotTaken, SnapshotTaken } from "../Event.js"
+import type { SnapshotNotTaken, SnapshotTaken, WantSnapshot } from "../Event.js"
 import * as Log from "../Log.js"
 import * as LogTail from "../LogTail.js"
 import * as EffectiveConfiguration from "../membership/EffectiveConfiguration.js"
@@ -77,8 +77,9 @@ export const applied = (step: Step, before: Index, workBytes: number): void => {
  * Handles a local request to take a snapshot. If a snapshot is already being taken, the request is
  * answered when that snapshot is durable.
  */
-export const wanted = (step: Step, ref: Ref): void => {
+export const wanted = (step: Step, { isRepair, ref }: WantSnapshot): void => {
   const { next } = step
+  if (isRepair && next.applied > 0) change(next, { isRepair })
   change(next, { isWanted: true, waiting: [...next.snapshots.waiting, ref], retryAt: next.now })
   consider(step)
 }
@@ -132,10 +133,10 @@ const remainingEntries = ({ applied: index, config: { limits }, snapshots }: Sta
 /** Requests a snapshot if one is due and the state machine is not applying entries. */
 export const consider = (step: Step): void => {
   const { next } = step
-  const { bytesSince, latest, retryAt, taking, unreadable } = next.snapshots
+  const { bytesSince, isRepair, latest, retryAt, taking, unreadable } = next.snapshots
   if (hasUnreadable(next) && unreadable <= latest.id.index) compact(step)
   if (taking !== undefined || next.applying !== next.applied || !isDue(next)) return
-  if (next.applied === latest.id.index) return settle(step, latest.id.index)
+  if (next.applied === latest.id.index && !isRepair) return settle(step, latest.id.index)
   const term = Log.termAt(next.log, next.applied)
   if (next.now < retryAt || term === undefined) return
   const configuration = EffectiveConfiguration.asOf(next, next.applied)
@@ -152,7 +153,7 @@ export const consider = (step: Step): void => {
 const refuse = (step: Step): void => {
   const { next } = step
   for (const ref of next.snapshots.waiting) Steps.reply(step, ref, { _tag: "SnapshotFailed" })
-  change(next, { isWanted: false, waiting: [] })
+  change(next, { isWanted: false, isRepair: false, waiting: [] })
 }
 
 /**
@@ -170,7 +171,7 @@ const settle = (step: Step, index: Index): void => {
   for (const ref of next.snapshots.waiting) {
     Steps.reply(step, ref, { _tag: "SnapshotDurable", index })
   }
-  change(next, { isWanted: false, waiting: [] })
+  change(next, { isWanted: false, isRepair: false, waiting: [] })
 }
 
 const isTaking = (next: Draft, id: Id): boolean =>
@@ -182,7 +183,7 @@ export const taken = (step: Step, { snapshot }: SnapshotTaken): void => {
   if (taking === undefined || !isTaking(next, snapshot.id)) return
   change(next, { taking: undefined, failures: 0 })
   // Keep `latest` if it is newer: a snapshot from a leader may have been installed in the meantime.
-  if (snapshot.id.index > latest.id.index) {
+  if (snapshot.id.index >= latest.id.index) {
     change(next, { latest: snapshot, bytesSince: bytesSince - taking.bytesSince })
     compact(step)
     SnapshotSending.supersede(step)
@@ -221,7 +222,7 @@ const compact = (step: Step): void => {
 
 /** Index of the last entry to remove. The entries between it and the snapshot stay in the log. */
 const trailingFrom = (next: Draft, index: Index): Index => {
-  if (hasUnreadable(next)) return index
+  if (hasUnreadable(next) || next.snapshots.isRepair) return index
   const { config: { limits }, log } = next
   let upTo = index
   let bytes = 0

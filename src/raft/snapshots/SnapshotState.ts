@@ -32,6 +32,8 @@ export interface Snapshotting {
   readonly taking: { readonly id: EntryId; readonly bytesSince: number } | undefined
   /** Whether a snapshot was requested on this node, or must be retried after a failure. */
   readonly isWanted: boolean
+  /** Whether that snapshot replaces damaged files (`WantSnapshot.isRepair`). */
+  readonly isRepair?: boolean
   /** The last applied entry that could not be read from the disk; 0 if there is none. */
   readonly unreadable: Index
   readonly waiting: ReadonlyArray<Ref>
@@ -53,6 +55,7 @@ export const begin = (latest: Snapshot): Snapshotting => ({
   bytesSince: 0,
   taking: undefined,
   isWanted: false,
+  isRepair: false,
   unreadable: 0,
   waiting: [],
   failures: 0,

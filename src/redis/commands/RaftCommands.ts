@@ -10,6 +10,7 @@ import type { TransferFailure } from "../../raft/Action.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as ClientLink from "../server/ClientLink.js"
 import { IDLE_LIMIT_MILLIS } from "../state/Downloads.js"
+import * as CheckCommands from "./CheckCommands.js"
 import { container, entriesOf, matches, quotable, textOf, wrongArity } from "./Command.js"
 import type { RedisCommand, Run, Task } from "./Command.js"
 import * as MemberCommands from "./MemberCommands.js"
@@ -221,6 +222,7 @@ const subcommands: ReadonlyArray<RedisCommand> = [
     "Sets or returns the consistency of reads on this connection.",
     { flags: ["fast"] }
   ),
+  ...CheckCommands.subcommands,
   ClientLink.command,
   {
     ...OWN,

@@ -90,6 +90,7 @@ export const machineOf = (store: Store.Store): Machine => {
     meetsOverdue: (query, nowMillis) => CacheMachine.meetsOverdue(store, query, nowMillis),
     footprint: Footprint.of,
     trials: CacheMachine.trials(store),
+    comparable: CacheMachine.comparable(store),
     keysRead,
     digest: () => {
       for (const { ownKeys } of store.databases) ownKeys.check()
@@ -159,6 +160,10 @@ const describe = ({ bytes }: Request): string => {
       return `a command of ${bytes.length} bytes in an unknown format`
     case "Time":
       return `time ${command.millis} ms`
+    case "ResetTime":
+      return `set the time back to ${command.millis} ms`
+    case "Compare":
+      return "compare the replicas"
     case "Memory": {
       const evicted = command.evicted.map(({ database, key }) => key + where(database)).join(" ")
       return `memory limit ${command.limitBytes || "none"}, evict ${evicted || "no key"}`

@@ -75,6 +75,13 @@ const apply = (state: State, command: Command.Command, place: Place): Uint8Array
   switch (command._tag) {
     case "Time":
       return advance(state, command.millis, place.index)
+    case "Compare":
+      return EncodedReply.ok
+    case "ResetTime": {
+      const aheadMillis = Math.max(0, state.nowMillis - command.millis)
+      state.nowMillis -= aheadMillis
+      return EncodedReply.integer(aheadMillis)
+    }
     case "Memory":
       return limit(state, command)
     case "Call": {

@@ -75,6 +75,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     requestTimeoutMillis,
     limits,
     rest,
+    scrubMillis: scenario.audit?.scrubMillis,
     step: new RetryOracle(world).watch(oracles.restores.watchSteps(step))
   }).pipe(Layer.provide(Layer.merge(ports, machine)))
 }

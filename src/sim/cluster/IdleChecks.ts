@@ -34,9 +34,9 @@ export const check = ({ hosts, oracles, world }: Parts, members: ReadonlyArray<n
  * (`Chore` in service/StateMachine.ts). Always true while an application holds a lease: leases
  * expire by a monotonic timer (`Chore.elected`), and this check cannot read that timer.
  */
-export const isDue = ({ clock, replica }: Host, withinMillis: number): boolean => {
+export const isDue = ({ node, replica }: Host, withinMillis: number): boolean => {
   const { chores = [], store } = replica?.machine ?? {}
-  const nowMillis = clock.service.unsafeCurrentTimeMillis()
+  const nowMillis = node!.status().nowMillis!
   return store?.leases.isEmpty === false ||
     chores.some(({ dueMillis, elected }) =>
       elected === undefined && dueMillis(nowMillis) < nowMillis + withinMillis

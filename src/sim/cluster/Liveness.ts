@@ -20,6 +20,7 @@ import type { SimNetwork } from "../network/SimNetwork.js"
 import type { Oracles } from "../oracles/Oracles.js"
 import type { RedisClients } from "../redis/RedisClients.js"
 import type { QueueUsers } from "../types/QueueUsers.js"
+import { Audit } from "./Audit.js"
 import { Backlog } from "./Backlog.js"
 import type { Clients } from "./Clients.js"
 import { Handover, HANDOVER_TIMEOUTS } from "./Handover.js"
@@ -67,7 +68,14 @@ const CHORE_TIMEOUTS = 2 * QUIET_TIMEOUTS
  */
 const QUIET_MESSAGES = 6
 
-type Stage = "electing" | "changing leader" | "becoming idle" | "last requests" | "quiet" | "over"
+type Stage =
+  | "electing"
+  | "changing leader"
+  | "becoming idle"
+  | "last requests"
+  | "quiet"
+  | "audit"
+  | "over"
 
 export interface Parts {
   readonly world: World
@@ -99,11 +107,14 @@ export class Liveness {
   #messagesAtQuiet = 0
   #termAtQuiet = 0
   #settingsAtQuiet = ""
+  readonly #audit: Audit
+  #auditing: Iterator<undefined> | undefined
 
   constructor(parts: Parts) {
     this.#parts = parts
     this.#scenario = parts.world.scenario
     this.#network = new LivenessNetwork(parts.world, parts.network)
+    this.#audit = new Audit(parts)
     this.#terms = new TermCount(parts.hosts.length)
   }
 
@@ -114,6 +125,7 @@ export class Liveness {
   schedule(): void {
     const { timeline } = this.#parts.world
     timeline.at(this.#scenario.safetyMicros, NO_NODE, "faults end", () => this.#begin())
+    this.#audit.schedule()
   }
 
   #begin(): void {
@@ -221,6 +233,8 @@ export class Liveness {
       case "quiet":
         if (age < QUIET_TIMEOUTS * timeoutMicros) return
         return this.#hasChangedSettings() ? this.#enter("last requests") : this.#checkQuiet(age)
+      case "audit":
+        return this.#auditing!.next().done === true ? this.#enter("over") : undefined
       case "over":
         return
     }
@@ -427,7 +441,8 @@ export class Liveness {
     if (this.#parts.oracles.members.last.index > 0) {
       world.marks.hit("healthy majority converged after a change of members")
     }
-    this.#stage = "over"
+    this.#auditing = this.#audit.finish(this.#members(), hosts[this.#leader()!]!)
+    this.#stage = this.#scenario.audit === undefined ? "over" : "audit"
   }
 
   #healthyTerm(): number {

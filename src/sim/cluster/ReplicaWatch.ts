@@ -3,7 +3,8 @@
  * and every snapshot that it takes or restores.
  */
 import type { StepsTo } from "../../base/Steps.js"
-import type { StateMachine, Trial, Trials } from "../../service/StateMachine.js"
+import type { Key } from "../../kv/Key.js"
+import type { Comparable, StateMachine, Trial, Trials } from "../../service/StateMachine.js"
 import { choresOf, eventsOf } from "../Application.js"
 import type { Machine } from "../Application.js"
 import type { Marks } from "../engine/Marks.js"
@@ -17,6 +18,8 @@ export interface Replica {
   isChanging: boolean
   /** How often the node has found a command on trial for which its requests may still wait. */
   trialsSeen?: number
+  /** Whether comparisons see one more key in it. No oracle does. */
+  isOdd?: boolean
 }
 
 const watchedTrials = (
@@ -49,6 +52,19 @@ const watchedTrials = (
     }
   }
 }
+
+const PLANTED = "planted" as Key
+
+const withPlantedKey = (replica: Replica, comparable: Comparable): Comparable => ({
+  ...comparable,
+  digest: () => {
+    const keys = replica.isOdd === true ? replica.machine.store!.ownKeys : undefined
+    keys?.set(PLANTED, new Uint8Array(), { revision: 1, expiresAtMillis: undefined, usage: 0 })
+    const steps = comparable.digest()
+    keys?.delete(PLANTED)
+    return steps
+  }
+})
 
 function* watched(
   left: StepsTo<Uint8Array>,
@@ -110,6 +126,7 @@ export const make = (
     ...(machine.trials === undefined
       ? {}
       : { trials: watchedTrials(node, replica, machine.trials, oracles) }),
+    ...machine.comparable && { comparable: withPlantedKey(replica, machine.comparable) },
     chores: choresOf(machine)
   }
 }

@@ -33,6 +33,19 @@ export const rot: Damage = (medium, durable, pick) => {
   return true
 }
 
+/** Like `rot`, but only in the files that a running node checks. Returns the name of the file. */
+export const rotInUse = (
+  medium: MemoryDisk.MemoryDisk,
+  durable: Durable,
+  pick: (count: number) => number,
+  isInUse: (name: string) => boolean
+): string | undefined => {
+  const isChecked = (name: string): boolean => /\.(log|snapshot)$/.test(name) && isInUse(name)
+  const file = pickDurable(medium, durable, pick, 1, isChecked)
+  if (file !== undefined) MemoryDisk.flipBit(medium, file.name, pick(8 * file.upTo))
+  return file?.name
+}
+
 /** Flips one bit of the last write to the log. */
 export const rotLast: Damage = (medium, { before, synced }, pick) => {
   const name = lastSegment(medium)
@@ -75,12 +88,13 @@ const pickDurable = (
   medium: MemoryDisk.MemoryDisk,
   { before }: Durable,
   pick: (count: number) => number,
-  leastBytes: number
+  leastBytes: number,
+  isWanted: (name: string) => boolean = () => true
 ): DurableFile | undefined => {
   const last = lastSegment(medium)
   const files = [...MemoryDisk.fileNames(medium)].sort().map((name): DurableFile => {
     const whole = MemoryDisk.sizeBytes(medium, name)
     return { name, upTo: name === last ? Math.min(whole, before.get(name) ?? 0) : whole }
-  }).filter(({ upTo }) => upTo >= leastBytes)
+  }).filter(({ name, upTo }) => upTo >= leastBytes && isWanted(name))
   return files[pick(files.length)]
 }

@@ -198,6 +198,20 @@ export class SimDisk {
     return this.#damage(isLast ? DiskDamage.rotLast : DiskDamage.rot)
   }
 
+  /**
+   * Flips one bit of the log or of a snapshot. Returns a
+   * function that tells whether that file is gone; undefined if there is nothing to damage.
+   */
+  rotInUse(isInUse: (name: string) => boolean = () => true): (() => boolean) | undefined {
+    const pick = (count: number): number => this.#world.chooser.pick("disk", count)
+    const durable = { synced: this.#synced, before: this.#before }
+    const name = DiskDamage.rotInUse(this.#medium, durable, pick, isInUse)
+    if (name === undefined) return undefined
+    this.#isDamaged = true
+    const file = MemoryDisk.open(this.#medium, name)
+    return () => MemoryDisk.open(this.#medium, name) !== file
+  }
+
   /** Moves the content of one sector to the place of another, and leaves zeros in its old place. */
   misdirect(): boolean {
     return this.#damage(DiskDamage.misdirect)

@@ -5,6 +5,11 @@
 export const required = [
   "leader changed",
   "entries truncated",
+  "replicas compared",
+  "planted difference found",
+  "damaged file mended",
+  "wrong clock outvoted",
+  "time of the log set back",
   "entries read back for a follower",
   "entries read back to be applied",
   "read of the log overtaken",

@@ -4,6 +4,11 @@
  * fast or too slow.
  */
 import { Clock, Duration, Effect } from "effect"
+import {
+  READING_MILLIS,
+  ROUND_TRIP_LIMIT_MILLIS,
+  TOLERANCE_MILLIS
+} from "../../node/checks/ClusterClock.js"
 import type { ClockConditions } from "../faults/Scenario.js"
 import type { Timeline } from "./Timeline.js"
 
@@ -21,27 +26,42 @@ export const drifted = (micros: number, driftPartsPerMillion: number): number =>
 
 const dateOf = (micros: number): number => EPOCH_MILLIS + Math.floor(micros / 1_000)
 
+/**
+ * The least and the greatest error of the times that nodes use. If clocks are far apart, a node may
+ * use a reading of another one, which has aged on its way and is carried on by its own drift.
+ */
+const errorsOf = (clocks: ReadonlyArray<SimClock>, micros: number): SimClock["errorMillis"] => {
+  const least = Math.min(...clocks.map(({ errorMillis }) => errorMillis.least))
+  const most = Math.max(...clocks.map(({ errorMillis }) => errorMillis.most))
+  const drift = Math.max(...clocks.map((clock) => Math.abs(clock.drift))) / MILLION
+  const driftMillis = 2 + Math.ceil(2 * drift * Math.min(READING_MILLIS, micros / 1_000))
+  const lateMillis = ROUND_TRIP_LIMIT_MILLIS + driftMillis
+  return most - least + lateMillis <= TOLERANCE_MILLIS
+    ? { least, most }
+    : { least: least - lateMillis, most: most + driftMillis }
+}
+
 /** The true time `micros` by the slowest that any of these clocks has been so far. */
 export const earliestAt = (clocks: ReadonlyArray<SimClock>, micros: number): number =>
-  dateOf(micros) + Math.min(...clocks.map(({ errorMillis }) => errorMillis.least))
+  dateOf(micros) + errorsOf(clocks, micros).least
 
 /** The true time `micros` by the fastest that any of these clocks has been so far. */
 export const latestAt = (clocks: ReadonlyArray<SimClock>, micros: number): number =>
-  dateOf(micros) + Math.max(...clocks.map(({ errorMillis }) => errorMillis.most))
+  dateOf(micros) + errorsOf(clocks, micros).most
 
 export class SimClock {
   /** By how much the wall clock was ahead of the true time, in all its readings so far. */
   readonly errorMillis: { least: number; most: number }
   readonly #timeline: Timeline
   readonly #owner: number
-  readonly #drift: number
+  readonly drift: number
   #skewMillis: number
   readonly service: Clock.Clock
 
   constructor(timeline: Timeline, owner: number, conditions: ClockConditions) {
     this.#timeline = timeline
     this.#owner = owner
-    this.#drift = conditions.driftPartsPerMillion
+    this.drift = conditions.driftPartsPerMillion
     this.#skewMillis = conditions.skewMillis
     this.errorMillis = { least: conditions.skewMillis, most: conditions.skewMillis }
     this.service = {
@@ -60,7 +80,7 @@ export class SimClock {
   }
 
   #monotonicMicros(): number {
-    return drifted(this.#timeline.nowMicros, this.#drift)
+    return drifted(this.#timeline.nowMicros, this.drift)
   }
 
   #wallMillis(): number {
@@ -74,7 +94,7 @@ export class SimClock {
   /** Sleeps until the node's own clock has advanced by at least `duration`. */
   #sleep(duration: Duration.Duration): Effect.Effect<void> {
     const micros = Math.max(0, Math.ceil(Duration.toMillis(duration) * 1_000))
-    const trueMicros = Math.ceil(micros * MILLION / (MILLION + this.#drift)) + 1
+    const trueMicros = Math.ceil(micros * MILLION / (MILLION + this.drift)) + 1
     return Effect.async<void>((resume) => {
       const timer = this.#timeline.after(
         trueMicros,

@@ -288,7 +288,7 @@ export class FaultInjector {
         this.#operator.changeMembers(host, trouble, this.#hosts, this.leader())
         return nothing
       case "Rot":
-        return this.#damage(host, () => disk.rot(trouble.isLast === true))
+        return this.#rot(host, trouble)
       case "Misdirect":
         return this.#damage(host, () => disk.misdirect())
       case "Wipe":
@@ -408,6 +408,12 @@ export class FaultInjector {
       this.#pauses[host.number] = Math.max(0, this.#pauses[host.number]! - 1)
       if (this.#pauses[host.number] === 0) host.resume()
     }
+  }
+
+  #rot(host: Host, { isInUse, isLast }: Extract<FaultKind, { readonly _tag: "Rot" }>): Undo {
+    if (isInUse !== true) return this.#damage(host, () => host.disk.rot(isLast === true))
+    host.disk.rotInUse()
+    return nothing
   }
 
   #damage(host: Host, damage: () => void): Undo {

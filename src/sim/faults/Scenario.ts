@@ -186,9 +186,10 @@ export type FaultKind =
   | { readonly _tag: "Jump"; readonly node: Target; readonly millis: number }
   /**
    * The machine loses power, and one bit of its synced data flips permanently. With `isLast` the
-   * bit is in the last write to the Raft log, otherwise elsewhere.
+   * bit is in the last write to the Raft log, otherwise elsewhere. With `isInUse` the node keeps
+   * running, and the bit is in its log or its snapshot.
    */
-  | { readonly _tag: "Rot"; readonly node: number; readonly isLast?: true }
+  | { readonly _tag: "Rot"; readonly node: number; readonly isLast?: true; readonly isInUse?: true }
   /** The machine loses power, and one disk sector is permanently overwritten with another. */
   | { readonly _tag: "Misdirect"; readonly node: number }
   /** The machine loses power, and restarts with an empty disk. */
@@ -285,6 +286,9 @@ export interface Start {
   readonly address?: string
 }
 
+/** What is made wrong at the end of a run: a replica, a file, or the leader's clock. */
+export const DRILLS = ["difference", "rot", "clock"] as const
+
 /** Everything about a run that is decided before it begins. */
 export interface Scenario {
   readonly seed: number
@@ -333,6 +337,13 @@ export interface Scenario {
   readonly loadUsers?: number
   /** Number of Redis clients (redis/RedisClients.ts). Without it, nodes run no Redis server. */
   readonly redisClients?: number
+  /** How the checks that nodes make of themselves are tried (cluster/Audit.ts). */
+  readonly audit?: {
+    readonly compareAtMicros: ReadonlyArray<number>
+    readonly drill?: typeof DRILLS[number]
+    /** How often nodes check their files. The drill `rot` needs it. */
+    readonly scrubMillis?: number
+  }
   /** Sorted by time. */
   readonly faults: ReadonlyArray<Fault>
   /** Sorted by time. */

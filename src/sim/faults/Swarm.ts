@@ -25,6 +25,7 @@ import type {
   Scenario,
   Schedule
 } from "./Scenario.js"
+import * as SwarmAudits from "./SwarmAudits.js"
 import * as SwarmElections from "./SwarmElections.js"
 import * as SwarmFaults from "./SwarmFaults.js"
 import * as SwarmLeaseHolders from "./SwarmLeaseHolders.js"
@@ -145,7 +146,7 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
       Dice.make(seed, "memory"),
       SwarmMembers.tune(Dice.make(seed, "members"), drawn)
     )
-  const varied = vary(scenario, isLeaseTest)
+  const varied = SwarmAudits.tune(Dice.make(seed, "audits"), vary(scenario, isLeaseTest))
   const complete = hasOutsiders ? withOutsiders(application, varied) : varied
   return readsLocally ? SwarmLocalReads.tune(localReads, complete, application) : complete
 }

@@ -87,6 +87,10 @@ const describeOperatorMessage = (message: PeerMessage.OperatorMessage): string =
       const words = [...add.map(({ id }) => `add ${id}`), ...remove.map((id) => `remove ${id}`)]
       return `change members: ${words.join(", ")}, if unchanged since entry ${expected}`
     }
+    case "Checkup":
+      return `checkup: digest ${message.finding?.digest ?? "none"}; what is your clock?`
+    case "ClockReading":
+      return `clock: ${message.millis} ms`
     case "MembershipResponse":
       return `answered about the members: ${message.outcome._tag}`
     case "TransferRequest":

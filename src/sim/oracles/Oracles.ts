@@ -91,6 +91,8 @@ export class Oracles {
   readonly commands: Array<Applied> = []
   /** The terms whose leader has sent `TimeoutNow`. */
   readonly handedOver = new Set<Term>()
+  /** Whether a difference between the replicas has been planted (cluster/Audit.ts). */
+  mayDiffer = false
 
   constructor(world: World) {
     const { nodes } = world.scenario
@@ -415,6 +417,13 @@ export class Oracles {
       if (message._tag === "SnapshotChunk") {
         const { id } = message.snapshot
         VerdictOracle.checkSent(this.#world, from, id.index, this.#durable[from]!, this.committed)
+      }
+      if (message._tag === "Checkup" && message.comparison?.suspects.length && !this.mayDiffer) {
+        const { index, suspects } = message.comparison
+        this.#world.violate(
+          "no-false-alarm",
+          `${nodeId(from)} suspects ${suspects} at index ${index}`
+        )
       }
       if ("round" in message) {
         const key = `${nodeId(from)} ${message.term}`

@@ -61,6 +61,7 @@ export class StorageOracle {
       recovered: service.recovered,
       releaseLog: service.releaseLog,
       readEntries: service.readEntries,
+      ...service.fileChecks && { fileChecks: service.fileChecks },
       knownPeers: service.knownPeers,
       votePromise: service.votePromise,
       hasRejoined: Effect.suspend(() => {

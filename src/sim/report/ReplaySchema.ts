@@ -8,7 +8,7 @@ import * as Latin1 from "../../base/bytes/Latin1.js"
 import { policies } from "../../kv/store/MemoryPolicy.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import { defaultLimits } from "../../raft/State.js"
-import { APPLICATIONS } from "../faults/Scenario.js"
+import { APPLICATIONS, DRILLS } from "../faults/Scenario.js"
 import type * as Sim from "../faults/Scenario.js"
 
 /** Maximum number of nodes. A run with more would take too long to be useful. */
@@ -150,7 +150,8 @@ const FaultKind = Schema.Union(
   Schema.TaggedStruct("Jump", { node: Target, millis: SignedMillis }),
   Schema.TaggedStruct("Rot", {
     node: Count,
-    isLast: Schema.optionalWith(Schema.Literal(true), { exact: true })
+    isLast: Schema.optionalWith(Schema.Literal(true), { exact: true }),
+    isInUse: Schema.optionalWith(Schema.Literal(true), { exact: true })
   }),
   Schema.TaggedStruct("Misdirect", { node: Count }),
   Schema.TaggedStruct("Wipe", { node: Count }),
@@ -265,6 +266,14 @@ export const Scenario = Schema.Struct({
   queueUsers: Schema.optionalWith(Schema.Int.pipe(Schema.between(0, QUEUE_USERS_LIMIT)), {
     exact: true
   }),
+  audit: Schema.optionalWith(
+    Schema.Struct({
+      compareAtMicros: Schema.Array(Micros),
+      drill: Schema.optionalWith(Schema.Literal(...DRILLS), { exact: true }),
+      scrubMillis: Schema.optionalWith(Schema.Int.pipe(Schema.positive()), { exact: true })
+    }),
+    { exact: true }
+  ),
   loadUsers: Schema.optionalWith(Schema.Int.pipe(Schema.between(0, QUEUE_USERS_LIMIT)), {
     exact: true
   }),

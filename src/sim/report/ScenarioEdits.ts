@@ -78,6 +78,7 @@ const conditions: ReadonlyArray<Edit> = [
   (scenario) => scenario.queueUsers === undefined ? scenario : { ...scenario, queueUsers: 0 },
   (scenario) => Struct.omit(scenario, "clientProcesses"),
   (scenario) => Struct.omit(scenario, "loadUsers"),
+  (scenario) => Struct.omit(scenario, "audit"),
   (scenario) => Struct.omit(scenario, "redisClients"),
   (scenario) => ({ ...scenario, starts: [] }),
   (scenario) => ({

@@ -191,6 +191,11 @@ export const invariants: Readonly<Record<string, string>> = {
   "leader-completeness": "a leader holds everything that was committed before its term",
   "linearizable": "every answer is the one that a single, unreplicated machine could have given",
   "lives-its-ttl": "a key lives at least its TTL, counted from when its client sent the command",
+  "clock-outvoted": "one wrong clock does not move the log's time, and an operator can set it back",
+  "no-false-alarm": "a comparison of equal replicas raises no alarm",
+  "difference-found":
+    "every member learns whether the replicas agree, and one that differs does not lead",
+  "rot-mended": "a running node replaces a damaged file, and starts again",
   "no-expired-read": "no read returns a key or a field that has expired",
   "ticks-within-time": "a node never counts more time than has passed",
   "liveness": "a majority without faults elects a leader, answers all requests and becomes idle",

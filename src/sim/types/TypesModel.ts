@@ -13,11 +13,20 @@ import * as CacheApplication from "../cache/CacheApplication.js"
 
 const NO_VERDICT = EncodedReply.error("the log has no verdict for this script")
 
-const outcomeBy = (bytes: Uint8Array, trial: Trial): Outcome | undefined => {
+/** The first feature level at which a client's kill does not count again. */
+const KILLS_ONCE_SINCE = 8
+
+const outcomeBy = (bytes: Uint8Array, trial: Trial, store: Store): Outcome | undefined => {
   const command = Command.decode(bytes)
   switch (command?._tag) {
-    case "Once":
-      return outcomeBy(command.command, trial)
+    case "Once": {
+      const row = store.clients.find(command)
+      const isNew = row === undefined
+        ? command.client > trial.index
+        : command.sequence > row.sequence
+      const counts = isNew || store.featureLevel < KILLS_ONCE_SINCE
+      return counts ? outcomeBy(command.command, trial, store) : undefined
+    }
     case "Call": {
       const words = command.words.map((word) => Latin1.decode(word, 0, word.length))
       return /^(script|function),kill$/i.test(words.join()) ? "Kill" : undefined
@@ -32,9 +41,13 @@ const outcomeBy = (bytes: Uint8Array, trial: Trial): Outcome | undefined => {
   }
 }
 
-const outcomeIn = (log: ReadonlyArray<Committed>, trial: Trial): Outcome | undefined => {
+const outcomeIn = (
+  log: ReadonlyArray<Committed>,
+  trial: Trial,
+  store: Store
+): Outcome | undefined => {
   for (const { command, index } of log) {
-    const outcome = index > trial.index ? outcomeBy(command, trial) : undefined
+    const outcome = index > trial.index ? outcomeBy(command, trial, store) : undefined
     if (outcome !== undefined) return outcome
   }
   return undefined
@@ -48,7 +61,7 @@ export const make = (store: Store): Model => {
       if (step.done === true) return step.value
       const trial = store.trials.current
       if (trial === undefined) continue
-      trial.outcome ??= outcomeIn(committed, trial)
+      trial.outcome ??= outcomeIn(committed, trial, store)
       if (!trial.isDecided) return NO_VERDICT
     }
   }

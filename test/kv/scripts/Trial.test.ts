@@ -148,3 +148,28 @@ describe("a trial", () => {
     expect(trial.propose()).toEqual(verdict("Keep"))
   })
 })
+
+describe("the kill of a client", () => {
+  const kill = (sequence: number): Command.Command => ({
+    _tag: "Once",
+    client: 1,
+    secret: "s",
+    sequence,
+    answered: 0,
+    command: Command.encodeCall(Command.words("script", "kill"))
+  })
+
+  it.each([
+    ["ends a script", Levels.CHECKS, 2, true],
+    ["ends none when it is sent again", Levels.CHECKS, 1, false],
+    ["counts again below that level", Levels.CHECKS - 1, 1, true]
+  ])("%s", (_, featureLevel, sequence, counts) => {
+    const replica = Object.assign(new ScriptReplica(), { featureLevel })
+    replica.apply({ _tag: "OpenClient", secret: "s", idleMillis: 1_000 })
+    replica.apply(kill(1))
+    replica.judge = (trial) => {
+      trial.outcome = trial.isDecidedBy(Command.encode(kill(sequence))) ? "Kill" : "Keep"
+    }
+    expect(KILLED.test(String(replica.eval(LONG)))).toBe(counts)
+  })
+})

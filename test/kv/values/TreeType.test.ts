@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Digest } from "../../../src/base/bytes/Digest.js"
 import { joined } from "../../../src/base/LongPart.js"
+import * as Steps from "../../../src/base/Steps.js"
 import { treeType, TreeValue } from "../../../src/kv/values/TreeType.js"
 
 const type = treeType({
@@ -24,7 +25,7 @@ const valueOf = (lengths: ReadonlyArray<number>): TreeValue => {
 
 const digestOf = (value: TreeValue): string => {
   const digest = new Digest()
-  type.addTo(digest, value)
+  Steps.finish(type.addTo(digest, value))
   return digest.toString()
 }
 

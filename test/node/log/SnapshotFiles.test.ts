@@ -197,7 +197,7 @@ describe("a snapshot", () => {
       const refused = yield* using(disk, (storage) => receive(storage, snapshot, wrong))
       assert.include(
         String(Either.getOrUndefined(Either.flip(refused))?.message),
-        "was altered on the way"
+        "The data folder of this node is not the cause"
       )
       const gap = yield* using(disk, ({ snapshots }) =>
         Effect.zipRight(

@@ -106,7 +106,7 @@ describe("a story", () => {
       ).flatMap((file) =>
         [
           ...readFileSync(join(folder, file), "utf8").matchAll(
-            /(?:violate\(\s*|oracle: |oracle: "[^;\n]+ \| )"([a-z-]+)"/g
+            /(?:(?:violate|#until)\(\s*|oracle: |oracle: "[^;\n]+ \| )"([a-z-]+)"/g
           )
         ].map(([, name]) => name!)
       )

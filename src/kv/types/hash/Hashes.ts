@@ -2,14 +2,12 @@
  * Hashes, as a type of value that the store can hold (values/Value.ts):
  * https://redis.io/docs/latest/develop/data-types/hashes.
  */
-import * as Latin1 from "../../../base/bytes/Latin1.js"
-import { VISIT_BYTES } from "../../../base/Steps.js"
+import { over, VISIT_BYTES } from "../../../base/Steps.js"
 import { PART_LIMIT } from "../../values/HashOrderedMap.js"
 import * as Size from "../../values/Size.js"
 import { HASH, MORE_FIELDS, ORDERED_HASH } from "../../values/SnapshotKind.js"
 import type { CollectionType } from "../../values/Value.js"
 import { Hash, ORDERED_LIMIT } from "./Hash.js"
-import type { Field } from "./Hash.js"
 import * as HashParts from "./HashParts.js"
 import {
   HEAD_BYTES,
@@ -57,8 +55,6 @@ export const isListpack = (hash: Hash): boolean =>
   hash.size <= LISTPACK_LIMIT_FIELDS &&
   [...hash].every(([field, value]) => Math.max(field.length, value.length) <= LISTPACK_LIMIT_BYTES)
 
-const byName = ([one]: Field, [other]: Field): number => one < other ? -1 : 1
-
 export const hashes: CollectionType<Hash, "hash"> = {
   code: 1,
   name: "hash",
@@ -100,14 +96,16 @@ export const hashes: CollectionType<Hash, "hash"> = {
   },
   own: (hash) => hash.detach(),
   copy: (hash) => hash.copy(),
-  addTo: (digest, hash) => {
-    digest.addText(`${hash.size}`)
-    for (const [field, bytes, expiresAtMillis] of [...hash].sort(byName)) {
-      digest.addBytes(Latin1.encode(field))
-      digest.addBytes(bytes)
-      if (expiresAtMillis !== undefined) digest.addText(`expires ${expiresAtMillis}`)
-    }
-  },
+  // Replicas may differ in the order of the fields (`Hash.isOrderShared`).
+  addTo: (digest, hash) =>
+    over(hash.parts(), ([field, bytes, expiresAtMillis = 0]) => {
+      digest.addUnordered((item) => {
+        item.addText(field)
+        item.addBytes(bytes)
+        item.addNumber(expiresAtMillis)
+      })
+      return field.length + bytes.length
+    }),
   partsOf: HashParts.partsOf,
   load: HashParts.load
 }

@@ -15,6 +15,7 @@ import {
   DELIVERED_LIMIT_BYTES,
   deliveryCost,
   groupCostAt,
+  idleSince,
   lookUpGroup,
   see
 } from "./GroupAccess.js"
@@ -63,7 +64,7 @@ function* claimAll(store: Database, found: Found, ids: ReadonlyArray<Id>, claim:
     }
     const isDue = pending === undefined
       ? isForced === true
-      : store.timeMillis - pending.deliveredMillis >= idleMillis
+      : idleSince(pending.deliveredMillis, store.timeMillis) >= idleMillis
     if (!isDue) return false
     const counted = (pending?.deliveries ?? 1n) + (isJustId === true ? 0n : 1n)
     claimed.push(entry)
@@ -187,7 +188,7 @@ const search = ({ group, stream }: Found, { claim, count, start }: Search, nowMi
     const isOver = attempts-- === 0 || ids.length === count || costBytes >= DELIVERED_LIMIT_BYTES
     if (isOver) return { ids, costBytes, next: id }
     const entry = stream.find(id)
-    const isTaken = entry === undefined || nowMillis - deliveredMillis >= claim.idleMillis
+    const isTaken = entry === undefined || idleSince(deliveredMillis, nowMillis) >= claim.idleMillis
     if (isTaken) ids.push(id)
     costBytes += deliveryCost(group, claim.consumer, isTaken ? entry : undefined)
   }

@@ -93,3 +93,7 @@ export const deliveryCost = (group: Group, consumer: string, entry: Entry | unde
  * again for the rest, whereas a refusal would keep a consumer from ever catching up.
  */
 export const DELIVERED_LIMIT_BYTES = 8 * 1024 * 1024
+
+/** Never negative, even if the log's clock was set back. */
+export const idleSince = (millis: number, nowMillis: number): number =>
+  Math.max(0, nowMillis - millis)

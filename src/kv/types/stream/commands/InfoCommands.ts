@@ -19,7 +19,7 @@ import { streams } from "../Stream.js"
 import type { Entry, Stream } from "../Stream.js"
 import * as StreamId from "../StreamId.js"
 import type { Span } from "../Tuples.js"
-import { groupCostAt, noGroup } from "./GroupAccess.js"
+import { groupCostAt, idleSince, noGroup } from "./GroupAccess.js"
 import {
   costAt,
   lookUpStream,
@@ -92,7 +92,7 @@ const consumers = ofStream((stream, words, { reply, store }) => {
   return replyMaps(reply, group.consumers, ({ name, seenMillis }) => ({
     name,
     pending: group.pendingOf(name).size,
-    idle: store.timeMillis - seenMillis
+    idle: idleSince(seenMillis, store.timeMillis)
   }))
 })
 

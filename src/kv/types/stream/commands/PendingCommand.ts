@@ -8,7 +8,7 @@ import type * as LargeWrites from "../../../commands/LargeWrites.js"
 import type { Reply } from "../../../replies/Reply.js"
 import type { Group, Pending } from "../Group.js"
 import type { Span } from "../Tuples.js"
-import { groupCostAt, lookUpGroup } from "./GroupAccess.js"
+import { groupCostAt, idleSince, lookUpGroup } from "./GroupAccess.js"
 import {
   countOf,
   intervalOf,
@@ -71,7 +71,8 @@ function* eachFound(
 }
 
 function* replyFiltered({ reply, store }: Context, group: Group, filter: Filter): Steps.Steps {
-  const idleOf = ({ deliveredMillis }: Pending): number => store.timeMillis - deliveredMillis
+  const idleOf = ({ deliveredMillis }: Pending): number =>
+    idleSince(deliveredMillis, store.timeMillis)
   // The entries are counted first, so that they are not kept in memory.
   reply.array(yield* eachFound(group, filter, idleOf, () => {}))
   yield* eachFound(group, filter, idleOf, (pending) => {

@@ -126,6 +126,15 @@ export const take: Algorithm = (wanted, counter, now) => {
   return algorithms[wanted.algorithm](wanted, isOver ? undefined : counter, now)
 }
 
+/** When the window began, or the last token came back. NaN if the key holds no such time. */
+const startOf = (
+  { algorithm, intervalMillis }: Wanted,
+  { expiresAtMillis = NaN, value }: Counter
+): number =>
+  algorithm === "window"
+    ? expiresAtMillis - Math.ceil((numberOf(textOf(value)) ?? NaN) * intervalMillis)
+    : numberOf(BUCKET.exec(textOf(value))?.[2]) ?? NaN
+
 const parse = (words: Parameters<Run>[0]): Wanted | string => {
   const algorithm = (["window", "bucket"] as const).find((name) => matches(words[2]!, name))
   const overflows = words.length === 7 && matches(words[6]!, "overflow")
@@ -146,7 +155,11 @@ const rateLimit: Run = (words, context) => {
   const value = stringAt(context, key)
   if (typeof value === "string") return reply.error(value)
   const counter = value && { value, expiresAtMillis: store.find(key)?.expiresAtMillis }
-  const outcome = take(wanted, counter, store.timeMillis)
+  const { timeMillis, timeResetIndex } = store.shared
+  // A limit that began before the log's clock was set back would give no tokens until that time.
+  const isVoid = counter !== undefined && store.revision(key) < timeResetIndex &&
+    startOf(wanted, counter) > timeMillis
+  const outcome = take(wanted, isVoid ? undefined : counter, store.timeMillis)
   if (outcome === undefined) return reply.error(NOT_A_COUNTER)
   const { next, remaining, resetMillis } = outcome
   if (next !== undefined && next.expiresAtMillis <= store.timeMillis) erase(context, key)

@@ -1,0 +1,90 @@
+/** `raftcache wal replay` and `wal keys`: apply the log of a data folder, without a node. */
+import { Effect, Layer } from "effect"
+import * as Cache from "../access/Cache.js"
+import { Digest } from "../base/bytes/Digest.js"
+import * as Steps from "../base/Steps.js"
+import * as CommandText from "../kv/CommandText.js"
+import * as ReplicaDigest from "../kv/store/ReplicaDigest.js"
+import * as HeapLimit from "../live/memory/HeapLimit.js"
+import { Applier } from "../node/Applier.js"
+import * as DataFolder from "../node/log/DataFolder.js"
+import * as NewCluster from "../node/log/NewCluster.js"
+import * as SnapshotFiles from "../node/log/SnapshotFiles.js"
+import * as Replay from "../node/Replay.js"
+import { Writes } from "../node/requests/Writes.js"
+import type { Index } from "../raft/EntryId.js"
+import { Disk } from "../service/Disk.js"
+import type { DiskError } from "../service/Disk.js"
+import { StateMachine } from "../service/StateMachine.js"
+import type { StorageError } from "../service/Storage.js"
+import { CommandError } from "./CommandError.js"
+import * as WalText from "./WalText.js"
+
+type Failure = CommandError | DiskError | StorageError
+
+type Print = (line: string) => Effect.Effect<void>
+
+/** Completes when the line has left the process, which the next entry may end. */
+const print: Print = (line) =>
+  Effect.async((resume) => void process.stdout.write(`${line}\n`, () => resume(Effect.void)))
+
+/** No entry is of this session, so none has a client. */
+const NOBODY = { client: "", epoch: 0 }
+
+const replay = (
+  to: Index | undefined,
+  announce: Print
+): Effect.Effect<void, Failure, Disk | StateMachine> =>
+  Effect.gen(function*() {
+    const [disk, machine] = [yield* Disk, yield* StateMachine]
+    const { clusterId, folder, index, last: { index: last }, snapshot } = yield* NewCluster.read
+    const upTo = to ?? last
+    if (upTo < snapshot.id.index || upTo > last) {
+      return yield* new CommandError({
+        message: `--to must be from ${snapshot.id.index} to ${last}: the snapshot ends at the ` +
+          "first of these entries, and the log at the second"
+      })
+    }
+    const applier = new Applier(machine, NOBODY, new Writes(NOBODY), DataFolder.bootstrap(folder))
+    if (snapshot.id.index > 0) {
+      yield* announce(`snapshot ${SnapshotFiles.fileOf(snapshot)}`)
+      const { addSlice, done } = applier.restore(snapshot)
+      yield* SnapshotFiles.make(disk, clusterId, SnapshotFiles.BLOCK_BYTES).load(snapshot, addSlice)
+      done()
+    }
+    const readEntries: Replay.Parts["readEntries"] = (from) => index.read(disk, from)
+    const { trials } = machine
+    const apply = Replay.make({ applier, trials, readEntries, last, runsUndecided: true })
+    while (applier.applied < upTo) {
+      for (const entry of yield* readEntries(applier.applied + 1)) {
+        if (entry.index > upTo) break
+        yield* announce(`entry ${entry.index}  ${WalText.commandOf(entry) ?? entry.kind}`)
+        yield* apply([entry])
+      }
+    }
+    yield* announce(`applied all entries up to ${upTo}`)
+  })
+
+/** Every replica has its keys in the same order. */
+const printKeys: Effect.Effect<void, never, Cache.Cache> = Effect.gen(function*() {
+  for (const database of (yield* Cache.Cache).databases) {
+    for (const record of database.keys.all()) {
+      if (database.isExpired(record)) continue
+      const digest = new Digest()
+      Steps.finish(ReplicaDigest.addKey(digest, database, record))
+      const key = CommandText.quote(record.name)
+      yield* print(`db${database.number} ${key} revision ${record.revision} digest ${digest}`)
+    }
+  }
+})
+
+export const run = (
+  action: "keys" | "replay",
+  to: Index | undefined
+): Effect.Effect<void, Failure, Disk> =>
+  Effect.provide(
+    action === "keys"
+      ? Effect.zipRight(replay(to, () => Effect.void), printKeys)
+      : replay(to, print),
+    Layer.provideMerge(HeapLimit.layer, Cache.layer(undefined, undefined, HeapLimit.shares()))
+  )

@@ -1,0 +1,37 @@
+/** `raftcache doctor --compare`: begins a comparison of the replicas, and waits for its end. */
+import { Effect } from "effect"
+import * as RedisClient from "../../live/RedisClient.js"
+import * as ProgressBar from "../ProgressBar.js"
+import * as Target from "../Target.js"
+import { infoAt } from "./Examination.js"
+import { idsOf } from "./FigureChecks.js"
+
+const POLL_MILLIS = 200
+
+/** If no member is at work for so many polls, those that have not reported never will. */
+const IDLE_POLLS = 25
+
+/** Returns why not all members were compared; undefined if they were. */
+export const run = (at: RedisClient.Address): Effect.Effect<string | undefined> => {
+  const progress = ProgressBar.status(process.stderr)
+  return Effect.gen(function*() {
+    const index = Number(yield* RedisClient.ask(at, ["RAFT", "COMPARE"]))
+    progress.show("the members compare their data")
+    for (let idle = 0;;) {
+      yield* Effect.sleep(POLL_MILLIS)
+      const info = yield* infoAt(at)
+      const isNew = Number(info["comparison_index"]) >= index
+      const compared = isNew ? idsOf(info["comparison_members"]) : []
+      if (compared.length >= Number(info["num_nodes"])) return undefined
+      idle = info["comparison_running"] === "" ? idle + 1 : 0
+      if (idle < IDLE_POLLS) continue
+      return `not all members were compared${isNew ? `, only ${compared.join(" and ")}` : ""}. ` +
+        "The others are down, far behind, or run with --compare-replicas no"
+    }
+  }).pipe(
+    Effect.catchAll((error) =>
+      Effect.succeed(`the members were not compared: ${Target.forOperators(error).message}`)
+    ),
+    Effect.ensuring(progress.erase)
+  )
+}

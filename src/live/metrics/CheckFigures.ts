@@ -1,0 +1,68 @@
+/** The figures of the checks of a node (node/checks). */
+import type { Store } from "../../kv/store/Store.js"
+import { isAlarm } from "../../node/checks/Judgement.js"
+import type { Status } from "../../node/Node.js"
+import { logAheadMillis } from "../Alarms.js"
+import { gauge, text } from "./Figure.js"
+import type { Row } from "./Figure.js"
+
+interface Source {
+  readonly status: Status
+  readonly store: Store
+}
+
+const resultOf = ({ status: { comparing } }: Source): string => {
+  if (comparing?.last === undefined) return comparing?.isOn === true ? "none" : "off"
+  return isAlarm(comparing.last) ? "differ" : "agree"
+}
+
+const ids = (role: "members" | "outvoted" | "suspects", help: string): Row<Source> =>
+  text(`comparison_${role}`, help, ({ status }) => status.comparing?.last?.[role].join(",") ?? "")
+
+export const rows: ReadonlyArray<Row<Source>> = [
+  gauge(
+    "clock_error_seconds",
+    "clock_error_seconds",
+    "How far the node's clock is ahead of a majority's, whose time it then uses; 0 within 3 s.",
+    ({ status }) => (status.clockErrorMillis ?? 0) / 1_000
+  ),
+  gauge(
+    "log_time_ahead_seconds",
+    "log_time_ahead_seconds",
+    "How far the log's time is ahead of the node's; 0 within 3 s.",
+    ({ status, store }) => logAheadMillis(status, store) / 1_000
+  ),
+  text(
+    "comparison",
+    "The last comparison of the replicas: `agree`, `differ`, `none` or `off`.",
+    resultOf
+  ),
+  gauge(
+    "",
+    "replicas_differ",
+    "1 if that is `differ`.",
+    (each) => Number(resultOf(each) === "differ")
+  ),
+  gauge(
+    "comparison_age_seconds",
+    "comparison_age_seconds",
+    "Its age; -1 if there is none.",
+    ({ status: { comparing, nowMillis = 0 } }) =>
+      comparing?.last === undefined
+        ? -1
+        : Math.max(0, Math.floor((nowMillis - comparing.last.atMillis) / 1_000))
+  ),
+  text(
+    "comparison_index",
+    "Its entry of the log.",
+    ({ status }) => status.comparing?.last?.index ?? 0
+  ),
+  ids("members", "The members that took part."),
+  ids("suspects", "The members that may be wrong."),
+  ids("outvoted", "The suspects that a majority contradicts."),
+  text(
+    "comparison_running",
+    "The members that are at work on a comparison.",
+    ({ status }) => status.comparing?.digesting.join(",") ?? ""
+  )
+]

@@ -1,0 +1,17 @@
+/** A defect in applying an entry. Each replica may meet it, and again at each start. */
+import { Predicate } from "effect"
+import type { Index } from "../raft/EntryId.js"
+
+export class EntryDefect extends Error {
+  override readonly name = "EntryDefect"
+
+  /** The message has the stack of `thrown`, because Effect cuts a stack at the first generator. */
+  constructor(index: Index, command: string | undefined, thrown: unknown) {
+    super(
+      `entry ${index} of the log${command === undefined ? "" : ` (${command})`} cannot be ` +
+        "applied. If it stops every node, follow docs/operations.md#an-entry-stops-every-node\n" +
+        String(Predicate.hasProperty(thrown, "stack") ? thrown.stack : thrown)
+    )
+    this.stack = `${this.name}: ${this.message}`
+  }
+}

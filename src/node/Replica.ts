@@ -1,0 +1,80 @@
+/** Assembles the parts of a node that work on its state machine. */
+import { Effect } from "effect"
+import type { Scope } from "effect"
+import * as States from "../raft/State.js"
+import { StateMachine } from "../service/StateMachine.js"
+import { Storage } from "../service/Storage.js"
+import { Applier } from "./Applier.js"
+import { ApplySteps } from "./ApplySteps.js"
+import * as Background from "./Background.js"
+import { ClusterClock } from "./checks/ClusterClock.js"
+import * as Digester from "./checks/Digester.js"
+import type { Input } from "./Input.js"
+import * as LogReader from "./LogReader.js"
+import type { Meters } from "./Meters.js"
+import { Reads } from "./requests/Reads.js"
+import type { AfterIo } from "./requests/ReadSlices.js"
+import * as Refusal from "./requests/Refusal.js"
+import { Writes } from "./requests/Writes.js"
+import { SnapshotPace } from "./SnapshotPace.js"
+import * as SnapshotWorker from "./SnapshotWorker.js"
+
+/** See `NodeProgram.Options`. */
+interface Options {
+  readonly limits?: States.Limits
+  readonly queueBytes?: number
+  readonly afterIo?: AfterIo
+  readonly rest?: AfterIo
+}
+
+export interface Replica {
+  readonly applier: Applier
+  readonly applying: ApplySteps
+  readonly reader: LogReader.LogReader
+  readonly snapshots: SnapshotWorker.SnapshotWorker
+  readonly digester: Digester.Digester
+  readonly time: ClusterClock
+  readonly writes: Writes
+  readonly reads: Reads
+}
+
+export const make = (
+  options: Options,
+  meters: Meters,
+  offer: (input: Input) => void
+): Effect.Effect<Replica, never, Storage | StateMachine | Scope.Scope> =>
+  Effect.gen(function*() {
+    const storage = yield* Storage
+    const { bootstrap, identity: { incarnation: client }, start: epoch } = storage.recovered
+    const session = { client, epoch }
+    const machine = yield* StateMachine
+    const { trials } = machine
+    const refusal = Refusal.make(() => applying.describe())
+    const writes = new Writes(session, { ...options, meters, refusal, trials })
+    const clock = yield* Effect.clock
+    const applier = new Applier(machine, session, writes, bootstrap)
+    const time = new ClusterClock(storage.recovered.identity.nodeId, clock)
+    const reads = new Reads(time.nowMillis, refusal)
+    const reader = yield* LogReader.make(storage, offer)
+    const limits = options.limits ?? States.defaultLimits
+    const wake = (): void => offer({ _tag: "Wake" })
+    const pace = new SnapshotPace(machine, limits, wake)
+    const digestPace = new SnapshotPace(machine, limits, wake)
+    const isBehind = (): boolean => pace.isBehind() || digestPace.isBehind()
+    const applying: ApplySteps = new ApplySteps({
+      applier,
+      trials,
+      cursor: reader.cursor(),
+      pace: { isBehind },
+      reads,
+      clock,
+      offer,
+      rest: options.rest ?? options.afterIo ?? (yield* Background.later)
+    })
+    const snapshots = yield* SnapshotWorker.make(storage, applier, pace, (result) => {
+      meters.countSnapshot(result)
+      offer(result)
+    })
+    const digester = yield* Digester.make(digestPace, isBehind)
+    return { applier, applying, digester, reader, reads, snapshots, time, writes }
+  })

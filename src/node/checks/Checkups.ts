@@ -1,0 +1,76 @@
+/**
+ * About once a second, a node tells each peer what it knows of the replicas (Comparisons.ts), and
+ * asks for the peer's clock (ClusterClock.ts). A lost message is made up for by the next one.
+ */
+import type { Clock } from "effect"
+import * as Configurations from "../../raft/Configuration.js"
+import type { NodeId } from "../../raft/Event.js"
+import * as FeatureLevel from "../../raft/FeatureLevel.js"
+import type { State } from "../../raft/State.js"
+import type { CheckupMessage, Progress } from "../../wire/CheckupMessage.js"
+import type { ApplySteps } from "../ApplySteps.js"
+import type { CorePort } from "../CorePort.js"
+import type { FeatureLevels } from "../FeatureLevels.js"
+import * as Ticker from "../Ticker.js"
+import type { ClusterClock } from "./ClusterClock.js"
+import type { Comparisons } from "./Comparisons.js"
+
+export const INTERVAL_MILLIS = 1_000
+
+export interface Parts {
+  readonly clock: Clock.Clock
+  readonly time: ClusterClock
+  readonly comparisons: Comparisons
+  readonly applying: Pick<ApplySteps, "hasDiverged" | "leaderPassed">
+  readonly featureLevels: Pick<FeatureLevels, "peersWith">
+}
+
+/**
+ * A leader that has committed an entry of its own term has committed every verdict that its state
+ * depends on. Any other node may have a snapshot that is ahead of such a verdict.
+ */
+const progressOf = ({ applied, commit, log, role, term }: State): Progress | undefined =>
+  role === "Leader" && log.termAt(commit) === term ? { applied, commit } : undefined
+
+export class Checkups {
+  readonly #parts: Parts
+  /** The last checkup that was sent, and when, by the monotonic clock. */
+  #sent = { id: -1, atMillis: 0 }
+  /** In ticks. */
+  #dueAt = 0
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  /** Makes the next turn send a checkup. */
+  hasten(): void {
+    this.#dueAt = 0
+  }
+
+  turn(state: State, core: CorePort): void {
+    if (state.now < this.#dueAt) return
+    this.#dueAt = state.now + Ticker.toTicks(INTERVAL_MILLIS)
+    const { applying, clock, comparisons, featureLevels } = this.#parts
+    if (applying.hasDiverged) comparisons.confess()
+    const standing = comparisons.standing()
+    const peers = featureLevels.peersWith(FeatureLevel.CHECKS, state)
+    if (peers.length === 0) return
+    const [id, progress] = [core.newRef(), progressOf(state)]
+    this.#sent = { id, atMillis: Ticker.monotonicMillis(clock) }
+    for (const peer of peers) core.send(peer, { _tag: "Checkup", id, progress, ...standing })
+  }
+
+  receive(from: NodeId, message: CheckupMessage, { configuration }: State, core: CorePort): void {
+    const { applying, clock, comparisons, time } = this.#parts
+    if (!Configurations.isMember(configuration, from)) return
+    if (message._tag === "ClockReading") {
+      if (message.id !== this.#sent.id) return
+      return time.heard(from, message.millis, this.#sent.atMillis, configuration.voters)
+    }
+    const millis = Math.max(0, Math.floor(clock.unsafeCurrentTimeMillis()))
+    core.send(from, { _tag: "ClockReading", id: message.id, millis })
+    comparisons.heard(from, message)
+    if (message.progress !== undefined) applying.leaderPassed(message.progress)
+  }
+}

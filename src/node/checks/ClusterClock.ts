@@ -1,0 +1,79 @@
+/**
+ * The time by which a node expires keys: that of its own clock, unless a majority of the voters
+ * agrees on another one. The peers' clocks are carried forward by the monotonic clock, so a jump of
+ * the wall clock is corrected from its first reading on.
+ */
+import type { Clock } from "effect"
+import type { NodeId } from "../../raft/Event.js"
+import * as Ticker from "../Ticker.js"
+
+/** Clocks agree if they are at most this far apart. */
+export const AGREEMENT_MILLIS = 2_000
+
+/** A time that is further from the agreed one is wrong. */
+export const TOLERANCE_MILLIS = 3_000
+
+/** A reading that took longer says too little: this node may have been paused meanwhile. */
+export const ROUND_TRIP_LIMIT_MILLIS = 1_000
+
+/** For so long a peer's reading counts, which lets the peer restart. */
+export const READING_MILLIS = 30_000
+
+/** The error is computed again when the wall clock has moved by this much. */
+const GRAIN_MILLIS = 100
+
+interface Reading {
+  readonly millis: number
+  /** When it arrived, by the monotonic clock. */
+  readonly atMillis: number
+}
+
+export class ClusterClock {
+  readonly #id: NodeId
+  readonly #clock: Clock.Clock
+  readonly #readings = new Map<NodeId, Reading>()
+  #voters: ReadonlyArray<NodeId> = []
+  #errorMillis = 0
+  /** The wall clock when that was computed. */
+  #judgedAtMillis = -Infinity
+
+  constructor(id: NodeId, clock: Clock.Clock) {
+    this.#id = id
+    this.#clock = clock
+  }
+
+  /** In milliseconds since 1970. */
+  readonly nowMillis = (wallMillis: number = this.#clock.unsafeCurrentTimeMillis()): number =>
+    wallMillis - this.errorMillis(wallMillis)
+
+  /** By how much the node's own clock is ahead of the time that it uses. */
+  errorMillis(wallMillis: number = this.#clock.unsafeCurrentTimeMillis()): number {
+    if (Math.abs(wallMillis - this.#judgedAtMillis) >= GRAIN_MILLIS) {
+      this.#judgedAtMillis = wallMillis
+      const errorMillis = wallMillis - (this.#agreedMillis(wallMillis) ?? wallMillis)
+      this.#errorMillis = Math.abs(errorMillis) > TOLERANCE_MILLIS ? errorMillis : 0
+    }
+    return this.#errorMillis
+  }
+
+  /** Records the clock of `peer`, which was asked for at `askedAtMillis` of the monotonic clock. */
+  heard(peer: NodeId, millis: number, askedAtMillis: number, voters: ReadonlyArray<NodeId>): void {
+    const atMillis = Ticker.monotonicMillis(this.#clock)
+    if (atMillis - askedAtMillis > ROUND_TRIP_LIMIT_MILLIS) return
+    this.#readings.set(peer, { millis, atMillis })
+    this.#voters = voters
+    this.#judgedAtMillis = -Infinity
+  }
+
+  #agreedMillis(wallMillis: number): number | undefined {
+    const nowMillis = Ticker.monotonicMillis(this.#clock)
+    const times = this.#voters.flatMap((id) => {
+      if (id === this.#id) return [wallMillis]
+      const { atMillis = -Infinity, millis = 0 } = this.#readings.get(id) ?? {}
+      return nowMillis - atMillis > READING_MILLIS ? [] : [millis + nowMillis - atMillis]
+    }).sort((one, other) => one - other)
+    const others = Math.floor(this.#voters.length / 2)
+    // The latest of a majority, because each reading has aged on its way.
+    return times.find((time, at) => at >= others && time - times[at - others]! <= AGREEMENT_MILLIS)
+  }
+}

@@ -1,0 +1,169 @@
+/**
+ * Compares the replicas (docs/adr/0044-checks.md). Each node digests its state at the same entry of
+ * the log. Digests and results travel beside the log (Checkups.ts), so that they also reach a node
+ * that applies nothing any more.
+ */
+import * as Configurations from "../../raft/Configuration.js"
+import type { EntryId, Index } from "../../raft/EntryId.js"
+import type { NodeId } from "../../raft/Event.js"
+import * as FeatureLevel from "../../raft/FeatureLevel.js"
+import type { State } from "../../raft/State.js"
+import type { Chore, Comparable } from "../../service/StateMachine.js"
+import type { Checkup, Comparison, Finding } from "../../wire/CheckupMessage.js"
+import type { Applier } from "../Applier.js"
+import type { Comparing } from "../Node.js"
+import * as Ticker from "../Ticker.js"
+import type { Digester } from "./Digester.js"
+import * as Judgement from "./Judgement.js"
+
+/** The leader begins a comparison so long after the last one, if the log has grown. */
+export const INTERVAL_MILLIS = 3_600_000
+
+/** A node asks for a comparison so long after its start. */
+export const SETTLE_MILLIS = 10_000
+
+/** `passive`: the node takes part in comparisons, but begins none. */
+export type Mode = "on" | "off" | "passive"
+
+export interface Parts {
+  readonly mode: Mode
+  readonly comparable: Comparable | undefined
+  readonly digester: Digester
+  readonly applier: Pick<Applier, "applied" | "featureLevel">
+  readonly state: () => State
+  /** The members that are connected, and this node. */
+  readonly connected: () => ReadonlyArray<NodeId>
+  readonly nowMillis: () => number
+  /** Called when this node has finished a digest. */
+  readonly digested: () => void
+}
+
+type Standing = Pick<Checkup, "compareAfter" | "comparison" | "finding">
+
+export class Comparisons {
+  /** An alarm stays here until its suspects agree with a majority. */
+  last: Comparison | undefined
+  readonly #parts: Parts
+  readonly #comparable: Comparable | undefined
+  readonly #id: NodeId
+  /** The entries up to this one were in the log at the start, so their comparisons are over. */
+  readonly #replayedTo: EntryId
+  /** By member, this node included. */
+  readonly #findings = new Map<NodeId, Finding>()
+  /** The last entry for a comparison that this node has applied, and when, in ticks. */
+  #begun = { index: 0, at: 0 }
+  /** Whether the state has come from a disk or a leader since the last digest. */
+  #isUnchecked = true
+  /** The highest `compareAfter` of any member. */
+  #wantedAfter = -1
+
+  constructor({ config, log }: State, parts: Parts) {
+    this.#parts = parts
+    this.#comparable = parts.mode === "off" ? undefined : parts.comparable
+    this.#id = config.id
+    this.#replayedTo = { index: log.last, term: log.termAt(log.last)! }
+  }
+
+  get isOutvoted(): boolean {
+    return this.last?.outvoted.includes(this.#id) === true
+  }
+
+  get status(): Comparing {
+    const digesting = this.#parts.connected().filter((id) =>
+      this.#findings.has(id) && this.#findings.get(id)!.digest === undefined
+    )
+    return { isOn: this.#comparable !== undefined, last: this.last, digesting }
+  }
+
+  /** For the leader to begin comparisons. */
+  get chores(): ReadonlyArray<Chore> {
+    const command = this.#comparable?.command
+    const dueMillis = (): number => this.#wantedAfter >= this.#begun.index ? 0 : Infinity
+    return command === undefined
+      ? []
+      : [{ propose: () => command, dueMillis, grainMillis: Infinity }]
+  }
+
+  /** Called when this node has applied `Comparable.command`. */
+  begin(index: Index): void {
+    const { log, now } = this.#parts.state()
+    this.#begun = { index, at: now }
+    // An entry of a later term has replaced one that was not committed.
+    const isReplayed = index <= this.#replayedTo.index &&
+      (log.termAt(index) ?? 0) <= this.#replayedTo.term
+    if (this.#comparable === undefined || isReplayed) return
+    this.#isUnchecked = false
+    this.#findings.set(this.#id, { index, digest: undefined })
+    this.#parts.digester.begin(this.#comparable.digest(), (digest) => {
+      this.#record(this.#id, digest === undefined ? undefined : { index, digest })
+      this.#parts.digested()
+    })
+  }
+
+  /** Called before a snapshot replaces the state, which a digest would keep in memory. */
+  abandon(): void {
+    this.#parts.digester.cancel()
+    this.#findings.delete(this.#id)
+    this.#isUnchecked = true
+  }
+
+  /** Raises the alarm without a digest, because this node knows that it differs. */
+  confess(): void {
+    const self = [this.#id]
+    this.#conclude(this.#parts.state().commit, { members: self, suspects: self, outvoted: self })
+  }
+
+  /** What to tell the peers. */
+  standing(): Standing {
+    const compareAfter = this.#wantsComparison() ? this.#parts.applier.applied : undefined
+    this.#want(compareAfter)
+    return { finding: this.#findings.get(this.#id), comparison: this.last, compareAfter }
+  }
+
+  heard(peer: NodeId, { compareAfter, comparison, finding }: Standing): void {
+    if (this.#comparable === undefined) return
+    if (comparison !== undefined) this.#learn(comparison)
+    this.#record(peer, finding)
+    this.#want(compareAfter)
+  }
+
+  #wantsComparison(): boolean {
+    const { applier: { applied, featureLevel }, mode, state } = this.#parts
+    const { configuration, now, role } = state()
+    if (mode !== "on" || featureLevel < FeatureLevel.CHECKS) return false
+    const members = Configurations.members(configuration)
+    const { index, at } = this.#begun
+    // The removal of a suspect may have ended an alarm.
+    if (Judgement.isAlarm(this.last) && configuration.index > index) return true
+    if (members.length < 2 || this.#comparable === undefined) return false
+    if (this.#isUnchecked) return now >= Ticker.toTicks(SETTLE_MILLIS)
+    return role === "Leader" && applied > index && now - at >= Ticker.toTicks(INTERVAL_MILLIS)
+  }
+
+  /** A new comparison would replace the one that is under way, so members must ask again. */
+  #want(after: Index | undefined): void {
+    if (after === undefined || this.status.digesting.length > 0) return
+    this.#wantedAfter = Math.max(this.#wantedAfter, after)
+  }
+
+  #record(id: NodeId, finding: Finding | undefined): void {
+    if (finding === undefined) return void this.#findings.delete(id)
+    this.#findings.set(id, finding)
+    const { configuration } = this.#parts.state()
+    const digests = new Map<NodeId, string>()
+    for (const member of Configurations.members(configuration)) {
+      const { digest, index } = this.#findings.get(member) ?? {}
+      if (index === finding.index && digest !== undefined) digests.set(member, digest)
+    }
+    const judgement = Judgement.of(digests, configuration)
+    if (judgement !== undefined) this.#conclude(finding.index, judgement)
+  }
+
+  #conclude(index: Index, judgement: Omit<Comparison, "atMillis" | "index">): void {
+    this.#learn({ ...judgement, index, atMillis: Math.max(0, Math.floor(this.#parts.nowMillis())) })
+  }
+
+  #learn(comparison: Comparison): void {
+    this.last = Judgement.merge(this.last, comparison, this.#parts.state().configuration)
+  }
+}

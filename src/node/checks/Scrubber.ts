@@ -1,0 +1,105 @@
+/**
+ * Finds files that have rotted while the node runs, and replaces them by a snapshot of the state in
+ * memory. Otherwise the damage would show only at the next start, when that state is gone.
+ */
+import { Cause, Effect, Exit, FiberSet } from "effect"
+import type { Scope } from "effect"
+import type { Index } from "../../raft/EntryId.js"
+import type { State } from "../../raft/State.js"
+import type { CheckMode, FileChecks } from "../../service/Storage.js"
+import type { Request } from "../Input.js"
+import type { Meters } from "../Meters.js"
+import type { SnapshotOutcome } from "../Node.js"
+
+export const INTERVAL_MILLIS = 86_400_000
+
+/** How often a repair looks whether the node has applied the entries of the damaged files. */
+const POLL_MILLIS = 20
+
+export type Part = "snapshot" | "log"
+
+export interface Parts {
+  readonly fileChecks: FileChecks
+  readonly state: () => State
+  readonly submit: (request: Request) => void
+  readonly meters: Pick<Meters, "damagedFiles">
+}
+
+export interface Scrubber {
+  /** Checks and repairs a part in the background, because a read of it has failed. */
+  readonly suspect: (part: Part) => void
+  /** Checks and repairs all files. Returns false if a repair has failed. */
+  readonly checkNow: Effect.Effect<boolean>
+}
+
+/** Writes a snapshot that covers `upTo`. After a failure, the core tries again by itself. */
+const repair = ({ state, submit }: Parts, upTo: Index): Effect.Effect<void> =>
+  Effect.gen(function*() {
+    while (state().applied < upTo) {
+      // If the log was cut back meanwhile, an idle cluster needs the entries of timed reads.
+      if (state().applied === state().log.last) {
+        yield* Effect.async((resume) =>
+          submit({ _tag: "Read", mode: "timed", answer: () => resume(Effect.void) })
+        )
+      }
+      yield* Effect.sleep(POLL_MILLIS)
+    }
+    // A request is also answered by a snapshot that had begun before it.
+    const outcome = yield* Effect.repeat(
+      Effect.async<SnapshotOutcome>((resume) =>
+        submit({ _tag: "Snapshot", isRepair: true, answer: (each) => resume(Effect.succeed(each)) })
+      ),
+      { while: (each) => each._tag === "SnapshotTaken" && each.index < upTo }
+    )
+    if (outcome._tag !== "SnapshotTaken") return
+    yield* Effect.logInfo("wrote a snapshot in place of the damaged file")
+  })
+
+const scrub = (parts: Parts, part: Part, mode: CheckMode): Effect.Effect<void> =>
+  Effect.gen(function*() {
+    const { fileChecks, meters, state } = parts
+    const { isRepair, latest } = state().snapshots
+    if (part === "snapshot" && isRepair) return
+    const damage = yield* part === "log" ? fileChecks.log(mode) : fileChecks.snapshot(latest, mode)
+    if (damage === undefined || (part === "snapshot" && latest !== state().snapshots.latest)) return
+    meters.damagedFiles++
+    yield* Effect.logWarning(
+      `${damage}. The node has its data in memory, and writes a snapshot in place of the file. ` +
+        "Do not stop it before that, and check its disk"
+    )
+    const upTo = part === "log"
+      ? Math.max(1, fileChecks.retireLog(), state().log.last)
+      : latest.id.index
+    yield* repair(parts, upTo)
+  }).pipe(
+    Effect.catchAllDefect((defect) =>
+      Effect.logError("cannot check its files, please report this defect", Cause.die(defect))
+    )
+  )
+
+/** Checks all files thoroughly once in each interval, until the scope closes. */
+export const make = (
+  parts: Parts,
+  intervalMillis: number = INTERVAL_MILLIS
+): Effect.Effect<Scrubber, never, Scope.Scope> =>
+  Effect.gen(function*() {
+    const fork = yield* FiberSet.makeRuntime()
+    // A repair of the log waits for commits, and those may wait for a sound snapshot.
+    const locks = { snapshot: yield* Effect.makeSemaphore(1), log: yield* Effect.makeSemaphore(1) }
+    const all = (check: (part: Part) => Effect.Effect<void>): Effect.Effect<void> =>
+      Effect.zipRight(check("snapshot"), check("log"))
+    fork(
+      Effect.forever(Effect.delay(all((part) => scrub(parts, part, "thorough")), intervalMillis))
+    )
+    return {
+      suspect: (part) =>
+        void fork(locks[part].withPermitsIfAvailable(1)(scrub(parts, part, "quick"))),
+      // In a fiber of the scope, so that it ends with the node.
+      checkNow: Effect.map(
+        Effect.suspend(() =>
+          fork(all((part) => locks[part].withPermits(1)(scrub(parts, part, "quick")))).await
+        ),
+        (exit) => Exit.isSuccess(exit) && !parts.state().snapshots.isRepair
+      )
+    }
+  })

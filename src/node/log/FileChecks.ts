@@ -1,0 +1,88 @@
+/** Verifies the checksums in the files of a running node, which all consist of frames. */
+import { Effect } from "effect"
+import type { Disk, DiskError } from "../../service/Disk.js"
+import type { CheckMode, FileChecks } from "../../service/Storage.js"
+import * as LogFrame from "../../wire/LogFrame.js"
+import * as SnapshotRecord from "../../wire/SnapshotRecord.js"
+import * as Background from "../Background.js"
+import type { LogWriter } from "./LogWriter.js"
+import type { Segment } from "./Segment.js"
+import * as SnapshotFiles from "./SnapshotFiles.js"
+import * as StorageFailure from "./StorageFailure.js"
+
+/** So much is read at a time, unless a frame is longer. */
+const READ_BYTES = 1 << 20
+
+/** A thorough check reads at most 10 MB a second. */
+const BYTES_PER_MILLI = 10_000
+
+type Framed = Pick<Segment, "file" | "salt" | "sizeBytes">
+
+/** Returns the offset of the first frame that is damaged. */
+const firstDamage = (
+  disk: Disk["Type"],
+  { file, salt, sizeBytes }: Framed,
+  mode: CheckMode
+): Effect.Effect<number | undefined, DiskError> =>
+  Effect.gen(function*() {
+    const readPart = mode === "thorough" ? disk.readPartBack ?? disk.readPart : disk.readPart
+    let rest = new Uint8Array(0)
+    const read = (at: number, leastBytes: number): Effect.Effect<void, DiskError> =>
+      Effect.gen(function*() {
+        const buffer = new Uint8Array(Math.min(Math.max(leastBytes, READ_BYTES), sizeBytes - at))
+        yield* mode === "quick"
+          ? Background.yieldNow
+          : Effect.sleep(buffer.length / BYTES_PER_MILLI)
+        rest = buffer.subarray(0, yield* readPart(file, at, buffer))
+      })
+    for (let at = 0; at < sizeBytes;) {
+      if (rest.length < LogFrame.HEADER_BYTES) yield* read(at, 0)
+      const lengthBytes = LogFrame.lengthOf(rest, salt, at)
+      if (lengthBytes === undefined) return at
+      if (rest.length < lengthBytes) yield* read(at, lengthBytes)
+      const frame = rest.subarray(0, lengthBytes)
+      if (frame.length < lengthBytes || LogFrame.bodyOf(frame) === undefined) return at
+      rest = rest.subarray(lengthBytes)
+      at += lengthBytes
+    }
+    return undefined
+  })
+
+const check = (
+  disk: Disk["Type"],
+  framed: Framed,
+  mode: CheckMode
+): Effect.Effect<string | undefined> => {
+  const where = `${framed.file} in the data folder ${disk.location}`
+  return firstDamage(disk, framed, mode).pipe(
+    Effect.map((at) => at === undefined ? undefined : `${where} is damaged, from byte ${at} on`),
+    Effect.catchAll(({ cause, reason }) => {
+      const message = `${where} cannot be read (${StorageFailure.describe(cause)})`
+      return reason === "Failed" || reason === "NotFound"
+        ? Effect.succeed(message)
+        : Effect.as(Effect.logWarning(`${message}, so it was not checked for damage`), undefined)
+    })
+  )
+}
+
+export const make = (disk: Disk["Type"], clusterId: string, writer: LogWriter): FileChecks => ({
+  snapshot: (snapshot, mode) => {
+    const [file, salt] = [
+      SnapshotFiles.fileOf(snapshot),
+      SnapshotRecord.salt(clusterId, snapshot.id)
+    ]
+    return check(disk, { file, salt, sizeBytes: snapshot.sizeBytes }, mode)
+  },
+  log: (mode) =>
+    Effect.gen(function*() {
+      for (const segment of writer.segments) {
+        const damage = yield* check(disk, segment, mode)
+        if (damage === undefined) continue
+        // A compaction may have removed the file meanwhile.
+        yield* writer.removed
+        if (segment.sequence >= writer.segments[0]!.sequence) return damage
+      }
+      return undefined
+    }),
+  retireLog: () => writer.retire()
+})

@@ -1,0 +1,73 @@
+/** The subcommands of RAFT that write the commands of kv/OperatorCommand.ts. */
+import * as Levels from "../../kv/Levels.js"
+import * as OperatorCommand from "../../kv/OperatorCommand.js"
+import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import type { Done } from "../../node/Node.js"
+import * as Refusal from "../../node/requests/Refusal.js"
+import { REFUSALS, UNKNOWN_OUTCOME } from "../server/Refusals.js"
+import { entriesOf } from "./Command.js"
+import type { RedisCommand, Server, Task } from "./Command.js"
+
+/**
+ * The log's time is left this far ahead. The writes right behind the reset get no time of their
+ * own, and their keys must not expire early.
+ */
+const MARGIN_MILLIS = 1_000
+
+const IS_OFF = "ERR this node compares nothing. Start it without --compare-replicas no"
+
+const write = (
+  { node }: Server,
+  command: OperatorCommand.OperatorCommand,
+  replyOf: (outcome: Done) => number,
+  done: Parameters<Task["begin"]>[3]
+): void =>
+  node.write(OperatorCommand.encode(command), (outcome) =>
+    done((out) => {
+      if (outcome._tag === "Done") out.integer(replyOf(outcome))
+      else if (outcome._tag === "UnknownOutcome") out.error(UNKNOWN_OUTCOME)
+      else out.error(Refusal.explain(REFUSALS[outcome.reason], outcome))
+    }))
+
+const compare: Task["begin"] = (_words, _client, server, done) =>
+  server.status().comparing?.isOn === true
+    ? write(server, { _tag: "Compare" }, ({ index }) => index, done)
+    : done((out) => out.error(IS_OFF))
+
+const integerOf = ({ answer }: Done): number => {
+  const reply = EncodedReply.read(answer)
+  return reply._tag === "Integer" ? Number(reply.value) : 0
+}
+
+const resetTime: Task["begin"] = (_words, _client, server, done) => {
+  const { nowMillis = server.loop.nowMillis() } = server.status()
+  write(
+    server,
+    { _tag: "ResetTime", millis: Math.floor(nowMillis) + MARGIN_MILLIS },
+    integerOf,
+    done
+  )
+}
+
+const { task } = entriesOf({ group: "raft", flags: ["admin"] })
+
+export const subcommands: ReadonlyArray<RedisCommand> = [
+  task(
+    "raft|compare",
+    "",
+    2,
+    "0.4.0",
+    compare,
+    "Begins a comparison of the replicas, and returns its entry. INFO shows the result.",
+    { featureLevel: Levels.CHECKS }
+  ),
+  task(
+    "raft|resettime",
+    "",
+    2,
+    "0.4.0",
+    resetTime,
+    "Sets the log's time back to this node's, and returns by how many milliseconds.",
+    { featureLevel: Levels.CHECKS }
+  )
+]

@@ -1,0 +1,187 @@
+/**
+ * Tries the checks that nodes make of themselves (node/checks). Replicas are compared during the
+ * faults, and once more when the healthy majority is idle. Some runs then end with a drill: one
+ * thing is made wrong, and the cluster must notice it.
+ */
+import * as Command from "../../kv/Command.js"
+import { INTERVAL_MILLIS } from "../../node/checks/Checkups.js"
+import { AGREEMENT_MILLIS } from "../../node/checks/ClusterClock.js"
+import * as SnapshotFiles from "../../node/log/SnapshotFiles.js"
+import type { Comparison, Node } from "../../node/Node.js"
+import * as Quorum from "../../raft/election/Quorum.js"
+import * as FeatureLevel from "../../raft/FeatureLevel.js"
+import { NO_NODE } from "../engine/Timeline.js"
+import type { World } from "../engine/World.js"
+import { longestElectionTimeoutMillis } from "../faults/Scenario.js"
+import type { Oracles } from "../oracles/Oracles.js"
+import type { Host } from "./Host.js"
+
+const DAY_MILLIS = 86_400_000
+
+/** How long each expectation may take: so many checkups and election timeouts. */
+const PATIENCE = { checkups: 10, timeouts: 40 }
+
+/** Yields whenever it has to wait. */
+type Course<A = void> = Generator<undefined, A>
+
+export interface Parts {
+  readonly world: World
+  readonly hosts: ReadonlyArray<Host>
+  readonly oracles: Oracles
+}
+
+const COMPARE = Command.encode({ _tag: "Compare" })
+
+const canCompare = ({ node, replica, status }: Host): boolean =>
+  status === "Running" && replica!.machine.comparable !== undefined &&
+  node!.features.level() >= FeatureLevel.CHECKS
+
+const lastAt = ({ node }: Host): Comparison | undefined => node!.status().comparing!.last
+
+const wallMillisOf = ({ clock }: Host): number => clock.service.unsafeCurrentTimeMillis()
+
+export class Audit {
+  readonly #parts: Parts
+  /** The members in the healthy majority. */
+  #members: ReadonlyArray<Host> = []
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  schedule(): void {
+    const { hosts, world: { scenario, timeline } } = this.#parts
+    for (const atMicros of scenario.audit?.compareAtMicros ?? []) {
+      timeline.at(atMicros, NO_NODE, "comparison", () => {
+        hosts.find((host) => canCompare(host) && host.node!.state().role === "Leader")
+          ?.node!.write(COMPARE, () => {})
+      })
+    }
+  }
+
+  /** Call `next` regularly, from when the cluster is idle. */
+  *finish(members: ReadonlyArray<number>, leader: Host): Course {
+    const { hosts, world: { chooser, marks, scenario: { audit } } } = this.#parts
+    this.#members = members.map((node) => hosts[node]!)
+    const victim = this.#members[chooser.pick("process", members.length)]!
+    if (audit?.drill === "rot") yield* this.#rot(victim)
+    if (!this.#members.every(canCompare)) return
+    if (audit?.drill === "difference" && members.length > 1) yield* this.#differ(victim)
+    if (audit?.drill === "clock") yield* this.#jump(leader)
+    yield* this.#compare(
+      "that all agree",
+      ({ members, suspects }) =>
+        suspects.length === 0 && this.#members.every(({ id }) => members.includes(id))
+    )
+    marks.hit("replicas compared")
+  }
+
+  *#differ(odd: Host): Course {
+    const { oracles, world } = this.#parts
+    const isOutvoted = this.#isMajority(this.#members.filter((host) => host !== odd))
+    oracles.mayDiffer = true
+    odd.replica!.isOdd = true
+    yield* this.#compare(
+      `that ${odd.id} differs`,
+      ({ outvoted, suspects }) =>
+        isOutvoted ? outvoted.join() === odd.id : suspects.includes(odd.id)
+    )
+    yield* this.#until(
+      "difference-found",
+      `${odd.id} differs, and still leads`,
+      () => !isOutvoted || odd.node!.state().role !== "Leader"
+    )
+    odd.replica!.isOdd = false
+    world.marks.hit("planted difference found")
+  }
+
+  *#rot(host: Host): Course {
+    const latest = SnapshotFiles.fileOf(host.node!.state().snapshots.latest)
+    const isMended = host.disk.rotInUse((name) => name.endsWith(".log") || name === latest)
+    if (isMended === undefined) return
+    yield* this.#until("rot-mended", `${host.id} keeps a damaged file`, isMended)
+    host.crash(false, "is killed, after it has mended a file")
+    host.start()
+    const { applied } = this.#members.find(({ node }) => node)?.node!.state() ?? { applied: 1 }
+    yield* this.#until(
+      "rot-mended",
+      `${host.id} does not come back`,
+      () => (host.node?.state().applied ?? -1) >= applied
+    )
+    this.#parts.world.marks.hit("damaged file mended")
+  }
+
+  *#jump(leader: Host): Course {
+    const { world } = this.#parts
+    const untilMicros = world.nowMicros + 3_000 * INTERVAL_MILLIS
+    while (world.nowMicros < untilMicros) yield
+    const others = this.#members.filter((host) => host !== leader)
+    const times = others.map(wallMillisOf)
+    const isGuarded = this.#isMajority(others) &&
+      Math.max(...times) - Math.min(...times) < AGREEMENT_MILLIS / 4
+    const store = leader.replica!.machine.store!
+    const limitMillis = Math.max(store.timeMillis, ...times) + DAY_MILLIS
+    const jumpMillis = limitMillis + DAY_MILLIS - wallMillisOf(leader)
+    leader.clock.jump(jumpMillis)
+    yield* this.#write(leader.node!, COMPARE)
+    leader.clock.jump(-jumpMillis)
+    if (store.timeMillis < limitMillis) return world.marks.hit("wrong clock outvoted")
+    if (isGuarded) world.violate("clock-outvoted", `the log has the wrong time of ${leader.id}`)
+    const millis = leader.node!.status().nowMillis!
+    yield* this.#write(leader.node!, Command.encode({ _tag: "ResetTime", millis }))
+    yield* this.#write(leader.node!, COMPARE)
+    if (store.timeMillis > millis) return world.marks.hit("time of the log set back")
+    world.violate("clock-outvoted", "the time of the log stands still after it was set back")
+  }
+
+  /** A member that gets a snapshot in place of the entry takes no part, so this may ask again. */
+  *#compare(expected: string, isExpected: (comparison: Comparison) => boolean): Course {
+    const { world } = this.#parts
+    for (const untilMicros = this.#deadlineMicros(); world.nowMicros < untilMicros;) {
+      const index = yield* this.#write(this.#members[0]!.node!, COMPARE)
+      const knows = (last?: Comparison): boolean => (last?.index ?? 0) >= index && isExpected(last!)
+      for (
+        const again = world.nowMicros + 2_500 * INTERVAL_MILLIS;
+        world.nowMicros < again;
+        yield
+      ) {
+        if (this.#members.map(lastAt).every(knows)) return
+      }
+    }
+    const known = JSON.stringify(this.#members.map(lastAt))
+    world.violate("difference-found", `not all members learn ${expected}: ${known}`)
+  }
+
+  /** Returns the index of the command. */
+  *#write(node: Node["Type"], command: Uint8Array): Course<number> {
+    let [index, isPending] = [0, false]
+    yield* this.#until("liveness", "the command of an operator is not applied", () => {
+      if (index > 0 || isPending) return index > 0
+      isPending = true
+      node.write(command, (outcome) => {
+        isPending = false
+        if (outcome._tag === "Done") index = outcome.index
+      })
+      return false
+    })
+    return index
+  }
+
+  *#until(invariant: string, otherwise: string, isReached: () => boolean): Course {
+    const { world } = this.#parts
+    for (const untilMicros = this.#deadlineMicros(); !isReached(); yield) {
+      if (world.nowMicros > untilMicros) world.violate(invariant, otherwise)
+    }
+  }
+
+  #deadlineMicros(): number {
+    const { nowMicros, scenario } = this.#parts.world
+    const timeoutsMillis = PATIENCE.timeouts * longestElectionTimeoutMillis(scenario)
+    return nowMicros + 1_000 * (PATIENCE.checkups * INTERVAL_MILLIS + timeoutsMillis)
+  }
+
+  #isMajority(hosts: ReadonlyArray<Host>): boolean {
+    const votes = Object.fromEntries(hosts.map(({ id }) => [id, true]))
+    return Quorum.voteResult(this.#members[0]!.node!.state().configuration, votes) === "Won"
+  }
+}

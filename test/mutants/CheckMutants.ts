@@ -1,0 +1,93 @@
+/** Bugs in the checks of clocks, replicas and files (ADR 44). */
+import type { Mutant } from "./Mutant.js"
+
+export const mutants: ReadonlyArray<Mutant> = [
+  {
+    id: "Z11",
+    title: "A leader stamps the log with its own clock, whatever the majority says",
+    source: "analysis",
+    file: "node/checks/ClusterClock.ts",
+    find: "> TOLERANCE_MILLIS ? errorMillis : 0",
+    replace: "> TOLERANCE_MILLIS ? 0 : 0"
+  },
+  {
+    id: "Z12",
+    title: "A peer's clock is not carried forward",
+    source: "analysis",
+    file: "node/checks/ClusterClock.ts",
+    find: "[millis + nowMillis - atMillis]",
+    replace: "[millis - atMillis]"
+  },
+  {
+    id: "Z13",
+    title: "After its clock was set back, a leader proposes no time until it has caught up",
+    source: "analysis",
+    file: "node/LeaderChores.ts",
+    find: "if (now < state.proposedAtMillis) state",
+    replace: "if (false) state"
+  },
+  {
+    id: "Z14",
+    title: "A digest shows the writes that follow its entry",
+    source: "analysis",
+    file: "kv/store/ReplicaDigest.ts",
+    find: "  steps.next()\n  return {",
+    replace: "  return {"
+  },
+  {
+    id: "Z15",
+    title: "A digest covers how often a key was used",
+    source: "analysis",
+    file: "kv/store/ReplicaDigest.ts",
+    find: "digest.addNumber(revision)",
+    replace: "digest.addNumber(revision + record.usage)"
+  },
+  {
+    id: "Z16",
+    title: "Digests of different entries are compared",
+    source: "analysis",
+    file: "node/checks/Comparisons.ts",
+    find: "index === finding.index && ",
+    replace: ""
+  },
+  {
+    id: "Z17",
+    title: "A leader that the majority contradicts goes on leading",
+    source: "analysis",
+    file: "node/requests/Transfers.ts",
+    find: "now < this.#resignAt",
+    replace: "now >= 0"
+  },
+  {
+    id: "Z18",
+    title: "An alarm never ends",
+    source: "analysis",
+    file: "node/checks/Judgement.ts",
+    find: "known.suspects.some(remains)",
+    replace: "isAlarm(known)"
+  },
+  {
+    id: "Z19",
+    title: "A repair goes on writing to the damaged segment",
+    source: "analysis",
+    file: "node/log/LogWriter.ts",
+    find: "    this.#retired = this.#lastSegment().sequence\n",
+    replace: ""
+  },
+  {
+    id: "Z20",
+    title: "An idle node takes its damaged snapshot for the repair",
+    source: "analysis",
+    file: "raft/snapshots/LogCompaction.ts",
+    find: " && !isRepair",
+    replace: ""
+  },
+  {
+    id: "Z21",
+    title: "A repair keeps the entries behind its snapshot, and so their segment",
+    source: "analysis",
+    file: "raft/snapshots/LogCompaction.ts",
+    find: " || next.snapshots.isRepair",
+    replace: ""
+  }
+]

@@ -1,0 +1,42 @@
+import { describe, expect, it } from "vitest"
+import { ClusterClock, READING_MILLIS } from "../../../src/node/checks/ClusterClock.js"
+
+const DAY = 86_400_000
+
+/** The clock of n1, which has heard peers whose clocks are `offsets` ahead of the true time. */
+const make = (offsets: ReadonlyArray<number>, { roundTrip = 0, voters = 3 } = {}) => {
+  const world = { now: 10 * DAY, error: 0 }
+  const time = new ClusterClock("n1", {
+    unsafeCurrentTimeMillis: () => world.now + world.error,
+    unsafeCurrentTimeNanos: () => BigInt(world.now) * 1_000_000n
+  } as never)
+  const ids = Array.from({ length: voters }, (_, at) => `n${at + 1}`)
+  offsets.forEach((each, at) =>
+    time.heard(`n${at + 2}`, world.now + each, world.now - roundTrip, ids)
+  )
+  /** The error of the time that n1 uses when its own clock has this one. */
+  return (error: number, laterMillis = 0) => {
+    Object.assign(world, { error, now: world.now + laterMillis })
+    return time.nowMillis() - world.now
+  }
+}
+
+describe("a node's time", () => {
+  it("is the majority's from the first reading after a jump, and else its own", () => {
+    const errorWith = make([0, 0])
+    expect([0, DAY, -DAY, 2_500].map((each) => errorWith(each, 7))).toEqual([0, 0, 0, 2_500])
+  })
+
+  it("is its own without a majority of the voters that agrees", () => {
+    expect(make([0, 5_000])(DAY)).toBe(DAY)
+    expect(make([0])(DAY)).toBe(DAY)
+    expect(make([0, 0], { voters: 4 })(DAY)).toBe(DAY)
+    expect(make([0, 0], { voters: 1 })(DAY)).toBe(DAY)
+    expect(make([0, -DAY, 0, 0], { voters: 5 })(DAY)).toBe(0)
+  })
+
+  it("ignores readings that have waited during a pause, or are old", () => {
+    expect(make([-9_000, -9_000], { roundTrip: 9_000 })(0)).toBe(0)
+    expect(make([0, 0])(DAY, READING_MILLIS + 1)).toBe(DAY)
+  })
+})
