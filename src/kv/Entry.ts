@@ -124,13 +124,13 @@ const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps
 function* resetTime({ index, store, writer }: Entry, millis: number): Steps.Steps {
   const aheadMillis = store.timeMillis - millis
   if (aheadMillis <= 0) return writer.integer(0)
+  store.timeResetIndex = index
   // What has expired but is only hidden would come back.
   while (store.nextExpiryMillis <= store.timeMillis) {
     store.advance(store.timeMillis, index)
     yield
   }
   store.timeMillis = millis
-  store.timeResetIndex = index
   writer.integer(aheadMillis)
 }
 

@@ -142,8 +142,13 @@ export const meetsOverdue = (store: Store, query: Uint8Array, nowMillis?: number
  * Returns the `Time` command that advances the log's clock to `millis`; undefined if that clock has
  * already reached `millis`. The log's clock shows the time in the last `Time` command.
  */
-export const proposeTime = (store: Store, millis: number): Uint8Array | undefined =>
-  millis > store.timeMillis ? Command.encode({ _tag: "Time", millis }) : undefined
+export const proposeTime = (store: Store, millis: number): Uint8Array | undefined => {
+  // The writes that wait behind a long `ResetTime` need their own time.
+  const isResetting = store.isChanging && store.timeResetIndex === store.index
+  return millis > store.timeMillis || isResetting
+    ? Command.encode({ _tag: "Time", millis })
+    : undefined
+}
 
 /** When the next key or field expires, in milliseconds since 1970; `Infinity` if none has a TTL. */
 export const dueMillis = ({ nextExpiryMillis }: Store): number => nextExpiryMillis

@@ -6,7 +6,7 @@ import * as FlagsHelp from "../../src/cli/FlagsHelp.js"
 import * as NodeHelp from "../../src/cli/NodeHelp.js"
 import type { Flag } from "../../src/live/options/Flag.js"
 
-const { demo, dev, importing, operate, recover, restore, sim, wal } = CommandFlags
+const { demo, dev, doctor, importing, operate, recover, restore, sim, wal } = CommandFlags
 
 /** The accepted values, unless the help names them. */
 const valuesOf = ({ help = "", values = [] }: Flag<unknown>): string => {
@@ -29,7 +29,8 @@ const tableOf = (parts: Readonly<Record<string, Flags.Table>>): string =>
   ].join("\n")
 
 const others = {
-  "status, members, transfer, snapshot, backup, export, doctor": operate,
+  "status, members, transfer, snapshot, backup, export, reset-time, doctor": operate,
+  "doctor, besides these": { compare: doctor.compare },
   restore,
   "import, besides the flags that reach a node": Record.filter(
     importing as Flags.Table,

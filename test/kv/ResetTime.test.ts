@@ -1,6 +1,8 @@
 import { describe, expect, it } from "vitest"
+import * as Command from "../../src/kv/Command.js"
 import { NOT_UNDERSTOOD } from "../../src/kv/Entry.js"
 import * as Levels from "../../src/kv/Levels.js"
+import * as Machine from "../../src/kv/Machine.js"
 import { REMOVALS_LIMIT } from "../../src/kv/store/Expiry.js"
 import { ScriptReplica } from "./scripts/ScriptReplica.js"
 
@@ -54,6 +56,17 @@ describe("setting the log's time back", () => {
       "-1",
       "500"
     ]])
+  })
+
+  it("lets the leader give a time to the writes that wait meanwhile", () => {
+    const replica = new ScriptReplica()
+    for (let id = 0; id <= REMOVALS_LIMIT; id++) replica.send("SET", `${id}`, "1", "EX", "60")
+    replica.apply({ _tag: "Time", millis: DAY })
+    expect(Machine.proposeTime(replica.store, NOW)).toBeUndefined()
+    const reset = Command.encode({ _tag: "ResetTime", millis: 1 })
+    Machine.begin(replica.store, reset, replica.store.index + 1, Levels.CHECKS)
+    expect([replica.store.timeMillis, Machine.proposeTime(replica.store, NOW)])
+      .toEqual([DAY, Command.encode({ _tag: "Time", millis: NOW })])
   })
 
   it("never advances the time, and does nothing below its level", () => {

@@ -259,7 +259,7 @@ export const table: Table<Checked> = {
     flag: {
       otherwise: "yes",
       section: "tuning",
-      help: "compare the data of the nodes once an hour, and after a node has started"
+      help: "yes or no: compare the data of the nodes once an hour, and after one has started"
     }
   },
   // The default would raise the level, and that cannot be undone.

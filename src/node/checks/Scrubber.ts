@@ -13,7 +13,7 @@ import type { SnapshotOutcome } from "../Node.js"
 
 export const INTERVAL_MILLIS = 86_400_000
 
-/** How often a repair looks whether the node has applied the entries of the damaged files. */
+/** How often a repair looks at the progress of the node. */
 const POLL_MILLIS = 20
 
 export type Part = "snapshot" | "log"
@@ -32,8 +32,18 @@ export interface Scrubber {
   readonly checkNow: Effect.Effect<boolean>
 }
 
+type Work = Effect.Effect<void, never, Scope.Scope>
+
+/** Tells the operator that the node may be stopped, once its log names the new snapshot. */
+const announce = (state: () => State): Effect.Effect<void> =>
+  Effect.gen(function*() {
+    while (state().snapshots.isRepair) yield* Effect.sleep(POLL_MILLIS)
+    for (const { seq } = state(); state().persistedSeq < seq;) yield* Effect.sleep(POLL_MILLIS)
+    yield* Effect.logInfo("wrote a snapshot in place of the damaged file")
+  })
+
 /** Writes a snapshot that covers `upTo`. After a failure, the core tries again by itself. */
-const repair = ({ state, submit }: Parts, upTo: Index): Effect.Effect<void> =>
+const repair = ({ state, submit }: Parts, upTo: Index): Work =>
   Effect.gen(function*() {
     while (state().applied < upTo) {
       // If the log was cut back meanwhile, an idle cluster needs the entries of timed reads.
@@ -51,11 +61,11 @@ const repair = ({ state, submit }: Parts, upTo: Index): Effect.Effect<void> =>
       ),
       { while: (each) => each._tag === "SnapshotTaken" && each.index < upTo }
     )
-    if (outcome._tag !== "SnapshotTaken") return
-    yield* Effect.logInfo("wrote a snapshot in place of the damaged file")
+    if (outcome._tag === "SnapshotTaken") yield* announce(state)
+    else if (state().snapshots.isRepair) yield* Effect.forkScoped(announce(state))
   })
 
-const scrub = (parts: Parts, part: Part, mode: CheckMode): Effect.Effect<void> =>
+const scrub = (parts: Parts, part: Part, mode: CheckMode): Work =>
   Effect.gen(function*() {
     const { fileChecks, meters, state } = parts
     const { isRepair, latest } = state().snapshots
@@ -83,10 +93,10 @@ export const make = (
   intervalMillis: number = INTERVAL_MILLIS
 ): Effect.Effect<Scrubber, never, Scope.Scope> =>
   Effect.gen(function*() {
-    const fork = yield* FiberSet.makeRuntime()
+    const fork = yield* FiberSet.makeRuntime<Scope.Scope>()
     // A repair of the log waits for commits, and those may wait for a sound snapshot.
     const locks = { snapshot: yield* Effect.makeSemaphore(1), log: yield* Effect.makeSemaphore(1) }
-    const all = (check: (part: Part) => Effect.Effect<void>): Effect.Effect<void> =>
+    const all = (check: (part: Part) => Work): Work =>
       Effect.zipRight(check("snapshot"), check("log"))
     fork(
       Effect.forever(Effect.delay(all((part) => scrub(parts, part, "thorough")), intervalMillis))
