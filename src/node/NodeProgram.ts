@@ -18,6 +18,7 @@ import type { Limits, State } from "../raft/State.js"
 import { Network } from "../service/Network.js"
 import type { NetworkError } from "../service/Network.js"
 import { StateMachine } from "../service/StateMachine.js"
+import type { Comparable } from "../service/StateMachine.js"
 import { Storage } from "../service/Storage.js"
 import type { StorageError } from "../service/Storage.js"
 import * as Background from "./Background.js"
@@ -226,29 +227,30 @@ const wake = (meters: Meters, offer: Offer) => (lateMillis: number) => {
   offer({ _tag: "Wake" })
 }
 
+/** No closure here may capture `booted`, or the recovered entries would stay in memory. */
 const makeChecks = (
   options: Options,
-  parts: Replica.Replica & Pick<Shell, "featureLevels" | "inbox">,
+  parts: Replica.Replica & Pick<Shell, "clock" | "featureLevels" | "inbox">,
+  comparable: Comparable | undefined,
   booted: State,
   state: () => State
-): Effect.Effect<{ checkups: Checkups; comparisons: Comparisons }, never, StateMachine> =>
-  Effect.gen(function*() {
-    const comparisons = new Comparisons(booted, {
-      ...parts,
-      mode: options.comparisons ?? "passive",
-      comparable: (yield* StateMachine).comparable,
-      state,
-      connected: () => parts.featureLevels.connected(state()),
-      nowMillis: parts.time.nowMillis,
-      digested: () => {
-        checkups.hasten()
-        parts.inbox.offer({ _tag: "Wake" })
-      }
-    })
-    const checkups: Checkups = new Checkups({ ...parts, comparisons, clock: yield* Effect.clock })
-    parts.applier.onCompare = (index) => comparisons.begin(index)
-    return { checkups, comparisons }
+): { checkups: Checkups; comparisons: Comparisons } => {
+  const comparisons = new Comparisons(booted, {
+    ...parts,
+    mode: options.comparisons ?? "passive",
+    comparable,
+    state,
+    connected: () => parts.featureLevels.connected(state()),
+    nowMillis: parts.time.nowMillis,
+    digested: () => {
+      checkups.hasten()
+      parts.inbox.offer({ _tag: "Wake" })
+    }
   })
+  const checkups: Checkups = new Checkups({ ...parts, comparisons })
+  parts.applier.onCompare = (index) => comparisons.begin(index)
+  return { checkups, comparisons }
+}
 
 const makeShell = (
   options: Options
@@ -271,9 +273,10 @@ const makeShell = (
     const featureLevel = options.featureLevel ?? FeatureLevel.NEWEST
     const featureLevels = new FeatureLevels(featureLevel)
     const state = yield* boot(options, { storage, machine, applier: replica.applier, featureLevel })
-    const checks = yield* makeChecks(
+    const checks = makeChecks(
       options,
-      { ...replica, featureLevels, inbox },
+      { ...replica, clock, featureLevels, inbox },
+      machine.comparable,
       state,
       () => loop.state
     )

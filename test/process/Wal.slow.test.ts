@@ -136,8 +136,8 @@ describe("raftcache wal", () => {
   })
 
   it.each([
-    ["no action", ["wal"], 2, /wal can "inspect" and "verify"/],
-    ["an action that there is not", ["wal", "mend"], 2, /wal can .* not "mend"/],
+    ["no action", ["wal"], 2, /wal takes "inspect", "verify", "replay" or "keys"/],
+    ["an action that there is not", ["wal", "mend"], 2, /wal takes .* not "mend"/],
     ["no folder", ["wal", "verify"], 2, /--data is missing/],
     ["a folder that is not there", ["wal", "verify", "--data", "./none"], 1, /cannot be read/],
     ["a folder of something else", ["wal", "verify", "--data", "."], 1, /it has no file "identity"/]
