@@ -11,6 +11,8 @@ const FILES = new Map([
   ["bulk", "bulk.mjs"],
   ["caching", "../libraries/caching.mjs"],
   ["catch-up", "catch-up.mjs"],
+  ["commands", "commands.mjs"],
+  ["compare", "compare.mjs"],
   ["connect", "connect.mjs"],
   ["connections", "connections.mjs"],
   ["counts", "counts.mjs"],
@@ -22,7 +24,6 @@ const FILES = new Map([
   ["items", "items.mjs"],
   ["jobs", "../libraries/jobs.mjs"],
   ["keys", "keys.mjs"],
-  ["compare", "compare.mjs"],
   ["large-store", "large-store.mjs"],
   ["maintenance", "maintenance.mjs"],
   ["memory", "memory.mjs"],
@@ -34,6 +35,7 @@ const FILES = new Map([
   ["size", "size.mjs"],
   ["snapshot", "snapshot.mjs"],
   ["threads", "threads.mjs"],
+  ["values", "values.mjs"],
   ["worst", "worst.mjs"]
 ])
 

@@ -9,6 +9,7 @@ export const load = async () => {
   const { outputFiles } = await build({
     stdin: {
       contents: `export * as Command from "./kv/Command.js"
+        export * as CommandTable from "./kv/CommandTable.js"
         export * as Machine from "./kv/Machine.js"
         export * as FeatureLevel from "./raft/FeatureLevel.js"
         export * as Proposal from "./wire/Proposal.js"

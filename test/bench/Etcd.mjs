@@ -2,6 +2,8 @@
  * Starts three etcd nodes on this machine with default timeouts, and runs the load generator
  * (EtcdLoad.c) on one of them.
  */
+import { once } from "node:events"
+import * as Http2 from "node:http2"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 import * as Processes from "./Processes.mjs"
@@ -60,4 +62,41 @@ export const load = async (program, options) => {
   const measured = JSON.parse(await Processes.run(program, words))
   if (measured.failed > 0) throw new Error(`etcd failed ${measured.failed} requests`)
   return measured
+}
+
+const PUT = {
+  ":method": "POST",
+  ":path": "/etcdserverpb.KV/Put",
+  "content-type": "application/grpc",
+  te: "trailers"
+}
+
+const varInt = (value) => value < 128 ? [value] : [value & 127 | 128, ...varInt(value >> 7)]
+
+/** The beginning of a gRPC message, up to the bytes of the value. */
+const headOf = (key, valueBytes) => {
+  const fields = [0x0a, key.length, ...Buffer.from(key), 0x12, ...varInt(valueBytes)]
+  const head = Buffer.from([0, 0, 0, 0, 0, ...fields])
+  head.writeUInt32BE(fields.length + valueBytes, 1)
+  return head
+}
+
+/** Like `load`, for values that need the flow control of HTTP/2, which EtcdLoad.c lacks. */
+export const putLarge = async ({ connections, keys, port, requests, valueBytes }) => {
+  const value = Buffer.alloc(valueBytes, "x")
+  const beganAt = performance.now()
+  let left = requests
+  await Promise.all(Array.from({ length: connections }, async () => {
+    const session = Http2.connect(`http://127.0.0.1:${port}`)
+    while (left-- > 0) {
+      const stream = session.request(PUT)
+      let status
+      stream.on("trailers", (trailers) => status = trailers["grpc-status"])
+      stream.write(headOf(`key:${left % keys}`, valueBytes))
+      await once(stream.end(value).resume(), "close")
+      if (status !== "0") throw new Error("etcd failed a request")
+    }
+    session.close()
+  }))
+  return { rate: 1_000 * requests / (performance.now() - beganAt) }
 }

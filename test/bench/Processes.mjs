@@ -90,13 +90,11 @@ export const diskOf = ({ folder }) =>
     0
   )
 
-const TICKS_PER_SECOND = 100
-
-/** Processor time of a process in seconds, or NaN if the system has no `/proc`. */
+/** Processor time of the threads of a process in seconds, or NaN if the system has no `/proc`. */
 export const processorSeconds = ({ pid }) => {
   try {
-    const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ").at(-1).split(" ")
-    return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
+    const nanosOf = (task) => parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, "utf8"))
+    return readdirSync(`/proc/${pid}/task`).reduce((sum, task) => sum + nanosOf(task), 0) / 1e9
   } catch {
     return NaN
   }

@@ -80,7 +80,7 @@ const program = Effect.withScheduler(
 )
 
 const open = async () => {
-  Effect.runSync(Garbage.collectEarly)
+  Effect.runFork(Garbage.collectEarly)
   const scope = Effect.runSync(Scope.make())
   const storage = NodeDisk.layerStorage(folder, {
     clusterId: "00000000000000be",
