@@ -98,7 +98,7 @@ export const run = (argv: ReadonlyArray<string>) =>
     // No application competes for the thread pool here, so the log needs no thread of its own.
     const world: RaftCache.World = { storage: (folder) => NodeDisk.layerStorage(data, folder) }
     const served = Layer.provideMerge(RedisServer.layer(redis), RaftCache.layer(settings, world))
-    yield* GarbageLimit.collectEarly
+    yield* Effect.fork(GarbageLimit.collectEarly)
     return yield* Effect.gen(function*() {
       yield* NodeReports.starting(settings, valid)
       const http = own.http && (yield* (yield* httpPort).open(own.http))

@@ -7,6 +7,7 @@
  * numbers 1 to 6 are not used, because they belong to a format that was never released.
  */
 import * as Fields from "../base/bytes/Fields.js"
+import * as Headroom from "../base/bytes/Headroom.js"
 import * as Latin1 from "../base/bytes/Latin1.js"
 import { Slab } from "../base/bytes/Slab.js"
 import * as VarInt from "../base/bytes/VarInt.js"
@@ -43,6 +44,8 @@ export interface ScriptSettings {
   readonly workBytes: number
   /** What the scripts may do (acl/EncodedRights.ts). Empty if they may do everything. */
   readonly rights: Uint8Array
+  /** The subscribers that they see (commands/Audiences.ts). Absent if there are none. */
+  readonly audiences?: Uint8Array | undefined
 }
 
 /** A single request, outside of a transaction. */
@@ -189,12 +192,12 @@ export const encode = (command: Command): Uint8Array => {
 
 /**
  * The buffers that encoded requests share. A shared buffer is not retained for long, because the
- * node soon copies each request into a proposal.
+ * node soon copies each short request into a proposal.
  */
 const requests = new Slab(CALLS_PIECE_BYTES)
 
 export const encodeCall = (words: Words): Uint8Array => {
-  const bytes = requests.take(1 + sizeOfWords(words))
+  const bytes = Headroom.allocate(1 + sizeOfWords(words), requests)
   bytes[0] = CALL
   writeWords(words, bytes, 1)
   return bytes
@@ -204,10 +207,12 @@ export const encodeCall = (words: Words): Uint8Array => {
 export const withSettings = (
   request: Uint8Array,
   settings: ScriptSettings | undefined
-): Uint8Array =>
-  settings === undefined
-    ? request
-    : Fields.encode(WITH_SETTINGS, [settings.workBytes, settings.rights, request])
+): Uint8Array => {
+  if (settings === undefined) return request
+  const { audiences, rights, workBytes } = settings
+  const fields = [workBytes, rights, request]
+  return Fields.encode(WITH_SETTINGS, audiences === undefined ? fields : [...fields, audiences])
+}
 
 /** Adds the databases, unless all are 0, to an encoded command. */
 export const inDatabase = (
@@ -244,7 +249,7 @@ export const leavesDatabase0 = (command: Command | undefined): boolean => {
 const encodeTransaction = ({ calls, watched }: Transaction): Uint8Array => {
   let size = 1 + sizeOfWatched(watched)
   for (const words of calls) size += sizeOfWords(words)
-  const bytes = requests.take(size)
+  const bytes = Headroom.allocate(size, requests)
   bytes[0] = TRANSACTION
   let at = writeWatched(watched, bytes, 1)
   for (const words of calls) at = writeWords(words, bytes, at)
@@ -364,8 +369,9 @@ export const countItems = (bytes: Uint8Array): number => {
 
 const decodeWithSettings = (bytes: Uint8Array): Command | undefined => {
   const reader = new Fields.Reader(bytes)
-  const settings = { workBytes: reader.number(), rights: reader.bytes() }
+  const terms = { workBytes: reader.number(), rights: reader.bytes() }
   const request = reader.bytes()
+  const settings = reader.isComplete ? terms : { ...terms, audiences: reader.bytes() }
   const decoded = reader.isComplete && isRequest(request) ? decode(request) : undefined
   return decoded && { ...decoded as Call | Transaction, settings }
 }

@@ -6,7 +6,7 @@ import * as Steps from "../base/Steps.js"
 import * as ClientEntry from "./clients/ClientEntry.js"
 import * as Command from "./Command.js"
 import { read } from "./commands/BufferedReply.js"
-import { fits, OUT_OF_MEMORY, wrongArity } from "./commands/DataCommand.js"
+import { fitsAt, OUT_OF_MEMORY, wrongArity } from "./commands/DataCommand.js"
 import type { DataCommand } from "./commands/DataCommand.js"
 import { WRITES_TOO_MUCH } from "./commands/EntryBudget.js"
 import type { EntryBudget } from "./commands/EntryBudget.js"
@@ -63,7 +63,8 @@ const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps
   if (
     (command?._tag === "Call" || command?._tag === "Transaction") && command.settings !== undefined
   ) {
-    if (entry.featureLevel < Levels.DATA_TYPES) return writer.error(NOT_UNDERSTOOD)
+    const needed = command.settings.audiences === undefined ? Levels.DATA_TYPES : Levels.AUDIENCES
+    if (entry.featureLevel < needed) return writer.error(NOT_UNDERSTOOD)
     entry.costs.scripts.settings = command.settings
   }
   if (entry.featureLevel < Levels.DATABASES && Command.leavesDatabase0(command)) {
@@ -253,7 +254,7 @@ const find = ({ featureLevel }: Entry, words: Command.Words): DataCommand | unde
 /** Like `find`, but also undefined if the number of arguments is wrong. */
 const findWellFormed = (entry: Entry, words: Command.Words): DataCommand | undefined => {
   const command = find(entry, words)
-  return command !== undefined && fits(command.arity, words) ? command : undefined
+  return command !== undefined && fitsAt(entry.featureLevel, command, words) ? command : undefined
 }
 
 /** Whether the command may need more memory. A full store refuses such commands. */
@@ -273,7 +274,7 @@ const run = (
   const { costs, featureLevel, index, writer } = entry
   const command = find(entry, words)
   if (command === undefined) return writer.error(NOT_UNDERSTOOD)
-  if (!fits(command.arity, words)) return writer.error(wrongArity(command.name))
+  if (!fitsAt(featureLevel, command, words)) return writer.error(wrongArity(command.name))
   const bytes = command.work?.(words, store) ?? 0
   const refusal = costs.refusal(store, command, words, bytes)
   if (refusal !== undefined) return writer.error(refusal)

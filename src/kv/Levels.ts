@@ -89,3 +89,15 @@ export const TAGS = 8
  * again ends no script (scripts/Trial.ts).
  */
 export const CHECKS = 8
+
+/**
+ * From this level on, scripts see numbers of subscribers (commands/Audiences.ts), and may call
+ * ECHO, PING and PUBSUB NUMSUB.
+ */
+export const AUDIENCES = 8
+
+/** From this level on, the log may contain ZRANK with WITHSCORE, and XREAD with the id "+". */
+export const NEWER_OPTIONS = 8
+
+/** From this level on, DUMP in the log compresses a payload that is too long for RESTORE. */
+export const COMPRESSED_DUMPS = 8

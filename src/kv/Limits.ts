@@ -37,10 +37,6 @@ export interface Limits {
   /**
    * If a write copies or adds more bytes than this, the node pauses applying the log entry, so that
    * other work can run.
-   *
-   * A second use: SETBIT, SETRANGE and BITFIELD copy a string before they modify it. A copy longer
-   * than this is reused: later log entries modify it in place, until a command reads the string
-   * (store/EditedStrings.ts).
    */
   readonly copiedAtOnceBytes: number
   /**

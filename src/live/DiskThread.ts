@@ -85,6 +85,9 @@ const start = Effect.async<Worker, Error>((resume) => {
   }
 })
 
+/** A longer write takes several calls. */
+const STAGE_BYTES = 4 * 1024 * 1024
+
 const callsOf = (thread: Worker): Calls => {
   const waiting: Array<Done> = []
   let ending: Error | undefined
@@ -96,17 +99,26 @@ const callsOf = (thread: Worker): Calls => {
   thread.on("message", (failure: Failure | null) => {
     waiting.shift()?.(failure && Object.assign(new Error(failure.message), failure))
   })
-  const call = (message: ReadonlyArray<unknown>, done: Done, moved?: Array<ArrayBuffer>): void => {
+  const call = (message: ReadonlyArray<unknown>, done: Done): void => {
     if (ending !== undefined) return done(ending)
     waiting.push(done)
-    thread.postMessage(message, moved)
+    thread.postMessage(message)
+  }
+  // Both threads see this memory. A new buffer for each write would keep both collectors busy.
+  let idle: Uint8Array | undefined
+  const append: Calls["append"] = (handle, bytes, done) => {
+    const stage = idle ?? new Uint8Array(new SharedArrayBuffer(STAGE_BYTES))
+    idle = undefined
+    const part = bytes.subarray(0, STAGE_BYTES)
+    stage.set(part)
+    call(["appendFileSync", handle, stage.subarray(0, part.length)], (error) => {
+      idle = stage
+      if (error || part.length === bytes.length) done(error)
+      else append(handle, bytes.subarray(part.length), done)
+    })
   }
   return {
-    append: (handle, bytes, done) => {
-      // A message would copy the whole buffer of which `bytes` is a part.
-      const copy = new Uint8Array(bytes)
-      call(["appendFileSync", handle, copy], done, [copy.buffer])
-    },
+    append,
     fdatasync: (handle, done) => call(["fdatasyncSync", handle], done),
     fsync: (handle, done) => call(["fsyncSync", handle], done)
   }

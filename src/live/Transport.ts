@@ -4,7 +4,7 @@
  *
  * All sockets read into one buffer. For each read of an ordinary socket, Node.js allocates 64 KiB
  * and frees most of it at once, which is slow when the free memory of the C library is fragmented.
- * A socket delivers a plain `Uint8Array`, a copy of the bytes that have arrived.
+ * A socket delivers a plain `Uint8Array`, a view of that buffer.
  *
  * A write is one system call on the socket's file descriptor. The stream gets only the bytes that
  * the operating system does not take at once.
@@ -15,7 +15,6 @@ import { Effect } from "effect"
 import { writeSync } from "node:fs"
 import * as Net from "node:net"
 import * as Tls from "node:tls"
-import { Slab } from "../base/bytes/Slab.js"
 import type { Handlers, Socket as Port } from "../service/Socket.js"
 import * as Runtime from "./Runtime.js"
 import * as SystemTime from "./SystemTime.js"
@@ -26,16 +25,11 @@ import * as TlsAcceptor from "./tcp/TlsAcceptor.js"
 const BUFFER_BYTES = 64 * 1024
 
 /**
- * The buffer of all sockets. What a socket has read is copied before the callback returns, and so
- * before another socket can read.
+ * The buffer of all sockets. A receiver copies what it needs before it returns, and so before
+ * another socket can read.
  */
 const memory = new ArrayBuffer(BUFFER_BYTES)
 const buffer = new Uint8Array(memory)
-
-/** Size of a slab: a block of memory that holds many small copies of received bytes. */
-const PIECE_BYTES = 16 * 1024
-
-const copies = new Slab(PIECE_BYTES)
 
 /**
  * Returns the options that make a socket read into the shared buffer. The options are needed before
@@ -44,9 +38,7 @@ const copies = new Slab(PIECE_BYTES)
 const readOptions = (socketOf: () => Net.Socket): Net.OnReadOpts => ({
   buffer,
   callback: (count) => {
-    const bytes = copies.take(count)
-    bytes.set(new Uint8Array(memory, 0, count))
-    socketOf().emit("data", bytes)
+    socketOf().emit("data", new Uint8Array(memory, 0, count))
     return true
   }
 })

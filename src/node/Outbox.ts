@@ -1,7 +1,8 @@
 /**
  * Collects the messages that a node produces for one batch of inputs (Loop.ts), and then sends each
- * peer a single payload.
+ * peer a single payload, unless they carry long commands.
  */
+import type { Pieces } from "../base/bytes/Pieces.js"
 import type { NodeId } from "../raft/Event.js"
 import type { Network } from "../service/Network.js"
 import * as PeerMessage from "../wire/PeerMessage.js"
@@ -23,13 +24,13 @@ export class Outbox {
   flush(): void {
     if (this.#messages.size === 0) return
     let last: ReadonlyArray<PeerMessage.PeerMessage> = []
-    let payload: Uint8Array | undefined
+    let payloads: ReadonlyArray<Pieces> = []
     for (const [to, messages] of this.#messages) {
       // Encode again only if the messages differ from those for the previous peer. Most are the
       // same for all followers.
-      if (payload === undefined || !areSame(messages, last)) payload = PeerMessage.encode(messages)
+      if (!areSame(messages, last)) payloads = PeerMessage.payloadsOf(messages)
       last = messages
-      this.#network.send(to, payload)
+      for (const payload of payloads) this.#network.send(to, payload)
     }
     this.#messages = new Map()
   }

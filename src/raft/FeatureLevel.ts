@@ -27,7 +27,8 @@
  *   (kv/scripts/Trial.ts). Writes that visit their collections once have no limit of size.
  *   Databases 1 to 15, functions, and the other commands of Redis 7.0 that kv/Levels.ts names.
  * - 8: one entry cannot store far beyond the memory limit (kv/commands/Growth.ts). Loaded values
- *   have tags. Nodes compare their clocks and their replicas (node/checks).
+ *   have tags. Nodes compare their clocks and their replicas (node/checks). Scripts see
+ *   numbers of subscribers, and can make the further calls that kv/Levels.ts names.
  */
 export const FIRST = 1
 

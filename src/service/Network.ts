@@ -5,6 +5,7 @@
  */
 import { Context, Data } from "effect"
 import type { Effect, Scope } from "effect"
+import type { Pieces } from "../base/bytes/Pieces.js"
 
 /** What a node learns about a peer's process when they connect, before the first payload. */
 export interface Introduction {
@@ -74,5 +75,5 @@ export class Network extends Context.Tag("raftcache/Network")<Network, {
    * frame limit, or if `to` is neither a peer nor a node that has connected to this one. If the
    * queue is full, the oldest payloads are dropped. The payload must not be modified afterwards.
    */
-  readonly send: (to: string, payload: Uint8Array) => void
+  readonly send: (to: string, payload: Pieces) => void
 }>() {}

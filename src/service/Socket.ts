@@ -3,6 +3,7 @@ import { Context, Data } from "effect"
 import type { Effect, Scope } from "effect"
 
 export interface Handlers {
+  /** The bytes are valid only during the call. */
   readonly received: (bytes: Uint8Array) => void
   /** Called when the socket can take more data after it was full (`Socket.isFull`). */
   readonly drained?: () => void

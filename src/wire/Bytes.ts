@@ -5,6 +5,7 @@
  * malformed, and never goes past its end.
  */
 import * as FixedIntegers from "../base/bytes/FixedIntegers.js"
+import { LONG_BYTES } from "../base/bytes/Pieces.js"
 
 /** Thrown by `Reader` and caught by `decode`; must not reach any other code. */
 export class Malformed extends Error {
@@ -122,6 +123,23 @@ export class Writer {
     }
     this.end = needed
     return at
+  }
+}
+
+/** A writer that does not copy long values, so they must never be modified. */
+export class SharingWriter extends Writer {
+  readonly #pieces: Array<Uint8Array> = []
+  #from = 0
+
+  override raw(value: Uint8Array): void {
+    if (value.length < LONG_BYTES) return super.raw(value)
+    this.#pieces.push(this.written(this.#from), value)
+    this.#from = this.length
+  }
+
+  /** All that was written. None of the pieces is empty. */
+  pieces(): ReadonlyArray<Uint8Array> {
+    return [...this.#pieces, this.written(this.#from)].filter(({ length }) => length > 0)
   }
 }
 

@@ -10,7 +10,9 @@
  */
 import { crc32 } from "node:zlib"
 import * as FixedIntegers from "../base/bytes/FixedIntegers.js"
-import { own, Slab } from "../base/bytes/Slab.js"
+import * as Pieces from "../base/bytes/Pieces.js"
+import { Slab } from "../base/bytes/Slab.js"
+import * as Checksum from "./Checksum.js"
 
 /** Maximum size of a payload that is sent or accepted. */
 export const FRAME_LIMIT_BYTES = 64 * 1024 * 1024
@@ -27,7 +29,17 @@ const frames = new Slab(PIECE_BYTES)
  * The header of the frame for `payload`. It lets the caller write the header and the payload one
  * after the other, without copying the payload.
  */
-export const header = (payload: Uint8Array): Uint8Array => writeHeader(payload, 0)
+export const header = (payload: Pieces.Pieces): Uint8Array =>
+  writeHeader(Pieces.lengthOf(payload), Pieces.listOf(payload).reduce(addPiece, PAYLOAD_START), 0)
+
+/** A leader sends the same long pieces to each follower. */
+const checksums = new WeakMap<Uint8Array, number>()
+
+const addPiece = (checksum: number, piece: Uint8Array): number => {
+  if (piece.length < Pieces.LONG_BYTES) return crc32(piece, checksum)
+  if (!checksums.has(piece)) checksums.set(piece, crc32(piece))
+  return Checksum.combine(checksum, checksums.get(piece)!, piece.length)
+}
 
 /**
  * The whole frame in one buffer, for a short payload, which is cheaper to copy than to write
@@ -38,19 +50,15 @@ export const encode = (payload: Uint8Array): Uint8Array => encodeFrom(payload, P
 export const encodeNote = (note: Uint8Array): Uint8Array => encodeFrom(note, NOTE_START)
 
 const encodeFrom = (payload: Uint8Array, checksumStart: number): Uint8Array => {
-  const frame = writeHeader(payload, payload.length, checksumStart)
+  const frame = writeHeader(payload.length, crc32(payload, checksumStart), payload.length)
   frame.set(payload, HEADER_BYTES)
   return frame
 }
 
-const writeHeader = (
-  payload: Uint8Array,
-  roomBytes: number,
-  checksumStart = PAYLOAD_START
-): Uint8Array => {
+const writeHeader = (lengthBytes: number, checksum: number, roomBytes: number): Uint8Array => {
   const frame = frames.take(HEADER_BYTES + roomBytes)
-  FixedIntegers.writeWord(payload.length, frame, 0)
-  FixedIntegers.writeWord(crc32(payload, checksumStart), frame, CHECKSUM_AT)
+  FixedIntegers.writeWord(lengthBytes, frame, 0)
+  FixedIntegers.writeWord(checksum, frame, CHECKSUM_AT)
   return frame
 }
 
@@ -59,19 +67,23 @@ const PAYLOAD_START = 0x72616674
 const NOTE_START = 0x6e6f7465
 
 /**
- * Payloads of at least this size are copied if they arrive in a much larger chunk. They contain
- * mostly log entries, which may stay in memory for long, and a view would keep the whole chunk in
- * memory.
+ * Payloads of at least this size get a buffer of their own. They contain mostly log entries, which
+ * may stay in memory for long, and would keep a shared buffer in memory.
  */
-const COPIED_MIN_BYTES = 1024
+const OWN_MIN_BYTES = 1024
+const COPIES_PIECE_BYTES = 16 * 1024
+
+const copies = new Slab(COPIES_PIECE_BYTES)
+
+const copyOf = (payload: Uint8Array): Uint8Array =>
+  payload.length < OWN_MIN_BYTES ? copies.copy(payload) : new Uint8Array(payload)
+
+/** So much is allocated on the word of a header. Beyond it, the buffer doubles as bytes arrive. */
+const GATHERED_AT_ONCE_BYTES = 2 * 1024 * 1024
 
 export type Violation = "FrameTooLong" | "BadChecksum"
 
-/**
- * Finds the payloads in a stream that arrives in chunks. A payload within one chunk is delivered as
- * a view of the chunk, or as a copy (`COPIED_MIN_BYTES`). A payload that spans chunks is gathered
- * in a buffer. The buffer is at most twice as large as the bytes gathered so far.
- */
+/** Finds the payloads in a stream that arrives in chunks, and copies them. It keeps no chunk. */
 export class Splitter {
   /** Maximum size of an accepted payload. A callback of `feed` may change it for later frames. */
   limitBytes: number
@@ -111,8 +123,9 @@ export class Splitter {
       }
       if (apart) this.forget()
       else rest = rest.subarray(size)
-      if (isNote) note(payload)
-      else deliver(apart || payload.length < COPIED_MIN_BYTES ? payload : own(payload))
+      const kept = apart ? payload : copyOf(payload)
+      if (isNote) note(kept)
+      else deliver(kept)
     }
     return undefined
   }
@@ -126,7 +139,8 @@ export class Splitter {
     const taken = piece.subarray(0, size - this.gatheredBytes)
     const needed = this.gatheredBytes + taken.length
     if (needed > this.gathered.length) {
-      const grown = new Uint8Array(Math.min(size, Math.max(needed, 2 * this.gathered.length)))
+      const roomBytes = Math.max(needed, 2 * this.gathered.length, GATHERED_AT_ONCE_BYTES)
+      const grown = new Uint8Array(Math.min(size, roomBytes))
       grown.set(this.begun())
       this.gathered = grown
     }

@@ -4,6 +4,8 @@
  * requests, and the answers to both. The messages follow each other until the payload ends. Each
  * begins with a tag byte. Terms, indexes and heartbeat round numbers take 8 bytes.
  */
+import { LONG_BYTES } from "../base/bytes/Pieces.js"
+import type { Pieces } from "../base/bytes/Pieces.js"
 import { Slab } from "../base/bytes/Slab.js"
 import * as EntryId from "../raft/EntryId.js"
 import type {
@@ -75,6 +77,25 @@ export const encode = (messages: ReadonlyArray<PeerMessage>): Uint8Array => {
   const writer = new Bytes.Writer(payloads.take(capacityBytes(messages)))
   for (const message of messages) writeMessage(writer, message)
   return writer.written()
+}
+
+const hasLongCommand = (message: PeerMessage): boolean =>
+  message._tag === "Append"
+    ? message.entries.some((entry) => entry.kind === "Command" && entry.bytes.length >= LONG_BYTES)
+    : message._tag === "Forward" && message.proposals.some(({ length }) => length >= LONG_BYTES)
+
+/**
+ * Like `encode`, but long commands are not copied. If there are any, each message is a payload of
+ * its own: the receiver need not copy a value that fills its payload (`Slab.own`).
+ */
+export const payloadsOf = (messages: ReadonlyArray<PeerMessage>): ReadonlyArray<Pieces> => {
+  if (!messages.some(hasLongCommand)) return [encode(messages)]
+  return messages.map((message) => {
+    if (!hasLongCommand(message)) return encode([message])
+    const writer = new Bytes.SharingWriter(payloads.take(2 * MESSAGE_BYTES_MAX))
+    writeMessage(writer, message)
+    return writer.pieces()
+  })
 }
 
 /**

@@ -6,6 +6,7 @@
  * command cannot be applied later. A timed read (node/Node.ts) is a `Skip`, too.
  */
 import * as FixedIntegers from "../base/bytes/FixedIntegers.js"
+import * as Headroom from "../base/bytes/Headroom.js"
 import * as Latin1 from "../base/bytes/Latin1.js"
 import { Slab } from "../base/bytes/Slab.js"
 import type { Entry } from "../raft/Entry.js"
@@ -40,12 +41,11 @@ export const OVERHEAD_BYTES = SEQUENCE_AT + FixedIntegers.INTEGER_BYTES
 const proposals = new Slab(PIECE_BYTES)
 
 export const encode = ({ client, command, epoch, sequence }: Proposal): Uint8Array => {
-  const bytes = proposals.take(OVERHEAD_BYTES + (command?.length ?? 0))
+  const bytes = Headroom.prepend(OVERHEAD_BYTES, command ?? new Uint8Array(), proposals)
   bytes[0] = command === undefined ? SKIP : COMMAND
   for (let i = 0; i < CLIENT_BYTES; i++) bytes[1 + i] = client.charCodeAt(i)
   FixedIntegers.writeInteger(epoch, bytes, EPOCH_AT)
   FixedIntegers.writeInteger(sequence, bytes, SEQUENCE_AT)
-  if (command !== undefined) bytes.set(command, OVERHEAD_BYTES)
   return bytes
 }
 

@@ -6,6 +6,7 @@
  * skipped as it arrives, and never kept.
  */
 import * as Integer from "../base/bytes/Integer.js"
+import { Slab } from "../base/bytes/Slab.js"
 import * as Command from "../kv/Command.js"
 import * as RespInline from "./RespInline.js"
 
@@ -46,6 +47,13 @@ const NUL = 0
 const EMPTY = new Uint8Array(0)
 const NO_REQUEST: ReadonlyArray<Uint8Array> = []
 
+/** Short chunks are copied into shared buffers of this size. */
+const PIECE_BYTES = 16 * 1024
+const copies = new Slab(PIECE_BYTES)
+
+/** A socket reads this much at once, so more is likely to follow such a chunk. */
+const FULL_CHUNK_BYTES = 64 * 1024
+
 /** What a number takes in an array that grows. */
 const BOUND_BYTES = 12
 
@@ -65,20 +73,15 @@ export type Progress = "Request" | "Refused" | "Broken" | "Incomplete"
 
 export class Parser {
   /**
-   * The arguments of the last `Request`, at least one. They may share memory with the pushed
-   * chunks, so `next` drops them: an idle connection would keep its last request.
+   * The arguments of the last `Request`, at least one. They share memory with other
+   * requests, so `next` drops them: an idle connection would keep its last request.
    */
   request: ReadonlyArray<Uint8Array> = []
   message = ""
 
   private readonly isUnauthenticated: () => boolean
+  /** Bytes that are part of a returned request are never overwritten. */
   private buffer: Uint8Array = EMPTY
-  /**
-   * Whether the parser has allocated `buffer` itself and may append to it. If not, `buffer` is a
-   * chunk that was passed to `push`. Bytes that are part of a returned request are never
-   * overwritten.
-   */
-  private owned = false
   /**
    * Positions in `buffer`: the first byte still needed, the next byte to read, the end of the data.
    */
@@ -116,7 +119,7 @@ export class Parser {
 
   /** Number of bytes allocated for data still to come. */
   get freeBytes(): number {
-    return this.owned ? this.buffer.length - this.end : 0
+    return this.buffer.length - this.end
   }
 
   get memoryBytes(): number {
@@ -131,24 +134,22 @@ export class Parser {
     this.dropBuffer()
   }
 
-  /**
-   * Adds a chunk of the input. The parser takes ownership of it, so it must not be modified
-   * afterwards.
-   */
+  /** Adds a copy of a chunk of the input. */
   push(chunk: Uint8Array): void {
     const kept = this.end - this.from
-    if (kept === 0) {
-      this.buffer = chunk
-      this.owned = false
+    if (kept === 0 && chunk.length < FULL_CHUNK_BYTES) {
+      this.buffer = copies.copy(chunk)
       this.from = this.at = this.searched = 0
       this.end = chunk.length
       return
     }
-    if (!this.owned || this.end + chunk.length > this.buffer.length) {
+    if (this.end + chunk.length > this.buffer.length) {
       // The last argument says where the request ends, so a long value needs no spare room.
       const isLast = this.missingArguments === 1 && this.missingBytes > this.end - this.at
       const restBytes = isLast ? this.at + this.missingBytes - this.end : Infinity
-      this.move(kept + chunk.length + (kept > chunk.length ? Math.min(kept, restBytes) : 0))
+      const mayGrow = kept === 0 || kept > chunk.length
+      const heldBytes = kept + chunk.length
+      this.move(heldBytes + (mayGrow ? Math.min(heldBytes, restBytes) : 0))
     }
     this.buffer.set(chunk, this.end)
     this.end += chunk.length
@@ -320,7 +321,6 @@ export class Parser {
     this.end -= shift
     this.from = 0
     this.buffer = grown
-    this.owned = true
   }
 }
 

@@ -33,6 +33,17 @@ describe("the thread of the log", () => {
       assert.strictEqual(readFileSync(path, "utf8"), "bcabcd")
     }))
 
+  it.scoped("appends more than its buffer holds, to two files at once", () =>
+    Effect.gen(function*() {
+      const [folder, thread] = [yield* temporaryFolder, yield* DiskThread.make]
+      yield* Effect.forEach(["one", "other"], (name) =>
+        Effect.gen(function*() {
+          const [handle, bytes] = [yield* opened(`${folder}/${name}`), Buffer.alloc(9e6, name)]
+          assert.isNull(yield* outcome((done) => thread.append(handle, bytes, done)))
+          assert.isTrue(bytes.equals(readFileSync(`${folder}/${name}`)))
+        }), { concurrency: "unbounded" })
+    }))
+
   it.scoped("reports an error with its code, to the call that has caused it", () =>
     Effect.gen(function*() {
       const handle = yield* opened(`${yield* temporaryFolder}/file`)

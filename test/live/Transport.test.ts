@@ -24,14 +24,18 @@ const listen = async (accepted: (socket: Transport.Socket) => void) => {
 }
 
 const echo = (socket: Transport.Socket): void =>
-  socket.read({ received: (bytes) => socket.write(bytes), ended: () => socket.end(), closed() {} })
+  socket.read({
+    received: (bytes) => socket.write(bytes.slice()),
+    ended: () => socket.end(),
+    closed() {}
+  })
 
 /** Collects what arrives. `all` is everything that arrives until the other end closes. */
 const read = (socket: Transport.Socket) => {
   const pieces: Array<Uint8Array> = []
   const events = new EventEmitter()
   socket.read({
-    received: (piece) => events.emit("piece", pieces.push(piece)),
+    received: (piece) => events.emit("piece", pieces.push(piece.slice())),
     ended: () => socket.end(),
     closed: () => events.emit("closed")
   })

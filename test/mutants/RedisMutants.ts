@@ -144,5 +144,12 @@ export const mutants: ReadonlyArray<Mutant> = [
     "server/Connection.ts",
     "      this.delayed = false\n      this.turn()\n",
     "      this.delayed = false\n"
+  ),
+  own(
+    "N21",
+    "The entry of a script lacks the numbers of subscribers",
+    "acl/ScriptSettings.ts",
+    "{ workBytes, rights, audiences }",
+    "{ workBytes, rights }"
   )
 ]

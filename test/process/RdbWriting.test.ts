@@ -95,6 +95,17 @@ describe("Redis 7.0", () => {
     assert.deepStrictEqual(await contentOf(redis), expected)
   })
 
+  it("restores a list whose payload is compressed", async (context) => {
+    Tool.need(context, "redis-server")
+    const [replica, { source: redis }] = [new ScriptReplica(), await startRedis(...STRICT)]
+    const elements = [...words, ...range(300, long)]
+    replica.send("RPUSH", "k", ...elements, "x".repeat(8 << 20))
+    const hex = Buffer.from(String(replica.send("DUMP", "k")), "latin1").toString("hex")
+    assert.isBelow(hex.length, 1 << 20)
+    assert.strictEqual(await redis.send("EVAL", RESTORE_FROM_HEX, "1", "k", "0", hex), "OK")
+    assert.deepStrictEqual(await redis.send("LRANGE", "k", "0", "-2"), elements)
+  })
+
   it("starts from the file that is made of a snapshot, with the same data", async (context) => {
     const { expected, replica } = await filled(context)
     const { folder, tally } = fileOf(replica)

@@ -56,11 +56,12 @@ describe("frames", () => {
     assert.strictEqual(view.getUint32(4, true), crc32(payload, 0x72616674))
   })
 
-  it("are not copied if they are within one piece", () => {
-    const bytes = stream([Uint8Array.of(1), Uint8Array.of(2)])
-    for (const payload of split(bytes, []).payloads) {
-      assert.strictEqual(payload.buffer, bytes.buffer)
-    }
+  it("outlast the piece that they are within", () => {
+    const sent = [Uint8Array.of(1), new Uint8Array(2_000).fill(2)]
+    const bytes = stream(sent)
+    const { payloads } = split(bytes, [])
+    bytes.fill(0)
+    assert.deepStrictEqual(payloads, sent)
   })
 
   it("are not overwritten by later data if they arrived in pieces", () => {
@@ -137,7 +138,7 @@ describe("frames", () => {
     assert.deepStrictEqual(found, [["payload", 1]])
   })
 
-  it("need no memory before their payload arrives", () => {
+  it("need little memory before their payload arrives", () => {
     const splitter = new Frame.Splitter()
     const before = process.memoryUsage().arrayBuffers
     splitter.feed(Uint8Array.of(0, 0, 0, 4, 0, 0, 0, 0, 1, 2, 3), () => assert.fail("no frame"))

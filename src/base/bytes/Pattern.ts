@@ -68,6 +68,14 @@ export class Pattern implements Matcher {
     }
     return false
   }
+
+  /**
+   * Whether the pattern of a subscriber (PSUBSCRIBE) matches a channel. As in Redis, "*" does not
+   * match a channel with an empty name, although it matches an empty key in KEYS.
+   */
+  isChannelMatch(channel: string): boolean {
+    return this.isMatch(channel) && (channel !== "" || this.#source === "")
+  }
 }
 
 /** Matches the texts that both match. */
@@ -108,22 +116,20 @@ const keep = (source: string, pattern: Pattern): void => {
   keptCount += source.split("[").length
 }
 
-/** Matches a single text. The parsed pattern comes from the cache, if possible. */
-export const isMatch = (source: string, text: string): boolean => {
+/** The parsed pattern, from the cache if possible. */
+export const parsed = (source: string): Pattern => {
   let pattern = kept.get(source)
   if (pattern === undefined) {
     pattern = new Pattern(source)
     if (source.length <= KEPT_BYTES) keep(source, pattern)
   }
-  return pattern.isMatch(text)
+  return pattern
 }
 
-/**
- * Whether the pattern of a subscriber (PSUBSCRIBE) matches a channel. As in Redis, "*" does not
- * match a channel with an empty name, although it matches an empty key in KEYS.
- */
+export const isMatch = (source: string, text: string): boolean => parsed(source).isMatch(text)
+
 export const isChannelMatch = (source: string, channel: string): boolean =>
-  channel === "" ? source === "" : isMatch(source, channel)
+  parsed(source).isChannelMatch(channel)
 
 /** A pattern that matches nothing: an empty set of bytes. */
 const NOTHING = "[]"

@@ -34,6 +34,14 @@ export class Slab {
     this.#freeBytes -= lengthBytes
     return new Uint8Array(this.#piece, from, lengthBytes)
   }
+
+  copy(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+    // The constructor does not fill a new buffer with zeros first.
+    if (bytes.length * SHARES_MIN > this.#pieceBytes) return new Uint8Array(bytes)
+    const copy = this.take(bytes.length)
+    copy.set(bytes)
+    return copy
+  }
 }
 
 /**

@@ -56,7 +56,9 @@ export interface Host {
   /** The present rights of the client's user. Call `authorize` when they change. */
   readonly rights: () => Permissions.Rights
   /** The settings for the user's scripts: undefined for the default ones, or the error to reply. */
-  readonly settings: () => Command.ScriptSettings | undefined | string
+  readonly settings: (
+    scripts: ReadonlyArray<Command.Words>
+  ) => Command.ScriptSettings | undefined | string
   readonly account?: Account
 }
 
@@ -290,10 +292,12 @@ export class ClientConnection {
 
   /** Returns the command for the log, or the error to reply. */
   #toLog(submission: Submission.Submission, bytes: Uint8Array): Uint8Array | string {
-    const { command, hasScripts } = submission
+    const { command, scripts } = submission
     const refusal = Permits.toSubmit(this.#host.rights(), submission)
-    if (refusal !== undefined || !hasScripts || command._tag !== "Once") return refusal ?? bytes
-    const settings = this.#host.settings()
+    if (refusal !== undefined || scripts.length === 0 || command._tag !== "Once") {
+      return refusal ?? bytes
+    }
+    const settings = this.#host.settings(scripts)
     return typeof settings === "string" ? settings : Submission.withSettings(command, settings)
   }
 

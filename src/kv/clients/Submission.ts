@@ -33,8 +33,8 @@ export interface Submission {
   readonly lease?: TakeLease | RenewLeases | EndClaims
   /** The name of the lease that guards `calls`, if one does. */
   readonly guard?: string
-  /** Whether `calls` contain a script. Then the node must add its settings (`withSettings`). */
-  readonly hasScripts: boolean
+  /** Those of `calls` that concern scripts. The node must add its settings (`withSettings`). */
+  readonly scripts: ReadonlyArray<Command.Words>
 }
 
 export const MALFORMED = "ERR the submitted command is malformed, or not one that a client may " +
@@ -55,7 +55,7 @@ const SHOWN_BYTES = 40
 
 type Contents = Omit<Submission, "command">
 
-const NOTHING: Contents = { calls: [], watched: [], hasScripts: false }
+const NOTHING: Contents = { calls: [], watched: [], scripts: [] }
 
 const PUBLIC = new Set(CommandTable.all)
 
@@ -117,7 +117,7 @@ const ofWrite = (bytes: Uint8Array): Contents | string => {
       const inner = isName(write.name) ? ofWrite(write.command) : MALFORMED
       if (typeof inner === "string") return inner
       // A guarded request cannot have settings, so its scripts could do everything.
-      return inner.hasScripts ? GUARDED_SCRIPT : { ...inner, guard: write.name }
+      return inner.scripts.length > 0 ? GUARDED_SCRIPT : { ...inner, guard: write.name }
     }
     case "Fill": {
       // It needs the permissions of the requests that write the same keys.
@@ -141,7 +141,7 @@ const ofWrite = (bytes: Uint8Array): Contents | string => {
 
 const ofCalls = (calls: Command.Calls, watched: Contents["watched"]): Contents | string => {
   if (watched.some(({ key }) => key.length > Key.LIMIT_BYTES)) return LoggedRequest.KEY_TOO_LONG
-  let hasScripts = false
+  const scripts: Array<Command.Words> = []
   for (const words of calls) {
     const command = CommandTable.find(words)
     if (command === undefined || !PUBLIC.has(command)) {
@@ -151,7 +151,7 @@ const ofCalls = (calls: Command.Calls, watched: Contents["watched"]): Contents |
     if (words.some(({ length }) => length > Command.VALUE_LIMIT_BYTES)) return ARGUMENT_TOO_LONG
     const logged = LoggedRequest.wordsOf(command, words)
     if (typeof logged === "string") return logged
-    hasScripts ||= command.group === "scripting"
+    if (command.group === "scripting") scripts.push(words)
   }
-  return { calls, watched, hasScripts }
+  return { calls, watched, scripts }
 }

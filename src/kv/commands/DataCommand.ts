@@ -10,6 +10,7 @@ import * as Key from "../Key.js"
 import type { Reply } from "../replies/Reply.js"
 import type { Database } from "../store/Database.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
+import { compareBytes } from "../values/Leaf.js"
 import type { Collection, CollectionType } from "../values/Value.js"
 import * as CommandCost from "./CommandCost.js"
 import type { Description, Group, ReplyTypes } from "./Description.js"
@@ -49,6 +50,8 @@ export interface Context {
   readonly scripts?: ScriptBudget
   /** Whether a script has called the command. */
   readonly isScripted?: boolean
+  /** For the call of a script: the subscribers that its entry states (Audiences.ts). */
+  readonly audiences?: Uint8Array | undefined
   /**
    * Counts work of a script's call that its cost cannot foresee, such as matching a pattern. It
    * throws at the script's limit, so only reads may call it. `bytes` must be the same on all nodes.
@@ -89,6 +92,8 @@ export interface DataCommand extends Description {
   readonly edits?: boolean
   /** For a blocking command: what a request waits for. `run` itself never waits. */
   readonly waits?: Waits
+  /** Below this feature level, the command had no optional arguments. */
+  readonly optionsLevel?: number
 }
 
 export const SYNTAX_ERROR = "ERR syntax error"
@@ -107,6 +112,10 @@ export const wrongArity = (name: string): string =>
 
 export const fits = (arity: number, words: Words): boolean =>
   arity < 0 ? words.length >= -arity : words.length === arity
+
+/** Like `fits`, for a request in the log. */
+export const fitsAt = (level: number, command: DataCommand, words: Words): boolean =>
+  fits(level < (command.optionsLevel ?? 0) ? -command.arity : command.arity, words)
 
 /** Whether `word` is `name`, ignoring case. `name` must be in lower case. */
 export const matches = (word: Uint8Array, name: string): boolean => {
@@ -196,7 +205,7 @@ export const bulkOrNil = ({ reply }: Context, value: Uint8Array | undefined): vo
   value === undefined ? reply.nil() : reply.bulk(value)
 
 export const equals = (one: Uint8Array, other: Uint8Array): boolean =>
-  one.length === other.length && one.every((byte, at) => byte === other[at])
+  one.length === other.length && compareBytes(one, 0, one.length, other) === 0
 
 /** How a command accesses a key, in the flags of Redis's key specifications. */
 export const LOOKS = "RO"

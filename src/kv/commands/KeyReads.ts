@@ -119,10 +119,8 @@ export const randomKey: Run = (_, context) => {
   if (visibleKeys !== undefined) {
     return onFrozen(store, (frozen) => findVisible(visibleKeys, { ...context, store: frozen }))
   }
-  for (const place of [draw, 0]) {
-    const found = store.keys.scan(place, CANDIDATES).found.find(({ held }) =>
-      !store.isExpired(held)
-    )
+  for (const [place, count] of [[draw, 1], [draw, CANDIDATES], [0, CANDIDATES]] as const) {
+    const found = store.keys.scan(place, count).found.find(({ held }) => !store.isExpired(held))
     if (found !== undefined) return reply.text(found.name)
   }
   if (store.keys.size === 0) return reply.nil()

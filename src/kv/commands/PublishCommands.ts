@@ -2,17 +2,19 @@
  * PUBLISH and SPUBLISH: https://redis.io/docs/latest/commands/publish. They change nothing, but go
  * through the log, so that the subscribers of all nodes receive the same messages in the same
  * order, also relative to changes of keys. The number of receivers differs between nodes, so the
- * reply from the log is 0, and the connection replaces the 0 with the number of receivers on its
- * own node (redis/server/Request.ts).
+ * reply from the log is 0, and the connection replaces the 0 with the number of receivers in the
+ * cluster (redis/server/Request.ts). A script gets the number that its entry states.
  */
 import type { Reach } from "../store/Events.js"
+import * as Audiences from "./Audiences.js"
 import { entriesOf } from "./DataCommand.js"
 import type { DataCommand, Run } from "./DataCommand.js"
 
 const publish = (reach: Reach): Run => ([, channel, payload], context) => {
   const { index, isScripted, reply, store } = context
   store.reports.published({ reach, channel: channel!, payload: payload!, index, isScripted })
-  reply.integer(0)
+  const audience = Audiences.find(context.audiences, channel!)
+  reply.integer(audience[reach] + (reach === "channel" ? audience.pattern : 0))
 }
 
 const { write } = entriesOf("pubsub")

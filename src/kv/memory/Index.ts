@@ -49,17 +49,17 @@ const wordAt = (entry: number): number => FIRST + entry * ENTRY_WORDS
 export class Index<Name> {
   readonly #compare: Compare<Name>
   readonly #tableBits: number
-  #tables: Array<Table>
+  readonly #tables: Array<Table>
   /** For each table: 1 if no copy of the index shares it, so that it can be modified in place. */
   readonly #isOwn: Uint8Array
   #size = 0
   /** Number of tables, from the first one on, that `dropBefore` has dropped. */
   #dropped = 0
 
-  constructor(tables: number, compare: Compare<Name>) {
+  constructor(tables: number, compare: Compare<Name>, shared?: ReadonlyArray<Table>) {
     this.#compare = compare
     this.#tableBits = Math.log2(tables)
-    this.#tables = Array.from({ length: tables }, () => NO_ENTRIES)
+    this.#tables = shared?.slice() ?? Array.from({ length: tables }, () => NO_ENTRIES)
     this.#isOwn = new Uint8Array(tables)
   }
 
@@ -69,8 +69,7 @@ export class Index<Name> {
 
   /** A copy, which later writes to this index do not change. */
   copy(): Index<Name> {
-    const copy = new Index(this.#tables.length, this.#compare)
-    copy.#tables = this.#tables.slice()
+    const copy = new Index(this.#tables.length, this.#compare, this.#tables)
     copy.#size = this.#size
     this.#isOwn.fill(0)
     return copy
@@ -157,14 +156,23 @@ export class Index<Name> {
    */
   *refsFrom(place: number): Generator<Ref, undefined> {
     let from = place
-    for (let number = this.#tableOf(place); number < this.#tables.length; number++) {
+    for (let number = this.#tableOf(place); number < this.#tables.length;) {
       const table = this.#tables[number]!
       const end = wordAt(table[0]!)
       for (let at = wordAt(this.#firstFrom(table, from)); at < end; at += ENTRY_WORDS) {
         yield table[at + 1]!
       }
       from = 0
+      number = this.#usedAfter(number)
     }
+  }
+
+  /** The number of the next table that has entries. In a small store, few have. */
+  #usedAfter(number: number): number {
+    const tables = this.#tables
+    let next = number + 1
+    while (next < tables.length && (tables[next] === NO_ENTRIES || tables[next]![0] === 0)) next++
+    return next
   }
 
   /** The position of the first entry in the table whose hash is at least `place`. */

@@ -1,5 +1,6 @@
 /** DUMP: https://redis.io/docs/latest/commands/dump. The payload is described in Format.ts. */
 import * as Steps from "../../base/Steps.js"
+import { VALUE_LIMIT_BYTES } from "../Command.js"
 import type { CommandCost } from "../commands/CommandCost.js"
 import { entriesOf, keyAt, lookUp, UNCERTAIN } from "../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../commands/DataCommand.js"
@@ -40,16 +41,29 @@ const dump: Run = (words, context) => {
     : Steps.finish(replyPayload(value, context))
 }
 
-function* replyPayload(value: Value, { reply, store }: Context): Steps.Steps {
-  const { repliedBytes } = store.limits
+/** Undefined if the payload would be longer than `limitBytes`. */
+function* payloadOf(
+  value: Value,
+  write: typeof ValueWriter.write,
+  limitBytes: number
+): Steps.StepsTo<Uint8Array | undefined> {
   const output = new Output()
-  const writing = ValueWriter.write(output, value)
+  const writing = write(output, value)
   let step = writing.next()
-  for (; step.done !== true && output.lengthBytes <= repliedBytes; step = writing.next()) yield
-  if (step.done !== true || output.lengthBytes + Footer.BYTES > repliedBytes) {
-    return reply.error(tooLong(repliedBytes))
-  }
-  reply.bulk(yield* Footer.add(output, step.value))
+  for (; step.done !== true && output.lengthBytes <= limitBytes; step = writing.next()) yield
+  if (step.done !== true || output.lengthBytes + Footer.BYTES > limitBytes) return undefined
+  return yield* Footer.add(output, step.value)
+}
+
+/** Compression takes time, so it is only for a payload that RESTORE would not take otherwise. */
+function* replyPayload(value: Value, { featureLevel, reply, store }: Context): Steps.Steps {
+  const { repliedBytes } = store.limits
+  const mayCompress = featureLevel >= Levels.COMPRESSED_DUMPS
+  const plainBytes = Math.min(repliedBytes, mayCompress ? VALUE_LIMIT_BYTES : Infinity)
+  let payload = yield* payloadOf(value, ValueWriter.write, plainBytes)
+  if (mayCompress) payload ??= yield* payloadOf(value, ValueWriter.writeCompressed, repliedBytes)
+  if (payload === undefined) reply.error(tooLong(repliedBytes))
+  else reply.bulk(payload)
 }
 
 const { read } = entriesOf("generic")
@@ -68,7 +82,7 @@ export const commands: ReadonlyArray<DataCommand> = [
       featureLevel: Levels.ALL_COMMANDS,
       work,
       differs: "The bytes are not those of Redis, but Redis 7.0 restores them. A hash with TTLs " +
-        "of fields needs Redis 7.4."
+        "of fields needs Redis 7.4. RESTORE takes 8 MiB, so a longer payload is compressed."
     }
   )
 ]

@@ -9,8 +9,9 @@ import type { Group } from "../types/stream/Group.js"
 import type { Entry, Stream } from "../types/stream/Stream.js"
 import * as StreamId from "../types/stream/StreamId.js"
 import type { Id } from "../types/stream/StreamId.js"
-import { EntryFlag, Listpack, LISTPACK_HEADER_BYTES, LISTPACK_MANY } from "./Format.js"
-import { Output } from "./Output.js"
+import { EntryFlag } from "./Format.js"
+import { ListpackBuilder } from "./ListpackBuilder.js"
+import type { Output } from "./Output.js"
 
 /** Redis's default for `stream-node-max-entries`. */
 const NODE_ENTRIES = 100
@@ -105,90 +106,45 @@ const wordsOf = (entry: Entry): ReadonlyArray<Uint8Array> => {
 
 const isField = (_: Uint8Array, at: number): boolean => at % 2 === 0
 
-/** Redis gives an element of this length or more one more byte for its length at its end. */
-const BACK_LENGTH_LIMITS = [2 ** 7, 2 ** 14 - 1, 2 ** 21 - 1, 2 ** 28 - 1]
-
 /** Builds a node. Its entries omit their fields if these are the fields of the first. */
 class Node {
-  readonly #elements = new Output()
-  #elementCount = 0
+  readonly #elements = new ListpackBuilder()
   #firstId: Id = StreamId.MIN
   #fields: ReadonlyArray<Uint8Array> = []
 
   get isEmpty(): boolean {
-    return this.#elementCount === 0
+    return this.#elements.count === 0
   }
 
   begin(first: Entry, entryCount: number): void {
     this.#firstId = first.id
     this.#fields = wordsOf(first).filter(isField)
     const deletedCount = 0
-    for (const count of [entryCount, deletedCount, this.#fields.length]) this.#integer(count)
-    for (const field of this.#fields) this.#string(field)
-    this.#integer(0)
+    for (const count of [entryCount, deletedCount, this.#fields.length]) {
+      this.#elements.integer(count)
+    }
+    for (const field of this.#fields) this.#elements.string(field)
+    this.#elements.integer(0)
   }
 
   add(entry: Entry): void {
     const words = wordsOf(entry)
     const hasSameFields = words.length === 2 * this.#fields.length &&
       this.#fields.every((field, at) => equals(field, words[2 * at]!))
-    const countBefore = this.#elementCount
-    this.#integer(hasSameFields ? EntryFlag.SAME_FIELDS : 0)
-    this.#integer(StreamId.millisOf(entry.id) - StreamId.millisOf(this.#firstId))
-    this.#integer(BigInt.asIntN(64, entry.id - this.#firstId))
-    if (!hasSameFields) this.#integer(words.length / 2)
+    const countBefore = this.#elements.count
+    this.#elements.integer(hasSameFields ? EntryFlag.SAME_FIELDS : 0)
+    this.#elements.integer(StreamId.millisOf(entry.id) - StreamId.millisOf(this.#firstId))
+    this.#elements.integer(BigInt.asIntN(64, entry.id - this.#firstId))
+    if (!hasSameFields) this.#elements.integer(words.length / 2)
     for (const [at, word] of words.entries()) {
-      if (!hasSameFields || !isField(word, at)) this.#string(word)
+      if (!hasSameFields || !isField(word, at)) this.#elements.string(word)
     }
-    this.#integer(this.#elementCount - countBefore)
+    this.#elements.integer(this.#elements.count - countBefore)
   }
 
   moveTo(output: Output): void {
-    this.#elements.byte(Listpack.END)
-    const lengthBytes = LISTPACK_HEADER_BYTES + this.#elements.lengthBytes
     output.length(ID_BYTES)
     writeId(output, this.#firstId)
-    output.length(lengthBytes)
-    output.littleEndian(lengthBytes, 4)
-    output.littleEndian(Math.min(this.#elementCount, LISTPACK_MANY), 2)
-    output.bytes(this.#elements.join())
-    this.#elements.clear()
-    this.#elementCount = 0
-  }
-
-  #integer(value: number | bigint): void {
-    const elements = this.#elements
-    const from = elements.lengthBytes
-    if (value >= 0 && value < 2 ** 7) elements.byte(Listpack.UINT_7 | Number(value))
-    else if (value >= -(2 ** 23) && value < 2 ** 23) {
-      elements.byte(Listpack.INT_24)
-      elements.littleEndian(Number(value), 3)
-    } else {
-      elements.byte(Listpack.INT_64)
-      elements.long(value)
-    }
-    this.#endElement(from)
-  }
-
-  #string(word: Uint8Array): void {
-    const elements = this.#elements
-    const from = elements.lengthBytes
-    if (word.length < 2 ** 6) elements.byte(Listpack.STRING_6 | word.length)
-    else {
-      elements.byte(Listpack.STRING_32)
-      elements.littleEndian(word.length, 4)
-    }
-    elements.bytes(word)
-    this.#endElement(from)
-  }
-
-  /** An element ends with its length, in groups of seven bits that are read backwards. */
-  #endElement(from: number): void {
-    const lengthBytes = this.#elements.lengthBytes - from
-    let more = 0
-    while (lengthBytes >= (BACK_LENGTH_LIMITS[more] ?? Infinity)) more++
-    this.#elements.byte(lengthBytes >> 7 * more)
-    while (more-- > 0) this.#elements.byte(lengthBytes >> 7 * more | 0x80)
-    this.#elementCount++
+    output.string(this.#elements.take())
   }
 }

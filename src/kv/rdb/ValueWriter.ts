@@ -12,7 +12,9 @@ import { isString } from "../types/Types.js"
 import { memberIn, scoreIn, SortedSet } from "../types/zset/SortedSet.js"
 import type { MemberSet } from "../values/Members.js"
 import type { Collection, Value } from "../values/Value.js"
-import { Type, Version } from "./Format.js"
+import { CompressingOutput } from "./Compression.js"
+import { Container, Type, Version } from "./Format.js"
+import { ListpackBuilder } from "./ListpackBuilder.js"
 import type { Output } from "./Output.js"
 import * as StreamWriter from "./StreamWriter.js"
 
@@ -71,6 +73,49 @@ export function* write(output: Output, value: Value): Steps.StepsTo<number> {
   if (value instanceof Stream) {
     yield* StreamWriter.writeEnd(output, value, StreamWriter.extentOf(value))
   }
+  return Version.REDIS_7_0
+}
+
+/** Like `write`, and about as short as in Redis: it compresses strings and the nodes of lists. */
+export function* writeCompressed(output: Output, value: Value): Steps.StepsTo<number> {
+  const staged = new CompressingOutput()
+  const writing = value instanceof List ? writeInNodes(staged, value) : write(staged, value)
+  for (;;) {
+    const step = writing.next()
+    yield* staged.moveTo(output)
+    if (step.done === true) return step.value
+    yield
+  }
+}
+
+/** Redis keeps a node as it is, and makes its own up to this size. */
+const NODE_BYTES = 8 * 1024
+
+/** The most that a listpack adds to an element that is shorter than a node. */
+const ELEMENT_BYTES = 7
+
+function* writeInNodes(output: Output, { elements }: List): Steps.StepsTo<number> {
+  const counts: Array<number> = []
+  let freeBytes = 0
+  yield* each(elements.items(), ({ length }) => {
+    if (ELEMENT_BYTES + length > freeBytes) {
+      counts.push(0)
+      freeBytes = NODE_BYTES
+    }
+    counts[counts.length - 1]!++
+    freeBytes -= ELEMENT_BYTES + length
+  })
+  output.byte(Type.LIST_QUICKLIST_2)
+  output.length(counts.length)
+  const node = new ListpackBuilder()
+  let written = 0
+  yield* each(elements.items(), (element) => {
+    node.string(element)
+    if (node.count < counts[written]!) return
+    output.length(Container.PACKED)
+    output.string(node.take())
+    written++
+  })
   return Version.REDIS_7_0
 }
 

@@ -11,7 +11,7 @@ import * as EncodedRights from "../acl/EncodedRights.js"
 import * as Permissions from "../acl/Permissions.js"
 import * as Command from "../Command.js"
 import type { Words } from "../Command.js"
-import { entriesOf, fits, OUT_OF_MEMORY, quotable } from "../commands/DataCommand.js"
+import { fitsAt, OUT_OF_MEMORY, quotable } from "../commands/DataCommand.js"
 import type { Context, DataCommand } from "../commands/DataCommand.js"
 import { WRITES_TOO_MUCH } from "../commands/EntryBudget.js"
 import { namesKeys } from "../commands/KeyPositions.js"
@@ -23,6 +23,7 @@ import type { Meter } from "../lua/Meter.js"
 import type { Value } from "../lua/Value.js"
 import * as PseudoRandom from "../PseudoRandom.js"
 import { allocate } from "../values/Leaf.js"
+import * as NodeCommands from "./NodeCommands.js"
 import { ReplyToValue } from "./ReplyToValue.js"
 import * as Surcharges from "./Surcharges.js"
 
@@ -33,17 +34,6 @@ export type Find = (words: Words) => DataCommand | undefined
 const CALL_WORK = 1024
 const ARGUMENT_BYTES = 16
 const FRACTION_WORK = 512
-
-/** TIME is answered by a node itself, but a script must see the same time on every replica. */
-const TIME = entriesOf("server").timed("time", "", "array", "2.6.0", (_, context) => {
-  const { reply, store: { timeMillis } } = context
-  reply.array(2)
-  reply.text(String(Math.floor(timeMillis / 1000)))
-  reply.text(String(timeMillis % 1000 * 1000))
-}, "Returns the time of the log.")
-
-/** What scripts can call besides the commands on keys. */
-export const OF_SCRIPTS: ReadonlyArray<DataCommand> = [TIME, Selection.SELECT]
 
 /** Commands that concern a connection or a node, for a better error than "unknown". */
 const OF_NODES: ReadonlySet<string> = new Set([
@@ -106,7 +96,7 @@ export class Caller {
   /** Runs the command in `values`, or refuses it. Either way, `reply` receives one reply. */
   call(values: ReadonlyArray<Value>): Steps | void {
     const { reply } = this
-    const { featureLevel, index } = this.#context
+    const { featureLevel, index, scripts } = this.#context
     const store = this.#database
     reply.isError = false
     const given = this.#wordsOf(values)
@@ -138,6 +128,7 @@ export class Caller {
       draw: this.#draw(2 ** 32),
       visibleKeys: this.#rights.visibleKeys,
       isScripted: true,
+      audiences: scripts!.settings.audiences,
       charge: this.#charge
     })
   }
@@ -174,12 +165,12 @@ export class Caller {
   }
 
   #commandOf(words: Words): DataCommand | undefined {
-    const command = this.#find(words) ?? OF_SCRIPTS.find(({ name }) => name === nameOf(words))
+    const command = this.#find(words) ?? NodeCommands.find(nameOf(words), words)
     return this.#context.featureLevel >= (command?.featureLevel ?? 0) ? command : undefined
   }
 
   #refusalOf(command: DataCommand, words: Words): string | undefined {
-    if (!fits(command.arity, words)) return WRONG_ARITY
+    if (!fitsAt(this.#context.featureLevel, command, words)) return WRONG_ARITY
     if (command.flags.includes("noscript")) return NOT_ALLOWED
     const denial = this.#denialOf(command, words)
     if (denial !== undefined) return `ERR The user executing the script ${DENIED[denial._tag]}`

@@ -94,7 +94,7 @@ export abstract class Database {
     this.limits = limits
     this.layout = layout
     this.keys = keys
-    this.edited = new EditedStrings(limits.copiedAtOnceBytes)
+    this.edited = new EditedStrings(layout.packedBytes)
   }
 
   /** The keys, for writing and for eviction. */
@@ -253,7 +253,7 @@ export abstract class Database {
     const leastBytes = spans.reduce((most, [, to]) => Math.max(most, to), 0)
     const before = this.find(key)
     const edited = this.edited.ofEntry(key, leastBytes)
-    const value = edited ?? this.edited.toEdit(key, before?.value, leastBytes)
+    const value = edited ?? this.edited.toEdit(key, before?.borrowed, leastBytes)
     this.shared.undo?.saveBytes(this.ownKeys, key, value, spans)
     write(value)
     // A long string is stored outside the record, and `write` has modified its bytes there. So the

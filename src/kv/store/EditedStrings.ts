@@ -9,6 +9,7 @@
  */
 import type { Words } from "../Command.js"
 import * as Key from "../Key.js"
+import { allocate } from "../values/Leaf.js"
 
 export class EditedStrings {
   /** The string copies made by the current log entry. This map is the same on all nodes. */
@@ -54,7 +55,7 @@ export class EditedStrings {
     const earlier = longEnough(this.#long.get(key), leastBytes)
     if (earlier !== undefined) return earlier
     const value = ArrayBuffer.isView(held) ? held as Uint8Array : NOTHING
-    const copy = new Uint8Array(Math.max(leastBytes, value.length))
+    const copy = allocate(Math.max(leastBytes, value.length))
     copy.set(value)
     return copy
   }

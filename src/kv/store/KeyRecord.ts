@@ -260,8 +260,7 @@ export class KeyRecord {
     const { outside } = this
     if (outside !== undefined) return this.#owner.memory.outside.at(outside).value
     const from = this.#nameAt() + this.nameBytes
-    const bytes = values.take(this.#valueBytes())
-    bytes.set(this.#bytes.subarray(from, from + bytes.length))
+    const bytes = values.copy(this.#bytes.subarray(from, from + this.#valueBytes()))
     return this.type.unpack({ bytes, items: this.#packedItems(), ttlCount: this.#itemTtlCount() })
   }
 
@@ -273,6 +272,11 @@ export class KeyRecord {
     if (this.outside !== undefined || this.type !== strings) return undefined
     const from = this.#nameAt()
     return this.#bytes.subarray(from, from + this.nameBytes + this.#valueBytes())
+  }
+
+  /** Like `value`, but a string is never copied. It is for reading, until the next write. */
+  get borrowed(): Value {
+    return this.stringBytes?.subarray(this.nameBytes) ?? this.value
   }
 
   /** Length of the record. Does not include a value that is stored outside the record. */

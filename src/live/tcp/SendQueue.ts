@@ -3,6 +3,7 @@
  * oldest payloads are dropped: Raft repeats lost messages, and the newest ones are the most likely
  * to be still valid.
  */
+import * as Pieces from "../../base/bytes/Pieces.js"
 import * as Slab from "../../base/bytes/Slab.js"
 import { SequenceMap } from "../../node/requests/SequenceMap.js"
 
@@ -23,7 +24,8 @@ export class SendQueue {
    * Adds `payload`, then drops the oldest payloads until the rest fits into `limitBytes` or only
    * the new one is left.
    */
-  offer(payload: Uint8Array, limitBytes: number): void {
+  offer(pieces: Pieces.Pieces, limitBytes: number): void {
+    const payload = Pieces.join(pieces)
     this.payloads.add(this.end, Slab.own(payload))
     this.end += 1
     this.bytes += cost(payload)

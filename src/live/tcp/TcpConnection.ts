@@ -6,6 +6,7 @@
  * minutes to detect a host that lost its power, and up to two minutes to continue after a long
  * partition. Empty frames are not delivered.
  */
+import * as Pieces from "../../base/bytes/Pieces.js"
 import * as Frame from "../../wire/Frame.js"
 import * as Handshake from "../../wire/Handshake.js"
 import * as Note from "../../wire/Note.js"
@@ -74,7 +75,7 @@ export interface TimeLimits {
 }
 
 export interface Connection {
-  readonly write: (payload: Uint8Array) => void
+  readonly write: (payload: Pieces.Pieces) => void
   /** Sends a note (wire/Note.ts). Does nothing if the peer's protocol is too old for notes. */
   readonly writeNote: (note: Uint8Array) => void
   /**
@@ -106,7 +107,7 @@ export const open = (socket: Socket, timeLimits: TimeLimits, handlers: Handlers)
   let silentPings = 0
   let stopPings: SystemTime.Cancel | undefined
 
-  const write = (payload: Uint8Array): void => {
+  const write = (payload: Pieces.Pieces): void => {
     if (ending === undefined) writeFrame(socket, payload)
   }
 
@@ -170,9 +171,10 @@ export const open = (socket: Socket, timeLimits: TimeLimits, handlers: Handlers)
   }
 }
 
-const writeFrame = (socket: Socket, payload: Uint8Array): void => {
-  if (payload.length <= JOIN_LIMIT_BYTES) socket.write(Frame.encode(payload))
-  else socket.writeAll([Frame.header(payload), payload])
+const writeFrame = (socket: Socket, payload: Pieces.Pieces): void => {
+  const isShort = ArrayBuffer.isView(payload) && payload.length <= JOIN_LIMIT_BYTES
+  if (isShort) socket.write(Frame.encode(payload))
+  else socket.writeAll([Frame.header(payload), ...Pieces.listOf(payload)])
 }
 
 const EMPTY = new Uint8Array(0)

@@ -10,6 +10,7 @@
  * new cluster, but not for minutes of heartbeats for a dead peer.
  */
 import { Effect, Random } from "effect"
+import * as Pieces from "../../base/bytes/Pieces.js"
 import * as Members from "../../node/Members.js"
 import type { Receiver } from "../../service/Network.js"
 import type { KnownPeers } from "../../service/Storage.js"
@@ -68,7 +69,7 @@ export interface Options {
 }
 
 export interface Link {
-  readonly send: (payload: Uint8Array) => void
+  readonly send: (payload: Pieces.Pieces) => void
   /** Sends this node's notes (wire/Note.ts), such as its Redis address, if connected. */
   readonly sendNotes: () => void
   /** Sends a note, unless the connection is closed or full. */
@@ -104,8 +105,8 @@ export const make = (options: Options): Link => {
     }
   }
 
-  const send = (payload: Uint8Array): void => {
-    if (payload.length > Frame.FRAME_LIMIT_BYTES) {
+  const send = (payload: Pieces.Pieces): void => {
+    if (Pieces.lengthOf(payload) > Frame.FRAME_LIMIT_BYTES) {
       fork(warn({ reason: "PayloadTooLong", peer, message: tooLong(peer, payload) }))
     } else if (connection === undefined) {
       queue.offer(payload, UNCONNECTED_LIMIT_BYTES)
@@ -286,6 +287,6 @@ const warningOf = (peer: string, address: Address, ending: TcpConnection.Ending)
   }
 }
 
-const tooLong = (peer: string, payload: Uint8Array): string =>
-  `dropped a message to ${peer}: it has ${payload.length} bytes, and the limit is ` +
+const tooLong = (peer: string, payload: Pieces.Pieces): string =>
+  `dropped a message to ${peer}: it has ${Pieces.lengthOf(payload)} bytes, and the limit is ` +
   Frame.FRAME_LIMIT_BYTES

@@ -7,6 +7,7 @@
  */
 import { Effect, FiberSet, Schedule } from "effect"
 import type { Scope } from "effect"
+import type { Pieces } from "../../base/bytes/Pieces.js"
 import { NetworkError } from "../../service/Network.js"
 import type { KnownPeers } from "../../service/Storage.js"
 import * as Handshake from "../../wire/Handshake.js"
@@ -69,7 +70,7 @@ export interface Options {
 
 export interface Listener {
   /** Sends a payload on the connection that `peer` has opened. Returns false if there is none. */
-  readonly answer: (peer: string, payload: Uint8Array) => boolean
+  readonly answer: (peer: string, payload: Pieces) => boolean
   /** Closes the connection that `peer` has opened, if there is one. */
   readonly disconnect: (peer: string) => void
 }

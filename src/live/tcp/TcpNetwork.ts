@@ -7,6 +7,7 @@
  */
 import { Array as Arrays, Context, Effect, FiberMap, FiberSet, Layer } from "effect"
 import type { Scope } from "effect"
+import type { Pieces } from "../../base/bytes/Pieces.js"
 import * as MemoryShares from "../../base/MemoryShares.js"
 import * as Members from "../../node/Members.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
@@ -141,7 +142,7 @@ interface NetworkState {
 interface Running {
   readonly update: (addresses: Addresses) => void
   readonly disconnect: (peer: string) => void
-  readonly send: (to: string, payload: Uint8Array) => void
+  readonly send: (to: string, payload: Pieces) => void
   readonly sendNotes: () => void
   readonly offer: (note: Uint8Array) => void
   readonly isConnected: (peer: string) => boolean

@@ -1,16 +1,19 @@
 /**
  * The settings that this node writes into an entry with scripts (`ScriptSettings` in
- * kv/Command.ts): its limit of work, and the rights of the client's user at that moment.
+ * kv/Command.ts): its limit of work, and at that moment the rights of the client's user and the
+ * numbers of subscribers.
  */
 import * as EncodedRights from "../../kv/acl/EncodedRights.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
-import type { ScriptSettings } from "../../kv/Command.js"
+import type { ScriptSettings, Words } from "../../kv/Command.js"
+import * as Audiences from "../../kv/commands/Audiences.js"
 import { defaultTermsAt } from "../../kv/commands/ScriptBudget.js"
 import * as CommandTable from "../../kv/CommandTable.js"
-import { OF_SCRIPTS } from "../../kv/scripts/Caller.js"
+import * as Levels from "../../kv/Levels.js"
+import * as NodeCommands from "../../kv/scripts/NodeCommands.js"
 import type { Client, Runnable, Server } from "../commands/Command.js"
 
-const CALLABLE = [...CommandTable.all, ...OF_SCRIPTS].map(({ name }) => name)
+const CALLABLE = [...CommandTable.all, ...NodeCommands.all].map(({ name }) => name)
 
 const TOO_LONG = `NOPERM the rules of this user take more than ${EncodedRights.LIMIT_BYTES} ` +
   "bytes, so it cannot run scripts. Use fewer and wider patterns"
@@ -28,11 +31,16 @@ export const areNeeded = ({ group, kind }: Runnable): boolean =>
  */
 export const of = (
   { permissions }: Client,
-  { features, scriptWorkBytes }: Server
+  { features, scriptWorkBytes, subscriptions }: Server,
+  scripts: ReadonlyArray<Words>
 ): ScriptSettings | undefined | string => {
-  if (permissions === Permissions.ALL && scriptWorkBytes === undefined) return undefined
+  const audiences = features.level() < Levels.AUDIENCES || subscriptions.isEmpty
+    ? undefined
+    : Audiences.encode(subscriptions.audiencesOf(Audiences.namesIn(scripts)))
+  const isUnlimited = permissions === Permissions.ALL && scriptWorkBytes === undefined
+  if (isUnlimited && audiences === undefined) return undefined
   const workBytes = scriptWorkBytes ?? defaultTermsAt(features.level()).workBytes
   const rights = encoded.get(permissions) ?? EncodedRights.encode(permissions, CALLABLE)
   encoded.set(permissions, rights)
-  return rights.length > EncodedRights.LIMIT_BYTES ? TOO_LONG : { workBytes, rights }
+  return rights.length > EncodedRights.LIMIT_BYTES ? TOO_LONG : { workBytes, rights, audiences }
 }

@@ -23,7 +23,7 @@ const open = (client: Client, server: Server): ClientConnection =>
       MemberRoles.all(server, client).filter(MemberRoles.isReachable)
         .map(({ endpoint }) => Members.formatAddress(endpoint)),
     rights: () => client.permissions,
-    settings: () => ScriptSettings.of(client, server),
+    settings: (scripts) => ScriptSettings.of(client, server, scripts),
     account: LinkAccounting.of(client, server)
   })
 

@@ -175,7 +175,7 @@ export const make = (command: Runnable, words: Words, client: Client, server: Se
     }
     case "Write": {
       const settings = ScriptSettings.areNeeded(command)
-        ? ScriptSettings.of(client, server)
+        ? ScriptSettings.of(client, server, [words])
         : undefined
       const encoded = typeof settings === "string"
         ? settings

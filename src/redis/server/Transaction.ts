@@ -239,12 +239,12 @@ export class Transaction {
       isBarrier ||= each._tag === "StartedTask" || each.command.isBarrier === true
       if (each._tag === "StartedTask") tasks.push(each)
     }
-    const hasScripts = queue.some(({ command }) => ScriptSettings.areNeeded(command))
-    const settings = hasScripts ? ScriptSettings.of(client, server) : undefined
+    const scripts = queue.filter(({ command }) => ScriptSettings.areNeeded(command))
+      .map(({ words }) => words)
+    const settings = scripts.length > 0 ? ScriptSettings.of(client, server, scripts) : undefined
     if (typeof settings === "string") return this.#abort(settings)
-    if (queueBytes + (settings?.rights.length ?? 0) > Command.LIMIT_BYTES) {
-      return this.#abort(TOO_LONG)
-    }
+    const settingsBytes = (settings?.rights.length ?? 0) + (settings?.audiences?.length ?? 0)
+    if (queueBytes + settingsBytes > Command.LIMIT_BYTES) return this.#abort(TOO_LONG)
     // Do not wait for earlier requests if the transaction does not depend on them.
     const isIndependent = !this.#isWatching && tasks.length === 0 && refusals.count === 0 &&
       !isFull(server)

@@ -13,6 +13,7 @@
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Pattern from "../../base/bytes/Pattern.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
+import type { Audience, Audiences } from "../../kv/commands/Audiences.js"
 import type { Message, Reach } from "../../kv/store/Events.js"
 import type { PeerSubscriptions } from "../../service/Endpoints.js"
 import type { WriteReply } from "../../wire/RespReply.js"
@@ -71,6 +72,13 @@ export const isPermitted = (
  */
 export const countOf = ({ subscribed }: Subscriber, kind: Kind): number =>
   kind === "shard" ? subscribed.shard.size : subscribed.channel.size + subscribed.pattern.size
+
+/**
+ * The work of comparing patterns with the words of one entry, in steps (`Pattern.steps`). Each
+ * pattern also counts its length, and each comparison `PATTERN_STEPS`.
+ */
+const MATCHING_STEPS = 256 * 1024
+const PATTERN_STEPS = 16
 
 const NO_RECEIVERS: ReadonlyArray<number> = []
 
@@ -152,15 +160,55 @@ export class Subscriptions {
 
   /** The channels or patterns of this kind that clients of any node subscribe to, each once. */
   names(kind: Kind): ReadonlyArray<string> {
+    return [...this.#eachName(kind)]
+  }
+
+  *#eachName(kind: Kind): Generator<string> {
     const own = this.#clients[kind]
-    const others = new Set<string>()
-    for (const name of this.#others.names(kind)) if (!own.has(name)) others.add(name)
-    return [...own.keys(), ...others]
+    yield* own.keys()
+    const seen = new Set<string>()
+    for (const name of this.#others.names(kind)) {
+      if (!own.has(name) && !seen.has(name)) yield name
+      seen.add(name)
+    }
   }
 
   /** Number of clients in the cluster that subscribe to exactly this name. */
   count(kind: Kind, name: string): number {
     return (this.#clients[kind].get(name)?.size ?? 0) + this.#others.count(kind, name)
+  }
+
+  /** Whether no client in the cluster subscribes to anything. */
+  get isEmpty(): boolean {
+    return KINDS.every((kind) => this.#eachName(kind).next().done)
+  }
+
+  /** The names that have subscribers in the cluster. Those that only match patterns come last. */
+  audiencesOf(names: ReadonlySet<string>): Audiences {
+    const audiences = new Map<string, Audience>()
+    for (const name of names) {
+      const [channel, shard] = [this.count("channel", name), this.count("shard", name)]
+      if (channel + shard > 0) audiences.set(name, { channel, pattern: 0, shard })
+    }
+    for (const [name, source] of this.#matches(names)) {
+      const { channel = 0, pattern = 0, shard = 0 } = audiences.get(name) ?? {}
+      audiences.set(name, { channel, pattern: pattern + this.count("pattern", source), shard })
+    }
+    return audiences
+  }
+
+  /** Each name with each pattern that matches it, as far as `MATCHING_STEPS` reach. */
+  *#matches(names: ReadonlySet<string>): Generator<readonly [name: string, pattern: string]> {
+    if (names.size === 0) return
+    let steps = 0
+    for (const source of this.#eachName("pattern")) {
+      if ((steps += source.length) > MATCHING_STEPS) return
+      const pattern = Pattern.parsed(source)
+      for (const name of names) {
+        if (pattern.isChannelMatch(name)) yield [name, source]
+        if ((steps += PATTERN_STEPS + pattern.steps) > MATCHING_STEPS) return
+      }
+    }
   }
 
   /**

@@ -10,6 +10,7 @@
  */
 import { Effect, Layer, Utils } from "effect"
 import type { Scope } from "effect"
+import * as Pieces from "../../base/bytes/Pieces.js"
 import { Network } from "../../service/Network.js"
 import type { Receiver } from "../../service/Network.js"
 import { FRAME_LIMIT_BYTES } from "../../wire/Frame.js"
@@ -195,7 +196,7 @@ export const layer = (hub: Hub, node: string): Layer.Layer<Network> =>
       // This network has no connections, and admits every node.
       disconnect: () => {},
       send: (to, payload) => {
-        if (reachable.isKnown(to)) hub.send(node, to, payload)
+        if (reachable.isKnown(to)) hub.send(node, to, Pieces.join(payload))
       }
     }
   })

@@ -10,6 +10,7 @@
  */
 import { Effect, FiberSet, Layer } from "effect"
 import type { Scope } from "effect"
+import * as Pieces from "../../base/bytes/Pieces.js"
 import { Network } from "../../service/Network.js"
 import type { Introduction, Receiver } from "../../service/Network.js"
 import { Storage } from "../../service/Storage.js"
@@ -100,7 +101,8 @@ export class SimNetwork {
             const [own, other] = [node, ids.get(peer)!].map((one) => this.#sockets.endpointOf(one))
             if (own !== undefined && other !== undefined) this.#handshakes.disconnect(own, other)
           },
-          send: (to, payload) => {
+          send: (to, pieces) => {
+            const payload = Pieces.join(pieces)
             const target = ids.get(to)
             const endpoint = this.#sockets.endpointOf(node)
             if (endpoint === undefined || target === undefined || target === node) return

@@ -5,6 +5,7 @@
  * A write has its index in the log. A read has none, so it gets the lowest index that explains its
  * reply: if any order is right, this one is.
  */
+import { NOT_UNDERSTOOD } from "../../kv/Entry.js"
 import * as SimClock from "../engine/SimClock.js"
 import type { World } from "../engine/World.js"
 import type { LogView } from "./LogView.js"
@@ -40,6 +41,8 @@ export class ConnectionOracle {
   #shown = 0
   #watches: Array<Watch> = []
   #database = 0
+  #isSubscribed = false
+  #countsSinceMicros = Infinity
 
   constructor(parts: Parts, transcript: Transcript) {
     this.#parts = parts
@@ -134,6 +137,7 @@ export class ConnectionOracle {
 
   /** A subscription may get earlier messages if it begins without the word of a leader. */
   #subscribed({ sent }: Call, { at }: Answer): void {
+    this.#isSubscribed = true
     const { requestTimeoutMillis } = this.#parts.world.scenario
     const isLate = at.micros - sent.micros > 1_000 * requestTimeoutMillis / 2
     const { habits, hasMetStop } = this.#transcript
@@ -172,9 +176,21 @@ export class ConnectionOracle {
     }
     // The log does not know the number of subscribers.
     if (kind !== "publish") this.#expect(entry.reply, answer)
+    if (call.request.words[1] === RedisRequests.COUNTING) this.#checkCount(call, answer)
     // The invalidations of a write follow its reply.
     this.#show(entry.index - 1)
     this.#index = this.#shown = entry.index
+  }
+
+  /** A node counts once it has applied the feature level, which an earlier script has shown. */
+  #checkCount({ sent }: Call, { at, reply }: Answer): void {
+    const mustCount = this.#isSubscribed && sent.micros > this.#countsSinceMicros
+    if (mustCount && reply === ":0") this.#violate("right-answers", "the client itself subscribes")
+    if (Replies.isError(reply, NOT_UNDERSTOOD)) {
+      this.#violate("right-answers", "it is a valid script")
+    }
+    if (!/^:\d/.test(String(reply))) return
+    this.#countsSinceMicros = Math.min(this.#countsSinceMicros, at.micros)
   }
 
   #show(index: number): void {

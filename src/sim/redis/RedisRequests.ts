@@ -51,6 +51,10 @@ export const tagIn = (command: Uint8Array): string | undefined =>
 const SCRIPT = "local old = redis.call('get', KEYS[1]) redis.call('set', KEYS[1], ARGV[1]) " +
   "for i = 1, tonumber(ARGV[2]) do redis.call('get', KEYS[1]) end return old"
 
+/** Returns what PUBLISH has returned, if the feature level lets it know the subscribers. */
+export const COUNTING = "if redis.pcall('echo', '') ~= '' then return -1 end " +
+  "return redis.call('publish', ARGV[1], ARGV[2])"
+
 const SCRIPT_LOOPS = ["0", "0", "3", "60"] as const
 const TTLS_MILLIS = [20, 100, 500] as const
 
@@ -133,7 +137,8 @@ export const draw = (context: Context): ReadonlyArray<Request> => {
     [() => write(expiring(nowMillis + dice.oneOf(TTLS_MILLIS))), 1],
     [() => write(["EVAL", SCRIPT, "1", key, tag, dice.oneOf(SCRIPT_LOOPS)]), 1],
     [() => write(["RPUSH", QUEUE, tag]), 1],
-    [() => [{ kind: "publish", words: ["PUBLISH", CHANNEL, tag], tag }], 2],
+    [() => [{ kind: "publish", words: ["PUBLISH", CHANNEL, tag], tag }], 1],
+    [() => write(["EVAL", COUNTING, "0", CHANNEL, tag]), 1],
     [() => [local(tag, "ECHO", tag)], 2],
     [() => [{ kind: "watch", words: ["WATCH", key] }], 2],
     [() => transaction(dice, tag), 3],

@@ -133,7 +133,7 @@ const WORDS: Readonly<Record<string, DrawWord>> = {
   "stream consumer": oneOf("ann", "bob"),
   "stream min-idle-time": oneOf("0", "0", "200"),
   "xadd id": or(NEXT_NUMBER, entryId),
-  "xread id": or("0", entryId),
+  "xread id": or("0", or("+", entryId)),
   "xreadgroup id": or(">", oneOf("0", "1-2")),
   "xgroup|create id": () => "0"
 }

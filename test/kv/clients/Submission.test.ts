@@ -46,26 +46,26 @@ describe("a submission", () => {
     const { LEAST_IDLE_MILLIS, MOST_IDLE_MILLIS } = ClientCommand
     const close = { _tag: "CloseClient", ...CLIENT } as const
     for (const command of [open(LEAST_IDLE_MILLIS), open(MOST_IDLE_MILLIS), write(), close]) {
-      expect(decode(command)).toEqual({ command, calls: [], watched: [], hasScripts: false })
+      expect(decode(command)).toEqual({ command, calls: [], watched: [], scripts: [] })
     }
   })
 
   it("shows its requests, watched keys and leases to the check of permissions", () => {
     const calls = [words("exists a"), words("set b 1")]
     expect(decode(write(guarded(transaction(calls, "c")))))
-      .toMatchObject({ calls, watched: [{ key: "c" }], guard: "la", hasScripts: false })
+      .toMatchObject({ calls, watched: [{ key: "c" }], guard: "la", scripts: [] })
     expect(decode(write(take("la")))).toMatchObject({ calls: [], lease: take("la") })
   })
 
   it("runs its scripts under the settings that the node adds", () => {
-    const { command, hasScripts } = decode(write(SCRIPT)) as Submission.Submission
+    const { command, scripts } = decode(write(SCRIPT)) as Submission.Submission
     const replica = new Replica()
     replica.open()
     const logged = Submission.withSettings(command as ClientCommand.Once, {
       ...SETTINGS,
       workBytes: 1
     })
-    expect(hasScripts).toBe(true)
+    expect(scripts).toHaveLength(1)
     expect(Buffer.from(replica.apply(Command.decode(logged as Uint8Array)!)).toString())
       .toContain("the script was stopped at the limit of 1 bytes")
   })

@@ -106,7 +106,7 @@ describe("a script at a server", () => {
         "PUBLISH other b",
         "EXEC"
       )
-      expect(replies.at(-1)).toEqual(["0", "0"])
+      expect(replies.at(-1)).toEqual(["1", "0"])
       expect(yield* subscriber.next).toEqual(["message", "news", "a"])
     }))
 

@@ -97,6 +97,8 @@ const sameCommands = (ours: Reply.Reply, theirs: Reply.Reply): boolean => {
   const known = new Map(theirs.items.map((command) => [nameIn(command), command]))
   return ours.items.every((command) => {
     const other = known.get(nameIn(command))
+    // These have the arity of Redis 7.2 (RedisRegistry.test.ts).
+    if (/^z(rev)?rank$/.test(nameIn(command))) return true
     return other === undefined || isSameCommand(command, other)
   })
 }

@@ -76,13 +76,20 @@ const isBrief = (request: Words): boolean => {
 const isDefined = (words: Words): boolean =>
   !words.some((word, at) => word.toUpperCase() === "RANK" && words[at + 1] === MIN)
 
+/** Redis 7.0 has no option of ZRANK, and no id "+" in XREAD. */
+const isOfRedis7 = ([name = "", ...others]: Words): boolean =>
+  /^z(rev)?rank$/i.test(name) ? others.length <= 2 : !/^xread$/i.test(name) || !others.includes("+")
+
+const isComparable = (words: Words): boolean =>
+  isDefined(words) && isOfRedis7(words) && isBrief(words)
+
 const request = (has: Has): Phrase =>
   fc.oneof(
     ...families.filter(({ groups }) => groups.some(isChosen)).flatMap(({ family, weight }) => {
       const phrases = Object.entries(family(has)).flatMap(([name, each]) => has(name) ? [each] : [])
       return phrases.length === 0
         ? []
-        : [{ arbitrary: spoilt(fc.oneof(...phrases)).filter(isDefined).filter(isBrief), weight }]
+        : [{ arbitrary: spoilt(fc.oneof(...phrases)).filter(isComparable), weight }]
     })
   )
 

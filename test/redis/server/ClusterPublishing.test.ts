@@ -93,6 +93,15 @@ describe("subscribers at all nodes", () => {
         assert.strictEqual(await asker.spublish("news", "x"), 1)
         const answers = await asker.multi().publish("news", "x").publish("none", "x").exec()
         assert.deepStrictEqual(answers, [[null, 4], [null, 2]])
+        const script = `return { redis.call("publish", KEYS[1], ""),
+          redis.call("publish", ARGV[1], ""), redis.call("spublish", KEYS[1], ""),
+          redis.call("pubsub", "numsub", KEYS[1])[2], redis.call("publish", "on" .. "ly", "") }`
+        const counts = [4, 2, 1, 2, 0]
+        assert.deepStrictEqual(await asker.eval(script, 1, "news", "none"), counts)
+        assert.deepStrictEqual(
+          await asker.multi().eval(script, 1, "news", "none").exec(),
+          [[null, counts]]
+        )
         await one.unsubscribe("only")
       })
       yield* until(() => asker.pubsub("NUMSUB", "only"), ["only", 0])

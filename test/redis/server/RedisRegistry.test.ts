@@ -30,6 +30,7 @@ interface Difference {
 const differences: ReadonlyArray<Difference> = [
   { names: ["set"], why: "this server has IFEQ and IFNE, as Redis 8.4 does" },
   { names: ["hscan"], why: "this server has NOVALUES, as Redis 7.4 does" },
+  { names: ["zrank", "zrevrank"], why: "this server has WITHSCORE, as Redis 7.2 does" },
   {
     names: ["geoadd", "sort", "sort_ro", "zadd"],
     why: "Redis has other names for the options ALPHA, CH and INCR"
@@ -114,11 +115,12 @@ describe.skipIf(!RedisPair.isInstalled)("the list of commands, compared with tha
   }
 
   it.each(ITEMS.map((item, at) => [item, at] as const))("has the same %s for every command", async (
-    _,
+    item,
     at
   ) => {
     const different = (await both()).filter(({ our, their }) => our[at]!.raw !== their[at]!.raw)
-    assert.deepStrictEqual(different.map(({ name }) => name), [])
+    const withScore = item === "arity" ? ["zrank", "zrevrank"] : []
+    assert.deepStrictEqual(different.map(({ name }) => name), withScore)
   })
 
   it("has the same key specifications for every command, but for the notes", async () => {

@@ -90,6 +90,8 @@ export class FieldList {
   #size: number
   /** The run of each field, if there are too many fields to search one by one. */
   #runOf: Map<string, Run> | undefined
+  /** A search begins where the last one has ended, because a write finds its field thrice. */
+  #lastRun = 0
 
   /** Creates a list with the fields in `packed`. The caller must not use `packed` afterwards. */
   constructor(packed = new PackedFields()) {
@@ -192,9 +194,12 @@ export class FieldList {
   #find(name: string): number {
     if (this.#size > SEARCHED_LIMIT) return this.#findIndexed(name)
     this.#runOf = undefined
-    for (let run = 0; run < this.#runs.length; run++) {
+    for (let searched = 0; searched < this.#runs.length; searched++) {
+      const run = (this.#lastRun + searched) % this.#runs.length
       const at = this.#runs[run]!.find(name)
-      if (at >= 0) return run * RUN_PLACES + at
+      if (at < 0) continue
+      this.#lastRun = run
+      return run * RUN_PLACES + at
     }
     return -1
   }

@@ -156,6 +156,7 @@ export class Hash implements Collection {
 
   /** The field's expiration time; `NEVER` if it has no TTL, or does not exist. */
   expiryOf(field: string): number {
+    if (this.ttlCount === 0) return NEVER
     if (!(this.#fields instanceof PackedFields)) return this.#fields.expiryOf(field)
     const at = this.#fields.find(field)
     return at < 0 ? NEVER : this.#fields.expiryAt(at)

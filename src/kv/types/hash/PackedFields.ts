@@ -3,13 +3,13 @@
  * is stored in the record of the key (store/KeyRecord.ts), so a small hash takes little more memory
  * than its contents. To find a field, all fields before it are skipped.
  *
- * Values are returned as views of the array. These views must never change. So if a caller may
+ * Most values are returned as views of the array. These views must never change. So if a caller may
  * still hold a view, the array is copied before it is modified.
  */
 import * as FixedIntegers from "../../../base/bytes/FixedIntegers.js"
 import * as Latin1 from "../../../base/bytes/Latin1.js"
 import * as Slab from "../../../base/bytes/Slab.js"
-import { allocate, copyBytes } from "../../values/Leaf.js"
+import { allocate, copyBytes, partOf } from "../../values/Leaf.js"
 import * as FieldValue from "./FieldValue.js"
 
 /** Maximum length of the byte array that holds the fields of a hash. */
@@ -60,16 +60,17 @@ const expiryAt = (bytes: Uint8Array, at: number): number =>
 const nameAt = (bytes: Uint8Array, at: number): number =>
   at + HEAD_BYTES + TTL_BYTES * ttlsAt(bytes, at)
 
-/**
- * Whether the name at `from` is `name`. Compares from the end, because names in one hash often have
- * the same beginning.
- */
-const isAt = (name: string, bytes: Uint8Array, from: number): boolean => {
-  for (let at = name.length - 1; at >= 0; at--) {
-    if (bytes[from + at] !== name.charCodeAt(at)) return false
+/** The position nearest to `probe` in which the name at `from` differs from `name`, or -1. */
+const differenceNear = (probe: number, name: string, bytes: Uint8Array, from: number): number => {
+  for (let left = probe - 1, right = probe + 1; left >= 0 || right < name.length; left--, right++) {
+    if (left >= 0 && bytes[from + left] !== name.charCodeAt(left)) return left
+    if (right < name.length && bytes[from + right] !== name.charCodeAt(right)) return right
   }
-  return true
+  return -1
 }
+
+/** A value up to this length, such as a counter, is copied, so the next write need not copy all. */
+const COPIED_BYTES = 32
 
 export class PackedFields {
   #bytes: Uint8Array
@@ -147,16 +148,28 @@ export class PackedFields {
   /** The position of a field, or -1 if it is absent. Any change invalidates the position. */
   find(name: string): number {
     const bytes = this.#bytes
-    for (let at = 0; at < this.#end; at = this.#after(at)) {
-      if (nameBytesAt(bytes, at) === name.length && isAt(name, bytes, nameAt(bytes, at))) return at
+    // Names in one hash tend to differ in the same place, so look first where the last one did.
+    let probe = name.length - 1
+    let code = name === "" ? 0 : name.charCodeAt(probe)
+    for (let at = 0, next = 0; at < this.#end; at = next) {
+      const head = lengthAt(bytes, at)
+      const nameBytes = head & LENGTH_MASK
+      const from = at + HEAD_BYTES + TTL_BYTES * (head >>> HAS_TTL_SHIFT)
+      next = from + nameBytes + valueBytesAt(bytes, at)
+      if (nameBytes !== name.length || (nameBytes > 0 && bytes[from + probe] !== code)) continue
+      probe = differenceNear(probe, name, bytes, from)
+      if (probe < 0) return at
+      code = name.charCodeAt(probe)
     }
     return -1
   }
 
   valueAt(at: number): FieldValue.FieldValue {
-    this.#isSeen = true
     const end = this.#after(at)
-    const bytes = this.#bytes.subarray(end - valueBytesAt(this.#bytes, at), end)
+    const from = end - valueBytesAt(this.#bytes, at)
+    const isShort = end - from <= COPIED_BYTES
+    this.#isSeen ||= !isShort
+    const bytes = isShort ? partOf(this.#bytes, from, end) : this.#bytes.subarray(from, end)
     return FieldValue.make(bytes, this.expiryAt(at))
   }
 

@@ -235,13 +235,34 @@ const ALPHA = 0.7213475204444817
 /** Redis's count overflows to the negative of this. Only forged registers get there. */
 const COUNT_LIMIT = 2n ** 63n
 
-/**
- * The number of distinct elements, by Otmar Ertl, "New cardinality estimation algorithms for
- * HyperLogLog sketches", algorithm 6. It needs only operations that all engines round alike.
- */
+/** The number of distinct elements in a string, or undefined if it is corrupt. */
+export const countOf = (bytes: Uint8Array): Integer | undefined => {
+  const counts = new Int32Array(REGISTER_MASK + 1)
+  if (isDense(bytes)) {
+    for (let index = 0; index < REGISTERS; index++) counts[denseAt(bytes, index)]!++
+    return estimateFrom(counts)
+  }
+  let total = 0
+  for (let at = HEAD_BYTES; at < bytes.length && total <= REGISTERS; at += bytesOfRun(bytes[at]!)) {
+    const length = lengthOfRun(bytes, at)
+    counts[valueOfRun(bytes[at]!)]! += length
+    total += length
+  }
+  return total === REGISTERS ? estimateFrom(counts) : undefined
+}
+
 export const estimate = (registers: Uint8Array): Integer => {
   const counts = new Int32Array(REGISTER_MASK + 1)
   for (let index = 0; index < REGISTERS; index++) counts[registers[index]!]!++
+  return estimateFrom(counts)
+}
+
+/**
+ * The number of distinct elements, by Otmar Ertl, "New cardinality estimation algorithms for
+ * HyperLogLog sketches", algorithm 6. It needs only operations that all engines round alike.
+ * `counts` says how many registers have each value.
+ */
+const estimateFrom = (counts: Int32Array): Integer => {
   let sum = REGISTERS * tau(1 - counts[RANK_BITS + 1]! / REGISTERS)
   for (let value = RANK_BITS; value >= 1; value--) sum = (sum + counts[value]!) / 2
   sum += REGISTERS * sigma(counts[0]! / REGISTERS)

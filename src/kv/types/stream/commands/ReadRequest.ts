@@ -10,6 +10,7 @@ import {
 import type { Context } from "../../../commands/DataCommand.js"
 import { timeoutOfMillis } from "../../../commands/Wait.js"
 import type { Key } from "../../../Key.js"
+import * as Levels from "../../../Levels.js"
 import * as StreamId from "../StreamId.js"
 import type { Id } from "../StreamId.js"
 import { countOf, INVALID_ID, NAME_TOO_LONG, nameOf } from "./StreamAccess.js"
@@ -24,6 +25,8 @@ export interface Source {
    * error of this key or an earlier one goes first.
    */
   readonly after: Id | undefined | string
+  /** Whether only the last entry is wanted, by the id "+". */
+  readonly isLast: boolean
 }
 
 export interface ReadRequest {
@@ -55,7 +58,12 @@ const afterOf = (word: Uint8Array, isOfGroup: boolean): Source["after"] => {
 }
 
 /** `from` is the position of the first key. */
-const sourcesOf = (words: Words, from: number, isOfGroup: boolean): Array<Source> | string => {
+const sourcesOf = (
+  words: Words,
+  from: number,
+  isOfGroup: boolean,
+  featureLevel: number
+): Array<Source> | string => {
   const length = (words.length - from) / 2
   if (!Number.isInteger(length)) {
     return "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be " +
@@ -64,10 +72,12 @@ const sourcesOf = (words: Words, from: number, isOfGroup: boolean): Array<Source
   if (length > STREAMS_LIMIT) {
     return `ERR the request names more than ${STREAMS_LIMIT} streams. Split it into several`
   }
-  return Array.from({ length }, (_, at) => ({
-    key: keyAt(words, from + at),
-    after: afterOf(words[from + length + at]!, isOfGroup)
-  }))
+  return Array.from({ length }, (_, at) => {
+    const id = words[from + length + at]!
+    const isLast = !isOfGroup && featureLevel >= Levels.NEWER_OPTIONS && matches(id, "+")
+    const after = isLast ? StreamId.MIN : afterOf(id, isOfGroup)
+    return { key: keyAt(words, from + at), after, isLast }
+  })
 }
 
 const onlyOfGroup = (option: string): string =>
@@ -78,7 +88,8 @@ const KEYWORD_INDEX = 4
 
 /** Returns the parser of XREADGROUP or of XREAD. */
 export const parser =
-  (isOfGroup: boolean) => (words: Words, context?: Context): ReadRequest | string => {
+  (isOfGroup: boolean) =>
+  (words: Words, context?: Pick<Context, "featureLevel" | "isScripted">): ReadRequest | string => {
     let [count, needsAcknowledgement] = [Infinity, true]
     let timeoutMillis: number | undefined
     let names: Words | undefined
@@ -107,7 +118,7 @@ export const parser =
         needsAcknowledgement = false
       } else return SYNTAX_ERROR
     }
-    const sources = sourcesOf(words, at + 1, isOfGroup)
+    const sources = sourcesOf(words, at + 1, isOfGroup, context?.featureLevel ?? Infinity)
     if (typeof sources === "string") return sources
     if (isOfGroup && names === undefined) return "ERR Missing GROUP option for XREADGROUP"
     // Permissions would be checked for other keys than those that are read.

@@ -86,10 +86,11 @@ type Found = ReadonlyArray<readonly [Key, Span<Entry>]>
  * The streams that have entries to return, with these entries, which later writes do not change.
  */
 const find = ({ count, sources }: ReadRequest.ReadRequest, store: Database): Found =>
-  sources.flatMap(({ after, key }) => {
+  sources.flatMap(({ after, isLast, key }) => {
     const stream = peek(store, key)
     if (typeof stream !== "object" || typeof after !== "bigint") return []
-    const entries = streams.copy(stream).after(after).take(count)
+    const later = streams.copy(stream).after(after)
+    const entries = isLast ? later.reversed().take(1) : later.take(count)
     return entries.size === 0 ? [] : [[key, entries] as const]
   })
 
@@ -120,7 +121,7 @@ const readMany = parsed(parseRead, (request, context) => {
 })
 
 const readCost: CommandCost = (words, store) => {
-  const request = parseRead(words)
+  const request = parseRead(words, { featureLevel: store.featureLevel })
   if (typeof request === "string") return 0
   return find(request, store).reduce((sum, [, entries]) => sum + entries.workBytes, 0)
 }
@@ -170,6 +171,11 @@ export const commands = [
     "5.0.0",
     readMany,
     "Returns the entries after given ids from several streams, or waits for one.",
-    { flags: ["readonly", "blocking"], work: readCost, waits }
+    {
+      flags: ["readonly", "blocking"],
+      work: readCost,
+      waits,
+      differs: "Also supports the id `+` of Redis 7.4."
+    }
   )
 ]

@@ -5,7 +5,7 @@
 import * as Steps from "../../../../base/Steps.js"
 import type { Words } from "../../../Command.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
-import { entriesOf, keyAt, READS_VALUE } from "../../../commands/DataCommand.js"
+import { access, entriesOf, keyAt, lookUp, READS_VALUE } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import { onFrozen } from "../../../commands/FrozenSteps.js"
 import * as Growth from "../../../commands/Growth.js"
@@ -13,7 +13,8 @@ import * as LargeWrites from "../../../commands/LargeWrites.js"
 import * as Levels from "../../../Levels.js"
 import * as HyperLogLog from "../HyperLogLog.js"
 import { Editor, EMPTY, REGISTERS, SPARSE_LIMIT_BYTES } from "../HyperLogLog.js"
-import { peek, readString, stringAt } from "./StringAccess.js"
+import * as KnownCounts from "./KnownCounts.js"
+import { borrowedFrom, peek, readString } from "./StringAccess.js"
 
 const NO_HYPERLOGLOG = "WRONGTYPE Key is not a valid HyperLogLog string value."
 const CORRUPT = "INVALIDOBJ Corrupted HLL object detected"
@@ -29,8 +30,10 @@ const save = (editor: Editor, words: Words, { index, store }: Context): void => 
 }
 
 function* add(words: Words, context: Context): Steps.Steps {
-  const { reply } = context
-  const bytes = checked(stringAt(context, keyAt(words, 1)))
+  const { reply, store } = context
+  const key = keyAt(words, 1)
+  store.retain(key)
+  const bytes = checked(borrowedFrom(access(context, key)))
   if (typeof bytes === "string") return reply.error(bytes)
   const editor = new Editor(bytes)
   // Repeated elements keep a string sparse, and each would search it again.
@@ -79,14 +82,15 @@ function* countUnion(words: Words, context: Context): Steps.Steps {
 }
 
 const countOne: Run = (words, context) => {
-  const { reply } = context
-  const bytes = checked(readString(context, keyAt(words, 1)))
+  const { reply, store } = context
+  const key = keyAt(words, 1)
+  store.retain(key)
+  const record = lookUp(context, key)
+  const bytes = checked(borrowedFrom(record))
   if (typeof bytes === "string") return reply.error(bytes)
-  const cached = HyperLogLog.cachedCount(bytes)
-  if (cached !== undefined) return reply.integer(cached)
-  const registers = new Uint8Array(REGISTERS)
-  if (HyperLogLog.mergeInto(registers, bytes)) reply.integer(HyperLogLog.estimate(registers))
-  else reply.error(CORRUPT)
+  const count = HyperLogLog.cachedCount(bytes) ??
+    KnownCounts.of(context, key, record!.revision, () => HyperLogLog.countOf(bytes))
+  return count === undefined ? reply.error(CORRUPT) : reply.integer(count)
 }
 
 const count: Run = (words, context) => {
@@ -120,8 +124,10 @@ const EDIT_BYTES = 1024
 const ofRaising = (registers: number): number =>
   (1 + Math.min(registers, SPARSE_LIMIT_BYTES)) * EDIT_BYTES
 
-const addWork: CommandCost = (words, store) =>
-  ofRaising(HyperLogLog.isDense(peek(store, keyAt(words, 1)) ?? EMPTY) ? 0 : words.length - 2)
+const addWork: CommandCost = (words, store) => {
+  const bytes = borrowedFrom(store.find(keyAt(words, 1)))
+  return ofRaising(typeof bytes === "object" && HyperLogLog.isDense(bytes) ? 0 : words.length - 2)
+}
 
 const countWork: CommandCost = (words) => (words.length - 1) * PASS_BYTES
 

@@ -12,6 +12,10 @@ type Text = Uint8Array | undefined
 const stringIn = (record: KeyRecord | undefined): Text | string =>
   record !== undefined && record.type !== strings ? WRONG_TYPE : record?.value as Text
 
+/** Like `stringIn`, without a copy. The string is valid only until the next write. */
+export const borrowedFrom = (record: KeyRecord | undefined): Text | string =>
+  record !== undefined && record.type !== strings ? WRONG_TYPE : record?.borrowed as Text
+
 /**
  * The string at the key, undefined if the key does not exist, or the error to reply if the key
  * holds another type.
@@ -36,7 +40,7 @@ export const readString = (context: Context, key: Key.Key): Text | string => {
  * change a long string in place instead of copying it (store/EditedStrings.ts).
  */
 export const borrowString = (context: Context, key: Key.Key): Text | string =>
-  stringIn(lookUp(context, key))
+  borrowedFrom(lookUp(context, key))
 
 /**
  * Sets the key to an argument of the request. The key expires at `due`. Without `due`, it has no

@@ -172,7 +172,7 @@ const getRange: Run = (words, context) => {
   const part = value === undefined ? EMPTY : partOf(value, Number(start), Number(end))
   if (part.length <= COPIED_BYTES) return reply.bulk(part.slice())
   context.store.retain(key)
-  reply.bulk(part)
+  reply.bulk(partOf(peek(context.store, key)!, Number(start), Number(end)))
 }
 
 const partOf = (value: Uint8Array, start: number, end: number): Uint8Array => {

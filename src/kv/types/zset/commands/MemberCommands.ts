@@ -11,13 +11,15 @@ import {
   NOT_A_FLOAT,
   READS_AND_CHANGES,
   SYNTAX_ERROR,
-  UNCERTAIN
+  UNCERTAIN,
+  wrongArity
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as Drawing from "../../../commands/Drawing.js"
 import * as Items from "../../../commands/Items.js"
 import * as MemberReads from "../../../commands/MemberReads.js"
 import * as Scanning from "../../../commands/Scanning.js"
+import * as Levels from "../../../Levels.js"
 import { memberIn, scoreIn, sortedSets } from "../SortedSet.js"
 import * as Access from "./SortedSetAccess.js"
 import { read, reading, replyScore, write, writing } from "./SortedSetAccess.js"
@@ -129,12 +131,26 @@ const scores = reading((set, words, { reply }) => {
   return Steps.inParts(words, 2, replySome, () => {})
 })
 
-const ranking = (isReversed: boolean): Run =>
-  reading((set, words, { reply }) => {
+const ranking = (name: string, isReversed: boolean, summary: string): DataCommand => {
+  const replyRank = reading((set, words, { reply }) => {
+    const hasScore = words.length > 3
     const rank = set.rankOf(words[2]!)
-    if (rank === undefined) reply.nil()
-    else reply.integer(isReversed ? set.size - 1 - rank : rank)
+    if (rank === undefined) return hasScore ? reply.nilArray() : reply.nil()
+    if (hasScore) reply.array(2)
+    reply.integer(isReversed ? set.size - 1 - rank : rank)
+    if (hasScore) replyScore(set.scoreOf(words[2]!), reply)
   })
+  const run: Run = (words, context) => {
+    const [, , , option, surplus] = words
+    if (surplus !== undefined) return context.reply.error(wrongArity(name))
+    const isValid = option === undefined || matches(option, "withscore")
+    return isValid ? replyRank(words, context) : context.reply.error(SYNTAX_ERROR)
+  }
+  return read(name, "key member [WITHSCORE]", "integer | array | nil", "2.0.0", run, summary, {
+    optionsLevel: Levels.NEWER_OPTIONS,
+    differs: "Also supports WITHSCORE of Redis 7.2."
+  })
+}
 
 const scan: Run = (words, context) => {
   const { reply } = context
@@ -207,22 +223,8 @@ export const commands: ReadonlyArray<DataCommand> = [
     scores,
     "Returns the scores of several members."
   ),
-  read(
-    "zrank",
-    "key member",
-    "integer | nil",
-    "2.0.0",
-    ranking(false),
-    "Returns the position of a member, from the lowest score."
-  ),
-  read(
-    "zrevrank",
-    "key member",
-    "integer | nil",
-    "2.0.0",
-    ranking(true),
-    "Returns the position of a member, from the highest score."
-  ),
+  ranking("zrank", false, "Returns the position of a member, from the lowest score."),
+  ranking("zrevrank", true, "Returns the position of a member, from the highest score."),
   read(
     "zscan",
     "key cursor [MATCH pattern] [COUNT count]",
