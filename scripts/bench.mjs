@@ -17,6 +17,7 @@ const FILES = new Map([
   ["connections", "connections.mjs"],
   ["counts", "counts.mjs"],
   ["encryption", "encryption.mjs"],
+  ["envoy", "envoy.mjs"],
   ["eviction", "eviction.mjs"],
   ["failover", "kills.mjs"],
   ["full-cache", "full-cache.mjs"],

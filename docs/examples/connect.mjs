@@ -1,5 +1,5 @@
 /**
- * Connects the examples to their servers. A single address is a Redis server or any node. Several
+ * Connects the examples to their servers. A single address is a Redis server, any node or a proxy. Several
  * addresses are nodes of a cluster. Each of them answers as Redis Sentinel does, so that the client
  * finds the leader, also after a failover.
  */
@@ -12,8 +12,9 @@ const RECONNECT_AND_SEND_AGAIN = 2
 /** The servers of "redis://127.0.0.1:6379,redis://127.0.0.1:6380". */
 export const serversOf = (addresses = "redis://127.0.0.1:6379") =>
   addresses.split(",").map((address) => {
-    const { hostname, port } = new URL(address)
-    return { host: hostname, port: Number(port || 6379) }
+    const { hostname, password, port } = new URL(address)
+    const login = password === "" ? {} : { password: decodeURIComponent(password) }
+    return { host: hostname, port: Number(port || 6379), ...login }
   })
 
 /** `options` are those of ioredis. */

@@ -193,6 +193,15 @@ export const importing = {
   fromTlsCert: { ...file, help: "a certificate to show to the source" },
   fromTlsKey: { ...file, help: "the key of that certificate" },
   follow: { ...Flag.toggle, help: "go on copying the keys that change, until Ctrl-C" },
+  clusters: {
+    ...Flag.refine(Flag.text("LIST"), (text) =>
+      Either.flatMap(
+        RedisUrl.parseList(text),
+        ({ urls, warnings: [wrong] }) =>
+          wrong === undefined ? Either.right(urls) : Either.left(wrong)
+      )),
+    help: "if --at is Envoy: the address or URL of one node of each cluster behind it"
+  },
   ...Struct.omit(operate, "json")
 } satisfies Flags.Table
 

@@ -1,6 +1,6 @@
 /**
  * One turn of a node: process all inputs that have arrived, step the Raft core with each, then
- * carry out the resulting actions in batches: one write to disk, one payload to each peer, replies
+ * carry out the resulting actions in batches: one write to disk, one batch to each peer, replies
  * by plain callbacks. Everything here is synchronous. NodeProgram.ts runs a turn whenever an input
  * has arrived, in production and in simulation alike.
  */

@@ -9,6 +9,8 @@ const PATTERNS = {
   /** The cluster elects a leader or is busy. The request had no effect. */
   Unavailable: /^(TRYAGAIN|CLUSTERDOWN) /,
   UnknownOutcome: /^UNKNOWN /,
+  /** Envoy has no answer from a node. The request may have had an effect. */
+  LostByProxy: /^(upstream (failure|protocol error)|no upstream host|finished with \d+ error)/,
   /** The server is starting, or has too many clients. */
   NotReady: /^(LOADING |ERR max number of clients)/,
   Moved: /^(MOVED|ASK) /,
@@ -43,4 +45,5 @@ export const isTransient = (reason: ErrorReason | undefined): boolean =>
  */
 export const isOfRequest = (reason: ErrorReason): boolean =>
   !isTransient(reason) &&
-  !["NotReady", "Moved", "NoPassword", "WrongPassword", "NeedsTls", "Other"].includes(reason)
+  !["LostByProxy", "NotReady", "Moved", "NoPassword", "WrongPassword", "NeedsTls", "Other"]
+    .includes(reason)

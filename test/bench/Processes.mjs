@@ -34,6 +34,7 @@ export const {
   eventually,
   freePorts,
   MAIN,
+  Program,
   RespClient,
   startEmbedded,
   temporaryFolder

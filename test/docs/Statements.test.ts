@@ -11,8 +11,16 @@ const FOR_DEVELOPERS = /^docs\/(adr\/|architecture|contributing|how-it-is|mutant
 
 const guides = ["README.md", ...filesIn("docs", ".md")].filter((page) => !FOR_DEVELOPERS.test(page))
 
-/** Flags of npm, Docker, Node.js and the benchmarks, which guides name without their program. */
-const FOREIGN_FLAGS = ["legacy-peer-deps", "env", "max-old-space-size", "later", "shared"]
+/** Flags of other programs and of the benchmarks, which guides name without their program. */
+const FOREIGN_FLAGS = [
+  "legacy-peer-deps",
+  "env",
+  "max-old-space-size",
+  "later",
+  "shared",
+  "namespace",
+  "disable-hot-restart"
+]
 
 /** Code that begins with a flag, and the command lines of raftcache. */
 const ARGUMENTS = /`--\w[^`]*`|(?:`|\$ )(?:raftcache|node dist\/main\.js) (?:\\\n|[^`|\n])*/g

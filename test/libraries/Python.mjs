@@ -12,13 +12,13 @@ const INSTALL_MILLIS = 300_000
 const run = promisify(execFile)
 
 /** Returns a function that starts one of the installed programs in this folder. */
-export const installed = () => {
+export const installed = (file = "requirements.txt") => {
   let programs
   beforeAll(async () => {
     const folder = temporaryFolder()
     programs = join(folder, "bin")
     await run("python3", ["-m", "venv", folder])
-    const requirements = join(import.meta.dirname, "requirements.txt")
+    const requirements = join(import.meta.dirname, file)
     await run(join(programs, "pip"), ["install", "--quiet", "--requirement", requirements])
   }, INSTALL_MILLIS)
   return (program, words, environment) =>

@@ -1,5 +1,5 @@
 /** What an import tells its user, whatever its source is, and from which its exit code follows. */
-import { Effect } from "effect"
+import { Effect, Number as Numbers } from "effect"
 import { CommandError } from "../CommandError.js"
 import * as ProgressBar from "../ProgressBar.js"
 import * as Server from "./Server.js"
@@ -22,14 +22,23 @@ export const print = (stream: NodeJS.WriteStream, line: string): void => {
   stream.write(`${line}\n`)
 }
 
-/** Call it before the first write. */
-export const open = (cluster: Server.Server): Effect.Effect<Account, CommandError> =>
+const NOT_A_NODE =
+  "--at is not a node of raftcache. Check it. For a proxy, give one node of each " +
+  "cluster behind it with --clusters"
+
+/** Call it before the first write, with a node of each cluster that is filled. */
+export const open = (
+  clusters: ReadonlyArray<Server.Server>
+): Effect.Effect<Account, CommandError> =>
   Effect.gen(function*() {
-    const ownKeys = yield* SourceInfo.countKeys(cluster)
-    if (Server.isUnknownCommand(yield* Server.clusterIdOf(cluster))) {
-      return yield* new CommandError({ message: "--at is not a node of raftcache. Check it" })
+    const total = (count: typeof Server.evictionsOf) =>
+      Effect.map(Effect.forEach(clusters, count), Numbers.sumAll)
+    if ((yield* Effect.forEach(clusters, Server.clusterIdOf)).some(Server.isUnknownCommand)) {
+      return yield* new CommandError({ message: NOT_A_NODE })
     }
-    const evictions = yield* Server.evictionsOf(cluster)
+    const ownKeys = yield* total(SourceInfo.countKeys)
+    const evictions = yield* total(Server.evictionsOf)
+    const noun = clusters.length > 1 ? "ring" : "cluster"
     const doubts = new Set<string>()
     const say = (line: string): void => print(process.stderr, line)
     const warn = (warning: string): void => say(`warning: ${warning}`)
@@ -39,16 +48,16 @@ export const open = (cluster: Server.Server): Effect.Effect<Account, CommandErro
     }
     const close = (source: string) =>
       Effect.gen(function*() {
-        const size = yield* SourceInfo.countKeys(cluster)
-        const evicted = (yield* Server.evictionsOf(cluster)) - evictions
+        const size = yield* total(SourceInfo.countKeys)
+        const evicted = (yield* total(Server.evictionsOf)) - evictions
         if (evicted > 0) {
-          doubts.add(`the cluster has evicted ${evicted} keys. Raise its --max-memory`)
+          doubts.add(`the ${noun} has evicted ${evicted} keys. Raise its --max-memory`)
         }
-        print(process.stdout, `Imported ${source}. The cluster has ${size} keys.`)
+        print(process.stdout, `Imported ${source}. The ${noun} has ${size} keys.`)
         if (doubts.size > 0) return yield* new CommandError({ message: [...doubts].join("; ") })
       })
     if (ownKeys !== 0) {
-      say(`The cluster has ${ownKeys} keys. Those whose names the source lacks will stay.`)
+      say(`The ${noun} has ${ownKeys} keys. Those whose names the source lacks will stay.`)
     }
     return { say, warn, omit, doubts, close }
   })

@@ -1,4 +1,4 @@
-/** A connection to the cluster that an import fills, and what that cluster can take. */
+/** The connections to the cluster or the ring that an import fills, and what it can take. */
 import { Effect } from "effect"
 import type { Scope } from "effect"
 import type { Address } from "../../live/RedisClient.js"
@@ -7,24 +7,44 @@ import type { Value } from "../../wire/RespValue.js"
 import type { CommandError } from "../CommandError.js"
 import type { Account } from "./Account.js"
 import { Copier, isTransient, quote, RETRIES, toError } from "./Copier.js"
+import * as Ring from "./Ring.js"
 import * as Server from "./Server.js"
 
+export interface Addresses {
+  /** A node, or a proxy. */
+  readonly at: Address
+  /** For a proxy: one node of each cluster behind it. */
+  readonly ring: ReadonlyArray<Address> | undefined
+}
+
 export interface Destination extends Pick<Account, "omit" | "warn"> {
+  /** Takes the writes. */
   readonly cluster: Server.Server
+  /** The servers that have the keys: `cluster` itself, or those behind it. */
+  readonly holders: ReadonlyArray<Server.Server>
   /** Whether it has lists, sets, sorted sets and streams. */
   readonly hasDataTypes: boolean
   readonly hasHyperLogLogs: boolean
 }
 
+/** Connects to a node of each cluster. */
+export const holdersOf = (
+  { at, ring = [at] }: Addresses
+): Effect.Effect<ReadonlyArray<Server.Server>, CommandError, Scope.Scope> =>
+  Effect.forEach(ring, (address) => Server.open("the cluster", address))
+
 export const open = (
-  address: Address,
+  addresses: Addresses,
   { omit, warn }: Account
 ): Effect.Effect<Destination, CommandError, Scope.Scope> =>
   Effect.gen(function*() {
-    const cluster = yield* Server.open("the cluster", address)
-    const hasDataTypes = yield* Server.has(cluster, "LLEN")
-    const hasHyperLogLogs = yield* Server.has(cluster, "PFCOUNT")
-    return { cluster, hasDataTypes, hasHyperLogLogs, omit, warn }
+    const holders = yield* holdersOf(addresses)
+    const cluster = addresses.ring === undefined
+      ? holders[0]!
+      : yield* Ring.open(addresses.at, holders)
+    const hasDataTypes = yield* Effect.every(holders, (each) => Server.has(each, "LLEN"))
+    const hasHyperLogLogs = yield* Effect.every(holders, (each) => Server.has(each, "PFCOUNT"))
+    return { cluster, holders, hasDataTypes, hasHyperLogLogs, omit, warn }
   })
 
 export const copierOf = (self: Destination, database: number): Copier =>
@@ -54,12 +74,14 @@ export const leftOut = (database: number, keys: number, why: string | undefined)
 
 /** Loads a library of functions, in place of one of the same name. */
 export const loadLibrary = (
-  { cluster, omit }: Destination,
+  { cluster, holders, omit }: Destination,
   code: string
 ): Effect.Effect<void, CommandError> =>
   Effect.gen(function*() {
     const loading = cluster.send([["FUNCTION", "LOAD", "REPLACE", code]])
-    const why = yield* refusalTo(Effect.map(loading, ([reply]) => reply))
+    const why = holders.includes(cluster)
+      ? yield* refusalTo(Effect.map(loading, ([reply]) => reply))
+      : "the proxy cannot call functions"
     const [, name = ""] = /name=(\S*)/i.exec(code) ?? []
     if (why !== undefined) omit(`the library of functions ${quote(name)}: ${why}`)
   })

@@ -4,7 +4,6 @@
  * signal ends it (docs/adr/0029-backup-and-import.md).
  */
 import { Effect, Fiber, Struct } from "effect"
-import type { Address } from "../../live/RedisClient.js"
 import * as RedisUrl from "../../live/tls/RedisUrl.js"
 import * as Members from "../../node/Members.js"
 import { reasonOf } from "../../wire/RespValue.js"
@@ -48,7 +47,10 @@ export const run = (argv: ReadonlyArray<string>) =>
     // One database of a server is copied into database 0, so that number is not ignored.
     const fillsFirst = typeof from !== "string" && from.database !== undefined
     const url = fillsFirst ? Struct.omit(at, "database") : at
-    const target = yield* beforeWrites(Target.of({ ...options, at: url }, given))
+    const addressOf = (each: RedisUrl.RedisUrl) =>
+      beforeWrites(Target.of({ ...options, at: each }, given))
+    const ring = options.clusters && (yield* Effect.forEach(options.clusters, addressOf))
+    const target = { at: yield* addressOf(url), ring }
     if (typeof from !== "string") return yield* fromServer(from, target, options)
     yield* Flags.warnOfUnused(
       given,
@@ -58,7 +60,7 @@ export const run = (argv: ReadonlyArray<string>) =>
     yield* fromFile(from, target, options)
   }))
 
-const fromFile = (path: string, target: Address, options: Options) =>
+const fromFile = (path: string, target: Destination.Addresses, options: Options) =>
   Effect.gen(function*() {
     const file = yield* beforeWrites(RdbFile.open(path))
     if (options.follow) {
@@ -67,14 +69,14 @@ const fromFile = (path: string, target: Address, options: Options) =>
       })
     }
     const account = yield* beforeWrites(
-      Effect.flatMap(Server.open("the cluster", target), Account.open)
+      Effect.flatMap(Destination.holdersOf(target), Account.open)
     )
     const destination = yield* beforeWrites(Destination.open(target, account))
     yield* amidWrites(FileImport.run(file, destination))
     yield* Fiber.join(yield* shielded(account.close(file.name)))
   })
 
-const fromServer = (url: RedisUrl.RedisUrl, target: Address, options: Options) =>
+const fromServer = (url: RedisUrl.RedisUrl, target: Destination.Addresses, options: Options) =>
   Effect.gen(function*() {
     const self = yield* beforeWrites(open(url, target, options))
     const { all: { isFollowing, progress }, shards } = self
@@ -106,7 +108,7 @@ const ofFollowing = (shards: ReadonlyArray<Shard.Shard>): ProgressBar.Position =
 })
 
 /** Connects to all servers, and checks all that can be checked before the first write. */
-const open = (from: RedisUrl.RedisUrl, target: Address, options: Options) =>
+const open = (from: RedisUrl.RedisUrl, target: Destination.Addresses, options: Options) =>
   Effect.gen(function*() {
     const { fromTlsCa: caFile, fromTlsCert: certFile, fromTlsKey: keyFile } = options
     const access: RedisUrl.Access = { tls: { caFile, certFile, keyFile } }
@@ -114,16 +116,16 @@ const open = (from: RedisUrl.RedisUrl, target: Address, options: Options) =>
       yield* Effect.logWarning(`--from: ${why}`)
     }
     const address = RedisUrl.addressOf(from, access)
-    const cluster = yield* Server.open("the cluster", target)
+    const clusters = yield* Destination.holdersOf(target)
     const source = yield* Server.open("the source", address)
     // This names a missing password.
     yield* source.ask("PING")
-    const account = yield* Account.open(cluster)
+    const account = yield* Account.open(clusters)
     const masters = yield* Masters.find(source, address)
-    const isRaftcache = yield* requireOtherCluster(source, cluster)
+    const isRaftcache = yield* requireOtherCluster(source, clusters, target)
     const all: Shard.Import = {
       ...account,
-      cluster: target,
+      target,
       shards: masters.addresses.length,
       database: from.database,
       isFollowing: options.follow,
@@ -139,15 +141,23 @@ const open = (from: RedisUrl.RedisUrl, target: Address, options: Options) =>
  * An import into its own source would delete a large hash after reading only its first page.
  * Returns whether the source is raftcache.
  */
-const requireOtherCluster = (source: Server.Server, cluster: Server.Server) =>
+const requireOtherCluster = (
+  source: Server.Server,
+  clusters: ReadonlyArray<Server.Server>,
+  { ring }: Destination.Addresses
+) =>
   Effect.gen(function*() {
-    const id = yield* Server.clusterIdOf(cluster)
+    const ids = yield* Effect.forEach(clusters, Server.clusterIdOf)
     const sourceId = yield* Server.clusterIdOf(source)
     if (Server.isUnknownCommand(sourceId)) return false
-    if (id === sourceId) {
-      return yield* new CommandError({ message: "--from and --at are the same cluster" })
+    if (ids.includes(sourceId)) {
+      return yield* new CommandError({
+        message: ring === undefined
+          ? "--from and --at are the same cluster"
+          : "--from is one of --clusters. Import into a ring of new clusters"
+      })
     }
-    if ([id, sourceId].some((reply) => reasonOf(reply) === "Forbidden")) {
+    if ([...ids, sourceId].some((reply) => reasonOf(reply) === "Forbidden")) {
       return yield* new CommandError({
         message: "--from and --at may be the same cluster. Allow RAFT STATUS to the users of both"
       })

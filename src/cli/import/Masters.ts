@@ -35,12 +35,28 @@ export const find = (
     const alone = { addresses: [address] }
     if (mode === "standalone") return alone
     const [slots] = yield* source.send([["CLUSTER", "SLOTS"]])
-    if (!isError(slots)) return ofSlots(slots as ReadonlyArray<Range>, address, info)
+    if (!isError(slots)) {
+      const masters = ofSlots(slots as ReadonlyArray<Range>, address, info)
+      if (masters.addresses.length === 1) yield* refuseEnvoy(source)
+      return masters
+    }
     if (mode !== "cluster") return alone
     const missing = "the other masters of the Redis Cluster, if there are any: CLUSTER SLOTS is " +
       "refused. Give the user the rule +cluster|slots"
     return { ...alone, missing }
   })
+
+/** Envoy passes CLUSTER SLOTS to one cluster of its ring, which would be taken for the whole. */
+const refuseEnvoy = ({ send }: Server): Effect.Effect<void, CommandError> =>
+  Effect.flatMap(
+    send([["HELLO", "2"]]),
+    ([hello]) =>
+      Array.isArray(hello) && hello.includes("envoy-redis-proxy")
+        ? new CommandError({
+          message: "--from is Envoy, which cannot list all keys. Import from each cluster behind it"
+        })
+        : Effect.void
+  )
 
 const ofSentinel = (info: SourceInfo.Info): CommandError => {
   const masters = [...info.values()].flatMap((value) => {

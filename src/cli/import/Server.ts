@@ -1,4 +1,4 @@
-/** A connection of `raftcache import` to one of its two servers. Errors say which one it is. */
+/** A connection of `raftcache import` to one of its servers. Errors say which one it is. */
 import { Effect } from "effect"
 import type { Scope } from "effect"
 import * as RedisClient from "../../live/RedisClient.js"
@@ -31,10 +31,12 @@ export interface Server {
 const SOURCE_LOGIN = "Give the user and the password in the URL of --from or RAFTCACHE_FROM: " +
   "redis://USER:PASSWORD@HOST:PORT"
 
+const usual = (error: RedisClient.RedisClientError): string => Target.forOperators(error).message
+
 /** The usual advice names the flags for the cluster. The source has flags of its own. */
 const EXPLAIN = {
-  "the cluster": (error: RedisClient.RedisClientError): string =>
-    Target.forOperators(error).message,
+  "the cluster": usual,
+  "the proxy": usual,
   "the source": (error: RedisClient.RedisClientError): string =>
     Target.forOperators(error, SOURCE_LOGIN).message.replaceAll("--tls-", "--from-tls-")
 }

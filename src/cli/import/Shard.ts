@@ -27,7 +27,7 @@ const MASTER_SECONDS = 15
 
 /** What all shards of an import share. */
 export interface Import extends Account {
-  readonly cluster: Address
+  readonly target: Destination.Addresses
   readonly shards: number
   /** The one database that is copied, into database 0. Otherwise all are, with the functions. */
   readonly database: number | undefined
@@ -43,7 +43,7 @@ export interface Import extends Account {
 interface Database {
   readonly source: Server.Server
   readonly reading: Source.Source
-  readonly cluster: Server.Server
+  readonly holders: ReadonlyArray<Server.Server>
   readonly copier: Copier
 }
 
@@ -70,7 +70,7 @@ export const open = (
 ): Effect.Effect<Shard, CommandError, Scope.Scope> =>
   Effect.gen(function*() {
     const { database, isFollowing, progress } = all
-    const destination = yield* Destination.open(all.cluster, all)
+    const destination = yield* Destination.open(all.target, all)
     const source = (yield* Server.open("the source", address)).inDatabase(database ?? 0)
     progress.total += database === undefined
       ? yield* SourceInfo.countKeys(source)
@@ -90,7 +90,7 @@ const addDatabase = (self: Shard, from: number, to: number): void => {
   self.databases.set(from, {
     source,
     reading: { ...self.reading, send: source.send },
-    cluster: self.destination.cluster.inDatabase(to),
+    holders: self.destination.holders.map((each) => each.inDatabase(to)),
     copier: Destination.copierOf(self.destination, to)
   })
 }
@@ -211,14 +211,16 @@ const copyAgain = (self: Shard) =>
     all.say("The source was flushed or swapped, or its changes were lost. Copying it again.")
     changed.clear()
     for (const database of databases.values()) {
-      const { cluster, copier, source } = database
+      const { copier, holders, source } = database
       copier.forgetRefused()
       // This deletes the keys that the source lacks. PING keeps its connection from being idle.
-      yield* Server.scan(cluster, (names) =>
-        Effect.zipRight(
-          source.ask("PING"),
-          copy(self, database, names.filter((key) => copier.hasWritten(key)))
-        ))
+      for (const holder of holders) {
+        yield* Server.scan(holder, (names) =>
+          Effect.zipRight(
+            source.ask("PING"),
+            copy(self, database, names.filter((key) => copier.hasWritten(key)))
+          ))
+      }
     }
     yield* copyAll(self)
   })

@@ -1,0 +1,101 @@
+/**
+ * An import into several clusters behind Envoy (docs/scaling.md). Only the proxy knows the cluster
+ * of a key, so writes go through it. Everything else is asked of the clusters themselves.
+ */
+import { Array as Arrays, Effect } from "effect"
+import type { Scope } from "effect"
+import { randomUUID } from "node:crypto"
+import type { Address, Command } from "../../live/RedisClient.js"
+import { isError, reasonOf } from "../../wire/RespValue.js"
+import type { ErrorReply, Value } from "../../wire/RespValue.js"
+import { CommandError } from "../CommandError.js"
+import { open as connect } from "./Server.js"
+import type { Server } from "./Server.js"
+
+/** So many keys are tried for each cluster. One that has its share of the ring gets some. */
+const PROBES = 256
+const MARK_SECONDS = 60
+
+/** The proxy routes a script by its key. This script runs any short command there. */
+const routed = (
+  key: string,
+  command: Command
+): Command => ["EVAL", "return redis.pcall(unpack(ARGV))", "1", key, ...command]
+
+/** The commands of an import that Envoy may not know, with the positions of their keys. */
+const KEY_AT: Readonly<Record<string, number>> = { XGROUP: 2, XSETID: 1, HPEXPIREAT: 1 }
+
+const carried = (command: Command): Command => {
+  const at = KEY_AT[command[0]!]
+  return at === undefined ? command : routed(command[at]!, command)
+}
+
+const NO_DATABASES: ErrorReply = { _tag: "ErrorReply", message: "a proxy has only database 0" }
+
+/** The proxy may turn to another node, so such a write could still overtake its repetition. */
+const isInDoubt = (reply: Value): reply is ErrorReply =>
+  reasonOf(reply) === "UnknownOutcome" || reasonOf(reply) === "LostByProxy"
+
+/** Connects to the proxy in front of `clusters`, for the writes of an import. */
+export const open = (
+  address: Address,
+  clusters: ReadonlyArray<Server>
+): Effect.Effect<Server, CommandError, Scope.Scope> =>
+  connect("the proxy", address).pipe(
+    Effect.tap((proxy) => verify(proxy, clusters)),
+    Effect.map(through)
+  )
+
+const through = (proxy: Server): Server => {
+  const self: Server = {
+    ask: proxy.ask,
+    send: (commands) =>
+      Effect.tap(proxy.send(commands.map(carried)), (replies) => {
+        const doubt = replies.find(isInDoubt)
+        return doubt === undefined ? Effect.void : new CommandError({
+          message: `the proxy has lost a write (${doubt.message}). When all nodes of the new ` +
+            "clusters are well, empty each cluster with FLUSHALL, and begin all imports again"
+        })
+      }),
+    // All clients share the proxy's connections, so SELECT must never be sent.
+    select: (database) => Effect.succeed(database === 0 ? undefined : NO_DATABASES),
+    inDatabase: () => self
+  }
+  return self
+}
+
+/**
+ * Fails unless the proxy leads to exactly these clusters. Each gets a mark, which is then looked
+ * for through the proxy. That changes no key of another cluster, which may be the source.
+ */
+const verify = (
+  proxy: Server,
+  clusters: ReadonlyArray<Server>
+): Effect.Effect<void, CommandError> =>
+  Effect.gen(function*() {
+    const mark = `raftcache:import:${randomUUID()}`
+    for (const [at, { ask }] of clusters.entries()) {
+      yield* ask("SET", mark, `${at}`, "EX", `${MARK_SECONDS}`)
+    }
+    const probes = Arrays.makeBy(PROBES * clusters.length, (at) => routed(`${at}`, ["GET", mark]))
+    const unmark = Effect.forEach(clusters, ({ ask }) => Effect.ignore(ask("DEL", mark)))
+    const problem = problemIn(yield* Effect.ensuring(proxy.send(probes), unmark), clusters.length)
+    if (problem !== undefined) return yield* new CommandError({ message: problem })
+  })
+
+const problemIn = (marks: ReadonlyArray<Value>, clusters: number): string | undefined => {
+  const error = marks.find(isError)
+  if (error !== undefined) {
+    return `the proxy does not reach all its clusters (${error.message}). Check that they are ` +
+      "ready, and the passwords on both sides of the proxy"
+  }
+  if (marks.includes(null)) {
+    return "the ring has a cluster that --clusters lacks. List one node of each, and do not put " +
+      "the source into the ring"
+  }
+  const unused = Arrays.range(0, clusters - 1).find((at) => !marks.includes(`${at}`))
+  return unused === undefined
+    ? undefined
+    : `address ${unused + 1} of --clusters is not behind the proxy, or its cluster is listed ` +
+      "twice. List one node of each cluster in the ring"
+}
