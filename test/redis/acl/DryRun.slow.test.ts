@@ -60,8 +60,10 @@ const requestsOf = (
 ): ReadonlyArray<string> => {
   const words = name.split("|")
   const least = Math.abs(arity) - words.length
+  // ZRANK has no option in Redis 7.0.
+  const takesMore = arity < 0 && !/^z(rev)?rank$/.test(name)
   // Redis checks no key of a PFMERGE without sources.
-  const counts = arity < 0 ? [name === "pfmerge" ? least + 1 : least, least + 2] : [least]
+  const counts = takesMore ? [name === "pfmerge" ? least + 1 : least, least + 2] : [least]
   // Redis checks no key at all if their number is invalid.
   const counted = (request: ReadonlyArray<string>) =>
     movableKeys?._tag === "Counted"
