@@ -1,5 +1,5 @@
 /**
- * Connects the examples to their servers. A single address is a Redis server, any node or a proxy. Several
+ * Connects the examples to their servers. A single address is Redis, a node or a proxy. Several
  * addresses are nodes of a cluster. Each of them answers as Redis Sentinel does, so that the client
  * finds the leader, also after a failover.
  */

@@ -17,6 +17,7 @@ import * as Destination from "./Destination.js"
 import * as FileImport from "./FileImport.js"
 import * as Masters from "./Masters.js"
 import * as RdbFile from "./RdbFile.js"
+import * as Ring from "./Ring.js"
 import * as Server from "./Server.js"
 import * as Shard from "./Shard.js"
 
@@ -150,7 +151,8 @@ const requireOtherCluster = (
     const ids = yield* Effect.forEach(clusters, Server.clusterIdOf)
     const sourceId = yield* Server.clusterIdOf(source)
     if (Server.isUnknownCommand(sourceId)) return false
-    if (ids.includes(sourceId)) {
+    for (const cluster of clusters.filter((_, at) => ids[at] === sourceId)) {
+      if (ring !== undefined && !(yield* Ring.isSame(source, cluster))) continue
       return yield* new CommandError({
         message: ring === undefined
           ? "--from and --at are the same cluster"
