@@ -118,7 +118,8 @@ describe("a bug that the simulator has found does not return:", () => {
       ["requests had no timeout while the disk hung before a verdict", "clients", 6_400_087],
       ["a member released a claim in the final idle period", "clients", 6_400_050],
       ["late acknowledgements delayed the proof of an old copy", "cache", 6_500_666],
-      ["a peer got no checkups after a late introduction of its old process", "cache", 291]
+      ["a peer got no checkups after a late introduction of its old process", "cache", 291],
+      ["the vote of a wiped node, which all refuse, counted against a lease", "types", 77_417_287]
     ] as const
   )("%s", (_, name, seed) => {
     const application = Applications.byName[name]

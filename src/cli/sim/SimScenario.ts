@@ -15,6 +15,7 @@ import type {
   Scenario,
   Schedule
 } from "../../sim/faults/Scenario.js"
+import * as TimeoutText from "../../sim/faults/TimeoutText.js"
 import { count, micros, plural } from "./SimText.js"
 
 /** Formats a delay: its minimum, and the average of the random delay on top of it. */
@@ -103,7 +104,7 @@ export const describe = (self: Scenario): string => {
     `  time       in steps of ${micros(self.granularityMicros)}, ` +
     `events within ${micros(self.windowMicros)} may swap; faults end at ` +
     micros(self.safetyMicros),
-    `  timeouts   election ${self.electionTimeoutMillis} ms, ` +
+    `  timeouts   election ${TimeoutText.describe(self)}, ` +
     `heartbeat ${self.heartbeatMillis} ms, request ${self.requestTimeoutMillis} ms`,
     `  limits     ${limits.join(", ")}, segmentBytes ${count(self.segmentLimitBytes)}`,
     `  network    ${network(self.network)}`,

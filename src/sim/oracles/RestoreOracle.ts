@@ -86,6 +86,13 @@ export class RestoreOracle {
     for (const [other, met] of folder.metBy) if (met > copy.processes) folder.refusedBy.add(other)
   }
 
+  /** Whether all other nodes refuse the node's folder, as an empty one or as an old copy. */
+  isRefusedByAll(node: number): boolean {
+    const { durable, refusedBy, restoredAfter } = this.#folders.get(nodeId(node))!
+    // A disk is wiped only if all other nodes know its folder (FaultInjector.ts).
+    return restoredAfter === Infinity ? durable.wasWiped : refusedBy.size === this.#folders.size - 1
+  }
+
   /** Wraps the known peers of a process that starts, to check whom it admits. */
   watchPeers(node: number, { knownPeers, recovered }: Storage["Type"]): KnownPeers {
     const self = nodeId(node)

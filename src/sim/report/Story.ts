@@ -9,6 +9,7 @@ import * as Decisions from "../engine/DecisionLog.js"
 import type { NodeState, TraceEvent } from "../engine/Trace.js"
 import type { Scenario } from "../faults/Scenario.js"
 import { nodeId } from "../faults/Scenario.js"
+import * as TimeoutText from "../faults/TimeoutText.js"
 import * as Simulation from "../Simulation.js"
 import type { Report, Violation } from "./Report.js"
 import type { StoryEvent } from "./StoryEvents.js"
@@ -59,11 +60,11 @@ export const describe = (report: Report, application?: Application): string => {
 const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`
 
 const cluster = ({ decisions, scenario }: Report): string => {
-  const { disk, electionTimeoutMillis, faults, heartbeatMillis, network, nodes } = scenario
+  const { disk, faults, heartbeatMillis, network, nodes } = scenario
   const nonDefault = Decisions.decisions(decisions).filter(({ index }) => index !== 0).length
   const parts = [
     plural(nodes, "node"),
-    `election timeout ${electionTimeoutMillis} ms, heartbeat ${heartbeatMillis} ms`,
+    `election timeout ${TimeoutText.describe(scenario)}, heartbeat ${heartbeatMillis} ms`,
     plural(scenario.operations.length, "request"),
     plural(faults.length, "fault"),
     plural(nonDefault, "non-default random choice"),

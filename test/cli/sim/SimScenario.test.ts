@@ -25,4 +25,9 @@ unsynced data
              2 s  for 40 ms         the leader is paused`
     )
   })
+
+  it("has the longest election timeout, if a process has another one", () => {
+    const starts = [[{ featureLevel: 2, electionTimeoutMillis: 900 }]]
+    assert.include(SimScenario.describe({ ...scenarioOf(42), starts }), "election 300 to 900 ms,")
+  })
 })

@@ -98,6 +98,8 @@ export class LocalReadOracle {
     this.#nextPollMicros = this.#world.nowMicros + POLL_MICROS
     const free: Array<State> = []
     for (const { node, number } of this.#hosts) {
+      // Such a node may have forgotten how long it promised not to vote, but nobody gets its vote.
+      if (this.#oracles.restores.isRefusedByAll(number)) continue
       const state = node?.state()
       if (state !== undefined && Electorate.isFree(state, this.#ticksSince(number))) {
         free.push(state)

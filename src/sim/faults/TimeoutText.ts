@@ -1,0 +1,8 @@
+/** Describes the election timeouts of a scenario, which may change when a node restarts. */
+import { longestElectionTimeoutMillis } from "./Scenario.js"
+import type { Scenario } from "./Scenario.js"
+
+export const describe = (scenario: Scenario): string => {
+  const [usual, longest] = [scenario.electionTimeoutMillis, longestElectionTimeoutMillis(scenario)]
+  return usual === longest ? `${usual} ms` : `${usual} to ${longest} ms`
+}
