@@ -3,6 +3,8 @@
  * be generated several times: first to compute its checksum, then to write it. Long parts occur
  * only at feature level 1, where a snapshot stores each hash as one part (types/hash/HashParts.ts).
  */
+import * as Pieces from "./bytes/Pieces.js"
+
 export class LongPart {
   readonly lengthBytes: number
   /** Yields the same pieces on every call. They can have any length. */
@@ -14,13 +16,7 @@ export class LongPart {
   }
 
   join(): Uint8Array {
-    const joined = new Uint8Array(this.lengthBytes)
-    let at = 0
-    for (const piece of this.pieces()) {
-      joined.set(piece, at)
-      at += piece.length
-    }
-    return joined
+    return Pieces.joinInto(new Uint8Array(this.lengthBytes), this.pieces())
   }
 }
 

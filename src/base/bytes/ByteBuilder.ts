@@ -3,6 +3,7 @@
  * chunks. Long pieces are not copied until the end, so they must not be modified before that.
  */
 import * as Latin1 from "./Latin1.js"
+import * as Pieces from "./Pieces.js"
 import type { Slab } from "./Slab.js"
 import * as VarInt from "./VarInt.js"
 
@@ -56,12 +57,7 @@ export class ByteBuilder {
   join(slab?: Slab): Uint8Array {
     this.#endPiece()
     const joined = slab?.take(this.#lengthBytes) ?? new Uint8Array(this.#lengthBytes)
-    let at = 0
-    for (const piece of this.#pieces) {
-      joined.set(piece, at)
-      at += piece.length
-    }
-    return joined
+    return Pieces.joinInto(joined, this.#pieces)
   }
 
   clear(): void {

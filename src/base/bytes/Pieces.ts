@@ -11,9 +11,11 @@ export const lengthOf = (pieces: Pieces): number =>
   ArrayBuffer.isView(pieces) ? pieces.length : pieces.reduce((sum, { length }) => sum + length, 0)
 
 /** A single array is returned as it is. */
-export const join = (pieces: Pieces): Uint8Array => {
-  if (ArrayBuffer.isView(pieces)) return pieces
-  const joined = new Uint8Array(lengthOf(pieces))
+export const join = (pieces: Pieces): Uint8Array =>
+  ArrayBuffer.isView(pieces) ? pieces : joinInto(new Uint8Array(lengthOf(pieces)), pieces)
+
+/** Fills `joined`, which has the length of all pieces together, and returns it. */
+export const joinInto = (joined: Uint8Array, pieces: Iterable<Uint8Array>): Uint8Array => {
   let at = 0
   for (const piece of pieces) {
     joined.set(piece, at)
