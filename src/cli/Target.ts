@@ -11,18 +11,19 @@ export type Options = Omit<Flags.Values<typeof CommandFlags.operate>, "json">
 
 /**
  * The address in `--at`, with the user, the password and the files for TLS. To reach another member
- * in the same way, replace its `host` and `port`.
+ * in the same way, replace its `host` and `port`. Warnings say that the address is from `flag`.
  */
 export const of = (
   options: Options,
-  given: Flags.Given
+  given: Flags.Given,
+  flag = "--at"
 ): Effect.Effect<RedisClient.Address, Flags.UsageError> =>
   Effect.gen(function*() {
     const { at, caFile, certFile, keyFile } = options
     const url = at.password === undefined ? at : { user: options.user, ...at }
     const credentials = yield* Secrets.credentials(options, [url])
     const access: RedisUrl.Access = { credentials, tls: { caFile, certFile, keyFile } }
-    for (const why of RedisUrl.unusedOf(url, access)) yield* Effect.logWarning(`--at: ${why}`)
+    for (const why of RedisUrl.unusedOf(url, access)) yield* Effect.logWarning(`${flag}: ${why}`)
     yield* Flags.warnOfUnused(given, ["users"], "only a node reads it")
     if ((at.password ?? options.passwordFile ?? options.password) !== undefined) {
       yield* Flags.warnOfUnused(given, ["requirepass-file"], "another password is given")

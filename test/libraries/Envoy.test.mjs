@@ -6,7 +6,7 @@ import * as Search from "../../src/sim/oracles/LinearizabilitySearch.js"
 import { instant } from "../chaos/Clients.js"
 import { drawFrom } from "../chaos/Draw.js"
 import * as RedisKey from "../chaos/RedisKey.js"
-import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "../process/Cluster.js"
+import { cleanUp, Cluster, freePorts, temporaryFolder } from "../process/Cluster.js"
 import { contentOf, someOfEachType } from "../process/Contents.js"
 import { eventually } from "../process/Eventually.js"
 import { FAR_MILLIS, LIBRARY, omissionsOf, range, startRedis } from "../process/Importing.js"
@@ -147,20 +147,10 @@ describe("an import through the proxy", () => {
     expect(await keysOfEach()).toEqual([[], []])
   })
 
-  it("tells the source from a cluster that began with the same members", async () => {
-    const ports = await freePorts(4)
-    const [from, to] = await Promise.all([0, 1].map(async (at) => {
-      const flags = ["--peers", `n1=127.0.0.1:${ports[2]}`, "--bind", `127.0.0.1:${ports[2 + at]}`]
-      const node = new Node("n1", ports[at], temporaryFolder(), flags)
-      await node.start()
-      await node.raised()
-      return { client: await connect(node), url: `127.0.0.1:${ports[at]}` }
-    }))
-    await from.client.send("SET", "k", "v")
-    const words = ["import", "--from", from.url, "--at", to.url]
-    await new Program(words).said(/are the same cluster/)
-    expect((await new Program([...words, "--clusters", to.url]).ended).code).toBe(0)
-    expect(await to.client.send("KEYS", "*")).toEqual(["k"])
+  it("names the address in the list that is not a node", async () => {
+    const program = importing((await startRedis()).url, [ring.clusters[0], ring.proxy])
+    expect((await program.ended).code).toBe(1)
+    expect(program.output).toMatch(/address 2 of --clusters is not a node/)
   })
 
   it("refuses the proxy as its source", async () => {

@@ -3,8 +3,7 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
 import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
-import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.js"
-import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.js"
 import { someOfEachType } from "./Contents.js"
 import { eventually } from "./Eventually.js"
 import {
@@ -359,12 +358,28 @@ describe("import from another cluster", () => {
   }
 
   it("keeps the TTLs of fields, and refuses to copy a cluster into itself", async () => {
-    const { from, to, url } = await pair()
-    const [copying, same] = [to, from].map((node) => importing(url, node))
-    assert.strictEqual((await copying!.ended).code, 0, copying!.output)
+    const { from, source, to, url } = await pair()
+    const copying = importing(url, to)
+    assert.strictEqual((await copying.ended).code, 0, copying.output)
     const times = await (await to.connect()).send("HPEXPIRETIME", "hash", "FIELDS", "2", "a", "b")
     assert.deepStrictEqual(times, [-1, FAR_MILLIS])
-    await same!.said(/are the same cluster/)
+    await importing(url, from).said(/are the same cluster/)
+    assert.deepStrictEqual(await source.send("KEYS", "*"), ["hash"])
+  })
+
+  it("tells the source from a cluster that began with the same members", async () => {
+    const ports = await freePorts(4)
+    const [from, to] = await Promise.all([0, 1].map(async (at) => {
+      const flags = ["--peers", `n1=127.0.0.1:${ports[2]}`, "--bind", `127.0.0.1:${ports[2 + at]}`]
+      const node = new Node("n1", ports[at]!, temporaryFolder(), flags)
+      await node.start()
+      await node.raised()
+      return node
+    }))
+    await (await from!.connect()).send("SET", "k", "v")
+    const program = importing(`127.0.0.1:${from!.redisPort}`, to!)
+    assert.strictEqual((await program.ended).code, 0, program.output)
+    assert.deepStrictEqual(await (await to!.connect()).send("KEYS", "*"), ["k"])
   })
 
   it("fails if the source is written meanwhile, although its keys have TTLs", async () => {

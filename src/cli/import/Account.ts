@@ -26,19 +26,26 @@ const NOT_A_NODE =
   "--at is not a node of raftcache. Check it. For a proxy, give one node of each " +
   "cluster behind it with --clusters"
 
+const notANodeAt = (position: number): string =>
+  `address ${position + 1} of --clusters is not a node of raftcache. List one node of each ` +
+  "cluster in the ring"
+
 /** Call it before the first write, with a node of each cluster that is filled. */
 export const open = (
-  clusters: ReadonlyArray<Server.Server>
+  clusters: ReadonlyArray<Server.Server>,
+  isRing: boolean
 ): Effect.Effect<Account, CommandError> =>
   Effect.gen(function*() {
     const total = (count: typeof Server.evictionsOf) =>
       Effect.map(Effect.forEach(clusters, count), Numbers.sumAll)
-    if ((yield* Effect.forEach(clusters, Server.clusterIdOf)).some(Server.isUnknownCommand)) {
-      return yield* new CommandError({ message: NOT_A_NODE })
+    const ids = yield* Effect.forEach(clusters, Server.clusterIdOf)
+    const foreign = ids.findIndex(Server.isUnknownCommand)
+    if (foreign >= 0) {
+      return yield* new CommandError({ message: isRing ? notANodeAt(foreign) : NOT_A_NODE })
     }
     const ownKeys = yield* total(SourceInfo.countKeys)
     const evictions = yield* total(Server.evictionsOf)
-    const noun = clusters.length > 1 ? "ring" : "cluster"
+    const noun = isRing ? "ring" : "cluster"
     const doubts = new Set<string>()
     const say = (line: string): void => print(process.stderr, line)
     const warn = (warning: string): void => say(`warning: ${warning}`)

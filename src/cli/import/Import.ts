@@ -15,9 +15,9 @@ import * as Target from "../Target.js"
 import * as Account from "./Account.js"
 import * as Destination from "./Destination.js"
 import * as FileImport from "./FileImport.js"
+import * as Marks from "./Marks.js"
 import * as Masters from "./Masters.js"
 import * as RdbFile from "./RdbFile.js"
-import * as Ring from "./Ring.js"
 import * as Server from "./Server.js"
 import * as Shard from "./Shard.js"
 
@@ -48,10 +48,11 @@ export const run = (argv: ReadonlyArray<string>) =>
     // One database of a server is copied into database 0, so that number is not ignored.
     const fillsFirst = typeof from !== "string" && from.database !== undefined
     const url = fillsFirst ? Struct.omit(at, "database") : at
-    const addressOf = (each: RedisUrl.RedisUrl) =>
-      beforeWrites(Target.of({ ...options, at: each }, given))
-    const ring = options.clusters && (yield* Effect.forEach(options.clusters, addressOf))
-    const target = { at: yield* addressOf(url), ring }
+    const addressOf = (flag: string) => (each: RedisUrl.RedisUrl) =>
+      beforeWrites(Target.of({ ...options, at: each }, given, flag))
+    const ring = options.clusters &&
+      (yield* Effect.forEach(options.clusters, addressOf("--clusters")))
+    const target = { at: yield* addressOf("--at")(url), ring }
     if (typeof from !== "string") return yield* fromServer(from, target, options)
     yield* Flags.warnOfUnused(
       given,
@@ -70,7 +71,10 @@ const fromFile = (path: string, target: Destination.Addresses, options: Options)
       })
     }
     const account = yield* beforeWrites(
-      Effect.flatMap(Destination.holdersOf(target), Account.open)
+      Effect.flatMap(
+        Destination.holdersOf(target),
+        (clusters) => Account.open(clusters, target.ring !== undefined)
+      )
     )
     const destination = yield* beforeWrites(Destination.open(target, account))
     yield* amidWrites(FileImport.run(file, destination))
@@ -121,7 +125,7 @@ const open = (from: RedisUrl.RedisUrl, target: Destination.Addresses, options: O
     const source = yield* Server.open("the source", address)
     // This names a missing password.
     yield* source.ask("PING")
-    const account = yield* Account.open(clusters)
+    const account = yield* Account.open(clusters, target.ring !== undefined)
     const masters = yield* Masters.find(source, address)
     const isRaftcache = yield* requireOtherCluster(source, clusters, target)
     const all: Shard.Import = {
@@ -151,8 +155,9 @@ const requireOtherCluster = (
     const ids = yield* Effect.forEach(clusters, Server.clusterIdOf)
     const sourceId = yield* Server.clusterIdOf(source)
     if (Server.isUnknownCommand(sourceId)) return false
-    for (const cluster of clusters.filter((_, at) => ids[at] === sourceId)) {
-      if (ring !== undefined && !(yield* Ring.isSame(source, cluster))) continue
+    // An id comes from the first members, which are the same in each namespace of Kubernetes.
+    const namesakes = clusters.filter((_, at) => ids[at] === sourceId)
+    if (namesakes.length > 0 && (yield* Marks.isAmong(source, namesakes))) {
       return yield* new CommandError({
         message: ring === undefined
           ? "--from and --at are the same cluster"
@@ -161,7 +166,8 @@ const requireOtherCluster = (
     }
     if ([...ids, sourceId].some((reply) => reasonOf(reply) === "Forbidden")) {
       return yield* new CommandError({
-        message: "--from and --at may be the same cluster. Allow RAFT STATUS to the users of both"
+        message: `--from and ${ring === undefined ? "--at" : "one of --clusters"} may be the ` +
+          "same cluster. Allow RAFT STATUS to the users of both"
       })
     }
     return true

@@ -4,22 +4,16 @@
  */
 import { Array as Arrays, Effect } from "effect"
 import type { Scope } from "effect"
-import { randomUUID } from "node:crypto"
 import type { Address, Command } from "../../live/RedisClient.js"
 import { isError, reasonOf } from "../../wire/RespValue.js"
 import type { ErrorReply, Value } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"
-import { NO_KEY } from "./Piece.js"
+import * as Marks from "./Marks.js"
 import { open as connect } from "./Server.js"
 import type { Server } from "./Server.js"
 
 /** So many keys are tried for each cluster. One that has its share of the ring gets some. */
 const PROBES = 256
-
-/** An import that fails or is interrupted leaves its marks to expire. */
-const MARK_SECONDS = 60
-
-const newMark = (): string => `raftcache:import:${randomUUID()}`
 
 /** The proxy routes a script by its key. This script runs any short command there. */
 const routed = (
@@ -78,27 +72,10 @@ const verify = (
   clusters: ReadonlyArray<Server>
 ): Effect.Effect<void, CommandError> =>
   Effect.gen(function*() {
-    const mark = newMark()
-    for (const [at, { ask }] of clusters.entries()) {
-      yield* ask("SET", mark, `${at}`, "EX", `${MARK_SECONDS}`)
-    }
-    const probes = Arrays.makeBy(PROBES * clusters.length, (at) => routed(`${at}`, ["GET", mark]))
-    const problem = problemIn(yield* proxy.send(probes), clusters.length)
-    for (const { ask } of clusters) yield* ask("DEL", mark)
+    const probe = (mark: string) =>
+      proxy.send(Arrays.makeBy(PROBES * clusters.length, (at) => routed(`${at}`, ["GET", mark])))
+    const problem = problemIn(yield* Marks.during(clusters, probe), clusters.length)
     if (problem !== undefined) return yield* new CommandError({ message: problem })
-  })
-
-/**
- * Tells two clusters with one id apart. The id comes from the first members, which are the same in
- * each namespace of Kubernetes. PTTL goes through the log, so it sees the mark in any read mode.
- */
-export const isSame = (source: Server, { ask }: Server): Effect.Effect<boolean, CommandError> =>
-  Effect.gen(function*() {
-    const mark = newMark()
-    yield* ask("SET", mark, "", "EX", `${MARK_SECONDS}`)
-    const ttl = yield* source.ask("PTTL", mark)
-    yield* ask("DEL", mark)
-    return ttl !== NO_KEY
   })
 
 const problemIn = (marks: ReadonlyArray<Value>, clusters: number): string | undefined => {

@@ -1,0 +1,31 @@
+/** Short-lived keys by which an import finds out which cluster a connection leads to. */
+import { Effect } from "effect"
+import { randomUUID } from "node:crypto"
+import type { CommandError } from "../CommandError.js"
+import { NO_KEY } from "./Piece.js"
+import type { Server } from "./Server.js"
+
+/** An import that fails or is interrupted leaves its marks to expire. */
+const MARK_SECONDS = 60
+
+/** Runs `look` while each cluster has the key `mark`, whose value is its position in the list. */
+export const during = <A>(
+  clusters: ReadonlyArray<Server>,
+  look: (mark: string) => Effect.Effect<A, CommandError>
+): Effect.Effect<A, CommandError> =>
+  Effect.gen(function*() {
+    const mark = `raftcache:import:${randomUUID()}`
+    for (const [at, { ask }] of clusters.entries()) {
+      yield* ask("SET", mark, `${at}`, "EX", `${MARK_SECONDS}`)
+    }
+    const seen = yield* look(mark)
+    for (const { ask } of clusters) yield* ask("DEL", mark)
+    return seen
+  })
+
+/** PTTL goes through the log, so it sees the mark in any read mode. */
+export const isAmong = (
+  source: Server,
+  clusters: ReadonlyArray<Server>
+): Effect.Effect<boolean, CommandError> =>
+  Effect.map(during(clusters, (mark) => source.ask("PTTL", mark)), (ttl) => ttl !== NO_KEY)
