@@ -1,12 +1,19 @@
 /** Short-lived keys by which an import finds out which cluster a connection leads to. */
 import { Effect } from "effect"
 import { randomUUID } from "node:crypto"
-import type { CommandError } from "../CommandError.js"
+import { CommandError } from "../CommandError.js"
 import { NO_KEY } from "./Piece.js"
 import type { Server } from "./Server.js"
 
 /** An import that fails or is interrupted leaves its marks to expire. */
 const MARK_SECONDS = 60
+
+const LOST = "a cluster has lost the key by which the import tells it from others. It may be " +
+  "full, or be the source. Import into empty clusters, and keep clients away from them"
+
+/** PTTL goes through the log, so it sees the mark in any read mode. */
+const has = ({ ask }: Server, mark: string): Effect.Effect<boolean, CommandError> =>
+  Effect.map(ask("PTTL", mark), (ttl) => ttl !== NO_KEY)
 
 /** Runs `look` while each cluster has the key `mark`, whose value is its position in the list. */
 export const during = <A>(
@@ -19,13 +26,13 @@ export const during = <A>(
       yield* ask("SET", mark, `${at}`, "EX", `${MARK_SECONDS}`)
     }
     const seen = yield* look(mark)
+    // That a mark was not seen proves something only if it has been there all the time.
+    const isKept = yield* Effect.every(clusters, (cluster) => has(cluster, mark))
     for (const { ask } of clusters) yield* ask("DEL", mark)
-    return seen
+    return isKept ? seen : yield* new CommandError({ message: LOST })
   })
 
-/** PTTL goes through the log, so it sees the mark in any read mode. */
 export const isAmong = (
   source: Server,
   clusters: ReadonlyArray<Server>
-): Effect.Effect<boolean, CommandError> =>
-  Effect.map(during(clusters, (mark) => source.ask("PTTL", mark)), (ttl) => ttl !== NO_KEY)
+): Effect.Effect<boolean, CommandError> => during(clusters, (mark) => has(source, mark))
