@@ -2,7 +2,18 @@
  * A cluster of complete nodes with a network and disks in memory, and with the test's clock. Only
  * the outermost layers differ from production.
  */
-import { Context, Effect, Exit, Fiber, FiberSet, Layer, Option, Scope, TestClock } from "effect"
+import {
+  Context,
+  Effect,
+  Exit,
+  Fiber,
+  FiberSet,
+  Layer,
+  Option,
+  Random,
+  Scope,
+  TestClock
+} from "effect"
 import * as Cache from "../../src/access/Cache.js"
 import * as Command from "../../src/kv/Command.js"
 import * as Key from "../../src/kv/Key.js"
@@ -65,6 +76,7 @@ export const make = (
     const members = Object.fromEntries(ids.map((id) => [id, ""]))
     const disks = new Map(ids.map((id) => [id, MemoryDisk.make()]))
     const gates = new Map(ids.map((id) => [id, Effect.unsafeMakeLatch(true)]))
+    const random = Random.make(seed)
     const running = new Map<string, Running>()
     const fork = yield* FiberSet.makeRuntime()
     const rest = (work: () => void) => void fork(Effect.delay(Effect.sync(work), STEP_MILLIS))
@@ -87,7 +99,7 @@ export const make = (
           Layer.provideMerge(Cache.layer())
         )
         const scope = yield* Scope.make()
-        const services = yield* Layer.buildWithScope(layer, scope)
+        const services = yield* Effect.withRandom(Layer.buildWithScope(layer, scope), random)
         running.set(id, { scope, services })
       })
 
@@ -158,13 +170,14 @@ export const make = (
         ),
       store,
       digest: (id: string) => StoreDigest.digest(store(id)),
-      /** Waits for a leader that a majority follows, and returns its id. */
+      /** Waits for a leader that a majority follows and has answered, and returns its id. */
       leader: Effect.suspend(() => {
         const followed = [...running.keys()].map((id) => node(id).status())
         const term = Math.max(...followed.map((status) => status.term))
         const votes = followed.filter((status) => status.term === term && status.leader)
         const leader = followed.find((each) => each.role === "Leader" && each.term === term)
-        return leader !== undefined && 2 * votes.length > leader.members.length
+        return leader !== undefined && 2 * votes.length > leader.members.length &&
+            isAnswered(node(leader.id).state())
           ? Effect.succeed(leader.id)
           : Effect.fail("no leader yet" as const)
       }).pipe(
@@ -173,6 +186,8 @@ export const make = (
       )
     }
   })
+
+const isAnswered = ({ commit, termStart }: States.State): boolean => commit >= termStart
 
 interface Running {
   readonly scope: Scope.CloseableScope
