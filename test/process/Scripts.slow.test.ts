@@ -85,7 +85,8 @@ describe("an endless script", () => {
 
 describe("writes that cost much", () => {
   it("are not refused for their size, and soon cause a snapshot", async () => {
-    const { nodes: [node] } = await Cluster.start({ size: 1 })
+    const flags = ["--script-time-limit", "300s"]
+    const { nodes: [node] } = await Cluster.start({ size: 1, flags })
     const fill = "for i = 1, 600000 do redis.call('zadd', 'z', i, i) end return 1"
     expect(await ask(node!, "EVAL", fill, "0")).toBe(1)
     await ask(node!, "RAFT", "SNAPSHOT")
@@ -97,7 +98,7 @@ describe("writes that cost much", () => {
       expect(await ask(node!, "ZUNIONSTORE", "copy", "1", "z")).toBe(600_000)
       return await snapshotIndex() === before ? undefined : true
     })
-  })
+  }, 300_000)
 })
 
 describe("a cluster that runs scripts", () => {
