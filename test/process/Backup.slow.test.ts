@@ -3,7 +3,9 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import * as FileSystem from "node:fs"
 import * as Path from "node:path"
 import { fileURLToPath } from "node:url"
-import { cleanUp, Cluster, freePorts, Node, raftInfo, temporaryFolder } from "./Cluster.js"
+import { into, restore } from "./Backups.js"
+import { cleanUp, Cluster, raftInfo, temporaryFolder } from "./Cluster.js"
+import type { Node } from "./Cluster.js"
 import { contentOf, someOfEachType } from "./Contents.js"
 import { eventually } from "./Eventually.js"
 import { MAIN, Program } from "./Program.js"
@@ -24,22 +26,6 @@ const raftcache = async (...words: ReadonlyArray<string>) => {
 }
 
 const at = ({ redisPort }: Node): ReadonlyArray<string> => ["--at", `127.0.0.1:${redisPort}`]
-
-const into = (
-  folder: string,
-  port = 7101
-): ReadonlyArray<string> => ["--data", folder, "--id", "n1", "--listen", `127.0.0.1:${port}`]
-
-/** Restores a backup, and starts the node with the command that `restore` prints. */
-const restore = async (file: string): Promise<Node> => {
-  const [peerPort, redisPort] = await freePorts(2)
-  const { code, output } = await raftcache("restore", file, ...into(temporaryFolder(), peerPort))
-  assert.strictEqual(code, 0, output)
-  const [, id, peers, folder] = /raftcache --id (\S+) --peers (\S+) --data (\S+)/.exec(output)!
-  const node = new Node(id!, redisPort!, folder!, ["--peers", peers!])
-  await node.start()
-  return node
-}
 
 /** The log index of a new write, which is also its revision. */
 const write = async (client: RespClient): Promise<number> => {
@@ -202,15 +188,6 @@ describe("a backup", () => {
 })
 
 describe("restore", () => {
-  it("reads a backup of a08cf7f7, with its databases and functions", async () => {
-    const node = await restore(
-      fileURLToPath(new URL("../folders/a08cf7f7/backup", import.meta.url))
-    )
-    const requests = ["DBSIZE", "SELECT 15", "GET l:text", "FCALL s_restored_add 1 new 2"]
-    const replies = await (await node.connect()).sendAll(requests.map((line) => line.split(" ")))
-    assert.deepStrictEqual(replies, [47, "OK", "in-15", 14])
-  })
-
   const sound = (): Buffer => FileSystem.readFileSync(FIXTURE)
   const flipped = (at: number): Buffer =>
     Buffer.from(

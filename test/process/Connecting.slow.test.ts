@@ -165,9 +165,8 @@ it.skipIf(!hasOpenssl)("a client uses TLS, also with the members that it learns"
 
 describe("connect says what is wrong", () => {
   it("at a cluster of 0.1.0", async (test) => {
-    const released = ReleasedProgram.build("6a32a0df", temporaryFolder())
-    if ("why" in released) return test.skip(released.why)
-    const cluster = await Cluster.start({ size: 1, program: { script: released.main } })
+    const released = ReleasedProgram.build(test, "6a32a0df")
+    const cluster = await Cluster.start({ size: 1, program: { script: released } })
     await expect(connected({ at: addressOf(cluster) })).rejects.toThrow(/[Uu]pgrade/)
   })
 

@@ -175,11 +175,10 @@ describe("local reads of an application", () => {
 
 describe("local reads in a cluster with a node of release 0.1.0", () => {
   it("take a round at followers, whichever version leads", async (context) => {
-    const built = ReleasedProgram.build("6a32a0df", temporaryFolder())
-    if ("why" in built) return context.skip(built.why)
+    const released = ReleasedProgram.build(context, "6a32a0df")
     const cluster = await Cluster.make({ flags })
     const [old, other, follower] = cluster.nodes as [Node, Node, Node]
-    old.script = built.main
+    old.script = released
     await cluster.complete()
     for (const leader of [old, other]) {
       await lead(cluster, leader)

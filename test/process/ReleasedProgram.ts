@@ -3,9 +3,12 @@
  */
 import { buildSync } from "esbuild"
 import { spawnSync } from "node:child_process"
-import { mkdirSync, symlinkSync } from "node:fs"
+import { symlinkSync } from "node:fs"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
+import type { TestContext } from "vitest"
+import { temporaryFolder } from "./Cluster.js"
+import { skip } from "./Tool.js"
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url))
 
@@ -15,14 +18,19 @@ const run = (command: string, words: ReadonlyArray<string>, cwd: string): string
 }
 
 /**
- * Builds it in `folder`. Returns the path of its `main.js`, or the reason why it cannot be built.
+ * Returns the path of its `main.js`, in a temporary folder. A checkout without the commit skips the
+ * test, except in CI: there nobody would notice.
  */
-export const build = (commit: string, folder: string): { main: string } | { why: string } => {
-  mkdirSync(folder, { recursive: true })
+export const build = (context: TestContext, commit: string): string => {
+  const folder = temporaryFolder()
   const archive = join(folder, "source.tar")
   const why = run("git", ["archive", "--output", archive, commit], ROOT) ??
     run("tar", ["-xf", archive], folder)
-  if (why !== undefined) return { why }
+  if (why !== undefined) {
+    const problem = `the release ${commit} cannot be built. Fetch the whole history. ${why}`
+    if (process.env["CI"]) throw new Error(problem)
+    return skip(context, problem)
+  }
   // These may not be the versions in its own lock file, but both programs of a test use them.
   symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"))
   // Its own build also checks the types of all modules, which takes much longer.
@@ -38,5 +46,5 @@ export const build = (commit: string, folder: string): { main: string } | { why:
     // The bundle lacks the trace page of the simulator, which only its own build makes.
     logLevel: "error"
   })
-  return { main: join(folder, "dist/main.js") }
+  return join(folder, "dist/main.js")
 }

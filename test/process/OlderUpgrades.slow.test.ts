@@ -1,13 +1,12 @@
 /**
- * A rolling upgrade under load from each released version. Requests of clients
- * that retry must not fail, and no write may be lost. Features that the old version does not
- * support are refused until all members support them.
+ * A rolling upgrade under load from each release before the last one. Requests of clients that
+ * retry must not fail, and no write may be lost. Features that the old version does not support are
+ * refused until all members support them.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { join } from "node:path"
 import * as CommandTable from "../../src/kv/CommandTable.js"
 import * as Levels from "../../src/kv/Levels.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
+import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
 import { contentOf, someOfEachType } from "./Contents.js"
 import { eventually } from "./Eventually.js"
@@ -65,11 +64,10 @@ describe.each(releases)("a rolling upgrade from $commit", ({ command, commit, le
   }
 
   it("loses no writes under load, and raises the feature level automatically", async (context) => {
-    const built = ReleasedProgram.build(commit, join(temporaryFolder(), commit))
-    if ("why" in built) return context.skip(built.why)
+    const released = ReleasedProgram.build(context, commit)
     const cluster = await Cluster.make()
     const [first, second, third] = cluster.nodes as [Node, Node, Node]
-    for (const node of cluster.nodes) node.script = built.main
+    for (const node of cluster.nodes) node.script = released
     await Promise.all(cluster.nodes.map((node) => node.start()))
     await cluster.leader()
     const load = new Load(cluster)
@@ -88,7 +86,7 @@ describe.each(releases)("a rolling upgrade from $commit", ({ command, commit, le
       new RegExp(`^ERR ${words[0]} needs feature level ${level} .*n[23]`)
     )
     // The old version can still read data that the new one has written.
-    await restart(first, built.main)
+    await restart(first, released)
     await restart(first, undefined)
     await restart(second, undefined)
     assert.match(await tryNewCommand(second), /: n3 cannot execute the command\. Upgrade each/)
@@ -112,7 +110,7 @@ describe.each(releases)("a rolling upgrade from $commit", ({ command, commit, le
 
     // From now on, the old version refuses the folder without changing it.
     await second.end("SIGTERM")
-    second.script = built.main
+    second.script = released
     const older = second.launch()
     assert.deepStrictEqual(await older.ended, { code: 1, signal: null }, older.output)
     assert.match(older.output, refusal)
@@ -128,10 +126,9 @@ describe("a rolling upgrade from 729048f9", () => {
     "redis.call('decr', 'from') for _ = 1, ARGV[1] do end return redis.call('incr', 'to')"
 
   it("leaves all replicas equal, while scripts finish or are stopped", async (context) => {
-    const built = ReleasedProgram.build("729048f9", join(temporaryFolder(), "released"))
-    if ("why" in built) return context.skip(built.why)
+    const released = ReleasedProgram.build(context, "729048f9")
     const cluster = await Cluster.make({ flags: ["--script-work-limit", "4mb"] })
-    for (const node of cluster.nodes) node.script = built.main
+    for (const node of cluster.nodes) node.script = released
     await cluster.complete()
     const requests = ["1", "6e5", "1e9"].map((rounds) => ["EVAL", MOVE, "0", rounds])
     /** Returns the error of the last endless script. */
@@ -171,10 +168,9 @@ describe("a rolling upgrade from a08cf7f7", () => {
   ]
 
   it("limits what a transaction stores only when all replicas do", async (context) => {
-    const built = ReleasedProgram.build("a08cf7f7", join(temporaryFolder(), "released"))
-    if ("why" in built) return context.skip(built.why)
+    const released = ReleasedProgram.build(context, "a08cf7f7")
     const cluster = await Cluster.make({ flags: ["--max-memory", "8mb"] })
-    for (const node of cluster.nodes) node.script = built.main
+    for (const node of cluster.nodes) node.script = released
     await cluster.complete()
     const copy = async (node: Node) => {
       const client = await node.connect()

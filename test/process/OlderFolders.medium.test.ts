@@ -1,15 +1,9 @@
-/**
- * Data folders of released versions (test/folders, one cluster for each commit that
- * docs/upgrades.md lists under "Releases"). This version must open them and find all data.
- */
-import { afterEach, assert, describe, it } from "@effect/vitest"
-import { cpSync } from "node:fs"
-import { fileURLToPath } from "node:url"
-import { cleanUp, Cluster } from "./Cluster.js"
-import type { Reply } from "./RespClient.js"
-
-/** The data that each node must return. */
-type Held = ReadonlyArray<readonly [request: string, reply: Reply]>
+/** The data folders and backups of the releases before the last one (LastRelease.test.ts). */
+import { afterEach, describe, it } from "@effect/vitest"
+import { restore } from "./Backups.js"
+import { cleanUp } from "./Cluster.js"
+import { assertHolds, clusterOf, pathOf } from "./ReleasedFolders.js"
+import type { Held } from "./ReleasedFolders.js"
 
 /**
  * Strings, a hash, binary values and keys with a TTL. Two nodes have a snapshot and later log
@@ -102,19 +96,13 @@ describe("the data folders of a released version", () => {
     ["729048f9", sixthLevel],
     ["a08cf7f7", seventhLevel]
   ])("%s still contain all data, and raise no alarm", async (commit, held) => {
-    const folders = fileURLToPath(new URL(`../folders/${commit}`, import.meta.url))
-    const cluster = await Cluster.make()
-    for (const { folder, id } of cluster.nodes) {
-      cpSync(`${folders}/${id}`, folder, { recursive: true })
-    }
-    await Promise.all(cluster.nodes.map((node) => node.start()))
-    await cluster.leader()
-    for (const node of cluster.nodes) {
-      const client = await node.connect()
-      const replies = await client.sendAll(held.map(([request]) => request.split(" ")))
-      const found: Held = held.map(([request], at) => [request, replies[at]!])
-      assert.deepStrictEqual(found, held, node.id)
-    }
+    const cluster = await clusterOf(commit)
+    await cluster.complete()
+    for (const node of cluster.nodes) await assertHolds(node, held)
     await cluster.compare()
   })
+})
+
+it("the backup of a08cf7f7 still has its databases and functions", async () => {
+  await assertHolds(await restore(pathOf("a08cf7f7", "backup")), seventhLevel)
 })
