@@ -1,21 +1,27 @@
 /**
- * Five kinds of tests, some files of each at once. Those of `test/process` start real processes
- * with real ports, files and time, and wait for most of it: they run last, when nothing else takes
- * their cores. Files whose names end with `.slow.test.ts` take several seconds each, and so do the
- * tests of examples, which use the built package: `npm run test:slow` runs them. Those of
- * `test/libraries` need packages of their own: `npm run test:libraries` installs them. The project
- * `client` runs tests of the embedded API again, through `connect` (test/entrances/Connected.ts).
+ * The name of a test file says when it runs (docs/contributing.md):
+ *
+ * - `*.test.ts` takes less than 3 s, or is the main test of a part: `npm test`.
+ * - `*.medium.test.ts` takes longer, and still runs for every commit: `npm run test:medium`.
+ * - `*.slow.test.ts` runs at night, with the tests of the examples: `npm run test:slow`.
+ *
+ * Those of `test/process` start real processes with real ports, files and time, and wait for most
+ * of it: in `npm test` they run last, when nothing else takes their cores. The project `client`
+ * runs tests of the embedded API again, through `connect` (test/entrances/Connected.ts). Those of
+ * `test/libraries` need packages of their own, which their commands install.
  */
 import { availableParallelism } from "node:os"
 import { defineConfig } from "vitest/config"
 import { pageBundle } from "./scripts/page.mjs"
 
 const PROCESS_TESTS = "test/process/**/*.test.ts"
+const MEDIUM_TESTS = "test/**/*.medium.test.ts"
 const SLOW_TESTS = "test/**/*.slow.test.ts"
 const LIBRARY_TESTS = "test/libraries/*.test.mjs"
+const ENVOY_TESTS = "test/libraries/Envoy.test.mjs"
 const CLIENT_TESTS = [
   "test/{adapters,entrances}/*.test.ts",
-  "test/effect4/Calls.test.ts",
+  "test/effect4/Calls.medium.test.ts",
   "test/promise/Lifetimes.slow.test.ts"
 ]
 const OTHERS_FILES = "**/node_modules/**"
@@ -29,6 +35,30 @@ const page = {
   name: "page",
   load: (id: string) => id.endsWith("/src/sim/report/PageBundle.ts") ? pageBundle() : undefined
 }
+
+const longer = (name: string, include: Array<string>) => ({
+  plugins: [page],
+  test: {
+    name,
+    include,
+    exclude: [OTHERS_FILES],
+    setupFiles: ["test/setup.ts"],
+    sequence: { groupOrder: 2 },
+    testTimeout: 120_000,
+    hookTimeout: 120_000
+  }
+})
+
+const withLibraries = (name: string, files: string, exclude: Array<string> = []) => ({
+  test: {
+    name,
+    include: [files],
+    exclude,
+    sequence: { groupOrder: 3 },
+    testTimeout: 120_000,
+    hookTimeout: 120_000
+  }
+})
 
 export default defineConfig({
   test: {
@@ -44,7 +74,7 @@ export default defineConfig({
         test: {
           name: "unit",
           include: ["test/**/*.test.ts"],
-          exclude: [PROCESS_TESTS, SLOW_TESTS, "test/bench/**", OTHERS_FILES],
+          exclude: [PROCESS_TESTS, MEDIUM_TESTS, SLOW_TESTS, "test/bench/**", OTHERS_FILES],
           setupFiles: ["test/setup.ts"],
           // Every file loads Effect anew: as one module, which takes less than hundreds do.
           deps: {
@@ -59,24 +89,14 @@ export default defineConfig({
         test: {
           name: "process",
           include: [PROCESS_TESTS],
-          exclude: [SLOW_TESTS],
+          exclude: [MEDIUM_TESTS, SLOW_TESTS],
           sequence: { groupOrder: 1 },
           testTimeout: 120_000,
           hookTimeout: 120_000
         }
       },
-      {
-        plugins: [page],
-        test: {
-          name: "slow",
-          include: [SLOW_TESTS, EXAMPLE_TESTS],
-          exclude: [OTHERS_FILES],
-          setupFiles: ["test/setup.ts"],
-          sequence: { groupOrder: 2 },
-          testTimeout: 120_000,
-          hookTimeout: 120_000
-        }
-      },
+      longer("medium", [MEDIUM_TESTS]),
+      longer("slow", [SLOW_TESTS, EXAMPLE_TESTS]),
       {
         plugins: [page],
         test: {
@@ -89,15 +109,8 @@ export default defineConfig({
           hookTimeout: 60_000
         }
       },
-      {
-        test: {
-          name: "libraries",
-          include: [LIBRARY_TESTS],
-          sequence: { groupOrder: 3 },
-          testTimeout: 120_000,
-          hookTimeout: 120_000
-        }
-      }
+      withLibraries("libraries", LIBRARY_TESTS, [ENVOY_TESTS]),
+      withLibraries("envoy", ENVOY_TESTS)
     ]
   }
 })

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- metrics`: the processor time and the memory that it takes to count one request
- * for `INFO` and the metrics. test/redis/metrics/CommandStats.test.ts checks the memory.
+ * for `INFO` and the metrics. test/redis/metrics/CommandStats.medium.test.ts checks the memory.
  */
 import { build } from "esbuild"
 import { join } from "node:path"

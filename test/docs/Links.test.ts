@@ -1,7 +1,7 @@
 /**
  * All links between pages work, and all pages and files that the documentation, messages and
  * comments name exist.
- * The package contains all of them (test/Package.test.ts).
+ * The package contains all of them (test/Package.medium.test.ts).
  */
 import { assert, it } from "@effect/vitest"
 import { existsSync } from "node:fs"

@@ -4,6 +4,7 @@
  * Each installation begins with an empty folder. A package that is packed here is installed beside
  * Effect 3, Effect 4 and neither, where npm must not print a warning, and also runs on Bun and on
  * Deno. The examples of the manual are installed from Git, by the lines above them.
+ * `--short` only installs the archive without Effect, for which npm fetches nothing.
  */
 import assert from "node:assert/strict"
 import { execFile, spawn } from "node:child_process"
@@ -19,7 +20,7 @@ import {
 import * as Net from "node:net"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { promisify } from "node:util"
+import { parseArgs, promisify } from "node:util"
 import { createClient } from "redis"
 
 const root = join(import.meta.dirname, "../..")
@@ -205,15 +206,18 @@ const checkRuntimes = async (parent, source) => {
   }
 }
 
+const { short } = parseArgs({ options: { short: { type: "boolean" } } }).values
 const parent = mkdtempSync(join(tmpdir(), "raftcache-install-"))
 try {
   const { stdout } = await npm(root, "pack", "--json", "--pack-destination", parent)
   const [{ filename }] = JSON.parse(stdout.slice(stdout.indexOf("[")))
-  for (const effect of ["effect@3", "effect@4", undefined]) {
-    await check(parent, join(parent, filename), effect)
+  const archive = join(parent, filename)
+  await check(parent, archive, undefined)
+  if (!short) {
+    for (const effect of Object.keys(programs)) await check(parent, archive, effect)
+    await checkManual(parent)
+    await checkRuntimes(parent, archive)
   }
-  await checkManual(parent)
-  await checkRuntimes(parent, join(parent, filename))
 } finally {
   rmSync(parent, { recursive: true, force: true })
 }

@@ -15,13 +15,13 @@ const VERSIONS = process.argv.length > 2 ? process.argv.slice(2) : ["20.19", "22
 
 const TESTS = [
   "test/live/Transport.test.ts",
-  "test/live/tcp/TcpNetwork.test.ts",
+  "test/live/tcp/TcpNetwork.medium.test.ts",
   "test/live/tcp/ClusterSecret.test.ts",
-  "test/live/NodeDisk.test.ts",
+  "test/live/NodeDisk.medium.test.ts",
   "test/live/DiskThread.test.ts",
   "test/promise",
   "test/process/Tools.slow.test.ts",
-  "test/process/Dev.test.ts"
+  "test/process/Dev.medium.test.ts"
 ]
 
 const root = join(import.meta.dirname, "../..")

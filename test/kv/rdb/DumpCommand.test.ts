@@ -1,4 +1,6 @@
-/** DUMP in a store. That Redis restores its payloads is shown by process/RdbWriting.test.ts. */
+/**
+ * DUMP in a store. That Redis restores its payloads is shown by process/RdbWriting.medium.test.ts.
+ */
 import { assert, describe, it } from "@effect/vitest"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Steps from "../../../src/base/Steps.js"

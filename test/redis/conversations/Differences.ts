@@ -255,7 +255,7 @@ export const all: ReadonlyArray<Difference> = [
   },
   {
     names: ["dump"],
-    why: "a value has several encodings (process/RdbWriting.test.ts restores ours in Redis)",
+    why: "a value has several encodings (process/RdbWriting.medium.test.ts restores ours in Redis)",
     isSame: alike,
     witness: [["RPUSH", "l", "a"], ["DUMP", "l"]]
   },
@@ -373,12 +373,12 @@ const uncompared: Readonly<Record<string, ReadonlyArray<string>>> = {
     ..."cluster|info cluster|keyslot cluster|myid cluster|nodes cluster|shards".split(" "),
     "cluster|slots"
   ],
-  "they need users with rules (acl/DryRun.slow.test.ts, acl/Authorization.test.ts)":
+  "they need users with rules (acl/DryRun.medium.test.ts, acl/Authorization.medium.test.ts)":
     "acl|cat acl|dryrun acl|load".split(" "),
-  "it turns off the replies that are compared (RedisDifferential.test.ts)": [
+  "it turns off the replies that are compared (RedisDifferential.medium.test.ts)": [
     "client|reply"
   ],
-  "the replies are push messages (RedisSubscriptions.test.ts)":
+  "the replies are push messages (RedisSubscriptions.medium.test.ts)":
     "subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe".split(" "),
   "it turns the connection into a stream of lines (state/Monitors.slow.test.ts)": ["monitor"],
   "it changes later push messages (TrackingDifferential.test.ts)":

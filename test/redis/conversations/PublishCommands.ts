@@ -1,6 +1,6 @@
 /**
- * Requests that publish, or ask about subscribers. RedisSubscriptions.test.ts compares those that
- * subscribe, because they have one reply for each name, or push messages.
+ * Requests that publish, or ask about subscribers. RedisSubscriptions.medium.test.ts compares those
+ * that subscribe, because they have one reply for each name, or push messages.
  */
 import { maybe, pattern, phrase, some, texts } from "./Grammar.js"
 import type { Family } from "./Grammar.js"

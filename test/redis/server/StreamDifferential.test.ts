@@ -1,6 +1,7 @@
 /**
- * Compares long conversations about streams with Redis 7.0. Those of RedisConversations.test.ts are
- * too short to give a consumer group a history, on which its counters and its lag depend.
+ * Compares long conversations about streams with Redis 7.0. Those of
+ * RedisConversations.medium.test.ts are too short to give a consumer group a history, on which its
+ * counters and its lag depend.
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FastCheck as fc } from "effect"

@@ -1,6 +1,6 @@
 /**
- * Sorted sets that are too large for one step. RedisConversations.test.ts compares small ones with
- * Redis.
+ * Sorted sets that are too large for one step. RedisConversations.medium.test.ts compares small
+ * ones with Redis.
  */
 import { describe, expect, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"

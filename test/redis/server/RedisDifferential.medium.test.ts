@@ -1,7 +1,7 @@
 /**
  * Sends conversations that were written by hand to a real Redis 7.0 and to this server, and
  * compares the replies byte for byte. Intended differences are listed with their reasons, and must
- * exist. `RedisConversations.test.ts` does the same with random conversations.
+ * exist. `RedisConversations.medium.test.ts` does the same with random conversations.
  */
 import { afterAll, beforeAll, describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
