@@ -1,120 +1,141 @@
-/**
- * Hunts every mutant. The program without an edit must pass the same seeds.
- */
-import { readFileSync, writeFileSync } from "node:fs"
+/** The command `npm run mutants` (docs/mutants.md): hunts mutants, and reports each in a line. */
+import { createHash } from "node:crypto"
+import { existsSync } from "node:fs"
+import { availableParallelism } from "node:os"
 import { join } from "node:path"
 import { parseArgs } from "node:util"
-import { APPLICATIONS } from "../../src/sim/faults/Scenario.js"
-import type { ApplicationName } from "../../src/sim/faults/Scenario.js"
-import { hunt } from "./Hunt.js"
+import { hunt, SEEDS } from "./Hunt.js"
 import type { Options, Outcome } from "./Hunt.js"
+import { replayFileOf, REPLAYS } from "./Mutant.js"
 import type { Mutant } from "./Mutant.js"
 import { mutants } from "./Mutants.js"
-import { seedOf, tell } from "./Outcome.js"
+import { withSimulator } from "./Simulator.js"
+import type { Run, Simulator } from "./Simulator.js"
 
-interface Row {
-  readonly mutant: Mutant
-  readonly outcome: Outcome
-}
+type Verdict = Outcome["_tag"] | "Threw"
 
-/** A seed that finds each mutant, by its id. */
-type Seeds = Readonly<Record<string, number | undefined>>
+type Settings = Omit<Options, "original">
 
-/** Only a mutant that is not found takes so long. */
-const BOUND_SECONDS = 600
-
-/** Least number of seeds that the program without an edit must pass. */
-const CONTROL_SEEDS = 20
-
-const CONTROL_BOUND_SECONDS = 3_600
-
-/** Returns the exit code: 0 if every mutant was found and the program without an edit passed. */
+/** Returns the exit code. */
 export const main = async (root: string, args: ReadonlyArray<string>): Promise<number> => {
-  const { again, bound, only, seeds, shrink, workers, write } = parseArgs({
+  const { minutes, "no-search": noSearch, only, replays: needsFile, seeds, workers } = parseArgs({
     args: [...args],
     options: {
-      again: { type: "boolean", default: false },
-      bound: { type: "string", default: String(BOUND_SECONDS) },
-      only: { type: "string" },
-      seeds: { type: "string", default: String(Number.MAX_SAFE_INTEGER) },
-      shrink: { type: "boolean", default: false },
-      workers: { type: "string", default: "1" },
-      write: { type: "boolean", default: false }
+      "minutes": { type: "string" },
+      "no-search": { type: "boolean", default: false },
+      "only": { type: "string" },
+      "replays": { type: "boolean", default: false },
+      "seeds": { type: "string", default: String(SEEDS) },
+      "workers": { type: "string", default: String(availableParallelism()) }
     }
   }).values
-  const file = join(root, "test/mutants/seeds.json")
-  const recorded: Seeds = JSON.parse(readFileSync(file, "utf8"))
-  const options: Options = {
+  const settings: Settings = {
     root,
-    boundSeconds: Number(bound),
-    seeds: Number(seeds),
-    shrinks: shrink
+    replays: join(root, REPLAYS),
+    seeds: noSearch ? undefined : countOf("seeds", seeds),
+    signal: minutes === undefined
+      ? undefined
+      : AbortSignal.timeout(60_000 * countOf("minutes", minutes))
   }
-  const rows = await huntAll(chosen(only), again ? recorded : {}, options, Number(workers))
-  let isSound = true
-  for (const name of APPLICATIONS) {
-    const own = rows.filter(({ mutant: { application = "cache" } }) => application === name)
-    if (own.length > 0 && !(await control(own, name, root, again))) isSound = false
-  }
-  const dead = rows.filter(({ outcome: { result } }) => result._tag === "Found").length
-  console.log(`${dead} of ${rows.length} mutants were found`)
-  if (write) {
-    const found = new Map(rows.map(({ mutant, outcome }) => [mutant.id, seedOf(outcome)]))
-    const all = mutants.map(({ id }) => id).sort().map((id) => [id, found.get(id) ?? recorded[id]])
-    writeFileSync(file, `${JSON.stringify(Object.fromEntries(all), undefined, 2)}\n`)
-  }
-  return isSound && dead === rows.length ? 0 : 1
+  const chosen = named(only).filter((mutant) =>
+    !(needsFile || noSearch) || existsSync(replayFileOf(mutant, settings.replays))
+  )
+  const ordered = minutes === undefined ? chosen : shuffled(chosen, new Date())
+  const verdicts = await huntAll(ordered, settings, countOf("workers", workers))
+  return summarize(verdicts, chosen.length, noSearch)
 }
 
-const chosen = (only: string | undefined): ReadonlyArray<Mutant> => {
-  if (only === undefined) return mutants
-  const ids = only.split(",")
-  const unknown = ids.find((id) => !mutants.some((mutant) => mutant.id === id))
-  if (unknown !== undefined) throw new Error(`there is no mutant ${unknown}`)
-  return mutants.filter(({ id }) => ids.includes(id))
+const countOf = (flag: string, text: string): number => {
+  if (/^[1-9]\d*$/.test(text)) return Number(text)
+  throw new Error(`--${flag} takes a whole number above 0, not "${text}"`)
 }
 
+const named = (only: string | undefined): ReadonlyArray<Mutant> =>
+  only === undefined ? mutants : [...new Set(only.split(","))].map((id) => {
+    const mutant = mutants.find((each) => each.id === id)
+    if (mutant === undefined) throw new Error(`there is no mutant "${id}" in test/mutants`)
+    return mutant
+  })
+
+/** In an order that differs by the day, so that hunts with a time limit reach all mutants. */
+export const shuffled = (all: ReadonlyArray<Mutant>, date: Date): ReadonlyArray<Mutant> => {
+  const day = date.toISOString().split("T")[0]!
+  const rankOf = ({ id }: Mutant): number =>
+    createHash("sha256").update(day + id).digest().readUInt32BE()
+  return all.toSorted((one, other) => rankOf(one) - rankOf(other))
+}
+
+/** Returns the verdicts by id. A hunt that the time limit has ended has none. */
 const huntAll = async (
   chosen: ReadonlyArray<Mutant>,
-  seedsBefore: Seeds,
-  options: Options,
+  settings: Settings,
   workers: number
-): Promise<ReadonlyArray<Row>> => {
-  const rows: Array<Row> = []
-  const rest = [...chosen]
-  const work = async (): Promise<void> => {
-    for (let mutant = rest.shift(); mutant !== undefined; mutant = rest.shift()) {
-      const before = seedsBefore[mutant.id]
-      const first = before === undefined ? [] : [before]
-      const row = { mutant, outcome: await hunt(mutant, { ...options, first }) }
-      console.log(`${mutant.id}  ${tell(row.outcome)}`)
-      rows.push(row)
+): Promise<ReadonlyMap<string, Verdict>> => {
+  const verdicts = new Map<string, Verdict>()
+  const waiting = chosen.values()
+  const work = async (original: Simulator): Promise<void> => {
+    for (const mutant of waiting) {
+      const began = performance.now()
+      let line: string
+      try {
+        const outcome = await hunt(mutant, { ...settings, original })
+        verdicts.set(mutant.id, outcome._tag)
+        line = describe(outcome)
+      } catch (cause) {
+        if (settings.signal?.aborted) return console.log(`${mutant.id}  the time is up`)
+        verdicts.set(mutant.id, "Threw")
+        line = `THE SIMULATOR FAILED: ${cause instanceof Error ? cause.stack : String(cause)}`
+      }
+      console.log(`${mutant.id}  ${((performance.now() - began) / 1_000).toFixed(1)} s  ${line}`)
     }
   }
-  await Promise.all(Array.from({ length: workers }, work))
-  return rows
+  await Promise.all(Array.from({ length: workers }, () => withSimulator(settings, undefined, work)))
+  return verdicts
 }
 
-/** Runs the program without an edit. An invariant that it violates proves nothing about mutants. */
-const control = async (
-  rows: ReadonlyArray<Row>,
-  application: ApplicationName,
-  root: string,
-  again: boolean
-): Promise<boolean> => {
-  const found = rows.flatMap(({ outcome }) => seedOf(outcome) ?? [])
-  // With --again, run only the seeds that found a mutant, and the first few.
-  const first = again ? [...new Set(found)] : []
-  const seeds = again ? CONTROL_SEEDS : Math.max(CONTROL_SEEDS, ...found)
-  const options = { root, boundSeconds: CONTROL_BOUND_SECONDS, first, seeds, application }
-  const outcome = await hunt(undefined, options)
-  const isClean = outcome.result._tag === "Clean"
-  console.log(
-    isClean
-      ? `the program without an edit passes seeds 1 to ${seeds} of ${application}${
-        again ? " and those that found the mutants" : ""
-      }`
-      : `the program without an edit fails: ${tell(outcome)}`
-  )
-  return isClean
+const nameOf = (run: Run): string => {
+  switch (run._tag) {
+    case "Seed":
+      return `seed ${run.seed} of ${run.application}`
+    case "Replay":
+      return "its replay file"
+    case "Rescheduled":
+      return `schedule ${run.seed} of its replay file`
+  }
+}
+
+const describe = (outcome: Outcome): string => {
+  if (outcome._tag === "NotFound") return "NOT FOUND"
+  const { finding: { message, oracle }, run } = outcome
+  const violation = `${oracle}: ${message.split("\n")[0]}`
+  return outcome._tag === "OriginalFails"
+    ? `THE PROGRAM WITHOUT AN EDIT FAILS ${nameOf(run)}: ${violation}`
+    : `found by ${nameOf(run)}${outcome.isSaved ? ", shrunk and saved" : ""}: ${violation}`
+}
+
+/**
+ * Returns the exit code. Only a search can show that a mutant is lost, so a stale file is no
+ * failure. That nothing at all was found is one.
+ */
+export const summarize = (
+  verdicts: ReadonlyMap<string, Verdict>,
+  chosen: number,
+  noSearch: boolean
+): number => {
+  const idsOf = (wanted: Verdict): ReadonlyArray<string> =>
+    [...verdicts].flatMap(([id, verdict]) => verdict === wanted ? [id] : []).sort()
+  const [found, lost] = [idsOf("Found"), idsOf("NotFound")]
+  const failed = [...idsOf("OriginalFails"), ...idsOf("Threw")]
+  console.log(`${found.length} of ${verdicts.size} mutants were found.`)
+  if (verdicts.size < chosen) console.log(`The time was up before ${chosen - verdicts.size} more.`)
+  if (failed.length > 0) console.log(`These hunts have failed: ${failed.join()}`)
+  if (lost.length > 0) {
+    const command = `npm run mutants -- --only ${lost.join()}`
+    console.log(
+      noSearch
+        ? `Some replay files no longer find their bugs. Write them again: ${command}`
+        : `Search longer for the others, or move them to not-found.md: ${command} --seeds N`
+    )
+  }
+  return found.length > 0 && failed.length === 0 && (noSearch || lost.length === 0) ? 0 : 1
 }

@@ -11,7 +11,7 @@ export interface Mutant {
   readonly id: string
   /** The bug, in one sentence. */
   readonly title: string
-  /** Another system that had the bug, as `owner/repository#number` or a commit, or "analysis". */
+  /** Who had the bug, as `owner/repository#number` or a name and a commit, or "analysis". */
   readonly source: string
   /** The application in which the bug shows. Default `cache`. */
   readonly application?: ApplicationName
@@ -21,6 +21,12 @@ export interface Mutant {
   readonly find: string
   readonly replace: string
 }
+
+/** The folder of the replay files, within the project. */
+export const REPLAYS = "test/mutants/replays"
+
+/** The path of a shrunk run that shows the bug. Only mutants that are hard to find have one. */
+export const replayFileOf = ({ id }: Mutant, folder: string): string => join(folder, `${id}.json`)
 
 /**
  * Returns the file's text with the bug in it. Throws if `find` does not occur exactly once. Then

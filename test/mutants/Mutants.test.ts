@@ -1,9 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { transformSync } from "esbuild"
-import { readFileSync } from "node:fs"
-import { join } from "node:path"
+import { readdirSync } from "node:fs"
+import { basename, join } from "node:path"
 import * as Mutant from "./Mutant.js"
 import { mutants } from "./Mutants.js"
+import { mutants as regressions } from "./RegressionMutants.js"
 
 const root = join(import.meta.dirname, "../..")
 
@@ -16,9 +17,10 @@ describe("the table of mutants", () => {
     assert.strictEqual(new Set(mutants.map(({ id }) => id)).size, mutants.length)
   })
 
-  it("has a recorded seed for each mutant", () => {
-    const seeds: object = JSON.parse(readFileSync(join(root, "test/mutants/seeds.json"), "utf8"))
-    assert.sameMembers(Object.keys(seeds), mutants.map(({ id }) => id))
+  it("has a mutant for each replay file, and a replay file for each regression", () => {
+    const ids = readdirSync(join(root, Mutant.REPLAYS)).map((name) => basename(name, ".json"))
+    assert.includeMembers(mutants.map(({ id }) => id), ids)
+    assert.includeMembers(ids, regressions.map(({ id }) => id))
   })
 
   it.each(mutants.map((mutant) => [mutant.id, mutant] as const))(

@@ -16,6 +16,7 @@ import { mutants as quorums } from "./QuorumMutants.js"
 import { mutants as readLeases } from "./ReadLeaseMutants.js"
 import { mutants as reads } from "./ReadsMutants.js"
 import { mutants as redis } from "./RedisMutants.js"
+import { mutants as regressions } from "./RegressionMutants.js"
 import { mutants as rejoining } from "./RejoiningMutants.js"
 import { mutants as replication } from "./ReplicationMutants.js"
 import { mutants as restores } from "./RestoreMutants.js"
@@ -58,5 +59,6 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...trials,
   ...types,
   ...databases,
-  ...waiters
+  ...waiters,
+  ...regressions
 ].sort((one, other) => (one.id < other.id ? -1 : 1))

@@ -1,9 +1,9 @@
 /**
  * `npm run mutants`: puts each of the bugs of test/mutants into the program, one at a time, and
- * lets the simulator find it. Exits with 1 if one survives.
+ * lets the simulator find it. Exits with 1 if a search fails (docs/mutants.md).
  *
- *   npm run mutants -- [--only ID,ID] [--bound SECONDS] [--seeds N] [--workers N] [--shrink]
- *                      [--again] [--write]
+ *   npm run mutants -- [--only ID,ID] [--replays] [--no-search] [--seeds N] [--minutes N]
+ *                      [--workers N]
  *
  * The rest of it is TypeScript, which Node 20 does not run: it is bundled first.
  */
@@ -39,6 +39,9 @@ try {
   })
   const { main } = await import(pathToFileURL(outfile).href)
   process.exitCode = await main(root, process.argv.slice(2))
+} catch (error) {
+  console.error(`mutants: ${error.message}`)
+  process.exitCode = 2
 } finally {
   rmSync(folder, { recursive: true, force: true })
 }

@@ -62,6 +62,16 @@ describe("the feature level", () => {
     }])
   })
 
+  it("that is in force counts for a peer, also after a late introduction of its old process", () => {
+    const levels = new FeatureLevels(NEWEST)
+    const before = leader()
+    const after = { ...before, configuration: { ...before.configuration, featureLevel: NEWEST } }
+    introduce(levels, "n2", NEWEST)
+    introduce(levels, "n3", FIRST)
+    assert.deepStrictEqual(levels.peersWith(NEWEST, before), ["n2"])
+    assert.deepStrictEqual(levels.peersWith(NEWEST, after), ["n2", "n3"])
+  })
+
   it("is not raised while a removed node with an older version still receives the log", () => {
     const levels = new FeatureLevels(NEWEST)
     const state = { ...leader(), parting: { n4: { index: 1, until: 100 } } }

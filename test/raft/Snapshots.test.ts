@@ -11,6 +11,7 @@ import type { Event } from "../../src/raft/Event.js"
 import type { Message } from "../../src/raft/Message.js"
 import type { Snapshot } from "../../src/raft/snapshots/Snapshot.js"
 import * as Snapshots from "../../src/raft/snapshots/Snapshot.js"
+import * as SnapshotSending from "../../src/raft/snapshots/SnapshotSending.js"
 import type { State } from "../../src/raft/State.js"
 import * as States from "../../src/raft/State.js"
 import {
@@ -222,6 +223,19 @@ describe("a leader that has compacted entries that a follower needs", () => {
     const [flowing, actions] = run(state, receive("n3", progress(snapshot(1, 4), 0, 4, 1)))
     equal(actions, [sendChunk(4, 4), sendChunk(8, 2)])
     equal(actionsOf(flowing, receive("n3", progress(snapshot(1, 4), 4, 8, 1))), [])
+  })
+
+  it("drops a chunk that the follower has received while the chunk was read", () => {
+    const [state] = streaming()
+    const of = snapshot(1, 4)
+    const neededAfter = (message: Message) => {
+      const [next] = run(state, receive("n3", message))
+      return [0, 4].filter((offset) =>
+        SnapshotSending.isNeeded(next, "n3", { offset, snapshot: of })
+      )
+    }
+    equal(neededAfter(progress(of, 0, 4, 1)), [4])
+    equal(neededAfter(accepted(1, 4)), [])
   })
 
   it("continues at the follower's position", () => {

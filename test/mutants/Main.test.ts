@@ -1,0 +1,38 @@
+import { afterEach, assert, describe, expect, it, vi } from "@effect/vitest"
+import { main, shuffled, summarize } from "./Main.js"
+import { mutants } from "./Mutants.js"
+
+afterEach(() => void vi.restoreAllMocks())
+
+describe("npm run mutants", () => {
+  it.each(
+    [
+      ["passes if all are found", ["Found", "Found"], false, 0],
+      ["passes if the time is up before the last one", ["Found"], false, 0],
+      ["fails if a search does", ["Found", "NotFound"], false, 1],
+      ["passes with a stale file if it may not search", ["Found", "NotFound"], true, 0],
+      ["fails if all files are stale", ["NotFound", "NotFound"], true, 1],
+      ["fails if the program without an edit does", ["Found", "OriginalFails"], true, 1],
+      ["fails if the simulator throws", ["Found", "Threw"], true, 1]
+    ] as const
+  )("%s", (_, verdicts, noSearch, code) => {
+    vi.spyOn(console, "log").mockImplementation(() => {})
+    const byId = new Map(verdicts.map((verdict, at) => [`A0${at}`, verdict]))
+    assert.strictEqual(summarize(byId, 2, noSearch), code)
+  })
+
+  it("has one order for a whole day, and another for the next", () => {
+    const [morning, evening, next] = ["01T01:00Z", "01T23:00Z", "02T01:00Z"].map((time) =>
+      shuffled(mutants, new Date(`2030-01-${time}`)).map(({ id }) => id)
+    )
+    assert.deepStrictEqual(morning, evening)
+    assert.notDeepEqual(morning!.slice(0, 10), next!.slice(0, 10))
+    assert.deepStrictEqual(morning!.toSorted(), mutants.map(({ id }) => id))
+  })
+
+  it.each([
+    [["--only", "V01,V1"], "there is no mutant \"V1\""],
+    [["--minutes", "0"], "--minutes takes a whole number above 0"],
+    [["--seeds", "many"], "--seeds takes a whole number above 0"]
+  ])("refuses %j", (words, message) => expect(main(".", words)).rejects.toThrow(message))
+})

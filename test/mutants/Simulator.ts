@@ -1,0 +1,107 @@
+/**
+ * The simulator in a worker thread, bundled with or without the edit of a mutant. The thread can be
+ * ended, which a run in the main thread could not: some edits make a run endless.
+ */
+import { build } from "esbuild"
+import type { Plugin } from "esbuild"
+import { once } from "node:events"
+import { mkdtempSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import { Worker } from "node:worker_threads"
+import { resourceLimits } from "../../src/cli/sim/SimPool.js"
+import type { ApplicationName } from "../../src/sim/faults/Scenario.js"
+import { edited } from "./Mutant.js"
+import type { Mutant } from "./Mutant.js"
+
+export type Run =
+  | { readonly _tag: "Seed"; readonly seed: number; readonly application: ApplicationName }
+  /** The text of a replay file. */
+  | { readonly _tag: "Replay"; readonly text: string }
+  /** The scenario of a replay file, with the random choices of a seed instead of its own. */
+  | { readonly _tag: "Rescheduled"; readonly text: string; readonly seed: number }
+
+export interface Task {
+  readonly run: Run
+  readonly shrinks: boolean
+}
+
+/** A run that violates an invariant. */
+export interface Finding {
+  readonly oracle: string
+  readonly message: string
+  /** The text of its replay file. */
+  readonly text: string
+}
+
+export interface Simulator {
+  /** Resolves to undefined if the run violates no invariant. */
+  readonly run: (run: Run) => Promise<Finding | undefined>
+  /** Like `run`, but for a smaller run that violates the same invariant. */
+  readonly shrink: (run: Run) => Promise<Finding | undefined>
+}
+
+/** Far longer than a run or its shrinking takes, unless it is endless. */
+const TASK_LIMIT_MILLIS = 600_000
+
+/** Makes esbuild bundle the sources with the edit. */
+export const mutation = (mutant: Mutant, root: string): Plugin => ({
+  name: "mutation",
+  setup: ({ onLoad }) => {
+    const path = join(root, "src", mutant.file)
+    onLoad(
+      { filter: /\.ts$/ },
+      (file) => file.path === path ? { contents: edited(root, mutant), loader: "ts" } : undefined
+    )
+  }
+})
+
+/**
+ * Calls `use` with a simulator, which takes one task at a time. A task fails if the simulator
+ * throws, or when `signal` is aborted.
+ */
+export const withSimulator = async <A>(
+  { root, signal }: { readonly root: string; readonly signal?: AbortSignal | undefined },
+  mutant: Mutant | undefined,
+  use: (simulator: Simulator) => Promise<A>
+): Promise<A> => {
+  const folder = mkdtempSync(join(tmpdir(), "raftcache-mutant-"))
+  const outfile = join(folder, "Simulator.mjs")
+  let worker: Worker | undefined
+  const ask = async (task: Task): Promise<Finding | undefined> => {
+    const thread = worker ??= new Worker(outfile, { resourceLimits })
+    const endless = new Error(`a run did not end within ${TASK_LIMIT_MILLIS / 1_000} s`)
+    const timer = setTimeout(() => thread.emit("error", endless), TASK_LIMIT_MILLIS)
+    thread.postMessage(task)
+    try {
+      const [finding] = await once(thread, "message", { signal })
+      return finding
+    } catch (cause) {
+      // The next task gets a new thread.
+      worker = undefined
+      await thread.terminate()
+      throw cause
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+  try {
+    await build({
+      entryPoints: [join(root, "test/mutants/SimulatorWorker.ts")],
+      outfile,
+      bundle: true,
+      platform: "node",
+      format: "esm",
+      target: "node20",
+      logLevel: "error",
+      plugins: mutant === undefined ? [] : [mutation(mutant, root)]
+    })
+    return await use({
+      run: (run) => ask({ run, shrinks: false }),
+      shrink: (run) => ask({ run, shrinks: true })
+    })
+  } finally {
+    await worker?.terminate()
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
