@@ -1,0 +1,37 @@
+name: CI
+
+on:
+  push:
+  schedule:
+    - cron: "17 1 * * *"
+
+permissions:
+  contents: read
+
+jobs:
+  checks:
+    name: ${{ github.event_name == 'schedule' && '.ci/long' || '.ci/run' }}
+    runs-on: ubuntu-latest
+    timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 90 }}
+    # The steps run as root on Debian 12, whose Redis is the one that replies are compared with.
+    container:
+      image: node:20-bookworm
+      # Tests make network namespaces and mount small disks, and need orphans to be reaped.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The tests of upgrades build the releases from their commits.
+          fetch-depth: 0
+      - name: Let Git read the checkout, which belongs to another user
+        run: git config --system --add safe.directory '*'
+      - if: github.event_name == 'push'
+        run: .ci/run
+      - if: github.event_name == 'schedule'
+        run: .ci/long
+      - name: Keep the replay files, which the hunt may have written again
+        if: github.event_name == 'schedule' && !cancelled()
+        uses: actions/upload-artifact@v4
+        with:
+          name: replays
+          path: test/mutants/replays
