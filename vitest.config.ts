@@ -5,16 +5,14 @@
  * - `*.medium.test.ts` takes longer, and still runs for every commit: `npm run test:medium`.
  * - `*.slow.test.ts` runs at night, with the tests of the examples: `npm run test:slow`.
  *
- * Those of `test/process` start real processes with real ports, files and time, and wait for most
- * of it: in `npm test` they run last, when nothing else takes their cores. The project `client`
- * runs tests of the embedded API again, through `connect` (test/entrances/Connected.ts). Those of
- * `test/libraries` need packages of their own, which their commands install.
+ * The project `client` runs tests of the embedded API again, through `connect`
+ * (test/entrances/Connected.ts). Those of `test/libraries` need packages of their own, which their
+ * commands install.
  */
 import { availableParallelism } from "node:os"
 import { defineConfig } from "vitest/config"
 import { pageBundle } from "./scripts/page.mjs"
 
-const PROCESS_TESTS = "test/process/**/*.test.ts"
 const MEDIUM_TESTS = "test/**/*.medium.test.ts"
 const SLOW_TESTS = "test/**/*.slow.test.ts"
 const LIBRARY_TESTS = "test/libraries/*.test.mjs"
@@ -72,9 +70,9 @@ export default defineConfig({
       {
         plugins: [page],
         test: {
-          name: "unit",
+          name: "quick",
           include: ["test/**/*.test.ts"],
-          exclude: [PROCESS_TESTS, MEDIUM_TESTS, SLOW_TESTS, "test/bench/**", OTHERS_FILES],
+          exclude: [MEDIUM_TESTS, SLOW_TESTS, "test/bench/**", OTHERS_FILES],
           setupFiles: ["test/setup.ts"],
           // Every file loads Effect anew: as one module, which takes less than hundreds do.
           deps: {
@@ -83,16 +81,6 @@ export default defineConfig({
           // Generous: a slow machine is not a defect.
           testTimeout: 60_000,
           hookTimeout: 60_000
-        }
-      },
-      {
-        test: {
-          name: "process",
-          include: [PROCESS_TESTS],
-          exclude: [MEDIUM_TESTS, SLOW_TESTS],
-          sequence: { groupOrder: 1 },
-          testTimeout: 120_000,
-          hookTimeout: 120_000
         }
       },
       longer("medium", [MEDIUM_TESTS]),
