@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Command from "../../src/kv/Command.js"
 import * as Footprint from "../../src/kv/Footprint.js"
+import type { Key } from "../../src/kv/Key.js"
 import * as Machine from "../../src/kv/Machine.js"
 import { Store } from "../../src/kv/store/Store.js"
 import * as FeatureLevel from "../../src/raft/FeatureLevel.js"
@@ -34,6 +35,12 @@ describe("the footprint of a command", () => {
   it("of the leader's time has that time", () => {
     const time = Command.encode({ _tag: "Time", millis: 7 })
     assert.deepStrictEqual(Footprint.of(time), { keys: [], timeMillis: 7 })
+  })
+
+  it("of an eviction has its keys", () => {
+    const evicted = [{ key: "a" as Key, revision: 5 }]
+    const eviction = Command.encode({ _tag: "Memory", limitBytes: 300, evicted })
+    assert.deepStrictEqual<unknown>(Footprint.of(eviction), { keys: ["a"] })
   })
 
   it("has every key that a random write changes", () => {

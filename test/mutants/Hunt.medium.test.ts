@@ -55,6 +55,20 @@ describe("a hunt", { timeout: TIMEOUT_MILLIS }, () => {
     expect(await replay()).toMatchObject({ _tag: "Found", run: { _tag: "Replay" }, isSaved: false })
   })
 
+  it("saves the whole run if it cannot be shrunk", async () => {
+    const find = "markSize(world)"
+    // The stale file passes, the next run violates an invariant, and all later ones throw.
+    const replace = `globalThis.runs = (globalThis.runs ?? 0) + 1
+      if (globalThis.runs > 2) throw new Error("a smaller run")
+      if (decisions === undefined) world.violate("planted", "a bug")`
+    const mutant = { ...named("V01"), file: "sim/Simulation.ts", find, replace }
+    const replays = temporaryFolder()
+    const file = replayFileOf(mutant, replays)
+    copyFileSync(OTHER_RUN, file)
+    expect(await hunted(mutant, { replays })).toMatchObject({ _tag: "Found", isSaved: true })
+    assert.include(readFileSync(file, "utf8"), `"oracle": "planted"`)
+  })
+
   it("does not find an edit that changes nothing", async () => {
     const mutant = named("V01")
     const harmless = { ...mutant, replace: mutant.find }

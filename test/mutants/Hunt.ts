@@ -53,7 +53,7 @@ export const hunt = (mutant: Mutant, options: Options): Promise<Outcome> =>
       if (control !== undefined) return { _tag: "OriginalFails", run, finding: control }
       const isSaved = run._tag !== "Replay" && (text !== undefined || run.seed > QUICK_SEEDS)
       if (isSaved) {
-        const small: Run = { _tag: "Replay", text: (await mutated.shrink(run))!.text }
+        const small: Run = { _tag: "Replay", text: await shrunk(mutated, run, finding) }
         const control = await original.run(small)
         if (control !== undefined) return { _tag: "OriginalFails", run: small, finding: control }
         writeFileSync(file, small.text)
@@ -62,6 +62,19 @@ export const hunt = (mutant: Mutant, options: Options): Promise<Outcome> =>
     }
     return { _tag: "NotFound" }
   })
+
+/**
+ * Returns the text of a replay file. Under an edit, a smaller run may throw or never end. The whole
+ * run still shows the bug then, and must not be lost: it may have taken long to find.
+ */
+const shrunk = async (mutated: Simulator, run: Run, whole: Finding): Promise<string> => {
+  try {
+    return (await mutated.shrink(run) ?? whole).text
+  } catch (cause) {
+    console.warn(`A run is kept whole, because shrinking it has failed: ${String(cause)}`)
+    return whole.text
+  }
+}
 
 /** The runs to try, the likeliest first. */
 function* runsOf(

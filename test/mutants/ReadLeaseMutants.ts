@@ -134,14 +134,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "    if (applied >= horizon || keys === undefined) return 0\n"
   },
   {
-    id: "F17",
-    title: "An eviction touches no key",
-    source: "analysis",
-    file: "kv/Footprint.ts",
-    find: "command.evicted.map(({ key }) => key)",
-    replace: "[]"
-  },
-  {
     id: "F18",
     title: "A holder whose disk hangs gets its lease renewed",
     source: "analysis",

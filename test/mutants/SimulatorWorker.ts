@@ -23,18 +23,9 @@ const reportOf = (run: Run): Report => {
     : Simulation.run({ ...scenario, seed: run.seed, schedule: { _tag: "Random" } })
 }
 
-const shrunk = (report: Report): Report => {
-  try {
-    return Shrink.shrink(report, { eventsLimit: SHRINK_EVENTS }).report
-  } catch (cause) {
-    // An edit that corrupts the store can make an oracle throw. The whole run still shows the bug.
-    console.warn(`A run stays as it is, because a smaller one has thrown: ${String(cause)}`)
-    return report
-  }
-}
-
 const findingOf = ({ run, shrinks }: Task): Finding | undefined => {
-  const report = shrinks ? shrunk(reportOf(run)) : reportOf(run)
+  const whole = reportOf(run)
+  const report = shrinks ? Shrink.shrink(whole, { eventsLimit: SHRINK_EVENTS }).report : whole
   const { violation } = report
   return violation &&
     { oracle: violation.oracle, message: violation.message, text: Replay.encode(report) }

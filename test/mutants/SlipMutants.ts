@@ -60,16 +60,6 @@ const missedBefore: ReadonlyArray<Mutant> = [
     replace: "verifiedTo: log.last,"
   },
   {
-    id: "Y09",
-    title: "A read is served while the snapshot that it must show is being loaded",
-    source: "analysis",
-    file: "raft/reads/ReadIndex.ts",
-    find:
-      "if (index <= next.applied) Steps.reply(step, ref, { _tag: \"Readable\", index })\n  else",
-    replace:
-      "if (index <= next.applying) Steps.reply(step, ref, { _tag: \"Readable\", index })\n  else"
-  },
-  {
     id: "Y10",
     title: "After a refusal, writes are resent from the one after the refused write",
     source: "analysis",

@@ -1,6 +1,6 @@
 /**
  * Clients that request a lot or send little, on real sockets, do not disturb others. Resp.test.ts
- * and Server.test.ts test how little memory they need.
+ * and Server.medium.test.ts test how little memory they need.
  */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
