@@ -53,10 +53,10 @@ export const hunt = (mutant: Mutant, options: Options): Promise<Outcome> =>
       if (control !== undefined) return { _tag: "OriginalFails", run, finding: control }
       const isSaved = run._tag !== "Replay" && (text !== undefined || run.seed > QUICK_SEEDS)
       if (isSaved) {
-        const small: Run = { _tag: "Replay", text: await shrunk(mutated, run, finding) }
-        const control = await original.run(small)
-        if (control !== undefined) return { _tag: "OriginalFails", run: small, finding: control }
-        writeFileSync(file, small.text)
+        const small = await shrunk(mutated, run)
+        const control = small && await original.run(small)
+        if (small && control) return { _tag: "OriginalFails", run: small, finding: control }
+        writeFileSync(file, (small ?? finding).text)
       }
       return { _tag: "Found", run, finding, isSaved }
     }
@@ -64,15 +64,19 @@ export const hunt = (mutant: Mutant, options: Options): Promise<Outcome> =>
   })
 
 /**
- * Returns the text of a replay file. Under an edit, a smaller run may throw or never end. The whole
- * run still shows the bug then, and must not be lost: it may have taken long to find.
+ * Undefined if a smaller run throws or never ends, or if the time is up. The whole run still shows
+ * the bug then, and must not be lost: it may have taken long to find.
  */
-const shrunk = async (mutated: Simulator, run: Run, whole: Finding): Promise<string> => {
+const shrunk = async (
+  mutated: Simulator,
+  run: Run
+): Promise<Extract<Run, { _tag: "Replay" }> | undefined> => {
   try {
-    return (await mutated.shrink(run) ?? whole).text
+    const finding = await mutated.shrink(run)
+    return finding && { _tag: "Replay", text: finding.text }
   } catch (cause) {
     console.warn(`A run is kept whole, because shrinking it has failed: ${String(cause)}`)
-    return whole.text
+    return undefined
   }
 }
 

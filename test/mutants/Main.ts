@@ -110,7 +110,7 @@ const describe = (outcome: Outcome): string => {
   const violation = `${oracle}: ${message.split("\n")[0]}`
   return outcome._tag === "OriginalFails"
     ? `THE PROGRAM WITHOUT AN EDIT FAILS ${nameOf(run)}: ${violation}`
-    : `found by ${nameOf(run)}${outcome.isSaved ? ", shrunk and saved" : ""}: ${violation}`
+    : `found by ${nameOf(run)}${outcome.isSaved ? ", and saved" : ""}: ${violation}`
 }
 
 /**
