@@ -30,7 +30,7 @@ export const LEASES = 4
 
 /**
  * From this level on, a series of edits of a string (SETBIT, SETRANGE, BITFIELD) ends at any other
- * command on the key, even one that does not read the string (`EditedStrings.endEdits`). The first
+ * command on the key, even one that does not read the string (`EditedStrings.before`). The first
  * edit of each series adds a copy of the string to the transaction's cost
  * (commands/EntryBudget.ts). For example, the sequence SETBIT, TTL, SETBIT costs two copies.
  */
@@ -101,3 +101,18 @@ export const NEWER_OPTIONS = 8
 
 /** From this level on, DUMP in the log compresses a payload that is too long for RESTORE. */
 export const COMPRESSED_DUMPS = 8
+
+/**
+ * From this level on, a transaction is undone whole if any of its requests exceeds a limit that
+ * Redis does not have (Transaction.ts). So is a script that fails for such a limit.
+ */
+export const WHOLE_TRANSACTIONS = 9
+
+/**
+ * From this level on, a series of edits of a string outlasts commands that neither keep nor replace
+ * it, such as EXPIRE, and an edit that makes the string longer costs only the added bytes.
+ */
+export const LASTING_EDITS = 9
+
+/** From this level on, a result is refused for its own size only (commands/Growth.ts). */
+export const MEASURED_RESULTS = 9

@@ -29,6 +29,8 @@
  * - 8: one entry cannot store far beyond the memory limit (kv/commands/Growth.ts). Loaded values
  *   have tags. Nodes compare their clocks and their replicas (node/checks). Scripts see
  *   numbers of subscribers, and can make the further calls that kv/Levels.ts names.
+ * - 9: a transaction that exceeds a limit is undone whole (kv/Transaction.ts). A result is refused
+ *   for its own size, not for that of its sources.
  */
 export const FIRST = 1
 
@@ -57,4 +59,4 @@ export const SNAPSHOT_FORMAT_7 = 8
 export const CHECKS = 8
 
 /** The highest level that this version supports. */
-export const NEWEST = 8
+export const NEWEST = 9

@@ -48,9 +48,8 @@ import * as MessageHistory from "../../src/kv/store/MessageHistory.js"
 import * as ScriptTable from "../../src/kv/store/ScriptTable.js"
 import * as Undo from "../../src/kv/store/Undo.js"
 import { PASS_BYTES } from "../../src/kv/types/list/commands/ListSearches.js"
-import { CLAIMED_LIMIT } from "../../src/kv/types/stream/commands/ClaimCommands.js"
 import * as GroupAccess from "../../src/kv/types/stream/commands/GroupAccess.js"
-import { STREAMS_LIMIT } from "../../src/kv/types/stream/commands/ReadRequest.js"
+import { NAMED_LIMIT } from "../../src/kv/types/stream/commands/StreamAccess.js"
 import { NAME_LIMIT_BYTES } from "../../src/kv/types/stream/Tuples.js"
 import * as LcsCommand from "../../src/kv/types/string/commands/LcsCommand.js"
 import * as GeoSearch from "../../src/kv/types/zset/commands/GeoSearch.js"
@@ -213,8 +212,8 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
   ],
   "streams": [
     ["name of a consumer group or a consumer", bytes(NAME_LIMIT_BYTES), "the command is refused"],
-    ["streams in one `XREAD` or `XREADGROUP`", number(STREAMS_LIMIT), "the command is refused"],
-    ["ids in one `XCLAIM`", number(CLAIMED_LIMIT), "the command is refused"],
+    ["streams in one `XREAD` or `XREADGROUP`", number(NAMED_LIMIT), "the command is refused"],
+    ["ids in one `XCLAIM`", number(NAMED_LIMIT), "the command is refused"],
     [
       "entries that one `XREADGROUP` or `XAUTOCLAIM` takes",
       `about ${bytes(GroupAccess.DELIVERED_LIMIT_BYTES)}, where each counts as its length plus ` +

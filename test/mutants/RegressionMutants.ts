@@ -117,8 +117,8 @@ const rows: ReadonlyArray<Row> = [
     title: "The model counts the cost of a string twice after a refused COPY",
     fix: "b383f130",
     file: "sim/cache/EntryModel.ts",
-    find: "spent.edited.has(editedKey(words)) ? 0 : ",
-    replace: ""
+    find: "spent.edited.has(editedKey(words))",
+    replace: "false"
   },
   {
     id: "G30",

@@ -82,7 +82,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "K10",
     "A transaction ignores changes of its watched keys",
-    "kv/Entry.ts",
+    "kv/Transaction.ts",
     "if (transaction.watched.some(",
     "if (transaction.watched.length > 9 && transaction.watched.some("
   ),
@@ -466,14 +466,14 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K64",
     "A short write may store any amount beyond the memory limit",
     "kv/commands/EntryBudget.ts",
-    "    if (isMuch && !Growth.fits(store, growthBytes)) return OUT_OF_MEMORY\n",
-    ""
+    "isMuch && !Growth.fits(store, growthBytes)",
+    "false"
   ),
   own(
     "K65",
     "A transaction that would store too much is executed in part",
-    "kv/Entry.ts",
-    "store.endUndo(isWhole)",
+    "kv/Transaction.ts",
+    "store.endUndo(error === undefined)",
     "store.endUndo(true)"
   ),
   own(
@@ -482,5 +482,19 @@ export const mutants: ReadonlyArray<Mutant> = [
     "kv/commands/Growth.ts",
     "featureLevel >= Levels.LIMITED_GROWTH && ",
     ""
+  ),
+  own(
+    "K67",
+    "A transaction goes on after a write that costs too much",
+    "kv/Request.ts",
+    "writer.error(ofLimit({ budget: costs }, refusal))",
+    "writer.error(refusal)"
+  ),
+  own(
+    "K68",
+    "A transaction is undone for its cost before all members do so",
+    "kv/Transaction.ts",
+    "if (featureLevel < Levels.WHOLE_TRANSACTIONS) {",
+    "if (false) {"
   )
 ]

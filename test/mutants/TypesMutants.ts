@@ -71,7 +71,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "U09",
     "Writes such as SPOP draw from the random numbers of their node",
-    "Entry.ts",
+    "Request.ts",
     "draw: drawOfWrite(index, at)",
     "draw: store.draw(2 ** 32)"
   )

@@ -14,6 +14,7 @@ import { compareBytes } from "../values/Leaf.js"
 import type { Collection, CollectionType } from "../values/Value.js"
 import * as CommandCost from "./CommandCost.js"
 import type { Description, Group, ReplyTypes } from "./Description.js"
+import type { EntryBudget } from "./EntryBudget.js"
 import type * as Growth from "./Growth.js"
 import type { Keys } from "./KeyPositions.js"
 import type * as LargeWrites from "./LargeWrites.js"
@@ -48,6 +49,8 @@ export interface Context {
   readonly visibleKeys?: Matcher | undefined
   /** Present if the command is a request of a log entry. */
   readonly scripts?: ScriptBudget
+  /** Present while an entry is applied, but not for its reads, which one node may do later. */
+  readonly budget?: EntryBudget | undefined
   /** Whether a script has called the command. */
   readonly isScripted?: boolean
   /** For the call of a script: the subscribers that its entry states (Audiences.ts). */
@@ -88,8 +91,12 @@ export interface DataCommand extends Description {
   readonly ifLarge?: LargeWrites.Check
   /** Present if the command can store far more than its arguments. */
   readonly growth?: Growth.Estimate
+  /** Whether `ofLimit` can apply to the command, although it has no cost. */
+  readonly hasLimit?: boolean
   /** Whether the command changes a part of the string at its first key (`Database.edit`). */
   readonly edits?: boolean
+  /** Whether it neither keeps nor replaces a string, so that a series of edits goes on after it. */
+  readonly sparesEdits?: boolean
   /** For a blocking command: what a request waits for. `run` itself never waits. */
   readonly waits?: Waits
   /** Below this feature level, the command had no optional arguments. */
@@ -106,6 +113,15 @@ export const OVERFLOW = "ERR increment or decrement would overflow"
 /** Reply to a write that is refused because of `Store.limitBytes`, as in Redis. */
 export const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'."
 export const INFINITE = "ERR increment would produce NaN or Infinity"
+
+/**
+ * Returns `error`, and notes that it comes from a limit which Redis does not have. No application
+ * is prepared for it, so the transaction or the script is undone.
+ */
+export const ofLimit = ({ budget }: Pick<Context, "budget">, error: string): string => {
+  budget?.exceed(error)
+  return error
+}
 
 export const wrongArity = (name: string): string =>
   `ERR wrong number of arguments for '${name}' command`

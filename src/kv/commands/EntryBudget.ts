@@ -58,6 +58,10 @@ const writeOf = (
 
 export class EntryBudget {
   readonly scripts = new ScriptBudget()
+  /** The error of the first limit that the entry has exceeded (`Levels.WHOLE_TRANSACTIONS`). */
+  exceeded: string | undefined
+  /** The largest result that the current command may store (`Growth.outgrows`). */
+  resultBytes = Infinity
   #featureLevel = 0
   #lookedBytes = 0
   #growthBytes = 0
@@ -71,12 +75,17 @@ export class EntryBudget {
 
   begin(featureLevel: number): void {
     this.#featureLevel = featureLevel
+    this.exceeded = undefined
     this.#lookedBytes = 0
     this.scripts.begin(featureLevel)
     this.#copied.reset()
     this.#expected.reset()
     this.#growthBytes = 0
     if (this.#edited.size > 0) this.#edited.clear()
+  }
+
+  exceed(error: string): void {
+    if (this.#featureLevel >= Levels.WHOLE_TRANSACTIONS) this.exceeded ??= error
   }
 
   /**
@@ -103,18 +112,22 @@ export class EntryBudget {
    * command exceeds the limits, otherwise undefined.
    */
   refusal(store: Database, command: DataCommand, words: Words, bytes: number): string | undefined {
-    const { kind } = command
+    const { growth, kind } = command
+    this.resultBytes = Infinity
     if (bytes === 0) return undefined
     if (kind === "Read") {
       this.#lookedBytes += Math.min(bytes, store.limits.lookedAtOnceBytes)
       return this.#lookedBytes > store.limits.lookedBytes ? READS_TOO_MUCH : undefined
     }
     if (kind === "Write" && this.#featureLevel < Levels.LIMITED_WRITES) return undefined
-    const growthBytes = command.growth?.(writeOf(store, command, words, bytes)) ?? 0
+    const growthBytes = growth?.(writeOf(store, command, words, bytes)) ?? 0
     this.#growthBytes += growthBytes
     // A transaction is not discarded because its other writes have filled the store.
     const isMuch = this.#growthBytes > store.limits.excessBytes
-    if (isMuch && !Growth.fits(store, growthBytes)) return OUT_OF_MEMORY
+    if (isMuch && !Growth.fits(store, growthBytes)) {
+      if (!Growth.isMeasured(store, growth)) return OUT_OF_MEMORY
+      this.resultBytes = Growth.roomOf(store)
+    }
     // Like a write, a `Timed` command runs on every replica and cannot be deferred.
     switch (this.#take(this.#copied, store, command, words, bytes)) {
       case "Allowed":

@@ -6,6 +6,9 @@
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Words } from "../Command.js"
+import type { Key } from "../Key.js"
+import * as Levels from "../Levels.js"
+import type { KeyRecord } from "../store/KeyRecord.js"
 import {
   entriesOf,
   keyAt,
@@ -14,7 +17,7 @@ import {
   quotableAtEnd,
   UNCERTAIN
 } from "./DataCommand.js"
-import type { DataCommand, Run } from "./DataCommand.js"
+import type { Context, DataCommand, Run } from "./DataCommand.js"
 import * as ExpiryOptions from "./ExpiryOptions.js"
 
 export const FLAGS = ["nx", "xx", "gt", "lt"] as const
@@ -54,6 +57,11 @@ export const allows = (
   return !flags.has("lt") || moment < current
 }
 
+const recordOf = ({ featureLevel, store }: Context, key: Key): KeyRecord | undefined => {
+  if (featureLevel < Levels.LASTING_EDITS) store.retain(key)
+  return store.find(key)
+}
+
 const expire = (name: string, unitMillis: number, isRelative: boolean): Run => (words, context) => {
   const { index, reply, store } = context
   const flags = flagsOf(words)
@@ -63,11 +71,11 @@ const expire = (name: string, unitMillis: number, isRelative: boolean): Run => (
   const moment = ExpiryOptions.after(value, unitMillis, isRelative ? store.timeMillis : 0)
   if (moment === undefined) return reply.error(ExpiryOptions.invalid(name))
   const key = keyAt(words, 1)
-  const stored = store.get(key)
-  if (stored === undefined || !allows(flags, stored.expiresAtMillis, moment)) {
+  const record = recordOf(context, key)
+  if (record === undefined || !allows(flags, record.expiresAtMillis, moment)) {
     return reply.integer(0)
   }
-  store.put(key, stored.value, index, moment)
+  store.expire(key, index, moment)
   store.notify("generic", moment <= store.timeMillis ? "del" : "expire", key)
   reply.integer(1)
 }
@@ -106,11 +114,11 @@ const replyExpiry = (unitMillis: number, isRelative: boolean): Run => (words, { 
   reply.integer(Math.floor((millis + (unitMillis >> 1)) / unitMillis))
 }
 
-const persist: Run = (words, { index, reply, store }) => {
+const persist: Run = (words, context) => {
+  const { index, reply, store } = context
   const key = keyAt(words, 1)
-  const stored = store.get(key)
-  if (stored?.expiresAtMillis === undefined) return reply.integer(0)
-  store.put(key, stored.value, index, undefined)
+  if (recordOf(context, key)?.expiresAtMillis === undefined) return reply.integer(0)
+  store.expire(key, index, undefined)
   store.notify("generic", "persist", key)
   reply.integer(1)
 }
@@ -120,7 +128,7 @@ const FAST = { flags: ["write", "fast"] } as const
 const LEFT = { tips: UNCERTAIN } as const
 const CONDITION = "[NX | XX | GT | LT]"
 
-export const commands: ReadonlyArray<DataCommand> = [
+const all = [
   write(
     "expire",
     `key seconds ${CONDITION}`,
@@ -194,3 +202,8 @@ export const commands: ReadonlyArray<DataCommand> = [
     { differs: "All times after the year 287,000 are reported as the same time." }
   )
 ]
+
+export const commands: ReadonlyArray<DataCommand> = all.map((command) => ({
+  ...command,
+  sparesEdits: true
+}))

@@ -6,26 +6,42 @@
 import * as Levels from "../Levels.js"
 import type { Database } from "../store/Database.js"
 import { ofKey } from "./CommandCost.js"
+import type { Context } from "./DataCommand.js"
 import { sizeOf } from "./LargeWrites.js"
 import type { LargeWrite } from "./LargeWrites.js"
 
 export type Estimate = (write: LargeWrite) => number
 
-/** For an edit of a string, whose cost is the string's new length. */
-export const padding: Estimate = ({ bytes, keys, store }) =>
-  Math.max(0, bytes - ofKey(store, keys[0]!))
+/** For an edit of a string. It costs the new length, or the added bytes if it needs no copy. */
+export const padding: Estimate = ({ bytes, keys: [key], store }) =>
+  store.edited.extends(key!, store.featureLevel) ? bytes : Math.max(0, bytes - ofKey(store, key!))
 
-/** For a command whose result is no larger than one of its keys. */
-export const largestKey: Estimate = ({ keys, store }) =>
-  keys.reduce((most, key) => Math.max(most, sizeOf(store, [key])), 0)
+/** For a command whose result is no larger than one of the keys from `from` up to before `to`. */
+export const largestKey = (from: number, to?: number): Estimate => ({ keys, store }) =>
+  (store.featureLevel < Levels.MEASURED_RESULTS ? keys : keys.slice(from, to))
+    .reduce((most, key) => Math.max(most, sizeOf(store, [key])), 0)
 
-/** For a command that stores items which it visits. With a single key, it has no destination. */
+/**
+ * For a command that stores some of the items which it visits. With a single key, it has no
+ * destination. The result may be far smaller, so the command must measure it (`outgrows`).
+ */
 export const visitedItems: Estimate = ({ bytes, keys, store }) =>
   keys.length === 1 ? 0 : Math.min(bytes, sizeOf(store, [...new Set(keys)]))
+
+/** Whether a command runs even if its estimate does not fit, and is refused by its result. */
+export const isMeasured = ({ featureLevel }: Database, estimate: Estimate | undefined): boolean =>
+  estimate === visitedItems && featureLevel >= Levels.MEASURED_RESULTS
+
+/** Whether a result of this size must be refused. Ask while it is built, to build no more. */
+export const outgrows = ({ budget }: Context, sizeBytes: number): boolean =>
+  budget !== undefined && sizeBytes > budget.resultBytes
 
 export const isLimited = ({ featureLevel, shared }: Database): boolean =>
   featureLevel >= Levels.LIMITED_GROWTH && shared.limitBytes > 0
 
+/** What a store with a limit can still take. */
+export const roomOf = ({ limits, shared }: Database): number =>
+  Math.max(0, shared.limitBytes + limits.excessBytes - shared.usedBytes)
+
 export const fits = (store: Database, bytes: number): boolean =>
-  bytes === 0 || !isLimited(store) ||
-  store.shared.usedBytes + bytes <= store.shared.limitBytes + store.limits.excessBytes
+  !isLimited(store) || bytes <= roomOf(store)

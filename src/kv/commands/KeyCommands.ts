@@ -142,7 +142,7 @@ const { read, write } = entriesOf("generic")
 const READS = { flags: ["readonly"] } as const
 const TAKES = { flags: ["write"], work: CommandCost.little } as const
 const KEYS = "key [key ...]"
-const COUNTED = { access: LOOKS, tips: SUMMED } as const
+const COUNTED = { access: LOOKS, tips: SUMMED, sparesEdits: true } as const
 const DELETED = { access: "RM delete", tips: SUMMED } as const
 const SCAN = "cursor [MATCH pattern] [COUNT count] [TYPE type]"
 const EVERYWHERE = "request_policy:all_shards"
@@ -212,7 +212,8 @@ export const commands: ReadonlyArray<DataCommand> = [
     COUNTED
   ),
   read("type", "key", "status", "1.0.0", KeyReads.type, "Returns the type of the value of a key.", {
-    access: LOOKS
+    access: LOOKS,
+    sparesEdits: true
   }),
   read(
     "keys",
@@ -260,7 +261,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     {
       flags: ["write", "denyoom"],
       access: [READS_VALUE, OVERWRITES],
-      growth: Growth.largestKey,
+      growth: Growth.largestKey(0, 1),
       work: added,
       values: { "destination-db": Selection.SOME_NUMBERS }
     }

@@ -5,6 +5,7 @@
  */
 import type { Words } from "../Command.js"
 import type { Key } from "../Key.js"
+import * as Levels from "../Levels.js"
 import type { Database } from "../store/Database.js"
 
 export interface LargeWrite {
@@ -34,6 +35,7 @@ export const popping: Check = ({ bytes, keys, store }) =>
 /** For a command that stores in its first key a result of the others. */
 export const storing: Check = ({ bytes, keys: [, ...sources], store }) => {
   if (new Set(sources).size < sources.length) return "TooMuch"
+  if (store.featureLevel >= Levels.MEASURED_RESULTS) return "Allowed"
   const { limitBytes, usedBytes } = store.shared
   const fits = limitBytes === 0 || usedBytes + Math.min(bytes, sizeOf(store, sources)) <= limitBytes
   return fits ? "Allowed" : "Full"

@@ -30,7 +30,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "2.0.0",
     publish("channel"),
     "Publishes a message to a channel.",
-    { flags: FLAGS, differs: DIFFERS }
+    { flags: FLAGS, differs: DIFFERS, sparesEdits: true }
   ),
   write(
     "spublish",
@@ -39,6 +39,6 @@ export const commands: ReadonlyArray<DataCommand> = [
     "7.0.0",
     publish("shard"),
     "Publishes a message to a shard channel.",
-    { flags: FLAGS, keys: [1, 1, 1], access: "not_key", differs: DIFFERS }
+    { flags: FLAGS, keys: [1, 1, 1], access: "not_key", differs: DIFFERS, sparesEdits: true }
   )
 ]

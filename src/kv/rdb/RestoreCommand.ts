@@ -14,6 +14,7 @@ import {
   keyAt,
   matches,
   NOT_AN_INTEGER,
+  ofLimit,
   OUT_OF_MEMORY,
   OVERWRITES,
   SYNTAX_ERROR
@@ -90,14 +91,16 @@ function* valueIn(payload: Uint8Array, context: Context): StepsTo<Value | string
   try {
     for (const part of parts) {
       if (input.refusal !== undefined) break
-      if (input.workBytes > WORK_LIMIT_BYTES) return TOO_LARGE
-      if (input.workBytes > roomBytes) return OUT_OF_MEMORY
+      if (input.workBytes > WORK_LIMIT_BYTES) return ofLimit(context, TOO_LARGE)
+      if (input.workBytes > roomBytes) return ofLimit(context, OUT_OF_MEMORY)
       if (part !== undefined) builder.add(part)
       if (input.workBytes - pausedAt < STEP_BYTES) continue
       pausedAt = input.workBytes
       yield
     }
-    if (input.refusal !== undefined) return `ERR raftcache cannot hold ${input.refusal}`
+    if (input.refusal !== undefined) {
+      return ofLimit(context, `ERR raftcache cannot hold ${input.refusal}`)
+    }
     return builder.value ?? input.fail("the collection is empty")
   } catch (error) {
     if (error instanceof RdbError) return `ERR Bad data format ${error.message}`

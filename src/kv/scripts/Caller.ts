@@ -11,10 +11,9 @@ import * as EncodedRights from "../acl/EncodedRights.js"
 import * as Permissions from "../acl/Permissions.js"
 import * as Command from "../Command.js"
 import type { Words } from "../Command.js"
-import { fitsAt, OUT_OF_MEMORY, quotable } from "../commands/DataCommand.js"
+import { fitsAt, ofLimit, OUT_OF_MEMORY, quotable } from "../commands/DataCommand.js"
 import type { Context, DataCommand } from "../commands/DataCommand.js"
 import { WRITES_TOO_MUCH } from "../commands/EntryBudget.js"
-import { namesKeys } from "../commands/KeyPositions.js"
 import * as LoggedRequest from "../commands/LoggedRequest.js"
 import * as Selection from "../commands/Selection.js"
 import * as Levels from "../Levels.js"
@@ -69,6 +68,7 @@ export interface Mode {
 export class Caller {
   /** Receives the reply of each call. */
   readonly reply: ReplyToValue
+  hasWritten = false
   readonly #context: Context
   readonly #find: Find
   readonly #meter: Meter
@@ -96,7 +96,7 @@ export class Caller {
   /** Runs the command in `values`, or refuses it. Either way, `reply` receives one reply. */
   call(values: ReadonlyArray<Value>): Steps | void {
     const { reply } = this
-    const { featureLevel, index, scripts } = this.#context
+    const { budget, featureLevel, index, scripts } = this.#context
     const store = this.#database
     reply.isError = false
     const given = this.#wordsOf(values)
@@ -105,8 +105,10 @@ export class Caller {
     if (command === undefined) {
       return reply.error(OF_NODES.has(nameOf(given)) ? NOT_ALLOWED : UNKNOWN)
     }
-    const words = this.#refusalOf(command, given) ?? LoggedRequest.wordsOf(command, given)
-    if (typeof words === "string") return reply.error(words)
+    const refusal = this.#refusalOf(command, given)
+    if (refusal !== undefined) return reply.error(refusal)
+    const words = LoggedRequest.wordsOf(command, given)
+    if (typeof words === "string") return reply.error(ofLimit(this.#context, words))
     const bytes = command.work?.(words, store) ?? 0
     if (command.kind === "Write" && bytes > store.limits.copied.one) {
       if (featureLevel < Levels.TRIALS) return reply.error(WRITES_TOO_MUCH)
@@ -118,7 +120,8 @@ export class Caller {
     if (surcharge !== undefined) this.#meter.surcharge(surcharge(words, store, bytes))
     // As in Redis, a script that has begun to write can finish.
     if (command.flags.includes("write")) this.#isFull = false
-    if (command.edits !== true) store.edited.endEdits(namesKeys(command) ? words : undefined)
+    this.hasWritten ||= command.kind === "Write"
+    store.edited.before(command, words, featureLevel)
     if (command === Selection.SELECT) this.#database = Selection.selectedBy(words, store) ?? store
     return command.run(words, {
       store,
@@ -127,6 +130,7 @@ export class Caller {
       reply,
       draw: this.#draw(2 ** 32),
       visibleKeys: this.#rights.visibleKeys,
+      budget,
       isScripted: true,
       audiences: scripts!.settings.audiences,
       charge: this.#charge
@@ -154,8 +158,10 @@ export class Caller {
       if (typeof value !== "string" && typeof value !== "number") return NOT_STRINGS
       if (typeof value === "number" && !Number.isSafeInteger(value)) meter.charge(FRACTION_WORK)
       const text = typeof value === "string" ? value : Double.general(value, 17)
-      if (text.length > Command.VALUE_LIMIT_BYTES) return TOO_LONG
-      if ((lengthBytes += text.length) > Command.LIMIT_BYTES) return LoggedRequest.COMMAND_TOO_LONG
+      if (text.length > Command.VALUE_LIMIT_BYTES) return ofLimit(this.#context, TOO_LONG)
+      if ((lengthBytes += text.length) > Command.LIMIT_BYTES) {
+        return ofLimit(this.#context, LoggedRequest.COMMAND_TOO_LONG)
+      }
       meter.allocate(ARGUMENT_BYTES + text.length)
       const word = allocate(text.length)
       Latin1.write(text, word, 0)
@@ -175,7 +181,8 @@ export class Caller {
     const denial = this.#denialOf(command, words)
     if (denial !== undefined) return `ERR The user executing the script ${DENIED[denial._tag]}`
     if (this.#isReadOnly && command.kind === "Write") return READ_ONLY
-    return this.#isFull && command.flags.includes("denyoom") ? OUT_OF_MEMORY : undefined
+    const isRefused = this.#isFull && command.flags.includes("denyoom")
+    return isRefused ? ofLimit(this.#context, OUT_OF_MEMORY) : undefined
   }
 
   #denialOf(command: DataCommand, words: Words): Denials.Denial | undefined {

@@ -8,7 +8,7 @@ import { sha1 } from "../../base/bytes/Sha1.js"
 import { STEP_BYTES } from "../../base/Steps.js"
 import type { Steps, StepsTo } from "../../base/Steps.js"
 import type { Words } from "../Command.js"
-import { OUT_OF_MEMORY } from "../commands/DataCommand.js"
+import { ofLimit, OUT_OF_MEMORY } from "../commands/DataCommand.js"
 import type { Context } from "../commands/DataCommand.js"
 import * as Levels from "../Levels.js"
 import { Context as LuaContext } from "../lua/Context.js"
@@ -74,8 +74,14 @@ const undone = (stop: Stop, { limit }: Meter): string =>
       "--script-work-limit")
 
 /** Replies that a script was stopped, which also stops the later scripts of its entry. */
-const replyStopped = (stop: Stop, meter: Meter, { reply, scripts }: Context): void =>
-  reply.error(scripts!.stop = undone(stop, meter))
+const replyStopped = (stop: Stop, meter: Meter, { budget, reply, scripts }: Context): void => {
+  // A replica may end a script on trial before the call that was refused.
+  const refusal = stop === "Memory" && scripts!.trials === 0 ? budget?.exceeded : undefined
+  scripts!.stop = refusal === undefined
+    ? undone(stop, meter)
+    : `${refusal}. The script was stopped and has changed nothing`
+  reply.error(scripts!.stop)
+}
 
 export const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 
@@ -118,8 +124,12 @@ export function* metered(context: Context, work: (meter: Meter) => Steps): Steps
 }
 
 /** Returns the SHA-1 and the text of a script that a client has sent. */
-const identify = (word: Uint8Array, meter: Meter): readonly [sha: string, text: string] => {
-  if (word.length > TEXT_LIMIT_BYTES) throw new LuaError(TOO_LONG)
+const identify = (
+  word: Uint8Array,
+  context: Context,
+  meter: Meter
+): readonly [sha: string, text: string] => {
+  if (word.length > TEXT_LIMIT_BYTES) throw new LuaError(ofLimit(context, TOO_LONG))
   meter.charge(HASH_WORK * word.length)
   const text = textOf(word)
   return [sha1(text), text]
@@ -164,17 +174,20 @@ export function* compiled(
 /** SCRIPT LOAD. */
 export const load = (word: Uint8Array, context: Context): Steps =>
   metered(context, function*(meter) {
-    const [sha, text] = identify(word, meter)
+    const [sha, text] = identify(word, context, meter)
     yield* compiled(sourceOf(sha, text, context), context, meter)
-    if (!context.store.shared.scripts.load(sha, text)) throw new LuaError(TABLE_FULL)
+    if (!context.store.shared.scripts.load(sha, text)) {
+      throw new LuaError(ofLimit(context, TABLE_FULL))
+    }
     context.reply.text(sha)
   })
 
-const modeOf = (flags: Prepared["flags"], isReadOnly: boolean, isFull: boolean): Mode => {
+const modeOf = (flags: Prepared["flags"], isReadOnly: boolean, context: Context): Mode => {
+  const { isFull } = context.store.shared
   if (flags === undefined) return { isReadOnly, isFull }
   if (flags.has("no-writes")) return { isReadOnly: true, isFull: false }
   if (isReadOnly) throw new LuaError(NOT_READ_ONLY)
-  if (isFull && !flags.has("allow-oom")) throw new LuaError(OUT_OF_MEMORY)
+  if (isFull && !flags.has("allow-oom")) throw new LuaError(ofLimit(context, OUT_OF_MEMORY))
   return { isReadOnly: false, isFull: false }
 }
 
@@ -218,7 +231,7 @@ function* attempt(
 ): StepsTo<Result | undefined> {
   const lua = new LuaContext(environment, meter, context.draw)
   try {
-    const mode = modeOf(flags, input.isReadOnly, context.store.shared.isFull)
+    const mode = modeOf(flags, input.isReadOnly, context)
     const caller = new Caller(context, find, meter, mode)
     lua.provide(callerOf, caller)
     const keys = yield* tableOf(input.keys, meter)
@@ -229,6 +242,7 @@ function* attempt(
       return { items: flat.items, protocol: caller.reply.protocol }
     }
     if (outcome.kind === "exhausted" && context.featureLevel >= Levels.TRIALS) return undefined
+    if (caller.hasWritten && context.budget?.exceeded !== undefined) return undefined
     const message = outcome.kind === "failed"
       ? messageOf(outcome.error, meter)
       : exhausted(meter.limit)
@@ -272,7 +286,7 @@ function* run(input: Input, isSha: boolean, context: Context, find: Find, meter:
   const word = input.words[1]!
   const named = isSha ? textOf(word).toLowerCase() : undefined
   const [sha, text] = named === undefined
-    ? identify(word, meter)
+    ? identify(word, context, meter)
     : [named, store.shared.scripts.use(named)]
   if (text === undefined) throw new LuaError(NO_SCRIPT)
   const { flags, program } = yield* compiled(sourceOf(sha, text, context), context, meter)

@@ -6,6 +6,7 @@
 import { sha1 } from "../../base/bytes/Sha1.js"
 import type { Steps, StepsTo } from "../../base/Steps.js"
 import type { Words } from "../Command.js"
+import { ofLimit } from "../commands/DataCommand.js"
 import type { Context } from "../commands/DataCommand.js"
 import type { Context as LuaContext } from "../lua/Context.js"
 import { coroutine } from "../lua/Coroutines.js"
@@ -14,7 +15,7 @@ import { libraries } from "../lua/library/Libraries.js"
 import * as Lua from "../lua/Lua.js"
 import { Meter } from "../lua/Meter.js"
 import type { Value } from "../lua/Value.js"
-import { LibraryTable } from "../store/LibraryTable.js"
+import { FULL, LibraryTable } from "../store/LibraryTable.js"
 import type { Found, Library as Loaded, Policy } from "../store/LibraryTable.js"
 import { TEXT_LIMIT_BYTES } from "../store/ScriptTable.js"
 import type { Find } from "./Caller.js"
@@ -65,6 +66,9 @@ function* examine(name: string, text: string, context: Context, meter: Meter): S
   return { name, text, sha, functions }
 }
 
+const refused = (error: string, context: Context): LuaError =>
+  new LuaError(error === FULL ? ofLimit(context, error) : error)
+
 /** Examines libraries without changing the store. The names in `taken` are an error. */
 function* gather(
   texts: Words,
@@ -75,14 +79,14 @@ function* gather(
   const gathered = new LibraryTable()
   try {
     for (const word of texts) {
-      if (word.length > TEXT_LIMIT_BYTES) return new LuaError(TOO_LONG)
+      if (word.length > TEXT_LIMIT_BYTES) return new LuaError(ofLimit(context, TOO_LONG))
       const text = textOf(word)
       const name = Library.nameOf(text)
       if (gathered.has(name) || taken?.has(name) === true) {
         return new LuaError(`ERR Library '${name}' already exists`)
       }
       const refusal = gathered.add([yield* examine(name, text, context, meter)], "append")
-      if (refusal !== undefined) return new LuaError(refusal)
+      if (refusal !== undefined) return refused(refusal, context)
       if (meter.isDue) yield* meter.pause()
     }
     return gathered
@@ -107,7 +111,7 @@ const install = (
     if (gathered === undefined) return
     if (gathered instanceof LuaError) throw gathered
     const refusal = context.store.shared.scripts.libraries.add(gathered.all(), policy)
-    if (refusal !== undefined) throw new LuaError(refusal)
+    if (refusal !== undefined) throw refused(refusal, context)
     reply(gathered.all())
   })
 

@@ -12,6 +12,7 @@ import {
   erase,
   keyAt,
   lookUp,
+  ofLimit,
   OUT_OF_MEMORY,
   OVERWRITES,
   READS_VALUE,
@@ -112,7 +113,7 @@ function* execute(source: Sequence, request: Request, context: Context): Steps {
   const sorted = by === "Nothing" ? source : yield* sort(source, request, context)
   if (typeof sorted === "string") return context.reply.error(sorted)
   const refusal = yield* refusalOf(sorted, request, context)
-  if (refusal !== undefined) return context.reply.error(refusal)
+  if (refusal !== undefined) return context.reply.error(ofLimit(context, refusal))
   if (destination !== undefined) return yield* save(sorted, request, destination, context)
   context.reply.array(takenOf(sorted.tree.size, request) * gets.length)
   yield* eachValue(sorted, request, context, lookUp, (value) => bulkOrNil(context, value))

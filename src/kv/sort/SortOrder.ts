@@ -8,7 +8,7 @@ import * as Integer from "../../base/bytes/Integer.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import { VISIT_BYTES } from "../../base/Steps.js"
 import type { StepsTo } from "../../base/Steps.js"
-import { lookUp } from "../commands/DataCommand.js"
+import { lookUp, ofLimit } from "../commands/DataCommand.js"
 import type { Context } from "../commands/DataCommand.js"
 import * as Items from "../commands/Items.js"
 import { List } from "../types/list/Lists.js"
@@ -170,7 +170,7 @@ export function* sort(
   // Millions of elements may have the same long weight, so the distinct weights are sorted first.
   const isRanked = isAlpha && by !== "Element"
   const fits = yield* weigh(source, request, context, lookUp, isRanked ? addWeight : addElement)
-  if (!fits) return weightsTooLong(context.store.limits.repliedBytes)
+  if (!fits) return ofLimit(context, weightsTooLong(context.store.limits.repliedBytes))
   if (isRanked) yield* weigh(source, request, context, peek, addElement)
   return areValid ? { tree, elementIn } : NOT_A_NUMBER
 }

@@ -262,11 +262,14 @@ export abstract class Database {
       this.reports.written(key)
       return this.reports.edited(key)
     }
-    this.put(key, value, revision, before?.expiresAtMillis)
-    const record = this.find(key)
-    if (record !== undefined) {
-      this.edited.add(key, record.outside === undefined ? value : record.value as Uint8Array)
-    }
+    this.#putEdited(key, value, revision, before?.expiresAtMillis)
+  }
+
+  /** Sets or removes the TTL of a key that exists. A series of edits of its string goes on. */
+  expire(key: Key, revision: number, expiresAtMillis: number | undefined): void {
+    const edited = this.edited.ofEntry(key, 0)
+    if (edited === undefined) this.put(key, this.get(key)!.value, revision, expiresAtMillis)
+    else this.#putEdited(key, edited, revision, expiresAtMillis)
   }
 
   /** Deletes the key. Returns whether it existed and had not expired. */
@@ -363,6 +366,14 @@ export abstract class Database {
     this.ownKeys.delete(key)
     this.reports.removed(key, type, wasExpired ? "Expired" : reason)
     return !wasExpired
+  }
+
+  #putEdited(key: Key, value: Uint8Array, revision: number, dueMillis: number | undefined): void {
+    this.put(key, value, revision, dueMillis)
+    const record = this.find(key)
+    if (record !== undefined) {
+      this.edited.add(key, record.outside === undefined ? value : record.value as Uint8Array)
+    }
   }
 
   #saveKeys(): void {

@@ -8,8 +8,14 @@
  * all nodes (commands/CommandCost.ts). So each log entry is charged for a new copy.
  */
 import type { Words } from "../Command.js"
+import type { KeyPositions } from "../commands/KeyPositions.js"
+import { indexesOf, namesKeys } from "../commands/KeyPositions.js"
 import * as Key from "../Key.js"
+import * as Levels from "../Levels.js"
+import * as GrowingString from "../types/string/GrowingString.js"
 import { allocate } from "../values/Leaf.js"
+
+type Naming = KeyPositions & { readonly edits?: boolean; readonly sparesEdits?: boolean }
 
 export class EditedStrings {
   /** The string copies made by the current log entry. This map is the same on all nodes. */
@@ -25,10 +31,7 @@ export class EditedStrings {
     this.#longBytes = longBytes
   }
 
-  /**
-   * Forgets which strings the previous log entry has copied. Called before each log entry is
-   * applied.
-   */
+  /** Makes the next edit of each string count as a copy. Called before each log entry. */
   begin(): void {
     if (this.#ofEntry.size > 0) this.#ofEntry.clear()
   }
@@ -46,14 +49,21 @@ export class EditedStrings {
     return longEnough(this.#ofEntry.get(key), leastBytes)
   }
 
+  /** Whether an edit beyond the end of the string appends to the current log entry's copy. */
+  extends(key: Key.Key, featureLevel: number): boolean {
+    return featureLevel >= Levels.LASTING_EDITS && this.#ofEntry.has(key)
+  }
+
   /**
-   * Returns the bytes for a log entry's first edit of a string. Reuses the copy of an earlier log
-   * entry if that copy is unread and has at least `leastBytes`. Otherwise copies `held`, the key's
-   * value, and pads it with zeros to `leastBytes`.
+   * Returns the bytes for an edit that does not fit into a copy of this log entry. Reuses the copy of
+   * an earlier log entry if that copy is unread and has at least `leastBytes`. Otherwise pads the
+   * entry's copy with zeros to `leastBytes`, or a new copy of `held`, the key's value.
    */
   toEdit(key: Key.Key, held: unknown, leastBytes: number): Uint8Array {
     const earlier = longEnough(this.#long.get(key), leastBytes)
     if (earlier !== undefined) return earlier
+    const own = this.#ofEntry.get(key)
+    if (own !== undefined) return GrowingString.append(own, new Uint8Array(leastBytes - own.length))
     const value = ArrayBuffer.isView(held) ? held as Uint8Array : NOTHING
     const copy = allocate(Math.max(leastBytes, value.length))
     copy.set(value)
@@ -70,14 +80,17 @@ export class EditedStrings {
   }
 
   /**
-   * Called before each command that does not edit strings. It may read any key among its `words`,
-   * so the next edit of that key counts as copying the string again. This keeps the cost of a log
-   * entry predictable. If the command has no keys, `words` is undefined, and all are affected.
+   * Called before each command of an entry. One that does not edit strings may read its keys, so
+   * the next edit of such a key counts as copying the string again. This keeps the cost of a log
+   * entry predictable.
    */
-  endEdits(words: Words | undefined): void {
-    if (this.#ofEntry.size === 0) return
-    if (words === undefined) this.#ofEntry.clear()
-    else for (const word of words) this.#ofEntry.delete(Key.fromBytes(word))
+  before(command: Naming, words: Words, featureLevel: number): void {
+    if (this.#ofEntry.size === 0 || command.edits === true) return
+    const isLasting = featureLevel >= Levels.LASTING_EDITS
+    if (isLasting && command.sparesEdits === true) return
+    if (!namesKeys(command)) return this.#ofEntry.clear()
+    const named = isLasting ? indexesOf(command, words).map((at) => words[at]!) : words
+    for (const word of named) this.#ofEntry.delete(Key.fromBytes(word))
   }
 
   forgetAll(): void {

@@ -219,7 +219,7 @@ export class Store extends Database implements Shared {
   /** Until `endUndo`, writes can be taken back, and nobody is notified of them. Calls nest. */
   beginUndo(): Undo {
     this.generation++
-    for (const { edited } of this.databases) edited.endEdits(undefined)
+    for (const { edited } of this.databases) edited.begin()
     return this.undo = new Undo(this.databases.map(({ ownKeys }) => ownKeys), this.undo)
   }
 

@@ -77,7 +77,8 @@ export class Undo {
     this.save(keys, key, keys.get(key))
     const ref = this.#before.get(keys)?.get(key)
     const saved = ref === undefined ? undefined : new KeyRecord(keys, ref)
-    if (saved?.outside === undefined || saved.value !== value) return
+    // A string that has grown begins with the very bytes of the shorter one (GrowingString.ts).
+    if (saved?.outside === undefined || (saved.value as Uint8Array).buffer !== value.buffer) return
     for (const [from, to] of spans) {
       const bytes = new Uint8Array(value.subarray(from, to))
       this.#savedItems++

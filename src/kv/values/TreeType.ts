@@ -63,6 +63,13 @@ const TREE_BYTES = 450
 const sizeOf = (usedBytes: number, treeCount: number): number =>
   Math.ceil(ROOM * usedBytes) + (usedBytes > PACKED_LIMIT_BYTES ? treeCount * TREE_BYTES : 0)
 
+/** The estimated memory usage of a value that has these trees. */
+export const sizeOfTrees = (trees: ReadonlyArray<Tree>): number =>
+  sizeOf(
+    trees.reduce((sum, { lengthBytes, size }) => sum + lengthBytes + ENTRY_BYTES * size, 0),
+    trees.length
+  )
+
 /**
  * In a snapshot, an item follows one number: its length × `TREES_LIMIT` + the index of its tree.
  */

@@ -12,7 +12,7 @@ import * as BitModel from "./BitModel.js"
 import * as HashModel from "./HashModel.js"
 import * as KeyModel from "./KeyModel.js"
 import * as LeaseModel from "./LeaseModel.js"
-import { costOf, heldBytes } from "./ModelCosts.js"
+import { costOf, heldBytes, keysOf } from "./ModelCosts.js"
 import type { Costs } from "./ModelCosts.js"
 import { commandAt, descriptions, find, parse, sizeOf, usedBytes } from "./ModelState.js"
 import type { State } from "./ModelState.js"
@@ -62,13 +62,23 @@ const WRITES_LIMITED_SINCE = 2
 /** The first feature level at which an entry cannot store far beyond the memory limit. */
 const GROWTH_LIMITED_SINCE = 8
 
-/** What a write of this cost may store besides its arguments. */
-const growthOf = (state: State, request: Words, cost: number): number => {
+/**
+ * The first feature level at which any refusal undoes a transaction, a series of edits outlasts the
+ * `SPARING` commands, and a destination does not count for the size of a result.
+ */
+const WHOLE_SINCE = 9
+
+const SPARING = /^(p?expire(at|time)?|persist|p?ttl|exists|touch|type|strlen|getbit|s?publish)$/
+
+/** What a write may store besides its arguments. */
+const growthOf = (state: State, request: Words, level: number): number => {
+  const cost = copiedBytes(state, request)
   if (cost === 0) return 0
   const edited = editedKey(request)
   if (edited !== undefined) return Math.max(0, cost - heldBytes(state, edited))
   const { name, words } = parse(request)
-  const keys = name === "copy" ? words.slice(0, 2) : name === "bitop" ? words.slice(1) : []
+  const [from, to] = level < WHOLE_SINCE ? [1, 2] : [2, 1]
+  const keys = name === "copy" ? words.slice(0, to) : name === "bitop" ? words.slice(from) : []
   const sizes = keys.map((key) => {
     const entry = find(state, key)
     return entry === undefined ? 0 : sizeOf(state.account, key, entry)
@@ -90,13 +100,14 @@ const refusalOf = (state: State, words: Words, spent: Spent, level: number): str
   spent.looked += looked
   if (looked > 0 && spent.looked > limits.lookedBytes) return READS_TOO_MUCH
   if (level < WRITES_LIMITED_SINCE) return undefined
-  const copied = spent.edited.has(editedKey(words)) ? 0 : copiedBytes(state, words)
-  const grown = growthOf(state, words, copied)
+  const isEditedAgain = spent.edited.has(editedKey(words))
+  const grown = isEditedAgain && level < WHOLE_SINCE ? 0 : growthOf(state, words, level)
+  const copied = isEditedAgain ? grown : copiedBytes(state, words)
   spent.grown += grown
   if (spent.grown > limits.excessBytes && outgrows(state, grown, level)) return OUT_OF_MEMORY
   if (copied > 0 && !areWithin([...spent.copied, copied], limits.copied)) return WRITES_TOO_MUCH
   spent.copied.push(copied)
-  noteEdited(state, words, spent.edited)
+  noteEdited(state, words, spent.edited, level)
   return undefined
 }
 
@@ -117,12 +128,14 @@ const editedKey = (request: Words): string | undefined => {
  * keys, because a string that it reads must stay unchanged (`EditedStrings.endEdits`). A command
  * without keys empties `edited`.
  */
-const noteEdited = (state: State, words: Words, edited: Set<string | undefined>): void => {
+const noteEdited = (state: State, words: Words, edited: Spent["edited"], level: number): void => {
   const key = editedKey(words)
-  if (key === undefined) {
+  if (key !== undefined) {
+    if (typeof find(state, key)?.value !== "object") edited.add(key)
+  } else if (level < WHOLE_SINCE || !SPARING.test(parse(words).name)) {
     if (commandOf(words)?.keys[0] === 0) edited.clear()
-    for (const word of words) edited.delete(word)
-  } else if (typeof find(state, key)?.value !== "object") edited.add(key)
+    for (const word of level < WHOLE_SINCE ? words : keysOf(words)) edited.delete(word)
+  }
 }
 
 interface Spent {
@@ -168,6 +181,9 @@ const expectedBytes = (
   })
 }
 
+const discarded = (error: string): Uint8Array =>
+  EncodedReply.error(`EXECABORT Transaction discarded because of: ${error.replace(/^ERR /, "")}`)
+
 /**
  * Answers a transaction with the reply to each call, or with one error if it costs or stores too
  * much.
@@ -178,21 +194,18 @@ export const transact = (
   level: number,
   run: (words: Words) => Uint8Array
 ): Uint8Array => {
-  if (
-    level >= WRITES_LIMITED_SINCE && !areWithin(expectedBytes(state, calls, level), limits.copied)
-  ) {
-    return EncodedReply.error(
-      `EXECABORT Transaction discarded because of:${WRITES_TOO_MUCH.slice("ERR".length)}`
-    )
+  const isEstimated = level >= WRITES_LIMITED_SINCE && level < WHOLE_SINCE
+  if (isEstimated && !areWithin(expectedBytes(state, calls, level), limits.copied)) {
+    return discarded(WRITES_TOO_MUCH)
   }
   const spent = nothing()
   const before = { entries: new Map(state.entries), leases: LeaseModel.copy(state.leases) }
   const replies: Array<Uint8Array> = []
   for (const words of calls) {
     const refusal = refusalOf(state, words, spent, level)
-    if (refusal === OUT_OF_MEMORY) {
+    if (refusal === OUT_OF_MEMORY || (refusal !== undefined && level >= WHOLE_SINCE)) {
       Object.assign(state, before, { told: [] })
-      return EncodedReply.error(`EXECABORT Transaction discarded because of: ${refusal}`)
+      return discarded(refusal)
     }
     replies.push(refusal === undefined ? run(words) : EncodedReply.error(refusal))
   }

@@ -54,10 +54,13 @@ export const costOf = (state: State, request: ReadonlyArray<string>, costs: Cost
   const { name, words } = parse(request)
   const own = costs[name]
   if (own !== undefined) return own(state, words)
-  const { flags = ["fast"], keys: [first, last, step] = [0, 0, 0] } = descriptions.get(name) ?? {}
+  const { flags = ["fast"], keys: [first] = [0] } = descriptions.get(name) ?? {}
   if (flags.includes("fast")) return 0
   if (first === 0) return VISIT_BYTES * state.entries.size
-  const keys = request.slice(first, last < 0 ? undefined : last + 1)
-    .filter((_, at) => at % step === 0)
-  return keys.reduce((sum, key) => sum + heldBytes(state, key), 0)
+  return keysOf(request).reduce((sum, key) => sum + heldBytes(state, key), 0)
+}
+
+export const keysOf = (request: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const [first, last, step] = descriptions.get(parse(request).name)?.keys ?? [0, 0, 0]
+  return request.slice(first, last < 0 ? undefined : last + 1).filter((_, at) => at % step === 0)
 }

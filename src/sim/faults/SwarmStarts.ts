@@ -21,7 +21,7 @@ const STARTS = 3
 const { FIRST, NEWEST } = FeatureLevel
 
 /** The highest feature levels of the released versions. */
-const RELEASED_LEVELS = [FIRST, 5, 6, 7] as const
+const RELEASED_LEVELS = [FIRST, 5, 6, 7, 8] as const
 
 /**
  * Gives all processes the same settings, unless the scenario already has settings for them. Used

@@ -114,3 +114,66 @@ describe("a short write that would store far beyond the memory limit", () => {
     expect(replica.send("EXISTS", "a", "y")).toBe(0)
   })
 })
+
+describe("a result that is measured", () => {
+  const measuring = (roomBytes) => {
+    const replica = withRoom(roomBytes)
+    replica.featureLevel = Levels.MEASURED_RESULTS
+    return replica
+  }
+
+  it.each([
+    "sort s alpha limit 0 10 store y",
+    "sdiffstore y s s",
+    "zdiffstore y 2 z z",
+    "zinterstore y 2 s short-set",
+    "zrangestore y z 0 29",
+    "geosearchstore y z fromlonlat 1 1 byradius 1 km count 5",
+    "georadius z 1 1 1 km count 5 store y",
+    "copy short s replace",
+    "bitop not s tiny"
+  ])("is stored if it is small, however large its source or its destination: %s", (line) => {
+    const replica = measuring(5_000)
+    replica.send("DEL", "k")
+    replica.send("SET", "tiny", "a")
+    replica.send("SADD", "short-set", ...items.slice(0, 20))
+    replica.apply({ _tag: "Memory", limitBytes: replica.store.usedBytes, evicted: [] })
+    replica.featureLevel--
+    expect(replica.send(...line.split(" "))).toBe(OUT_OF_MEMORY)
+    replica.featureLevel++
+    expect(replica.exec(line.split(" "))).toEqual([expect.any(Number)])
+  })
+
+  it.each([
+    "copy s y",
+    "bitop not y k",
+    "sunionstore y s",
+    "sunionstore y s s",
+    "sinterstore y s s",
+    "sdiffstore y s none",
+    "zunionstore y 1 z",
+    "zdiffstore y 2 z none",
+    "zrangestore y z 0 -1",
+    "zrangestore y z 0 20",
+    "geosearchstore y z fromlonlat 1 1 byradius 1 km",
+    "sort s alpha store y"
+  ])("is refused if it is large: %s", (line) => {
+    const replica = measuring(1_000)
+    const before = digest(replica.store)
+    expect(replica.send(...line.split(" "))).toBe(OUT_OF_MEMORY)
+    expect(replica.exec(["DEL", "short"], line.split(" "))).toMatch(/^EXECABORT.* OOM/)
+    expect(digest(replica.store)).toBe(before)
+  })
+
+  it.each(["zunionstore y 1 z", "sinterstore y s s"])(
+    "is not built beyond the room: %s",
+    (line) => {
+      const pausesWith = (roomBytes) => {
+        const replica = measuring(roomBytes)
+        replica.send(...line.split(" "))
+        return replica.pauses
+      }
+      expect(pausesWith(1_000)).toBeLessThan(pausesWith(1_000_000) / 2)
+    }
+  )
+})

@@ -3,8 +3,8 @@ import { describe, expect, it } from "@effect/vitest"
 import * as Command from "../../../src/kv/Command.js"
 import * as Audiences from "../../../src/kv/commands/Audiences.js"
 import { defaultTermsAt } from "../../../src/kv/commands/ScriptBudget.js"
-import { NOT_UNDERSTOOD } from "../../../src/kv/Entry.js"
 import * as Levels from "../../../src/kv/Levels.js"
+import { NOT_UNDERSTOOD } from "../../../src/kv/Request.js"
 import { ScriptReplica } from "./ScriptReplica.js"
 
 const call = (replica: ScriptReplica, line: string) =>

@@ -12,10 +12,11 @@ import * as EncodedReply from "../../../../src/kv/replies/EncodedReply.js"
 import { tooLong } from "../../../../src/kv/replies/Reply.js"
 import { ReplyEncoder } from "../../../../src/kv/replies/ReplyEncoder.js"
 import * as StoreDigest from "../../../../src/kv/store/StoreDigest.js"
-import { CLAIMED_LIMIT } from "../../../../src/kv/types/stream/commands/ClaimCommands.js"
 import { DELIVERED_LIMIT_BYTES } from "../../../../src/kv/types/stream/commands/GroupAccess.js"
-import { STREAMS_LIMIT } from "../../../../src/kv/types/stream/commands/ReadRequest.js"
-import { NAME_TOO_LONG } from "../../../../src/kv/types/stream/commands/StreamAccess.js"
+import {
+  NAME_TOO_LONG,
+  NAMED_LIMIT
+} from "../../../../src/kv/types/stream/commands/StreamAccess.js"
 import { NAME_LIMIT_BYTES } from "../../../../src/kv/types/stream/Tuples.js"
 import { last, Replica } from "../Replica.js"
 import type { Shown, Step } from "../Replica.js"
@@ -149,8 +150,8 @@ describe("a consumer group", () => {
 
 describe("the limits of streams", () => {
   it.each([
-    [`xread streams ${"x ".repeat(STREAMS_LIMIT + 1)}${"0 ".repeat(STREAMS_LIMIT)}0`],
-    [`xclaim x g c 0${" 1".repeat(CLAIMED_LIMIT + 1)}`]
+    [`xread streams ${"x ".repeat(NAMED_LIMIT + 1)}${"0 ".repeat(NAMED_LIMIT)}0`],
+    [`xclaim x g c 0${" 1".repeat(NAMED_LIMIT + 1)}`]
   ])("refuse a request that names too much: %#", (line) => {
     assert.match(last(CREATE, line).reply as string, /^ERR the request names more than/)
   })

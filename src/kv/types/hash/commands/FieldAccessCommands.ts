@@ -11,6 +11,7 @@ import {
   entriesOf,
   keyAt,
   matches,
+  ofLimit,
   quotableAtEnd,
   READS_AND_CHANGES,
   wrongArity
@@ -92,7 +93,7 @@ function* getAndChange(
     lengthBytes += before.get(fieldOf(word))?.length ?? 0
     return word.length
   })
-  if (lengthBytes > copied.one) return reply.error(tooLong(copied.one))
+  if (lengthBytes > copied.one) return reply.error(ofLimit(context, tooLong(copied.one)))
   reply.array(words.length - first)
   yield* changeEach(words, first, event, context, (hash, field, isThere) => {
     bulkOrNil(context, isThere ? hash.get(field) : undefined)
@@ -204,7 +205,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     SINCE,
     getAndDelete,
     "Returns the values of fields of a hash, and deletes the fields.",
-    { ...FREES, access: "RW access delete" }
+    { ...FREES, access: "RW access delete", hasLimit: true }
   ),
   write(
     "hgetex",
@@ -213,7 +214,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     SINCE,
     getAndExpire,
     "Returns the values of fields of a hash, and sets or removes their expiration.",
-    { ...FREES, access: READS_AND_CHANGES }
+    { ...FREES, access: READS_AND_CHANGES, hasLimit: true }
   ),
   write(
     "hsetex",

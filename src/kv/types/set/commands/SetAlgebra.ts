@@ -13,17 +13,20 @@ import {
   keyAt,
   lookUp,
   matches,
+  ofLimit,
+  OUT_OF_MEMORY,
   SYNTAX_ERROR,
   WRONG_TYPE
 } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
 import { onFrozen } from "../../../commands/FrozenSteps.js"
+import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import * as Key from "../../../Key.js"
 import type { Database } from "../../../store/Database.js"
 import { MemberSet } from "../../../values/Members.js"
 import { Tree } from "../../../values/Tree.js"
-import { NO_HEAD, workOf } from "../../../values/TreeType.js"
+import { NO_HEAD, sizeOfTrees, workOf } from "../../../values/TreeType.js"
 import { sets } from "../Sets.js"
 import { replyAll } from "./SetReplies.js"
 
@@ -32,22 +35,26 @@ export interface Operation {
   readonly name: "inter" | "union" | "diff"
   /** Whether to begin with a set of this cost, instead of with that of an earlier key. */
   readonly prefers: (bytes: number, earlierBytes: number) => boolean
-  /** Combines the result so far, which it may modify, with a set. `limit` members are enough. */
-  readonly combine: (result: Tree, other: Tree, limit: number) => StepsTo<Tree>
+  /** Combines the result so far, which it may modify, with a set. It may stop at `isEnough`. */
+  readonly combine: (result: Tree, other: Tree, isEnough: IsEnough) => StepsTo<Tree>
   /** The cost of `combine`, from the costs of reading the set it began with and the other set. */
   readonly workOf: (firstBytes: number, otherBytes: number) => number
 }
 
-/** The first `limit` items of `tree` that are in `other`, or that are not. */
-function* filtered(tree: Tree, other: Tree, areIn: boolean, limit: number): StepsTo<Tree> {
-  const kept = new Tree()
-  function* candidates(): Generator<Uint8Array> {
-    for (const item of tree.items()) {
-      if (kept.size >= limit) return
-      yield item
-    }
+/** Whether a result that only grows has all the members that are wanted, or too many to store. */
+type IsEnough = (result: Tree) => boolean
+
+function* itemsUntil(tree: Tree, isDone: () => boolean): Generator<Uint8Array> {
+  for (const item of tree.items()) {
+    if (isDone()) return
+    yield item
   }
-  yield* Items.each(candidates(), (item) => {
+}
+
+/** The items of `tree` that are in `other`, or that are not. */
+function* filtered(tree: Tree, other: Tree, areIn: boolean, isEnough: IsEnough): StepsTo<Tree> {
+  const kept = new Tree()
+  yield* Items.each(itemsUntil(tree, () => isEnough(kept)), (item) => {
     if (other.search(item) >= 0 === areIn) kept.push(item)
     return Steps.VISIT_BYTES
   })
@@ -59,15 +66,15 @@ const costOf = ({ lengthBytes, size }: Tree): number => workOf(lengthBytes, size
 export const intersection: Operation = {
   name: "inter",
   prefers: (bytes, earlierBytes) => bytes < earlierBytes,
-  combine: (result, other, limit) => filtered(result, other, true, limit),
+  combine: (result, other, isEnough) => filtered(result, other, true, isEnough),
   workOf: Math.min
 }
 
 export const union: Operation = {
   name: "union",
   prefers: (bytes, earlierBytes) => bytes > earlierBytes,
-  *combine(result, other) {
-    yield* Items.each(other.items(), (item) => {
+  *combine(result, other, isEnough) {
+    yield* Items.each(itemsUntil(other, () => isEnough(result)), (item) => {
       const rank = result.search(item)
       if (rank < 0) result.insert(~rank, item)
       return Steps.VISIT_BYTES
@@ -80,8 +87,8 @@ export const union: Operation = {
 export const difference: Operation = {
   name: "diff",
   prefers: () => false,
-  *combine(result, other) {
-    if (costOf(result) <= costOf(other)) return yield* filtered(result, other, false, Infinity)
+  *combine(result, other, isEnough) {
+    if (costOf(result) <= costOf(other)) return yield* filtered(result, other, false, isEnough)
     yield* Items.each(other.items(), (item) => {
       const rank = result.search(item)
       if (rank >= 0) result.remove(rank)
@@ -129,15 +136,18 @@ function* compute(
   const last = keys.length - (first === keys.length - 1 ? 2 : 1)
   let result = treeAt(first).copy()
   let bytes = 0
-  for (let at = 0; at <= last; at++) {
+  let isTooLarge = false
+  const outgrows = (tree: Tree) => isTooLarge ||= Growth.outgrows(context, sizeOfTrees([tree]))
+  for (let at = 0; at <= last && !isTooLarge; at++) {
     if (at === first) continue
-    result = yield* operation.combine(result, treeAt(at), at === last ? limit : Infinity)
+    const isEnough: IsEnough = (tree) => (at === last && tree.size >= limit) || outgrows(tree)
+    result = yield* operation.combine(result, treeAt(at), isEnough)
     bytes += Steps.VISIT_BYTES + operation.workOf(costs[first]!, costs[at]!)
     if (bytes < Steps.STEP_BYTES) continue
     yield
     bytes = 0
   }
-  return result
+  return outgrows(result) ? ofLimit(context, OUT_OF_MEMORY) : result
 }
 
 /** Computes a result for a read: at once, or else in steps on a frozen view of the store. */

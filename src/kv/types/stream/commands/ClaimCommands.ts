@@ -23,11 +23,14 @@ import type { Found } from "./GroupAccess.js"
 import {
   boundOf,
   countOf,
+  fail,
   INVALID_ID,
   NAME_TOO_LONG,
+  NAMED_LIMIT,
   nameOf,
   replyEntry,
   replyId,
+  TOO_MANY_ENTRIES,
   write
 } from "./StreamAccess.js"
 
@@ -83,9 +86,6 @@ const replyClaimed = (reply: Reply, claimed: ReadonlyArray<Entry>, claim: Claim)
   })
 }
 
-/** The most ids in one XCLAIM. Its cost depends on their entries, which one step looks up. */
-export const CLAIMED_LIMIT = 10_000
-
 /** Parses the option at `at` that has a number as its value. Returns the error, if there is one. */
 const parseNumber = (words: Words, at: number, claim: Claim, nowMillis: number) => {
   const word = words[at]!
@@ -111,9 +111,7 @@ const parseClaim = (words: Words, nowMillis: number) => {
   for (; at < words.length; at++) {
     const id = StreamId.parse(words[at]!)
     if (id === undefined) break
-    if (ids.push(id) > CLAIMED_LIMIT) {
-      return `ERR the request names more than ${CLAIMED_LIMIT} entries. Split it into several`
-    }
+    if (ids.push(id) > NAMED_LIMIT) return TOO_MANY_ENTRIES
   }
   let lastId: Id | undefined = StreamId.MIN
   for (; at < words.length; at++) {
@@ -133,9 +131,9 @@ const parseClaim = (words: Words, nowMillis: number) => {
 function* claimGiven(words: Words, context: Context): Steps.Steps {
   const { reply, store } = context
   const found = lookUpGroup(context, words)
-  if (typeof found === "string") return reply.error(found)
+  if (typeof found === "string") return fail(context, found)
   const request = parseClaim(words, store.timeMillis)
-  if (typeof request === "string") return reply.error(request)
+  if (typeof request === "string") return fail(context, request)
   const { claim, ids, lastId } = request
   if (lastId > found.group.progress.lastId) {
     changeGroup(store, found, (group) => {
@@ -198,8 +196,8 @@ const search = ({ group, stream }: Found, { claim, count, start }: Search, nowMi
 function* claimIdle(words: Words, context: Context): Steps.Steps {
   const { reply, store } = context
   const [found, request] = [lookUpGroup(context, words), parseSearch(words)]
-  if (typeof request === "string") return reply.error(request)
-  if (typeof found === "string") return reply.error(found)
+  if (typeof request === "string") return fail(context, request)
+  if (typeof found === "string") return fail(context, found)
   const { ids, next } = search(found, request, store.timeMillis)
   const { claimed, deleted } = yield* claimAll(store, found, ids, request.claim)
   reply.array(3)

@@ -23,6 +23,7 @@ import type { Found } from "./GroupAccess.js"
 import { parser } from "./ReadRequest.js"
 import type { ReadRequest, Source } from "./ReadRequest.js"
 import {
+  fail,
   idsOf,
   INVALID_ID,
   lookUpStream,
@@ -218,7 +219,7 @@ function* acknowledge(words: Command.Words, context: Context): Steps.Steps {
   const [key, name] = [keyAt(words, 1), nameOf(words[2]!)]
   const stream = lookUpStream(context, key)
   if (typeof stream === "string") return reply.error(stream)
-  if (name === undefined) return reply.error(NAME_TOO_LONG)
+  if (name === undefined) return fail(context, NAME_TOO_LONG)
   const found = find(store, key, name)
   if (found === undefined) return reply.integer(0)
   const ids = yield* idsOf(words, 3)

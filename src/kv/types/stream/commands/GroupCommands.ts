@@ -19,6 +19,7 @@ import { changeGroup, groupCostAt, noGroup, see } from "./GroupAccess.js"
 import type { Found } from "./GroupAccess.js"
 import {
   CHANGED_AT_ONCE,
+  fail,
   idOrEndOf,
   INVALID_ID,
   NAME_TOO_LONG,
@@ -63,7 +64,7 @@ const optionsOf = (isCreating: boolean) => (words: Words) => {
 const create = parsed(optionsOf(true), ({ entriesRead, makesStream }, context, words) => {
   const { index, reply, store } = context
   const found = findPlace(store, words, makesStream)
-  if (typeof found === "string") return reply.error(found)
+  if (typeof found === "string") return fail(context, found)
   if (words.length > 8) return reply.error(subcommandSyntaxError(words))
   const { group: { exists, name }, key, stream } = found
   const lastId = matches(words[4]!, "$") ? stream.history.lastId : StreamId.parse(words[4]!)
@@ -76,9 +77,10 @@ const create = parsed(optionsOf(true), ({ entriesRead, makesStream }, context, w
   reply.simple("OK")
 })
 
-const setProgress = parsed(optionsOf(false), ({ entriesRead }, { reply, store }, words) => {
+const setProgress = parsed(optionsOf(false), ({ entriesRead }, context, words) => {
+  const { reply, store } = context
   const found = findGroup(store, words)
-  if (typeof found === "string") return reply.error(found)
+  if (typeof found === "string") return fail(context, found)
   if (words.length > 7) return reply.error(subcommandSyntaxError(words))
   const lastId = matches(words[4]!, "$") ? found.stream.history.lastId : idOrEndOf(words[4]!)
   if (lastId === undefined) return reply.error(INVALID_ID)
@@ -89,9 +91,10 @@ const setProgress = parsed(optionsOf(false), ({ entriesRead }, { reply, store },
   reply.simple("OK")
 })
 
-const destroy: Run = (words, { reply, store }) => {
+const destroy: Run = (words, context) => {
+  const { reply, store } = context
   const found = findPlace(store, words)
-  if (typeof found === "string") return reply.error(found)
+  if (typeof found === "string") return fail(context, found)
   if (!found.group.exists) return reply.integer(0)
   changeGroup(store, found, (group) => group.destroy())
   store.notify("stream", "xgroup-destroy", found.key)
@@ -102,9 +105,9 @@ const ofConsumer =
   (run: (found: Found, consumer: string, context: Context) => Steps | void): Run =>
   (words, context) => {
     const [found, consumer] = [findGroup(context.store, words), nameOf(words[4]!)]
-    if (typeof found === "string") return context.reply.error(found)
+    if (typeof found === "string") return fail(context, found)
     return consumer === undefined
-      ? context.reply.error(NAME_TOO_LONG)
+      ? fail(context, NAME_TOO_LONG)
       : run(found, consumer, context)
   }
 

@@ -11,6 +11,7 @@ import type { Span } from "../Tuples.js"
 import { groupCostAt, idleSince, lookUpGroup } from "./GroupAccess.js"
 import {
   countOf,
+  fail,
   intervalOf,
   NAME_TOO_LONG,
   nameOf,
@@ -110,7 +111,7 @@ function* replySummary(reply: Reply, group: Group): Steps.Steps {
 
 const run = parsed(parse, ({ filter }, context, words) => {
   const found = lookUpGroup(context, words)
-  if (typeof found === "string") return context.reply.error(found)
+  if (typeof found === "string") return fail(context, found)
   return filter === undefined
     ? replySummary(context.reply, found.group)
     : replyFiltered(context, found.group, filter)

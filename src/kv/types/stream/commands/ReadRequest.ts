@@ -13,10 +13,14 @@ import type { Key } from "../../../Key.js"
 import * as Levels from "../../../Levels.js"
 import * as StreamId from "../StreamId.js"
 import type { Id } from "../StreamId.js"
-import { countOf, INVALID_ID, NAME_TOO_LONG, nameOf } from "./StreamAccess.js"
-
-/** The most streams in one request. They are all looked up in one step. */
-export const STREAMS_LIMIT = 10_000
+import {
+  countOf,
+  INVALID_ID,
+  NAME_TOO_LONG,
+  NAMED_LIMIT,
+  nameOf,
+  TOO_MANY_STREAMS
+} from "./StreamAccess.js"
 
 export interface Source {
   readonly key: Key
@@ -69,9 +73,7 @@ const sourcesOf = (
     return "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be " +
       "specified."
   }
-  if (length > STREAMS_LIMIT) {
-    return `ERR the request names more than ${STREAMS_LIMIT} streams. Split it into several`
-  }
+  if (length > NAMED_LIMIT) return TOO_MANY_STREAMS
   return Array.from({ length }, (_, at) => {
     const id = words[from + length + at]!
     const isLast = !isOfGroup && featureLevel >= Levels.NEWER_OPTIONS && matches(id, "+")

@@ -10,6 +10,7 @@ import {
   keyAt,
   lookUp,
   matches,
+  ofLimit,
   WRONG_TYPE
 } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
@@ -77,6 +78,20 @@ export function* idsOf(words: Words, from: number): Steps.StepsTo<ReadonlyArray<
 export const NAME_TOO_LONG = "ERR the name of a consumer group or a consumer is longer than " +
   `${NAME_LIMIT_BYTES} bytes. Use a shorter one`
 
+/** The most streams, and the most ids of XCLAIM, in one request. They are looked up in one step. */
+export const NAMED_LIMIT = 10_000
+
+const tooMany = (what: string): string =>
+  `ERR the request names more than ${NAMED_LIMIT} ${what}. Split it into several`
+export const TOO_MANY_STREAMS = tooMany("streams")
+export const TOO_MANY_ENTRIES = tooMany("entries")
+
+const OF_LIMITS: ReadonlySet<string> = new Set([NAME_TOO_LONG, TOO_MANY_STREAMS, TOO_MANY_ENTRIES])
+
+/** Replies the error of a parser. */
+export const fail = (context: Context, error: string): void =>
+  context.reply.error(OF_LIMITS.has(error) ? ofLimit(context, error) : error)
+
 /** The name of a group or a consumer; undefined if it is too long. */
 export const nameOf = (word: Uint8Array): string | undefined =>
   word.length > NAME_LIMIT_BYTES ? undefined : Latin1.decode(word, 0, word.length)
@@ -109,7 +124,7 @@ export const parsed = <A extends object>(
 ): Run =>
 (words, context) => {
   const request = parse(words, context)
-  return typeof request === "string" ? context.reply.error(request) : run(request, context, words)
+  return typeof request === "string" ? fail(context, request) : run(request, context, words)
 }
 
 /** Number of entries that a write changes in one step, which takes some milliseconds. */

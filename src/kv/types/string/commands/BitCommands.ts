@@ -14,6 +14,7 @@ import {
   keyAt,
   matches,
   NOT_AN_INTEGER,
+  ofLimit,
   OVERWRITES,
   READS_AND_CHANGES,
   READS_VALUE,
@@ -31,7 +32,14 @@ import {
   fieldOperations,
   readFields
 } from "./BitFields.js"
-import { borrowString, isNoString, lengthOf, readString, toEdit } from "./StringAccess.js"
+import {
+  borrowString,
+  isNoString,
+  lengthOf,
+  readString,
+  REDIS_LIMIT_BYTES,
+  toEdit
+} from "./StringAccess.js"
 
 const BAD_BIT = "ERR bit is not an integer or out of range"
 
@@ -41,11 +49,9 @@ const ALWAYS_WRITES = "Setting bits to what they are counts as a change, for WAT
  * Parses the offset of a bit. Returns undefined if the offset is invalid, or beyond the end of the
  * longest allowed string.
  */
-const offsetAt = (words: Words, at: number): number | undefined => {
+const offsetAt = (words: Words, at: number, limitBytes = VALUE_LIMIT_BYTES): number | undefined => {
   const offset = Integer.parse(words[at]!)
-  return offset === undefined || offset < 0 || offset >= 8 * VALUE_LIMIT_BYTES
-    ? undefined
-    : Number(offset)
+  return offset === undefined || offset < 0 || offset >= 8 * limitBytes ? undefined : Number(offset)
 }
 
 const getBit: Run = (words, context) => {
@@ -60,7 +66,8 @@ const getBit: Run = (words, context) => {
 const setBit: Run = (words, context) => {
   const { index, reply, store } = context
   const offset = offsetAt(words, 2)
-  if (offset === undefined) return reply.error(BAD_OFFSET)
+  if (offsetAt(words, 2, REDIS_LIMIT_BYTES) === undefined) return reply.error(BAD_OFFSET)
+  if (offset === undefined) return reply.error(ofLimit(context, BAD_OFFSET))
   const bit = Integer.parse(words[3]!)
   if (bit !== 0 && bit !== 1) return reply.error(BAD_BIT)
   const key = keyAt(words, 1)
@@ -230,7 +237,8 @@ export const commands: ReadonlyArray<DataCommand> = [
     "integer",
     "2.2.0",
     getBit,
-    "Returns a bit of a string value, by its offset."
+    "Returns a bit of a string value, by its offset.",
+    { sparesEdits: true }
   ),
   read(
     "bitcount",
@@ -316,7 +324,7 @@ export const commands: ReadonlyArray<DataCommand> = [
       values: { operation: ["AND", "OR", "XOR", "NOT"] },
       work: (words, store) =>
         COMBINED_BYTES * CommandCost.ofKeys({ keys: [3, -1, 1] })(words, store),
-      growth: Growth.largestKey,
+      growth: Growth.largestKey(1),
       featureLevel: 2
     }
   )

@@ -8,6 +8,7 @@ import {
   keyAt,
   matches,
   NOT_AN_INTEGER,
+  ofLimit,
   READS_AND_CHANGES,
   READS_VALUE,
   SYNTAX_ERROR,
@@ -16,7 +17,7 @@ import {
 import type { Run } from "../../../commands/DataCommand.js"
 import type { Reply } from "../../../replies/Reply.js"
 import type { Span } from "../../../store/Undo.js"
-import { isNoString, lengthOf, readString } from "./StringAccess.js"
+import { isNoString, lengthOf, readString, REDIS_LIMIT_BYTES } from "./StringAccess.js"
 
 export const BAD_OFFSET = "ERR bit offset is not an integer or out of range"
 
@@ -46,18 +47,21 @@ const OVERFLOWS: ReadonlyArray<Overflow> = ["wrap", "sat", "fail"]
  * The offset, in bits, of an integer with `bits` bits. "#3" stands for 3 × `bits`. Returns
  * undefined if the offset is invalid.
  */
-const fieldOffsetOf = (word: Uint8Array, bits: number): number | undefined => {
+const fieldOffsetOf = (word: Uint8Array, bits: number, limitBytes: number): number | undefined => {
   const isIndex = word[0] === 0x23
   const number = Integer.parse(isIndex ? word.subarray(1) : word)
   const offset = Number(number ?? -1) * (isIndex ? bits : 1)
-  return offset < 0 || offset + bits > 8 * VALUE_LIMIT_BYTES ? undefined : offset
+  return offset < 0 || offset + bits > 8 * limitBytes ? undefined : offset
 }
 
 const encodingAt = (words: Words, at: number): string =>
   Latin1.decode(words[at]!, 0, Math.min(words[at]!.length, 4))
 
 /** The operations of BITFIELD, or the error to reply. */
-export const fieldOperations = (words: Words): ReadonlyArray<FieldOperation> | string => {
+export const fieldOperations = (
+  words: Words,
+  limitBytes = VALUE_LIMIT_BYTES
+): ReadonlyArray<FieldOperation> | string => {
   const operations: Array<FieldOperation> = []
   let overflow: Overflow = "wrap"
   for (let at = 2; at < words.length;) {
@@ -74,7 +78,7 @@ export const fieldOperations = (words: Words): ReadonlyArray<FieldOperation> | s
     const [, sign, digits] = /^([iu])([1-9]\d?)$/.exec(encodingAt(words, at + 1)) ?? []
     const bits = Number(digits ?? 0)
     if (bits === 0 || bits > (sign === "i" ? 64 : 63)) return BAD_ENCODING
-    const offset = fieldOffsetOf(words[at + 2]!, bits)
+    const offset = fieldOffsetOf(words[at + 2]!, bits, limitBytes)
     if (offset === undefined) return BAD_OFFSET
     const operand = name === "get" ? 0 : Integer.parse(words[at + 3]!)
     if (operand === undefined) return NOT_AN_INTEGER
@@ -171,7 +175,10 @@ const writeField = (
 export const readFields: Run = (words, context) => {
   const { reply } = context
   const operations = fieldOperations(words)
-  if (typeof operations === "string") return reply.error(operations)
+  if (typeof operations === "string") {
+    const suitsRedis = typeof fieldOperations(words, REDIS_LIMIT_BYTES) !== "string"
+    return reply.error(suitsRedis ? ofLimit(context, operations) : operations)
+  }
   if (fieldEndOf(operations) > 0) {
     return reply.error("ERR BITFIELD_RO only supports the GET subcommand")
   }

@@ -183,7 +183,7 @@ export const commands: ReadonlyArray<DataCommand> = [
       flags: ["write", "denyoom"],
       keys: [1, -1, 1],
       access: ["RW access insert", READS_VALUE],
-      growth: Growth.largestKey,
+      growth: Growth.largestKey(0),
       work: mergeWork,
       ifLarge: LargeWrites.visiting
     }

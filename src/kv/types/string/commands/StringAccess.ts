@@ -7,6 +7,9 @@ import type { Database } from "../../../store/Database.js"
 import type { KeyRecord } from "../../../store/KeyRecord.js"
 import { strings } from "../Strings.js"
 
+/** The longest string of Redis. Up to here, only a limit of ours refuses a write. */
+export const REDIS_LIMIT_BYTES = 512 * 1024 * 1024
+
 type Text = Uint8Array | undefined
 
 const stringIn = (record: KeyRecord | undefined): Text | string =>
@@ -75,7 +78,10 @@ export const lengthAt = (words: Words, store: Database): number =>
  * The cost of editing the string at the first key. The first edit in a log entry copies the string,
  * and pads the copy to at least `leastBytes`. Later edits that fit into this copy cost 0.
  */
-export const toEdit = (words: Words, store: Database, leastBytes: number): number =>
-  store.edited.ofEntry(Key.fromBytes(words[1]!), leastBytes) !== undefined
-    ? 0
-    : Math.max(leastBytes, lengthAt(words, store))
+export const toEdit = (words: Words, store: Database, leastBytes: number): number => {
+  const [key, lengthBytes] = [Key.fromBytes(words[1]!), lengthAt(words, store)]
+  if (store.edited.ofEntry(key, leastBytes) !== undefined) return 0
+  return store.edited.extends(key, store.featureLevel)
+    ? leastBytes - lengthBytes
+    : Math.max(leastBytes, lengthBytes)
+}

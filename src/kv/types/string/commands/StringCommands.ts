@@ -18,6 +18,7 @@ import {
   keyAt,
   LOOKS,
   NOT_AN_INTEGER,
+  ofLimit,
   OVERWRITES,
   READS_AND_CHANGES,
   SYNTAX_ERROR,
@@ -40,6 +41,7 @@ import {
   peek,
   put,
   readString,
+  REDIS_LIMIT_BYTES,
   stringAt,
   toEdit
 } from "./StringAccess.js"
@@ -149,7 +151,7 @@ const append: Run = (words, context) => {
   const before = stringAt(context, key)
   if (typeof before === "string") return reply.error(before)
   const length = (before?.length ?? 0) + words[2]!.length
-  if (length > VALUE_LIMIT_BYTES) return reply.error(TOO_LONG)
+  if (length > VALUE_LIMIT_BYTES) return reply.error(ofLimit(context, TOO_LONG))
   store.replace(key, GrowingString.append(before ?? EMPTY, words[2]!), index)
   store.notify("string", "append", key)
   reply.integer(length)
@@ -193,7 +195,8 @@ const setRange: Run = (words, context) => {
   const part = words[3]!
   if (part.length === 0) return reply.integer(lengthBytes)
   const end = Number(offset) + part.length
-  if (end > VALUE_LIMIT_BYTES) return reply.error(TOO_LONG)
+  if (end > REDIS_LIMIT_BYTES) return reply.error(TOO_LONG)
+  if (end > VALUE_LIMIT_BYTES) return reply.error(ofLimit(context, TOO_LONG))
   store.edit(key, index, [[Number(offset), end]], (value) => value.set(part, Number(offset)))
   store.notify("string", "setrange", key)
   reply.integer(Math.max(end, lengthBytes))
@@ -213,7 +216,8 @@ export const commands: ReadonlyArray<DataCommand> = [
     tips: ["request_policy:multi_shard"]
   }),
   read("strlen", "key", "integer", "2.2.0", length, "Returns the length of a string value.", {
-    access: LOOKS
+    access: LOOKS,
+    sparesEdits: true
   }),
   read(
     "getrange",

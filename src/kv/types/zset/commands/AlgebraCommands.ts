@@ -160,7 +160,7 @@ function* execute(
   const result = Access.create(store)
   yield* combine(operation, request, (member, score) => {
     result.update(member, (sum) => sum === undefined ? score : request.aggregate(sum, score))
-    return true
+    return !Access.outgrows(result, context)
   })
   if (outcome === "store") {
     return Access.save(result, keyAt(words, 1), nameOf(operation, outcome), context)

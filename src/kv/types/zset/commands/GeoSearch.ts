@@ -2,7 +2,7 @@
 import * as Double from "../../../../base/bytes/Double.js"
 import * as Steps from "../../../../base/Steps.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
-import { collectionIn, keyAt, lookUp } from "../../../commands/DataCommand.js"
+import { collectionIn, keyAt, lookUp, ofLimit } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
 import * as Items from "../../../commands/Items.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
@@ -90,11 +90,12 @@ const distanceOf = (hit: Uint8Array, { center, order, shape }: Search): number =
   return meters / shape.unitMeters
 }
 
-function* replyAll(byScore: Tree, search: Search, { reply, store }: Context): Steps.Steps {
+function* replyAll(byScore: Tree, search: Search, context: Context): Steps.Steps {
+  const { reply, store } = context
   const { withcoord, withdist, withhash } = search
   const { repliedBytes } = store.limits
   const hits = yield* find(byScore, search)
-  if (hits.lengthBytes > repliedBytes) return reply.error(tooLong(repliedBytes))
+  if (hits.lengthBytes > repliedBytes) return reply.error(ofLimit(context, tooLong(repliedBytes)))
   const extras = [withdist, withhash, withcoord].filter(Boolean).length
   reply.array(hits.size)
   yield* Items.each(hits.items(), (hit) => {
@@ -121,7 +122,7 @@ function* storeAll(
   yield* Items.each(hits.items(), (hit) => {
     const item = itemIn(hit)
     const score = search.storesDistances ? distanceOf(hit, search) : scoreIn(item)
-    result.update(memberIn(item), () => score)
+    if (!Access.outgrows(result, context)) result.update(memberIn(item), () => score)
     return POSITION_BYTES + Access.MEMBER_BYTES
   })
   Access.save(result, key, event, context)

@@ -11,6 +11,8 @@ import {
   lookUp,
   matches,
   NOT_AN_INTEGER,
+  ofLimit,
+  OUT_OF_MEMORY,
   OVERWRITES,
   READS_VALUE,
   SYNTAX_ERROR
@@ -99,7 +101,11 @@ function* storeRange(words: Words, context: Context): Steps {
   const source = lookUp(context, keyAt(words, 2))
   const set = collectionIn(context, sortedSets, source) ?? Access.NO_MEMBERS
   if (typeof set === "string") return context.reply.error(set)
-  const part = yield* Access.extract(set, [query.interval(set)], context.store)
+  const range = query.interval(set)
+  if (Growth.outgrows(context, set.trees.length * set.byScore.bytesIn(range.from, range.to))) {
+    return context.reply.error(ofLimit(context, OUT_OF_MEMORY))
+  }
+  const part = yield* Access.extract(set, [range], context.store)
   Access.save(part, keyAt(words, 1), "zrangestore", context)
 }
 

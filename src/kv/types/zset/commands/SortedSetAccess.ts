@@ -6,12 +6,14 @@ import * as Double from "../../../../base/bytes/Double.js"
 import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import * as Steps from "../../../../base/Steps.js"
 import type { Words } from "../../../Command.js"
-import { entriesOf, erase, keyAt } from "../../../commands/DataCommand.js"
+import { entriesOf, erase, keyAt, ofLimit, OUT_OF_MEMORY } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
+import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import type { Key } from "../../../Key.js"
 import type { Reply } from "../../../replies/Reply.js"
 import type { Database } from "../../../store/Database.js"
+import { sizeOfTrees } from "../../../values/TreeType.js"
 import { memberIn, scoreIn, sortedSets } from "../SortedSet.js"
 import type { SortedSet } from "../SortedSet.js"
 
@@ -126,9 +128,14 @@ function* filtered(set: SortedSet, ranges: ReadonlyArray<Items.Range>): Steps.St
   return part
 }
 
+/** Whether `save` refuses `set`, so that no further member need be added. */
+export const outgrows = (set: SortedSet, context: Context): boolean =>
+  Growth.outgrows(context, sizeOfTrees(set.trees))
+
 /** Makes `set` the value of `key`, whatever that holds, and replies with its size. */
 export const save = (set: SortedSet, key: Key, event: string, context: Context): void => {
   const { index, reply, store } = context
+  if (outgrows(set, context)) return reply.error(ofLimit(context, OUT_OF_MEMORY))
   if (set.size === 0) erase(context, key)
   else {
     store.put(key, set, index, undefined)

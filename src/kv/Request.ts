@@ -1,0 +1,90 @@
+/** Executes one request of a log entry (Entry.ts), alone or as a part of a transaction. */
+import * as Steps from "../base/Steps.js"
+import type * as Command from "./Command.js"
+import { read } from "./commands/BufferedReply.js"
+import { fitsAt, ofLimit, wrongArity } from "./commands/DataCommand.js"
+import type { DataCommand } from "./commands/DataCommand.js"
+import type { EntryBudget } from "./commands/EntryBudget.js"
+import * as CommandTable from "./CommandTable.js"
+import * as Levels from "./Levels.js"
+import { mix } from "./PseudoRandom.js"
+import type { ReplyEncoder } from "./replies/ReplyEncoder.js"
+import type { Database } from "./store/Database.js"
+import type { Store } from "./store/Store.js"
+import { placeOf } from "./values/HashOrderedMap.js"
+
+export interface Entry {
+  readonly store: Store
+  readonly index: number
+  /** The feature level of the cluster at this index of the log (raft/FeatureLevel.ts). */
+  readonly featureLevel: number
+  readonly writer: ReplyEncoder
+  readonly costs: EntryBudget
+  /** Whether a client of this node waits for the reply. */
+  readonly isAsked: boolean
+}
+
+export const NOT_UNDERSTOOD = "ERR command not understood: it comes from a newer version. " +
+  "Upgrade every node to that version"
+
+/**
+ * Looks up the command of a request. Returns undefined if the command is unknown or needs a higher
+ * feature level than the cluster has. Older nodes may not know such a command, so no replica may
+ * execute it.
+ */
+export const find = ({ featureLevel }: Entry, words: Command.Words): DataCommand | undefined => {
+  const command = CommandTable.find(words)
+  return featureLevel >= (command?.featureLevel ?? 0) ? command : undefined
+}
+
+/** Like `find`, but also undefined if the number of arguments is wrong. */
+export const findWellFormed = (entry: Entry, words: Command.Words): DataCommand | undefined => {
+  const command = find(entry, words)
+  return command !== undefined && fitsAt(entry.featureLevel, command, words) ? command : undefined
+}
+
+/** Whether the command may need more memory. A full store refuses such commands. */
+export const needsMemory = (command: DataCommand | undefined): boolean =>
+  command?.flags.includes("denyoom") === true
+
+/**
+ * Executes one request. `at` is the position of the request in its transaction. The seed for random
+ * choices includes it, so that equal requests of a transaction can choose differently.
+ */
+export const run = (
+  entry: Entry,
+  store: Database,
+  words: Command.Words,
+  at?: number
+): Steps.Steps | void => {
+  const { costs, featureLevel, index, writer } = entry
+  const command = find(entry, words)
+  if (command === undefined) return writer.error(NOT_UNDERSTOOD)
+  if (!fitsAt(featureLevel, command, words)) return writer.error(wrongArity(command.name))
+  const bytes = command.work?.(words, store) ?? 0
+  const refusal = costs.refusal(store, command, words, bytes)
+  if (refusal !== undefined) return writer.error(ofLimit({ budget: costs }, refusal))
+  if (featureLevel >= Levels.EDITS_END_BY_NAME) store.edited.before(command, words, featureLevel)
+  const context = {
+    store,
+    index,
+    featureLevel,
+    reply: writer,
+    draw: drawOfWrite(index, at),
+    scripts: costs.scripts,
+    budget: command.kind === "Read" ? undefined : costs
+  }
+  if (command.kind !== "Read") {
+    const steps = command.run(words, context)
+    return bytes > store.limits.copiedAtOnceBytes ? Steps.andRest(steps) : steps
+  }
+  const draw = placeOf(at === undefined ? String(index) : `${index} ${at}`)
+  // Execute the read on every replica, even where no client waits for the reply. All replicas must
+  // refuse the same writes, and a read can cause a refusal: reading a long string freezes it
+  // (`Database.freeze`), so the next edit, such as SETBIT, must copy the string. That edit is
+  // refused if it exceeds the log entry's limit on copied bytes (commands/EntryBudget.ts).
+  return read(command, words, bytes, { ...context, draw }, writer)
+}
+
+/** Unlike the seed of a read, this one needs no string: few writes use it, but all pay for it. */
+const drawOfWrite = (index: number, at = 0): number => mix(mix(index) + at)
