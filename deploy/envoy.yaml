@@ -20,11 +20,12 @@ static_resources:
                 settings: { op_timeout: 6s, enable_hashtagging: true }
                 # Envoy does not know these. Their first argument is their only key.
                 custom_commands: [ratelimit, delex, delifeq, expiretime, pexpiretime, hgetdel, hgetex, hsetex]
-                # Envoy would pass these on, and their results would be wrong.
+                # Envoy would pass these on, and their results would be wrong. After `multi`, it would
+                # send other commands of the connection to the wrong cluster.
                 faults:
                   - fault_type: ERROR
                     fault_enabled: { default_value: { numerator: 100 } }
-                    commands: [select, watch, keys, scan, randomkey, flushall, flushdb, config, publish, bitop, zunion, zinter, zdiff]
+                    commands: [select, multi, watch, keys, scan, randomkey, flushall, flushdb, config, publish, bitop, zunion, zinter, zdiff]
     - name: a
       address: &a { socket_address: { address: 127.0.0.1, port_value: 6401 } }
       filter_chains:

@@ -83,17 +83,17 @@ const modules = { ...common, chunkNames: "bundle/[name]-[hash]", format: "esm" }
 
 const EMPTY = join(aside, "empty.cjs")
 
+/** Names stay, because users see them in errors and stacks. */
+const compact = { minifySyntax: true, minifyWhitespace: true }
+
 /** For bundles that contain Effect. `--maps` adds source maps, which explain a reported stack. */
-const minified = {
-  minify: true,
+const withEffect = {
+  ...compact,
   sourcemap: process.argv.includes("--maps"),
   // Effect imports them to generate values of schemas and to serve WebSockets, which no bundled
   // program does.
   alias: { "fast-check": EMPTY, "ws": EMPTY }
 }
-
-/** For those that are a part of an application, which sees their names in stacks. */
-const compact = { minifySyntax: true, minifyWhitespace: true }
 
 /**
  * Renames the keys under which Effect keeps its services and the current fiber in `globalThis`. An
@@ -114,7 +114,7 @@ const bundle = async () => {
   writeFileSync(EMPTY, "")
   buildSync({
     ...modules,
-    ...minified,
+    ...withEffect,
     splitting: true,
     entryPoints: { "main": "main.js", "bundle/SimWorker": "cli/sim/SimWorker.js" },
     banner: { js: "#!/usr/bin/env node" }
@@ -131,7 +131,7 @@ const bundle = async () => {
   // CommonJS, so that `require` loads it in every version of Node.js and in every bundler.
   await build({
     ...common,
-    ...minified,
+    ...withEffect,
     entryPoints: { "bundle/promise": "promise/index.js" },
     outExtension: { ".js": ".cjs" },
     format: "cjs",
@@ -214,5 +214,5 @@ const isBuiltFrom = (fingerprint) =>
   existsSync(join(dist, FINGERPRINT)) &&
   readFileSync(join(dist, FINGERPRINT), "utf8") === fingerprint
 
-const fingerprint = fingerprintOf(root) + (minified.sourcemap ? " with maps" : "")
+const fingerprint = fingerprintOf(root) + (withEffect.sourcemap ? " with maps" : "")
 if (process.argv.includes("--force") || !isBuiltFrom(fingerprint)) await buildAll(fingerprint)

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { execFile } from "node:child_process"
+import { execFile, spawnSync } from "node:child_process"
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
 import { posix } from "node:path"
 import { fileURLToPath } from "node:url"
@@ -19,7 +19,7 @@ const run = async (command: string, ...parameters: ReadonlyArray<string>): Promi
   (await execute(command, parameters, { cwd: root, maxBuffer: 1 << 26 })).stdout
 
 /** Maximum size of the installed package. */
-const LIMIT_BYTES = 8_000_000
+const LIMIT_BYTES = 12_000_000
 
 /** What `npm pack` would pack. It does not build, because other tests may use the existing build. */
 const packed = run("npm", "pack", "--dry-run", "--json", "--ignore-scripts").then((printed) => {
@@ -32,7 +32,7 @@ const packed = run("npm", "pack", "--dry-run", "--json", "--ignore-scripts").the
 const entrances = Object.keys(manifest.exports).filter((name) => !name.endsWith(".json"))
 
 describe("the package (built by npm run build)", () => {
-  it("contains only bundles, their declarations, the manual and deploy/, in 8 MB", async () => {
+  it("contains only bundles, their declarations, the manual and deploy/, in 12 MB", async () => {
     const { paths, unpackedSize } = await packed
     const named = entrances.flatMap((name) => Object.values<string>(manifest.exports[name]))
     assert.includeMembers(paths, [
@@ -120,6 +120,16 @@ describe("the package (built by npm run build)", () => {
       process.stdout.write(String(await cache.increment("visits")))
       await cache.close()`
     assert.strictEqual(await run(process.execPath, "--input-type=module", "--eval", script), "1")
+  })
+
+  it("keeps the names of classes and functions, which an uncaught error prints", () => {
+    const script = `const cache = await (await import("raftcache/promise")).openMemory()
+      await cache.set("k", "v", { ttl: "soon" })`
+    const { stderr } = spawnSync(process.execPath, ["--input-type=module", "-e", script], {
+      cwd: root,
+      encoding: "utf8"
+    })
+    assert.match(stderr, /^RaftCacheError: .*\n +at .*toError/m)
   })
 
   it("does not mention Effect in the declarations of raftcache/promise", async () => {

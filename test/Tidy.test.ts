@@ -139,7 +139,7 @@ const kvFloors: ReadonlyArray<RegExp> = [
   /^kv\/commands\//,
   /^kv\/acl\//,
   /^kv\/(types\/\w+\/commands|rdb|scripts|sort)\//,
-  /^kv\/(CommandTable|CommandText|Entry|Footprint|Machine|clients\/\w+)\.ts$/
+  /^kv\/(CommandTable|CommandText|Entry|Footprint|Machine|Request|Transaction|clients\/\w+)\.ts$/
 ]
 
 const kvFloorOf = (path: string): number => kvFloors.findIndex((floor) => floor.test(path))

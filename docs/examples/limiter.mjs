@@ -13,6 +13,11 @@ import { end, untilInterrupted } from "./demonstrate.mjs"
 const WINDOW_SECONDS = 1
 const LIMIT = 50
 
+/** One script, because a counter without an expiration would never be deleted. */
+const COUNT = `local count = redis.call("INCR", KEYS[1])
+redis.call("EXPIRE", KEYS[1], ARGV[1])
+return count`
+
 export class RateLimiter {
   #redis
 
@@ -23,8 +28,7 @@ export class RateLimiter {
   /** Whether `client` may send one more request in this window. */
   async allows(client, window) {
     const key = `limit:${client}:${window}`
-    // In a transaction, because a counter without an expiration would never be deleted.
-    const [[, count]] = await this.#redis.multi().incr(key).expire(key, 10 * WINDOW_SECONDS).exec()
+    const count = await this.#redis.eval(COUNT, 1, key, 10 * WINDOW_SECONDS)
     return count <= LIMIT
   }
 }

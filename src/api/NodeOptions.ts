@@ -112,6 +112,11 @@ export interface NodeOptions<D, S = string> {
    */
   readonly maxMemoryBytes?: number | undefined
   /**
+   * The memory that this process can use, which the node divides (docs/limits.md). Default: that of
+   * the machine, or the limit of the container.
+   */
+  readonly machineMemoryBytes?: number | undefined
+  /**
    * Eviction policy when the limit is reached, as in Redis. Default `noeviction`, which refuses
    * writes.
    */

@@ -20,7 +20,7 @@ const QUEUE_MOST_BYTES = 64 * MIB
 const LOG_MOST_BYTES = 16 * MIB
 const MESSAGES_MOST_BYTES = 16 * MIB
 
-export interface Shares {
+export interface Shares extends Sizes {
   /** All keys, as `maxmemory` counts them. */
   readonly keysBytes: number
   /** The tail of the log (raft/LogTail.ts). */
@@ -53,6 +53,8 @@ export const of = ({ heapBytes, machineBytes }: Sizes): Shares => {
     Math.floor(Math.min(ofMachine * machineBytes, ofHeap * heapBytes))
   const byRuleBytes = Math.floor((machineBytes - RESERVED_BYTES) / KEYS_FACTOR)
   return {
+    heapBytes,
+    machineBytes,
     keysBytes: Math.max(byRuleBytes, part(KEYS_LEAST_FRACTION)),
     logBytes: Math.min(LOG_MOST_BYTES, part(1 / 64)),
     queueBytes: Math.min(QUEUE_MOST_BYTES, Math.max(QUEUE_LEAST_BYTES, part(1 / 16))),

@@ -1,9 +1,7 @@
 /** The errors with which requests to the embedded cache fail (RaftCache.ts). */
 import { Data } from "effect"
 import type { Failure, Unserved } from "../access/Access.js"
-import { OUT_OF_MEMORY } from "../kv/commands/DataCommand.js"
-import { LEASE_LOST } from "../kv/Entry.js"
-import { DROPPED } from "../kv/replies/ReplyEncoder.js"
+import * as ErrorTexts from "../kv/replies/ErrorTexts.js"
 import type { Refused } from "../node/Node.js"
 import { explain } from "../node/requests/Refusal.js"
 
@@ -48,6 +46,8 @@ export class UnknownOutcome extends Data.TaggedError("UnknownOutcome")<{
  */
 export class Invalid extends Data.TaggedError("Invalid")<{
   readonly message: string
+  /** Present for some refusals of the cluster. `TooLarge`: the request or its reply is too long. */
+  readonly reason?: "TooLarge" | "LeaseLost" | "NotUnderstood"
 }> {}
 
 /**
@@ -103,8 +103,7 @@ const why: Record<Unavailable["reason"], string> = {
   Overloaded: "too many requests are waiting. Try again later",
   Behind: "this node is behind the leader and has not caught up in time. Ask another node",
   Stopping: "this node is stopping. Ask another node",
-  OutOfMemory:
-    "the memory limit is reached, and no key can be evicted. Delete keys, or raise the limit"
+  OutOfMemory: "the write does not fit under the memory limit. Delete keys, or raise the limit"
 }
 
 export const unavailable = (
@@ -114,21 +113,27 @@ export const unavailable = (
 const withoutCode = (message: string): string => message.replace(/^ERR /, "")
 
 /** Whether a write was refused because the lease that it depended on has ended. */
-export const isLeaseLost = ({ message }: { readonly message: string }): boolean =>
-  message === withoutCode(LEASE_LOST)
+export const isLeaseLost = (error: Unavailable | Invalid | UnknownOutcome): boolean =>
+  error._tag === "Invalid" && error.reason === "LeaseLost"
 
 /**
- * The error for a write to which the state machine replied with the error `message`. Each of its
+ * The error for a write to which the state machine replied with the error `text`. Each of its
  * characters is one byte of UTF-8.
  */
-export const ofAnswer = (message: string): Unavailable | Invalid =>
-  message.endsWith(OUT_OF_MEMORY)
-    ? unavailable({ reason: "OutOfMemory" })
-    : new Invalid({ message: Buffer.from(withoutCode(message), "latin1").toString() })
+export const ofAnswer = (text: string): Unavailable | Invalid => {
+  const reason = ErrorTexts.tagOf(text)
+  if (reason === "OutOfMemory") return unavailable({ reason })
+  const message = Buffer.from(withoutCode(text), "latin1").toString()
+  return new Invalid(
+    reason === undefined || reason === "Dropped" ? { message } : { message, reason }
+  )
+}
 
 /** Like `ofAnswer`, for a request whose reply may be long. */
-export const ofLongAnswer = (message: string): Unavailable | Invalid | UnknownOutcome =>
-  message === DROPPED ? new UnknownOutcome({ message: withoutCode(message) }) : ofAnswer(message)
+export const ofLongAnswer = (text: string): Unavailable | Invalid | UnknownOutcome =>
+  ErrorTexts.tagOf(text) === "Dropped"
+    ? new UnknownOutcome({ message: withoutCode(text) })
+    : ofAnswer(text)
 
 export const ofFailure = (failure: Failure): Unavailable | Invalid =>
   failure._tag === "Refused" ? unavailable(failure) : ofAnswer(failure.message)

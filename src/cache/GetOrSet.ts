@@ -165,6 +165,7 @@ const foundIn = <A>(
       if (Either.isLeft(value) && call.codec.isOlder?.(text) === true) return Option.none()
       return Option.some({
         value,
+        text,
         isFresh: Either.isLeft(value) || isFresh(call, value.right, leftMillis)
       })
     })
@@ -218,7 +219,7 @@ const getOrCompute = <A, E, R>(
   Effect.gen(function*() {
     const { codec: { decode, encode }, key, maxWaitMillis, name } = call
     yield* requests.whenSupported(Levels.LEASES, "getOrSet")
-    const { reads } = yield* Requests.currentOptions
+    const { reads, timeout: timeoutMillis } = yield* Requests.currentOptions
     const look = (isLater: boolean) =>
       Effect.flatMap(
         isLater
@@ -243,6 +244,7 @@ const getOrCompute = <A, E, R>(
       compute,
       decode,
       maxWaitMillis,
+      timeoutMillis,
       rejected: CacheError.ofFailure,
       report: (mishap, cause) => requests.mishaps.warn("getOrSet", mishap, name, cause)
     }

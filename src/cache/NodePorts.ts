@@ -71,7 +71,7 @@ export const layer = (
       lineage: recovered.lineage,
       knownPeers,
       listen: bind,
-      limits: { queueLimitBytes: HeapLimit.shares().queueBytes },
+      limits: { queueLimitBytes: HeapLimit.shares(valid.machineMemoryBytes).queueBytes },
       protection: secret && ClusterSecret.protection(secret, clusterTls),
       listed: Members.addressesOf(peers),
       initial: recovered.bootstrap.addresses,

@@ -101,12 +101,13 @@ const assemble = <E>(
   watch: typeof LeaderWatch.layer = LeaderWatch.layer,
   clock: Effect.Effect<Clock.Clock> = Effect.clock
 ): Layer.Layer<Services, E | NetworkError | StorageError> => {
+  const shares = HeapLimit.shares(options.machineMemoryBytes)
   const node = Layer.scoped(
     Node,
     Effect.withScheduler(
       makeNode({
-        limits: HeapLimit.limits(HeapLimit.shares(), folder !== undefined),
-        queueBytes: HeapLimit.shares().queueBytes,
+        limits: HeapLimit.limits(shares, folder !== undefined),
+        queueBytes: shares.queueBytes,
         alarm: TimerAlarm.alarm,
         afterIo: ImmediateScheduler.nextTurn,
         ...options
@@ -124,7 +125,7 @@ const assemble = <E>(
     Layer.provideMerge(Monitor.layer({ folder, electionTimeoutMillis, heartbeatMillis })),
     Layer.provideMerge(Layer.provide(Layer.merge(node, endpoints), ports)),
     Layer.provideMerge(
-      Cache.layer(options.memory, options.scriptTimeLimitMillis, HeapLimit.shares())
+      Cache.layer(options.memory, options.scriptTimeLimitMillis, shares)
     )
   )
 }

@@ -165,6 +165,8 @@ export interface Settings {
   readonly requestTimeoutMillis: number
 }
 
+const NO_ANSWER = "no answer within the timeout of the call. Try again, or raise the timeout"
+
 const LATE = "no answer in time: the write may have happened, or may still happen"
 
 const REPLY_LOST = "the write has happened, but its long reply was lost with the connection, " +
@@ -183,7 +185,8 @@ export const within = <A, E, E2>(
 const tooLong = ({ length }: Uint8Array): Invalid | undefined =>
   length > Command.LIMIT_BYTES
     ? new Invalid({
-      message: `the request has ${length} bytes, but the limit is ${Command.LIMIT_BYTES}`
+      message: `the request has ${length} bytes, but the limit is ${Command.LIMIT_BYTES}`,
+      reason: "TooLarge"
     })
     : undefined
 
@@ -241,6 +244,14 @@ const resultOf = <A>(outcome: Outcome<A>): Either.Either<A, ReadError> =>
     ? Either.right(outcome.result)
     : Either.left(CacheError.ofFailure(outcome))
 
+/** The error when the `timeout` of a call has passed. A client does not know why it has. */
+const late = (node?: Node["Type"]): Unavailable => {
+  const { busy, leader } = node?.status() ?? {}
+  const reason = leader === undefined ? "NoLeader" : "Behind"
+  const isKnown = node !== undefined && leader === undefined
+  return CacheError.unavailable({ reason, busy, ...(isKnown ? {} : { message: NO_ANSWER }) })
+}
+
 /** Makes `Requests.ask`. `node` is that of this process, if it has one. */
 export const ask =
   (node: Node["Type"] | undefined, defaultReads: ReadMode): Requests["ask"] =>
@@ -252,13 +263,7 @@ export const ask =
         const cancel = request(reads ?? options.reads ?? defaultReads, answer)
         return cancel === undefined ? undefined : Effect.sync(cancel)
       })
-      return within(answered, options, () => {
-        const { busy, leader } = node?.status() ?? {}
-        return CacheError.unavailable({
-          reason: leader === undefined ? "NoLeader" : "Behind",
-          busy
-        })
-      })
+      return within(answered, options, () => late(node))
     })
 
 const makeLoading = (
@@ -302,12 +307,20 @@ export const make = (
         Effect.suspend(() =>
           backend.level() >= level
             ? Effect.void
-            : lifetime.bound(backend.whenSupported(level, what))
+            : Effect.flatMap(CurrentOptions, (options) =>
+              within(lifetime.bound(backend.whenSupported(level, what)), options, () =>
+                late(local?.node)))
         ),
       write: (command, watched) =>
         Traces.traced(
-          () => Traces.nameOfWrite(command),
-          replicate((bytes, answer) => access.write(bytes, answer, watched), command, decoded)
+          () =>
+            Traces.nameOfWrite(command),
+          replicate(
+            (bytes, answer) =>
+              access.write(bytes, answer, watched),
+            command,
+            decoded
+          )
         ),
       read: <Q extends Query>(query: Q, given?: ReadMode, isCurrent?: boolean) =>
         Traces.traced(

@@ -185,6 +185,7 @@ export const importing = {
   from: {
     ...Flag.refine(Flag.anyText("URL"), RdbFile.parseSource),
     isRequired: true,
+    ifRepeated: "Run one import for each source",
     help: "the source: redis://USER:PASSWORD@HOST:PORT/DATABASE, rediss:// for TLS, or the " +
       "path of an RDB file, which may be gzipped. Without /DATABASE, all databases are copied. " +
       "Set RAFTCACHE_FROM instead to hide the password from other users"

@@ -133,6 +133,7 @@ const valueOf = (
   const unset = flag.isRequired ? Either.left(`--${name} is missing`) : Either.right(flag.default)
   if (text === undefined) return unset
   if (new Set(source.get(name)).size > 1) {
+    if (flag.ifRepeated) return Either.left(`${origin} is given more than once. ${flag.ifRepeated}`)
     warn("is given more than once, and only its last value is used. Give it once")
   }
   if (text === "" && flag.ignoresEmpty === true) {

@@ -5,8 +5,9 @@
 import { Context, Effect, Either, Layer } from "effect"
 import * as RaftCache from "../cache/RaftCache.js"
 import * as GarbageLimit from "../live/memory/GarbageLimit.js"
+import * as MachineMemory from "../live/memory/MachineMemory.js"
 import * as NodeDisk from "../live/NodeDisk.js"
-import type * as NodeOptions from "../live/NodeOptions.js"
+import * as NodeOptions from "../live/NodeOptions.js"
 import * as RedisUrl from "../live/tls/RedisUrl.js"
 import * as Members from "../node/Members.js"
 import { Node } from "../node/Node.js"
@@ -42,13 +43,6 @@ const clusterOptionsOf = (
   const replacement = replaces !== undefined ? { replaces } : {}
   return Either.right({ join: { at, listen, ...replacement, ...access } })
 }
-
-/**
- * If an error message begins with the name of an option, such as `join`, replaces the name by the
- * flag `--join`.
- */
-const aboutFlag = ({ message }: RaftCache.Invalid): Flags.UsageError =>
-  new Flags.UsageError({ message: message.replace(/^(?=(bind|join|listen|peers)\b)/, "--") })
 
 const ONLY_FOR_JOIN =
   "it is for --join. The passwords of clients are in --requirepass-file and --users"
@@ -94,13 +88,17 @@ export const run = (argv: ReadonlyArray<string>) =>
     const cluster = yield* clusterOptionsOf(peers, join, whereSet({ credentials, tls: tls.client }))
     const secret = yield* Secrets.ofCluster(own)
     const settings = { ...whereSet({ ...options, secret }), ...cluster, id, data }
-    const valid = yield* Either.mapLeft(RaftCache.validate(settings), aboutFlag)
+    const valid = yield* Either.mapLeft(
+      NodeOptions.validate(settings, "RaftCache.layer", "--"),
+      (message) => new Flags.UsageError({ message })
+    )
     // No application competes for the thread pool here, so the log needs no thread of its own.
     const world: RaftCache.World = { storage: (folder) => NodeDisk.layerStorage(data, folder) }
     const served = Layer.provideMerge(RedisServer.layer(redis), RaftCache.layer(settings, world))
-    yield* Effect.fork(GarbageLimit.collectEarly)
+    const memory = MachineMemory.of(valid.machineMemoryBytes)
+    yield* Effect.fork(GarbageLimit.collectEarly(memory.bytes))
     return yield* Effect.gen(function*() {
-      yield* NodeReports.starting(settings, valid)
+      yield* NodeReports.starting(settings, valid, memory)
       const http = own.http && (yield* (yield* httpPort).open(own.http))
       const services = yield* Effect.provideService(Layer.build(served), ReloadRequests, reloads)
       const bound = Members.formatAddress(Context.get(services, RedisServer.RedisServer))

@@ -6,6 +6,7 @@ import { Effect, Queue } from "effect"
 import * as Path from "node:path"
 import type * as RaftCache from "../cache/RaftCache.js"
 import * as FolderReader from "../live/FolderReader.js"
+import * as MachineMemory from "../live/memory/MachineMemory.js"
 import type * as NodeOptions from "../live/NodeOptions.js"
 import { VERSION } from "../live/Version.js"
 import * as DataFolder from "../node/log/DataFolder.js"
@@ -15,7 +16,8 @@ import type { ReloadRequests } from "../redis/server/Reload.js"
 
 export const starting = (
   { data }: Pick<RaftCache.Options, "data">,
-  { bind, self }: Pick<NodeOptions.Valid, "bind" | "self">
+  { bind, self }: Pick<NodeOptions.Valid, "bind" | "self">,
+  { bytes, source }: MachineMemory.MachineMemory
 ): Effect.Effect<void> =>
   Effect.gen(function*() {
     const folder = (yield* FolderReader.holds(data, DataFolder.FILE)) ? "existing" : "new"
@@ -24,6 +26,9 @@ export const starting = (
       `raftcache ${VERSION} starts with the ${folder} data folder ${Path.resolve(data)}. Other ` +
         `nodes reach it at ${address}` + (listen === address ? "" : `, and it listens on ${listen}`)
     )
+    const otherwise = source === MachineMemory.OPTION ? "" : ". --machine-memory overrules that"
+    const mebibytes = Math.floor(bytes / 2 ** 20)
+    yield* Effect.logInfo(`has ${mebibytes} MiB of memory, according to ${source}${otherwise}`)
   })
 
 /**

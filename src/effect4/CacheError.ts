@@ -50,7 +50,11 @@ export class UnknownOutcome extends Data.TaggedError("UnknownOutcome")<Fields> {
  * )
  * ```
  */
-export class Invalid extends Data.TaggedError("Invalid")<Fields> {}
+export class Invalid extends Data.TaggedError("Invalid")<{
+  readonly message: string
+  /** Present for some refusals of the cluster. `TooLarge`: the request or its reply is too long. */
+  readonly reason?: "TooLarge" | "LeaseLost" | "NotUnderstood"
+}> {}
 
 /**
  * The lease has ended, because this process could not renew it in time.

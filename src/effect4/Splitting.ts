@@ -12,8 +12,6 @@ import { command } from "./RaftCache.js"
 /** So many of the longest keys fit into one reply. */
 const PAGE_KEYS = 250
 
-const TOO_LARGE = /^the (command|request|reply) (is longer|has more) than/
-
 export type Words = ReadonlyArray<string>
 
 export type Request<A> = Effect.Effect<A, WriteError, RaftCache>
@@ -49,7 +47,7 @@ const scan = (pattern: string): Request<Reply> =>
 /** Like `command`, but `KEYS` and `DEL` have no limit of size. */
 export const send = (words: Words): Request<Reply> =>
   Effect.catchTag(command(words), "Invalid", (error) => {
-    if (!TOO_LARGE.test(error.message)) return Effect.fail(error)
+    if (error.reason !== "TooLarge") return Effect.fail(error)
     switch (String(words[0]).toUpperCase()) {
       case "DEL":
         return deleteHalves(words.slice(1))

@@ -5,11 +5,11 @@
 import * as Steps from "../base/Steps.js"
 import * as ClientEntry from "./clients/ClientEntry.js"
 import * as Command from "./Command.js"
-import { OUT_OF_MEMORY } from "./commands/DataCommand.js"
 import * as Filling from "./commands/Filling.js"
 import type { LeaseCommand } from "./leases/LeaseCommand.js"
 import * as Levels from "./Levels.js"
-import { findWellFormed, needsMemory, NOT_UNDERSTOOD, run } from "./Request.js"
+import { LEASE_LOST, NOT_UNDERSTOOD, OUT_OF_MEMORY } from "./replies/ErrorTexts.js"
+import { findWellFormed, needsMemory, run } from "./Request.js"
 import type { Entry } from "./Request.js"
 import { isKill } from "./scripts/Trial.js"
 import { transact } from "./Transaction.js"
@@ -143,5 +143,4 @@ const applyLease = (entry: Entry, command: LeaseCommand): Steps.Steps | void => 
   }
 }
 
-export const LEASE_LOST = "ERR the lease has ended, and the request was not carried out"
 export const TOO_MANY_LEASES = "ERR too many processes hold leases or wait for them"

@@ -30,7 +30,7 @@ export const LEASES = 4
 
 /**
  * From this level on, a series of edits of a string (SETBIT, SETRANGE, BITFIELD) ends at any other
- * command on the key, even one that does not read the string (`EditedStrings.before`). The first
+ * command on the key, even one that does not read the string (commands/EditSeries.ts). The first
  * edit of each series adds a copy of the string to the transaction's cost
  * (commands/EntryBudget.ts). For example, the sequence SETBIT, TTL, SETBIT costs two copies.
  */

@@ -12,8 +12,8 @@ import * as Levels from "./Levels.js"
 import { isCompare } from "./OperatorCommand.js"
 import * as DeferredReply from "./replies/DeferredReply.js"
 import * as EncodedReply from "./replies/EncodedReply.js"
+import { NOT_UNDERSTOOD } from "./replies/ErrorTexts.js"
 import { ReplyEncoder } from "./replies/ReplyEncoder.js"
-import { NOT_UNDERSTOOD } from "./Request.js"
 import type { Entry } from "./Request.js"
 import { isVerdict } from "./scripts/Trial.js"
 import type { Trial } from "./scripts/Trial.js"
@@ -52,7 +52,9 @@ export const begin = (
 ): Uint8Array | Steps.StepsTo<Uint8Array> => {
   const { costs, writer } = tools
   const entry: Entry = { store, index, featureLevel, writer, costs, isAsked }
-  store.peakBytes = Math.max(store.peakBytes, store.usedBytes)
+  const { usedBytes } = store
+  store.peakBytes = Math.max(store.peakBytes, usedBytes)
+  store.drops.note(usedBytes)
   store.begin(index, featureLevel)
   costs.begin(featureLevel)
   const steps = applyEntry(entry, bytes)

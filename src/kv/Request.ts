@@ -4,10 +4,12 @@ import type * as Command from "./Command.js"
 import { read } from "./commands/BufferedReply.js"
 import { fitsAt, ofLimit, wrongArity } from "./commands/DataCommand.js"
 import type { DataCommand } from "./commands/DataCommand.js"
+import * as EditSeries from "./commands/EditSeries.js"
 import type { EntryBudget } from "./commands/EntryBudget.js"
 import * as CommandTable from "./CommandTable.js"
 import * as Levels from "./Levels.js"
 import { mix } from "./PseudoRandom.js"
+import { NOT_UNDERSTOOD } from "./replies/ErrorTexts.js"
 import type { ReplyEncoder } from "./replies/ReplyEncoder.js"
 import type { Database } from "./store/Database.js"
 import type { Store } from "./store/Store.js"
@@ -23,9 +25,6 @@ export interface Entry {
   /** Whether a client of this node waits for the reply. */
   readonly isAsked: boolean
 }
-
-export const NOT_UNDERSTOOD = "ERR command not understood: it comes from a newer version. " +
-  "Upgrade every node to that version"
 
 /**
  * Looks up the command of a request. Returns undefined if the command is unknown or needs a higher
@@ -64,7 +63,7 @@ export const run = (
   const bytes = command.work?.(words, store) ?? 0
   const refusal = costs.refusal(store, command, words, bytes)
   if (refusal !== undefined) return writer.error(ofLimit({ budget: costs }, refusal))
-  if (featureLevel >= Levels.EDITS_END_BY_NAME) store.edited.before(command, words, featureLevel)
+  if (featureLevel >= Levels.EDITS_END_BY_NAME) EditSeries.endBefore(command, words, store)
   const context = {
     store,
     index,

@@ -18,6 +18,8 @@ export type Outcome =
   | { readonly _tag: "Held" | "Taken" }
   | { readonly _tag: "Unavailable"; readonly why: string }
 
+const unavailable = (cause: unknown): Outcome => ({ _tag: "Unavailable", why: String(cause) })
+
 /** Locks the folder until the scope closes, unless another process has locked it. */
 export const acquire = (folder: string): Effect.Effect<Outcome, never, Scope.Scope> =>
   Effect.gen(function*() {
@@ -29,8 +31,12 @@ export const acquire = (folder: string): Effect.Effect<Outcome, never, Scope.Sco
         })
     )
     return opened._tag === "Right"
-      ? yield* lock(opened.right)
-      : { _tag: "Unavailable", why: String(opened.left.cause) }
+      // `spawn` throws some of its failures, such as a lack of memory.
+      ? yield* Effect.catchAllDefect(
+        lock(opened.right),
+        (cause) => Effect.succeed(unavailable(cause))
+      )
+      : unavailable(opened.left.cause)
   })
 
 /** Runs the command `flock`, which inherits the folder's handle as file descriptor 3. */

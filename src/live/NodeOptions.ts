@@ -48,6 +48,7 @@ export interface Behavior extends NodeProgram.Options {
   readonly reads: ReadMode
   readonly memory: MemoryPolicy.Settings
   readonly scriptTimeLimitMillis?: number
+  readonly machineMemoryBytes?: number | undefined
 }
 
 export const defaults: Behavior = {
@@ -79,10 +80,11 @@ type Warn = (message: string) => void
 /** A member starts even if no address is usable, because it needs none. */
 const joinOf = (
   { at, replaces, ...access }: OptionTable.Join,
-  warn: Warn
+  warn: Warn,
+  prefix: string
 ): Either.Either<JoinCluster.Join, string> =>
   Either.mapBoth(RedisUrl.parseList(at), {
-    onLeft: (why) => `join: ${why}`,
+    onLeft: (why) => `${prefix}join: ${why}`,
     onRight: ({ urls, warnings }) => {
       for (const why of warnings) warn(`join: an address cannot be used: ${why}`)
       const unused = new Set(urls.flatMap((url) => RedisUrl.unusedOf(url, access)))
@@ -98,25 +100,26 @@ const joinOf = (
  */
 const clusterOptionsOf = (
   { id, join, peers }: OptionTable.Checked,
-  warn: Warn
+  warn: Warn,
+  prefix: string
 ): Either.Either<ClusterOptions, string> =>
   Either.gen(function*() {
     const listed = peers?.find((member) => member.id === id)
     if (join !== undefined) {
-      const through = yield* joinOf(join, warn)
+      const through = yield* joinOf(join, warn, prefix)
       const listen = Members.parseMember(`${id}=${join.listen}`)
-      const self = yield* Either.mapLeft(listen, (why) => `listen: ${why}`)
+      const self = yield* Either.mapLeft(listen, (why) => `${prefix}listen: ${why}`)
       if (listed === undefined) return { self, peers: [], join: through }
       if (Members.formatAddress(listed) !== Members.formatAddress(self)) {
         return yield* Either.left(
-          `listen is ${Members.formatAddress(self)}, but peers lists ${id} at ` +
+          `${prefix}listen is ${Members.formatAddress(self)}, but peers lists ${id} at ` +
             `${Members.formatAddress(listed)}. Give both the same address`
         )
       }
       if (join.replaces !== undefined) {
         return yield* Either.left(
-          `peers lists ${id} as an initial member, so it cannot replace ${join.replaces}. Give ` +
-            "the new node another id"
+          `${prefix}peers lists ${id} as an initial member, so it cannot replace ` +
+            `${join.replaces}. Give the new node another id`
         )
       }
     }
@@ -127,7 +130,7 @@ const clusterOptionsOf = (
     }
     if (listed === undefined) {
       const ids = peers.map((each) => each.id).join(", ")
-      return yield* Either.left(`peers does not contain this node, ${id}: it lists ${ids}`)
+      return yield* Either.left(`${prefix}peers does not contain this node, ${id}: it lists ${ids}`)
     }
     return { self: listed, peers, join: undefined }
   })
@@ -135,18 +138,19 @@ const clusterOptionsOf = (
 /** Applies the rules that involve several options. */
 const combine = (
   options: OptionTable.Checked,
-  warn: Warn
+  warn: Warn,
+  prefix: string
 ): Either.Either<Omit<Valid, "warnings">, string> =>
   Either.gen(function*() {
     const { electionTimeout, featureLevel, heartbeat, reads, sync } = options
-    const cluster = yield* clusterOptionsOf(options, warn)
+    const cluster = yield* clusterOptionsOf(options, warn, prefix)
     for (const { id } of cluster.peers.filter(({ host }) => !HostName.isValid(host))) {
       warn(`peers: the host of ${id} is neither a name nor an IP address. Write ${id}=HOST:PORT`)
     }
     const { host, port } = cluster.self
     const bind = options.bind === undefined
       ? { host, port }
-      : yield* Either.mapLeft(Members.parseAddress(options.bind), (why) => `bind: ${why}`)
+      : yield* Either.mapLeft(Members.parseAddress(options.bind), (why) => `${prefix}bind: ${why}`)
     if (!(heartbeat >= 10 && electionTimeout >= 3 * heartbeat)) {
       return yield* Either.left(
         `the heartbeat is ${heartbeat} ms and the election timeout is ${electionTimeout} ms. The ` +
@@ -179,6 +183,7 @@ const combine = (
       requestTimeoutMillis: options.requestTimeout,
       reads,
       memory: { ...MemoryPolicy.defaults, limitBytes, policy },
+      machineMemoryBytes: options.machineMemoryBytes,
       scriptTimeLimitMillis: options.scriptTimeLimit,
       comparisons: options.compareReplicas === false ? "off" : "on",
       options
@@ -187,16 +192,24 @@ const combine = (
 
 /**
  * Checks the options that were passed to `entrance`, and fills in defaults. An error message is on
- * the left side. It includes the warnings, because a misspelt name may be the cause.
+ * the left side. It includes the warnings, because a misspelt name may be the cause. `prefix`
+ * goes before the name of the option that a message begins with: "--" makes it that of the flag.
  */
-export const validate = (given: unknown, entrance: Entrance): Either.Either<Valid, string> => {
+export const validate = (
+  given: unknown,
+  entrance: Entrance,
+  prefix = ""
+): Either.Either<Valid, string> => {
   const outcome = check(OptionTable.table, given, entrance)
   const warnings = [...outcome.warnings]
   const warn: Warn = (message) => void warnings.push(message)
-  return Either.mapBoth(Either.flatMap(outcome.options, (options) => combine(options, warn)), {
-    onLeft: (message) => [TypedText.conceal(message), ...warnings].join("\n"),
-    onRight: (valid) => ({ ...valid, warnings })
-  })
+  return Either.mapBoth(
+    Either.flatMap(outcome.options, (options) => combine(options, warn, prefix)),
+    {
+      onLeft: (message) => [TypedText.conceal(message), ...warnings].join("\n"),
+      onRight: (valid) => ({ ...valid, warnings })
+    }
+  )
 }
 
 export const logWarnings = ({ warnings }: Pick<Valid, "warnings">): Effect.Effect<void> =>

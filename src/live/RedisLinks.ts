@@ -56,12 +56,13 @@ type Failure = LinkFailure & Pick<RedisClient.RedisClientError, "reply">
 const withOptions = (message: string): string =>
   message.replace(/--tls-(ca|cert|key)/g, "`tls.$1File`")
 
-const failureOf = (at: string, { message, reason, reply = "Other" }: Failure): LinkFailure => {
-  const meaning = MEANINGS[reply]
+const failureOf = (at: string, { message, reason, reply }: Failure): LinkFailure => {
+  const meaning = reply && MEANINGS[reply]
   if (meaning !== undefined) return { reason, message: `${at} ${meaning}` }
+  const isOurText = reply === undefined || reply === "NeedsTls"
   return {
     reason: reply === "Unavailable" || reply === "NotReady" ? "NoAnswer" : reason,
-    message: message.includes(at) ? withOptions(message) : `${at} has answered: ${message}`
+    message: isOurText ? withOptions(message) : `${at} has answered: ${message}`
   }
 }
 

@@ -155,15 +155,15 @@ export const layer = <Name extends string, State, Command, Answer>(
   options: Options
 ): Layer.Layer<Replicated<Name>, RaftCache.StartError> =>
   Layer.unwrapEffect(Effect.map(validate(options), (valid) => {
-    const limits = HeapLimit.limits(HeapLimit.shares())
+    const shares = HeapLimit.shares(valid.machineMemoryBytes)
     const node = (port: Layer.Layer<Port.StateMachine>) => {
       const run = Layer.scoped(
         Node,
         Effect.withScheduler(
           MachineService.orVersionError(
             NodeProgram.make({
-              limits,
-              queueBytes: HeapLimit.shares().queueBytes,
+              limits: HeapLimit.limits(shares),
+              queueBytes: shares.queueBytes,
               alarm: TimerAlarm.alarm,
               afterIo: ImmediateScheduler.nextTurn,
               ...valid

@@ -8,6 +8,8 @@ import type { Clock } from "effect"
 import type { StepsTo } from "../base/Steps.js"
 import type { Entry } from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
+import type { SnapshotHold } from "../raft/Event.js"
+import * as Log from "../raft/Log.js"
 import type { State } from "../raft/State.js"
 import type { Trials } from "../service/StateMachine.js"
 import type { Progress } from "../wire/CheckupMessage.js"
@@ -39,6 +41,8 @@ const WAKE: Input = { _tag: "Wake" }
 export interface Parts {
   readonly applier: Applier
   readonly trials: Trials | undefined
+  /** Called after each batch of entries. */
+  readonly takeHold: () => SnapshotHold | undefined
   readonly cursor: Cursor
   readonly pace: Pick<SnapshotPace, "isBehind">
   readonly reads: Pick<Reads, "hold" | "release">
@@ -90,6 +94,17 @@ export class ApplySteps {
    */
   get hasDiverged(): boolean {
     return this.#hasDiverged
+  }
+
+  /**
+   * Whether the node must add no entries to its log, because as many wait on its disk as cause a
+   * snapshot. A slow follower then falls behind the leader's log, and is sent a snapshot in the
+   * end. A trial must not wait for its verdict for ever, so it lets all entries in.
+   */
+  isOverwhelmed({ applied, commit, config: { limits }, log, snapshots }: State): boolean {
+    if (applied >= log.unloaded || this.needsVerdict) return false
+    const waitingBytes = Log.rangeBytes(log, applied + 1, Math.min(commit, log.unloaded))
+    return waitingBytes > Math.max(limits.snapshotBytes, snapshots.latest.sizeBytes)
   }
 
   /** The last index at which the open trial can have its verdict. */
@@ -164,7 +179,8 @@ export class ApplySteps {
     if (step.done === true) {
       this.#steps = undefined
       reads.release()
-      next = { _tag: "Applied", index: step.value, workBytes: this.#micros * WORK_BYTES_PER_MICRO }
+      const workBytes = this.#micros * WORK_BYTES_PER_MICRO
+      next = { _tag: "Applied", index: step.value, workBytes, hold: this.#parts.takeHold() }
     } else {
       // Hold reads until the entry is done, because they must not see a partly applied entry.
       reads.hold()

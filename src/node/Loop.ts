@@ -300,7 +300,8 @@ export class Loop {
         this.#parts.checkups.receive(from, message, this.#state, this.#core)
       } else if (message._tag === "Moved") {
         this.#step({ _tag: "ChangeAddress", id: from, address: message.address })
-      } else {
+      } else if (message._tag !== "Append" || !this.#parts.applying.isOverwhelmed(this.#state)) {
+        // The leader sends an append again that was dropped here, as if it had been lost.
         this.#step({ _tag: "Receive", from, message })
       }
     }
@@ -456,6 +457,7 @@ export class Loop {
     if (underWay.length > 0 || transfer !== undefined) return
     if (!proposed.prepare(term, () => applier.lookAhead(log, this.#cursor))) return
     this.#proposeVerdict()
+    if (this.#parts.applying.isOverwhelmed(this.#state)) return
     const incomplete: Array<NodeId> = []
     const commands: Array<ProposeItem> = []
     const admit = (from: NodeId | undefined, bytes: Uint8Array): void => {

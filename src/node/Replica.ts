@@ -16,6 +16,7 @@ import { Reads } from "./requests/Reads.js"
 import type { AfterIo } from "./requests/ReadSlices.js"
 import * as Refusal from "./requests/Refusal.js"
 import { Writes } from "./requests/Writes.js"
+import * as SnapshotHold from "./SnapshotHold.js"
 import { SnapshotPace } from "./SnapshotPace.js"
 import * as SnapshotWorker from "./SnapshotWorker.js"
 
@@ -64,6 +65,10 @@ export const make = (
     const applying: ApplySteps = new ApplySteps({
       applier,
       trials,
+      takeHold: () => {
+        const drop = machine.takeDrop?.()
+        return drop && SnapshotHold.after(drop, limits)
+      },
       cursor: reader.cursor(),
       pace: { isBehind },
       reads,

@@ -168,6 +168,15 @@ export interface Persisted {
   readonly seq: number
 }
 
+/** Postpones the snapshots that nobody has asked for, until the first of two limits is reached. */
+export interface SnapshotHold {
+  readonly ticks: number
+  /** The size of the entries after the latest snapshot. */
+  readonly logBytes: number
+  /** Whether to take a snapshot then, even if none is due. */
+  readonly isWantedAfter: boolean
+}
+
 /** The state machine has applied all entries up to `index`, inclusive. */
 export interface Applied {
   readonly _tag: "Applied"
@@ -179,6 +188,8 @@ export interface Applied {
    * has replaced the log.
    */
   readonly abandonsRest?: boolean
+  /** Present if no snapshot should cover these entries yet. */
+  readonly hold?: SnapshotHold | undefined
 }
 
 /** The connection to `peer` was lost. Messages that were not answered may be lost, too. */

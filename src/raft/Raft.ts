@@ -16,8 +16,7 @@ import * as Durability from "./Durability.js"
 import * as Election from "./election/Election.js"
 import * as LeadershipTransfer from "./election/LeadershipTransfer.js"
 import * as Rejoining from "./election/Rejoining.js"
-import type { Index } from "./EntryId.js"
-import type { Event, NodeId, PeerIntroduced, Tick } from "./Event.js"
+import type { Applied, Event, NodeId, PeerIntroduced, Tick } from "./Event.js"
 import * as Log from "./Log.js"
 import * as LogTail from "./LogTail.js"
 import * as EffectiveConfiguration from "./membership/EffectiveConfiguration.js"
@@ -35,6 +34,7 @@ import * as Replication from "./replication/Replication.js"
 import * as StepDown from "./replication/StepDown.js"
 import * as InstallSnapshot from "./snapshots/InstallSnapshot.js"
 import * as LogCompaction from "./snapshots/LogCompaction.js"
+import * as SnapshotHold from "./snapshots/SnapshotHold.js"
 import * as SnapshotSending from "./snapshots/SnapshotSending.js"
 import type { State } from "./State.js"
 import type { Draft, Step } from "./Step.js"
@@ -122,7 +122,7 @@ const dispatch = (current: Step, event: Event): void => {
       Election.countOwnVote(current)
       return Replication.advanceCommit(current)
     case "Applied":
-      applied(current, event.index, event.workBytes)
+      applied(current, event)
       if (event.abandonsRest === true) current.next.applying = current.next.applied
       return
     case "PeerUnreachable":
@@ -179,7 +179,7 @@ const introduced = (next: Draft, { electionTimeoutTicks, peer }: PeerIntroduced)
     : { ...others, [peer]: electionTimeoutTicks }
 }
 
-const applied = (current: Step, index: Index, workBytes = 0): void => {
+const applied = (current: Step, { hold, index, workBytes = 0 }: Applied): void => {
   const { next } = current
   if (!(index > next.applied && index <= next.applying)) return
   const before = next.applied
@@ -187,6 +187,7 @@ const applied = (current: Step, index: Index, workBytes = 0): void => {
   Proposals.applied(current)
   MembershipChange.applied(current)
   ReadIndex.applied(current)
+  if (hold !== undefined) SnapshotHold.begin(next, hold)
   LogCompaction.applied(current, before, workBytes)
 }
 

@@ -111,6 +111,14 @@ export interface Footprint {
   readonly timeMillis?: number
 }
 
+/** A sudden loss of state, which may be an operator's mistake (node/SnapshotHold.ts). */
+export interface Drop {
+  /** The size of the state before it. */
+  readonly fromBytes: number
+  /** Whether so much is gone that a snapshot is worth the disk that it frees. */
+  readonly isLarge: boolean
+}
+
 export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMachine, {
   /**
    * Applies a command and returns its encoded reply. For a slow command, it may instead return the
@@ -166,6 +174,8 @@ export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMac
    * node slows writes down while a snapshot is behind (node/SnapshotPace.ts). Must be quick.
    */
   readonly memory?: () => { readonly usedBytes: number; readonly frozenBytes: number }
+  /** The drop that commands have caused since the last call, if any. Must be quick. */
+  readonly takeDrop?: () => Drop | undefined
   /**
    * Tells what a command may change, so that other keys can be read before it is applied. If this
    * returns undefined or is absent, the command may change everything. Must be quick.

@@ -36,6 +36,9 @@ export const of = (message: string): ErrorReason =>
   (Object.keys(PATTERNS) as Array<keyof typeof PATTERNS>)
     .find((reason) => PATTERNS[reason].test(message)) ?? "Other"
 
+export const isForbidden = (reason: ErrorReason): boolean =>
+  reason === "Forbidden" || reason === "KeyForbidden"
+
 /** Whether a cluster will probably carry the request out if it is sent again. */
 export const isTransient = (reason: ErrorReason | undefined): boolean =>
   reason === "Unavailable" || reason === "UnknownOutcome"

@@ -11,7 +11,7 @@ import { Context, Effect, Exit, Layer, Logger, LogLevel, Scope } from "effect"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs"
-import { tmpdir } from "node:os"
+import { tmpdir, totalmem } from "node:os"
 import { join } from "node:path"
 import { constants, performance, PerformanceObserver } from "node:perf_hooks"
 import { fileURLToPath } from "node:url"
@@ -80,7 +80,7 @@ const program = Effect.withScheduler(
 )
 
 const open = async () => {
-  Effect.runFork(Garbage.collectEarly)
+  Effect.runFork(Garbage.collectEarly(totalmem()))
   const scope = Effect.runSync(Scope.make())
   const storage = NodeDisk.layerStorage(folder, {
     clusterId: "00000000000000be",

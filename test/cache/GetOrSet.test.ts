@@ -3,7 +3,7 @@ import { Data, Deferred, Duration, Effect, Exit, Fiber, Option, Schema } from "e
 import { LocalTurns } from "../../src/access/leases/LocalTurns.js"
 import * as Keys from "../../src/cache/Keys.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
-import { until } from "../Turn.js"
+import { turn, until } from "../Turn.js"
 
 const { getOrSet } = RaftCache
 
@@ -47,6 +47,19 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("getOrSet", (it) => 
       assert.strictEqual(yield* getOrSet("a", Effect.die("must not run"), { ttl }), "1")
       const left = Option.getOrThrow(yield* RaftCache.ttl("a"))
       assert.strictEqual(Math.ceil(Duration.toSeconds(left)), 60)
+    }))
+
+  it.effect("shares a value that is not stored with all that asked before its computation", () =>
+    Effect.gen(function*() {
+      const { begun, make, result, state } = yield* controlled
+      const call = getOrSet("unstored", make, { ttl: 0 })
+      const early = yield* Effect.forkAll(Array.from({ length: 40 }, () => call))
+      yield* begun
+      const late = yield* Effect.forkAll(Array.from({ length: 40 }, () => call))
+      yield* Effect.promise(turn)
+      yield* Deferred.succeed(result, "1")
+      yield* Effect.forEach([early, late], Fiber.join)
+      assert.strictEqual(state.runs, 2)
     }))
 
   it.effect("lets the next caller compute when one fails or is interrupted", () =>

@@ -73,6 +73,14 @@ describe("a command of an operator", () => {
   })
 })
 
+describe("an import", () => {
+  it.effect("refuses a second source, which it would not copy", () =>
+    Effect.map(
+      Effect.flip(Flags.ofCommand(["--from", "a.rdb", "--from", "b.rdb"], CommandFlags.importing)),
+      ({ message }) => assert.match(message, /^--from is given more than once. Run one import/)
+    ))
+})
+
 describe("what has no effect in a mode causes a warning", () => {
   it.scoped.each<readonly [string, ReadonlyArray<string>]>([
     ["restore MISSING --check --data MISSING --id n1 --listen a:1", ["--data", "--id", "--listen"]],

@@ -7,7 +7,9 @@ const MIB = 1024 * 1024
 /** The machine and its heap, in MiB. */
 const SIZES = [[256, 128], [512, 256], [1024, 512], [4096, 2048], [16_384, 4096]] as const
 
-const holders: Readonly<Record<keyof MemoryShares.Shares, readonly [string, string]>> = {
+type Share = Exclude<keyof MemoryShares.Shares, keyof MemoryShares.Sizes>
+
+const holders: Readonly<Record<Share, readonly [string, string]>> = {
   keysBytes: ["keys", "keys are evicted, or writes are refused with `-OOM`"],
   queueBytes: ["each queue of writes", "writes are refused with `-TRYAGAIN`, or wait"],
   logBytes: ["latest entries of the log", "older ones are read from the disk"],

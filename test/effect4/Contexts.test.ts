@@ -10,7 +10,8 @@ it("the functions of a fiber run in its context", async () => {
     ["make", "transaction", "hold", "after"],
     (name, here) =>
       runtime.runPromise(Effect.gen(function*() {
-        yield* RaftCache.getOrSet("shared", Effect.sync(() => (here("make"), name)), { ttl: 0 })
+        const make = Effect.failSync(() => here("make"))
+        yield* Effect.ignore(RaftCache.getOrSet("one after the other", make, { ttl: 0 }))
         yield* RaftCache.transaction((tx) => {
           here("transaction")
           tx.get("a")

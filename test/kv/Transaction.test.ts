@@ -3,7 +3,7 @@ import * as MemoryShares from "../../src/base/MemoryShares.js"
 import { VALUE_LIMIT_BYTES } from "../../src/kv/Command.js"
 import * as Levels from "../../src/kv/Levels.js"
 import * as Limits from "../../src/kv/Limits.js"
-import { DROPPED } from "../../src/kv/replies/ReplyEncoder.js"
+import { DROPPED } from "../../src/kv/replies/ErrorTexts.js"
 import { TEXT_LIMIT_BYTES } from "../../src/kv/store/ScriptTable.js"
 import { Store } from "../../src/kv/store/Store.js"
 import { digest } from "../../src/kv/store/StoreDigest.js"
@@ -22,11 +22,11 @@ const filled = (limits = {}) => {
   return replica
 }
 
-const times = (length, calls) =>
+const times = (length: number, calls: (at: number) => Array<string>) =>
   Array.from({ length }, (_, at) => calls(at)).flat().map((line) => line.split(" "))
 
-const script = (text) => ["EVAL", text, "0"]
-const lines = (...all) => all.map((line) => line.split(" "))
+const script = (text: string) => ["EVAL", text, "0"]
+const lines = (...all: Array<string>) => all.map((line) => line.split(" "))
 const LONG_NAME = "n".repeat(1_025)
 const BEYOND_BIT = 8 * VALUE_LIMIT_BYTES
 
@@ -67,19 +67,19 @@ describe("a series of edits in a transaction", () => {
       "copy bits other",
       "expire bits 100",
       "setrange bits 0 d"
-    ))
+    )) as Array<string>
     const firsts = ["other", "bits"].map((key) => replica.send("GETRANGE", key, "0", "0"))
-    expect([read[0], ...firsts]).toEqual(["a", "c", "d"])
+    expect([read![0], ...firsts]).toEqual(["a", "c", "d"])
   })
 
   it("begins anew when a TTL has deleted the key", () => {
     const calls = lines("setbit bits 0 1", "expire bits -1", "setbit bits 1 1", "get bits")
-    expect(filled().exec(...calls).at(-1)).toBe("@")
+    expect(filled().exec(...calls)).toEqual([0, 1, 0, "@"])
   })
 
   it("is undone also where the string has grown in place", () => {
     const replica = filled()
-    const grow = (at) => [`setrange bits ${BITMAP_BYTES + at} x`, `setrange bits ${at} y`]
+    const grow = (at: number) => [`setrange bits ${BITMAP_BYTES + at} x`, `setrange bits ${at} y`]
     replica.exec(...times(3, grow))
     const refused = ["SETBIT", "bits", `${BEYOND_BIT}`, "1"]
     replica.exec(["SETBIT", "bits", "1", "1"], ...times(3, (at) => grow(3 + at)), refused)
@@ -111,7 +111,8 @@ describe("a transaction that exceeds a limit which Redis does not have", () => {
     expect(send()).toMatch(/^EXECABORT Transaction discarded because of: \w/)
     expect(state()).toEqual(before)
     replica.featureLevel = Levels.WHOLE_TRANSACTIONS - 1
-    expect(send().at(-1)).toBe(1)
+    send()
+    expect(replica.send("GET", "after")).toBe("1")
   })
 
   it("is undone if APPEND would make a string too long", () => {
@@ -161,7 +162,8 @@ describe("a transaction is not undone", () => {
 })
 
 describe("a script whose call exceeds a limit which Redis does not have", () => {
-  const calling = (how) => `redis.call('incr', 'n') redis.${how}('setbit', 's', ${BEYOND_BIT}, 1)`
+  const calling = (how: string) =>
+    `redis.call('incr', 'n') redis.${how}('setbit', 's', ${BEYOND_BIT}, 1)`
 
   it("changes nothing if it fails", () => {
     const replica = filled()

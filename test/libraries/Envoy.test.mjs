@@ -64,19 +64,40 @@ describe("the proxy", () => {
     )
   })
 
-  it("keeps keys with a common tag together, for scripts and transactions", async () => {
+  it("keeps keys with a common tag together, for scripts", async () => {
     const client = await connect()
     const keys = KEYS.map((key) => `{ann}${key}`)
     const script = "for _, key in ipairs(KEYS) do redis.call('incr', key) end"
     await client.send("EVAL", script, `${keys.length}`, ...keys)
-    await client.sendAll([["MULTI"], ...keys.map((key) => ["INCR", key]), ["EXEC"]])
-    expect(await client.send("MGET", ...keys)).toEqual(keys.map(() => "2"))
+    expect(await client.send("MGET", ...keys)).toEqual(keys.map(() => "1"))
     expect(await client.send("RATELIMIT", "r", "WINDOW", "5", "1000", "1")).toEqual(["4", "1000"])
+  })
+
+  it("sends each key to its own cluster, whatever else its connection sends at once", async () => {
+    const client = await connect()
+    const lines = (key) => [
+      ["MULTI", `INCR count${key}`, `EXPIRE count${key} 60`, "EXEC"],
+      ["MULTI", `INCR count${key}`, "DISCARD"],
+      [`WATCH count${key}`, "UNWATCH", "SELECT 1"],
+      [`EVAL return(1) 1 script${key}`, "SCRIPT LOAD return(2)", "INFO", "PING", "ECHO a", "TIME"],
+      [`MSET a${key} 1 b${key} 2`, `MGET a${key} b${key}`, `DEL a${key} b${key}`],
+      [`HSET h${key} f v`, `RPUSH l${key} a`, `SADD s${key} a`, `ZADD z${key} 1 a`],
+      [`XADD x${key} * f v`, `PFADD p${key} a`, `RATELIMIT r${key} WINDOW 5 1000 1`],
+      ["SUBSCRIBE c", `BLPOP l${key} 1`, "PUBLISH c m", "HELLO 2", "CLIENT SETNAME n"]
+    ]
+    const requests = range(10, (round) => lines(round)).flat().flatMap((kind, at) =>
+      [...kind, `SET session${at} ann`, `GET session${at >> 1}`].map((line) => line.split(" "))
+    )
+    const replies = await client.sendAll(requests)
+    const isOfSession = (_, at) => requests[at][1]?.startsWith("session")
+    expect(new Set(replies.filter(isOfSession))).toEqual(new Set(["OK", "ann"]))
+    const sessions = requests.filter(isOfSession).map(([, key]) => key)
+    expect(new Set(await client.send("MGET", ...sessions))).toEqual(new Set(["ann"]))
   })
 
   it("refuses the commands that it would get wrong", async () => {
     const client = await connect()
-    const lines = ["SELECT 1", "WATCH k", "KEYS *", "SCAN 0", "FLUSHALL", "BITOP NOT k k"]
+    const lines = ["SELECT 1", "MULTI", "WATCH k", "KEYS *", "SCAN 0", "FLUSHALL", "BITOP NOT k k"]
     for (const line of lines) expect(await client.send(...line.split(" "))).toBeInstanceOf(Refusal)
   })
 

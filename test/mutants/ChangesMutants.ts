@@ -58,8 +58,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "H07",
     "FLUSHALL is not reported to those who follow the changes of keys",
     "Reports.ts",
-    "      this.#claims()?.endClaims()\n      this.#cleared()\n",
-    "      this.#claims()?.endClaims()\n"
+    "isFlushed = true\n      this.#cleared()\n",
+    "isFlushed = true\n"
   ),
   own(
     "H08",

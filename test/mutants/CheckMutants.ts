@@ -7,8 +7,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A leader stamps the log with its own clock, whatever the majority says",
     source: "analysis",
     file: "node/checks/ClusterClock.ts",
-    find: "> TOLERANCE_MILLIS ? errorMillis : 0",
-    replace: "> TOLERANCE_MILLIS ? 0 : 0"
+    find: "isFar(usedMillis) ? wallMillis - usedMillis : 0",
+    replace: "Number(0)"
   },
   {
     id: "Z12",
@@ -79,8 +79,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "An idle node takes its damaged snapshot for the repair",
     source: "analysis",
     file: "raft/snapshots/LogCompaction.ts",
-    find: " && !isRepair",
-    replace: ""
+    find: "latest.id.index && !isRepair",
+    replace: "latest.id.index"
   },
   {
     id: "Z21",
@@ -89,5 +89,37 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "raft/snapshots/LogCompaction.ts",
     find: " || next.snapshots.isRepair",
     replace: ""
+  },
+  {
+    id: "Z22",
+    title: "An overruled clock counts again when a peer has been down for a while",
+    source: "analysis",
+    file: "node/checks/ClusterClock.ts",
+    find: "if (agreedMillis !== undefined) {",
+    replace: "this.#agreedOffsetMillis = undefined\n      if (agreedMillis !== undefined) {"
+  },
+  {
+    id: "Z23",
+    title: "An automatic snapshot covers a flush at once",
+    source: "analysis",
+    file: "raft/snapshots/LogCompaction.ts",
+    find: " && !isPostponed(next) && !isHeld(next)",
+    replace: " && !isPostponed(next)"
+  },
+  {
+    id: "Z24",
+    title: "After a flush, the log grows without a bound",
+    source: "analysis",
+    file: "raft/snapshots/SnapshotHold.ts",
+    find: " && bytesSince < hold.logBytes",
+    replace: ""
+  },
+  {
+    id: "Z25",
+    title: "A node that is far behind takes no entries, although it needs a verdict",
+    source: "analysis",
+    file: "node/ApplySteps.ts",
+    find: "applied >= log.unloaded || this.needsVerdict",
+    replace: "applied >= log.unloaded"
   }
 ]

@@ -204,7 +204,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "K27",
     "APPEND overwrites the existing value",
-    "kv/types/string/GrowingString.ts",
+    "base/bytes/GrowingString.ts",
     "  room.set(part, value.length)\n",
     "  room.set(part)\n"
   ),

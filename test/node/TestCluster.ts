@@ -79,7 +79,7 @@ export const make = (
     const random = Random.make(seed)
     const running = new Map<string, Running>()
     const fork = yield* FiberSet.makeRuntime()
-    const rest = (work: () => void) => void fork(Effect.delay(Effect.sync(work), STEP_MILLIS))
+    const restMillis = new Map<string, number>()
 
     const readBytes = limits.tailBytes ?? Infinity
 
@@ -93,6 +93,8 @@ export const make = (
         const founding = ids.includes(id) ? members : {}
         const folder = { clusterId: "0123456789abcdef", nodeId: id, members: founding }
         const storage = Layer.provide(WriteAheadLog.layer({ ...folder, readBytes }), disk)
+        const rest = (work: () => void) =>
+          void fork(Effect.delay(Effect.sync(work), restMillis.get(id) ?? STEP_MILLIS))
         const options = { ...NodeProgram.defaults, limits, rest, step: ShellContract.step }
         const layer = NodeProgram.layer(options).pipe(
           Layer.provide(Layer.merge(storage, MemoryNetwork.layer(hub, id))),
@@ -137,6 +139,8 @@ export const make = (
       /** Completes when the node has stopped. */
       stopped: (id: string) => node(id).stopped,
       hub,
+      /** By node: the pause after each step of a long script. */
+      restMillis,
       disks,
       /** While it is closed, syncs of the node's disk do not complete. */
       gate: (id: string) => gates.get(id)!,

@@ -34,7 +34,9 @@ const setClock = async (node: Node, isAhead: boolean) => {
   void node.program.signal("SIGUSR2")
   await until(async () => {
     const [seconds] = await send(node, "TIME") as Array<string>
-    return Number(seconds) > Date.now() / 1_000 + 3_600 === isAhead
+    const info = String(await send(node, "INFO"))
+    const ownSeconds = Number(seconds) + Number(/clock_error_seconds:(.*)/.exec(info)![1])
+    return ownSeconds > Date.now() / 1_000 + 3_600 === isAhead
   })
 }
 
@@ -64,6 +66,11 @@ describe("a clock that is a day ahead", () => {
     await send(n3, "SET", "session", "ann", "EX", "3600")
     await setClock(n3, true)
     await n3.program.said(/clock of this machine is 8640. s ahead of those of a majority/)
+    const [seconds] = await send(n3, "TIME") as Array<string>
+    expect(Math.abs(Number(seconds) - Date.now() / 1_000)).toBeLessThan(3_600)
+    expect((await run(`doctor ${at(n1)}`)).text).toMatch(
+      /clock of n3 is at least 86\d+\.\d s ahead/
+    )
     await send(n3, "SET", "lock", "mine", "PX", "50")
     expect(await send(n3, "RAFT", "READ", "STALE", "GET", "session")).toBe("ann")
     await until(async () => await send(n1, "GET", "lock") === null)
@@ -198,4 +205,29 @@ it("a long script leaves a node ready, but not one that starts meanwhile", async
   await late.start()
   await late.program.said(/a script is running/)
   expect((await Http.get(late, "/readyz"))[0]).toBe(503)
+})
+
+describe("a mistaken FLUSHALL", () => {
+  const VALUE = "x".repeat(100_000)
+
+  it.each([10, 800])("of %i keys is taken back, although the cache is refilled", async (keys) => {
+    const [node] = (await Cluster.start({ size: 1 })).nodes as [Node]
+    const client = await node.connect()
+    const fill = async (prefix: string, count: number) => {
+      for (let at = 0; at < count; at++) await client.send("SET", `${prefix}${at % keys}`, VALUE)
+    }
+    await fill("old", keys)
+    await client.send("FLUSHALL")
+    await fill("new", 1_000)
+    await node.end("SIGTERM")
+    const { text } = await run(`wal inspect --data ${node.folder} --lines 5000000`)
+    const [entry] = /\d+(?=.*FLUSHALL)/.exec(
+      text.split("\n").find((line) => /FLUSHALL/.test(line))!
+    )!
+    const to = join(temporaryFolder(), "new")
+    const recover = `recover --data ${node.folder} --to ${to} --before ${entry} --force`
+    expect((await run(recover)).code).toBe(0)
+    expect((await run(`wal keys --data ${to}`)).text.match(/old\d+|new\d+/g)?.toSorted())
+      .toEqual(Array.from({ length: keys }, (_, at) => `old${at}`).toSorted())
+  })
 })

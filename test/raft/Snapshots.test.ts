@@ -7,7 +7,7 @@ import type { Action, SendChunk } from "../../src/raft/Action.js"
 import * as Configurations from "../../src/raft/Configuration.js"
 import * as Entries from "../../src/raft/Entry.js"
 import type { Index } from "../../src/raft/EntryId.js"
-import type { Event } from "../../src/raft/Event.js"
+import type { Event, SnapshotHold } from "../../src/raft/Event.js"
 import type { Message } from "../../src/raft/Message.js"
 import type { Snapshot } from "../../src/raft/snapshots/Snapshot.js"
 import * as Snapshots from "../../src/raft/snapshots/Snapshot.js"
@@ -94,6 +94,36 @@ const due = (): readonly [State, ReadonlyArray<Action>] =>
     receive("n2", heartbeat(1, 1, 3)),
     applied(3)
   )
+
+describe("a hold of snapshots", () => {
+  const held = (hold: Partial<SnapshotHold>, log = [1, 1, 1]) =>
+    run(follower({ log, limits }), receive("n2", heartbeat(1, 1, log.length)), {
+      _tag: "Applied",
+      index: log.length,
+      hold: { ticks: 3, logBytes: Infinity, isWantedAfter: false, ...hold }
+    })
+
+  it("postpones a snapshot that is due, until its time is up", () => {
+    const [state, actions] = held({})
+    equal([actions, actionsOf(state, tick(2))], [[], []])
+    equal(actionsOf(state, tick(3)), [take(1, 3)])
+  })
+
+  it("ends when the log has reached its size", () => {
+    equal(held({ logBytes: 1 })[1], [take(1, 3)])
+  })
+
+  it("causes a snapshot at its end only if it says so", () => {
+    equal(actionsOf(held({}, [1])[0], tick(3)), [])
+    equal(actionsOf(held({ isWantedAfter: true }, [1])[0], tick(3)), [take(1, 1)])
+  })
+
+  it("ends with a snapshot that was requested", () => {
+    const [state, actions] = run(held({ isWantedAfter: true })[0], want(7))
+    equal(actions, [take(1, 3)])
+    assert.isUndefined(run(state, taken(snapshot(1, 3)))[0].snapshots.hold)
+  })
+})
 
 describe("a snapshot", () => {
   it("is requested after a number of entries, one at a time", () => {

@@ -62,6 +62,8 @@ const STOPPING: Refusal = { _tag: "Refused", reason: "Stopping" }
 export interface Lease {
   /** Identifies the request in this process. */
   readonly number: number
+  /** Whether the write of the request has been answered. */
+  readonly isApplied: boolean
   /**
    * Succeeds with the fencing token when the lease is granted. Fails if the request is refused, and
    * is interrupted if the request is released first.
@@ -80,7 +82,6 @@ export type OnLost = (isLate: boolean) => void
 interface Own extends Lease {
   readonly ttlMillis: number
   readonly onLost: OnLost
-  /** Whether the write of the request has been answered. */
   isApplied: boolean
   /** What the last list of all requests has said of this one, while its write was unanswered. */
   listed?: { readonly index: number; readonly token: number | undefined }

@@ -7,6 +7,9 @@
  * Each write or deletion of the key ends the claim, and a value is stored only while its claim is
  * held. So a value that was read before an invalidation is never stored after it.
  *
+ * The callers of one process take turns. What one of them finds or computes also goes to those that
+ * asked before it began, so their wait does not grow with their number.
+ *
  * A caller that has waited for too long is overdue. One overdue caller of each process computes
  * beside the holder of the claim, and the others take whichever result comes first. After a
  * failure they all compute at once, or each would wait for the failures of all before it.
@@ -19,7 +22,7 @@ import * as Leases from "../../kv/leases/Leases.js"
 import type { Rejected } from "../Access.js"
 import { SLOW_REFRESH } from "../loading/Ports.js"
 import type { Mishap } from "../loading/Ports.js"
-import type { LeaseKeeper, Refusal } from "./LeaseKeeper.js"
+import type { Lease, LeaseKeeper, Refusal } from "./LeaseKeeper.js"
 import { LocalTurns } from "./LocalTurns.js"
 import type { Turn } from "./LocalTurns.js"
 
@@ -31,16 +34,15 @@ const HANG_MILLIS = 5_000
 
 const hangMillisOf = (maxWaitMillis: number): number => Math.max(maxWaitMillis, HANG_MILLIS)
 
-export interface Found<A> {
-  readonly value: A
-  /** False if the value may still be used, but a new one should be computed. */
-  readonly isFresh: boolean
-}
-
 export interface Computed<A> {
   readonly value: A
   /** The value as it is stored. */
   readonly text: string
+}
+
+export interface Found<A> extends Computed<A> {
+  /** False if the value may still be used, but a new one should be computed. */
+  readonly isFresh: boolean
 }
 
 export interface Work<A, E, R> {
@@ -61,6 +63,8 @@ export interface Work<A, E, R> {
   readonly decode: (text: string) => A
   /** How long a caller waits for another caller's result before it is overdue. */
   readonly maxWaitMillis: number
+  /** If the request for the claim gets no answer in this time, the caller does without it. */
+  readonly timeoutMillis?: number | undefined
 }
 
 export class SharedComputations {
@@ -125,6 +129,8 @@ export class SharedComputations {
       Effect.gen(this, function*() {
         const endsAtMillis = (yield* Clock.currentTimeMillis) + maxWaitMillis
         const begun = yield* before(endsAtMillis, turn.begins)
+        const shared = Option.getOrUndefined(begun)
+        if (shared !== undefined) return work.decode(shared)
         const found = Option.isNone(begun)
           ? Option.none()
           : yield* this.#claim(work, turn.leave, endsAtMillis)
@@ -178,8 +184,8 @@ export class SharedComputations {
           const claim = outcome.value
           // The wait for the claim was cancelled, for example by a deletion of the key.
           if (Either.isLeft(claim) && claim.left._tag === "Ended") return "Again"
-          const found = yield* work.look(true)
-          if (Option.isSome(found)) return Option.some(found.value.value)
+          const found = yield* this.#lookAgain(work)
+          if (Option.isSome(found)) return found
           if (Either.isLeft(claim) && claim.left._tag === "Rejected" && work.rejected) {
             return yield* Effect.fail(work.rejected(claim.left))
           }
@@ -191,10 +197,10 @@ export class SharedComputations {
     )
     return this.#orRelease(
       work.key,
-      Effect.gen(function*() {
+      Effect.gen(this, function*() {
         while (true) {
-          const found = yield* work.look(true)
-          if (Option.isSome(found)) return Option.some(found.value.value)
+          const found = yield* this.#lookAgain(work)
+          if (Option.isSome(found)) return found
           const result = yield* attempt
           if (result !== "Again") return result
         }
@@ -202,21 +208,28 @@ export class SharedComputations {
     )
   }
 
-  /**
-   * Computes the value, and passes it to the overdue callers, which would compute one after the
-   * other if it was not stored. A caller that has asked after the computation began does not get
-   * it, because that caller may have invalidated the key in between.
-   */
+  #lookAgain<A, E, R>(work: Work<A, E, R>): Effect.Effect<Option.Option<A>, E> {
+    return Effect.suspend(() => Effect.map(work.look(true), Option.map(this.#sharing(work))))
+  }
+
   #compute<A, E, R>(work: Work<A, E, R>, claim: number | undefined): Effect.Effect<A, E, R> {
+    return Effect.map(work.compute(claim), this.#sharing(work))
+  }
+
+  /**
+   * Returns a function that passes a result to the callers that wait now. One that asks later does
+   * not get it, because that caller may have invalidated the key in between.
+   */
+  #sharing<A, E, R>({ key }: Work<A, E, R>): (result: Computed<A>) => A {
     const arrived = this.#arrivals
-    return Effect.map(work.compute(claim), ({ text, value }) => {
-      this.#overdue.share(work.key, arrived, text)
+    return ({ text, value }) => {
+      for (const turns of [this.#waiting, this.#overdue]) turns.share(key, arrived, text)
       return value
-    })
+    }
   }
 
   #whileClaimed<A, E, R, B, E2, R2>(
-    { key }: Work<A, E, R>,
+    { key, timeoutMillis }: Work<A, E, R>,
     mode: Mode,
     onLost: () => void,
     use: (granted: Effect.Effect<number, Refusal>) => Effect.Effect<B, E2, R2>
@@ -224,7 +237,7 @@ export class SharedComputations {
     const wanted = { name: Leases.claimOf(key), ttlMillis: this.#claimMillis, permits: 1, mode }
     return Effect.acquireUseRelease(
       Effect.sync(() => this.#leases.take(wanted, onLost)),
-      ({ granted }) => use(Deferred.await(granted)),
+      (lease) => use(grantOf(lease, timeoutMillis)),
       (lease) => Effect.sync(() => this.#leases.release(lease))
     )
   }
@@ -261,6 +274,23 @@ export class SharedComputations {
       Effect.asVoid
     )
   }
+}
+
+const UNANSWERED: Refusal = {
+  _tag: "Failed",
+  message: "the cluster has not answered within the timeout of the call"
+}
+
+/** The time limit is for the answer to the request, not for the wait behind other processes. */
+const grantOf = (lease: Lease, timeoutMillis?: number): Effect.Effect<number, Refusal> => {
+  const granted = Deferred.await(lease.granted)
+  return timeoutMillis === undefined ? granted : Effect.flatMap(
+    Effect.timeoutOption(Effect.interruptible(granted), timeoutMillis),
+    Option.match({
+      onSome: Effect.succeed,
+      onNone: () => lease.isApplied ? granted : Effect.fail(UNANSWERED)
+    })
+  )
 }
 
 /** Waits until `endsAtMillis` at most, if that is given. Returns `None` if the time is up. */

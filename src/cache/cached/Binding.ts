@@ -10,9 +10,7 @@ import type { Wanted } from "../../access/loading/Loader.js"
 import type { Cluster, Definition, Load } from "../../access/loading/Ports.js"
 import type * as Direct from "../../api/Direct.js"
 import type { Meter } from "../../api/Loading.js"
-import { MALFORMED } from "../../kv/clients/Submission.js"
 import * as Key from "../../kv/Key.js"
-import { NOT_UNDERSTOOD } from "../../kv/Request.js"
 import * as AsyncContext from "../../live/AsyncContext.js"
 import type { ReadMode } from "../../node/Node.js"
 import * as Arguments from "../Arguments.js"
@@ -55,7 +53,7 @@ const refusalOf = (error: WriteError): Effect.Effect<false, ReadError> => {
   if (error._tag === "UnknownOutcome") {
     return CacheError.unavailable({ reason: "NoLeader", message })
   }
-  return [MALFORMED, NOT_UNDERSTOOD].includes(`ERR ${message}`) ? Arguments.invalid(TOO_OLD) : error
+  return error.reason === "NotUnderstood" ? Arguments.invalid(TOO_OLD) : error
 }
 
 const late = (): ReadError =>

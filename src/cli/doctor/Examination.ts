@@ -57,11 +57,14 @@ export const infoAt = (at: Address) =>
       [...String(reply).matchAll(/^([^#:\s]+):(.*)$/gm)].map(([, name, value]) => [name, value])
     ))
 
-const clockOffsetAt = (at: Address) =>
+/** From 0.5.0 on, TIME gives the majority's time if that has overruled the node's clock. */
+const clockOffsetAt = (at: Address, info: Info) =>
   Effect.gen(function*() {
+    const isOwn = info["raftcache_version"]?.startsWith("0.4.") === true
+    const errorSeconds = isOwn ? 0 : Number(info["clock_error_seconds"] ?? 0)
     const before = Date.now()
     const [seconds, micros] = (yield* ask(at, ["TIME"])) as ReadonlyArray<string>
-    const millis = Number(seconds) * 1000 + Number(micros) / 1000
+    const millis = (Number(seconds) + errorSeconds) * 1000 + Number(micros) / 1000
     return { min: millis - Date.now(), max: millis - before }
   })
 
@@ -86,7 +89,7 @@ const reportAt = (at: Address) =>
       unconnected: members.every((member) => "connected" in member)
         ? members.filter(({ connected }) => connected === 0).map(({ id }) => String(id))
         : undefined,
-      clockOffset: yield* clockOffsetAt(at),
+      clockOffset: yield* clockOffsetAt(at, info),
       readFailure: FigureChecks.hasLongScript(info) ? undefined : readFailure
     } satisfies Report
   })

@@ -4,6 +4,7 @@
  */
 import type { Draw } from "../../kv/PseudoRandom.js"
 import type { ClientNetwork } from "../../service/ClientNetwork.js"
+import * as ErrorReason from "../../wire/ErrorReason.js"
 import { Connection } from "./Connection.js"
 
 /** Two tries are between this and twice this apart, so that not all clients come at once. */
@@ -42,7 +43,8 @@ export class Homing {
       // Only a node that is current answers, and only one with `Resume` understands.
       probe.ask({ _tag: "Track", keys: [], purpose: "Peek" }, (told) => {
         probe.close()
-        const isDenied = told._tag === "Rejected" && told.message.startsWith("NOPERM")
+        const isDenied = told._tag === "Rejected" &&
+          ErrorReason.isForbidden(ErrorReason.of(told.message))
         if (told._tag === "Result" || isDenied) move(home)
       })
     })

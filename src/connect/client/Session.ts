@@ -7,6 +7,7 @@ import type { Access, Answer, Failure, Unserved } from "../../access/Access.js"
 import * as ClientCommand from "../../kv/clients/ClientCommand.js"
 import * as LeaseCommand from "../../kv/leases/LeaseCommand.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import { tooLarge } from "../../kv/replies/ErrorTexts.js"
 import type { ReadMode } from "../../node/Node.js"
 import type { LinkFailure } from "../../service/ClientNetwork.js"
 import { REQUEST_LIMIT_BYTES } from "../Protocol.js"
@@ -37,8 +38,10 @@ const LENGTH_BYTES = 4
 
 const TOO_LONG: Failure = {
   _tag: "Rejected",
-  message: `ERR the request is longer than ${REQUEST_LIMIT_BYTES - FRAME_BYTES} bytes. ` +
-    "Send less at once"
+  message: tooLarge(
+    "request is longer",
+    `${REQUEST_LIMIT_BYTES - FRAME_BYTES} bytes. Send less at once`
+  )
 }
 
 type Contents = ReadonlyArray<{ readonly length: number }>

@@ -16,6 +16,7 @@ import * as CommandTable from "../../kv/CommandTable.js"
 import * as Key from "../../kv/Key.js"
 import * as Levels from "../../kv/Levels.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import { tooLarge } from "../../kv/replies/ErrorTexts.js"
 import { ReplyEncoder } from "../../kv/replies/ReplyEncoder.js"
 import { needsReads } from "../../kv/store/MemoryPolicy.js"
 import type { Store } from "../../kv/store/Store.js"
@@ -83,7 +84,7 @@ const NAME_TOO_LONG = Protocol.rejected(
 )
 
 const REPLY_TOO_LONG = Protocol.rejected(
-  `ERR the reply is longer than ${Protocol.REPLY_LIMIT_BYTES} bytes. Read less at once`
+  tooLarge("reply is longer", `${Protocol.REPLY_LIMIT_BYTES} bytes. Read less at once`)
 )
 
 const NO_USE = Protocol.rejected("ERR the eviction policy of this node does not depend on reads")

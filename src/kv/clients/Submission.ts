@@ -10,6 +10,7 @@ import * as CommandTable from "../CommandTable.js"
 import * as Key from "../Key.js"
 import type { EndClaims, RenewLeases, TakeLease } from "../leases/LeaseCommand.js"
 import { STAMP_BYTES } from "../leases/Tags.js"
+import { MALFORMED, tooLarge } from "../replies/ErrorTexts.js"
 import * as ClientCommand from "./ClientCommand.js"
 import type { CloseClient, Once, OpenClient } from "./ClientCommand.js"
 
@@ -37,13 +38,12 @@ export interface Submission {
   readonly scripts: ReadonlyArray<Command.Words>
 }
 
-export const MALFORMED = "ERR the submitted command is malformed, or not one that a client may " +
-  "send. Use connect() of the same version as the server"
-
 const ARGUMENT_TOO_LONG = `ERR an argument is longer than ${Command.VALUE_LIMIT_BYTES} bytes`
 
-const TOO_MANY_ARGUMENTS = `ERR the request has more than ${ARGUMENTS_LIMIT} arguments. ` +
-  "Write fewer keys at once"
+const TOO_MANY_ARGUMENTS = tooLarge(
+  "request has more",
+  `${ARGUMENTS_LIMIT} arguments. Write fewer keys at once`
+)
 
 const BAD_IDLE_TIME = `ERR the idle time must be from ${ClientCommand.LEAST_IDLE_MILLIS} to ` +
   `${ClientCommand.MOST_IDLE_MILLIS} milliseconds`

@@ -14,13 +14,19 @@ import { compareBytes } from "../values/Leaf.js"
 import type { Collection, CollectionType } from "../values/Value.js"
 import * as CommandCost from "./CommandCost.js"
 import type { Description, Group, ReplyTypes } from "./Description.js"
-import type { EntryBudget } from "./EntryBudget.js"
 import type * as Growth from "./Growth.js"
 import type { Keys } from "./KeyPositions.js"
 import type * as LargeWrites from "./LargeWrites.js"
 import type { ScriptBudget } from "./ScriptBudget.js"
 import * as Syntax from "./Syntax.js"
 import type { Waits } from "./Wait.js"
+
+/** What a command sees of the limits of its entry (EntryBudget.ts). */
+export interface Budget extends Growth.Room {
+  /** The error of the first limit that the entry has exceeded (`Levels.WHOLE_TRANSACTIONS`). */
+  readonly exceeded: string | undefined
+  exceed(error: string): void
+}
 
 export interface Context {
   /** The database that the request has selected. */
@@ -50,7 +56,7 @@ export interface Context {
   /** Present if the command is a request of a log entry. */
   readonly scripts?: ScriptBudget
   /** Present while an entry is applied, but not for its reads, which one node may do later. */
-  readonly budget?: EntryBudget | undefined
+  readonly budget?: Budget | undefined
   /** Whether a script has called the command. */
   readonly isScripted?: boolean
   /** For the call of a script: the subscribers that its entry states (Audiences.ts). */
@@ -110,8 +116,6 @@ export const INT_OUT_OF_RANGE =
 export const NOT_A_FLOAT = "ERR value is not a valid float"
 export const WRONG_TYPE = "WRONGTYPE Operation against a key holding the wrong kind of value"
 export const OVERFLOW = "ERR increment or decrement would overflow"
-/** Reply to a write that is refused because of `Store.limitBytes`, as in Redis. */
-export const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'."
 export const INFINITE = "ERR increment would produce NaN or Infinity"
 
 /**

@@ -9,9 +9,10 @@
  */
 import type { Words } from "../Command.js"
 import * as Levels from "../Levels.js"
+import { OUT_OF_MEMORY } from "../replies/ErrorTexts.js"
 import type { Database } from "../store/Database.js"
-import { keyAt, OUT_OF_MEMORY } from "./DataCommand.js"
-import type { DataCommand } from "./DataCommand.js"
+import { keyAt } from "./DataCommand.js"
+import type { Budget, DataCommand } from "./DataCommand.js"
 import * as Growth from "./Growth.js"
 import { indexesOf } from "./KeyPositions.js"
 import type * as LargeWrites from "./LargeWrites.js"
@@ -56,11 +57,9 @@ const writeOf = (
   return { store, words, keys, bytes }
 }
 
-export class EntryBudget {
+export class EntryBudget implements Budget {
   readonly scripts = new ScriptBudget()
-  /** The error of the first limit that the entry has exceeded (`Levels.WHOLE_TRANSACTIONS`). */
   exceeded: string | undefined
-  /** The largest result that the current command may store (`Growth.outgrows`). */
   resultBytes = Infinity
   #featureLevel = 0
   #lookedBytes = 0

@@ -6,7 +6,6 @@
 import * as Levels from "../Levels.js"
 import type { Database } from "../store/Database.js"
 import { ofKey } from "./CommandCost.js"
-import type { Context } from "./DataCommand.js"
 import { sizeOf } from "./LargeWrites.js"
 import type { LargeWrite } from "./LargeWrites.js"
 
@@ -32,9 +31,16 @@ export const visitedItems: Estimate = ({ bytes, keys, store }) =>
 export const isMeasured = ({ featureLevel }: Database, estimate: Estimate | undefined): boolean =>
   estimate === visitedItems && featureLevel >= Levels.MEASURED_RESULTS
 
+export interface Room {
+  /** The largest result that the current command may store. */
+  readonly resultBytes: number
+}
+
 /** Whether a result of this size must be refused. Ask while it is built, to build no more. */
-export const outgrows = ({ budget }: Context, sizeBytes: number): boolean =>
-  budget !== undefined && sizeBytes > budget.resultBytes
+export const outgrows = (
+  { budget }: { readonly budget?: Room | undefined },
+  sizeBytes: number
+): boolean => budget !== undefined && sizeBytes > budget.resultBytes
 
 export const isLimited = ({ featureLevel, shared }: Database): boolean =>
   featureLevel >= Levels.LIMITED_GROWTH && shared.limitBytes > 0

@@ -4,6 +4,7 @@
  */
 import * as Command from "../Command.js"
 import * as Key from "../Key.js"
+import { tooLarge } from "../replies/ErrorTexts.js"
 import type { DataCommand } from "./DataCommand.js"
 import { indexesOf } from "./KeyPositions.js"
 import type { KeyPositions } from "./KeyPositions.js"
@@ -12,8 +13,10 @@ type Logged = KeyPositions & Pick<DataCommand, "reword">
 
 export const KEY_TOO_LONG = `ERR the key is longer than ${Key.LIMIT_BYTES} bytes. Use a shorter one`
 
-export const COMMAND_TOO_LONG = `ERR the command is longer than ${Command.LIMIT_BYTES} bytes. ` +
-  "Write fewer keys at once"
+export const COMMAND_TOO_LONG = tooLarge(
+  "command is longer",
+  `${Command.LIMIT_BYTES} bytes. Write fewer keys at once`
+)
 
 /** Returns the words that `command` is applied with, or the error to reply. */
 export const wordsOf = (command: Logged, words: Command.Words): Command.Words | string => {

@@ -15,7 +15,6 @@ import {
   matches,
   NOT_AN_INTEGER,
   ofLimit,
-  OUT_OF_MEMORY,
   OVERWRITES,
   SYNTAX_ERROR
 } from "../commands/DataCommand.js"
@@ -23,6 +22,7 @@ import type { Context, DataCommand } from "../commands/DataCommand.js"
 import * as ExpiryOptions from "../commands/ExpiryOptions.js"
 import * as LargeWrites from "../commands/LargeWrites.js"
 import * as Levels from "../Levels.js"
+import { OUT_OF_MEMORY } from "../replies/ErrorTexts.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
 import * as Usage from "../store/Usage.js"
 import { Hash } from "../types/hash/Hash.js"

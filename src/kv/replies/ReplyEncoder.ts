@@ -12,10 +12,8 @@ import * as Steps from "../../base/Steps.js"
 import { endAll, VIEW_BYTES } from "./DeferredReply.js"
 import type { DeferredRead, DeferredReply } from "./DeferredReply.js"
 import * as EncodedReply from "./EncodedReply.js"
+import { DROPPED } from "./ErrorTexts.js"
 import type { Reply } from "./Reply.js"
-
-export const DROPPED = "ERR the request was executed, but its reply needs more memory than this " +
-  "node has for it, and was dropped. Ask for less at once"
 
 const dropped = EncodedReply.error(DROPPED)
 

@@ -11,8 +11,9 @@ import * as EncodedRights from "../acl/EncodedRights.js"
 import * as Permissions from "../acl/Permissions.js"
 import * as Command from "../Command.js"
 import type { Words } from "../Command.js"
-import { fitsAt, ofLimit, OUT_OF_MEMORY, quotable } from "../commands/DataCommand.js"
+import { fitsAt, ofLimit, quotable } from "../commands/DataCommand.js"
 import type { Context, DataCommand } from "../commands/DataCommand.js"
+import * as EditSeries from "../commands/EditSeries.js"
 import { WRITES_TOO_MUCH } from "../commands/EntryBudget.js"
 import * as LoggedRequest from "../commands/LoggedRequest.js"
 import * as Selection from "../commands/Selection.js"
@@ -21,6 +22,7 @@ import { Exhausted } from "../lua/Errors.js"
 import type { Meter } from "../lua/Meter.js"
 import type { Value } from "../lua/Value.js"
 import * as PseudoRandom from "../PseudoRandom.js"
+import { OUT_OF_MEMORY } from "../replies/ErrorTexts.js"
 import { allocate } from "../values/Leaf.js"
 import * as NodeCommands from "./NodeCommands.js"
 import { ReplyToValue } from "./ReplyToValue.js"
@@ -121,7 +123,7 @@ export class Caller {
     // As in Redis, a script that has begun to write can finish.
     if (command.flags.includes("write")) this.#isFull = false
     this.hasWritten ||= command.kind === "Write"
-    store.edited.before(command, words, featureLevel)
+    EditSeries.endBefore(command, words, store)
     if (command === Selection.SELECT) this.#database = Selection.selectedBy(words, store) ?? store
     return command.run(words, {
       store,

@@ -13,7 +13,6 @@ import {
   keyAt,
   lookUp,
   ofLimit,
-  OUT_OF_MEMORY,
   OVERWRITES,
   READS_VALUE,
   WRONG_TYPE
@@ -24,6 +23,7 @@ import * as Growth from "../commands/Growth.js"
 import type * as LargeWrites from "../commands/LargeWrites.js"
 import type { Key } from "../Key.js"
 import * as Levels from "../Levels.js"
+import { OUT_OF_MEMORY } from "../replies/ErrorTexts.js"
 import { tooLong } from "../replies/Reply.js"
 import { lists } from "../types/list/Lists.js"
 import { MemberSet } from "../values/Members.js"

@@ -7,15 +7,11 @@
  * node may reuse a copy while another must copy again. But a log entry must have the same cost on
  * all nodes (commands/CommandCost.ts). So each log entry is charged for a new copy.
  */
+import * as GrowingString from "../../base/bytes/GrowingString.js"
 import type { Words } from "../Command.js"
-import type { KeyPositions } from "../commands/KeyPositions.js"
-import { indexesOf, namesKeys } from "../commands/KeyPositions.js"
 import * as Key from "../Key.js"
 import * as Levels from "../Levels.js"
-import * as GrowingString from "../types/string/GrowingString.js"
 import { allocate } from "../values/Leaf.js"
-
-type Naming = KeyPositions & { readonly edits?: boolean; readonly sparesEdits?: boolean }
 
 export class EditedStrings {
   /** The string copies made by the current log entry. This map is the same on all nodes. */
@@ -55,9 +51,9 @@ export class EditedStrings {
   }
 
   /**
-   * Returns the bytes for an edit that does not fit into a copy of this log entry. Reuses the copy of
-   * an earlier log entry if that copy is unread and has at least `leastBytes`. Otherwise pads the
-   * entry's copy with zeros to `leastBytes`, or a new copy of `held`, the key's value.
+   * Returns the bytes for an edit that does not fit into a copy of this log entry. Reuses the copy
+   * of an earlier log entry if that copy is unread and has at least `leastBytes`. Otherwise pads
+   * the entry's copy with zeros to `leastBytes`, or a new copy of `held`, the key's value.
    */
   toEdit(key: Key.Key, held: unknown, leastBytes: number): Uint8Array {
     const earlier = longEnough(this.#long.get(key), leastBytes)
@@ -79,18 +75,14 @@ export class EditedStrings {
     if (this.#long.size > 0) this.#long.delete(key)
   }
 
-  /**
-   * Called before each command of an entry. One that does not edit strings may read its keys, so
-   * the next edit of such a key counts as copying the string again. This keeps the cost of a log
-   * entry predictable.
-   */
-  before(command: Naming, words: Words, featureLevel: number): void {
-    if (this.#ofEntry.size === 0 || command.edits === true) return
-    const isLasting = featureLevel >= Levels.LASTING_EDITS
-    if (isLasting && command.sparesEdits === true) return
-    if (!namesKeys(command)) return this.#ofEntry.clear()
-    const named = isLasting ? indexesOf(command, words).map((at) => words[at]!) : words
-    for (const word of named) this.#ofEntry.delete(Key.fromBytes(word))
+  /** Whether the current log entry has copied no string. */
+  get isEmpty(): boolean {
+    return this.#ofEntry.size === 0
+  }
+
+  /** Makes the next edit of each of these keys count as a copy. */
+  endEdits(keys: Words): void {
+    for (const key of keys) this.#ofEntry.delete(Key.fromBytes(key))
   }
 
   forgetAll(): void {

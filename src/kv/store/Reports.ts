@@ -9,6 +9,7 @@ import * as Tags from "../leases/Tags.js"
 import * as Levels from "../Levels.js"
 import type { Type } from "../types/Types.js"
 import type { ChangeHistory } from "./ChangeHistory.js"
+import type { Drops } from "./Drops.js"
 import type { Class, Listener, Message, Observer, Removal } from "./Events.js"
 import type { MessageHistory } from "./MessageHistory.js"
 import type { Undo } from "./Undo.js"
@@ -24,6 +25,7 @@ export interface Audience {
   readonly history: ChangeHistory | undefined
   readonly messages: MessageHistory
   readonly leases: Leases
+  readonly drops: Drops
   keyChanges: number
 }
 
@@ -113,6 +115,7 @@ export class Reports {
   flushed(): void {
     this.#make(() => {
       this.#claims()?.endClaims()
+      this.#database.shared.drops.isFlushed = true
       this.#cleared()
     })
   }

@@ -24,6 +24,7 @@ import * as Size from "../values/Size.js"
 import type { ChangeHistory } from "./ChangeHistory.js"
 import { Database, FurtherDatabase } from "./Database.js"
 import type { Shared } from "./Database.js"
+import { Drops } from "./Drops.js"
 import type { Listener, Observer } from "./Events.js"
 import * as Expiry from "./Expiry.js"
 import { HitCounts } from "./HitCounts.js"
@@ -93,6 +94,7 @@ export class Store extends Database implements Shared {
   keyChanges = 0
   /** The highest `usedBytes` before any log entry that this node has applied. */
   peakBytes = 0
+  readonly drops = new Drops()
   /** The work of the scripts of the log entry that was applied last. */
   lastWorkBytes = 0
   readonly trials = new Trials()

@@ -5,6 +5,7 @@
 import { Effect, Layer } from "effect"
 import { Cache } from "../../access/Cache.js"
 import type { Store } from "../../kv/store/Store.js"
+import * as MachineMemory from "./MachineMemory.js"
 
 const POLL_MILLIS = 1_000
 
@@ -17,7 +18,8 @@ const warningOf = (store: Store): string | undefined => {
   const { memory: { heapLimitBytes = Infinity, limitBytes }, shares: { keysBytes } } = store
   if (store.usedBytes > NEARLY * keysBytes && (limitBytes === 0 || limitBytes > keysBytes)) {
     return `the keys are reaching the ${keysBytes} bytes that fit the memory of this machine or ` +
-      `container. ${EFFECT}. Give all nodes more memory, or set a lower --max-memory`
+      `container. ${EFFECT}. Give all nodes more memory, set a lower --max-memory, or ` +
+      `correct the size of the memory with ${MachineMemory.OPTION}`
   }
   if (store.total("heapBytes") <= NEARLY * heapLimitBytes) return undefined
   return `the keys are reaching what fits the JavaScript heap. ${EFFECT}. Raise the heap's limit ` +

@@ -23,12 +23,13 @@ const POLL_MILLIS = 1_000
  * With a heap of up to twice the live data, garbage collection takes a few percent of the time.
  * V8's own setting allows four times the live data, which would take a larger machine.
  */
-export const collectEarly: Effect.Effect<never> = Effect.gen(function*() {
-  const hasRoom = Heap.machineBytes() >= ROOMY_MACHINE_BYTES
-  for (let inForce = 0;; yield* Effect.sleep(POLL_MILLIS)) {
-    const mayGrow = hasRoom && Heap.oldBytes() < SMALL_HEAP_BYTES
-    const percent = mayGrow ? DEFAULT_GROWTH_PERCENT : GROWTH_PERCENT
-    if (percent !== inForce) setFlagsFromString(`--heap-growing-percent=${percent}`)
-    inForce = percent
-  }
-})
+export const collectEarly = (machineBytes: number): Effect.Effect<never> =>
+  Effect.gen(function*() {
+    const hasRoom = machineBytes >= ROOMY_MACHINE_BYTES
+    for (let inForce = 0;; yield* Effect.sleep(POLL_MILLIS)) {
+      const mayGrow = hasRoom && Heap.oldBytes() < SMALL_HEAP_BYTES
+      const percent = mayGrow ? DEFAULT_GROWTH_PERCENT : GROWTH_PERCENT
+      if (percent !== inForce) setFlagsFromString(`--heap-growing-percent=${percent}`)
+      inForce = percent
+    }
+  })

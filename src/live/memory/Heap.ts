@@ -1,6 +1,5 @@
-/** Measures the JavaScript heap and the machine. */
-import { totalmem } from "node:os"
-import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8"
+/** Measures the JavaScript heap. */
+import * as Measurements from "../Measurements.js"
 import * as Runtime from "../Runtime.js"
 
 export interface Statistics {
@@ -10,19 +9,14 @@ export interface Statistics {
   readonly externalBytes: number
 }
 
-export const machineBytes = (): number =>
-  Math.min(totalmem(), process.constrainedMemory() || Infinity)
-
-export const processBytes = (): number => process.memoryUsage.rss()
-
 /** Bun's heap has no limit, and its `getHeapStatistics` visits every object. */
 const ofBun = (): Statistics => {
-  const { external, heapUsed } = process.memoryUsage()
-  return { usedBytes: heapUsed, limitBytes: machineBytes(), externalBytes: external }
+  const { external, heapUsed } = Measurements.memoryUsage()
+  return { usedBytes: heapUsed, limitBytes: Infinity, externalBytes: external }
 }
 
 const ofV8 = (): Statistics => {
-  const { external_memory, heap_size_limit, used_heap_size } = getHeapStatistics()
+  const { external_memory, heap_size_limit, used_heap_size } = Measurements.heap()
   return { usedBytes: used_heap_size, limitBytes: heap_size_limit, externalBytes: external_memory }
 }
 
@@ -30,7 +24,7 @@ export const statistics = Runtime.other === "Bun" ? ofBun : ofV8
 
 /** The heap in use without the nursery, which is mostly garbage. Only Node.js tells them apart. */
 export const oldBytes = (): number => {
-  const spaces = Runtime.other === undefined ? getHeapSpaceStatistics() : []
+  const spaces = Runtime.other === undefined ? Measurements.heapSpaces() : []
   const young = spaces.find(({ space_name }) => space_name === "new_space")
   return statistics().usedBytes - (young?.space_used_size ?? 0)
 }

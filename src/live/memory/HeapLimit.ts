@@ -15,7 +15,9 @@ import * as MemoryShares from "../../base/MemoryShares.js"
 import * as Layout from "../../kv/memory/Layout.js"
 import { defaultLimits } from "../../raft/State.js"
 import type { Limits } from "../../raft/State.js"
+import * as Measurements from "../Measurements.js"
 import * as Heap from "./Heap.js"
+import * as MachineMemory from "./MachineMemory.js"
 import * as ScriptMemory from "./ScriptMemory.js"
 
 const MIB = 1024 * 1024
@@ -37,23 +39,28 @@ const USABLE_FRACTION = 0.85
 /** Size of the heap that a node without any data uses. */
 const PROGRAM_BYTES = 15 * MIB
 
-/** The heap limit without the young generation: the value that `--max-old-space-size` sets. */
-export const sizeBytes = (): number =>
-  oldGenerationBytes(
-    Heap.statistics().limitBytes,
+/**
+ * The heap limit without the young generation: the value that `--max-old-space-size` sets. A heap
+ * without a limit can fill the machine.
+ */
+export const sizeBytes = (machineBytes: number): number => {
+  const { limitBytes } = Heap.statistics()
+  return oldGenerationBytes(
+    limitBytes < Measurements.UNLIMITED_BYTES ? limitBytes : machineBytes,
     [process.env.NODE_OPTIONS, ...process.execArgv].join(" "),
     resourceLimits?.maxYoungGenerationSizeMb
   )
+}
 
-/** The shares of this process. */
-export const shares = (): MemoryShares.Shares =>
-  MemoryShares.of({ heapBytes: sizeBytes(), machineBytes: Heap.machineBytes() })
+/** The shares of this process. `givenBytes` is the option `machineMemoryBytes`. */
+export const shares = (givenBytes?: number): MemoryShares.Shares => {
+  const { bytes: machineBytes } = MachineMemory.of(givenBytes)
+  return MemoryShares.of({ heapBytes: sizeBytes(machineBytes), machineBytes })
+}
 
 /** Makes a measure of the fraction in use of the heap or of the machine, whichever is greater. */
-export const fullness = (): () => number => {
-  const [heapBytes, machineBytes] = [sizeBytes(), Heap.machineBytes()]
-  return () => Math.max(Heap.oldBytes() / heapBytes, Heap.processBytes() / machineBytes)
-}
+export const fullness = ({ heapBytes, machineBytes }: MemoryShares.Sizes) => (): number =>
+  Math.max(Heap.oldBytes() / heapBytes, Measurements.processBytes() / machineBytes)
 
 /**
  * The old generation's part of the heap limit. It is exact if the `flags` of Node.js set it, or in
@@ -90,7 +97,8 @@ export const warningFor = (limitBytes: number, keysBytes: number): string | unde
   if (limitBytes > keysBytes) {
     return `maxmemory is ${limitBytes} bytes, but the machine has memory for only ${keysBytes} ` +
       "bytes of keys. At that size, the node evicts keys or refuses writes. Set a lower limit, " +
-      "or give the machine or container more memory"
+      "give the machine or container more memory, or correct its size with " +
+      MachineMemory.OPTION
   }
   const { capacityBytes } = Layout.standard
   if (limitBytes <= capacityBytes) return undefined
@@ -121,7 +129,7 @@ const observe = (collected: () => void) =>
 export const layer: Layer.Layer<never, never, Cache> = Layer.scopedDiscard(
   Effect.gen(function*() {
     const store = yield* Cache
-    const heapBytes = sizeBytes()
+    const { heapBytes, machineBytes } = store.shares
     const setLimit = (othersBytes: number): void => {
       store.memory = { ...store.memory, heapLimitBytes: keysLimit(heapBytes, othersBytes) }
     }
@@ -131,7 +139,7 @@ export const layer: Layer.Layer<never, never, Cache> = Layer.scopedDiscard(
     const { collect, measure } = ScriptMemory
     const guard = ScriptMemory.guards({
       heapLimitBytes: heapBytes,
-      machineBytes: Heap.machineBytes(),
+      machineBytes,
       collect,
       measure
     })

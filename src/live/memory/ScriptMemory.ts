@@ -5,6 +5,7 @@
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
 import type { MemoryGuard } from "../../kv/scripts/Trial.js"
+import * as Measurements from "../Measurements.js"
 import * as SystemTime from "../SystemTime.js"
 import * as Heap from "./Heap.js"
 
@@ -97,7 +98,7 @@ export const measure = (): Usage => {
   const { externalBytes: outsideBytes, usedBytes: heapBytes } = Heap.statistics()
   const now = SystemTime.monotonicMillis()
   if (now >= resident.untilMillis) {
-    resident = { bytes: Heap.processBytes(), untilMillis: now + RESIDENT_MILLIS }
+    resident = { bytes: Measurements.processBytes(), untilMillis: now + RESIDENT_MILLIS }
   }
   return { heapBytes, outsideBytes, processBytes: resident.bytes }
 }

@@ -3,10 +3,10 @@
  * Redis, and in the section "Raft" those of RedisRaft.
  */
 import { statfsSync } from "node:fs"
-import { totalmem } from "node:os"
 import type { Store } from "../../kv/store/Store.js"
 import type { Meters } from "../../node/Meters.js"
 import type { MemberStatus, Status } from "../../node/Node.js"
+import * as Measurements from "../Measurements.js"
 import { VERSION } from "../Version.js"
 import * as CheckFigures from "./CheckFigures.js"
 import { counter, decimals, gauge, group, histogram, text } from "./Figure.js"
@@ -68,7 +68,7 @@ const memory: Rows = [
     "used_memory_rss",
     "memory_rss_bytes",
     "Memory of the whole process.",
-    () => process.memoryUsage.rss()
+    Measurements.processBytes
   ),
   ...size(
     "used_memory_peak",
@@ -76,7 +76,12 @@ const memory: Rows = [
     "Largest size of the keys since the start.",
     ({ store }) => Math.max(store.peakBytes, store.usedBytes)
   ),
-  ...size("total_system_memory", "system_memory_bytes", "Memory of the machine.", () => totalmem()),
+  ...size(
+    "total_system_memory",
+    "system_memory_bytes",
+    "Memory of the machine.",
+    Measurements.systemBytes
+  ),
   gauge(
     "allocator_allocated",
     "",
@@ -95,7 +100,7 @@ const memory: Rows = [
     "mem_fragmentation_ratio",
     "",
     "`used_memory_rss` divided by `used_memory`: high with few keys, 0 with none.",
-    ({ store: { usedBytes } }) => usedBytes === 0 ? 0 : process.memoryUsage.rss() / usedBytes,
+    ({ store: { usedBytes } }) => usedBytes === 0 ? 0 : Measurements.processBytes() / usedBytes,
     decimals(2)
   ),
   ...size(
@@ -411,14 +416,14 @@ export const table: Table<Source> = {
       "used_cpu_sys",
       "cpu_system_seconds_total",
       "Processor time of the process in the kernel.",
-      () => process.cpuUsage().system / 1e6,
+      () => Measurements.cpuUsage().system / 1e6,
       decimals(6)
     ),
     counter(
       "used_cpu_user",
       "cpu_user_seconds_total",
       "Processor time of the process outside the kernel.",
-      () => process.cpuUsage().user / 1e6,
+      () => Measurements.cpuUsage().user / 1e6,
       decimals(6)
     ),
     histogram(

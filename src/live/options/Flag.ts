@@ -35,6 +35,8 @@ export interface Flag<A> extends Syntax<A> {
   /** Describes the default in words, such as "one a core". */
   readonly otherwise?: string
   readonly isRequired?: true
+  /** If present, the flag is refused with this advice if it is given more than once. */
+  readonly ifRepeated?: string
   /** Only the environment variable exists, because other users can see a process's arguments. */
   readonly isSecret?: true
   /** Another command reads the variable differently, so a wrong value in it is ignored. */

@@ -243,6 +243,17 @@ export const table: Table<Checked> = {
         "policies of Redis evict keys, as do allkeys-lrfu and volatile-lrfu"
     }
   },
+  machineMemoryBytes: {
+    kind: Kinds.bytes,
+    ifWrong: "refuse",
+    flag: {
+      name: "machine-memory",
+      otherwise: "detected",
+      section: "memory",
+      help: "the memory that this process can use, if the node detects the size of its machine " +
+        "or container wrongly"
+    }
+  },
   scriptTimeLimit: {
     ...timeout(DEFAULT_TIME_LIMIT_MILLIS),
     only: OF_CACHES,

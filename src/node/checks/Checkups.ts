@@ -49,6 +49,7 @@ export class Checkups {
   }
 
   turn(state: State, core: CorePort): void {
+    this.#parts.time.voters = state.configuration.voters
     if (state.now < this.#dueAt) return
     this.#dueAt = state.now + Ticker.toTicks(INTERVAL_MILLIS)
     const { applying, clock, comparisons, featureLevels } = this.#parts
@@ -66,7 +67,7 @@ export class Checkups {
     if (!Configurations.isMember(configuration, from)) return
     if (message._tag === "ClockReading") {
       if (message.id !== this.#sent.id) return
-      return time.heard(from, message.millis, this.#sent.atMillis, configuration.voters)
+      return time.heard(from, message.millis, this.#sent.atMillis)
     }
     const millis = Math.max(0, Math.floor(clock.unsafeCurrentTimeMillis()))
     core.send(from, { _tag: "ClockReading", id: message.id, millis })

@@ -1,7 +1,8 @@
 /**
  * The time by which a node expires keys: that of its own clock, unless a majority of the voters
  * agrees on another one. The peers' clocks are carried forward by the monotonic clock, so a jump of
- * the wall clock is corrected from its first reading on.
+ * the wall clock is corrected from its first reading on. A clock that was overruled stays so until
+ * a majority agrees with it, however long that majority is missing.
  */
 import type { Clock } from "effect"
 import type { NodeId } from "../../raft/Event.js"
@@ -29,10 +30,12 @@ interface Reading {
 }
 
 export class ClusterClock {
+  voters: ReadonlyArray<NodeId> = []
   readonly #id: NodeId
   readonly #clock: Clock.Clock
   readonly #readings = new Map<NodeId, Reading>()
-  #voters: ReadonlyArray<NodeId> = []
+  /** While the clock is overruled: the last agreed time, minus the monotonic clock. */
+  #agreedOffsetMillis: number | undefined
   #errorMillis = 0
   /** The wall clock when that was computed. */
   #judgedAtMillis = -Infinity
@@ -50,29 +53,33 @@ export class ClusterClock {
   errorMillis(wallMillis: number = this.#clock.unsafeCurrentTimeMillis()): number {
     if (Math.abs(wallMillis - this.#judgedAtMillis) >= GRAIN_MILLIS) {
       this.#judgedAtMillis = wallMillis
-      const errorMillis = wallMillis - (this.#agreedMillis(wallMillis) ?? wallMillis)
-      this.#errorMillis = Math.abs(errorMillis) > TOLERANCE_MILLIS ? errorMillis : 0
+      const isFar = (millis: number): boolean => Math.abs(wallMillis - millis) > TOLERANCE_MILLIS
+      const nowMillis = Ticker.monotonicMillis(this.#clock)
+      const agreedMillis = this.#agreedMillis(wallMillis, nowMillis)
+      if (agreedMillis !== undefined) {
+        this.#agreedOffsetMillis = isFar(agreedMillis) ? agreedMillis - nowMillis : undefined
+      }
+      const usedMillis = nowMillis + (this.#agreedOffsetMillis ?? wallMillis - nowMillis)
+      this.#errorMillis = isFar(usedMillis) ? wallMillis - usedMillis : 0
     }
     return this.#errorMillis
   }
 
   /** Records the clock of `peer`, which was asked for at `askedAtMillis` of the monotonic clock. */
-  heard(peer: NodeId, millis: number, askedAtMillis: number, voters: ReadonlyArray<NodeId>): void {
+  heard(peer: NodeId, millis: number, askedAtMillis: number): void {
     const atMillis = Ticker.monotonicMillis(this.#clock)
     if (atMillis - askedAtMillis > ROUND_TRIP_LIMIT_MILLIS) return
     this.#readings.set(peer, { millis, atMillis })
-    this.#voters = voters
     this.#judgedAtMillis = -Infinity
   }
 
-  #agreedMillis(wallMillis: number): number | undefined {
-    const nowMillis = Ticker.monotonicMillis(this.#clock)
-    const times = this.#voters.flatMap((id) => {
+  #agreedMillis(wallMillis: number, nowMillis: number): number | undefined {
+    const times = this.voters.flatMap((id) => {
       if (id === this.#id) return [wallMillis]
       const { atMillis = -Infinity, millis = 0 } = this.#readings.get(id) ?? {}
       return nowMillis - atMillis > READING_MILLIS ? [] : [millis + nowMillis - atMillis]
     }).sort((one, other) => one - other)
-    const others = Math.floor(this.#voters.length / 2)
+    const others = Math.floor(this.voters.length / 2)
     // The latest of a majority, because each reading has aged on its way.
     return times.find((time, at) => at >= others && time - times[at - others]! <= AGREEMENT_MILLIS)
   }

@@ -17,6 +17,7 @@ import * as EffectiveConfiguration from "../membership/EffectiveConfiguration.js
 import type { Snapshotting, State } from "../State.js"
 import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
+import * as SnapshotHold from "./SnapshotHold.js"
 import * as SnapshotSending from "./SnapshotSending.js"
 
 const RETRY_DOUBLINGS_LIMIT = 6
@@ -86,9 +87,12 @@ export const wanted = (step: Step, { isRepair, ref }: WantSnapshot): void => {
 
 const hasUnreadable = ({ log, snapshots }: State): boolean => snapshots.unreadable > log.base.index
 
+const isHeld = ({ snapshots: { hold, isRepair, waiting } }: State): boolean =>
+  hold !== undefined && waiting.length === 0 && !isRepair
+
 const isDue = (next: Draft): boolean =>
   hasUnreadable(next) ||
-  (next.snapshots.isWanted || hasGrown(next, 1)) && !isPostponed(next)
+  (next.snapshots.isWanted || hasGrown(next, 1)) && !isPostponed(next) && !isHeld(next)
 
 /** Whether a snapshot is due, but this leader postpones it because a follower is catching up. */
 export const isPostponed = (state: State): boolean =>
@@ -133,6 +137,7 @@ const remainingEntries = ({ applied: index, config: { limits }, snapshots }: Sta
 /** Requests a snapshot if one is due and the state machine is not applying entries. */
 export const consider = (step: Step): void => {
   const { next } = step
+  SnapshotHold.expire(next)
   const { bytesSince, isRepair, latest, retryAt, taking, unreadable } = next.snapshots
   if (hasUnreadable(next) && unreadable <= latest.id.index) compact(step)
   if (taking !== undefined || next.applying !== next.applied || !isDue(next)) return
@@ -160,8 +165,10 @@ const refuse = (step: Step): void => {
  * When to retry after a snapshot could not be taken, in ticks; Infinity if there is nothing to
  * retry.
  */
-export const retryAt = ({ snapshots: { failures, retryAt: at, taking } }: State): number =>
-  failures > 0 && taking === undefined ? at : Infinity
+export const retryAt = (state: State): number => {
+  const { failures, retryAt: at, taking } = state.snapshots
+  return failures > 0 && taking === undefined && !isHeld(state) ? at : Infinity
+}
 
 /**
  * Answers all waiting requests: there is a durable snapshot that covers the entries up to `index`.

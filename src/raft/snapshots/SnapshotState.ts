@@ -3,7 +3,7 @@
  * taken, and the one that is being received from a leader.
  */
 import type { EntryId, Index, Term } from "../EntryId.js"
-import type { Ref } from "../Event.js"
+import type { Ref, SnapshotHold } from "../Event.js"
 import type { Snapshot } from "./Snapshot.js"
 
 /** A snapshot that is being received from a leader. */
@@ -17,6 +17,14 @@ export interface Incoming {
    * be written yet.
    */
   readonly received: number
+}
+
+/** A `SnapshotHold` that is in force. */
+export interface Hold extends Omit<SnapshotHold, "ticks"> {
+  /** The last entry that was applied when it began. */
+  readonly index: Index
+  /** In ticks. */
+  readonly until: number
 }
 
 /** The state of a node's snapshots. */
@@ -34,6 +42,7 @@ export interface Snapshotting {
   readonly isWanted: boolean
   /** Whether that snapshot replaces damaged files (`WantSnapshot.isRepair`). */
   readonly isRepair?: boolean
+  readonly hold?: Hold | undefined
   /** The last applied entry that could not be read from the disk; 0 if there is none. */
   readonly unreadable: Index
   readonly waiting: ReadonlyArray<Ref>

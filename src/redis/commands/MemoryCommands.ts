@@ -2,6 +2,7 @@
  * `MEMORY`: the size of the keys, by the estimate that eviction uses (kv/values/Size.ts), and the
  * memory of the process.
  */
+import * as Measurements from "../../live/Measurements.js"
 import { container, entriesOf } from "./Command.js"
 import type { RedisCommand, Run, Server } from "./Command.js"
 import { subcommandsOf } from "./DataCommands.js"
@@ -19,7 +20,7 @@ const doctor: Run = (_words, out, _client, server) => out.verbatim(describe(serv
 
 const stats: Run = (_words, out, _client, { store }) => {
   const [keyCount, usedBytes] = [store.total("size"), store.usedBytes]
-  const { arrayBuffers, heapUsed, rss } = process.memoryUsage()
+  const { arrayBuffers, heapUsed, rss } = Measurements.memoryUsage()
   const fields = {
     "total.allocated": heapUsed + arrayBuffers,
     "keys.count": keyCount,

@@ -16,7 +16,7 @@ const NO_DEBUG = "ERR DEBUG command not allowed. If the enable-debug-command opt
   "the configuration file, and then restart the server."
 
 const time: Run = (_words, out, _client, server) => {
-  const millis = server.loop.nowMillis()
+  const millis = Math.floor(server.loop.nowMillis() - (server.status().clockErrorMillis ?? 0))
   out.array(2)
   out.text(String(Math.floor(millis / 1000)))
   out.text(String(millis % 1000 * 1000))
@@ -97,7 +97,8 @@ export const commands: ReadonlyArray<RedisCommand> = [
   }),
   local("time", "", 1, "2.6.0", time, "Returns the time of this node.", {
     ...UNSURE,
-    differs: "Keys expire by the leader's time, as recorded in the Raft log."
+    differs: "If a majority has overruled the node's clock, this is the majority's time. Keys " +
+      "expire by the leader's time, as recorded in the Raft log."
   }),
   local(
     "lastsave",

@@ -3,7 +3,7 @@
  * names that tools and client libraries look for. Fields of Redis that do not apply are omitted.
  */
 import { trackersOf } from "../../connect/server/Invalidations.js"
-import * as Heap from "../../live/memory/Heap.js"
+import * as Measurements from "../../live/Measurements.js"
 import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Figure.js"
 import type { Row, Table } from "../../live/metrics/Figure.js"
 import type { Client, Server } from "../commands/Command.js"
@@ -32,7 +32,7 @@ const otherBytes = (source: Source): number => {
   const { clientMemory, status, store } = source.server
   const knownBytes = store.usedBytes + store.frozenBytes + trackingBytes(source) +
     clientMemory.bytes + (status().logMemoryBytes ?? 0)
-  return Math.max(0, Heap.processBytes() - knownBytes)
+  return Math.max(0, Measurements.processBytes() - knownBytes)
 }
 
 const stats: Rows = [

@@ -5,7 +5,7 @@
 import { Context, Data, Effect, Layer } from "effect"
 import type { Scope } from "effect"
 import { randomInt } from "node:crypto"
-import type { Cache } from "../../access/Cache.js"
+import { Cache } from "../../access/Cache.js"
 import * as HashOrderedMap from "../../kv/values/HashOrderedMap.js"
 import * as EventLoopLive from "../../live/EventLoopLive.js"
 import * as Isolation from "../../live/Isolation.js"
@@ -103,7 +103,8 @@ const make = (
     const tls = options.tls && (yield* Effect.mapError(ClientTls.make(options.tls), wrongOption))
     const connectionsLimit = yield* OpenFiles.limitClients(options.connectionsLimit)
     const draw = (): number => randomInt(HashOrderedMap.PLACES)
-    const live = { connectionsLimit, certificate: tls, draw, fullness: HeapLimit.fullness() }
+    const fullness = HeapLimit.fullness((yield* Cache).shares)
+    const live = { connectionsLimit, certificate: tls, draw, fullness }
     const server = yield* Serving.make({ ...options, ...live }).pipe(
       Effect.provideService(EventLoop, EventLoopLive.service),
       Effect.provideService(Listener, { listen: listen(options, tls) }),

@@ -3,11 +3,11 @@
  * the entry costs too much. Simulated clusters have low limits, which a few keys are enough to
  * reach.
  */
-import { OUT_OF_MEMORY } from "../../kv/commands/DataCommand.js"
 import { READS_TOO_MUCH, WRITES_TOO_MUCH } from "../../kv/commands/EntryBudget.js"
 import { standard } from "../../kv/Limits.js"
 import type { Limits, Sum } from "../../kv/Limits.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import { OUT_OF_MEMORY } from "../../kv/replies/ErrorTexts.js"
 import * as BitModel from "./BitModel.js"
 import * as HashModel from "./HashModel.js"
 import * as KeyModel from "./KeyModel.js"
@@ -125,7 +125,7 @@ const editedKey = (request: Words): string | undefined => {
 /**
  * Updates `edited`: the keys whose strings this log entry can edit in place, without a new copy.
  * An edit, such as SETRANGE, copies the string and adds its key. Any other command removes its own
- * keys, because a string that it reads must stay unchanged (`EditedStrings.endEdits`). A command
+ * keys, because a string that it reads must stay unchanged (kv/commands/EditSeries.ts). A command
  * without keys empties `edited`.
  */
 const noteEdited = (state: State, words: Words, edited: Spent["edited"], level: number): void => {

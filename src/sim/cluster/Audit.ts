@@ -5,7 +5,7 @@
  */
 import * as Command from "../../kv/Command.js"
 import { INTERVAL_MILLIS } from "../../node/checks/Checkups.js"
-import { AGREEMENT_MILLIS } from "../../node/checks/ClusterClock.js"
+import { AGREEMENT_MILLIS, READING_MILLIS } from "../../node/checks/ClusterClock.js"
 import * as SnapshotFiles from "../../node/log/SnapshotFiles.js"
 import type { Comparison, Node } from "../../node/Node.js"
 import * as Quorum from "../../raft/election/Quorum.js"
@@ -101,20 +101,14 @@ export class Audit {
     if (isMended === undefined) return
     yield* this.#until("rot-mended", `${host.id} keeps a damaged file`, isMended)
     host.crash(false, "is killed, after it has mended a file")
-    host.start()
     const { applied } = this.#members.find(({ node }) => node)?.node!.state() ?? { applied: 1 }
-    yield* this.#until(
-      "rot-mended",
-      `${host.id} does not come back`,
-      () => (host.node?.state().applied ?? -1) >= applied
-    )
+    yield* this.#comeBack(host, applied, "rot-mended")
     this.#parts.world.marks.hit("damaged file mended")
   }
 
   *#jump(leader: Host): Course {
     const { world } = this.#parts
-    const untilMicros = world.nowMicros + 3_000 * INTERVAL_MILLIS
-    while (world.nowMicros < untilMicros) yield
+    yield* this.#wait(3 * INTERVAL_MILLIS)
     const others = this.#members.filter((host) => host !== leader)
     const times = others.map(wallMillisOf)
     const isGuarded = this.#isMajority(others) &&
@@ -124,6 +118,7 @@ export class Audit {
     const jumpMillis = limitMillis + DAY_MILLIS - wallMillisOf(leader)
     leader.clock.jump(jumpMillis)
     yield* this.#write(leader.node!, COMPARE)
+    if (isGuarded) yield* this.#without(others[0]!, leader)
     leader.clock.jump(-jumpMillis)
     if (store.timeMillis < limitMillis) return world.marks.hit("wrong clock outvoted")
     if (isGuarded) world.violate("clock-outvoted", `the log has the wrong time of ${leader.id}`)
@@ -132,6 +127,26 @@ export class Audit {
     yield* this.#write(leader.node!, COMPARE)
     if (store.timeMillis > millis) return world.marks.hit("time of the log set back")
     world.violate("clock-outvoted", "the time of the log stands still after it was set back")
+  }
+
+  /** Writes at `leader` after `absent` has been down for longer than its clock's reading counts. */
+  *#without(absent: Host, leader: Host): Course {
+    if (!this.#isMajority(this.#members.filter((host) => host !== absent))) return
+    absent.crash(false, "is killed, while the clock of the leader is wrong")
+    yield* this.#wait(READING_MILLIS + INTERVAL_MILLIS)
+    const index = yield* this.#write(leader.node!, COMPARE)
+    yield* this.#comeBack(absent, index, "liveness")
+  }
+
+  *#comeBack(host: Host, index: number, invariant: string): Course {
+    host.start()
+    const isBack = (): boolean => (host.node?.state().applied ?? -1) >= index
+    yield* this.#until(invariant, `${host.id} does not come back`, isBack)
+  }
+
+  *#wait(millis: number): Course {
+    const { world } = this.#parts
+    for (const untilMicros = world.nowMicros + 1_000 * millis; world.nowMicros < untilMicros;) yield
   }
 
   /** A member that gets a snapshot in place of the entry takes no part, so this may ask again. */

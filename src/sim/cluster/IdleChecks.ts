@@ -56,8 +56,8 @@ const logLeft = (state: State): ReadonlyArray<string> => {
   if (state.role === "Leader" && state.uncommittedBytes !== 0) {
     left.push(`${state.uncommittedBytes} uncommitted bytes`)
   }
-  const { incoming, latest, taking } = state.snapshots
-  if (state.applied - latest.id.index >= LogCompaction.dueEntries(state)) {
+  const { hold, incoming, latest, taking } = state.snapshots
+  if (hold === undefined && state.applied - latest.id.index >= LogCompaction.dueEntries(state)) {
     left.push(`${state.applied - latest.id.index} entries without a snapshot`)
   }
   if (incoming !== undefined || taking !== undefined) left.push("an unfinished snapshot")

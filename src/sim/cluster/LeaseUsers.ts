@@ -212,9 +212,9 @@ const look = (
     node.read((outcome) => {
       if (outcome._tag === "Refused") return resume(Effect.fail("Refused"))
       const value = store.read(key)?.value as Uint8Array | undefined
-      resume(Effect.succeed(Option.map(Option.fromNullable(value), (bytes) => ({
-        value: Number(Latin1.decode(bytes, 0, bytes.length)),
-        isFresh: true
-      }))))
+      resume(Effect.succeed(Option.map(Option.fromNullable(value), (bytes) => {
+        const text = Latin1.decode(bytes, 0, bytes.length)
+        return { value: Number(text), text, isFresh: true }
+      })))
     }, isLater ? "stale" : "linearizable")
   )

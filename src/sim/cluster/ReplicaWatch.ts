@@ -85,7 +85,7 @@ export const make = (
   oracles: Oracles,
   marks: Marks
 ): StateMachine["Type"] => {
-  const { machine } = replica
+  const { machine, machine: { store } } = replica
   return {
     apply: (command, index, featureLevel) => {
       const applied = (answer: Uint8Array): Uint8Array => {
@@ -121,7 +121,7 @@ export const make = (
       }
     },
     ...(machine.adopt === undefined ? {} : { adopt: machine.adopt }),
-    ...(machine.store === undefined ? {} : { memory: () => machine.store! }),
+    ...store && { memory: () => store, takeDrop: () => store.drops.take(store.usedBytes) },
     ...(machine.footprint === undefined ? {} : { footprint: machine.footprint }),
     ...(machine.trials === undefined
       ? {}

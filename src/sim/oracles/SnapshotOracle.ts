@@ -110,6 +110,7 @@ export class SnapshotOracle {
   observe(node: number, before: State | undefined, state: State): void {
     const { applied, applying, snapshots } = state
     const { failures, latest, taking } = snapshots
+    if (this.#keepsHold(node, before, state)) return
     if (applied < applying || taking !== undefined || failures > 0) return
     const entries = applied - latest.id.index
     if (entries < LogCompaction.POSTPONED_GROWTH * LogCompaction.dueEntries(state)) return
@@ -123,6 +124,18 @@ export class SnapshotOracle {
       "log-is-bounded",
       `${nodeId(node)} applied ${entries} entries after its last snapshot, but starts no new one`
     )
+  }
+
+  /** Whether a hold is within its limits. Checks that it lets no automatic snapshot begin. */
+  #keepsHold(node: number, before: State | undefined, { log, now, snapshots }: State): boolean {
+    const { bytesSince, hold, isRepair, taking, unreadable, waiting } = snapshots
+    if (hold === undefined || now > hold.until || bytesSince >= hold.logBytes) return false
+    const isNeeded = waiting.length > 0 || isRepair === true || unreadable > log.base.index
+    const isCovering = taking !== undefined && taking.id.index >= hold.index
+    if (isCovering && taking !== before?.snapshots.taking && !isNeeded) {
+      this.#world.violate("log-is-bounded", `${nodeId(node)} covers a flush by a snapshot at once`)
+    }
+    return true
   }
 
   /**

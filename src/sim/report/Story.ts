@@ -203,7 +203,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "livelock":
     "events are processed in finite time, and messages are not exchanged for ever without progress",
   "tail-is-bounded": "a node unloads old durable entries, and replaces unreadable ones",
-  "log-is-bounded": "a node postpones its next snapshot only while its log stays within a bound",
+  "log-is-bounded": "a node postpones snapshots after a flush, but never beyond a bound of its log",
   "log-matching": "two logs that share an entry share everything before it",
   "log-order": "commands are applied at growing indexes",
   "holders-delay-briefly":

@@ -4,6 +4,7 @@ import * as ClientCommand from "../../../src/kv/clients/ClientCommand.js"
 import * as Submission from "../../../src/kv/clients/Submission.js"
 import * as Command from "../../../src/kv/Command.js"
 import * as Key from "../../../src/kv/Key.js"
+import { MALFORMED } from "../../../src/kv/replies/ErrorTexts.js"
 import * as arbitraries from "../arbitraries.js"
 import { call, once, Replica, SECRET, take, words } from "./Clients.js"
 
@@ -73,7 +74,7 @@ describe("a submission", () => {
   it("is never one of the leader's commands, however it is wrapped", () => {
     for (const own of OF_THE_LEADER) {
       for (const command of [own, write(own), write(guarded(own)), write(write(own))]) {
-        expect(decode(command)).toBe(Submission.MALFORMED)
+        expect(decode(command)).toBe(MALFORMED)
       }
     }
   })

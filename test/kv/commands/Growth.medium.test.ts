@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
-import { OUT_OF_MEMORY } from "../../../src/kv/commands/DataCommand.js"
 import * as Levels from "../../../src/kv/Levels.js"
 import * as Limits from "../../../src/kv/Limits.js"
+import { OUT_OF_MEMORY } from "../../../src/kv/replies/ErrorTexts.js"
 import { Store } from "../../../src/kv/store/Store.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
 import { ScriptReplica } from "../scripts/ScriptReplica.js"
@@ -116,7 +116,7 @@ describe("a short write that would store far beyond the memory limit", () => {
 })
 
 describe("a result that is measured", () => {
-  const measuring = (roomBytes) => {
+  const measuring = (roomBytes: number) => {
     const replica = withRoom(roomBytes)
     replica.featureLevel = Levels.MEASURED_RESULTS
     return replica
@@ -168,7 +168,7 @@ describe("a result that is measured", () => {
   it.each(["zunionstore y 1 z", "sinterstore y s s"])(
     "is not built beyond the room: %s",
     (line) => {
-      const pausesWith = (roomBytes) => {
+      const pausesWith = (roomBytes: number) => {
         const replica = measuring(roomBytes)
         replica.send(...line.split(" "))
         return replica.pauses

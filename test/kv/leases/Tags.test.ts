@@ -1,10 +1,8 @@
 import { describe, expect, it } from "vitest"
-import { OUT_OF_MEMORY } from "../../../src/kv/commands/DataCommand.js"
-import { LEASE_LOST } from "../../../src/kv/Entry.js"
 import type { Key } from "../../../src/kv/Key.js"
 import { DeletedTags, PREFIX } from "../../../src/kv/leases/Tags.js"
 import * as Levels from "../../../src/kv/Levels.js"
-import { NOT_UNDERSTOOD } from "../../../src/kv/Request.js"
+import { LEASE_LOST, NOT_UNDERSTOOD, OUT_OF_MEMORY } from "../../../src/kv/replies/ErrorTexts.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
 import { ScriptReplica } from "../scripts/ScriptReplica.js"
 

@@ -1,12 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Command from "../../../src/kv/Command.js"
-import { OUT_OF_MEMORY } from "../../../src/kv/commands/DataCommand.js"
 import * as Levels from "../../../src/kv/Levels.js"
 import * as Limits from "../../../src/kv/Limits.js"
 import { Container, Type, Version } from "../../../src/kv/rdb/Format.js"
 import { commands, WORK_LIMIT_BYTES } from "../../../src/kv/rdb/RestoreCommand.js"
-import { NOT_UNDERSTOOD } from "../../../src/kv/Request.js"
+import { NOT_UNDERSTOOD, OUT_OF_MEMORY } from "../../../src/kv/replies/ErrorTexts.js"
 import { IS_LONG } from "../../Long.js"
 import type { Shown } from "../types/Replica.js"
 import {

@@ -4,7 +4,7 @@ import * as Command from "../../../src/kv/Command.js"
 import * as Audiences from "../../../src/kv/commands/Audiences.js"
 import { defaultTermsAt } from "../../../src/kv/commands/ScriptBudget.js"
 import * as Levels from "../../../src/kv/Levels.js"
-import { NOT_UNDERSTOOD } from "../../../src/kv/Request.js"
+import { NOT_UNDERSTOOD } from "../../../src/kv/replies/ErrorTexts.js"
 import { ScriptReplica } from "./ScriptReplica.js"
 
 const call = (replica: ScriptReplica, line: string) =>

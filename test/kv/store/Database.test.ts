@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest"
 import * as Submission from "../../../src/kv/clients/Submission.js"
 import * as Command from "../../../src/kv/Command.js"
 import type { Key } from "../../../src/kv/Key.js"
-import { NOT_UNDERSTOOD } from "../../../src/kv/Request.js"
+import { MALFORMED, NOT_UNDERSTOOD } from "../../../src/kv/replies/ErrorTexts.js"
 import { ChangeHistory } from "../../../src/kv/store/ChangeHistory.js"
 import * as Eviction from "../../../src/kv/store/Eviction.js"
 import * as MemoryPolicy from "../../../src/kv/store/MemoryPolicy.js"
@@ -129,7 +129,7 @@ describe("a database", () => {
       }))
     expect(submit({ _tag: "Call", words: wordsOf("DEL k") })).toHaveProperty("calls")
     expect(submit({ _tag: "Call", words: wordsOf("DEL k"), database: 1 }))
-      .toBe(Submission.MALFORMED)
+      .toBe(MALFORMED)
     expect(submit({ _tag: "Transaction", watched: [], calls: [wordsOf("SELECT 1")] }))
       .toMatch(/unknown command/)
   })

@@ -10,15 +10,16 @@ const make = (offsets: ReadonlyArray<number>, { roundTrip = 0, voters = 3 } = {}
     unsafeCurrentTimeMillis: () => world.now + world.error,
     unsafeCurrentTimeNanos: () => BigInt(world.now) * 1_000_000n
   } as never)
-  const ids = Array.from({ length: voters }, (_, at) => `n${at + 1}`)
-  offsets.forEach((each, at) =>
-    time.heard(`n${at + 2}`, world.now + each, world.now - roundTrip, ids)
-  )
+  time.voters = Array.from({ length: voters }, (_, at) => `n${at + 1}`)
+  const hear = (offset: number, at: number) =>
+    time.heard(`n${at + 2}`, world.now + offset, world.now - roundTrip)
+  offsets.forEach(hear)
   /** The error of the time that n1 uses when its own clock has this one. */
-  return (error: number, laterMillis = 0) => {
+  const errorWith = (error: number, laterMillis = 0) => {
     Object.assign(world, { error, now: world.now + laterMillis })
     return time.nowMillis() - world.now
   }
+  return Object.assign(errorWith, { hear, time })
 }
 
 describe("a node's time", () => {
@@ -38,5 +39,31 @@ describe("a node's time", () => {
   it("ignores readings that have waited during a pause, or are old", () => {
     expect(make([-9_000, -9_000], { roundTrip: 9_000 })(0)).toBe(0)
     expect(make([0, 0])(DAY, READING_MILLIS + 1)).toBe(DAY)
+  })
+})
+
+describe("a clock that was overruled", () => {
+  const overruled = () => {
+    const errorWith = make([0, 0])
+    expect([errorWith(DAY), errorWith(DAY, 10 * READING_MILLIS)]).toEqual([0, 0])
+    return errorWith
+  }
+
+  it("stays so without a majority, wherever it jumps next", () => {
+    const errorWith = overruled()
+    errorWith.hear(0, 0)
+    expect([DAY, -DAY, 0].map((error) => errorWith(error, 1_000))).toEqual([0, 0, 0])
+  })
+
+  it("counts again when a majority agrees with it", () => {
+    const errorWith = overruled()
+    errorWith.hear(DAY, 0)
+    expect([errorWith(DAY), errorWith(DAY, 10 * READING_MILLIS)]).toEqual([DAY, DAY])
+  })
+
+  it("counts again when its node is the only voter", () => {
+    const errorWith = overruled()
+    errorWith.time.voters = ["n1"]
+    expect(errorWith(DAY, 1_000)).toBe(DAY)
   })
 })

@@ -2,12 +2,12 @@
 import { describe, expect, it } from "@effect/vitest"
 import * as Steps from "../../../../src/base/Steps.js"
 import * as Command from "../../../../src/kv/Command.js"
-import { OUT_OF_MEMORY } from "../../../../src/kv/commands/DataCommand.js"
 import { indexesOf } from "../../../../src/kv/commands/KeyPositions.js"
 import * as CommandTable from "../../../../src/kv/CommandTable.js"
 import * as Limits from "../../../../src/kv/Limits.js"
 import * as Layout from "../../../../src/kv/memory/Layout.js"
 import * as EncodedReply from "../../../../src/kv/replies/EncodedReply.js"
+import { OUT_OF_MEMORY } from "../../../../src/kv/replies/ErrorTexts.js"
 import { tooLong } from "../../../../src/kv/replies/Reply.js"
 import { ReplyEncoder } from "../../../../src/kv/replies/ReplyEncoder.js"
 import { last, Replica, shown } from "../Replica.js"
@@ -59,7 +59,11 @@ describe("a long read", () => {
 })
 
 describe("a search that costs more than one write may", () => {
-  const limits = { ...Limits.standard, copied: { one: 100 * Steps.VISIT_BYTES, others: 0 } }
+  const limits = {
+    ...Limits.standard,
+    copied: { one: 100 * Steps.VISIT_BYTES, others: 0 },
+    excessBytes: 0
+  }
 
   it.each([`geosearchstore g g ${ALL}`, "georadius g 0 0 1000 km storedist d"])(
     "is stored if there is memory for the result: %s",

@@ -14,7 +14,6 @@ import {
   lookUp,
   matches,
   ofLimit,
-  OUT_OF_MEMORY,
   SYNTAX_ERROR,
   WRONG_TYPE
 } from "../../../commands/DataCommand.js"
@@ -23,6 +22,7 @@ import { onFrozen } from "../../../commands/FrozenSteps.js"
 import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import * as Key from "../../../Key.js"
+import { OUT_OF_MEMORY } from "../../../replies/ErrorTexts.js"
 import type { Database } from "../../../store/Database.js"
 import { MemberSet } from "../../../values/Members.js"
 import { Tree } from "../../../values/Tree.js"

@@ -4,6 +4,7 @@
  * https://redis.io/docs/latest/commands/?group=string. Arguments, options, replies and errors are
  * those of Redis 7.0.
  */
+import * as GrowingString from "../../../../base/bytes/GrowingString.js"
 import * as Integer from "../../../../base/bytes/Integer.js"
 import { inParts, WORDS_AT_ONCE } from "../../../../base/Steps.js"
 import type { Steps } from "../../../../base/Steps.js"
@@ -32,7 +33,6 @@ import * as Growth from "../../../commands/Growth.js"
 import * as ManyValues from "../../../commands/ManyValues.js"
 import type { Key } from "../../../Key.js"
 import * as Keys from "../../../Key.js"
-import * as GrowingString from "../GrowingString.js"
 import {
   borrowString,
   isNoString,

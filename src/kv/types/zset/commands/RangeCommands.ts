@@ -12,7 +12,6 @@ import {
   matches,
   NOT_AN_INTEGER,
   ofLimit,
-  OUT_OF_MEMORY,
   OVERWRITES,
   READS_VALUE,
   SYNTAX_ERROR
@@ -21,6 +20,7 @@ import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js
 import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
+import { OUT_OF_MEMORY } from "../../../replies/ErrorTexts.js"
 import { sortedSets } from "../SortedSet.js"
 import * as Intervals from "./Intervals.js"
 import type { By, Interval } from "./Intervals.js"

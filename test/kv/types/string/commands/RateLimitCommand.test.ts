@@ -3,7 +3,7 @@ import { FastCheck as fc } from "effect"
 import * as Command from "../../../../../src/kv/Command.js"
 import * as Machine from "../../../../../src/kv/Machine.js"
 import * as EncodedReply from "../../../../../src/kv/replies/EncodedReply.js"
-import { NOT_UNDERSTOOD } from "../../../../../src/kv/Request.js"
+import { NOT_UNDERSTOOD } from "../../../../../src/kv/replies/ErrorTexts.js"
 import { Store } from "../../../../../src/kv/store/Store.js"
 
 const textOf = (reply: EncodedReply.Decoded): string => {

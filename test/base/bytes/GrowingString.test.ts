@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
-import { append } from "../../../../src/kv/types/string/GrowingString.js"
+import { append } from "../../../src/base/bytes/GrowingString.js"
 
 describe("a string that is appended to", () => {
   it.prop("never changes an earlier string, even if others append to that as well", [

@@ -1,0 +1,23 @@
+/**
+ * After a drop of the state, such as by FLUSHALL, automatic snapshots wait. Until one covers the
+ * drop, `recover --before` can take it back.
+ */
+import type { SnapshotHold } from "../raft/Event.js"
+import type { Limits } from "../raft/Limits.js"
+import type { Drop } from "../service/StateMachine.js"
+import * as Ticker from "./Ticker.js"
+
+export const HOLD_MILLIS = 10 * 60_000
+
+/**
+ * The sizing rule gives a node five times its data and four times `snapshotBytes` of disk. The log
+ * may take this much of both. The rest is for two snapshots, and the entries before the older one.
+ */
+const LOG_SHARE = { ofData: 3, ofSnapshotBytes: 2 }
+
+/** A node whose log is all in memory has nothing to recover from, and does not wait. */
+export const after = ({ fromBytes, isLarge }: Drop, limits: Limits): SnapshotHold => ({
+  ticks: limits.tailBytes === undefined ? 0 : Ticker.toTicks(HOLD_MILLIS),
+  logBytes: LOG_SHARE.ofData * fromBytes + LOG_SHARE.ofSnapshotBytes * limits.snapshotBytes,
+  isWantedAfter: isLarge
+})

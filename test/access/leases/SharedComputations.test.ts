@@ -1,0 +1,54 @@
+import { describe, expect, it } from "@effect/vitest"
+import { Deferred, Effect, Fiber, Option, TestClock } from "effect"
+import type { LeaseKeeper, Refusal } from "../../../src/access/leases/LeaseKeeper.js"
+import { SharedComputations } from "../../../src/access/leases/SharedComputations.js"
+import type { Work } from "../../../src/access/leases/SharedComputations.js"
+import type { Key } from "../../../src/kv/Key.js"
+
+/** 40 callers, in a cluster where each look takes 10 ms and no claim is granted. */
+const callers = (isApplied: boolean, isStoredAt = Infinity) =>
+  Effect.gen(function*() {
+    const granted = yield* Deferred.make<number, Refusal>()
+    const keeper = { take: () => ({ granted, isApplied }), release: () => {} }
+    const computations = new SharedComputations(
+      keeper as unknown as LeaseKeeper,
+      yield* Effect.scope
+    )
+    const of = (text: string) => ({ value: text, text, isFresh: true })
+    const work: Work<string, never, never> = {
+      key: "k" as Key,
+      maxWaitMillis: 5_000,
+      timeoutMillis: 200,
+      decode: String,
+      compute: () => Effect.succeed(of("computed")),
+      look: () =>
+        Effect.map(
+          Effect.delay(TestClock.currentTimeMillis, 10),
+          (now) => now < isStoredAt ? Option.none() : Option.some(of("stored"))
+        )
+    }
+    const all = yield* Effect.forkAll(Array.from({ length: 40 }, () => computations.get(work)))
+    const resultsAfter = (millis: number) =>
+      Effect.gen(function*() {
+        yield* TestClock.adjust(millis)
+        return Option.isNone(yield* Fiber.poll(all)) ? [] : [...new Set(yield* Fiber.join(all))]
+      })
+    return resultsAfter
+  })
+
+describe("callers of one key", () => {
+  it.scoped("wait for one timeout if the request for the claim gets no answer", () =>
+    Effect.gen(function*() {
+      expect(yield* (yield* callers(false))(300)).toEqual(["computed"])
+    }))
+
+  it.scoped("wait beyond the timeout while another process holds the claim", () =>
+    Effect.gen(function*() {
+      expect(yield* (yield* callers(true))(4_000)).toEqual([])
+    }))
+
+  it.scoped("need one look together if the value has arrived meanwhile", () =>
+    Effect.gen(function*() {
+      expect(yield* (yield* callers(true, 15))(30)).toEqual(["stored"])
+    }))
+})
