@@ -10,7 +10,7 @@ import type { Store } from "../kv/store/Store.js"
 import type { Node } from "../node/Node.js"
 import * as Log from "../raft/Log.js"
 import type { Access, Answer, Cancel, Feed, Start } from "./Access.js"
-import * as Reading from "./Reading.js"
+import * as StoreReads from "./StoreReads.js"
 
 export type Source = Pick<Node["Type"], "historyId" | "read" | "state" | "status" | "write">
 
@@ -78,5 +78,5 @@ export const follow = (node: Source, store: Store): Access["follow"] =>
     }
     // Wait until this node has applied every acknowledged write, because the position may come from
     // a node that was ahead of this one.
-    Reading.read(node, store.overdue, look, { mode: "linearizable" }, undefined, answer)
+    StoreReads.read(node, store.overdue, look, { mode: "linearizable" }, undefined, answer)
   }

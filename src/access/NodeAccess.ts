@@ -15,7 +15,7 @@ import * as Log from "../raft/Log.js"
 import type { Access, Answer, Cancel, Fetch, Fetched, Query, Results } from "./Access.js"
 import * as Feeds from "./Feeds.js"
 import * as Queries from "./Queries.js"
-import * as Reading from "./Reading.js"
+import * as StoreReads from "./StoreReads.js"
 
 export type Source = Feeds.Source
 
@@ -48,7 +48,7 @@ const resultOf = (node: Source, store: Store, query: Query): Results[Query["_tag
 const read = (node: Source, store: Store): Access["read"] => (query, freshness, answer) => {
   const keys = query._tag === "Fetch" ? query.keys : undefined
   const look = () => resultOf(node, store, query)
-  Reading.read(node, store.overdue, look, freshness, keys, (outcome) => {
+  StoreReads.read(node, store.overdue, look, freshness, keys, (outcome) => {
     if (query._tag === "Fetch" && outcome._tag === "Answered") {
       Queries.count(store, query, outcome.result as Fetched)
     }
@@ -65,8 +65,13 @@ export const fetchNow = (
 ): Fetched | undefined => {
   const nowMillis = node.readNow?.(mode, query.keys)
   if (nowMillis === undefined) return undefined
-  const fetched = Reading.attempt(store.overdue, mode, nowMillis, () => Queries.fetch(store, query))
-  if (fetched === Reading.NEEDS_TIME) return undefined
+  const fetched = StoreReads.attempt(
+    store.overdue,
+    mode,
+    nowMillis,
+    () => Queries.fetch(store, query)
+  )
+  if (fetched === StoreReads.NEEDS_TIME) return undefined
   Queries.count(store, query, fetched)
   return fetched
 }
@@ -89,7 +94,7 @@ export const readCommand =
       : undefined
     const context = { store, index: 0, featureLevel: Infinity, reply, draw, visibleKeys }
     const run = (): Steps | void => command.run(words, context)
-    Reading.command(
+    StoreReads.command(
       node,
       store,
       { positions: command, words, mode, keys, run },

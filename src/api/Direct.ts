@@ -1,13 +1,13 @@
 /**
  * How `raftcache/effect4` reads directly, without a promise: each read of `raftcache/promise` that
- * can be direct carries a synchronous twin under this symbol. Not for applications.
+ * can be direct carries a synchronous variant under this symbol. Not for applications.
  */
-export const twin: unique symbol = Symbol.for("raftcache/direct")
+export const sync: unique symbol = Symbol.for("raftcache/direct")
 
 /** The result of a direct read. Undefined if the promise is needed, also to report an error. */
 export type Answer<A> = { readonly value: A } | undefined
 
-export interface Twinned<Arguments extends ReadonlyArray<unknown>, A> {
+export interface WithSync<Arguments extends ReadonlyArray<unknown>, A> {
   (...given: Arguments): Promise<A>
-  readonly [twin]?: (...given: Arguments) => Answer<A>
+  readonly [sync]?: (...given: Arguments) => Answer<A>
 }

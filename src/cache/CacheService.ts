@@ -4,15 +4,15 @@
  */
 import { Context } from "effect"
 import type { Duration, Effect, Either, Option, Scope, Stream } from "effect"
+import type * as Interfaces from "../api/Interfaces.js"
 import type * as Options from "../api/Options.js"
-import type * as Shapes from "../api/Shapes.js"
 import type * as Members from "../node/Members.js"
 import type { Membership, Removed, Status } from "../node/Node.js"
 import type { StorageError } from "../service/Storage.js"
 import type * as Errors from "./CacheError.js"
 
 export type { CompareAndSet, Entry, Revision, Value } from "../api/Data.js"
-export { node } from "../api/Shapes.js"
+export { node } from "../api/Interfaces.js"
 
 /** A duration of Effect, or a text such as `"5m"`. */
 export type DurationInput = Duration.DurationInput | Options.ShortDuration
@@ -40,8 +40,8 @@ export interface MembersChange {
   readonly expected?: Membership["index"]
 }
 
-/** The types with which the interfaces of api/Shapes.ts become those of Effect 3. */
-export interface Types extends Shapes.Types {
+/** The types with which the interfaces of api/Interfaces.ts become those of Effect 3. */
+export interface Types extends Interfaces.Types {
   Effect: Effect.Effect<this["A"], this["E"], this["R"]>
   Stream: Stream.Stream<this["A"], this["E"], this["R"]>
   Either: Either.Either<this["A"], this["E"]>
@@ -65,7 +65,7 @@ export interface Types extends Shapes.Types {
 }
 
 /** What the service `RaftCache` offers. */
-export interface Service extends Shapes.Service<Types> {}
+export interface Service extends Interfaces.Service<Types> {}
 
 /**
  * The cache as an Effect service. `layer`, `layerClient` and `layerMemory` provide it.

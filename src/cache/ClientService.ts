@@ -4,7 +4,7 @@
  */
 import { Effect, Layer } from "effect"
 import * as Client from "../connect/client/Client.js"
-import * as NearFigures from "../live/metrics/NearFigures.js"
+import * as NearMetrics from "../live/metrics/NearMetrics.js"
 import { RedisClientError } from "../live/RedisClient.js"
 import type { ClientNetwork } from "../service/ClientNetwork.js"
 import { Invalid } from "./CacheError.js"
@@ -47,7 +47,7 @@ export const layer = (
         ...KeyRequests.make(requests),
         status,
         metrics: Effect.sync(() =>
-          (near === undefined ? "" : NearFigures.metrics(near)) + requests.loadFigures.metrics()
+          (near === undefined ? "" : NearMetrics.metrics(near)) + requests.loadFigures.metrics()
         ),
         members: Effect.map(status, ({ membership }) => membership),
         changeMembers: () => new Invalid({ message: NO_MEMBER }),

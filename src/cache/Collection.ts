@@ -1,8 +1,8 @@
 /** Keys with a common prefix, whose values have a schema and are stored as JSON. */
 import { Chunk, Effect, Either, Option, Predicate, Stream } from "effect"
 import type { Schema } from "effect"
+import type * as Interfaces from "../api/Interfaces.js"
 import type * as Options from "../api/Options.js"
-import type * as Shapes from "../api/Shapes.js"
 import * as Arguments from "./Arguments.js"
 import type { Invalid, Undecodable } from "./CacheError.js"
 import { RaftCache } from "./CacheService.js"
@@ -30,7 +30,7 @@ export interface CollectionOptions<A> extends Options.Collection<DurationInput, 
  * The requests for the values of a collection. Keys are given without the prefix of the collection.
  */
 export interface Collection<A>
-  extends Shapes.Collection<Types, A, Transaction, GetOrSet.GetOrSetOptions<A>>
+  extends Interfaces.Collection<Types, A, Transaction, GetOrSet.GetOrSetOptions<A>>
 {}
 
 /** Checks the arguments of a collection's functions, and converts them to those of the cache's. */

@@ -1,7 +1,7 @@
 /** One run of the function of a transaction (Transaction.ts): what it has read, and its writes. */
 import { Duration, Effect, Either, Option } from "effect"
 import type { Found } from "../access/Access.js"
-import type * as Shapes from "../api/Shapes.js"
+import type * as Interfaces from "../api/Interfaces.js"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import * as Arguments from "./Arguments.js"
@@ -14,7 +14,7 @@ import * as KeyRequests from "./KeyRequests.js"
  * as they were at one moment, changed by the transaction's own writes. A call with an invalid
  * argument ends the transaction with `Invalid`.
  */
-export interface Transaction extends Shapes.Transaction<Types> {}
+export interface Transaction extends Interfaces.Transaction<Types> {}
 
 /** The keys at one moment. */
 export type View = (key: Key.Key) => Found | undefined

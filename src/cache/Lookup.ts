@@ -1,6 +1,6 @@
 /**
  * A read whose keys are known beforehand, described as a value. So it is written once, and can be
- * carried out in each way: directly, by a callback (promise/Shortcuts.ts), or as an effect.
+ * carried out in each way: directly, by a callback (promise/FastPaths.ts), or as an effect.
  */
 import { Effect, Either } from "effect"
 import type { Fetch, Fetched } from "../access/Access.js"

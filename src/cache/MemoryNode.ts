@@ -3,7 +3,7 @@
  * `TestClock`: it answers although that clock stands still, and keys expire by that clock.
  */
 import { Clock, Effect, FiberHandle, Layer } from "effect"
-import { Cache } from "../access/Cache.js"
+import { LocalStore } from "../access/LocalStore.js"
 import * as Machine from "../kv/Machine.js"
 import * as Endpoints from "../live/Endpoints.js"
 import * as SystemTime from "../live/SystemTime.js"
@@ -54,7 +54,7 @@ export const run = (settings: NodeProgram.Options) =>
  */
 export const make = (settings: NodeProgram.Options) =>
   Effect.gen(function*() {
-    const store = yield* Cache
+    const store = yield* LocalStore
     const own = yield* clock
     const node = yield* Effect.withClock(NodeProgram.make(settings), own)
     const wakeLater = yield* FiberHandle.makeRuntime<never>()

@@ -6,7 +6,7 @@
 import { Deferred, Effect, Exit, Mailbox, Option, Schema, Stream } from "effect"
 import type { ParseResult, Scope } from "effect"
 import type { Rejected, Subscriber } from "../access/Access.js"
-import type * as Shapes from "../api/Shapes.js"
+import type * as Interfaces from "../api/Interfaces.js"
 import * as Command from "../kv/Command.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
@@ -19,7 +19,7 @@ import * as Requests from "./Requests.js"
 import * as StoredJson from "./StoredJson.js"
 
 /** A named channel, for values of type `A`. */
-export interface Channel<A, R = never> extends Shapes.Channel<Types, A, R> {}
+export interface Channel<A, R = never> extends Interfaces.Channel<Types, A, R> {}
 
 /** Maximum number of messages that wait for a subscriber. */
 const WAITING_LIMIT = 10_000

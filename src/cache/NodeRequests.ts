@@ -2,7 +2,7 @@
 import { Duration, Effect } from "effect"
 import type { Clock, Scope } from "effect"
 import * as NodeAccess from "../access/NodeAccess.js"
-import * as Reading from "../access/Reading.js"
+import * as StoreReads from "../access/StoreReads.js"
 import { Overdue } from "../kv/store/Overdue.js"
 import type { Store } from "../kv/store/Store.js"
 import * as AsyncContext from "../live/AsyncContext.js"
@@ -21,7 +21,7 @@ const attempt = <A>(look: () => A): Effect.Effect<A> => {
 }
 
 /**
- * Runs `look` on the state of a node, as `Reading.read` does, but in the caller's context. If it
+ * Runs `look` on the state of a node, as `StoreReads.read` does, but in the caller's context. If it
  * throws, the effect dies. Without the `overdue` of a store, the read goes by the log's clock.
  */
 export const look = <State>(
@@ -44,7 +44,7 @@ export const look = <State>(
         ...rest
       )
     const run = () => attempt(() => look(state))
-    Reading.read({ read }, overdue, run, { mode, isCurrent }, undefined, answer)
+    StoreReads.read({ read }, overdue, run, { mode, isCurrent }, undefined, answer)
     return () => void (isWanted = false)
   }, reads).pipe(Effect.catchTag("Invalid", Effect.die), Effect.flatten)
 

@@ -4,7 +4,7 @@
  */
 import { Context, Effect, Either, Layer } from "effect"
 import type { Clock } from "effect"
-import * as Cache from "../access/Cache.js"
+import * as LocalStore from "../access/LocalStore.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Monitor from "../live/metrics/Monitor.js"
 import * as Members from "../node/Members.js"
@@ -82,11 +82,16 @@ const changeMembers = (node: Node["Type"]) => (change: Change): Effect.Effect<nu
 export const layer = (
   settings: Requests.Settings,
   clock: Effect.Effect<Clock.Clock> = Effect.clock
-): Layer.Layer<RaftCache | Node, never, Node | Cache.Cache> =>
+): Layer.Layer<RaftCache | Node, never, Node | LocalStore.LocalStore> =>
   Layer.scopedContext(
     Effect.gen(function*() {
       const node = yield* Node
-      const requests = yield* NodeRequests.make(node, yield* Cache.Cache, settings, yield* clock)
+      const requests = yield* NodeRequests.make(
+        node,
+        yield* LocalStore.LocalStore,
+        settings,
+        yield* clock
+      )
       const monitor = yield* Monitor.current
       const cache = RaftCache.of({
         ...KeyRequests.make(requests),

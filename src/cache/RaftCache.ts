@@ -9,7 +9,7 @@
 import { Config, Effect, Either, Layer, Redacted } from "effect"
 import type { Clock, ConfigError } from "effect"
 import * as Path from "node:path"
-import * as Cache from "../access/Cache.js"
+import * as LocalStore from "../access/LocalStore.js"
 import type { Connection } from "../api/Connection.js"
 import * as Alarms from "../live/Alarms.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
@@ -76,7 +76,7 @@ export { transaction } from "./Transaction.js"
 export type { Transaction } from "./Transaction.js"
 export * from "./Values.js"
 
-export { Cache } from "../access/Cache.js"
+export { LocalStore as Cache } from "../access/LocalStore.js"
 export { RedisClientError } from "../live/RedisClient.js"
 export type { Member } from "../node/Members.js"
 export { Node, Removed } from "../node/Node.js"
@@ -91,7 +91,7 @@ export type Options = NodeOptions.Options
 export type World = NodePorts.World
 
 /** The services that a node provides, for example to the Redis server. */
-export type Services = RaftCache | Node | Cache.Cache | Endpoints
+export type Services = RaftCache | Node | LocalStore.LocalStore | Endpoints
 
 const assemble = <E>(
   options: NodeOptions.Behavior,
@@ -125,7 +125,7 @@ const assemble = <E>(
     Layer.provideMerge(Monitor.layer({ folder, electionTimeoutMillis, heartbeatMillis })),
     Layer.provideMerge(Layer.provide(Layer.merge(node, endpoints), ports)),
     Layer.provideMerge(
-      Cache.layer(options.memory, options.scriptTimeLimitMillis, shares)
+      LocalStore.layer(options.memory, options.scriptTimeLimitMillis, shares)
     )
   )
 }

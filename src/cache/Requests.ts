@@ -28,7 +28,7 @@ import type * as Key from "../kv/Key.js"
 import * as EncodedReply from "../kv/replies/EncodedReply.js"
 import type { Store } from "../kv/store/Store.js"
 import * as AsyncContext from "../live/AsyncContext.js"
-import { LoadFigures } from "../live/metrics/LoadFigures.js"
+import { LoadMetrics } from "../live/metrics/LoadMetrics.js"
 import type { Node, ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
@@ -110,7 +110,7 @@ interface Loading {
   readonly outages: Outages
   readonly pace: Pacing.Pace
   readonly mishaps: Mishaps
-  readonly loadFigures: LoadFigures
+  readonly loadFigures: LoadMetrics
 }
 
 export interface Requests extends Backend, Loading {
@@ -279,7 +279,7 @@ const makeLoading = (
       pace: yield* Pacing.make(clock),
       computations: new SharedComputations(leases, scope),
       mishaps: new Mishaps(),
-      loadFigures: new LoadFigures()
+      loadFigures: new LoadMetrics()
     }
   })
 

@@ -1,6 +1,6 @@
 /** `raftcache wal replay` and `wal keys`: apply the log of a data folder, without a node. */
 import { Effect, Layer } from "effect"
-import * as Cache from "../access/Cache.js"
+import * as LocalStore from "../access/LocalStore.js"
 import { Digest } from "../base/bytes/Digest.js"
 import * as Steps from "../base/Steps.js"
 import * as CommandText from "../kv/CommandText.js"
@@ -66,8 +66,8 @@ const replay = (
   })
 
 /** Every replica has its keys in the same order. */
-const printKeys: Effect.Effect<void, never, Cache.Cache> = Effect.gen(function*() {
-  for (const database of (yield* Cache.Cache).databases) {
+const printKeys: Effect.Effect<void, never, LocalStore.LocalStore> = Effect.gen(function*() {
+  for (const database of (yield* LocalStore.LocalStore).databases) {
     for (const record of database.keys.all()) {
       if (database.isExpired(record)) continue
       const digest = new Digest()
@@ -86,5 +86,5 @@ export const run = (
     action === "keys"
       ? Effect.zipRight(replay(to, () => Effect.void), printKeys)
       : replay(to, print),
-    Layer.provideMerge(HeapLimit.layer, Cache.layer(undefined, undefined, HeapLimit.shares()))
+    Layer.provideMerge(HeapLimit.layer, LocalStore.layer(undefined, undefined, HeapLimit.shares()))
   )

@@ -4,12 +4,12 @@
  */
 import { Context } from "effect-4"
 import type { Duration, Effect, Option, Result, Scope, Stream } from "effect-4"
+import type * as Interfaces from "../api/Interfaces.js"
 import type * as Options from "../api/Options.js"
-import type * as Shapes from "../api/Shapes.js"
 import type { MembersChange, Membership, Status } from "../promise/index.js"
 import type * as Errors from "./CacheError.js"
 
-export { node } from "../api/Shapes.js"
+export { node } from "../api/Interfaces.js"
 
 /** A duration of Effect, or a text such as `"5m"`. */
 export type DurationInput = Duration.Input | Options.ShortDuration
@@ -26,8 +26,8 @@ export interface TtlOption extends Options.Ttl<DurationInput> {}
 /** Options of a write. */
 export interface WriteOptions extends Options.Write<DurationInput> {}
 
-/** The types with which the interfaces of api/Shapes.ts become those of Effect 4. */
-export interface Types extends Shapes.Types {
+/** The types with which the interfaces of api/Interfaces.ts become those of Effect 4. */
+export interface Types extends Interfaces.Types {
   Effect: Effect.Effect<this["A"], this["E"], this["R"]>
   Stream: Stream.Stream<this["A"], this["E"], this["R"]>
   Either: Result.Result<this["A"], this["E"]>
@@ -51,7 +51,7 @@ export interface Types extends Shapes.Types {
 }
 
 /** The requests that the service `RaftCache` offers. docs/embedding.md describes them. */
-export interface Service extends Shapes.Service<Types> {}
+export interface Service extends Interfaces.Service<Types> {}
 
 /**
  * The cache as a service of Effect 4. `layer` and `layerMemory` provide it.

@@ -2,8 +2,8 @@
 import { Cause, Effect, Metric, Record } from "effect-4"
 import type { Context, Scope } from "effect-4"
 import * as Direct from "../api/Direct.js"
+import type * as Interfaces from "../api/Interfaces.js"
 import * as Loading from "../api/Loading.js"
-import type * as Shapes from "../api/Shapes.js"
 import { RaftCacheError } from "../promise/index.js"
 import type * as Promised from "../promise/index.js"
 import * as CacheError from "./CacheError.js"
@@ -27,7 +27,9 @@ export interface CachedOptions<Id, A, E = never, R = never, Absent = never> exte
 }
 
 /** A loading cache. `E` and `R` are those of its source. */
-export interface Cached<Id, A, E = never, R = never> extends Shapes.Cached<Types, Id, A, E, R> {}
+export interface Cached<Id, A, E = never, R = never>
+  extends Interfaces.Cached<Types, Id, A, E, R>
+{}
 
 const meterOf = (context: Context.Context<never>) => (prefix: string): Loading.Meter => {
   const boundaries = Metric.exponentialBoundaries(Loading.BUCKETS)
@@ -132,8 +134,8 @@ export const cached: {
     get: (id) =>
       Effect.flatMap(own, (found) =>
         Effect.flatMap(Calls.optionsOf(undefined), (common) => {
-          const get: Direct.Twinned<[Id, Promised.ReadOptions], A> = found.get
-          const hit = get[Direct.twin]?.(id, common)
+          const get: Direct.WithSync<[Id, Promised.ReadOptions], A> = found.get
+          const hit = get[Direct.sync]?.(id, common)
           return hit
             ? Effect.succeed(hit.value)
             : Effect.map(getMany([id]), ([value]) => value as A)

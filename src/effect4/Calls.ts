@@ -220,12 +220,12 @@ const settled = <C extends Code, A>(promise: Promise<A>): Effect.Effect<A, Cache
 /** Like `single`, for a read of `raftcache/promise` that may be direct. */
 export const read = <C extends Code = Reading>() =>
 <Keys, A>(
-  method: Direct.Twinned<[keys: Keys, options?: ReadOptions], A>,
+  method: Direct.WithSync<[keys: Keys, options?: ReadOptions], A>,
   keys: Keys,
   reads: ReadMode | undefined
 ): Effect.Effect<A, CacheError.Errors[C]> =>
   Effect.flatMap(optionsOf(reads), (options) => {
-    const direct = method[Direct.twin]?.(keys, options)
+    const direct = method[Direct.sync]?.(keys, options)
     return direct === undefined
       ? settled<C, A>(method(keys, options))
       : Effect.succeed(direct.value)

@@ -2,8 +2,8 @@
  * Keys with a common prefix, whose values have a schema of Effect 4.
  */
 import { Effect, Option, Result } from "effect-4"
+import type * as Interfaces from "../api/Interfaces.js"
 import type * as Options from "../api/Options.js"
-import type * as Shapes from "../api/Shapes.js"
 import { RaftCacheError } from "../promise/index.js"
 import type * as Promised from "../promise/index.js"
 import * as CacheError from "./CacheError.js"
@@ -21,7 +21,7 @@ export interface CollectionOptions<A> extends Options.Collection<DurationInput, 
 
 /** The methods of a collection. They take keys without the collection's prefix. */
 export interface Collection<A>
-  extends Shapes.Collection<Types, A, Transaction, GetOrSet.GetOrSetOptions<A>>
+  extends Interfaces.Collection<Types, A, Transaction, GetOrSet.GetOrSetOptions<A>>
 {}
 
 /**

@@ -27,7 +27,7 @@ const optionsOf = <A>(
   maxWait: Calls.millis(maxWait)
 })
 
-type Method<A> = Direct.Twinned<
+type Method<A> = Direct.WithSync<
   [key: string, make: (signal: AbortSignal) => Promise<A>, options: Promised.GetOrSetOptions<A>],
   A
 >
@@ -57,7 +57,7 @@ export const through = <A, E, R>(
     Calls.cache,
     (cache) =>
       Effect.flatMap(Calls.optionsOf(undefined), (common) => {
-        const hit = methodOf(cache)[Direct.twin]?.(key, unused, merged(common))
+        const hit = methodOf(cache)[Direct.sync]?.(key, unused, merged(common))
         return hit === undefined ? promised() : Effect.succeed(hit.value)
       })
   )

@@ -2,7 +2,7 @@
  * Messages to all processes of the cluster, for Effect 4.
  */
 import { Effect } from "effect-4"
-import type * as Shapes from "../api/Shapes.js"
+import type * as Interfaces from "../api/Interfaces.js"
 import type * as Promised from "../promise/index.js"
 import type { Types } from "./CacheService.js"
 import * as Calls from "./Calls.js"
@@ -10,7 +10,7 @@ import * as StandardSchema from "./StandardSchema.js"
 import type { SchemaOf } from "./StandardSchema.js"
 
 /** A named channel, for values of type `A`. */
-export interface Channel<A> extends Shapes.Channel<Types, A, never> {}
+export interface Channel<A> extends Interfaces.Channel<Types, A, never> {}
 
 const make = <A>(of: (cache: Promised.RaftCache) => Promised.Channel<A>): Channel<A> => ({
   publish: (message) => Calls.request()((cache, options) => of(cache).publish(message, options)),

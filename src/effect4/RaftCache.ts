@@ -236,7 +236,7 @@ export const ready: Effect.Effect<void, Unavailable, RaftCache> = Calls.request<
 )
 
 /**
- * The figures of this node and of its Redis server, in the text format of Prometheus.
+ * The metrics of this node and of its Redis server, in the text format of Prometheus.
  *
  * ```ts
  * const body = yield* RaftCache.metrics

@@ -1,7 +1,7 @@
 /** Transactions for Effect 4. The function of a transaction returns a `Result`. */
 import { Duration, Effect, Option, Result } from "effect-4"
+import type * as Interfaces from "../api/Interfaces.js"
 import type * as Options from "../api/Options.js"
-import type * as Shapes from "../api/Shapes.js"
 import { RaftCacheError } from "../promise/index.js"
 import type { RaftCache as PromiseCache, Transaction as Promised } from "../promise/index.js"
 import type { LeaseLost } from "./CacheError.js"
@@ -12,7 +12,7 @@ import * as Calls from "./Calls.js"
  * The object through which the function of a transaction reads and writes keys. Reads show all keys
  * as they were at one moment, changed by the transaction's own writes.
  */
-export interface Transaction extends Shapes.Transaction<Types> {}
+export interface Transaction extends Interfaces.Transaction<Types> {}
 
 const NO_RESULT = "the function of a transaction did not return a Result. It must be " +
   "synchronous, and return Result.succeed(result), or Result.fail(error) to write nothing"

@@ -44,8 +44,8 @@ export interface ScriptSettings {
   readonly workBytes: number
   /** What the scripts may do (acl/EncodedRights.ts). Empty if they may do everything. */
   readonly rights: Uint8Array
-  /** The subscribers that they see (commands/Audiences.ts). Absent if there are none. */
-  readonly audiences?: Uint8Array | undefined
+  /** The subscribers that they see (commands/SubscriberCounts.ts). Absent if there are none. */
+  readonly subscriberCounts?: Uint8Array | undefined
 }
 
 /** A single request, outside of a transaction. */
@@ -209,9 +209,12 @@ export const withSettings = (
   settings: ScriptSettings | undefined
 ): Uint8Array => {
   if (settings === undefined) return request
-  const { audiences, rights, workBytes } = settings
+  const { subscriberCounts, rights, workBytes } = settings
   const fields = [workBytes, rights, request]
-  return Fields.encode(WITH_SETTINGS, audiences === undefined ? fields : [...fields, audiences])
+  return Fields.encode(
+    WITH_SETTINGS,
+    subscriberCounts === undefined ? fields : [...fields, subscriberCounts]
+  )
 }
 
 /** Adds the databases, unless all are 0, to an encoded command. */
@@ -371,7 +374,7 @@ const decodeWithSettings = (bytes: Uint8Array): Command | undefined => {
   const reader = new Fields.Reader(bytes)
   const terms = { workBytes: reader.number(), rights: reader.bytes() }
   const request = reader.bytes()
-  const settings = reader.isComplete ? terms : { ...terms, audiences: reader.bytes() }
+  const settings = reader.isComplete ? terms : { ...terms, subscriberCounts: reader.bytes() }
   const decoded = reader.isComplete && isRequest(request) ? decode(request) : undefined
   return decoded && { ...decoded as Call | Transaction, settings }
 }

@@ -39,7 +39,9 @@ const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps
   if (
     (command?._tag === "Call" || command?._tag === "Transaction") && command.settings !== undefined
   ) {
-    const needed = command.settings.audiences === undefined ? Levels.DATA_TYPES : Levels.AUDIENCES
+    const needed = command.settings.subscriberCounts === undefined
+      ? Levels.DATA_TYPES
+      : Levels.SUBSCRIBER_COUNTS
     if (entry.featureLevel < needed) return writer.error(NOT_UNDERSTOOD)
     entry.costs.scripts.settings = command.settings
   }

@@ -91,10 +91,10 @@ export const TAGS = 8
 export const CHECKS = 8
 
 /**
- * From this level on, scripts see numbers of subscribers (commands/Audiences.ts), and may call
+ * From this level on, scripts see numbers of subscribers (commands/SubscriberCounts.ts), and may call
  * ECHO, PING and PUBSUB NUMSUB.
  */
-export const AUDIENCES = 8
+export const SUBSCRIBER_COUNTS = 8
 
 /** From this level on, the log may contain ZRANK with WITHSCORE, and XREAD with the id "+". */
 export const NEWER_OPTIONS = 8

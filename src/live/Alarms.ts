@@ -1,9 +1,9 @@
 /** Logs when the checks of a node (node/checks) find something wrong, and when that has ended. */
 import { Cause, Effect, Layer, LogLevel } from "effect"
-import { Cache } from "../access/Cache.js"
+import { LocalStore } from "../access/LocalStore.js"
 import type { Store } from "../kv/store/Store.js"
 import { TOLERANCE_MILLIS } from "../node/checks/ClusterClock.js"
-import * as Judgement from "../node/checks/Judgement.js"
+import * as ComparisonRules from "../node/checks/ComparisonRules.js"
 import { Node } from "../node/Node.js"
 import type { Status } from "../node/Node.js"
 import { VERSION } from "./Version.js"
@@ -47,7 +47,7 @@ const alarms: ReadonlyArray<Alarm> = [{
 }, {
   level: LogLevel.Error,
   find: ({ comparing }) =>
-    Judgement.isAlarm(comparing?.last) && Judgement.describe(comparing!.last!),
+    ComparisonRules.isAlarm(comparing?.last) && ComparisonRules.describe(comparing!.last!),
   ended: "the replicas agree again"
 }, {
   level: LogLevel.Error,
@@ -55,7 +55,7 @@ const alarms: ReadonlyArray<Alarm> = [{
   ended: "applies the log again"
 }]
 
-/** Figures change all the time, so they do not make a message new. */
+/** Numbers change all the time, so they do not make a message new. */
 const gistOf = (message: string): string => message.replace(/\d+ s /, "")
 
 /**
@@ -90,6 +90,6 @@ export const layerOf = (store: LogTime = { timeMillis: 0 }): Layer.Layer<never, 
     }))
   )
 
-export const layer: Layer.Layer<never, never, Cache | Node> = Layer.unwrapEffect(
-  Effect.map(Cache, layerOf)
+export const layer: Layer.Layer<never, never, LocalStore | Node> = Layer.unwrapEffect(
+  Effect.map(LocalStore, layerOf)
 )

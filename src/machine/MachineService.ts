@@ -10,7 +10,7 @@ import * as Requests from "../cache/Requests.js"
 import type { Node, ReadMode, Removed, Status } from "../node/Node.js"
 import type { StateMachine } from "../service/StateMachine.js"
 import { StorageError } from "../service/Storage.js"
-import * as Copies from "./Copies.js"
+import * as DefensiveCopies from "./DefensiveCopies.js"
 import * as LogCommand from "./LogCommand.js"
 import { Unsupported } from "./Replica.js"
 import type { Outcome, Replica } from "./Replica.js"
@@ -59,7 +59,7 @@ export const port = <State, Command, Answer>(
 const resultOf = <Answer>(outcome: Outcome<Answer> | undefined): Effect.Effect<Answer> => {
   switch (outcome?._tag) {
     case "Answered":
-      return Effect.succeed(Copies.copy(outcome.answer))
+      return Effect.succeed(DefensiveCopies.copy(outcome.answer))
     case "Threw":
       return Effect.die(outcome.defect)
     case undefined:
@@ -135,7 +135,7 @@ export const make = <State, Command, Answer>(
       read: (look, given) =>
         Effect.flatMap(
           Effect.orDie(Arguments.reads(given)),
-          (mode) => read(({ state }) => Copies.copy(look(state)), mode)
+          (mode) => read(({ state }) => DefensiveCopies.copy(look(state)), mode)
         ),
       status: Effect.sync(node.status),
       stopped: yield* Lifetime.untilClosed(orVersionError(node.stopped))

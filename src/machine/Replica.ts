@@ -8,7 +8,7 @@ import * as StoredJson from "../cache/StoredJson.js"
 import * as StorageFailure from "../node/log/StorageFailure.js"
 import type { Chore, Restoring } from "../service/StateMachine.js"
 import { StorageError } from "../service/Storage.js"
-import * as Copies from "./Copies.js"
+import * as DefensiveCopies from "./DefensiveCopies.js"
 import type { Definition } from "./Definition.js"
 import * as LogCommand from "./LogCommand.js"
 import type { Announcement } from "./LogCommand.js"
@@ -72,7 +72,7 @@ export class Replica<State, Command, Answer> {
     this.#command = Schema.parseJson(definition.command)
     this.#encodeCommand = StoredJson.encodeEither<Command, unknown>(definition.command)
     this.#part = Schema.parseJson(definition.part)
-    this.#state = Copies.copy(definition.initial)
+    this.#state = DefensiveCopies.copy(definition.initial)
   }
 
   get state(): State {

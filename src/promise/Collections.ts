@@ -7,8 +7,8 @@ import * as Forms from "../cache/CallOptions.js"
 import * as Collections from "../cache/Collection.js"
 import type * as Calls from "./Calls.js"
 import { optional, optionals, orThrow } from "./Calls.js"
+import * as FastPaths from "./FastPaths.js"
 import type { Collection, RaftCache } from "./PromiseCache.js"
-import * as Shortcuts from "./Shortcuts.js"
 import * as StandardSchema from "./StandardSchema.js"
 import * as Transactions from "./Transactions.js"
 
@@ -22,7 +22,7 @@ const inside = <A>(collection: Collections.Collection<A>): Collection<A>["in"] =
 }
 
 export const make =
-  ({ follow, iterate, run }: Calls.Calls, parts: Shortcuts.Parts): RaftCache["collection"] =>
+  ({ follow, iterate, run }: Calls.Calls, parts: FastPaths.Parts): RaftCache["collection"] =>
   (schema, options) => {
     const older = Object.entries(options?.older ?? {})
       .map(([version, schema]) => [version, StandardSchema.toEffect(schema)] as const)
@@ -34,8 +34,8 @@ export const make =
     )
     const collection = Collections.fromConverter(converter)
     return {
-      get: Shortcuts.read(parts, converter.valueLookup, Option.getOrUndefined),
-      getMany: Shortcuts.read(parts, converter.valuesLookup, optionals),
+      get: FastPaths.read(parts, converter.valueLookup, Option.getOrUndefined),
+      getMany: FastPaths.read(parts, converter.valuesLookup, optionals),
       getAndTouch: (key, ttl, options) =>
         run(optional(collection.getAndTouch(key, ttl)), options, Forms.plain),
       set: (key, value, options) => run(collection.set(key, value, options), options),
@@ -45,7 +45,7 @@ export const make =
       delete: (key, options) => run(collection.delete(key), options, Forms.plain),
       modify: (key, change, options) =>
         run(optional(collection.modify(key, change)), options, Forms.modify),
-      getOrSet: Shortcuts.getOrSet(parts, converter.getOrSetCall, collection.getOrSet),
+      getOrSet: FastPaths.getOrSet(parts, converter.getOrSetCall, collection.getOrSet),
       entries: (prefix, options) => iterate(collection.entries(prefix), options, Forms.read),
       changes: (options) => follow(collection.changes(options), options),
       in: inside(collection)

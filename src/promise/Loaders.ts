@@ -9,8 +9,8 @@ import { Invalid, Unavailable, Undecodable } from "../cache/CacheError.js"
 import * as Forms from "../cache/CallOptions.js"
 import type { Cached, CachedOptions, LoadContext } from "./Cached.js"
 import { toError } from "./Calls.js"
+import * as FastPaths from "./FastPaths.js"
 import type { ReadOptions } from "./Requests.js"
-import * as Shortcuts from "./Shortcuts.js"
 import * as StandardSchema from "./StandardSchema.js"
 
 interface Hidden {
@@ -35,7 +35,7 @@ const effectOf = <Given, A>(
     ))
 
 export const make =
-  ({ clock, requests, run }: Shortcuts.Parts) =>
+  ({ clock, requests, run }: FastPaths.Parts) =>
   <Id, A>(options: CachedOptions<Id, A> & Hidden): Cached<Id, A> => {
     const { load, loadMany, onError, schema, [Loading.meter]: meterOf } = options ?? {}
     const checked = Either.flatMap(
@@ -56,16 +56,16 @@ export const make =
         Forms.loading
       )
     }
-    const twin = (id: Id, given?: ReadOptions): Direct.Answer<A> => {
-      const own = Shortcuts.accepted(given, Forms.loading)
+    const sync = (id: Id, given?: ReadOptions): Direct.Answer<A> => {
+      const own = FastPaths.accepted(given, Forms.loading)
       return own && Either.isRight(binding) ? binding.right.getNow(id, own.reads) : undefined
     }
     const get = async (id: Id, given?: ReadOptions): Promise<A> => {
-      const hit = twin(id, given)
+      const hit = sync(id, given)
       return hit === undefined ? (await getMany([id], given))[0] as A : hit.value
     }
     return {
-      get: Object.assign(get, { [Direct.twin]: twin }),
+      get: Object.assign(get, { [Direct.sync]: sync }),
       getMany,
       invalidate: (id, given) => run(invalidate(checked, id), given, Forms.loading)
     }

@@ -30,13 +30,13 @@ import * as Calls from "./Calls.js"
 import { optional, optionals } from "./Calls.js"
 import * as Channels from "./Channels.js"
 import * as Collections from "./Collections.js"
+import * as FastPaths from "./FastPaths.js"
 import * as Leases from "./Leases.js"
 import * as Loaders from "./Loaders.js"
 import type { ClientOptions, MemoryOptions, Options } from "./OpenOptions.js"
 import type { GetOrSetOptions, OpenCache, RaftCache } from "./PromiseCache.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 import type { CallOptions } from "./Requests.js"
-import * as Shortcuts from "./Shortcuts.js"
 import * as Transactions from "./Transactions.js"
 
 /**
@@ -53,16 +53,16 @@ type Requests = Omit<OpenCache, "close" | "stopped" | typeof Symbol.asyncDispose
 const requestsOf = (
   cache: Effects.Service,
   calls: Calls.Calls,
-  parts: Shortcuts.Parts
+  parts: FastPaths.Parts
 ): Requests => {
   const { follow, iterate, run } = calls
   return {
-    get: Shortcuts.read(parts, KeyRequests.textLookup, Option.getOrUndefined),
-    getEntry: Shortcuts.read(parts, KeyRequests.entryLookup, Option.getOrUndefined),
-    getMany: Shortcuts.read(parts, KeyRequests.textsLookup, optionals),
+    get: FastPaths.read(parts, KeyRequests.textLookup, Option.getOrUndefined),
+    getEntry: FastPaths.read(parts, KeyRequests.entryLookup, Option.getOrUndefined),
+    getMany: FastPaths.read(parts, KeyRequests.textsLookup, optionals),
     getAndTouch: (key, ttl, options) =>
       run(optional(Effects.getAndTouch(key, ttl)), options, Forms.plain),
-    set: Shortcuts.set(parts),
+    set: FastPaths.set(parts),
     setMany: (entries, options) => run(Effects.setMany(entries), options, Forms.setMany),
     setIfAbsent: (key, value, options) => run(Effects.setIfAbsent(key, value, options), options),
     compareAndSet: (key, expected, value, options) =>
@@ -82,7 +82,7 @@ const requestsOf = (
         Forms.read
       ),
     transaction: Transactions.make(calls),
-    getOrSet: Shortcuts.getOrSet(
+    getOrSet: FastPaths.getOrSet(
       parts,
       (key, options: GetOrSetOptions<string>) => GetOrSet.callOf(key, options, GetOrSet.plain),
       Effects.getOrSet
@@ -177,7 +177,7 @@ const start = async (
     // failure from its requests.
     stopped.catch(() => {})
     return {
-      ...requestsOf(cache, calls, Shortcuts.partsOf(runtime, calls)),
+      ...requestsOf(cache, calls, FastPaths.partsOf(runtime, calls)),
       // Not `Promise<void>`, because programs that race it with their work must keep compiling.
       stopped: stopped as Promise<never>,
       close,

@@ -346,7 +346,7 @@ export interface RaftCache extends AsyncDisposable {
   /** The state of this node. */
   status(): Promise<Status>
   /**
-   * The figures of this node and of its Redis server, in the text format of Prometheus. Only a mock
+   * The metrics of this node and of its Redis server, in the text format of Prometheus. Only a mock
    * lacks them: see `OpenCache`.
    */
   metrics?(): Promise<string>

@@ -11,7 +11,7 @@ import type { Outcome } from "../machine/Replica.js"
 import { StorageError } from "../service/Storage.js"
 import type { Application, Draw, Invariant, Machine } from "../sim/Application.js"
 import { nodeId } from "../sim/faults/Scenario.js"
-import * as Traps from "./Traps.js"
+import * as PurityCheck from "./PurityCheck.js"
 
 export interface Options<State, Command> {
   readonly invariants: { readonly [name: string]: (state: State) => boolean }
@@ -85,8 +85,8 @@ export const makeChecked = <State, Command, Answer>(
     problem: () => problem,
     apply: (command, index) => {
       const { state: before } = replica
-      const applied = Traps.run(() => textOf(replica.apply(command, index)))
-      const again = Traps.run(() => textOf(copy.apply(command, index)))
+      const applied = PurityCheck.run(() => textOf(replica.apply(command, index)))
+      const again = PurityCheck.run(() => textOf(copy.apply(command, index)))
       problem ??= applied.problem
       if (textOfState(before) !== text) problem ??= "apply changes the state that it is given"
       text = textOfState(replica.state)

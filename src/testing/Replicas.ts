@@ -4,7 +4,7 @@
  */
 import { Context, Effect, Layer } from "effect"
 import type { Scope } from "effect"
-import * as Cache from "../access/Cache.js"
+import * as LocalStore from "../access/LocalStore.js"
 import type { RaftCache } from "../cache/CacheService.js"
 import * as NodeService from "../cache/NodeService.js"
 import * as CacheMachine from "../kv/Machine.js"
@@ -44,11 +44,11 @@ export const SETTINGS = {
 export const ofCache: Replicas = {
   application: {
     ...CacheApplication.application,
-    machine: () => CacheApplication.machineOf(Cache.makeStore())
+    machine: () => CacheApplication.machineOf(LocalStore.makeStore())
   },
   provide: (node, { store }) =>
     Layer.build(NodeService.layer(SETTINGS)).pipe(
-      Effect.provide(Context.make(Node, node).pipe(Context.add(Cache.Cache, store!)))
+      Effect.provide(Context.make(Node, node).pipe(Context.add(LocalStore.LocalStore, store!)))
     ),
   isAwake: ({ store }) => CacheMachine.dueMillis(store!) < Infinity || !store!.leases.isEmpty
 }

@@ -18,7 +18,7 @@ import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
-import * as Cache from "../../dist/access/Cache.js"
+import * as LocalStore from "../../dist/access/LocalStore.js"
 import * as Command from "../../dist/kv/Command.js"
 import * as ImmediateScheduler from "../../dist/live/ImmediateScheduler.js"
 import * as Garbage from "../../dist/live/memory/GarbageLimit.js"
@@ -96,13 +96,13 @@ const open = async () => {
   const network = Layer.succeed(Network, silence)
   const layer = Layer.scoped(Node, program).pipe(
     Layer.provide(Layer.merge(storage, network)),
-    Layer.provideMerge(Cache.layer()),
+    Layer.provideMerge(LocalStore.layer()),
     Layer.provide(Logger.minimumLogLevel(LogLevel.Warning))
   )
   const context = await Effect.runPromise(Layer.buildWithScope(layer, scope))
   return {
     node: Context.get(context, Node),
-    store: Context.get(context, Cache.Cache),
+    store: Context.get(context, LocalStore.LocalStore),
     close: () => Effect.runPromise(Scope.close(scope, Exit.void))
   }
 }

@@ -1,7 +1,7 @@
 import { assert, it, layer } from "@effect/vitest"
 import { Chunk, Context, Effect, Either, Fiber, Layer, Schema, Stream } from "effect"
 import { join } from "node:path"
-import { Cache } from "../../src/access/Cache.js"
+import { LocalStore } from "../../src/access/LocalStore.js"
 import * as Keys from "../../src/cache/Keys.js"
 import * as Messages from "../../src/cache/Messages.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
@@ -47,7 +47,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("a channel", (it) =>
       const slow = yield* subscribe
       const away = yield* subscribe
       yield* publish("0")
-      const store = Context.get(yield* Effect.context<Cache>(), Cache)
+      const store = Context.get(yield* Effect.context<LocalStore>(), LocalStore)
       for (const listener of store.listeners) listener.skipped?.()
       yield* publish("1")
       for (const stream of [slow, away]) {

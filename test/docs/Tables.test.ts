@@ -1,14 +1,14 @@
 /**
- * The documentation's tables of commands, figures, limits and options match the code.
+ * The documentation's tables of commands, metrics, limits and options match the code.
  * `npm run docs` writes them into the pages instead of checking them.
  */
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import * as FiguresTable from "./FiguresTable.js"
 import * as FlagsTable from "./FlagsTable.js"
 import * as LimitsTable from "./LimitsTable.js"
+import * as MetricsTable from "./MetricsTable.js"
 import * as RedisTable from "./RedisTable.js"
 import * as SettingsTable from "./SettingsTable.js"
 import * as SharesTable from "./SharesTable.js"
@@ -22,7 +22,7 @@ const pages: Readonly<Record<string, Readonly<Record<string, Effect.Effect<strin
     differences: Effect.sync(RedisTable.differences),
     missing: Effect.sync(RedisTable.missing)
   },
-  "monitoring": { metrics: Effect.sync(FiguresTable.figures) },
+  "monitoring": { metrics: Effect.sync(MetricsTable.metrics) },
   "limits": { limits: Effect.sync(LimitsTable.limits), shares: Effect.sync(SharesTable.shares) },
   "configuration": { flags: Effect.sync(FlagsTable.flags), settings: SettingsTable.settings }
 }

@@ -62,7 +62,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "Z18",
     title: "An alarm never ends",
     source: "analysis",
-    file: "node/checks/Judgement.ts",
+    file: "node/checks/ComparisonRules.ts",
     find: "known.suspects.some(remains)",
     replace: "isAlarm(known)"
   },

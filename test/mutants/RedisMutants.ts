@@ -149,7 +149,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "N21",
     "The entry of a script lacks the numbers of subscribers",
     "acl/ScriptSettings.ts",
-    "{ workBytes, rights, audiences }",
+    "{ workBytes, rights, subscriberCounts }",
     "{ workBytes, rights }"
   )
 ]

@@ -1,15 +1,15 @@
 import { expect, layer } from "@effect/vitest"
 import { Effect } from "effect"
-import * as Cache from "../../src/access/Cache.js"
+import * as LocalStore from "../../src/access/LocalStore.js"
 import * as Command from "../../src/kv/Command.js"
 import * as Key from "../../src/kv/Key.js"
 import * as EncodedReply from "../../src/kv/replies/EncodedReply.js"
 import * as StateMachine from "../../src/service/StateMachine.js"
 
-layer(Cache.layer())("the cache", (it) => {
+layer(LocalStore.layer())("the cache", (it) => {
   it.effect("contains what its node applies from the log", () =>
     Effect.gen(function*() {
-      const store = yield* Cache.Cache
+      const store = yield* LocalStore.LocalStore
       const machine = yield* StateMachine.StateMachine
       const key = Key.fromBytes(Uint8Array.of(1, 255))
       const value = Uint8Array.of(3)

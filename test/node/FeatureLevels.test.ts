@@ -5,7 +5,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Deferred, Effect, Layer } from "effect"
-import * as Cache from "../../src/access/Cache.js"
+import * as LocalStore from "../../src/access/LocalStore.js"
 import { FeatureLevels } from "../../src/node/FeatureLevels.js"
 import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.js"
 import { Node } from "../../src/node/Node.js"
@@ -108,7 +108,7 @@ const joining = Effect.gen(function*() {
   const services = yield* Layer.build(
     NodeProgram.layer({ ...NodeProgram.defaults, featureLevel: FIRST }).pipe(
       Layer.provide([network, storage]),
-      Layer.provide(Cache.layer())
+      Layer.provide(LocalStore.layer())
     )
   )
   return { node: Context.get(services, Node), receiver: yield* Deferred.await(connected) }

@@ -14,7 +14,7 @@ import {
   Scope,
   TestClock
 } from "effect"
-import * as Cache from "../../src/access/Cache.js"
+import * as LocalStore from "../../src/access/LocalStore.js"
 import * as Command from "../../src/kv/Command.js"
 import * as Key from "../../src/kv/Key.js"
 import * as EncodedReply from "../../src/kv/replies/EncodedReply.js"
@@ -98,7 +98,7 @@ export const make = (
         const options = { ...NodeProgram.defaults, limits, rest, step: ShellContract.step }
         const layer = NodeProgram.layer(options).pipe(
           Layer.provide(Layer.merge(storage, MemoryNetwork.layer(hub, id))),
-          Layer.provideMerge(Cache.layer())
+          Layer.provideMerge(LocalStore.layer())
         )
         const scope = yield* Scope.make()
         const services = yield* Effect.withRandom(Layer.buildWithScope(layer, scope), random)
@@ -114,7 +114,7 @@ export const make = (
       })
 
     const node = (id: string) => Context.get(running.get(id)!.services, Node)
-    const store = (id: string) => Context.get(running.get(id)!.services, Cache.Cache)
+    const store = (id: string) => Context.get(running.get(id)!.services, LocalStore.LocalStore)
 
     yield* Effect.forEach(ids, start, { discard: true })
     yield* Effect.addFinalizer(() => elapse(Effect.forEach([...running.keys()], stop)))
@@ -195,7 +195,7 @@ const isAnswered = ({ commit, termStart }: States.State): boolean => commit >= t
 
 interface Running {
   readonly scope: Scope.CloseableScope
-  readonly services: Context.Context<Node | Cache.Cache>
+  readonly services: Context.Context<Node | LocalStore.LocalStore>
 }
 
 /** The outcome of a write as a short text. */

@@ -3,7 +3,7 @@
  * answers in a microtask or, while `held`, when the test calls `answer`.
  */
 import { Effect, Layer } from "effect"
-import { Cache } from "../../src/access/Cache.js"
+import { LocalStore } from "../../src/access/LocalStore.js"
 import * as Command from "../../src/kv/Command.js"
 import * as Machine from "../../src/kv/Machine.js"
 import * as Store from "../../src/kv/store/Store.js"
@@ -120,8 +120,8 @@ export class FakeNode {
     subscriptions: new ClusterSubscriptions()
   }
 
-  readonly layer: Layer.Layer<Node | Cache | Endpoints> = Layer.mergeAll(
-    Layer.succeed(Cache, this.store),
+  readonly layer: Layer.Layer<Node | LocalStore | Endpoints> = Layer.mergeAll(
+    Layer.succeed(LocalStore, this.store),
     Layer.succeed(Endpoints, this.endpoints),
     Layer.succeed(Node, {
       status: this.status,

@@ -24,9 +24,9 @@ import * as Background from "../../node/Background.js"
 import type { Node, Refused, WriteOutcome } from "../../node/Node.js"
 import type { AfterIo } from "../../node/requests/ReadSlices.js"
 import * as Ticker from "../../node/Ticker.js"
-import * as Reading from "../Reading.js"
-import { Lines } from "./Lines.js"
-import type { Line, Place } from "./Lines.js"
+import * as StoreReads from "../StoreReads.js"
+import { WaitQueues } from "./WaitQueues.js"
+import type { Line, Place } from "./WaitQueues.js"
 
 /** Maximum number of keys of one waiter. The caller of `add` checks it. */
 export const KEYS_LIMIT = 10_000
@@ -122,7 +122,7 @@ const placeOf = ({ database = 0, wait: { keys, line } }: Waiter): Place => ({
 export class Waiters {
   readonly #parts: Parts
   readonly #all = new Set<Waiter>()
-  readonly #lines = new Lines<Waiter>()
+  readonly #lines = new WaitQueues<Waiter>()
   #keyCount = 0
   #arrivals = 0
   /** The waiters up to this arrival have seen all that was acknowledged before they arrived. */
@@ -309,7 +309,7 @@ export class Waiters {
     const { command: positions, words } = waiter
     waiter.busySinceMillis = nowMillis()
     const read = { positions, words, mode: "linearizable", run: () => {} } as const
-    Reading.command(node, store, read, (outcome) => {
+    StoreReads.command(node, store, read, (outcome) => {
       if (outcome._tag !== "Answered") return this.#finish(waiter, outcome as Refused)
       waiter.words = waiter.wait.pinned?.(store) ?? waiter.words
       waiter.wait = waiter.command.waits?.(waiter.words) ?? waiter.wait

@@ -1,8 +1,8 @@
 /** A loading cache with exact invalidation, for Effect 3 (docs/caching.md). */
 import { Effect, Either, Metric, MetricBoundaries, MetricKey, Predicate, Record } from "effect"
 import type { MetricKeyType, Scope } from "effect"
+import type * as Interfaces from "../../api/Interfaces.js"
 import * as Loading from "../../api/Loading.js"
-import type * as Shapes from "../../api/Shapes.js"
 import * as Arguments from "../Arguments.js"
 import type { Invalid } from "../CacheError.js"
 import type { DurationInput, RaftCache, Types, WriteError } from "../CacheService.js"
@@ -27,7 +27,9 @@ export interface CachedOptions<Id, A, E = never, R = never, Absent = never> exte
 }
 
 /** A loading cache. `E` and `R` are those of its source. */
-export interface Cached<Id, A, E = never, R = never> extends Shapes.Cached<Types, Id, A, E, R> {}
+export interface Cached<Id, A, E = never, R = never>
+  extends Interfaces.Cached<Types, Id, A, E, R>
+{}
 
 /** The label is a part of each key, because `Metric.tagged` would look it up at each update. */
 const meterOf = (label: string): Loading.Meter => {

@@ -4,7 +4,7 @@ import * as RedisClient from "../../live/RedisClient.js"
 import * as ProgressBar from "../ProgressBar.js"
 import * as Target from "../Target.js"
 import { infoAt } from "./Examination.js"
-import { idsOf } from "./FigureChecks.js"
+import { idsOf } from "./MetricChecks.js"
 
 const POLL_MILLIS = 200
 

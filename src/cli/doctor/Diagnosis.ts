@@ -1,8 +1,8 @@
 /** Judges what the members have reported, and says what is wrong and what to do. */
 import { Record } from "effect"
-import * as Judgement from "../../node/checks/Judgement.js"
+import * as ComparisonRules from "../../node/checks/ComparisonRules.js"
 import type { Member, Report } from "./Examination.js"
-import * as FigureChecks from "./FigureChecks.js"
+import * as MetricChecks from "./MetricChecks.js"
 
 export interface Finding {
   readonly check: string
@@ -60,7 +60,7 @@ const conjunction = new Intl.ListFormat("en-GB")
 const namesOf = (members: ReadonlyArray<Member>): string =>
   conjunction.format(members.map(({ id }) => id))
 
-const figureOf = ({ report }: Examined, field: string): number => Number(report.info[field])
+const numberOf = ({ report }: Examined, field: string): number => Number(report.info[field])
 
 const whyNoLeader = ({ down, examined, members }: Cluster): string => {
   const voters = members.filter(({ isVoter }) => isVoter)
@@ -80,7 +80,7 @@ const whyNoLeader = ({ down, examined, members }: Cluster): string => {
     return `${namesOf(examined)} run, but none is connected to a majority. Their logs say why: ` +
       "check the peer ports and the cluster secret"
   }
-  const unsure = examined.filter((member) => figureOf(member, "may_lack_entries") === 1)
+  const unsure = examined.filter((member) => numberOf(member, "may_lack_entries") === 1)
   if (unsure.length > 0 && missing.length > 0) {
     return `${namesOf(unsure)} may have lost entries in a power cut, so an election needs all ` +
       `voters. Start ${namesOf(missing)}`
@@ -101,7 +101,7 @@ const ofEach =
   (check: (member: Examined, cluster: Cluster) => string | false): Check => (cluster) =>
     cluster.examined.map((member) => check(member, cluster)).filter((found) => found !== false)
 
-const ofFigures = (checks: typeof FigureChecks.problems): Readonly<Record<string, Check>> =>
+const ofMetrics = (checks: typeof MetricChecks.problems): Readonly<Record<string, Check>> =>
   Record.map(checks, (check) => ofEach(({ id, report }) => check(id, report.info)))
 
 /** Finds members that differ in a field of `INFO`. */
@@ -129,7 +129,7 @@ const clocks: Check = ({ examined }) => {
 const problems: Readonly<Record<string, Check>> = {
   leader: (cluster) => cluster.leader === undefined ? [`no leader: ${whyNoLeader(cluster)}`] : [],
   replicas: ({ comparison }) =>
-    comparison?.result === "differ" ? [Judgement.describe(comparison)] : [],
+    comparison?.result === "differ" ? [ComparisonRules.describe(comparison)] : [],
   down: ({ down }) =>
     down.map(({ failure = "no node is connected to it", id }) => `${id} is down: ${failure}`),
   connection: ofEach(({ id, report }, { down, members }) => {
@@ -148,7 +148,7 @@ const problems: Readonly<Record<string, Check>> = {
   reads: ofEach(({ id, report: { readFailure } }) =>
     readFailure !== undefined && `${id} cannot serve a linearizable read: ${readFailure}`
   ),
-  ...ofFigures(FigureChecks.problems),
+  ...ofMetrics(MetricChecks.problems),
   clocks,
   "election-timeout": differing("election_timeout_ms", "--election-timeout", "Give all the same"),
   heartbeat: differing("heartbeat_ms", "--heartbeat", "Give all the same"),
@@ -160,12 +160,12 @@ const notes: Readonly<Record<string, Check>> = {
   unexamined: ({ down, members }) =>
     members.filter((member) => member.address === undefined && !down.includes(member))
       .map(({ id }) => `${id} was not examined: this machine cannot reach it as a client`),
-  ...ofFigures(FigureChecks.notes)
+  ...ofMetrics(MetricChecks.notes)
 }
 
 /** The leader that is known in the highest term. */
 const leaderOf = (examined: ReadonlyArray<Examined>): string | undefined =>
-  examined.toSorted((a, b) => figureOf(b, "current_term") - figureOf(a, "current_term"))
+  examined.toSorted((a, b) => numberOf(b, "current_term") - numberOf(a, "current_term"))
     .map(({ report }) => report.info["leader_id"]).find((id) => id !== "")
 
 /** The most recent and complete one that any member knows. */
@@ -174,9 +174,9 @@ const comparisonOf = (examined: ReadonlyArray<Examined>): Comparison | undefined
     result: info["comparison"] ?? "",
     age_seconds: Number(info["comparison_age_seconds"]),
     index: Number(info["comparison_index"]),
-    members: FigureChecks.idsOf(info["comparison_members"]),
-    suspects: FigureChecks.idsOf(info["comparison_suspects"]),
-    outvoted: FigureChecks.idsOf(info["comparison_outvoted"])
+    members: MetricChecks.idsOf(info["comparison_members"]),
+    suspects: MetricChecks.idsOf(info["comparison_suspects"]),
+    outvoted: MetricChecks.idsOf(info["comparison_outvoted"])
   })).filter(({ index }) => index > 0)
     .sort((a, b) => b.index - a.index || b.members.length - a.members.length)[0]
 

@@ -6,8 +6,8 @@ import { isLoopback } from "../../live/tcp/HostName.js"
 import * as Members from "../../node/Members.js"
 import * as MemberRoles from "../../redis/state/MemberRoles.js"
 import { listOf } from "../Operate.js"
-import * as FigureChecks from "./FigureChecks.js"
-import type { Info } from "./FigureChecks.js"
+import * as MetricChecks from "./MetricChecks.js"
+import type { Info } from "./MetricChecks.js"
 
 /** What a member says about itself. */
 export interface Report {
@@ -79,7 +79,7 @@ const reportAt = (at: Address) =>
   Effect.gen(function*() {
     const { members } = yield* membersAt(at)
     const before = yield* infoAt(at)
-    const readFailure = before["leader_id"] === "" || FigureChecks.hasLongScript(before)
+    const readFailure = before["leader_id"] === "" || MetricChecks.hasLongScript(before)
       ? undefined
       : yield* readFailureAt(at)
     // The read may have waited for a script that had only just begun.
@@ -90,7 +90,7 @@ const reportAt = (at: Address) =>
         ? members.filter(({ connected }) => connected === 0).map(({ id }) => String(id))
         : undefined,
       clockOffset: yield* clockOffsetAt(at, info),
-      readFailure: FigureChecks.hasLongScript(info) ? undefined : readFailure
+      readFailure: MetricChecks.hasLongScript(info) ? undefined : readFailure
     } satisfies Report
   })
 

@@ -3,7 +3,7 @@
  * that a page that is opened after an incident shows it.
  */
 import { Histogram } from "../../base/Histogram.js"
-import type { Value } from "../../live/metrics/Figure.js"
+import type { Value } from "../../live/metrics/Metric.js"
 
 export const SAMPLE_MILLIS = 1_000
 export const SAMPLES_LIMIT = 180

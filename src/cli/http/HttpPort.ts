@@ -7,7 +7,7 @@ import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Data, Effect } from "effect"
 import type { Scope } from "effect"
 import * as Http from "node:http"
-import type { Cache } from "../../access/Cache.js"
+import type { LocalStore } from "../../access/LocalStore.js"
 import * as Monitor from "../../live/metrics/Monitor.js"
 import { codeOf } from "../../live/SystemError.js"
 import * as Members from "../../node/Members.js"
@@ -70,7 +70,7 @@ const record = (
 
 export interface HttpPort {
   /** Makes the routes answer for a node that has started. */
-  readonly attach: Effect.Effect<void, never, Node | Cache | Scope.Scope>
+  readonly attach: Effect.Effect<void, never, Node | LocalStore | Scope.Scope>
 }
 
 /** Serves the routes until the scope closes. */

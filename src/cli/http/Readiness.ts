@@ -1,6 +1,6 @@
 /** Whether a load balancer should send clients to a node: the answer of `/readyz`. */
 import { Effect, Option } from "effect"
-import * as Judgement from "../../node/checks/Judgement.js"
+import * as ComparisonRules from "../../node/checks/ComparisonRules.js"
 import type { Node, ReadOutcome, Refused } from "../../node/Node.js"
 
 /** A ready node serves a linearizable read in this time. */
@@ -27,7 +27,7 @@ export const obstacle = (
       return Option.some("this node is not a voter")
     }
     if (comparing?.last?.outvoted.includes(id)) {
-      return Option.some(Judgement.describe(comparing.last))
+      return Option.some(ComparisonRules.describe(comparing.last))
     }
     const outcome = yield* Effect.timeoutOption(
       Effect.async<ReadOutcome>((resume) => node.read((each) => resume(Effect.succeed(each)))),

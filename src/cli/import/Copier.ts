@@ -6,7 +6,7 @@ import * as ErrorReason from "../../wire/ErrorReason.js"
 import { isError } from "../../wire/RespValue.js"
 import type { ErrorReply, Value } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"
-import type { Account } from "./Account.js"
+import type { ImportReport } from "./ImportReport.js"
 import * as Piece from "./Piece.js"
 import type { Server } from "./Server.js"
 import * as Source from "./Source.js"
@@ -68,7 +68,7 @@ interface Difference {
   readonly lostPending: number
 }
 
-export interface Parts extends Pick<Account, "omit" | "warn"> {
+export interface Parts extends Pick<ImportReport, "omit" | "warn"> {
   /** The connection, in the database that is written. */
   readonly cluster: Server
   /** The number of that database. */

@@ -5,8 +5,8 @@ import type { Address } from "../../live/RedisClient.js"
 import { isError } from "../../wire/RespValue.js"
 import type { Value } from "../../wire/RespValue.js"
 import type { CommandError } from "../CommandError.js"
-import type { Account } from "./Account.js"
 import { Copier, isTransient, quote, RETRIES, toError } from "./Copier.js"
+import type { ImportReport } from "./ImportReport.js"
 import * as Ring from "./Ring.js"
 import * as Server from "./Server.js"
 
@@ -17,7 +17,7 @@ export interface Addresses {
   readonly ring: ReadonlyArray<Address> | undefined
 }
 
-export interface Destination extends Pick<Account, "omit" | "warn"> {
+export interface Destination extends Pick<ImportReport, "omit" | "warn"> {
   /** Takes the writes. */
   readonly cluster: Server.Server
   /** The servers that have the keys: `cluster` itself, or those behind it. */
@@ -35,7 +35,7 @@ export const holdersOf = (
 
 export const open = (
   addresses: Addresses,
-  { omit, warn }: Account
+  { omit, warn }: ImportReport
 ): Effect.Effect<Destination, CommandError, Scope.Scope> =>
   Effect.gen(function*() {
     const holders = yield* holdersOf(addresses)

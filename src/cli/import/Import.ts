@@ -12,11 +12,11 @@ import * as CommandFlags from "../CommandFlags.js"
 import * as Flags from "../Flags.js"
 import * as ProgressBar from "../ProgressBar.js"
 import * as Target from "../Target.js"
-import * as Account from "./Account.js"
 import * as Destination from "./Destination.js"
 import * as FileImport from "./FileImport.js"
-import * as Marks from "./Marks.js"
+import * as ImportReport from "./ImportReport.js"
 import * as Masters from "./Masters.js"
+import * as ProbeKeys from "./ProbeKeys.js"
 import * as RdbFile from "./RdbFile.js"
 import * as Server from "./Server.js"
 import * as Shard from "./Shard.js"
@@ -73,7 +73,7 @@ const fromFile = (path: string, target: Destination.Addresses, options: Options)
     const account = yield* beforeWrites(
       Effect.flatMap(
         Destination.holdersOf(target),
-        (clusters) => Account.open(clusters, target.ring !== undefined)
+        (clusters) => ImportReport.open(clusters, target.ring !== undefined)
       )
     )
     const destination = yield* beforeWrites(Destination.open(target, account))
@@ -95,7 +95,10 @@ const fromServer = (url: RedisUrl.RedisUrl, target: Destination.Addresses, optio
     )
     yield* amidWrites(Effect.raceFirst(Fiber.join(work), areCopied.await))
     if (isFollowing) {
-      Account.print(process.stdout, "Following the source. Stop its writers, then press Ctrl-C.")
+      ImportReport.print(
+        process.stdout,
+        "Following the source. Stop its writers, then press Ctrl-C."
+      )
       const end = Effect.sync(() => void (progress.isEnding = true))
       yield* onSignal(Fiber.join(work), Effect.zipRight(end, Fiber.join(work)))
     }
@@ -125,7 +128,7 @@ const open = (from: RedisUrl.RedisUrl, target: Destination.Addresses, options: O
     const source = yield* Server.open("the source", address)
     // This names a missing password.
     yield* source.ask("PING")
-    const account = yield* Account.open(clusters, target.ring !== undefined)
+    const account = yield* ImportReport.open(clusters, target.ring !== undefined)
     const masters = yield* Masters.find(source, address)
     const isRaftcache = yield* requireOtherCluster(source, clusters, target)
     const all: Shard.Import = {
@@ -157,7 +160,7 @@ const requireOtherCluster = (
     if (Server.isUnknownCommand(sourceId)) return false
     // An id comes from the first members, which are the same in each namespace of Kubernetes.
     const namesakes = clusters.filter((_, at) => ids[at] === sourceId)
-    if (namesakes.length > 0 && (yield* Marks.isAmong(source, namesakes))) {
+    if (namesakes.length > 0 && (yield* ProbeKeys.isAmong(source, namesakes))) {
       return yield* new CommandError({
         message: ring === undefined
           ? "--from and --at are the same cluster"

@@ -8,7 +8,7 @@ import type { Address, Command } from "../../live/RedisClient.js"
 import { isError, reasonOf } from "../../wire/RespValue.js"
 import type { ErrorReply, Value } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"
-import * as Marks from "./Marks.js"
+import * as ProbeKeys from "./ProbeKeys.js"
 import { open as connect } from "./Server.js"
 import type { Server } from "./Server.js"
 
@@ -74,7 +74,7 @@ const verify = (
   Effect.gen(function*() {
     const probe = (mark: string) =>
       proxy.send(Arrays.makeBy(PROBES * clusters.length, (at) => routed(`${at}`, ["GET", mark])))
-    const problem = problemIn(yield* Marks.during(clusters, probe), clusters.length)
+    const problem = problemIn(yield* ProbeKeys.during(clusters, probe), clusters.length)
     if (problem !== undefined) return yield* new CommandError({ message: problem })
   })
 

@@ -7,11 +7,11 @@ import * as Members from "../../node/Members.js"
 import { isError } from "../../wire/RespValue.js"
 import type { Value } from "../../wire/RespValue.js"
 import type { CommandError } from "../CommandError.js"
-import type { Account } from "./Account.js"
 import { ChangedKeys, LIMIT_BYTES, track } from "./ChangedKeys.js"
 import * as Collections from "./Collections.js"
 import type { Copier } from "./Copier.js"
 import * as Destination from "./Destination.js"
+import type { ImportReport } from "./ImportReport.js"
 import * as Server from "./Server.js"
 import * as Source from "./Source.js"
 import * as SourceInfo from "./SourceInfo.js"
@@ -26,7 +26,7 @@ const LAST_ROUNDS = 10
 const MASTER_SECONDS = 15
 
 /** What all shards of an import share. */
-export interface Import extends Account {
+export interface Import extends ImportReport {
   readonly target: Destination.Addresses
   readonly shards: number
   /** The one database that is copied, into database 0. Otherwise all are, with the functions. */

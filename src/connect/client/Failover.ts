@@ -9,9 +9,9 @@ import type { Welcome } from "../Protocol.js"
 import { Addresses } from "./Addresses.js"
 import { Connection } from "./Connection.js"
 import type { Events, Trouble } from "./Connection.js"
-import { Homing } from "./Homing.js"
-import { Journal } from "./Journal.js"
-import type { Log } from "./Journal.js"
+import { ConnectionLog } from "./ConnectionLog.js"
+import type { Log } from "./ConnectionLog.js"
+import { Failback } from "./Failback.js"
 
 /**
  * The patience is the time for which a node may be silent. It is this part of the request timeout,
@@ -52,8 +52,8 @@ export interface Parts extends Pick<Events, "invalidated"> {
 export class Failover {
   readonly #parts: Parts
   readonly #addresses: Addresses
-  readonly #homing: Homing
-  readonly #journal: Journal
+  readonly #failback: Failback
+  readonly #journal: ConnectionLog
   /** The connection, also while it is being opened. Undefined during a pause. */
   #current: Connection | undefined
   #isReady = false
@@ -74,8 +74,8 @@ export class Failover {
   constructor(parts: Parts) {
     this.#parts = parts
     this.#addresses = new Addresses(parts.network.addresses, parts.draw)
-    this.#homing = new Homing(parts.network, parts.draw)
-    this.#journal = new Journal(parts.log)
+    this.#failback = new Failback(parts.network, parts.draw)
+    this.#journal = new ConnectionLog(parts.log)
     this.#shortestMillis = parts.timeoutMillis
   }
 
@@ -128,14 +128,14 @@ export class Failover {
   }
 
   close(): void {
-    this.#homing.close()
+    this.#failback.close()
     this.#current?.close()
     this.#current = undefined
     this.#dueAtMillis = Infinity
   }
 
   #stay(current: Connection): void {
-    this.#homing.stayed(current.address, this.#intervalMillis, this.#welcome!.history, (home) => {
+    this.#failback.stayed(current.address, this.#intervalMillis, this.#welcome!.history, (home) => {
       if (current !== this.connection) return
       this.#addresses.prefer(home, current.address)
       current.leave("Moving")
@@ -226,7 +226,7 @@ export class Failover {
       }
     }
     this.#isReady = true
-    this.#homing.arrived(connection.address)
+    this.#failback.arrived(connection.address)
     this.#learn(connection.address, welcome, 0)
   }
 

@@ -26,9 +26,9 @@ import type { Node, WriteOutcome } from "../../node/Node.js"
 import type { Index } from "../../raft/EntryId.js"
 import * as Protocol from "../Protocol.js"
 import type { Asked, Told } from "../Protocol.js"
+import * as Authorization from "./Authorization.js"
 import * as Calls from "./Calls.js"
 import { Invalidations } from "./Invalidations.js"
-import * as Permits from "./Permits.js"
 import { Pushes } from "./Pushes.js"
 import { ReplyQueue } from "./ReplyQueue.js"
 
@@ -294,7 +294,7 @@ export class ClientConnection {
   /** Returns the command for the log, or the error to reply. */
   #toLog(submission: Submission.Submission, bytes: Uint8Array): Uint8Array | string {
     const { command, scripts } = submission
-    const refusal = Permits.toSubmit(this.#host.rights(), submission)
+    const refusal = Authorization.toSubmit(this.#host.rights(), submission)
     if (refusal !== undefined || scripts.length === 0 || command._tag !== "Once") {
       return refusal ?? bytes
     }
@@ -319,7 +319,7 @@ export class ClientConnection {
   #read(asked: Of<"Read">, answer: Answer): void {
     const { query, seen } = asked
     const rights = this.#host.rights()
-    const refusal = Permits.toRead(rights, query)
+    const refusal = Authorization.toRead(rights, query)
     if (refusal !== undefined) return answer(Protocol.rejected(refusal))
     this.#access.read(query, this.#freshness(asked, seen), (outcome) => {
       if (outcome._tag !== "Answered") return answer(outcome)
@@ -340,7 +340,11 @@ export class ClientConnection {
     const store = this.#store
     if (!needsReads(store.order)) return NO_USE
     const keys = hits.map(({ key }) => key)
-    const refusal = Permits.toRead(this.#host.rights(), { _tag: "Fetch", keys, purpose: "Use" })
+    const refusal = Authorization.toRead(this.#host.rights(), {
+      _tag: "Fetch",
+      keys,
+      purpose: "Use"
+    })
     if (refusal !== undefined) return Protocol.rejected(refusal)
     for (const { count, key } of hits) {
       const record = store.keys.get(key)
@@ -367,7 +371,7 @@ export class ClientConnection {
       return answer(NOT_A_READ)
     }
     const rights = this.#host.rights()
-    const refusal = Permits.toCall(rights, words)
+    const refusal = Authorization.toCall(rights, words)
     if (refusal !== undefined) return answer(Protocol.rejected(refusal))
     const reply = new ReplyEncoder()
     let [isAsked, isLong] = [false, false]

@@ -8,8 +8,8 @@ import { isOn } from "../../kv/store/MessageHistory.js"
 import type { Position } from "../../kv/store/MessageHistory.js"
 import type { Store } from "../../kv/store/Store.js"
 import * as Protocol from "../Protocol.js"
+import * as Authorization from "./Authorization.js"
 import type { Invalidations } from "./Invalidations.js"
-import * as Permits from "./Permits.js"
 import type { ReplyQueue } from "./ReplyQueue.js"
 
 /** Maximum number of feeds, subscriptions and watches of one connection. */
@@ -68,7 +68,7 @@ export class Pushes {
   follow(id: number, prefix: Key, start: Start, settled: () => void): void {
     const patterns = readPatternsOf(this.#rights())
     const open = this.#add(id, 2 * prefix.length, (rights) =>
-      Permits.toFollow(rights) ??
+      Authorization.toFollow(rights) ??
         (readPatternsOf(rights) === patterns ? undefined : PATTERNS_CHANGED))
     if (open === undefined) return settled()
     this.#access.follow(prefix, start, (outcome) => {
@@ -103,7 +103,11 @@ export class Pushes {
   subscribe(id: number, given: Uint8Array, from: Position | undefined, settled: () => void): void {
     // A view would keep all requests that arrived with it.
     const channel = given.slice()
-    const open = this.#add(id, channel.length, (rights) => Permits.toSubscribe(rights, channel))
+    const open = this.#add(
+      id,
+      channel.length,
+      (rights) => Authorization.toSubscribe(rights, channel)
+    )
     if (open === undefined) return settled()
     this.#access.read({ _tag: "Status" }, { mode: "linearizable" }, (outcome) => {
       settled()

@@ -59,8 +59,8 @@ export interface Context {
   readonly budget?: Budget | undefined
   /** Whether a script has called the command. */
   readonly isScripted?: boolean
-  /** For the call of a script: the subscribers that its entry states (Audiences.ts). */
-  readonly audiences?: Uint8Array | undefined
+  /** For the call of a script: the subscribers that its entry states (SubscriberCounts.ts). */
+  readonly subscriberCounts?: Uint8Array | undefined
   /**
    * Counts work of a script's call that its cost cannot foresee, such as matching a pattern. It
    * throws at the script's limit, so only reads may call it. `bytes` must be the same on all nodes.

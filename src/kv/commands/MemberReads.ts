@@ -10,8 +10,8 @@ import { placeIn } from "../values/Members.js"
 import type { Members } from "../values/Members.js"
 import type { Tree } from "../values/Tree.js"
 import type { Context } from "./DataCommand.js"
-import * as Drawing from "./Drawing.js"
 import * as Items from "./Items.js"
+import * as Sampling from "./Sampling.js"
 import * as Scanning from "./Scanning.js"
 
 /**
@@ -65,18 +65,18 @@ const DRAW_BYTES = 2 * Steps.VISIT_BYTES
 
 /** The item for a request without a count. The tree must not be empty. */
 export const randomItem = (tree: Tree, { draw }: Context): Uint8Array => {
-  const [rank] = Drawing.positions(tree.size, -1, draw)
+  const [rank] = Sampling.positions(tree.size, -1, draw)
   return tree.get(rank!)
 }
 
-/** Replies with `count` random items (Drawing.ts). The tree must not be empty. */
+/** Replies with `count` random items (Sampling.ts). The tree must not be empty. */
 export const random = (
   tree: Tree,
   count: number,
   format: Items.Format,
   context: Context
 ): Steps.Steps | void => {
-  if (count < -Drawing.DRAWS_LIMIT) return context.reply.error(Drawing.OUT_OF_RANGE)
+  if (count < -Sampling.DRAWS_LIMIT) return context.reply.error(Sampling.OUT_OF_RANGE)
   return count >= tree.size
     ? Items.replyRange(tree, { from: 0, to: tree.size }, false, format, context)
     : replyDrawn(tree.copy(), count, format, context)
@@ -90,13 +90,13 @@ function* replyDrawn(
   { draw, reply, store: { limits: { repliedBytes } } }: Context
 ): Steps.Steps {
   let lengthBytes = 0
-  yield* Steps.over([Drawing.positions(tree.size, count, draw)], (rank) => {
+  yield* Steps.over([Sampling.positions(tree.size, count, draw)], (rank) => {
     lengthBytes += tree.bytesIn(rank, rank + 1)
     return 0
   })
   if (lengthBytes > repliedBytes) return reply.error(tooLong(repliedBytes))
   begin(Math.abs(count))
-  yield* Steps.over([Drawing.positions(tree.size, count, draw)], (rank) => {
+  yield* Steps.over([Sampling.positions(tree.size, count, draw)], (rank) => {
     const item = tree.get(rank)
     write(item)
     return item.length
@@ -105,7 +105,7 @@ function* replyDrawn(
 
 /** The cost of drawing `count` items, if they have the average length. */
 export const randomWork = (tree: Tree | undefined, count: number): number => {
-  if (tree === undefined || count < -Drawing.DRAWS_LIMIT) return 0
+  if (tree === undefined || count < -Sampling.DRAWS_LIMIT) return 0
   const draws = count < 0 ? -count : Math.min(count, tree.size)
   return draws * (DRAW_BYTES + Math.ceil(tree.lengthBytes / tree.size))
 }

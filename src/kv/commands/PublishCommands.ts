@@ -6,15 +6,15 @@
  * cluster (redis/server/Request.ts). A script gets the number that its entry states.
  */
 import type { Reach } from "../store/Events.js"
-import * as Audiences from "./Audiences.js"
 import { entriesOf } from "./DataCommand.js"
 import type { DataCommand, Run } from "./DataCommand.js"
+import * as SubscriberCounts from "./SubscriberCounts.js"
 
 const publish = (reach: Reach): Run => ([, channel, payload], context) => {
   const { index, isScripted, reply, store } = context
   store.reports.published({ reach, channel: channel!, payload: payload!, index, isScripted })
-  const audience = Audiences.find(context.audiences, channel!)
-  reply.integer(audience[reach] + (reach === "channel" ? audience.pattern : 0))
+  const subscribers = SubscriberCounts.find(context.subscriberCounts, channel!)
+  reply.integer(subscribers[reach] + (reach === "channel" ? subscribers.pattern : 0))
 }
 
 const { write } = entriesOf("pubsub")

@@ -134,7 +134,7 @@ export class Caller {
       visibleKeys: this.#rights.visibleKeys,
       budget,
       isScripted: true,
-      audiences: scripts!.settings.audiences,
+      subscriberCounts: scripts!.settings.subscriberCounts,
       charge: this.#charge
     })
   }

@@ -4,10 +4,10 @@
  */
 import { over } from "../../base/Steps.js"
 import type { Words } from "../Command.js"
-import * as Audiences from "../commands/Audiences.js"
 import { entriesOf, matches, wrongArity } from "../commands/DataCommand.js"
 import type { DataCommand, Run } from "../commands/DataCommand.js"
 import { SELECT } from "../commands/Selection.js"
+import * as SubscriberCounts from "../commands/SubscriberCounts.js"
 import * as Levels from "../Levels.js"
 import type { Reach } from "../store/Events.js"
 
@@ -27,11 +27,11 @@ const ping: Run = (words, context) => {
 const { read, timed } = entriesOf("server")
 
 const counting = (name: string, since: string, reach: Reach): DataCommand => {
-  const run: Run = (words, { audiences, reply }) => {
+  const run: Run = (words, { subscriberCounts, reply }) => {
     reply.array(2 * (words.length - 2))
     return over([words.slice(2)], (channel) => {
       reply.bulk(channel)
-      reply.integer(Audiences.find(audiences, channel)[reach])
+      reply.integer(SubscriberCounts.find(subscriberCounts, channel)[reach])
       return channel.length
     })
   }
@@ -46,7 +46,7 @@ export const all: ReadonlyArray<DataCommand> = [
     read("ping", "[message]", "status | string", "1.0.0", ping, "Returns PONG, or the message."),
     counting("pubsub|numsub", "2.8.0", "channel"),
     counting("pubsub|shardnumsub", "7.0.0", "shard")
-  ].map((command) => ({ ...command, featureLevel: Levels.AUDIENCES }))
+  ].map((command) => ({ ...command, featureLevel: Levels.SUBSCRIBER_COUNTS }))
 ]
 
 /** `name` is the first of `words`, in lower case. */

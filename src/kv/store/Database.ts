@@ -28,7 +28,7 @@ import type { KeysView } from "./KeysView.js"
 import * as MemoryPolicy from "./MemoryPolicy.js"
 import type { Overdue } from "./Overdue.js"
 import { Reports } from "./Reports.js"
-import type { Audience } from "./Reports.js"
+import type { Recipients } from "./Reports.js"
 import type { ScriptTable } from "./ScriptTable.js"
 import type { Stored } from "./Stored.js"
 import type { Span, Undo } from "./Undo.js"
@@ -36,7 +36,7 @@ import * as Usage from "./Usage.js"
 import type { Uses } from "./Uses.js"
 
 /** What the databases of a store have in common. Store.ts describes each member. */
-export interface Shared extends Audience {
+export interface Shared extends Recipients {
   readonly timeMillis: number
   readonly timeResetIndex: number
   readonly limitBytes: number
@@ -57,7 +57,7 @@ export interface Shared extends Audience {
   readonly uses: Uses
   turnover: number
   evictedKeys: number
-  total(figure: "size"): number
+  total(counter: "size"): number
   database(number: number): Database
   freezeDatabase(database: Database): Database
   clearAll(): void

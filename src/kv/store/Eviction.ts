@@ -87,7 +87,7 @@ const excessOf = (store: Store): Excess => {
 
 const isTooMuch = ({ bytes, heapBytes }: Excess): boolean => bytes > 0 || heapBytes > 0
 
-/** The figure of a database that counts the keys which the policy may evict. */
+/** The counter of a database that counts the keys which the policy may evict. */
 const evictable = ({ memory }: Store): "size" | "ttlCount" =>
   MemoryPolicy.rules[memory.policy].isVolatile ? "ttlCount" : "size"
 
@@ -256,11 +256,11 @@ function* byExpiry({ databases }: Store): Generator<Candidate, undefined> {
 /** Draws a database so that every key that may be evicted has the same chance. */
 const drawDatabase = (store: Store): Database => {
   const { databases, draw } = store
-  const figure = evictable(store)
-  const total = store.total(figure)
-  if (total === store.ownKeys[figure]) return store
+  const counter = evictable(store)
+  const total = store.total(counter)
+  if (total === store.ownKeys[counter]) return store
   let left = draw(total)
-  return databases.find(({ ownKeys }) => (left -= ownKeys[figure]) < 0)!
+  return databases.find(({ ownKeys }) => (left -= ownKeys[counter]) < 0)!
 }
 
 const sample = (store: Store, order: MemoryPolicy.Order): ReadonlyArray<Candidate> => {

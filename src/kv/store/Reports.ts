@@ -15,7 +15,7 @@ import type { MessageHistory } from "./MessageHistory.js"
 import type { Undo } from "./Undo.js"
 
 /** Those who get the reports of all databases (Store.ts). */
-export interface Audience {
+export interface Recipients {
   /** Receives the reports instead, while it is set. */
   readonly undo: Undo | undefined
   readonly index: number
@@ -32,7 +32,7 @@ export interface Audience {
 /** The database whose writes are reported (Database.ts). */
 interface Database {
   readonly number: number
-  readonly shared: Audience
+  readonly shared: Recipients
 }
 
 export class Reports {

@@ -46,7 +46,7 @@ interface Contents extends Pick<Store, Tables | Numbers> {
 type Numbers = "featureLevel" | "limitBytes" | "timeMillis" | "timeResetIndex"
 type Tables = "clients" | "leases" | "scripts"
 
-/** The figures of keys that add up over the databases. */
+/** The counters of keys that add up over the databases. */
 type Total = "heapBytes" | "heldBytes" | "size" | "takenBytes" | "ttlCount"
 
 const NONE: ReadonlyArray<never> = []
@@ -179,9 +179,9 @@ export class Store extends Database implements Shared {
     return millis
   }
 
-  total(figure: Total): number {
+  total(counter: Total): number {
     let sum = 0
-    for (const { ownKeys } of this.databases) sum += ownKeys[figure]
+    for (const { ownKeys } of this.databases) sum += ownKeys[counter]
     return sum
   }
 

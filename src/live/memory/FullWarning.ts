@@ -3,7 +3,7 @@
  * cannot: it follows from the log, which has the limit but not its reason.
  */
 import { Effect, Layer } from "effect"
-import { Cache } from "../../access/Cache.js"
+import { LocalStore } from "../../access/LocalStore.js"
 import type { Store } from "../../kv/store/Store.js"
 import * as MachineMemory from "./MachineMemory.js"
 
@@ -27,9 +27,9 @@ const warningOf = (store: Store): string | undefined => {
 }
 
 /** Logs each warning once, because full is the normal state of a cache. */
-export const layer: Layer.Layer<never, never, Cache> = Layer.scopedDiscard(
+export const layer: Layer.Layer<never, never, LocalStore> = Layer.scopedDiscard(
   Effect.forkScoped(Effect.gen(function*() {
-    const store = yield* Cache
+    const store = yield* LocalStore
     const logged = new Set<string>()
     for (;;) {
       const warning = warningOf(store)

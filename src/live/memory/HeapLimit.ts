@@ -10,7 +10,7 @@
 import { Effect, Layer } from "effect"
 import { constants, PerformanceObserver } from "node:perf_hooks"
 import { resourceLimits } from "node:worker_threads"
-import { Cache } from "../../access/Cache.js"
+import { LocalStore } from "../../access/LocalStore.js"
 import * as MemoryShares from "../../base/MemoryShares.js"
 import * as Layout from "../../kv/memory/Layout.js"
 import { defaultLimits } from "../../raft/State.js"
@@ -126,9 +126,9 @@ const observe = (collected: () => void) =>
     (observer) => Effect.sync(() => observer.disconnect())
   )
 
-export const layer: Layer.Layer<never, never, Cache> = Layer.scopedDiscard(
+export const layer: Layer.Layer<never, never, LocalStore> = Layer.scopedDiscard(
   Effect.gen(function*() {
-    const store = yield* Cache
+    const store = yield* LocalStore
     const { heapBytes, machineBytes } = store.shares
     const setLimit = (othersBytes: number): void => {
       store.memory = { ...store.memory, heapLimitBytes: keysLimit(heapBytes, othersBytes) }

@@ -5,7 +5,7 @@
  */
 import { Effect, Layer } from "effect"
 import { Buffer } from "node:buffer"
-import { Cache } from "../../access/Cache.js"
+import { LocalStore } from "../../access/LocalStore.js"
 import { Node } from "../../node/Node.js"
 
 export const POLL_MILLIS = 1_000
@@ -23,10 +23,12 @@ const provokeCollection: Effect.Effect<void> = Effect.ignore(
 )
 
 /** Runs `collect` after each large drop (kv/store/Drops.ts). */
-export const make = (collect: Effect.Effect<void>): Effect.Effect<never, never, Node | Cache> =>
+export const make = (
+  collect: Effect.Effect<void>
+): Effect.Effect<never, never, Node | LocalStore> =>
   Effect.gen(function*() {
     const node = yield* Node
-    const { drops } = yield* Cache
+    const { drops } = yield* LocalStore
     for (let collected = 0;; yield* Effect.sleep(POLL_MILLIS)) {
       // Until a snapshot is complete, it or the previous one may keep the deleted keys in memory.
       if (drops.largeCount === collected || node.state().snapshots.taking !== undefined) continue
@@ -35,6 +37,6 @@ export const make = (collect: Effect.Effect<void>): Effect.Effect<never, never, 
     }
   })
 
-export const layer: Layer.Layer<never, never, Node | Cache> = Layer.scopedDiscard(
+export const layer: Layer.Layer<never, never, Node | LocalStore> = Layer.scopedDiscard(
   Effect.forkScoped(make(provokeCollection))
 )

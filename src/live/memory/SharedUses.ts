@@ -1,6 +1,6 @@
 /** Exchanges with the peers which keys were read (kv/store/Uses.ts), outside the log. */
 import { Effect, Layer } from "effect"
-import { Cache } from "../../access/Cache.js"
+import { LocalStore } from "../../access/LocalStore.js"
 import * as Uses from "../../kv/store/Uses.js"
 import { Endpoints } from "../../service/Endpoints.js"
 import * as AsyncContext from "../AsyncContext.js"
@@ -9,8 +9,8 @@ import * as SystemTime from "../SystemTime.js"
 /** A batch is sent so long after its first use. */
 const BATCH_MILLIS = 25
 
-export const layer: Layer.Layer<never, never, Cache | Endpoints> = Layer.effectDiscard(
-  Effect.zipWith(Cache, Endpoints, (store, { uses: peers }) => {
+export const layer: Layer.Layer<never, never, LocalStore | Endpoints> = Layer.effectDiscard(
+  Effect.zipWith(LocalStore, Endpoints, (store, { uses: peers }) => {
     if (peers === undefined) return
     const send = (): void => peers.send(store.uses.take())
     store.uses.onFirst = () => AsyncContext.detached(() => SystemTime.after(BATCH_MILLIS, send))

@@ -1,7 +1,7 @@
-/** Writes figures (Figure.ts) in the format of Redis's `INFO`. */
+/** Writes metrics (Metric.ts) in the format of Redis's `INFO`. */
 import type { Histogram } from "../../base/Histogram.js"
-import { SECTIONS } from "./Figure.js"
-import type { Bound, Figure, Row, Section, Value } from "./Figure.js"
+import { SECTIONS } from "./Metric.js"
+import type { Bound, Metric, Row, Section, Value } from "./Metric.js"
 
 /** As in Redis, a plain `INFO` leaves out the sections that have a line for each command. */
 const ON_REQUEST: ReadonlyArray<Section> = ["Commandstats", "Latencystats"]
@@ -13,7 +13,7 @@ const percentilesOf = (durations: Histogram): string =>
   PERCENTILES.map((percent) => `p${percent}=${durations.percentileMicros(percent).toFixed(3)}`)
     .join(",")
 
-const textOf = ({ format }: Figure<never>, value: NonNullable<Value>): string => {
+const textOf = ({ format }: Metric<never>, value: NonNullable<Value>): string => {
   if (typeof value === "object") return percentilesOf(value)
   return typeof value === "number" ? format(value) : value
 }
@@ -24,12 +24,12 @@ const linesOf = (row: Row<void>): ReadonlyArray<string> => {
     return value === undefined ? [] : [`${row.field}:${textOf(row, value)}\r\n`]
   }
   return row.read().map(([name, values]) => {
-    const parts = row.figures.flatMap((figure, at) => {
+    const parts = row.metrics.flatMap((each, at) => {
       const value = values[at]
       if (value === undefined) return []
       return typeof value === "object"
         ? percentilesOf(value)
-        : `${figure.field}=${textOf(figure, value)}`
+        : `${each.field}=${textOf(each, value)}`
     })
     return `${row.prefix}${name}:${parts.join(",")}\r\n`
   })

@@ -1,63 +1,64 @@
 /**
- * Gathers the figures of one node (Figure.ts): its own, and those of the Redis server on top of it,
+ * Gathers the metrics of one node (Metric.ts): its own, and those of the Redis server on top of it,
  * if there is one.
  */
 import { Context, Effect, Layer, Option } from "effect"
 import type { Scope } from "effect"
-import { Cache } from "../../access/Cache.js"
+import { LocalStore } from "../../access/LocalStore.js"
 import type { Store } from "../../kv/store/Store.js"
 import { Meters } from "../../node/Meters.js"
 import { Node } from "../../node/Node.js"
-import * as Figure from "./Figure.js"
-import * as NodeFigures from "./NodeFigures.js"
+import * as Metric from "./Metric.js"
+import * as NodeMetrics from "./NodeMetrics.js"
 import * as Prometheus from "./Prometheus.js"
 
 export class Monitor extends Context.Tag("raftcache/Monitor")<Monitor, {
-  /** The node's own figures, as they are now. */
-  readonly own: () => Figure.Bound
-  /** All figures, in the text format of Prometheus. */
+  /** The node's own metrics, as they are now. */
+  readonly own: () => Metric.Bound
+  /** All metrics, in the text format of Prometheus. */
   readonly metrics: () => string
   /** The values of one metric, by its name without the prefix: one for each label. */
-  readonly valuesOf: (metric: string) => ReadonlyArray<Figure.Value>
+  readonly valuesOf: (metric: string) => ReadonlyArray<Metric.Value>
   /**
-   * Adds the figures of a server until the scope closes. Of several servers only the oldest is
+   * Adds the metrics of a server until the scope closes. Of several servers only the oldest is
    * shown, because a metric must not occur twice.
    */
-  readonly addServer: (figures: Figure.Bound) => Effect.Effect<void, never, Scope.Scope>
+  readonly addServer: (metrics: Metric.Bound) => Effect.Effect<void, never, Scope.Scope>
 }>() {}
 
 export const make = (
   { meters = new Meters(), status }: Pick<Node["Type"], "meters" | "status">,
   store: Store,
-  setup: NodeFigures.Setup = {}
+  setup: NodeMetrics.Setup = {}
 ): Monitor["Type"] => {
-  const servers = new Set<Figure.Bound>()
-  const own = () => Figure.bind(NodeFigures.table, { ...setup, status: status(), meters, store })
+  const servers = new Set<Metric.Bound>()
+  const own = () => Metric.bind(NodeMetrics.table, { ...setup, status: status(), meters, store })
   const all = () => [own(), ...[...servers].slice(0, 1)]
   return {
     own,
     metrics: () => Prometheus.render(all()),
-    valuesOf: (metric) => Figure.valuesOf(all(), metric),
-    addServer: (figures) =>
+    valuesOf: (metric) => Metric.valuesOf(all(), metric),
+    addServer: (metrics) =>
       Effect.acquireRelease(
-        Effect.sync(() => void servers.add(figures)),
-        () => Effect.sync(() => servers.delete(figures))
+        Effect.sync(() => void servers.add(metrics)),
+        () => Effect.sync(() => servers.delete(metrics))
       )
   }
 }
 
-export const layer = (setup: NodeFigures.Setup): Layer.Layer<Monitor, never, Node | Cache> =>
-  Layer.effect(Monitor, Effect.zipWith(Node, Cache, (node, store) => make(node, store, setup)))
+export const layer = (setup: NodeMetrics.Setup): Layer.Layer<Monitor, never, Node | LocalStore> =>
+  Layer.effect(Monitor, Effect.zipWith(Node, LocalStore, (node, store) => make(node, store, setup)))
 
 /**
  * The monitor that `RaftCache.layer` provides beside its node. It is no requirement, so that a
  * simulated or mocked node needs none: such a node gets a new one.
  */
-export const current: Effect.Effect<Monitor["Type"], never, Node | Cache> = Effect.contextWith((
-  context: Context.Context<Node | Cache>
-) =>
-  Option.getOrElse(
-    Context.getOption(context, Monitor),
-    () => make(Context.get(context, Node), Context.get(context, Cache))
-  )
+export const current: Effect.Effect<Monitor["Type"], never, Node | LocalStore> = Effect.contextWith(
+  (
+    context: Context.Context<Node | LocalStore>
+  ) =>
+    Option.getOrElse(
+      Context.getOption(context, Monitor),
+      () => make(Context.get(context, Node), Context.get(context, LocalStore))
+    )
 )

@@ -1,10 +1,10 @@
 /**
- * Writes figures (Figure.ts) in the text format of Prometheus, version 0.0.4
+ * Writes metrics (Metric.ts) in the text format of Prometheus, version 0.0.4
  * (https://prometheus.io/docs/instrumenting/exposition_formats/).
  */
 import type { Histogram } from "../../base/Histogram.js"
-import { SECTIONS } from "./Figure.js"
-import type { Bound, Figure, Row, Value } from "./Figure.js"
+import { SECTIONS } from "./Metric.js"
+import type { Bound, Metric, Row, Value } from "./Metric.js"
 
 export const PREFIX = "raftcache_"
 
@@ -37,7 +37,7 @@ const histogramOf = (name: string, labels: ReadonlyArray<string>, durations: His
 }
 
 const familyOf = (
-  { help, metric, type }: Figure<never>,
+  { help, metric, type }: Metric<never>,
   samples: ReadonlyArray<Sample>
 ): string => {
   const name = PREFIX + metric
@@ -51,10 +51,10 @@ const familyOf = (
 const familiesOf = (row: Row<void>): ReadonlyArray<string> => {
   if (row.type !== "group") return row.metric === "" ? [] : [familyOf(row, [[[], row.read()]])]
   const things = row.read()
-  return row.figures.flatMap((figure, at) =>
-    figure.metric === ""
+  return row.metrics.flatMap((each, at) =>
+    each.metric === ""
       ? []
-      : familyOf(figure, things.map(([name, values]) => [[labelOf(row.label, name)], values[at]]))
+      : familyOf(each, things.map(([name, values]) => [[labelOf(row.label, name)], values[at]]))
   )
 }
 

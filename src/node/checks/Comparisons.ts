@@ -13,8 +13,8 @@ import type { Checkup, Comparison, Finding } from "../../wire/CheckupMessage.js"
 import type { Applier } from "../Applier.js"
 import type { Comparing } from "../Node.js"
 import * as Ticker from "../Ticker.js"
+import * as ComparisonRules from "./ComparisonRules.js"
 import type { Digester } from "./Digester.js"
-import * as Judgement from "./Judgement.js"
 
 /** The leader begins a comparison so long after the last one, if the log has grown. */
 export const INTERVAL_MILLIS = 3_600_000
@@ -134,7 +134,7 @@ export class Comparisons {
     const members = Configurations.members(configuration)
     const { index, at } = this.#begun
     // The removal of a suspect may have ended an alarm.
-    if (Judgement.isAlarm(this.last) && configuration.index > index) return true
+    if (ComparisonRules.isAlarm(this.last) && configuration.index > index) return true
     if (members.length < 2 || this.#comparable === undefined) return false
     if (this.#isUnchecked) return now >= Ticker.toTicks(SETTLE_MILLIS)
     return role === "Leader" && applied > index && now - at >= Ticker.toTicks(INTERVAL_MILLIS)
@@ -155,7 +155,7 @@ export class Comparisons {
       const { digest, index } = this.#findings.get(member) ?? {}
       if (index === finding.index && digest !== undefined) digests.set(member, digest)
     }
-    const judgement = Judgement.of(digests, configuration)
+    const judgement = ComparisonRules.of(digests, configuration)
     if (judgement !== undefined) this.#conclude(finding.index, judgement)
   }
 
@@ -164,6 +164,6 @@ export class Comparisons {
   }
 
   #learn(comparison: Comparison): void {
-    this.last = Judgement.merge(this.last, comparison, this.#parts.state().configuration)
+    this.last = ComparisonRules.merge(this.last, comparison, this.#parts.state().configuration)
   }
 }

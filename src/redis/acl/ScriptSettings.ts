@@ -6,8 +6,8 @@
 import * as EncodedRights from "../../kv/acl/EncodedRights.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
 import type { ScriptSettings, Words } from "../../kv/Command.js"
-import * as Audiences from "../../kv/commands/Audiences.js"
 import { defaultTermsAt } from "../../kv/commands/ScriptBudget.js"
+import * as SubscriberCounts from "../../kv/commands/SubscriberCounts.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import * as Levels from "../../kv/Levels.js"
 import * as NodeCommands from "../../kv/scripts/NodeCommands.js"
@@ -34,13 +34,15 @@ export const of = (
   { features, scriptWorkBytes, subscriptions }: Server,
   scripts: ReadonlyArray<Words>
 ): ScriptSettings | undefined | string => {
-  const audiences = features.level() < Levels.AUDIENCES || subscriptions.isEmpty
+  const subscriberCounts = features.level() < Levels.SUBSCRIBER_COUNTS || subscriptions.isEmpty
     ? undefined
-    : Audiences.encode(subscriptions.audiencesOf(Audiences.namesIn(scripts)))
+    : SubscriberCounts.encode(subscriptions.subscriberCountsOf(SubscriberCounts.namesIn(scripts)))
   const isUnlimited = permissions === Permissions.ALL && scriptWorkBytes === undefined
-  if (isUnlimited && audiences === undefined) return undefined
+  if (isUnlimited && subscriberCounts === undefined) return undefined
   const workBytes = scriptWorkBytes ?? defaultTermsAt(features.level()).workBytes
   const rights = encoded.get(permissions) ?? EncodedRights.encode(permissions, CALLABLE)
   encoded.set(permissions, rights)
-  return rights.length > EncodedRights.LIMIT_BYTES ? TOO_LONG : { workBytes, rights, audiences }
+  return rights.length > EncodedRights.LIMIT_BYTES
+    ? TOO_LONG
+    : { workBytes, rights, subscriberCounts }
 }

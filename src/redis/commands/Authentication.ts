@@ -7,7 +7,7 @@
 import * as Integer from "../../base/bytes/Integer.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as Login from "../acl/Login.js"
-import { REDIS_VERSION } from "../metrics/ServerFigures.js"
+import { REDIS_VERSION } from "../metrics/ServerMetrics.js"
 import { DEFAULT_USER, mayLogIn } from "../state/Users.js"
 import {
   concealing,

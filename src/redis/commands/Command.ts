@@ -14,7 +14,7 @@ import type { BufferedReply } from "../../kv/commands/BufferedReply.js"
 import type { Description } from "../../kv/commands/Description.js"
 import type { Waits } from "../../kv/commands/Wait.js"
 import type { Store } from "../../kv/store/Store.js"
-import type { Bound } from "../../live/metrics/Figure.js"
+import type { Bound } from "../../live/metrics/Metric.js"
 import type { Done, Features, Node, ReadMode, Status } from "../../node/Node.js"
 import type { Endpoint, Endpoints } from "../../service/Endpoints.js"
 import type { EventLoop } from "../../service/EventLoop.js"
@@ -93,8 +93,8 @@ export interface Server {
   readonly stats: CommandStats
   /** The certificate that the server shows, if it speaks TLS. */
   readonly certificate?: { readonly expiresAtMillis: number } | undefined
-  /** The figures of the node, for INFO. */
-  readonly nodeFigures: () => Bound
+  /** The metrics of the node, for INFO. */
+  readonly nodeMetrics: () => Bound
   readonly warn: (message: string) => void
   /** Logs advice for the operator, each message only once. */
   readonly advise: (message: string) => void

@@ -2,7 +2,7 @@
  * `RAFT`: shows and controls the cluster through any of its nodes. Operations that only the leader
  * can perform are forwarded to it. To add a subcommand, add an entry to the list.
  */
-import { fromMemoryPercent } from "../../live/metrics/NodeFigures.js"
+import { fromMemoryPercent } from "../../live/metrics/NodeMetrics.js"
 import { VERSION } from "../../live/Version.js"
 import { readModes } from "../../node/Node.js"
 import type { ReadMode, Refused, Status, TransferOutcome } from "../../node/Node.js"

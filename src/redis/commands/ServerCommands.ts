@@ -2,9 +2,9 @@
  * Commands that report the state of the server: INFO, ROLE, TIME and LASTSAVE. DEBUG is refused.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Figure from "../../live/metrics/Figure.js"
 import * as InfoText from "../../live/metrics/InfoText.js"
-import * as ServerFigures from "../metrics/ServerFigures.js"
+import * as Metric from "../../live/metrics/Metric.js"
+import * as ServerMetrics from "../metrics/ServerMetrics.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 import { entriesOf } from "./Command.js"
 import type { RedisCommand, Run } from "./Command.js"
@@ -30,12 +30,12 @@ const lastSave: Run = (_words, out, _client, { startedAtMillis, status }) =>
   out.integer(Math.floor((status().snapshotAtMillis ?? startedAtMillis) / 1000))
 
 const info: Run = (words, out, client, server) => {
-  const tables = [Figure.bind(ServerFigures.table, { server, client }), server.nodeFigures()]
+  const tables = [Metric.bind(ServerMetrics.table, { server, client }), server.nodeMetrics()]
   out.verbatim(InfoText.render(tables, words.slice(1).map(textOf)))
 }
 
 /**
- * Returns the role of the node. As in INFO (ServerFigures.ts), log indexes serve as replication
+ * Returns the role of the node. As in INFO (ServerMetrics.ts), log indexes serve as replication
  * offsets.
  */
 const role: Run = (_words, out, client, server) => {

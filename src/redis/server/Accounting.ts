@@ -1,4 +1,4 @@
-/** Lets operators see a request: in the figures of INFO, in MONITOR and in the slow log. */
+/** Lets operators see a request: in the metrics of INFO, in MONITOR and in the slow log. */
 import type { Client, Runnable, Server, Words } from "../commands/Command.js"
 import * as ClientLink from "./ClientLink.js"
 import * as Requests from "./Request.js"

@@ -4,7 +4,7 @@
  *
  * Reads that arrive together share one confirmation, unless it holds only for the keys of one read.
  */
-import * as Reading from "../../access/Reading.js"
+import * as StoreReads from "../../access/StoreReads.js"
 import { WORDS_AT_ONCE } from "../../base/Steps.js"
 import { namesAllKeys } from "../../kv/commands/KeyPositions.js"
 import type { Key } from "../../kv/Key.js"
@@ -49,7 +49,7 @@ export class ConnectionReads {
   /** Makes the granted reads that share `pending` wait for the leader's current time. */
   awaitTime(pending: PendingReply): void {
     pending.outcome = undefined
-    Reading.repeat(this.#node, (outcome) => this.#resolve(pending, outcome))
+    StoreReads.repeat(this.#node, (outcome) => this.#resolve(pending, outcome))
   }
 
   /** Ends the sharing: a confirmation says nothing about requests that arrive after it. */

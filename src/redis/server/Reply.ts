@@ -3,7 +3,7 @@
  * write, the output of a command that is executed here, or an error. A client that has disabled
  * replies (CLIENT REPLY) gets nothing.
  */
-import * as Reading from "../../access/Reading.js"
+import * as StoreReads from "../../access/StoreReads.js"
 import { andThen } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
@@ -40,7 +40,7 @@ export const needsTime = (
 ): boolean => {
   const { command, kind, words } = request
   if (kind !== "Read" || outcome?._tag !== "Readable" || isNeverRefused(request)) return false
-  return Reading.needsTime(
+  return StoreReads.needsTime(
     store.database(database),
     mode,
     outcome.nowMillis,

@@ -5,7 +5,7 @@
 import { Context, Data, Effect, Layer } from "effect"
 import type { Scope } from "effect"
 import { randomInt } from "node:crypto"
-import { Cache } from "../../access/Cache.js"
+import { LocalStore } from "../../access/LocalStore.js"
 import * as HashOrderedMap from "../../kv/values/HashOrderedMap.js"
 import * as EventLoopLive from "../../live/EventLoopLive.js"
 import * as Isolation from "../../live/Isolation.js"
@@ -60,7 +60,7 @@ export class RedisServer extends Context.Tag("raftcache/RedisServer")<RedisServe
   readonly port: number
 }>() {}
 
-type Needs = Node | Cache | Endpoints
+type Needs = Node | LocalStore | Endpoints
 
 /**
  * Serves Redis clients until its scope closes. Then the node hands over its leadership, and the
@@ -103,7 +103,7 @@ const make = (
     const tls = options.tls && (yield* Effect.mapError(ClientTls.make(options.tls), wrongOption))
     const connectionsLimit = yield* OpenFiles.limitClients(options.connectionsLimit)
     const draw = (): number => randomInt(HashOrderedMap.PLACES)
-    const fullness = HeapLimit.fullness((yield* Cache).shares)
+    const fullness = HeapLimit.fullness((yield* LocalStore).shares)
     const live = { connectionsLimit, certificate: tls, draw, fullness }
     const server = yield* Serving.make({ ...options, ...live }).pipe(
       Effect.provideService(EventLoop, EventLoopLive.service),

@@ -4,11 +4,11 @@
  */
 import { Deferred, Effect, Exit, Option, Runtime } from "effect"
 import type { Scope } from "effect"
-import { Cache } from "../../access/Cache.js"
+import { LocalStore } from "../../access/LocalStore.js"
 import * as Waiters from "../../access/waiters/Waiters.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type * as Events from "../../kv/store/Events.js"
-import * as Figure from "../../live/metrics/Figure.js"
+import * as Metric from "../../live/metrics/Metric.js"
 import * as Monitor from "../../live/metrics/Monitor.js"
 import * as Warnings from "../../live/Warnings.js"
 import { Node } from "../../node/Node.js"
@@ -20,7 +20,7 @@ import * as RespReply from "../../wire/RespReply.js"
 import type { Server } from "../commands/Command.js"
 import * as Commands from "../commands/Commands.js"
 import { CommandStats } from "../metrics/CommandStats.js"
-import * as ServerFigures from "../metrics/ServerFigures.js"
+import * as ServerMetrics from "../metrics/ServerMetrics.js"
 import { ClientMemory } from "../state/ClientMemory.js"
 import type { Fullness } from "../state/ClientMemory.js"
 import * as ConnectedClient from "../state/ConnectedClient.js"
@@ -57,12 +57,17 @@ export type Options = Checked & Pick<Server, "certificate" | "draw"> & {
   readonly fullness?: Fullness
 }
 
-type Needs = Node | Cache | Endpoints | EventLoop | Listener
+type Needs = Node | LocalStore | Endpoints | EventLoop | Listener
 
 /** Serves clients until the scope closes. */
 export const make = (options: Options): Effect.Effect<Server, ListenError, Needs | Scope.Scope> =>
   Effect.gen(function*() {
-    const [node, store, endpoints, loop] = yield* Effect.all([Node, Cache, Endpoints, EventLoop])
+    const [node, store, endpoints, loop] = yield* Effect.all([
+      Node,
+      LocalStore,
+      Endpoints,
+      EventLoop
+    ])
     const monitor = yield* Monitor.current
     const fork = Runtime.runFork(yield* Effect.runtime())
     const connections = new Set<Connection>()
@@ -99,14 +104,14 @@ export const make = (options: Options): Effect.Effect<Server, ListenError, Needs
       totals,
       rates: new Totals.Rates(totals, loop.monotonicMillis()),
       stats: new CommandStats(),
-      nodeFigures: monitor.own,
+      nodeMetrics: monitor.own,
       slowLog: new SlowLog(loop.nowMillis, store.shares.slowLogBytes),
       find: Commands.find,
       encodings: EncodingSettings.make(),
       ...logsOf(fork)
     }
     yield* listenTo(server)
-    yield* monitor.addServer(Figure.bind(ServerFigures.table, { server }))
+    yield* monitor.addServer(Metric.bind(ServerMetrics.table, { server }))
     const warning = warningOf(fork)
     const shared = makeShared(connections, node, server, options, warning)
     const acceptor = acceptorOf(connections, shared, fork, warning)

@@ -242,7 +242,7 @@ export class Transaction {
       .map(({ words }) => words)
     const settings = scripts.length > 0 ? ScriptSettings.of(client, server, scripts) : undefined
     if (typeof settings === "string") return this.#abort(settings)
-    const settingsBytes = (settings?.rights.length ?? 0) + (settings?.audiences?.length ?? 0)
+    const settingsBytes = (settings?.rights.length ?? 0) + (settings?.subscriberCounts?.length ?? 0)
     if (queueBytes + settingsBytes > Command.LIMIT_BYTES) return this.#abort(TOO_LONG)
     // Do not wait for earlier requests if the transaction does not depend on them.
     const isIndependent = !this.#isWatching && tasks.length === 0 && refusals.count === 0 &&

@@ -38,7 +38,7 @@ export const CONNECTION_BYTES = 64 * 1024
 /** The fraction that is in use of the heap or of the machine's memory, whichever is greater. */
 export type Fullness = () => number
 
-type Figures = Pick<Store, "frozenBytes" | "shares" | "usedBytes">
+type Metrics = Pick<Store, "frozenBytes" | "shares" | "usedBytes">
 
 /** One connection. Only `ClientMemory` changes its fields. */
 export class Holder {
@@ -54,7 +54,7 @@ export class Holder {
 }
 
 export class ClientMemory {
-  readonly #store: Figures
+  readonly #store: Metrics
   readonly #fullness: Fullness
   readonly #holders = new Set<Holder>()
   /** Those in a long reply, with the fullness at which it ends. The next `check` sets that. */
@@ -62,7 +62,7 @@ export class ClientMemory {
   #bytes = 0
   #unmeasuredBytes = 0
 
-  constructor(store: Figures, fullness: Fullness = () => 0) {
+  constructor(store: Metrics, fullness: Fullness = () => 0) {
     this.#store = store
     this.#fullness = fullness
   }

@@ -13,7 +13,7 @@
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Pattern from "../../base/bytes/Pattern.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
-import type { Audience, Audiences } from "../../kv/commands/Audiences.js"
+import type { SubscriberCounts, Subscribers } from "../../kv/commands/SubscriberCounts.js"
 import type { Message, Reach } from "../../kv/store/Events.js"
 import type { PeerSubscriptions } from "../../service/Endpoints.js"
 import type { WriteReply } from "../../wire/RespReply.js"
@@ -184,17 +184,21 @@ export class Subscriptions {
   }
 
   /** The names that have subscribers in the cluster. Those that only match patterns come last. */
-  audiencesOf(names: ReadonlySet<string>): Audiences {
-    const audiences = new Map<string, Audience>()
+  subscriberCountsOf(names: ReadonlySet<string>): SubscriberCounts {
+    const subscriberCounts = new Map<string, Subscribers>()
     for (const name of names) {
       const [channel, shard] = [this.count("channel", name), this.count("shard", name)]
-      if (channel + shard > 0) audiences.set(name, { channel, pattern: 0, shard })
+      if (channel + shard > 0) subscriberCounts.set(name, { channel, pattern: 0, shard })
     }
     for (const [name, source] of this.#matches(names)) {
-      const { channel = 0, pattern = 0, shard = 0 } = audiences.get(name) ?? {}
-      audiences.set(name, { channel, pattern: pattern + this.count("pattern", source), shard })
+      const { channel = 0, pattern = 0, shard = 0 } = subscriberCounts.get(name) ?? {}
+      subscriberCounts.set(name, {
+        channel,
+        pattern: pattern + this.count("pattern", source),
+        shard
+      })
     }
-    return audiences
+    return subscriberCounts
   }
 
   /** Each name with each pattern that matches it, as far as `MATCHING_STEPS` reach. */

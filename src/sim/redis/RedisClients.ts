@@ -4,7 +4,7 @@
  */
 import { Context, Effect } from "effect"
 import type { Scope } from "effect"
-import { Cache } from "../../access/Cache.js"
+import { LocalStore } from "../../access/LocalStore.js"
 import type { Store } from "../../kv/store/Store.js"
 import { Node } from "../../node/Node.js"
 import type { Server } from "../../redis/commands/Command.js"
@@ -92,7 +92,7 @@ export class RedisClients {
       if (store === undefined || this.#world.scenario.redisClients === undefined) return
       const listener = new SimListener()
       const services = Context.make(Node, { ...node, write: this.#watchWrites(node) }).pipe(
-        Context.add(Cache, store),
+        Context.add(LocalStore, store),
         Context.add(Endpoints, ENDPOINTS),
         Context.add(EventLoop, SimEventLoop.make(this.#world, this.#hosts[number]!, this.#dice)),
         Context.add(Listener, listener)

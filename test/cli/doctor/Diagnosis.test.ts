@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { readFileSync } from "node:fs"
 import * as Diagnosis from "../../../src/cli/doctor/Diagnosis.js"
 import type { Member, Report } from "../../../src/cli/doctor/Examination.js"
-import * as FigureChecks from "../../../src/cli/doctor/FigureChecks.js"
+import * as MetricChecks from "../../../src/cli/doctor/MetricChecks.js"
 
 const silent = (id: string, failure?: string): Member => ({
   id,
@@ -143,8 +143,8 @@ describe("with a leader, the diagnosis", () => {
 
   it("has the limits of the alert rules", () => {
     const rules = readFileSync(new URL("../../../deploy/alerts.yml", import.meta.url), "utf8")
-    const { DISK_FREE_SHARE, ELECTIONS, LAG_ENTRIES, MEMORY_SHARE, SLOW_MILLIS } = FigureChecks
-    assert.include(rules, `time() < ${FigureChecks.CERTIFICATE_DAYS} * 86400\n`)
+    const { DISK_FREE_SHARE, ELECTIONS, LAG_ENTRIES, MEMORY_SHARE, SLOW_MILLIS } = MetricChecks
+    assert.include(rules, `time() < ${MetricChecks.CERTIFICATE_DAYS} * 86400\n`)
     assert.include(rules, `lag_entries > ${LAG_ENTRIES} `)
     assert.include(rules, `disk_free_bytes < ${DISK_FREE_SHARE} *`)
     assert.include(rules, `used_bytes > ${MEMORY_SHARE} *`)

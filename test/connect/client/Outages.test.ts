@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { RETURN_MILLIS } from "../../../src/connect/client/Homing.js"
+import { RETURN_MILLIS } from "../../../src/connect/client/Failback.js"
 import type { Told } from "../../../src/connect/Protocol.js"
 import * as Protocol from "../../../src/connect/Protocol.js"
 import * as Command from "../../../src/kv/Command.js"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { Feed } from "../../../src/access/Access.js"
-import { makeStore } from "../../../src/access/Cache.js"
+import { makeStore } from "../../../src/access/LocalStore.js"
 import * as Protocol from "../../../src/connect/Protocol.js"
 import type { Asked, Told, Welcome } from "../../../src/connect/Protocol.js"
 import * as ClientCommand from "../../../src/kv/clients/ClientCommand.js"

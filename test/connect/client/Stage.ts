@@ -3,7 +3,7 @@
  * test decides what is lost, and the table of clients decides what is applied.
  */
 import type { WriteOutcome } from "../../../src/access/Access.js"
-import { makeStore } from "../../../src/access/Cache.js"
+import { makeStore } from "../../../src/access/LocalStore.js"
 import * as NodeAccess from "../../../src/access/NodeAccess.js"
 import { Session } from "../../../src/connect/client/Session.js"
 import * as Protocol from "../../../src/connect/Protocol.js"

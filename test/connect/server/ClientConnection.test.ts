@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import * as Cache from "../../../src/access/Cache.js"
+import * as LocalStore from "../../../src/access/LocalStore.js"
 import * as Protocol from "../../../src/connect/Protocol.js"
 import type { Asked } from "../../../src/connect/Protocol.js"
 import { ClientConnection, UNANSWERED_LIMIT } from "../../../src/connect/server/ClientConnection.js"
@@ -25,7 +25,7 @@ const OPENED: ReadonlyArray<Asked> = [
 
 /** A connection to a node that grants reads when `grant` is called. */
 const connected = (features: Partial<Features> = {}) => {
-  const store = Cache.makeStore()
+  const store = LocalStore.makeStore()
   const status = new FakeNode().status()
   const modes: Array<string | undefined> = []
   const waiting: Array<() => void> = []

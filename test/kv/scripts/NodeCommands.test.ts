@@ -1,8 +1,8 @@
 /** What scripts can call from feature level 8 on, and what the same calls do below it. */
 import { describe, expect, it } from "@effect/vitest"
 import * as Command from "../../../src/kv/Command.js"
-import * as Audiences from "../../../src/kv/commands/Audiences.js"
 import { defaultTermsAt } from "../../../src/kv/commands/ScriptBudget.js"
+import * as SubscriberCounts from "../../../src/kv/commands/SubscriberCounts.js"
 import * as Levels from "../../../src/kv/Levels.js"
 import { NOT_UNDERSTOOD } from "../../../src/kv/replies/ErrorTexts.js"
 import { ScriptReplica } from "./ScriptReplica.js"
@@ -32,7 +32,7 @@ describe("a call that came with feature level 8", () => {
     ["xread streams none +", null, INVALID_ID]
   ])("%s", (line, now, before) => {
     const replica = new ScriptReplica()
-    replica.featureLevel = Levels.AUDIENCES - 1
+    replica.featureLevel = Levels.SUBSCRIBER_COUNTS - 1
     call(replica, "zadd z 1 a 2.5 b")
     for (const id of [1, 2, 3]) call(replica, `xadd x ${id} f ${id}`)
     call(replica, "xdel x 3")
@@ -50,11 +50,11 @@ describe("a call that came with feature level 8", () => {
 })
 
 describe("the subscribers that an entry states", () => {
-  const AUDIENCE = { channel: 1, pattern: 2, shard: 4 }
+  const SUBSCRIBERS = { channel: 1, pattern: 2, shard: 4 }
   const stating = () => {
     const replica = new ScriptReplica()
-    const audiences = Audiences.encode(new Map([["news", AUDIENCE]]))
-    replica.settings = { ...defaultTermsAt(replica.featureLevel), audiences }
+    const subscriberCounts = SubscriberCounts.encode(new Map([["news", SUBSCRIBERS]]))
+    replica.settings = { ...defaultTermsAt(replica.featureLevel), subscriberCounts }
     return replica
   }
 
@@ -75,16 +75,16 @@ describe("the subscribers that an entry states", () => {
 
   it("are not understood below their feature level", () => {
     const replica = stating()
-    replica.featureLevel = Levels.AUDIENCES - 1
+    replica.featureLevel = Levels.SUBSCRIBER_COUNTS - 1
     expect(call(replica, "publish news x")).toBe(NOT_UNDERSTOOD)
   })
 
   it("take bounded room, however many arguments a script has", () => {
-    const long = "x".repeat(Audiences.NAME_LIMIT_BYTES + 1)
+    const long = "x".repeat(SubscriberCounts.NAME_LIMIT_BYTES + 1)
     const args = Array.from({ length: 10_000 }, (_, at) => `channel ${at}`)
-    const names = [...Audiences.namesIn([Command.words("eval", "", "0", long, ...args)])]
-    expect(names).toEqual(args.slice(0, Audiences.WORDS_LIMIT - 1))
-    expect(Audiences.encode(new Map(names.map((name) => [name, AUDIENCE])))!.length)
-      .toBeLessThan(2 * Audiences.NAMES_LIMIT_BYTES)
+    const names = [...SubscriberCounts.namesIn([Command.words("eval", "", "0", long, ...args)])]
+    expect(names).toEqual(args.slice(0, SubscriberCounts.WORDS_LIMIT - 1))
+    expect(SubscriberCounts.encode(new Map(names.map((name) => [name, SUBSCRIBERS])))!.length)
+      .toBeLessThan(2 * SubscriberCounts.NAMES_LIMIT_BYTES)
   })
 })

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, TestClock } from "effect"
-import { Cache } from "../../../src/access/Cache.js"
+import { LocalStore } from "../../../src/access/LocalStore.js"
 import { Drops, LARGE_BYTES as LARGE } from "../../../src/kv/store/Drops.js"
 import * as MemoryRelease from "../../../src/live/memory/MemoryRelease.js"
 import { Node } from "../../../src/node/Node.js"
@@ -12,7 +12,7 @@ const collectionsAt = (...sizes: ReadonlyArray<number>) =>
     const drops = new Drops()
     yield* MemoryRelease.make(Effect.sync(() => void collections.push(undefined))).pipe(
       Effect.provideService(Node, { state: () => ({ snapshots: {} }) } as Node["Type"]),
-      Effect.provideService(Cache, { drops } as Cache["Type"]),
+      Effect.provideService(LocalStore, { drops } as LocalStore["Type"]),
       Effect.forkScoped
     )
     return yield* Effect.forEach(sizes, (size) => {

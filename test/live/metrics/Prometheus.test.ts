@@ -6,11 +6,11 @@ import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { Histogram } from "../../../src/base/Histogram.js"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
-import * as Figure from "../../../src/live/metrics/Figure.js"
-import * as NodeFigures from "../../../src/live/metrics/NodeFigures.js"
+import * as Metric from "../../../src/live/metrics/Metric.js"
+import * as NodeMetrics from "../../../src/live/metrics/NodeMetrics.js"
 import * as Prometheus from "../../../src/live/metrics/Prometheus.js"
 import * as RedisClient from "../../../src/live/RedisClient.js"
-import * as ServerFigures from "../../../src/redis/metrics/ServerFigures.js"
+import * as ServerMetrics from "../../../src/redis/metrics/ServerMetrics.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
 import { isInstalled } from "../../Installed.js"
 import { samplesOf } from "./Samples.js"
@@ -25,13 +25,13 @@ const promtool = (words: ReadonlyArray<string>, input = "") => {
 
 const hasPromtool = isInstalled("promtool")
 
-const render = (...rows: ReadonlyArray<Figure.Row<undefined>>): string =>
-  Prometheus.render([Figure.bind({ Raft: rows }, undefined)])
+const render = (...rows: ReadonlyArray<Metric.Row<undefined>>): string =>
+  Prometheus.render([Metric.bind({ Raft: rows }, undefined)])
 
-const rows: ReadonlyArray<Figure.Row<never>> = [NodeFigures.table, ServerFigures.table]
-  .flatMap((table) => Object.values<ReadonlyArray<Figure.Row<never>>>(table).flat())
+const rows: ReadonlyArray<Metric.Row<never>> = [NodeMetrics.table, ServerMetrics.table]
+  .flatMap((table) => Object.values<ReadonlyArray<Metric.Row<never>>>(table).flat())
 
-const metrics = rows.flatMap((row) => row.type === "group" ? row.figures : [row])
+const metrics = rows.flatMap((row) => row.type === "group" ? row.metrics : [row])
   .map(({ metric }) => metric).filter((metric) => metric !== "")
 
 const serve = Effect.map(
@@ -44,13 +44,13 @@ const serve = Effect.map(
 )
 
 describe("the text for Prometheus", () => {
-  it("escapes labels, and leaves out figures that have no value or are only for INFO", () => {
+  it("escapes labels, and leaves out metrics that have no value or are only for INFO", () => {
     const things = () => [["a\"b\\c\nd", 1], ["e", undefined]] as const
     expect(render(
-      Figure.gauge("absent", "absent", "Absent.", () => undefined),
-      Figure.text("word", "A word.", () => "word"),
-      Figure.group<undefined, number | undefined>("thing_", "name", things, [
-        Figure.counter("count", "things_total", "Things.", (count) => count)
+      Metric.gauge("absent", "absent", "Absent.", () => undefined),
+      Metric.text("word", "A word.", () => "word"),
+      Metric.group<undefined, number | undefined>("thing_", "name", things, [
+        Metric.counter("count", "things_total", "Things.", (count) => count)
       ])
     )).toBe(
       "# HELP raftcache_things_total Things.\n# TYPE raftcache_things_total counter\n" +
@@ -61,7 +61,7 @@ describe("the text for Prometheus", () => {
   it("has cumulative buckets, in seconds", () => {
     const durations = new Histogram()
     for (const micros of [10, 100, 19_999_890]) durations.add(micros)
-    expect(samplesOf(render(Figure.histogram("", "d_seconds", "D.", () => durations))))
+    expect(samplesOf(render(Metric.histogram("", "d_seconds", "D.", () => durations))))
       .toMatchObject({
         "d_seconds_bucket{le=\"0.000064\"}": 1,
         "d_seconds_bucket{le=\"0.000128\"}": 2,
@@ -79,7 +79,7 @@ describe("the text for Prometheus", () => {
     }
   })
 
-  it.scopedLive("has the figures of one Redis server, for as long as that runs", () =>
+  it.scopedLive("has the metrics of one Redis server, for as long as that runs", () =>
     Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
       yield* cache.set("a", "1")

@@ -61,7 +61,7 @@ const connection = () => {
     totals,
     rates: new Totals.Rates(totals, 0),
     stats: new CommandStats(),
-    nodeFigures: Monitor.make(node, node.store).own,
+    nodeMetrics: Monitor.make(node, node.store).own,
     clientMemory: new ClientMemory(node.store),
     slowLog: new SlowLog(Date.now),
     find: Commands.find,

@@ -8,7 +8,7 @@ import type { DataCommand } from "../../../src/kv/commands/DataCommand.js"
 import * as Syntax from "../../../src/kv/commands/Syntax.js"
 import type { Argument } from "../../../src/kv/commands/Syntax.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
-import { REDIS_VERSION } from "../../../src/redis/metrics/ServerFigures.js"
+import { REDIS_VERSION } from "../../../src/redis/metrics/ServerMetrics.js"
 import * as Expiry from "./ExpiryTimes.js"
 import * as GeoWords from "./GeoWords.js"
 import {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import * as Permissions from "../../../src/kv/acl/Permissions.js"
 import * as Command from "../../../src/kv/Command.js"
-import { AUDIENCES } from "../../../src/kv/Levels.js"
+import { SUBSCRIBER_COUNTS } from "../../../src/kv/Levels.js"
 import { ClusterSubscriptions } from "../../../src/live/ClusterSubscriptions.js"
 import * as ScriptSettings from "../../../src/redis/acl/ScriptSettings.js"
 import { nothing, Subscriptions } from "../../../src/redis/state/Subscriptions.js"
@@ -21,7 +21,7 @@ const make = (patterns: ReadonlyArray<string>) => {
 
 describe("the subscribers for the words of a script", () => {
   it("begin with the channels, so that data which match a pattern do not displace them", () => {
-    expect([...make(["*", "n*"]).audiencesOf(new Set(["data", "news"]))]).toEqual([
+    expect([...make(["*", "n*"]).subscriberCountsOf(new Set(["data", "news"]))]).toEqual([
       ["news", { channel: 3, pattern: 4, shard: 0 }],
       ["data", { channel: 0, pattern: 3, shard: 0 }]
     ])
@@ -34,13 +34,15 @@ describe("the subscribers for the words of a script", () => {
         { features: { level: () => level }, subscriptions: make([]) } as never,
         [Command.words("eval", "", "0", "news")]
       )
-    expect(settingsAt(AUDIENCES - 1)).toBeUndefined()
-    expect(settingsAt(AUDIENCES)).toMatchObject({ audiences: expect.any(Uint8Array) })
+    expect(settingsAt(SUBSCRIBER_COUNTS - 1)).toBeUndefined()
+    expect(settingsAt(SUBSCRIBER_COUNTS)).toMatchObject({
+      subscriberCounts: expect.any(Uint8Array)
+    })
   })
 
   it("include only as many patterns as can be compared quickly", () => {
     const patterns = Array.from({ length: 20_000 }, (_, at) => `[n${at}]*`)
-    const { channel, pattern } = make(patterns).audiencesOf(new Set(["news"])).get("news")!
+    const { channel, pattern } = make(patterns).subscriberCountsOf(new Set(["news"])).get("news")!
     expect(channel).toBe(3)
     expect(pattern).toBeGreaterThan(1_000)
     expect(pattern).toBeLessThan(patterns.length)

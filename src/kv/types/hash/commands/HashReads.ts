@@ -10,8 +10,8 @@ import type { Words } from "../../../Command.js"
 import type * as CommandCost from "../../../commands/CommandCost.js"
 import { collectionIn, keyAt, lookUp } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
-import * as Drawing from "../../../commands/Drawing.js"
 import * as ManyValues from "../../../commands/ManyValues.js"
+import * as Sampling from "../../../commands/Sampling.js"
 import * as Scanning from "../../../commands/Scanning.js"
 import * as Levels from "../../../Levels.js"
 import * as PseudoRandom from "../../../PseudoRandom.js"
@@ -218,19 +218,19 @@ export const scanned: CommandCost.CommandCost = (words, store) => {
  */
 export const random: Run = (words, context) => {
   const { draw, reply } = context
-  const request = Drawing.requestOf(words, "withvalues")
+  const request = Sampling.requestOf(words, "withvalues")
   if (typeof request === "string") return reply.error(request)
   const { count, withValues } = request
   return ofOrdered((hash) => {
     const { size } = hash
-    if (size > 0 && count < -Drawing.DRAWS_LIMIT) return reply.error(Drawing.OUT_OF_RANGE)
+    if (size > 0 && count < -Sampling.DRAWS_LIMIT) return reply.error(Sampling.OUT_OF_RANGE)
     const next = PseudoRandom.from(draw)
     if (words.length === 2) {
       return size === 0 ? reply.nil() : reply.text(hash.indexed()(next(size))[0])
     }
     const selection = withValues ? PAIRS : NAMES
     if (size === 0 || count >= size) return replyAll(hash, selection, context)
-    const indexes = () => Drawing.positions(size, count, draw)
+    const indexes = () => Sampling.positions(size, count, draw)
     return replyDrawn(hash.indexed(), indexes, selection, context)
   })(words, context)
 }
@@ -241,7 +241,7 @@ export const drawn: CommandCost.CommandCost = (words, store) => {
   if (!(value instanceof Hash)) return 0
   const draws = -Number(Integer.parse(words[2] ?? NO_WORD) ?? 0)
   return Steps.VISIT_BYTES *
-    Math.max(value.size, DRAWN_VISITS * Math.min(draws, Drawing.DRAWS_LIMIT))
+    Math.max(value.size, DRAWN_VISITS * Math.min(draws, Sampling.DRAWS_LIMIT))
 }
 
 /** Choosing a random field costs as much as visiting this many fields. */

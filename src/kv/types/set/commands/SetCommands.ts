@@ -18,11 +18,11 @@ import {
   UNORDERED
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
-import * as Drawing from "../../../commands/Drawing.js"
 import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
 import * as MemberReads from "../../../commands/MemberReads.js"
+import * as Sampling from "../../../commands/Sampling.js"
 import * as Scanning from "../../../commands/Scanning.js"
 import type { Key } from "../../../Key.js"
 import * as Levels from "../../../Levels.js"
@@ -290,7 +290,7 @@ export const commands: ReadonlyArray<DataCommand> = [
       ...READS,
       tips: UNCERTAIN,
       work: drawWork,
-      differs: `A negative count asks for at most ${Drawing.DRAWS_LIMIT} members.`
+      differs: `A negative count asks for at most ${Sampling.DRAWS_LIMIT} members.`
     }
   ),
   read(

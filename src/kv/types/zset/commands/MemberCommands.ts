@@ -15,9 +15,9 @@ import {
   wrongArity
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
-import * as Drawing from "../../../commands/Drawing.js"
 import * as Items from "../../../commands/Items.js"
 import * as MemberReads from "../../../commands/MemberReads.js"
+import * as Sampling from "../../../commands/Sampling.js"
 import * as Scanning from "../../../commands/Scanning.js"
 import * as Levels from "../../../Levels.js"
 import { memberIn, scoreIn, sortedSets } from "../SortedSet.js"
@@ -171,7 +171,7 @@ const scan: Run = (words, context) => {
 
 const random: Run = (words, context) => {
   const { reply } = context
-  const request = Drawing.requestOf(words, "withscores")
+  const request = Sampling.requestOf(words, "withscores")
   if (typeof request === "string") return reply.error(request)
   return reading(({ byScore }) => {
     if (byScore.size === 0) return words.length === 2 ? reply.nil() : reply.array(0)
@@ -247,7 +247,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     {
       ...SOME,
       work: (words, store) => {
-        const request = Drawing.requestOf(words, "withscores")
+        const request = Sampling.requestOf(words, "withscores")
         const set = Items.peek(store, sortedSets, keyAt(words, 1))
         return typeof request === "string" ? 0 : MemberReads.randomWork(set?.byScore, request.count)
       }

@@ -1,10 +1,10 @@
-/** The figures of the checks of a node (node/checks). */
+/** The metrics of the checks of a node (node/checks). */
 import type { Store } from "../../kv/store/Store.js"
-import { isAlarm } from "../../node/checks/Judgement.js"
+import { isAlarm } from "../../node/checks/ComparisonRules.js"
 import type { Status } from "../../node/Node.js"
 import { logAheadMillis } from "../Alarms.js"
-import { gauge, text } from "./Figure.js"
-import type { Row } from "./Figure.js"
+import { gauge, text } from "./Metric.js"
+import type { Row } from "./Metric.js"
 
 interface Source {
   readonly status: Status

@@ -1,5 +1,5 @@
 /**
- * The figures of every node, with or without a Redis server. In `INFO` they have the names of
+ * The metrics of every node, with or without a Redis server. In `INFO` they have the names of
  * Redis, and in the section "Raft" those of RedisRaft.
  */
 import { statfsSync } from "node:fs"
@@ -8,9 +8,9 @@ import type { Meters } from "../../node/Meters.js"
 import type { MemberStatus, Status } from "../../node/Node.js"
 import * as Measurements from "../Measurements.js"
 import { VERSION } from "../Version.js"
-import * as CheckFigures from "./CheckFigures.js"
-import { counter, decimals, gauge, group, histogram, text } from "./Figure.js"
-import type { Row, Table } from "./Figure.js"
+import * as CheckMetrics from "./CheckMetrics.js"
+import { counter, decimals, gauge, group, histogram, text } from "./Metric.js"
+import type { Row, Table } from "./Metric.js"
 
 /** What the node was started with. A simulated or mocked node has none of it. */
 export interface Setup {
@@ -43,7 +43,7 @@ const size = (field: string, metric: string, help: string, read: (source: Source
   gauge(`${field}_human`, "", "The same, with a unit.", read, human)
 ]
 
-/** Undefined if the system does not tell: that must not fail a request for the other figures. */
+/** Undefined if the system does not tell: that must not fail a request for the other metrics. */
 const diskBytes = (blocks: "bavail" | "blocks") => ({ folder }: Source): number | undefined => {
   try {
     const disk = folder === undefined ? undefined : statfsSync(folder)
@@ -326,7 +326,7 @@ const raft: Rows = [
     "Their share.",
     ({ status }) => fromMemoryPercent(status)
   ),
-  ...CheckFigures.rows,
+  ...CheckMetrics.rows,
   group<Source, MemberStatus & { readonly isConnected: boolean }>("member_", "member", members, [
     text("role", "`voter`, `learner` or `leaving`.", ({ role }) => role.toLowerCase()),
     gauge(

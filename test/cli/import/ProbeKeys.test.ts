@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as Marks from "../../../src/cli/import/Marks.js"
+import * as ProbeKeys from "../../../src/cli/import/ProbeKeys.js"
 import type { Server } from "../../../src/cli/import/Server.js"
 
 const serverOf = (replies: Record<string, number>) =>
@@ -11,12 +11,12 @@ describe("a source that lacks the mark of a cluster", () => {
 
   it.effect("is another cluster", () =>
     Effect.gen(function*() {
-      assert.isFalse(yield* Marks.isAmong(source, [serverOf({ PTTL: 59_000 })]))
+      assert.isFalse(yield* ProbeKeys.isAmong(source, [serverOf({ PTTL: 59_000 })]))
     }))
 
   it.effect("may be that cluster, if the mark was evicted", () =>
     Effect.gen(function*() {
-      const error = yield* Effect.flip(Marks.isAmong(source, [serverOf({ PTTL: -2 })]))
+      const error = yield* Effect.flip(ProbeKeys.isAmong(source, [serverOf({ PTTL: -2 })]))
       assert.include(error.message, "has lost the key")
     }))
 })

@@ -5,13 +5,13 @@ import * as Quorum from "../../raft/election/Quorum.js"
 import type { NodeId } from "../../raft/Event.js"
 import type { Comparison } from "../../wire/CheckupMessage.js"
 
-type Judgement = Pick<Comparison, "members" | "outvoted" | "suspects">
+type ComparisonRules = Pick<Comparison, "members" | "outvoted" | "suspects">
 
 /** Judges the digests of one entry, by member. Undefined if they are too few to say anything. */
 export const of = (
   digests: ReadonlyMap<NodeId, string>,
   configuration: Configuration
-): Judgement | undefined => {
+): ComparisonRules | undefined => {
   const members = [...digests.keys()]
   const distinct = [...new Set(digests.values())]
   const common = distinct.find((digest) => {
@@ -52,7 +52,7 @@ export const merge = (
 }
 
 /** Says what an alarm means, and where the recipe is. */
-export const describe = ({ outvoted, suspects }: Omit<Judgement, "members">): string =>
+export const describe = ({ outvoted, suspects }: Omit<ComparisonRules, "members">): string =>
   (outvoted.length > 0
     ? `the data of ${outvoted.join(" and ")} differ from those of the majority`
     : `the data of ${suspects.join(" and ")} differ, and no majority agrees`) +

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Either, HashMap, Option } from "effect"
 import { runInNewContext } from "node:vm"
-import { copy } from "../../src/machine/Copies.js"
+import { copy } from "../../src/machine/DefensiveCopies.js"
 
 const make = () => ({
   list: [{ count: 1 }],

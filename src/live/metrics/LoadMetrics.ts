@@ -1,9 +1,9 @@
-/** The figures of the loading caches of a process, by their prefixes. */
+/** The metrics of the loading caches of a process, by their prefixes. */
 import { metrics } from "../../api/Loading.js"
 import type { Measure, Meter } from "../../api/Loading.js"
 import { Histogram } from "../../base/Histogram.js"
-import { bind, counter, group, histogram } from "./Figure.js"
-import type { Table } from "./Figure.js"
+import { bind, counter, group, histogram } from "./Metric.js"
+import type { Table } from "./Metric.js"
 import * as Prometheus from "./Prometheus.js"
 
 /** Further prefixes are counted together, as `OTHERS`. */
@@ -15,17 +15,17 @@ interface Counts {
   readonly durations: Histogram
 }
 
-const figures = Object.entries(metrics).map(([measure, [name, help]]) =>
+const rows = Object.entries(metrics).map(([measure, [name, help]]) =>
   measure === "loadSeconds"
     ? histogram<Counts>("", name, help, ({ durations }) => durations)
     : counter<Counts>("", name, help, ({ sums }) => sums[measure] ?? 0)
 )
 
 const table: Table<ReadonlyMap<string, Counts>> = {
-  Stats: [group("", "prefix", (counts) => counts, figures)]
+  Stats: [group("", "prefix", (counts) => counts, rows)]
 }
 
-export class LoadFigures {
+export class LoadMetrics {
   readonly #counts = new Map<string, Counts>()
 
   labelOf(prefix: string): string {

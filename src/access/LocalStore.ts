@@ -22,7 +22,7 @@ import * as StateMachine from "../service/StateMachine.js"
  * const usedBytes = store.usedBytes
  * ```
  */
-export class Cache extends Context.Tag("raftcache/Cache")<Cache, Store.Store>() {}
+export class LocalStore extends Context.Tag("raftcache/Cache")<LocalStore, Store.Store>() {}
 
 export const makeStore = (
   memory: MemoryPolicy.Settings = MemoryPolicy.defaults
@@ -42,14 +42,14 @@ export const layer = (
   memory: MemoryPolicy.Settings = MemoryPolicy.defaults,
   scriptTimeLimitMillis = DEFAULT_TIME_LIMIT_MILLIS,
   shares = MemoryShares.ample
-): Layer.Layer<Cache | StateMachine.StateMachine> =>
+): Layer.Layer<LocalStore | StateMachine.StateMachine> =>
   Layer.effectContext(
     Effect.sync(() => {
       const store = makeStore(memory)
       store.shares = shares
       store.messages.limitBytes = shares.messagesBytes
       store.trials.timeLimitMillis = scriptTimeLimitMillis
-      return Context.make(Cache, store).pipe(
+      return Context.make(LocalStore, store).pipe(
         Context.add(StateMachine.StateMachine, {
           apply: (command, index, level, isAsked) =>
             Machine.begin(store, command, index, level, isAsked),

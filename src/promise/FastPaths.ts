@@ -57,7 +57,7 @@ export const read = <Keys, A, B>(
   { requests, run }: Parts,
   lookupOf: (keys: Keys) => Lookup.Checked<A, Calls.Failure>,
   convert: (result: A) => B
-): Direct.Twinned<[keys: Keys, options?: ReadOptions], B> => {
+): Direct.WithSync<[keys: Keys, options?: ReadOptions], B> => {
   const now = (lookup: Lookup.Checked<A, Calls.Failure>, options: ReadOptions | undefined) => {
     if (options === undefined || Either.isLeft(lookup)) return undefined
     const fetched = requests.readNow(lookup.right.query, options.reads)
@@ -76,7 +76,7 @@ export const read = <Keys, A, B>(
     )
     return convert(Calls.orThrow(lookup.right.finish(Calls.orThrow(fetched))))
   }
-  const twin = (keys: Keys, given?: ReadOptions): Direct.Answer<B> => {
+  const sync = (keys: Keys, given?: ReadOptions): Direct.Answer<B> => {
     // An iterator can be read only once, and the promise may need it.
     if (typeof keys === "object" && !Array.isArray(keys)) return undefined
     const result = now(lookupOf(keys), accepted(given, Forms.read))
@@ -84,7 +84,7 @@ export const read = <Keys, A, B>(
       ? undefined
       : { value: convert(result.right) }
   }
-  return Object.assign(promised, { [Direct.twin]: twin })
+  return Object.assign(promised, { [Direct.sync]: sync })
 }
 
 type Compute<A> = (signal: AbortSignal) => A | Promise<A>
@@ -98,8 +98,8 @@ export const getOrSet = <A, Options extends object | undefined>(
     make: Effect.Effect<A>,
     options: Options
   ) => Effect.Effect<A, Calls.Failure, Service>
-): Direct.Twinned<[key: string, make: Compute<A>, options: Options], A> => {
-  const twin = (key: string, make: Compute<A>, given: Options): Direct.Answer<A> => {
+): Direct.WithSync<[key: string, make: Compute<A>, options: Options], A> => {
+  const sync = (key: string, make: Compute<A>, given: Options): Direct.Answer<A> => {
     const options = accepted(given)
     if (options === undefined || typeof make !== "function") return undefined
     const call = callOf(key, given)
@@ -108,12 +108,12 @@ export const getOrSet = <A, Options extends object | undefined>(
     return Option.isSome(hit) ? hit : undefined
   }
   const promised = async (key: string, make: Compute<A>, given: Options): Promise<A> => {
-    const hit = twin(key, make, given)
+    const hit = sync(key, make, given)
     if (hit !== undefined) return hit.value
     const effect = Effect.flatMap(Calls.compute(make), (make) => effectOf(key, make, given))
     return await run(effect, given)
   }
-  return Object.assign(promised, { [Direct.twin]: twin })
+  return Object.assign(promised, { [Direct.sync]: sync })
 }
 
 export const set = ({ requests, run }: Parts): RaftCache["set"] => async (key, value, given) => {

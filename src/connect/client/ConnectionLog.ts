@@ -4,7 +4,7 @@ import type { Trouble } from "./Connection.js"
 
 export type Log = (level: LogLevel.LogLevel, message: string) => void
 
-export class Journal {
+export class ConnectionLog {
   readonly #log: Log
   /** What was told of each address since a node last worked. An outage repeats none of it. */
   readonly #told = new Map<string, Trouble["reason"]>()

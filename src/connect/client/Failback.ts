@@ -14,7 +14,7 @@ const ignore = (): void => {}
 
 const DEAF = { saw: ignore, welcomed: ignore, invalidated: ignore, ended: ignore }
 
-export class Homing {
+export class Failback {
   readonly #network: ClientNetwork["Type"]
   readonly #draw: Draw
   #home: string | undefined

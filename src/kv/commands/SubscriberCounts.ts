@@ -8,13 +8,13 @@ import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Words } from "../Command.js"
 
 /** The subscriptions to a name as a channel, to patterns that match it, and as a shard channel. */
-export interface Audience {
+export interface Subscribers {
   readonly channel: number
   readonly pattern: number
   readonly shard: number
 }
 
-export type Audiences = ReadonlyMap<string, Audience>
+export type SubscriberCounts = ReadonlyMap<string, Subscribers>
 
 /** A longer word is taken for data. */
 export const NAME_LIMIT_BYTES = 512
@@ -29,7 +29,7 @@ export const NAMES_LIMIT_BYTES = 16 * 1024
 const FIRST_KEY_AT = 3
 
 const FORMAT = 0
-const NOBODY: Audience = { channel: 0, pattern: 0, shard: 0 }
+const NOBODY: Subscribers = { channel: 0, pattern: 0, shard: 0 }
 
 /** The keys and arguments of scripts that may name channels. */
 export const namesIn = (scripts: ReadonlyArray<Words>): ReadonlySet<string> => {
@@ -45,16 +45,16 @@ export const namesIn = (scripts: ReadonlyArray<Words>): ReadonlySet<string> => {
 }
 
 /** Encodes as many as fit, from the first on. Undefined if there are none. */
-export const encode = (audiences: Audiences): Uint8Array | undefined => {
+export const encode = (subscriberCounts: SubscriberCounts): Uint8Array | undefined => {
   const rows: Array<ReadonlyArray<Fields.Field>> = []
   let leftBytes = NAMES_LIMIT_BYTES
-  for (const [name, { channel, pattern, shard }] of audiences) {
+  for (const [name, { channel, pattern, shard }] of subscriberCounts) {
     if ((leftBytes -= name.length) >= 0) rows.push([name, channel, pattern, shard])
   }
   return rows.length === 0 ? undefined : Fields.encode(FORMAT, [rows.length, ...rows.flat()])
 }
 
-const decode = (bytes: Uint8Array): Audiences => {
+const decode = (bytes: Uint8Array): SubscriberCounts => {
   const reader = new Fields.Reader(bytes)
   return new Map(reader.list(() => [
     reader.text(),
@@ -63,10 +63,10 @@ const decode = (bytes: Uint8Array): Audiences => {
 }
 
 /** An entry may publish thousands of messages. */
-const decoded = new WeakMap<Uint8Array, Audiences>()
+const decoded = new WeakMap<Uint8Array, SubscriberCounts>()
 
 /** Never throws. A channel that the entry does not name has no subscribers. */
-export const find = (encoded: Uint8Array | undefined, name: Uint8Array): Audience => {
+export const find = (encoded: Uint8Array | undefined, name: Uint8Array): Subscribers => {
   if (encoded === undefined || name.length > NAME_LIMIT_BYTES) return NOBODY
   if (!decoded.has(encoded)) decoded.set(encoded, decode(encoded))
   return decoded.get(encoded)!.get(Latin1.decode(name, 0, name.length)) ?? NOBODY

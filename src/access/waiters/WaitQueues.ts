@@ -1,5 +1,5 @@
 /**
- * The lines in which waiters stand, by key, and the keys that have changed since their lines were
+ * The queues in which waiters stand, by key, and the keys that have changed since their queues were
  * examined. Noting a change takes constant time, however many waiters it concerns.
  */
 import type { Wait } from "../../kv/commands/Wait.js"
@@ -13,7 +13,7 @@ export interface Line<A> {
   readonly waiters: Set<A>
 }
 
-export class Lines<A> {
+export class WaitQueues<A> {
   readonly #byKey = new Map<Key, Map<string, Line<A>>>()
   readonly #changed = new Set<Key>()
   #haveAllChanged = false

@@ -1,11 +1,11 @@
 /**
- * The figures that a Redis server adds to those of its node (live/metrics). In `INFO` they have the
+ * The metrics that a Redis server adds to those of its node (live/metrics). In `INFO` they have the
  * names that tools and client libraries look for. Fields of Redis that do not apply are omitted.
  */
 import { trackersOf } from "../../connect/server/Invalidations.js"
 import * as Measurements from "../../live/Measurements.js"
-import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Figure.js"
-import type { Row, Table } from "../../live/metrics/Figure.js"
+import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Metric.js"
+import type { Row, Table } from "../../live/metrics/Metric.js"
 import type { Client, Server } from "../commands/Command.js"
 import { seesCluster } from "../state/ConnectedClient.js"
 import * as MemberRoles from "../state/MemberRoles.js"

@@ -5,7 +5,7 @@ import * as ProgressBar from "../ProgressBar.js"
 import * as Server from "./Server.js"
 import * as SourceInfo from "./SourceInfo.js"
 
-export interface Account {
+export interface ImportReport {
   readonly say: (line: string) => void
   /** Does not change the exit code. */
   readonly warn: (warning: string) => void
@@ -34,7 +34,7 @@ const notANodeAt = (position: number): string =>
 export const open = (
   clusters: ReadonlyArray<Server.Server>,
   isRing: boolean
-): Effect.Effect<Account, CommandError> =>
+): Effect.Effect<ImportReport, CommandError> =>
   Effect.gen(function*() {
     const total = (count: typeof Server.evictionsOf) =>
       Effect.map(Effect.forEach(clusters, count), Numbers.sumAll)

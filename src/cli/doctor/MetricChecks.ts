@@ -6,7 +6,7 @@ import { describeLogAhead } from "../../live/Alarms.js"
 
 export type Info = Readonly<Record<string, string>>
 
-export type FigureCheck = (id: string, info: Info) => string | false
+export type MetricCheck = (id: string, info: Info) => string | false
 
 export const LAG_ENTRIES = 10_000
 export const DISK_FREE_SHARE = 0.1
@@ -29,16 +29,16 @@ export const hasLongScript = (info: Info): boolean =>
 
 const percent = (share: number): string => `${Math.round(100 * share)}%`
 
-const slow = (field: string, what: string, advice: string): FigureCheck => (id, info) => {
+const slow = (field: string, what: string, advice: string): MetricCheck => (id, info) => {
   const millis = Math.round(partOf(info[field], "p99") / 1_000)
   return millis > SLOW_MILLIS && `1 in 100 ${what} of ${id} took about ${millis} ms. ${advice}`
 }
 
-const counted = (field: string, what: string): FigureCheck => (id, info) =>
+const counted = (field: string, what: string): MetricCheck => (id, info) =>
   Number(info[field]) > 0 && `${what} since ${id} started: ${info[field]}`
 
 /** About the present. */
-export const problems: Readonly<Record<string, FigureCheck>> = {
+export const problems: Readonly<Record<string, MetricCheck>> = {
   script: (id, info) => {
     const script = info["running_script"]
     return hasLongScript(info) &&
@@ -80,7 +80,7 @@ export const problems: Readonly<Record<string, FigureCheck>> = {
 }
 
 /** About all the time since the node started, so the cause may be gone. */
-export const notes: Readonly<Record<string, FigureCheck>> = {
+export const notes: Readonly<Record<string, MetricCheck>> = {
   elections: (id, info) => {
     const periods = Math.max(1, Number(info["uptime_in_seconds"]) / ELECTIONS.seconds)
     return Number(info["leader_changes"]) > ELECTIONS.count * periods &&

@@ -1,7 +1,7 @@
 /**
- * A row of the table of figures: its names, its meaning, and how it is read. `INFO` (InfoText.ts),
+ * A row of the table of metrics: its names, its meaning, and how it is read. `INFO` (InfoText.ts),
  * the metrics (Prometheus.ts) and the table in docs/monitoring.md are all made from these rows.
- * NodeFigures.ts has the rows of every node, and redis/metrics those that its Redis server adds.
+ * NodeMetrics.ts has the rows of every node, and redis/metrics those that its Redis server adds.
  */
 import type { Histogram } from "../../base/Histogram.js"
 
@@ -25,16 +25,16 @@ export const SECTIONS = [
 
 export type Section = (typeof SECTIONS)[number]
 
-/** Undefined: the figure does not apply at the moment, and is left out. */
+/** Undefined: the metric does not apply at the moment, and is left out. */
 export type Value = number | string | Histogram | undefined
 
 /** One value, read from an `S`. */
-export interface Figure<S> {
+export interface Metric<S> {
   /** A `text` is only for `INFO`. */
   readonly type: "counter" | "gauge" | "histogram" | "text"
   /** Its name in `INFO`; empty if `INFO` lacks it. */
   readonly field: string
-  /** Its name for Prometheus, after `raftcache_`; empty if it is no metric. */
+  /** Its name for Prometheus, after `raftcache_`; empty if Prometheus lacks it. */
   readonly metric: string
   readonly help: string
   readonly read: (source: S) => Value
@@ -43,30 +43,30 @@ export interface Figure<S> {
 }
 
 /**
- * The same figures about several things, such as members. `INFO` has a line for each thing,
+ * The same metrics about several things, such as members. `INFO` has a line for each thing,
  * `<prefix><name>:<field>=<value>,...`, and Prometheus has the name in a label.
  */
 export interface Group<S> {
   readonly type: "group"
   readonly prefix: string
   readonly label: string
-  readonly figures: ReadonlyArray<Figure<never>>
-  /** The name of each thing, and its value of each figure. Their number must be bounded. */
+  readonly metrics: ReadonlyArray<Metric<never>>
+  /** The name of each thing, and its value of each metric. Their number must be bounded. */
   readonly read: (source: S) => ReadonlyArray<readonly [string, ReadonlyArray<Value>]>
 }
 
-export type Row<S> = Figure<S> | Group<S>
+export type Row<S> = Metric<S> | Group<S>
 
 export type Table<S> = Readonly<Partial<Record<Section, ReadonlyArray<Row<S>>>>>
 
-const ofType = <V extends Value>(type: Figure<never>["type"]) =>
+const ofType = <V extends Value>(type: Metric<never>["type"]) =>
 <S>(
   field: string,
   metric: string,
   help: string,
   read: (source: S) => V | undefined,
-  format: Figure<S>["format"] = String
-): Figure<S> => ({ type, field, metric, help, read, format })
+  format: Metric<S>["format"] = String
+): Metric<S> => ({ type, field, metric, help, read, format })
 
 export const counter = ofType<number>("counter")
 export const gauge = ofType<number>("gauge")
@@ -76,20 +76,20 @@ export const text = <S>(
   field: string,
   help: string,
   read: (source: S) => string | number | undefined
-): Figure<S> => ofType("text")(field, "", help, read)
+): Metric<S> => ofType("text")(field, "", help, read)
 
 export const group = <S, Thing>(
   prefix: string,
   label: string,
   things: (source: S) => Iterable<readonly [string, Thing]>,
-  figures: ReadonlyArray<Figure<Thing>>
+  metrics: ReadonlyArray<Metric<Thing>>
 ): Group<S> => ({
   type: "group",
   prefix,
   label,
-  figures,
+  metrics,
   read: (source) =>
-    Array.from(things(source), ([name, thing]) => [name, figures.map(({ read }) => read(thing))])
+    Array.from(things(source), ([name, thing]) => [name, metrics.map(({ read }) => read(thing))])
 })
 
 export const decimals = (digits: number) => (value: number): string => value.toFixed(digits)
@@ -104,6 +104,6 @@ export const bind = <S>(table: Table<S>, source: S): Bound => (section) =>
 export const valuesOf = (tables: ReadonlyArray<Bound>, metric: string): ReadonlyArray<Value> =>
   tables.flatMap((rowsOf) => SECTIONS.flatMap(rowsOf)).flatMap((row) => {
     if (row.type !== "group") return row.metric === metric ? [row.read()] : []
-    const at = row.figures.findIndex((figure) => figure.metric === metric)
+    const at = row.metrics.findIndex((each) => each.metric === metric)
     return at < 0 ? [] : row.read().map(([, values]) => values[at])
   })
