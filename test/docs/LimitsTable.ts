@@ -165,16 +165,16 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
         bytes(lookedBytes)
       }, where a key or field counts as up to ${VISIT_BYTES} bytes, and one read ` +
       `as at most ${bytes(lookedAtOnceBytes)}`,
-      "the read returns an error: send it outside of the transaction"
+      "the transaction is undone: send reads outside of it"
     ]
   ],
   "writes by one command or transaction": [
     [
       "bytes of existing values that are copied: by `APPEND` and `BITOP`, by the first " +
-      "`SETRANGE`, `SETBIT` or `BITFIELD` of each key, and an eighth of the value by `COPY`",
+      "`SETRANGE`, `SETBIT` or `BITFIELD` of a key and the first after each read of its value, " +
+      "and an eighth of the value by `COPY`",
       `${bytes(copied.one)} for the largest write, ${bytes(copied.others)} for all others together`,
-      "the command or the whole transaction is refused. If the cost shows only while a " +
-      "transaction runs, only the writes above the limit are refused: use several transactions"
+      "the command or the whole transaction is refused: use several transactions"
     ],
     [
       "digits that `INCRBYFLOAT` and `HINCRBYFLOAT` add, including those that an exponent stands for",

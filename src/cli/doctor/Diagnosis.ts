@@ -72,7 +72,7 @@ const whyNoLeader = ({ down, examined, members }: Cluster): string => {
   }
   if (voters.length - missing.length < majority) {
     return `${namesOf(missing)} cannot be reached, and an election needs ${majority} of ` +
-      `${voters.length} voters. Start what is down; of a node that runs, read the log`
+      `${voters.length} voters. Start the nodes that are down. If one of them runs, read its log`
   }
   const reachesMajority = ({ report }: Examined): boolean =>
     voters.filter(({ id }) => !report.unconnected?.includes(id)).length >= majority

@@ -288,7 +288,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     idleTime,
     "Returns the time since the last access to a key, in seconds.",
     {
-      differs: "Counts only accesses through this node; always 0 in a transaction."
+      differs: "Reads at other nodes count only under LRU, LFU or LRFU; 0 in a transaction."
     }
   ),
   object(
@@ -298,7 +298,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     frequency,
     "Returns the access frequency of a key, on a logarithmic scale.",
     {
-      differs: "Counts only accesses through this node; an error in a transaction."
+      differs: "Each node counts by itself, so they may differ; an error in a transaction."
     }
   )
 ]
