@@ -2,7 +2,7 @@
  * Applies one entry of the log to the store. An entry that may take long, because it has thousands
  * of arguments or requests, is applied in steps (base/Steps.ts).
  */
-import * as Steps from "../base/Steps.js"
+import type * as Steps from "../base/Steps.js"
 import * as ClientEntry from "./clients/ClientEntry.js"
 import * as Command from "./Command.js"
 import * as Filling from "./commands/Filling.js"

@@ -75,11 +75,20 @@ describe("a script", () => {
 })
 
 describe("in a transaction", () => {
-  it("a stop undoes only its script, and stops the later scripts", () => {
+  const short = ["EVAL", "return redis.call('incr', 'a')", "0"]
+  const commands = [short, ["EVAL", ENDLESS, "0"], short, ["INCR", "a"]]
+
+  it("a stop undoes all commands", () => {
+    const replica = impatient()
+    expect(replica.exec(...commands)).toMatch(/^EXECABORT .* it was ended by SCRIPT KILL/)
+    expect(replica.send("EXISTS", "a")).toBe(0)
+  })
+
+  it("at feature level 8, a stop undoes only its script, and stops the later scripts", () => {
+    const replica = impatient()
+    replica.featureLevel = 8
     const killed = expect.stringMatching(KILLED)
-    const short = ["EVAL", "return redis.call('incr', 'a')", "0"]
-    expect(impatient().exec(short, ["EVAL", ENDLESS, "0"], short, ["INCR", "a"]))
-      .toEqual([1, killed, killed, 2])
+    expect(replica.exec(...commands)).toEqual([1, killed, killed, 2])
   })
 
   it("short scripts are on trial whenever they are long together", () => {

@@ -84,7 +84,7 @@ describe("a script at a server", () => {
       const endless = "EVAL while(1)do\nend 0"
       const stopped = expect.stringContaining("limit of 1048576 bytes")
       expect(yield* admin.all(endless, "MULTI", endless, "EXEC"))
-        .toEqual([stopped, "OK", "QUEUED", [stopped]])
+        .toEqual([stopped, "OK", "QUEUED", stopped])
     }))
 
   it.scopedLive("has a long reply written whole, before the next one", () =>

@@ -146,8 +146,8 @@ describe("a replay file", () => {
     assert.match(refusal("[]"), /This is not a replay file/)
     assert.match(refusal(`{"format":"something else","version":1}`), /format/)
     assert.match(
-      refusal(edited(`"version": 1`, `"version": 10`)),
-      /has version 10 of the format, and this program reads versions 1 to 9/
+      refusal(edited(`"version": 1`, `"version": 11`)),
+      /has version 11 of the format, and this program reads versions 1 to 10/
     )
     assert.match(refusal(edited(`"decisions": ""`, `"decisions": "?"`)), /decisions: not base 64/)
     assert.match(
