@@ -91,8 +91,8 @@ export const TAGS = 8
 export const CHECKS = 8
 
 /**
- * From this level on, scripts see numbers of subscribers (commands/SubscriberCounts.ts), and may call
- * ECHO, PING and PUBSUB NUMSUB.
+ * From this level on, scripts see numbers of subscribers (commands/SubscriberCounts.ts), and may
+ * call ECHO, PING and PUBSUB NUMSUB.
  */
 export const SUBSCRIBER_COUNTS = 8
 

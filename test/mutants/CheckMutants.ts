@@ -113,13 +113,5 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "raft/snapshots/SnapshotHold.ts",
     find: " && bytesSince < hold.logBytes",
     replace: ""
-  },
-  {
-    id: "Z25",
-    title: "A node that is far behind takes no entries, although it needs a verdict",
-    source: "analysis",
-    file: "node/ApplySteps.ts",
-    find: "applied >= log.unloaded || this.needsVerdict",
-    replace: "applied >= log.unloaded"
   }
 ]

@@ -37,8 +37,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "N04",
     "A read does not wait for the log to remove an expired key",
     "server/Reply.ts",
-    "return Reading.needsTime(",
-    "return false && Reading.needsTime("
+    "return StoreReads.needsTime(",
+    "return false && StoreReads.needsTime("
   ),
   own(
     "N05",

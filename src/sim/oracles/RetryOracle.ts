@@ -53,11 +53,13 @@ export class RetryOracle {
   /**
    * Checks that a refused write was retried by the end of a batch of inputs (node/Loop.ts). Runs
    * before each tick, because a tick begins the next batch. No retry is required while the leader
-   * writes to its disk or transfers its leadership.
+   * writes to its disk, transfers its leadership, or has committed entries waiting on its disk
+   * (`isOverwhelmed` in node/ApplySteps.ts).
    */
-  #checkWrites({ config: { id }, now, transfer, writes }: State): void {
+  #checkWrites({ applied, commit, config: { id }, log, now, transfer, writes }: State): void {
     if (this.#refusedAt === undefined || now === this.#refusedAt) return
     if (writes.length > 0 || transfer !== undefined) return
+    if (applied < Math.min(commit, log.unloaded)) return
     this.#world.violate(
       "retried-in-time",
       `${id} has not retried a write that its Raft core refused ${now - this.#refusedAt} ticks ago`

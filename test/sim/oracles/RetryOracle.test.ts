@@ -60,6 +60,12 @@ describe("a write that the leader has refused", () => {
     assert.isUndefined(leader.violated())
   })
 
+  it("may wait while committed entries wait on the leader's disk", () => {
+    const leader = refused({ applied: 1, commit: 3, log: { unloaded: 2 } as typeof blank.log })
+    leader.tick()
+    assert.isUndefined(leader.violated())
+  })
+
   it("may wait while the leader writes to its disk", () => {
     const leader = refused({ writes: [{ seq: 1, last: 1, since: 0 }] })
     leader.tick()
