@@ -5,7 +5,7 @@
  *   times faster than its modules would. What it loads only to run a cluster is a chunk of its own
  *   in dist/bundle, and so is the simulator, next to the script of its threads: SimPool.ts looks
  *   for that beside itself.
- * - dist/bundle has the library, too: for applications that have `effect`, and promise.cjs for all
+ * - dist/bundle has the library, too: for applications that have `effect`, and as CommonJS for all
  *   others.
  * - dist/types has the declarations that the library's users need.
  * - The other folders have every module by itself, with source maps. They are for benchmarks and
@@ -56,13 +56,17 @@ const writePageBundle = () => {
   rmSync(`${module}.map`)
 }
 
+const { exports: exported } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
+
+const moduleOf = (types) => types.slice("./dist/types/".length, -".d.ts".length)
+
 /** The modules that package.json exports for applications with Effect 3, by their bundles. */
 const library = Object.fromEntries(
-  Object.entries(JSON.parse(readFileSync(join(root, "package.json"), "utf8")).exports)
-    .filter(([name]) => !["./promise", "./effect4", "./package.json"].includes(name))
+  Object.entries(exported)
+    .filter(([name]) => !/^\.\/(promise|effect4|package\.json)/.test(name))
     .map(([, { default: script, types }]) => [
       script.slice("./dist/".length, -".js".length),
-      types.slice("./dist/types/".length, -".d.ts".length)
+      moduleOf(types)
     ])
 )
 
@@ -108,6 +112,88 @@ const ownGlobals = {
     }))
 }
 
+/**
+ * Makes the library fail with an explanation beside Effect 4. An import of a name that Effect 4
+ * lacks would fail before any code runs, so the library takes its names from a module that checks.
+ */
+const needsEffect3 = {
+  name: "needs-effect-3",
+  setup: ({ onLoad, onResolve }) => {
+    const namespace = "checked"
+    onResolve(
+      { filter: /^effect$/ },
+      ({ namespace: from, path }) => ({ path, namespace, external: from === namespace })
+    )
+    onLoad({ filter: /./, namespace }, async () => ({
+      contents: [
+        `import * as effect from "effect"`,
+        `if (effect.Either === undefined) throw new Error(${JSON.stringify(WRONG_EFFECT)})`,
+        ...Object.keys(await import("effect")).map((name) =>
+          `export const ${name} = effect.${name}`
+        )
+      ].join("\n")
+    }))
+  }
+}
+
+const WRONG_EFFECT =
+  "this entry point of raftcache needs Effect 3, but the package effect has version 4. Import " +
+  "raftcache/effect4 and raftcache/effect4/testing instead, or run: npm install effect@3"
+
+/**
+ * Gets the modules of Node.js without `require`, which an application that is bundled as an ES
+ * module does not have.
+ */
+const builtinModules = {
+  name: "builtin-modules",
+  setup: ({ onLoad, onResolve }) => {
+    const namespace = "builtin"
+    onResolve({ filter: /^node:/ }, ({ path }) => ({ path, namespace }))
+    onLoad({ filter: /./, namespace }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule("${path}")`
+    }))
+  }
+}
+
+/**
+ * Builds raftcache/promise, raftcache/promise/testing, and the file that they share. They are
+ * CommonJS, so that `require` loads them in every version of Node.js and in every bundler. esbuild
+ * splits only ES modules, so each of these is converted afterwards.
+ */
+const bundleForPromises = async () => {
+  const split = join(aside, "split")
+  await build({
+    ...modules,
+    ...withEffect,
+    outdir: split,
+    splitting: true,
+    chunkNames: "promise-shared",
+    entryPoints: { "promise": "promise/index.js", "promise-testing": "simulate/index.js" },
+    plugins: [ownGlobals]
+  })
+  const siblings = ({ onResolve }) =>
+    onResolve(
+      { filter: /^\.\/promise-shared\.js$/ },
+      () => ({ path: "./promise-shared.cjs", external: true })
+    )
+  for (const name of ["promise", "promise-shared", "promise-testing"]) {
+    const isTesting = name === "promise-testing"
+    await build({
+      ...common,
+      ...withEffect,
+      entryPoints: { [`bundle/${name}`]: join(split, `${name}.js`) },
+      outExtension: { ".js": ".cjs" },
+      format: "cjs",
+      define: { "import.meta.url": "ownUrl" },
+      banner: { js: `"use strict";${isTesting ? OWN_URL : ""}` },
+      plugins: [builtinModules, { name: "siblings", setup: siblings }]
+    })
+  }
+  rmSync(split, { recursive: true })
+}
+
+const OWN_URL = `var ownUrl=require("node:url").pathToFileURL(__filename).href;`
+
 const bundle = async () => {
   // It describes the main.js that the bundle replaces.
   rmSync(join(aside, "main.js.map"))
@@ -119,70 +205,62 @@ const bundle = async () => {
     entryPoints: { "main": "main.js", "bundle/SimWorker": "cli/sim/SimWorker.js" },
     banner: { js: "#!/usr/bin/env node" }
   })
-  buildSync({
+  await build({
     ...modules,
     ...compact,
     splitting: true,
     entryPoints: Object.fromEntries(
       Object.entries(library).map(([name, module]) => [name, `${module}.js`])
     ),
-    external: ["effect", "@effect/*"]
+    external: ["@effect/*"],
+    plugins: [needsEffect3]
   })
-  // CommonJS, so that `require` loads it in every version of Node.js and in every bundler.
-  await build({
-    ...common,
-    ...withEffect,
-    entryPoints: { "bundle/promise": "promise/index.js" },
-    outExtension: { ".js": ".cjs" },
-    format: "cjs",
-    // It loads only modules of Node.js. An application that is bundled as an ES module has no
-    // `require` for them.
-    banner: { js: `"use strict";var require=process.getBuiltinModule;` },
-    plugins: [ownGlobals]
-  })
+  await bundleForPromises()
   rmSync(EMPTY)
 }
 
-/** Replaces text in a file of the build. */
-const rename = (path, ...names) => {
-  const file = join(aside, path)
-  const text = names.reduce(
-    (text, [from, to]) => text.replaceAll(from, to),
-    readFileSync(file, "utf8")
-  )
-  writeFileSync(file, text)
-}
-
 /**
- * Builds raftcache/effect4. Its sources import Effect 4 as `effect-4`, because this project has
- * Effect 3, and raftcache/promise as modules. Its users have `effect` and the bundle.
+ * Builds raftcache/effect4 and its testing. Their sources import Effect 4 as `effect-4`, because
+ * this project has Effect 3, and the entry points for promises as modules. Their users have
+ * `effect` and the bundles.
  */
-const buildEffect4 = () => {
+const buildEffect4 = async () => {
   if (!existsSync(join(root, "node_modules/effect-4"))) {
     console.warn("raftcache/effect4 is not built, because effect-4 is missing: run npm ci")
     return true
   }
   if (!compile("tsconfig.effect4.json")) return false
-  buildSync({
+  const bundles = ({ onResolve }) =>
+    onResolve({ filter: /\/(promise|simulate)\/index\.js$/ }, ({ path }) => ({
+      path: path.includes("simulate") ? "./promise-testing.cjs" : "./promise.cjs",
+      external: true
+    }))
+  await build({
     ...modules,
     ...compact,
-    entryPoints: { "bundle/effect4": "effect4/index.js" },
+    splitting: true,
+    entryPoints: {
+      "bundle/effect4": "effect4/index.js",
+      "bundle/effect4-testing": "effect4/testing/index.js"
+    },
     alias: { "effect-4": "effect" },
-    external: ["effect", "*/promise/index.js"]
+    external: ["effect"],
+    plugins: [{ name: "bundles", setup: bundles }]
   })
-  rename("bundle/effect4.js", ["../promise/index.js", "./promise.cjs"])
-  for (const name of readdirSync(join(aside, "types/effect4"))) {
-    rename(`types/effect4/${name}`, ["\"effect-4", "\"effect"])
+  for (const name of readdirSync(join(aside, "types/effect4"), { recursive: true })) {
+    if (!name.endsWith(".d.ts")) continue
+    const file = join(aside, "types/effect4", name)
+    writeFileSync(file, readFileSync(file, "utf8").replaceAll(`"effect-4`, `"effect`))
   }
   return true
 }
 
 const declarations = () => {
   const types = join(aside, "types")
-  const entries = [...Object.values(library), "promise/index", "effect4/index"]
+  const entries = Object.values(exported).flatMap(({ types }) => types ? [moduleOf(types)] : [])
   keepOnly(types, entries.filter((entry) => existsSync(join(types, `${entry}.d.ts`))))
-  // promise.cjs is CommonJS, and so must be all declarations that its own import.
-  for (const folder of ["promise", "api"]) {
+  // The bundles for promises are CommonJS, and so must be all declarations that theirs import.
+  for (const folder of ["promise", "simulate", "api"]) {
     writeFileSync(join(types, folder, "package.json"), `{ "type": "commonjs" }\n`)
   }
 }
@@ -195,7 +273,7 @@ const swap = () => {
 
 const buildAll = async (fingerprint) => {
   try {
-    if (compile("tsconfig.build.json") && buildEffect4()) {
+    if (compile("tsconfig.build.json") && await buildEffect4()) {
       writePageBundle()
       await bundle()
       declarations()

@@ -46,7 +46,7 @@ const prose = formatterOf(markdown, {
 
 const filesIn = (folder, recursive) =>
   readdirSync(join(root, folder), { recursive, withFileTypes: true })
-    .filter((entry) => entry.isFile() && /\.(ts|mjs|md)$/.test(entry.name))
+    .filter((entry) => entry.isFile() && /\.(ts|[cm]js|md)$/.test(entry.name))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
     .filter((file) => !file.includes("node_modules"))
 

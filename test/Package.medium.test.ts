@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { execFile, spawnSync } from "node:child_process"
-import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
+import { copyFileSync, cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
 import { posix } from "node:path"
 import { fileURLToPath } from "node:url"
 import { promisify } from "node:util"
@@ -66,7 +66,9 @@ describe("the package (built by npm run build)", () => {
   it("needs no other package, and works beside Effect 3 and 4", () => {
     const optional = ["@effect/cluster", "@effect/experimental", "@effect/platform", "effect"]
     assert.deepStrictEqual(Object.keys(manifest.peerDependenciesMeta), optional)
-    assert.deepStrictEqual(Object.keys(manifest.peerDependencies), optional)
+    // npm would resolve the others to versions for Effect 3, even if nobody installs them. It
+    // ignores a peer that has no range, which pnpm and Yarn take for an optional one.
+    assert.deepStrictEqual(Object.keys(manifest.peerDependencies), ["effect"])
     assert.strictEqual(manifest.peerDependencies.effect, "^3.22.0 || ^4.0.0")
     assert.notProperty(manifest, "dependencies")
   })
@@ -112,6 +114,53 @@ describe("the package (built by npm run build)", () => {
     })
   })
 
+  /** Runs a script in a project that has the built package, and these others under their names. */
+  const inProject = (packages: Readonly<Record<string, string>>, script: string) =>
+    Effect.flatMap(temporaryFolder, (cwd) =>
+      Effect.promise(() => {
+        for (const part of ["package.json", "dist/bundle"]) {
+          cpSync(`${root}${part}`, `${cwd}/node_modules/raftcache/${part}`, { recursive: true })
+        }
+        for (const [name, folder] of Object.entries(packages)) {
+          symlinkSync(`${root}node_modules/${folder}`, `${cwd}/node_modules/${name}`)
+        }
+        return execute(process.execPath, ["--input-type=module", "--eval", script], { cwd })
+      }))
+
+  it.scoped("simulates without Effect, and loads the simulator only for that", () =>
+    Effect.gen(function*() {
+      const script = `
+        const { connect, open, RaftCacheError } = await import("raftcache/promise")
+        const { cache: loaded } = (await import("node:module")).createRequire(import.meta.url)
+        console.log(Object.keys(loaded).map((path) => path.split("/").at(-1)).join())
+        const { simulate } = await import("raftcache/promise/testing")
+        console.log(await simulate({ twice: true }, async (cluster) => {
+          const cache = await connect(cluster.url)
+          await cluster.crash(await cluster.leader())
+          const refused = await open({ id: "n1", peers: "n1=a:1", data: "d" }).catch((it) => it)
+          return [await cache.increment("visits"), refused instanceof RaftCacheError].join()
+        }))`
+      assert.deepStrictEqual(yield* inProject({}, script), {
+        stdout: "promise.cjs,promise-shared.cjs\n1,true\n",
+        stderr: ""
+      })
+    }))
+
+  it.scoped("names the right entry point beside Effect 4, and simulates with that", () =>
+    Effect.gen(function*() {
+      const script = `
+        for (const name of ["raftcache", "raftcache/testing", "raftcache/sim"]) {
+          await import(name).catch(({ message }) => console.log(message))
+        }
+        await import("raftcache/raft")
+        const { RaftCache } = await import("raftcache/effect4")
+        const { ClusterTest } = await import("raftcache/effect4/testing")
+        const visit = RaftCache.RaftCache.use((cache) => cache.increment("visits"))
+        console.log(await ClusterTest.run({}, ClusterTest.on("n1", visit)))`
+      const { stdout } = yield* inProject({ effect: "effect-4" }, script)
+      assert.match(stdout, /^(.*needs Effect 3.*Import raftcache\/effect4 .*\n){3}1\n$/)
+    }))
+
   it("opens a Redacted of the application's Effect 3 in raftcache/promise", async () => {
     const script = `
       const { connect } = await import("raftcache/promise")
@@ -132,20 +181,23 @@ describe("the package (built by npm run build)", () => {
     assert.match(stderr, /^RaftCacheError: .*\n +at .*toError/m)
   })
 
-  it("does not mention Effect in the declarations of raftcache/promise", async () => {
-    const { paths } = await packed
-    const reached = new Set(["dist/types/promise/index.d.ts"])
-    for (const path of reached) {
-      assert.include(paths, path)
-      assert.include(paths, posix.join(path, "../package.json"), "it must be CommonJS")
-      const text = readFileSync(`${root}${path}`, "utf8").replace(/\/\*[^]*?\*\//g, "")
-      assert.notMatch(text, /effect/i)
-      for (const [, module] of text.matchAll(/(?: from |import\()"([^"]+)"/g)) {
-        reached.add(posix.join(path, "..", module!.replace(/\.js$/, ".d.ts")))
+  it.each(["promise", "simulate"])(
+    "does not mention Effect in the declarations of %s",
+    async (folder) => {
+      const { paths } = await packed
+      const reached = new Set([`dist/types/${folder}/index.d.ts`])
+      for (const path of reached) {
+        assert.include(paths, path)
+        assert.include(paths, posix.join(path, "../package.json"), "it must be CommonJS")
+        const text = readFileSync(`${root}${path}`, "utf8").replace(/\/\*[^]*?\*\//g, "")
+        assert.notMatch(text, /effect/i)
+        for (const [, module] of text.matchAll(/(?: from |import\()"([^"]+)"/g)) {
+          reached.add(posix.join(path, "..", module!.replace(/\.js$/, ".d.ts")))
+        }
       }
+      assert.isAbove(reached.size, 1)
     }
-    assert.isAbove(reached.size, 1)
-  })
+  )
 
   it.scoped("writes the same trace page as a library and as a command", () =>
     Effect.gen(function*() {

@@ -78,12 +78,13 @@ const below: Readonly<Record<string, ReadonlyArray<string>>> = {
   live: CACHE_NODE,
   redis: [...CACHE_NODE, "live"],
   cache: [...CACHE_NODE, "live"],
-  promise: [...CACHE_NODE, "live", "redis", "cache"],
-  effect4: ["api", "promise"],
+  promise: [...CACHE_NODE, "live", "redis", "cache", "machine"],
+  effect4: ["api", "promise", "simulate"],
   sim: [...CACHE_NODE, "redis"],
   adapters: ["live", "cache"],
   machine: [...CACHE_NODE, "live", "cache"],
-  testing: [...CACHE_NODE, "live", "cache", "machine", "sim"]
+  testing: [...CACHE_NODE, "live", "cache", "machine", "sim"],
+  simulate: [...CACHE_NODE, "live", "redis", "cache", "promise", "sim", "testing"]
 }
 
 /**
@@ -110,6 +111,7 @@ const packages: Readonly<Record<string, RegExp>> = {
   adapters: /^(effect|node:crypto|@effect\/(cluster|experimental|platform)(\/\w+)?)$/,
   machine: /^effect$/,
   testing: /^(effect|node:.*)$/,
+  simulate: /^(effect|node:.*)$/,
   "": /^(effect|node:.*)$/
 }
 
@@ -173,7 +175,8 @@ const OUTER_SERVER =
   /^redis\/(tls\/|\w+\/(Server|OpenFiles|PasswordHash|Users|UsersFile|MemoryCommands)\.ts)/
 
 const isWorldly = ({ floor, path }: Source): boolean =>
-  ["live", "promise", "effect4", "testing", "cli"].includes(floor) || path === "main.ts" ||
+  ["live", "promise", "effect4", "testing", "simulate", "cli"].includes(floor) ||
+  path === "main.ts" ||
   OUTER_SERVER.test(path)
 
 const WORLD = new RegExp(
@@ -332,10 +335,13 @@ const rules: ReadonlyArray<readonly [string, Rule, path: string, breach: string]
     `import * as SystemTime from "../../live/SystemTime.js"`
   ],
   [
-    "leaves sockets to live/Transport.ts, except the lock of a folder, which sends nothing",
+    "leaves sockets to live/Transport.ts, except the lock of a folder and the simulated sockets",
     everyLine(
       ({ lines, path }) =>
-        /^live\/(Transport|tcp\/TlsAcceptor|tls\/TlsFiles|FolderLock)\.ts$/.test(path) ? [] : lines,
+        /^(live\/(Transport|tcp\/TlsAcceptor|tls\/TlsFiles|FolderLock)|simulate\/Sockets)\.ts$/
+            .test(path)
+          ? []
+          : lines,
       mention(/(?<!^import \{ isIP \} from |name: |\| )"(node:)?(net|tls)"/)
     ),
     "live/tcp/TcpProbe.ts",

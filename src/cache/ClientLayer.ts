@@ -11,25 +11,41 @@ import { ClientNetwork } from "../service/ClientNetwork.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache } from "./CacheService.js"
 import * as ClientService from "./ClientService.js"
+import * as Simulated from "./Simulated.js"
 
-/** Takes the outcome of checking the options, and fails with `Invalid` if they are wrong. */
-export const of = (
-  { options, warnings }: Outcome<OptionTable.Client>
-): Layer.Layer<RaftCache, Invalid | RedisClientError> =>
+type Start = Layer.Layer<RaftCache, Invalid | RedisClientError>
+
+/** What a client needs of its process. */
+interface System extends Pick<Simulated.Process, "afterIo" | "randomBytes"> {
+  readonly links: typeof RedisLinks.make
+}
+
+const layerOf = ({ options, warnings }: Outcome<OptionTable.Client>, system: System): Start =>
   Effect.gen(function*() {
     for (const warning of warnings) yield* Effect.logWarning(warning)
     const { near, reads, requestTimeout, wait, ...link } = yield* options
-    const network = Layer.succeed(ClientNetwork, yield* RedisLinks.make(link))
+    const network = Layer.succeed(ClientNetwork, yield* system.links(link))
     const settings = {
       reads,
       requestTimeoutMillis: requestTimeout,
-      randomBytes,
+      randomBytes: system.randomBytes,
       wait,
-      near: near && { ...near, reads, afterIo }
+      near: near && { ...near, reads, afterIo: system.afterIo }
     }
     return Layer.provide(ClientService.layer(settings), network)
   }).pipe(
     Effect.mapError((message) => new Invalid({ message })),
-    Layer.unwrapScoped,
-    Isolation.layer
+    Layer.unwrapScoped
   )
+
+/** Takes the outcome of checking the options, and fails with `Invalid` if they are wrong. */
+export const of = (outcome: Outcome<OptionTable.Client>): Start =>
+  Layer.suspend(() => {
+    const simulated = Simulated.current()
+    if (simulated === undefined) {
+      return Isolation.layer(layerOf(outcome, { afterIo, randomBytes, links: RedisLinks.make }))
+    }
+    const links: System["links"] = (options) =>
+      Effect.map(RedisLinks.check(options), (all) => simulated.network(all.map(({ port }) => port)))
+    return Simulated.within(simulated, layerOf(outcome, { ...simulated, links }))
+  })

@@ -39,6 +39,7 @@ import * as ClientLayer from "./ClientLayer.js"
 import * as MemoryNode from "./MemoryNode.js"
 import * as NodePorts from "./NodePorts.js"
 import * as NodeService from "./NodeService.js"
+import * as Simulated from "./Simulated.js"
 
 export { cached, invalidateTags } from "./cached/Cached.js"
 export type { Cached, CachedOptions } from "./cached/Cached.js"
@@ -163,15 +164,18 @@ export type StartError = Invalid | StorageError | NetworkError | RedisClientErro
 export const layer = (
   options: Options,
   world: World = {}
-): Layer.Layer<Services, StartError> =>
-  Layer.unwrapEffect(Effect.map(
-    validate(options),
+): Layer.Layer<Services, StartError> => {
+  const checked = validate(options)
+  const real = Layer.unwrapEffect(Effect.map(
+    checked,
     (valid) =>
       Layer.provideMerge(
         Layer.mergeAll(MemoryRelease.layer, FullWarning.layer, Alarms.layer, SharedUses.layer),
         assemble(valid, NodePorts.layer(valid, world), Path.resolve(valid.options.data))
       )
-  )).pipe(Isolation.layer)
+  ))
+  return Simulated.orNode(checked, Isolation.layer(real))
+}
 
 /**
  * Like `layer`, with options from Effect's configuration, such as environment variables:

@@ -7,7 +7,7 @@ import type { Scope } from "effect-4"
 import type { Connection } from "../api/Connection.js"
 import type { CommandOptions } from "../api/Options.js"
 import * as Promised from "../promise/index.js"
-import * as CacheError from "./CacheError.js"
+import type * as CacheError from "./CacheError.js"
 import type {
   Invalid,
   NetworkError,
@@ -17,7 +17,6 @@ import type {
   StorageError,
   Unavailable
 } from "./CacheError.js"
-import * as CacheService from "./CacheService.js"
 import { RaftCache } from "./CacheService.js"
 import type {
   DurationInput,
@@ -30,6 +29,7 @@ import type {
 import * as Calls from "./Calls.js"
 import { optional } from "./Calls.js"
 import type { Reading } from "./Calls.js"
+import * as Opening from "./Opening.js"
 import * as Secrets from "./Secrets.js"
 
 export type { CommandOptions }
@@ -72,30 +72,6 @@ export type { GetOrSetOptions } from "./GetOrSet.js"
 export type { SchemaOf } from "./StandardSchema.js"
 export { transaction } from "./Transaction.js"
 export type { Transaction } from "./Transaction.js"
-
-const serviceOf = (cache: Promised.OpenCache): Service => ({
-  get: (key, reads) => optional(Calls.read()(cache.get, key, reads)),
-  getEntry: (key, reads) => optional(Calls.read()(cache.getEntry, key, reads)),
-  set: (key, value, given) =>
-    Calls.single()((options) => cache.set(key, value, Calls.withMillis(given, options))),
-  delete: (key, given) =>
-    Calls.call()((options) => cache.delete(key, Calls.merge(options, given, () => ({})))),
-  compareAndSet: (key, expected, value, given) =>
-    Calls.call()((options) =>
-      cache.compareAndSet(key, expected, value, Calls.withMillis(given, options))
-    ),
-  increment: (key, by, given) =>
-    Calls.call()((options) => cache.increment(key, by, Calls.withMillis(given, options))),
-  status: Effect.promise(() => cache.status()),
-  metrics: Effect.promise(() => cache.metrics()),
-  members: Effect.promise(() => cache.members()),
-  changeMembers: (change) => Calls.call()((options) => cache.changeMembers(change, options)),
-  stopped: Effect.catch(
-    Effect.tryPromise({ try: () => cache.stopped, catch: (error) => error }),
-    CacheError.fromPromise<"StorageError" | "Removed">
-  ).pipe(Effect.andThen(Effect.interrupt)),
-  [CacheService.node]: cache
-})
 
 /**
  * Returns the values that several keys have at the same moment, in the order of `keys`.
@@ -254,43 +230,16 @@ export type StartError =
   | RedisClientError
   | RedisServerError
 
-type Timeout = "electionTimeout" | "heartbeat" | "requestTimeout" | "scriptTimeLimit"
-
-type WithSecrets = "join" | "redis" | "secret"
-
 /**
  * The options of a node: those of `raftcache/promise`, with the durations and secrets of Effect.
  */
-export type Options =
-  & Omit<Promised.Options, Timeout | WithSecrets | "log">
-  & Secrets.Redactable<Pick<Promised.Options, WithSecrets>>
-  & { readonly [Key in Timeout]?: DurationInput | undefined }
+export type Options = Opening.Options
 
 /** Opens a cache, and closes it with the scope. */
 const scoped = <C extends Promised.Code>(
   open: (signal: AbortSignal) => Promise<Promised.OpenCache>
 ): Effect.Effect<Service, CacheError.Errors[C], Scope.Scope> =>
-  Effect.map(Calls.acquire<C>()(open, (cache) => cache.close()), serviceOf)
-
-type Starting =
-  | "Invalid"
-  | "StorageError"
-  | "NetworkError"
-  | "RedisClientError"
-  | "RedisServerError"
-
-const log = {
-  debug: Effect.logDebug,
-  info: Effect.logInfo,
-  warn: Effect.logWarning,
-  error: Effect.logError
-}
-
-/** Passes log messages to the loggers of the calling effect. */
-const logger: Effect.Effect<Promised.Options["log"]> = Effect.map(
-  Effect.context(),
-  (context) => (level, message) => void Effect.runForkWith(context)(log[level](message))
-)
+  Effect.map(Calls.acquire<C>()(open, (cache) => cache.close()), Opening.serviceOf)
 
 /**
  * A node of the cluster, with its data in the folder `options.data`. The layer is ready when the
@@ -308,15 +257,8 @@ export const layer = (options: Options): Layer.Layer<RaftCache, StartError> =>
   Layer.effect(
     RaftCache,
     Effect.gen(function*() {
-      const settings: Promised.Options = {
-        ...Secrets.reveal<Omit<Promised.Options, Timeout>>(options),
-        scriptTimeLimit: Calls.millis(options.scriptTimeLimit),
-        electionTimeout: Calls.millis(options.electionTimeout),
-        heartbeat: Calls.millis(options.heartbeat),
-        requestTimeout: Calls.millis(options.requestTimeout),
-        log: yield* logger
-      }
-      return yield* scoped<Starting>((signal) => Promised.open(settings, { signal }))
+      const settings = yield* Opening.nodeOptions(options)
+      return yield* scoped<Opening.Starting>((signal) => Promised.open(settings, { signal }))
     })
   )
 
@@ -358,10 +300,10 @@ export const layerClient = (
         ? { at: given }
         : given
       const settings: Promised.ClientOptions = {
-        ...Secrets.reveal<Omit<Promised.ClientOptions, Timeout | "near">>(options),
+        ...Secrets.reveal<Omit<Promised.ClientOptions, "requestTimeout" | "near">>(options),
         near: options.near && { ...options.near, maxAge: Calls.millis(options.near.maxAge) },
         requestTimeout: Calls.millis(options.requestTimeout),
-        log: yield* logger
+        log: yield* Opening.logger
       }
       return yield* scoped<"Invalid" | "RedisClientError">((signal) =>
         Promised.connect(settings, { signal })

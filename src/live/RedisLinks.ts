@@ -187,21 +187,30 @@ const addressesOf = ({ at, password, user }: Options, tls: TlsFiles.Given | unde
     return { all: urls.map((url) => RedisUrl.addressOf({ ...shared, ...url }, { tls })), warnings }
   })
 
+const tlsOf = ({ tls }: Options): TlsFiles.Given | undefined => tls === true ? {} : tls || undefined
+
+/** Returns the addresses, or fails with a message if the options are wrong. It reads no file. */
+export const check = (
+  options: Options
+): Effect.Effect<ReadonlyArray<RedisClient.Address>, string> =>
+  Effect.gen(function*() {
+    if (!NAME.test(options.name ?? "")) return yield* Effect.fail(BAD_NAME)
+    const { all, warnings } = yield* Either.mapLeft(
+      addressesOf(options, tlsOf(options)),
+      (why) => `at: ${why}`
+    )
+    for (const why of warnings) yield* Effect.logWarning(`at: an address is ignored: ${why}`)
+    return all
+  })
+
 /**
  * Fails with a message if the options are wrong. Members that a node names are reached like the
  * first address. Closing the scope closes all links.
  */
 export const make = (options: Options): Effect.Effect<ClientNetwork["Type"], string, Scope.Scope> =>
   Effect.gen(function*() {
-    const { name } = options
-    if (!NAME.test(name ?? "")) return yield* Effect.fail(BAD_NAME)
-    const tls = options.tls === true ? {} : options.tls || undefined
-    const { all, warnings } = yield* Either.mapLeft(
-      addressesOf(options, tls),
-      (why) => `at: ${why}`
-    )
-    for (const why of warnings) yield* Effect.logWarning(`at: an address is ignored: ${why}`)
-    yield* Effect.mapError(TlsFiles.read(tls ?? {}), (why) => `tls: ${why}`)
+    const all = yield* check(options)
+    yield* Effect.mapError(TlsFiles.read(tlsOf(options) ?? {}), (why) => `tls: ${why}`)
     const given = new Map(all.map((address) => [Members.formatAddress(address), address]))
     const run = yield* FiberSet.makeRuntime<never, void, never>()
     const fork: Fork = (effect) => run(Effect.withClock(effect, CLOCK), { immediate: false })
@@ -210,7 +219,7 @@ export const make = (options: Options): Effect.Effect<ClientNetwork["Type"], str
       open: (at, handlers) => {
         const named = Either.getOrElse(Members.parseAddress(at), () => all[0]!)
         const address = given.get(at) ?? { ...all[0]!, host: named.host, port: named.port }
-        return open(address, name, handlers, fork)
+        return open(address, options.name, handlers, fork)
       }
     }
   })

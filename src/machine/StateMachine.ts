@@ -10,6 +10,7 @@ import type { WriteError } from "../cache/CacheService.js"
 import * as MemoryNode from "../cache/MemoryNode.js"
 import * as NodePorts from "../cache/NodePorts.js"
 import type * as RaftCache from "../cache/RaftCache.js"
+import * as Simulated from "../cache/Simulated.js"
 import * as Alarms from "../live/Alarms.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
 import * as Isolation from "../live/Isolation.js"
@@ -153,8 +154,9 @@ const assemble = <Name extends string, State, Command, Answer, E, R, E2, R2>(
 export const layer = <Name extends string, State, Command, Answer>(
   machine: StateMachine<Name, State, Command, Answer>,
   options: Options
-): Layer.Layer<Replicated<Name>, RaftCache.StartError> =>
-  Layer.unwrapEffect(Effect.map(validate(options), (valid) => {
+): Layer.Layer<Replicated<Name>, RaftCache.StartError> => {
+  const checked = Either.map(validate(options), (valid) => ({ ...valid, machine: machine.name }))
+  const real = Layer.unwrapEffect(Effect.map(checked, (valid) => {
     const shares = HeapLimit.shares(valid.machineMemoryBytes)
     const node = (port: Layer.Layer<Port.StateMachine>) => {
       const run = Layer.scoped(
@@ -177,9 +179,10 @@ export const layer = <Name extends string, State, Command, Answer>(
         Layer.provide(run, port)
       )
     }
-    const ports = NodePorts.layer({ ...valid, machine: machine.name })
-    return assemble(machine, valid, node, ports)
-  })).pipe(Isolation.layer)
+    return assemble(machine, valid, node, NodePorts.layer(valid))
+  }))
+  return Simulated.orNode(checked, Isolation.layer(real))
+}
 
 /**
  * A single replica without network and disk, for tests. It works under `TestClock`, like

@@ -187,6 +187,15 @@ const iterate = <A>(
   return iterator
 }
 
+/** Like `run`, with all options of a call. */
+export const runner =
+  <R>(runtime: Runtime.Runtime<R>) =>
+  <A>(effect: Effect.Effect<A, Failure, R>, given?: ReadOptions, form?: Forms.Form): Promise<A> =>
+    Either.match(common(given, form), {
+      onLeft: (error) => run(runtime, error),
+      onRight: (options) => run(runtime, withOptions(effect, options), options)
+    })
+
 export const make = (runtime: Runtime.Runtime<RaftCache>): Calls => {
   const loop: Calls["iterate"] = (stream, given, form) =>
     Either.match(common(given, form), {
@@ -194,11 +203,7 @@ export const make = (runtime: Runtime.Runtime<RaftCache>): Calls => {
       onRight: (options) => iterate(runtime, stream, options)
     })
   return {
-    run: (effect, given, form) =>
-      Either.match(common(given, form), {
-        onLeft: (error) => run(runtime, error),
-        onRight: (options) => run(runtime, withOptions(effect, options), options)
-      }),
+    run: runner(runtime),
     iterate: loop,
     follow: (stream, options) => loop(Runtime.runSync(runtime)(Changes.beginNow(stream)), options)
   }

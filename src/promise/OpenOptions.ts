@@ -5,7 +5,7 @@
 import type { Connection } from "../api/Connection.js"
 import type { Join, MaxMemoryPolicy, NodeOptions, TlsFiles } from "../api/NodeOptions.js"
 import type { TlsSettings } from "../api/Tls.js"
-import type { Duration } from "./Requests.js"
+import type { CallOptions, Duration } from "./Requests.js"
 
 export type { MaxMemoryPolicy, TlsFiles }
 
@@ -75,3 +75,6 @@ export interface MemoryOptions {
    */
   readonly now?: (() => number) | undefined
 }
+
+/** If `signal` is aborted while a cache is being opened, it is closed again. */
+export type Waiting = Pick<CallOptions, "signal">

@@ -66,13 +66,13 @@ export class CheckFailure extends Error {
 
 /**
  * Runs the seeds. Throws a `CheckFailure` for the first one that fails, and a `RangeError` if there
- * are no seeds.
+ * are no seeds. `howToRepeat` replaces the end of the failure's message.
  *
  * ```ts
  * const { seeds } = Check.check({ seeds: 100 })
  * ```
  */
-export const check = (options: Options): Summary => {
+export const check = (options: Options, howToRepeat?: (seed: number) => string): Summary => {
   const { seeds, shrinkRuns: _, ...how } = options
   const [from, to] = typeof seeds === "number" ? [1, seeds] as const : seeds
   if (!Number.isInteger(from) || !Number.isInteger(to) || from > to) {
@@ -85,7 +85,7 @@ export const check = (options: Options): Summary => {
   let [events, simulatedMicros, ackedWrites] = [0, 0, 0]
   for (let seed = from; seed <= to; seed++) {
     const report = Simulation.simulate({ ...how, seed })
-    if (report.violation !== undefined) throw failure(report, options)
+    if (report.violation !== undefined) throw failure(report, options, howToRepeat?.(seed))
     events += report.events
     simulatedMicros += report.simulatedMicros
     ackedWrites += report.ackedWrites
@@ -97,7 +97,11 @@ export const check = (options: Options): Summary => {
   return { seeds: to - from + 1, events, simulatedMillis, ackedWrites, marks }
 }
 
-const failure = (found: Report, { application, nodes, shrinkRuns, ...options }: Options) => {
+const failure = (
+  found: Report,
+  { application, nodes, shrinkRuns, ...options }: Options,
+  howToRepeat: string | undefined
+) => {
   const replicated = application === undefined ? {} : { application }
   const { report, runs } = Shrink.shrink(found, {
     ...replicated,
@@ -112,10 +116,7 @@ const failure = (found: Report, { application, nodes, shrinkRuns, ...options }: 
     ...(options.adjust === undefined ? [] : ["adjust"])
   ].join(", ")
   const beside = ["decisions", ...Object.keys(replicated)].join(", ")
-  const message = [
-    `seed ${seed} failed: ${oracle}: ${wrong}`,
-    "",
-    Story.describe(report, application),
+  const end = howToRepeat ?? [
     "To repeat the original run of this seed:",
     `  Simulation.simulate({ ${given}, record: "everything" })`,
     `To repeat the reduced run described above (found in ${runs} runs), save the JSON at the end ` +
@@ -127,5 +128,7 @@ const failure = (found: Report, { application, nodes, shrinkRuns, ...options }: 
     "",
     Replay.encode(report)
   ].join("\n")
+  const story = Story.describe(report, application)
+  const message = `seed ${seed} failed: ${oracle}: ${wrong}\n\n${story}\n${end}`
   return new CheckFailure(message, seed, oracle)
 }

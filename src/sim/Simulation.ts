@@ -139,14 +139,13 @@ export const run = (scenario: Scenario, options: RunOptions = {}): Report => {
   const changes = new ChangesOracle(world, hosts)
   const ttls = new TtlOracle(world, hosts)
   const localReads = new LocalReadOracle(world, hosts, oracles)
-  const checkInvariants = invariantsOf(application, hosts, world)
   while (
     world.violation === undefined && !liveness.isOver && NextEvent.run(world, hosts, oracles)
   ) {
     // Apply the faults that waited for a node in a certain state, such as a candidate. Some of them
     // schedule fibers, which is only possible inside `tasks.run`.
     world.tasks.run(() => injector.injectAwaited())
-    checkInvariants()
+    NextEvent.checkInvariants(world, hosts, application)
     localReads.observe()
     changes.observe()
     ttls.observe(oracles.commands)
@@ -164,22 +163,6 @@ export const run = (scenario: Scenario, options: RunOptions = {}): Report => {
   markCommands(world, application, oracles)
   for (const part of [...hosts, fleet]) part.discard()
   return reportOf(world, clients)
-}
-
-const invariantsOf = (
-  { invariants = [] }: Application,
-  hosts: ReadonlyArray<Host>,
-  world: World
-) =>
-(): void => {
-  if (invariants.length === 0) return
-  const machines = new Map(
-    hosts.flatMap(({ id, replica }) => replica === undefined ? [] : [[id, replica.machine]])
-  )
-  for (const { check, name } of invariants) {
-    const wrong = check(machines)
-    if (wrong !== undefined) world.violate(name, wrong)
-  }
 }
 
 const markCommands = ({ marks }: World, application: Application, oracles: Oracles): void => {

@@ -1,24 +1,17 @@
 /** Tests an application's own state machine on simulated clusters under faults. */
+import type * as Api from "../api/Machine.js"
 import type { StateMachine } from "../machine/StateMachine.js"
-import type { Draw } from "../sim/Application.js"
 import * as Check from "../sim/Check.js"
 import * as MachineApplication from "./MachineApplication.js"
 
-export interface CheckOptions<State, Command> {
-  /** The seeds to run. `100` means seeds 1 to 100, and `[5, 9]` means seeds 5 to 9. */
-  readonly seeds: Check.Options["seeds"]
-  /** What must hold for the state of every replica, after every event. */
-  readonly invariants: { readonly [name: string]: (state: State) => boolean }
+export interface CheckOptions<State, Command>
+  extends Omit<Api.CheckOptions<State, Command>, "command">
+{
   /**
    * Generates a command. `draw(n)` returns a random whole number from 0 to `n - 1`. Default: any
    * value of the schema. Use few keys and amounts, so that many commands change the same data.
    */
-  readonly command?: ((draw: Draw) => Command) | undefined
-  /**
-   * Maximum number of further runs that try to reduce a failure to a smaller one. With 0, the
-   * failure is reported as it is.
-   */
-  readonly shrinkRuns?: number | undefined
+  readonly command?: ((draw: Api.Draw) => Command) | undefined
 }
 
 /**

@@ -3,6 +3,7 @@
  * restarts and pauses their processes. With the option `faults`, random faults are added
  * (SeededFaults.ts).
  */
+import type { Fault } from "../api/Faults.js"
 import { ClientHost } from "../sim/clients/ClientHost.js"
 import type { Host } from "../sim/cluster/Host.js"
 import { Operator } from "../sim/cluster/Operator.js"
@@ -35,9 +36,16 @@ export class ClusterFaults {
     this.#injector = new FaultInjector(world, network, hosts, oracles, operator)
   }
 
-  startSeeded(): void {
-    const isDisturbed = () => this.#partitions.length > 0 || this.#injector.faultyNodes().length > 0
-    this.#seeded = new SeededFaults(this.#world, this.#injector, isDisturbed)
+  startSeeded(kinds: ReadonlyArray<Fault>): void {
+    if (kinds.length === 0) return
+    const isDisturbed = () =>
+      this.isPartitioned || this.#injector.faultyNodes().length > 0 ||
+      this.#hosts.some(({ status }) => status === "Down")
+    this.#seeded = new SeededFaults(this.#world, this.#injector, kinds, isDisturbed)
+  }
+
+  get isPartitioned(): boolean {
+    return this.#partitions.length > 0
   }
 
   /** The leader, if it runs and can reach a majority. */

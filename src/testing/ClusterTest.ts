@@ -6,8 +6,8 @@
  */
 import { Cause, Context, Data, Duration, Effect, Exit, FiberRef, Layer, Random } from "effect"
 import type { Runtime, Scope } from "effect"
+import { FAULTS } from "../api/Faults.js"
 import type { StateMachine } from "../machine/StateMachine.js"
-import { MEMBERS_LIMIT } from "../node/Members.js"
 import type { Range } from "../sim/engine/Recorder.js"
 import * as FailureReport from "./FailureReport.js"
 import * as MachineReplicas from "./MachineReplicas.js"
@@ -15,6 +15,7 @@ import type { Programs } from "./Programs.js"
 import * as Replicas from "./Replicas.js"
 import type { Provided } from "./Replicas.js"
 import { TestCluster } from "./TestCluster.js"
+import * as TestOptions from "./TestOptions.js"
 
 export { checkMachine } from "./CheckMachine.js"
 export { failing } from "./Failing.js"
@@ -104,29 +105,14 @@ export class ProcessEnded extends Data.TaggedError("ProcessEnded")<{ readonly no
   }
 }
 
-const NODES = 3
 const CLIENTS_LIMIT = 1_000
-const TIME_LIMIT = Duration.minutes(10)
 
 /** Number of events before a failure that are recorded to describe it. */
 const RECORDED_EVENTS = 20_000
 
-const seedOfEnvironment = (): number | undefined => {
-  const text = process.env[FailureReport.SEED_VARIABLE]
-  return text === undefined || text === "" ? undefined : checkedSeed(Number(text))
-}
-
-const checkedSeed = (seed: number): number => {
-  if (Number.isSafeInteger(seed)) return seed
-  throw new RangeError(`the seed ${seed} is not a whole number`)
-}
-
 const open = (options: Options, seed: number, record?: Range): TestCluster => {
-  const { application, faults = false, machine, nodes = NODES, timeLimit = TIME_LIMIT } = options
-  if (!Number.isInteger(nodes) || nodes < 1 || nodes > MEMBERS_LIMIT) {
-    throw new RangeError(`a cluster can have 1 to ${MEMBERS_LIMIT} nodes, not ${nodes}`)
-  }
-  const { clients = 0 } = options
+  const { application, clients = 0, machine, timeLimit = TestOptions.TIME_LIMIT_MILLIS } = options
+  const nodes = TestOptions.nodesOf(options.nodes)
   if (!Number.isInteger(clients) || clients < 0 || clients > CLIENTS_LIMIT) {
     throw new RangeError(`a test can have 0 to ${CLIENTS_LIMIT} clients, not ${clients}`)
   }
@@ -137,7 +123,7 @@ const open = (options: Options, seed: number, record?: Range): TestCluster => {
   const replicas = machine === undefined
     ? Replicas.ofCache
     : MachineReplicas.make(machine as StateMachine<string, unknown, unknown, unknown>)
-  const scenario = { seed, nodes, faults }
+  const scenario = { seed, nodes, faults: options.faults ? FAULTS : [] }
   return new TestCluster({ ...scenario, clients, application, replicas, limitMillis, record })
 }
 
@@ -192,21 +178,13 @@ const provided = (
 export const layer = (options: Options = {}): Layer.Layer<ClusterTest> => {
   const file = FailureReport.currentFile()
   return Layer.suspend(() => {
-    const seed = checkedSeed(options.seed ?? seedOfEnvironment() ?? 1)
+    const [seed] = TestOptions.seedsOf({ seed: options.seed })
     return provided(() => open(options, seed), (isSuccess) => {
       if (isSuccess) return
       const isFixed = options.seed !== undefined
       console.error(FailureReport.replayLines({ seed, isFixed, file }))
     })
   })
-}
-
-const seedsOf = ({ seed, seeds }: RunOptions): readonly [from: number, to: number] => {
-  const one = seed ?? seedOfEnvironment()
-  if (one !== undefined) return [checkedSeed(one), one]
-  const [from, to] = typeof seeds === "object" ? seeds : [1, seeds ?? 1]
-  if (checkedSeed(from) <= checkedSeed(to)) return [from, to]
-  throw new RangeError(`the first seed (${from}) must not be greater than the last (${to})`)
 }
 
 const attempt = async <A, E>(
@@ -236,7 +214,7 @@ export const run = async <A, E>(
   test: Effect.Effect<A, E, ClusterTest | Scope.Scope>
 ): Promise<A> => {
   const file = FailureReport.currentFile()
-  const [from, to] = seedsOf(options)
+  const [from, to] = TestOptions.seedsOf(options)
   for (let seed = from;; seed++) {
     const cluster = open(options, seed)
     const exit = await attempt(cluster, test)

@@ -7,19 +7,20 @@ import { fileURLToPath } from "node:url"
 import type { TraceEvent } from "../sim/engine/Trace.js"
 import { COLUMNS_LIMIT } from "../sim/report/Story.js"
 import * as StoryEvents from "../sim/report/StoryEvents.js"
-import * as OutsideWorld from "./OutsideWorld.js"
-
-/** The environment variable that sets the seed of all tests that do not set their own. */
-export const SEED_VARIABLE = "RAFTCACHE_SEED"
+import { captureCallers, programLine } from "./RealWaits.js"
+import { SEED_VARIABLE } from "./TestOptions.js"
 
 /** Maximum number of events in the report of a failed test. */
-const EVENTS_LIMIT = 30
+export const EVENTS_LIMIT = 30
+
+/** How the runners recognize a test by its name. The caller may be a helper in another file. */
+const TEST_FILE = /\.(test|spec)\.[cm]?[jt]sx?:/
 
 /** The file of the test that is running, relative to the working folder. */
 export const currentFile = (): string | undefined => {
-  const [, place] =
-    /\(?((?:file:\/\/|\/|[A-Z]:\\).*?):\d+:\d+\)?$/.exec(OutsideWorld.currentLine()) ??
-      []
+  const callers = captureCallers()()
+  const line = callers.find((each) => TEST_FILE.test(each)) ?? programLine(callers)
+  const [, place] = /\(?((?:file:\/\/|\/|[A-Z]:\\).*?):\d+:\d+\)?$/.exec(line) ?? []
   if (place === undefined) return undefined
   const path = relative(process.cwd(), place.startsWith("file:") ? fileURLToPath(place) : place)
   return path.startsWith("..") || isAbsolute(path) ? undefined : path
@@ -37,23 +38,29 @@ export interface Replay {
   readonly file: string | undefined
 }
 
+/** The commands of test runners, by an environment variable that each sets. */
+const RUNNERS = [
+  ["JEST_WORKER_ID", "npx jest"],
+  ["NODE_TEST_CONTEXT", "node --test"],
+  ["VITEST", "npx vitest run"]
+] as const
+
 /** The seed, and the command that repeats the test. */
 export const replayLines = ({ file, isFixed, seed }: Replay): string => {
   const setting = isFixed ? "" : `${SEED_VARIABLE}=${seed} `
-  const isVitest = process.env["VITEST"] !== undefined && file !== undefined
-  const command = isVitest ? `${setting}npx vitest run ${file}` : undefined
-  return command === undefined
+  const runner = RUNNERS.find(([variable]) => process.env[variable] !== undefined)
+  return runner === undefined || file === undefined
     ? `Seed ${seed}.${isFixed ? "" : ` To repeat it, set ${SEED_VARIABLE}=${seed}.`}`
-    : `Seed ${seed}. To repeat it:\n  ${command}`
+    : `Seed ${seed}. To repeat it:\n  ${setting}${runner[1]} ${file}`
+}
+
+export const eventLine = ({ atMicros, text }: { atMicros: number; text: string }): string => {
+  const seconds = (atMicros / 1_000_000).toFixed(3)
+  const line = `${seconds.padStart(10)} s  ${text.replaceAll(/\s+/g, " ")}`
+  return line.length <= COLUMNS_LIMIT ? line : `${line.slice(0, COLUMNS_LIMIT - 4)} ...`
 }
 
 /** The last events of a run, one in each line. */
-export const storyLines = (trace: ReadonlyArray<TraceEvent>): string => {
-  const events = StoryEvents.of(trace).filter(({ weight }) => weight > 0)
-  return events.slice(-EVENTS_LIMIT).map(({ atMicros, text }) => {
-    const line = `${(atMicros / 1_000_000).toFixed(3).padStart(10)} s  ${
-      text.replaceAll(/\s+/g, " ")
-    }`
-    return line.length <= COLUMNS_LIMIT ? line : `${line.slice(0, COLUMNS_LIMIT - 4)} ...`
-  }).join("\n")
-}
+export const storyLines = (trace: ReadonlyArray<TraceEvent>): string =>
+  StoryEvents.of(trace).filter(({ weight }) => weight > 0).slice(-EVENTS_LIMIT).map(eventLine)
+    .join("\n")

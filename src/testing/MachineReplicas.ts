@@ -8,6 +8,7 @@ import type { Replica } from "../machine/Replica.js"
 import type { StateMachine } from "../machine/StateMachine.js"
 import type { Machine } from "../sim/Application.js"
 import * as MachineApplication from "./MachineApplication.js"
+import { SETTINGS } from "./Replicas.js"
 import type { Replicas } from "./Replicas.js"
 
 export const make = <Name extends string, State, Command, Answer>(
@@ -20,10 +21,11 @@ export const make = <Name extends string, State, Command, Answer>(
     return machine
   }
   return {
+    machine: name,
     application: { ...MachineApplication.make(definition, { invariants: {} }), machine },
-    provide: (node, machine) =>
+    provide: (node, machine, { reads } = SETTINGS) =>
       Effect.map(
-        MachineService.make(name, node, replicas.get(machine)!, "linearizable"),
+        MachineService.make(name, node, replicas.get(machine)!, reads),
         (service) => Context.make(MachineService.tagOf<Name, State, Command, Answer>(name), service)
       ),
     isAwake: () => false

@@ -25,6 +25,12 @@ const describeReply = (application: Application, command: Uint8Array, reply: Uin
   return inner === undefined ? outcome._tag : application.describeAnswer(inner)
 }
 
+/** Maximum number of keys in the description of a read. */
+const SHOWN_KEYS = 10
+
+const describeRead = (mode: string, keys: ReadonlyArray<string> = []): string =>
+  `a ${mode} read${keys.length === 0 ? "" : ` of ${keys.slice(0, SHOWN_KEYS).join(" ")}`}`
+
 /** `caller` is the number of the machine on which the application runs, from 0. */
 export const make = (
   world: World,
@@ -37,7 +43,7 @@ export const make = (
   let requests = 0
   const ask = (text: () => string, describeAnswer = application.describeAnswer) => {
     const operation = ++requests
-    const { isRecording } = world.recorder
+    const isRecording = world.recorder.isRecording || world.observer !== undefined
     if (isRecording) world.record({ _tag: "Invoked", operation, ...from, text: text() })
     return (outcome: WriteOutcome | ReadOutcome): void => {
       world.progressed()
@@ -67,7 +73,7 @@ export const make = (
     // A direct read would not be recorded, and would succeed on a paused or crashed node.
     readNow: () => undefined,
     read: (answer, mode = "linearizable", keys) => {
-      const answered = ask(() => `a ${mode} read`)
+      const answered = ask(() => describeRead(mode, keys))
       node.read(
         (outcome) => {
           answered(outcome)

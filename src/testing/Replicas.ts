@@ -7,6 +7,7 @@ import type { Scope } from "effect"
 import * as LocalStore from "../access/LocalStore.js"
 import type { RaftCache } from "../cache/CacheService.js"
 import * as NodeService from "../cache/NodeService.js"
+import type { Settings } from "../cache/Requests.js"
 import * as CacheMachine from "../kv/Machine.js"
 import type { Replicated } from "../machine/MachineService.js"
 import { Node } from "../node/Node.js"
@@ -21,6 +22,8 @@ import { REQUEST_TIMEOUT_MILLIS } from "./TestScenario.js"
 export type Provided = RaftCache | Replicated<string>
 
 export interface Replicas {
+  /** The name of the application's state machine; undefined for the cache. */
+  readonly machine?: string
   /** How the simulator creates and checks the replicas. */
   readonly application: Application
   /**
@@ -29,7 +32,8 @@ export interface Replicas {
    */
   readonly provide: (
     node: Node["Type"],
-    machine: Machine
+    machine: Machine,
+    settings?: Settings
   ) => Effect.Effect<Context.Context<never>, never, Scope.Scope>
   /** Whether a key or a lease of the replica has a TTL, and may expire. */
   readonly isAwake: (machine: Machine) => boolean
@@ -46,8 +50,8 @@ export const ofCache: Replicas = {
     ...CacheApplication.application,
     machine: () => CacheApplication.machineOf(LocalStore.makeStore())
   },
-  provide: (node, { store }) =>
-    Layer.build(NodeService.layer(SETTINGS)).pipe(
+  provide: (node, { store }, settings = SETTINGS) =>
+    Layer.build(NodeService.layer(settings)).pipe(
       Effect.provide(Context.make(Node, node).pipe(Context.add(LocalStore.LocalStore, store!)))
     ),
   isAwake: ({ store }) => CacheMachine.dueMillis(store!) < Infinity || !store!.leases.isEmpty

@@ -4,6 +4,7 @@
  * begins while the test itself disturbs the cluster. So a cluster of three or more keeps a
  * majority, and requests succeed if they are given time.
  */
+import type { Fault } from "../api/Faults.js"
 import * as Dice from "../sim/engine/Dice.js"
 import { NO_NODE } from "../sim/engine/Timeline.js"
 import type { World } from "../sim/engine/World.js"
@@ -16,19 +17,27 @@ const GAP_MICROS = 3_000_000
 /** Mean duration of a fault. It is several election timeouts. */
 const DURATION_MICROS = 2_000_000
 
-const kindOf = (dice: Dice.Dice, node: Target): FaultKind =>
-  dice.weighted<FaultKind>([
-    [{ _tag: "Crash", node, while: dice.oneOf(["any", "synced"]) }, 4],
-    [{ _tag: "Kill", node, while: "any" }, 2],
-    [{ _tag: "Stop", node }, 2],
-    [{ _tag: "Pause", node }, 3],
-    [{ _tag: "Isolate", node, direction: dice.oneOf(["both", "both", "in", "out"]) }, 4],
-    [{ _tag: "Stall", node }, 1]
+const NODE_FAULTS: ReadonlyArray<Fault> = ["crash", "restart", "pause", "partition", "disk"]
+
+const kindOf = (dice: Dice.Dice, node: Target, kinds: ReadonlyArray<Fault>): FaultKind => {
+  const weight = (kind: Fault, usual: number): number => kinds.includes(kind) ? usual : 0
+  return dice.weighted<FaultKind>([
+    [{ _tag: "Crash", node, while: dice.oneOf(["any", "synced"]) }, weight("crash", 4)],
+    [{ _tag: "Kill", node, while: "any" }, weight("crash", 2)],
+    [{ _tag: "Stop", node }, weight("restart", 2)],
+    [{ _tag: "Pause", node }, weight("pause", 3)],
+    [
+      { _tag: "Isolate", node, direction: dice.oneOf(["both", "both", "in", "out"]) },
+      weight("partition", 4)
+    ],
+    [{ _tag: "Stall", node }, weight("disk", 1)]
   ])
+}
 
 export class SeededFaults {
   readonly #world: World
   readonly #injector: FaultInjector
+  readonly #kinds: ReadonlyArray<Fault>
   readonly #isDisturbed: () => boolean
   readonly #dice: Dice.Dice
   #end: () => void = () => {}
@@ -38,12 +47,18 @@ export class SeededFaults {
    * `isDisturbed` returns whether the cluster has a fault at the moment, such as one that the test
    * itself has caused.
    */
-  constructor(world: World, injector: FaultInjector, isDisturbed: () => boolean) {
+  constructor(
+    world: World,
+    injector: FaultInjector,
+    kinds: ReadonlyArray<Fault>,
+    isDisturbed: () => boolean
+  ) {
     this.#world = world
     this.#injector = injector
+    this.#kinds = kinds
     this.#isDisturbed = isDisturbed
     this.#dice = Dice.make(world.scenario.seed, "faults of a test")
-    this.#next()
+    if (kinds.some((kind) => NODE_FAULTS.includes(kind))) this.#next()
   }
 
   /** Ends the current fault. No further faults follow. */
@@ -63,7 +78,7 @@ export class SeededFaults {
     const { nodes } = this.#world.scenario
     const node = this.#dice.chance(500) ? "leader" : this.#dice.below(nodes)
     const forMicros = 1 + this.#dice.exponential(DURATION_MICROS)
-    const trouble = kindOf(this.#dice, node)
+    const trouble = kindOf(this.#dice, node, this.#kinds)
     this.#end = this.#injector.begin({ atMicros: this.#world.nowMicros, forMicros, trouble })
     this.#world.timeline.after(forMicros, NO_NODE, "fault", () => this.#next())
   }

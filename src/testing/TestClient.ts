@@ -2,7 +2,7 @@
  * A machine of a test that has no node. Its programs get `RaftCache` from a client, as with
  * `RaftCache.layerClient`.
  */
-import { Effect, Layer, Schedule } from "effect"
+import { Effect, Layer, Logger, Schedule } from "effect"
 import * as ClientService from "../cache/ClientService.js"
 import { ClientNetwork } from "../service/ClientNetwork.js"
 import { ClientHost } from "../sim/clients/ClientHost.js"
@@ -31,9 +31,13 @@ export const make = (
       programs.processEnded()
     }
   })
+  const logger = Logger.make(({ message }) =>
+    world.record({ _tag: "Log", node: host.id, text: String(message) })
+  )
   const provide = () =>
     Layer.build(Layer.retry(ClientService.layer(SETTINGS), RECONNECTING)).pipe(
       Effect.orDie,
+      Effect.provide(Logger.replace(Logger.defaultLogger, logger)),
       Effect.provideService(ClientNetwork, links.of(host)),
       // The client's own timers never end, and must not hide that a test is stuck.
       Effect.withClock(host.clock.service)

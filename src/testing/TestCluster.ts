@@ -6,51 +6,31 @@
  */
 import { Cause, Duration, Effect, Exit, Layer, Runtime, Scheduler } from "effect"
 import type { Clock } from "effect"
-import type { Node } from "../node/Node.js"
-import { SimClientNetwork } from "../sim/clients/SimClientNetwork.js"
-import { Host } from "../sim/cluster/Host.js"
-import * as NextEvent from "../sim/cluster/NextEvent.js"
-import * as Chooser from "../sim/engine/Chooser.js"
-import type { Range } from "../sim/engine/Recorder.js"
+import type { Host } from "../sim/cluster/Host.js"
 import { SimClock } from "../sim/engine/SimClock.js"
 import { NO_NODE } from "../sim/engine/Timeline.js"
 import type { Timer } from "../sim/engine/Timeline.js"
-import { World } from "../sim/engine/World.js"
+import type { World } from "../sim/engine/World.js"
 import { range } from "../sim/faults/SwarmFamily.js"
-import { SimNetwork } from "../sim/network/SimNetwork.js"
-import { Oracles } from "../sim/oracles/Oracles.js"
-import { ClusterFaults } from "./ClusterFaults.js"
+import { ClusterCore, IDLE_MICROS, TURN_EVENTS } from "./ClusterCore.js"
+import type { Options as CoreOptions } from "./ClusterCore.js"
+import type { ClusterFaults } from "./ClusterFaults.js"
+import * as Globals from "./Globals.js"
 import * as OutsideWorld from "./OutsideWorld.js"
 import { Programs } from "./Programs.js"
 import type { Setting } from "./Programs.js"
-import * as RecordedNode from "./RecordedNode.js"
-import type { Provided, Replicas } from "./Replicas.js"
+import type { Provided } from "./Replicas.js"
 import * as TestClient from "./TestClient.js"
 import * as TestScenario from "./TestScenario.js"
 
-export interface Options extends TestScenario.Options {
+export interface Options extends CoreOptions {
   /** Simulated time after which the test fails. */
   readonly limitMillis: number
   /** Number of machines without a node. */
   readonly clients: number
   /** Runs in each process of the clients, or of the nodes if there are none. It must not fail. */
   readonly application: Layer.Layer<never, unknown, Provided> | undefined
-  readonly replicas: Replicas
-  /** Which events to record for the description of a failure. `undefined` records none. */
-  readonly record: Range | undefined
 }
-
-/**
- * Idle time after which a test fails as stuck. Idle means that no `Effect.sleep` runs and no key
- * has a TTL. A pending request cannot explain so long a wait: requests time out much sooner.
- */
-const IDLE_MICROS = 60_000_000
-
-/**
- * Number of simulated events after which to yield to the real event loop, so that the test runner's
- * timeout can fire.
- */
-const TURN_EVENTS = 10_000
 
 interface Wait {
   readonly what: string
@@ -70,10 +50,8 @@ export class TestCluster {
   /** Runs the fibers of the test, as events of the simulation. */
   readonly scheduler: Scheduler.Scheduler
   readonly #options: Options
-  readonly #oracles: Oracles
-  readonly #hosts: Array<Host> = []
-  readonly #links: SimClientNetwork
-  readonly #chance: OutsideWorld.Chance
+  readonly #core: ClusterCore
+  readonly #chance: Globals.Chance
   readonly #letIn = OutsideWorld.keepOut()
   /**
    * The last operation outside of the simulation that a program has begun, such as `gzip`. If the
@@ -82,8 +60,6 @@ export class TestCluster {
   #begun: string | undefined
   readonly #waits = new Set<Wait>()
   readonly #timers = new Set<Timer>()
-  /** Functions to call after every event. `until` adds them. */
-  readonly #conditions = new Set<() => void>()
   #tasks: Array<() => void> = []
   #isTurnDue = false
   #isClosed = false
@@ -95,29 +71,22 @@ export class TestCluster {
   #failure: Error | undefined
 
   constructor(options: Options) {
-    const { record, seed } = options
     this.#options = options
-    this.#chance = OutsideWorld.chance(seed)
-    this.world = new World(TestScenario.make(options), Chooser.random(seed), record)
-    this.#oracles = new Oracles(this.world)
-    const network = new SimNetwork(this.world, (...sent) => this.#oracles.sent(...sent))
-    this.#links = new SimClientNetwork(this.world, network, this.#hosts, {
-      canReach: (client, node) => this.faults.canReach(client, node),
-      nodeOf: (host, { number }) => this.#recorded(host, number)
-    })
+    this.#chance = Globals.chance(options.seed)
+    this.#core = new ClusterCore(options, (node) => ({
+      ended: () => this.machines[node]!.processEnded(),
+      program: () => Effect.void
+    }))
+    const { faults, hosts, links, world } = this.#core
+    this.world = world
+    this.faults = faults
     this.machines = [
-      ...range(options.nodes).map((number) => this.#makeNode(number, network)),
+      ...hosts.map((host) => this.#makeNode(host)),
       ...range(options.clients).map((number) =>
-        TestClient.make(
-          this.world,
-          this.#links,
-          number,
-          (setting) => this.#makePrograms(setting, true)
-        )
+        TestClient.make(world, links, number, (setting) => this.#makePrograms(setting, true))
       )
     ]
-    this.faults = new ClusterFaults(this.world, network, this.#hosts, this.#oracles)
-    if (options.faults) this.faults.startSeeded()
+    faults.startSeeded(options.faults)
     this.scheduler = Scheduler.make((task) => this.#schedule(task))
     const { service } = new SimClock(this.world.timeline, NO_NODE, TestScenario.EXACT_CLOCK)
     this.clock = { ...service, sleep: (time) => this.#sleep(time) }
@@ -125,27 +94,15 @@ export class TestCluster {
     OutsideWorld.surround(this.scheduler, surroundings)
   }
 
-  #makeNode(number: number, network: SimNetwork): Programs {
-    const { application, isAwake, provide } = this.#options.replicas
-    const ended = (): void => {
-      this.#links.nodeEnded(number)
-      programs.processEnded()
-    }
-    const hooks = { ended, program: () => Effect.void }
-    const host = new Host(number, this.world, network, this.#oracles, application, hooks)
+  #makeNode(host: Host): Programs {
+    const core = this.#core
     const programs = this.#makePrograms({
       host,
-      provide: () => provide(this.#recorded(host, number), host.replica!.machine),
-      hasTimers: () => host.replica !== undefined && isAwake(host.replica.machine)
+      provide: () => core.replicas.provide(core.recorded(host, host.number), host.replica!.machine),
+      hasTimers: () => core.hasTimers(host)
     }, this.#options.clients === 0)
-    this.#hosts.push(host)
     host.onRunning = () => programs.processStarted()
-    this.world.timeline.at(0, number, "start", () => host.start())
     return programs
-  }
-
-  #recorded(host: Host, caller: number): Node["Type"] {
-    return RecordedNode.make(this.world, host, caller, this.#options.replicas.application)
   }
 
   #makePrograms(setting: Setting, hasApplication: boolean): Programs {
@@ -208,17 +165,10 @@ export class TestCluster {
 
   /** Calls `look` after every event, until it returns a value. */
   until<A>(what: string, look: () => A | undefined): Effect.Effect<A> {
-    return this.wait(what, (end) => {
-      const check = (): void => {
-        const found = look()
-        if (found === undefined) return
-        this.#conditions.delete(check)
-        end(Effect.succeed(found))
-      }
-      this.#conditions.add(check)
-      check()
-      return Effect.sync(() => void this.#conditions.delete(check))
-    })
+    return this.wait(
+      what,
+      (end) => Effect.sync(this.#core.when(look, (found) => end(Effect.succeed(found))))
+    )
   }
 
   /**
@@ -285,9 +235,7 @@ export class TestCluster {
 
   #turn(): void {
     for (let events = 0; events < TURN_EVENTS && this.#isAwaited(); events++) {
-      const isOver = !NextEvent.run(this.world, this.#hosts, this.#oracles)
-      for (const check of this.#conditions) check()
-      this.#judge(isOver)
+      this.#judge(!this.#core.next())
     }
     this.#isTurnDue = false
     if (this.#isAwaited()) this.#arm()
@@ -298,12 +246,9 @@ export class TestCluster {
    * will not happen, or if its time limit has passed.
    */
   #judge(isOver: boolean): void {
-    const { nowMicros, violation } = this.world
-    if (violation !== undefined) {
-      return this.fail(
-        new Error(`the simulated cluster has failed: ${violation.oracle}: ${violation.message}`)
-      )
-    }
+    const { nowMicros } = this.world
+    const failure = this.#core.failure()
+    if (failure !== undefined) return this.fail(failure)
     const isAwake = this.#timers.size > 0 || this.machines.some(({ isAwake }) => isAwake)
     if (isAwake) this.#awakeMicros = nowMicros
     if (isOver || nowMicros > this.#awakeMicros + IDLE_MICROS) {

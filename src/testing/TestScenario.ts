@@ -3,6 +3,7 @@
  * and good disks. With the option `faults`, the network also loses, repeats and reorders messages,
  * disks stall now and then, and clocks are a little wrong. The seed decides how much.
  */
+import type { Fault } from "../api/Faults.js"
 import { defaults } from "../node/NodeProgram.js"
 import * as FeatureLevel from "../raft/FeatureLevel.js"
 import { defaultLimits } from "../raft/State.js"
@@ -12,7 +13,7 @@ import type { ClockConditions, NetworkConditions, Scenario } from "../sim/faults
 export interface Options {
   readonly seed: number
   readonly nodes: number
-  readonly faults: boolean
+  readonly faults: ReadonlyArray<Fault>
 }
 
 export const REQUEST_TIMEOUT_MILLIS = defaults.requestTimeoutMillis
@@ -70,7 +71,13 @@ export const make = ({ faults, nodes, seed }: Options): Scenario => {
     operations: [],
     safetyMicros: 0
   }
-  return faults ? disturb(Dice.make(seed, "conditions of a test"), calm) : calm
+  const { clocks, disk, network } = disturb(Dice.make(seed, "conditions of a test"), calm)
+  return {
+    ...calm,
+    ...(faults.includes("messages") && { network }),
+    ...(faults.includes("disk") && { disk }),
+    ...(faults.includes("clock") && { clocks })
+  }
 }
 
 const disturb = (dice: Dice.Dice, calm: Scenario): Scenario => ({

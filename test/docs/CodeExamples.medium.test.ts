@@ -10,6 +10,7 @@ const FOLDERS = [
   "cache/cached",
   "cache/commands",
   "effect4",
+  "effect4/testing",
   "live",
   "machine",
   "node",
@@ -23,6 +24,7 @@ const FOLDERS = [
   "sim/faults",
   "sim/oracles",
   "sim/report",
+  "simulate",
   "testing"
 ]
 

@@ -73,15 +73,21 @@ const APPLICATIONS = {
         "Lease",
         "Messages",
         "RaftCache",
+        "StateMachine",
         "layerKeyValueStore",
         "layerRedis"
       ],
+      "raftcache/effect4/testing": ["ClusterTest"],
+      "node:fs/promises": ["readFile"],
       vitest: ["assert", "it"]
     },
     packages: ["@types/node", "effect-4", "vitest"]
   },
   promise: {
-    modules: { "raftcache/promise": exportsOf("promise/index") },
+    modules: {
+      "raftcache/promise": exportsOf("promise/index"),
+      "raftcache/promise/testing": ["checkMachine", "failing", "ProcessEnded", "simulate"]
+    },
     packages: ["@types/node"]
   }
 } satisfies Record<string, Application>
@@ -120,6 +126,7 @@ const importsOf = (code: string, modules: Modules): ReadonlyArray<string> =>
 
 const applicationOf = ({ at }: Example): ApplicationName => {
   const [folder] = at.split("/")
+  if (folder === "simulate") return "promise"
   return folder === "promise" || folder === "effect4" ? folder : "effect"
 }
 

@@ -138,6 +138,21 @@ const runMember = async (folder, code) => {
   assert.match((await running).stdout, /n1 made visit 1/)
 }
 
+const runTest = async (folder, code) => {
+  writeFileSync(join(folder, "example.test.mjs"), code)
+  await execute("npx", ["--no", "vitest", "run"], { cwd: folder })
+}
+
+/** npm must choose Effect 4, although the adapters of raftcache are for Effect 3. */
+const checkDefaults = async (parent, source) => {
+  const folder = mkdtempSync(join(parent, "defaults-"))
+  writeFileSync(join(folder, "package.json"), "{}")
+  await npm(folder, "install", "--package-lock-only", "effect", "@effect/platform-node", source)
+  const { packages } = JSON.parse(readFileSync(join(folder, "package-lock.json"), "utf8"))
+  assert.match(packages["node_modules/effect"].version, /^4\./)
+  console.log("the archive, beside the newest effect and @effect/platform-node: resolved")
+}
+
 /** How to run the examples, by the file that their first line names. */
 const RUNNERS = {
   "app.mjs": runMember,
@@ -148,10 +163,9 @@ const RUNNERS = {
       const { stdout } = await execute(process.execPath, ["client.mjs"], { cwd: folder })
       assert.match(stdout, /^(this is visit 1|ann)\n$/)
     }),
-  "visits.test.mjs": async (folder, code) => {
-    writeFileSync(join(folder, "visits.test.mjs"), code)
-    await execute("npx", ["--no", "vitest", "run"], { cwd: folder })
-  }
+  "visits.test.mjs": runTest,
+  "crash.test.mjs": runTest,
+  "failover.test.mjs": runTest
 }
 
 /** A block of install lines, and the example below it if that is a whole file. */
@@ -215,6 +229,7 @@ try {
   await check(parent, archive, undefined)
   if (!short) {
     for (const effect of Object.keys(programs)) await check(parent, archive, effect)
+    await checkDefaults(parent, archive)
     await checkManual(parent)
     await checkRuntimes(parent, archive)
   }

@@ -1,4 +1,4 @@
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Schedule, Schema } from "effect"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as StateMachine from "../../src/machine/StateMachine.js"
@@ -44,6 +44,15 @@ describe("a cluster that replicates a state machine of the application", () => {
         assert.deepStrictEqual(yield* ClusterTest.on(leader, all), ["a", "b"])
       })
     ))
+
+  it("fails the test if apply changes the state that it is given", () => {
+    const Impure = StateMachine.make({
+      ...definition,
+      apply: (ids, id) => [ids, (ids as Array<string>).push(id)]
+    })
+    return expect(ClusterTest.run({ machine: Impure }, ClusterTest.on("n1", Impure.submit("a"))))
+      .rejects.toThrow("apply changes the state that it is given")
+  })
 
   it("runs an application that uses it, under the faults of the seed", () => {
     const application = Layer.scopedDiscard(

@@ -285,7 +285,7 @@ export const table: Table<Checked> = {
     }
   },
   redis: { kind: group(redis), ifWrong: "default", only: ["open"] },
-  log: { kind: Kinds.callback(), ifWrong: "default", only: ["open"] }
+  log: { kind: Kinds.callback(), ifWrong: "default", only: ["open", "openMachine"] }
 }
 
 /** The options of a client (api/Connection.ts). */

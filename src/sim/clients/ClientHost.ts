@@ -37,9 +37,15 @@ export class ClientHost {
   #mustRestart = false
   #fibers = 0
 
-  constructor(number: number, world: World, clock: ClockConditions, hooks: Hooks) {
+  constructor(
+    number: number,
+    world: World,
+    clock: ClockConditions,
+    hooks: Hooks,
+    id = clientId(number)
+  ) {
     this.number = number
-    this.id = clientId(number)
+    this.id = id
     this.clock = new SimClock(world.timeline, NO_NODE, clock)
     this.#world = world
     this.#hooks = hooks

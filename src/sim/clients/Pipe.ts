@@ -21,11 +21,21 @@ export class Pipe {
   readonly #timeline: Timeline
   readonly #isOpen: () => boolean
   readonly #receiver: () => SimScheduler | undefined
+  readonly #lossesLimit: number
   /** The first one is under way, or waits for the receiving process to run. */
   readonly #segments: Array<Segment> = []
 
-  /** `receiver` returns the scheduler of the receiving process, if there is one. */
-  constructor(timeline: Timeline, isOpen: () => boolean, receiver: () => SimScheduler | undefined) {
+  /**
+   * `receiver` returns the scheduler of the receiving process, if there is one. A pipe for clients
+   * without time limits of their own needs an infinite `lossesLimit`.
+   */
+  constructor(
+    timeline: Timeline,
+    isOpen: () => boolean,
+    receiver: () => SimScheduler | undefined,
+    lossesLimit = RETRANSMITS_LIMIT
+  ) {
+    this.#lossesLimit = lossesLimit
     this.#timeline = timeline
     this.#isOpen = isOpen
     this.#receiver = receiver
@@ -43,7 +53,7 @@ export class Pipe {
         // As a task, so that a paused process receives nothing.
         if (receiver === undefined) this.#deliver()
         else receiver.scheduleTask(() => this.#deliver(), 0)
-      } else if (losses < RETRANSMITS_LIMIT) {
+      } else if (losses < this.#lossesLimit) {
         this.#transmit(this.#timeline.nowMicros + RETRANSMIT_MICROS, losses + 1)
       }
     })

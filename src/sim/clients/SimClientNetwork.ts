@@ -65,6 +65,10 @@ export class SimClientNetwork {
     }
   }
 
+  hasLinks(client: ClientHost): boolean {
+    return [...this.#connections].some((each) => each.client === client && each.handlers)
+  }
+
   /** Breaks all links of a client. */
   reset(client: ClientHost): void {
     client.tell("loses its connections")

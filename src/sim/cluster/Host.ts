@@ -76,6 +76,8 @@ export class Host {
   readonly id: string
   readonly disk: SimDisk
   readonly clock: SimClock
+  /** What the next processes use instead of the timeouts of the scenario. */
+  timeouts: HostProgram.Timeouts | undefined
   readonly #world: World
   readonly #network: SimNetwork
   readonly #oracles: Oracles
@@ -306,6 +308,7 @@ export class Host {
       oracles: this.#oracles,
       replica: nodeProcess.replica,
       start: nodeProcess.start,
+      timeouts: this.timeouts,
       onStep: this.#onStep,
       rest: ScriptConditions.prepare(this.#world, this.number, this.#starts, machine, scheduler)
     })

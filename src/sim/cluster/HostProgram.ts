@@ -26,6 +26,8 @@ import * as ReplicaWatch from "./ReplicaWatch.js"
 
 const CLUSTER_ID = "73696d756c617465"
 
+export type Timeouts = Readonly<Record<keyof typeof NodeProgram.defaults, number>>
+
 export interface Options {
   readonly world: World
   /** The number of the node, from 0. */
@@ -35,6 +37,7 @@ export interface Options {
   readonly oracles: Oracles
   readonly replica: Replica
   readonly start: Start
+  readonly timeouts: Timeouts | undefined
   readonly onStep: OnStep
   /** See `rest` in node/NodeProgram.ts. */
   readonly rest: (work: () => void) => void
@@ -73,6 +76,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     ...(scenario.sync === undefined ? {} : { sync: scenario.sync }),
     heartbeatMillis,
     requestTimeoutMillis,
+    ...options.timeouts,
     limits,
     rest,
     scrubMillis: scenario.audit?.scrubMillis,

@@ -2,6 +2,7 @@
  * Processes one event of a simulation. Runs the next event that is due and all fibers that it
  * wakes, and then checks the nodes that the event may have changed (sim/oracles).
  */
+import type { Application } from "../Application.js"
 import { NO_NODE } from "../engine/Timeline.js"
 import type { World } from "../engine/World.js"
 import { nodeId } from "../faults/Scenario.js"
@@ -29,4 +30,20 @@ export const run = (world: World, hosts: ReadonlyArray<Host>, oracles: Oracles):
     world.violate("livelock", `the run has not ended after ${EVENTS_LIMIT} events`)
   }
   return true
+}
+
+/** Checks the application's own invariants on the replicas of all running nodes. */
+export const checkInvariants = (
+  world: World,
+  hosts: ReadonlyArray<Host>,
+  { invariants = [] }: Application
+): void => {
+  if (invariants.length === 0) return
+  const machines = new Map(
+    hosts.flatMap(({ id, replica }) => replica === undefined ? [] : [[id, replica.machine]])
+  )
+  for (const { check, name } of invariants) {
+    const wrong = check(machines)
+    if (wrong !== undefined) world.violate(name, wrong)
+  }
 }

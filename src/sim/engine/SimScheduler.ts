@@ -36,6 +36,8 @@ export class ReadyTasks {
   readonly #keys = new WeakMap<AnyFiber, number>()
   #nextKey = 1
   #isOpen = false
+  /** If it is set, `add` may be called outside of `run`. It must schedule an event. */
+  onOutside: (() => void) | undefined
 
   constructor(chooser: Chooser) {
     this.#chooser = chooser
@@ -74,7 +76,8 @@ export class ReadyTasks {
    * real promises, timers or sockets.
    */
   add(scheduler: SimScheduler, task: Scheduler.Task, fiber: AnyFiber | undefined): void {
-    if (!this.#isOpen) {
+    if (!this.#isOpen && this.onOutside !== undefined) this.onOutside()
+    else if (!this.#isOpen) {
       const name = fiber === undefined ? "a fiber" : `fiber ${FiberId.threadName(fiber.id())}`
       throw new Error(
         `${name} of ${scheduler.name} was woken from outside the simulation: it waited ` +

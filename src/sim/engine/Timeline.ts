@@ -70,9 +70,16 @@ export class Timeline {
     return this.at(this.#nowMicros + micros, owner, why, run)
   }
 
+  /** Lets time pass until `micros`. Returns false, and does nothing, if an event is due by then. */
+  skipTo(micros: number): boolean {
+    if (this.nextAtMicros() <= micros) return false
+    this.#nowMicros = Math.max(this.#nowMicros, micros)
+    return true
+  }
+
   /** Removes the next event, and advances the time to it. Undefined if there are no more events. */
   next(): Timer | undefined {
-    if (this.#nextAtMicros() === Infinity) return undefined
+    if (this.nextAtMicros() === Infinity) return undefined
     const chosen = this.#choose(this.#pop())
     this.#nowMicros = Math.max(this.#nowMicros, chosen.atMicros)
     return chosen
@@ -84,9 +91,9 @@ export class Timeline {
    */
   #choose(first: Timer): Timer {
     const until = first.atMicros + this.#options.windowMicros
-    if (this.#nextAtMicros() > until) return first
+    if (this.nextAtMicros() > until) return first
     const candidates = [first]
-    while (candidates.length < CANDIDATES_LIMIT && this.#nextAtMicros() <= until) {
+    while (candidates.length < CANDIDATES_LIMIT && this.nextAtMicros() <= until) {
       candidates.push(this.#pop())
     }
     const keys = candidates.map(({ owner }) => owner)
@@ -111,7 +118,7 @@ export class Timeline {
    * The time of the first event that is not cancelled, or Infinity if there is none. Removes the
    * cancelled events before it.
    */
-  #nextAtMicros(): number {
+  nextAtMicros(): number {
     while (this.#heap[0]?.isCancelled === true) this.#pop()
     return this.#heap[0]?.atMicros ?? Infinity
   }

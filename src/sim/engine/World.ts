@@ -28,6 +28,8 @@ export class World {
   readonly marks = new Marks()
   /** Index of the last committed command, and highest term with a leader. Set by Oracles.ts. */
   readonly known: Known = { index: 0, term: 0 }
+  /** Gets what `record` gets, also outside of the recorded range. */
+  observer: ((details: EventDetails) => void) | undefined
   #violation: Violation | undefined
   #progressMicros = 0
   #idleMessages = 0
@@ -84,5 +86,6 @@ export class World {
 
   record(details: EventDetails): void {
     this.recorder.add(this.nowMicros, details)
+    this.observer?.(details)
   }
 }

@@ -31,7 +31,8 @@ import { SimListener } from "./SimListener.js"
 /** The mean time after which a client connects again. */
 const RECONNECT_MICROS = 30_000
 
-const OPTIONS: Serving.Options = {
+/** @internal */
+export const OPTIONS: Serving.Options = {
   host: "node",
   port: 0,
   users: Users.noAuthentication,

@@ -16,10 +16,13 @@ export type Ending = "Ended" | "Reset"
 
 export interface Parts {
   readonly world: World
-  readonly dice: Dice
+  /** Cuts the bytes, and makes the client slow. Without it, neither happens. */
+  readonly dice: Dice | undefined
   /** Of the server's process. */
   readonly scheduler: SimScheduler
   readonly delayMicros: () => number
+  /** Whether the client can reach the server now. Default always. */
+  readonly isOpen?: () => boolean
   readonly received: (text: string) => void
   readonly closed: (how: Ending) => void
 }
@@ -49,10 +52,10 @@ export class SimSocket implements Socket {
   #unread: Array<() => void> | undefined
 
   constructor(parts: Parts) {
-    const { scheduler, world: { timeline } } = parts
+    const { isOpen = () => true, scheduler, world: { timeline } } = parts
     this.#parts = parts
-    this.#up = new Pipe(timeline, () => true, () => scheduler)
-    this.#down = new Pipe(timeline, () => true, () => undefined)
+    this.#up = new Pipe(timeline, isOpen, () => scheduler, Infinity)
+    this.#down = new Pipe(timeline, isOpen, () => undefined, Infinity)
   }
 
   readonly client = {
@@ -88,7 +91,7 @@ export class SimSocket implements Socket {
     const { delayMicros, dice, received, world } = this.#parts
     const text = parts.map((part) => Latin1.decode(part, 0, part.length)).join("")
     for (const piece of this.#cut(text)) this.#down.send(delayMicros(), () => received(piece))
-    if (this.waitingBytes > 0 || !dice.chance(FULL_PER_MILLE)) return
+    if (this.waitingBytes > 0 || !dice?.chance(FULL_PER_MILLE)) return
     // As if a long reply were unread. To send one would only make the run slow.
     this.waitingBytes = OUTPUT_LIMIT_BYTES
     world.timeline.after(
@@ -149,7 +152,7 @@ export class SimSocket implements Socket {
 
   #cut(text: string): ReadonlyArray<string> {
     const { dice } = this.#parts
-    if (text.length < 2 || !dice.chance(CUTS_PER_MILLE)) return [text]
+    if (text.length < 2 || !dice?.chance(CUTS_PER_MILLE)) return [text]
     const at = dice.between(1, text.length - 1)
     return [text.slice(0, at), ...this.#cut(text.slice(at))]
   }

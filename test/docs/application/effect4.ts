@@ -1,7 +1,7 @@
 /** What the examples of `raftcache/effect4` use of an application. */
 import type { Effect, Layer } from "effect"
 import { Data } from "effect"
-import type { RaftCache } from "raftcache/effect4"
+import type { RaftCache, StateMachine } from "raftcache/effect4"
 
 type Program<A, E = RaftCache.WriteError> = Effect.Effect<A, E, RaftCache.RaftCache>
 
@@ -15,5 +15,10 @@ export declare const report: string
 export declare const render: Effect.Effect<string>
 export declare const write: (report: string, token: number) => Effect.Effect<void>
 export declare const sendReminders: Effect.Effect<void>
+export declare const placeOrder: (id: string) => Program<void>
+export declare const hasOrder: (id: string) => Program<boolean>
+export declare const isAllowed: (name: string) => Program<boolean>
+export declare const WorkerLive: Layer.Layer<never, never, RaftCache.RaftCache>
+export declare const Counter: StateMachine.StateMachine<"counter", number, { add: number }, number>
 
 export class SoldOut extends Data.TaggedError("SoldOut") {}

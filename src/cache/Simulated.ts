@@ -1,0 +1,96 @@
+/**
+ * What a client or a node uses instead of the real world if it is opened in a process of `simulate`
+ * (simulate/Seam.ts). The replaced globals of that process do not suffice, because raftcache evades
+ * them on purpose (live/SystemTime.ts).
+ */
+import {
+  Clock,
+  Context,
+  DefaultServices,
+  Duration,
+  Effect,
+  FiberRef,
+  HashSet,
+  Layer,
+  Logger,
+  Random,
+  Scheduler
+} from "effect"
+import * as Simulation from "../api/Simulation.js"
+import * as NodeOptions from "../live/NodeOptions.js"
+import type { ClientNetwork } from "../service/ClientNetwork.js"
+import { Invalid } from "./CacheError.js"
+
+/** All members but `embed` are plain functions, because the caller may have another Effect. */
+export interface Process {
+  readonly nowMillis: () => number
+  readonly monotonicNanos: () => bigint
+  /** A timer in the background does not hide that a test is stuck. */
+  readonly after: (millis: number, work: () => void, isBackground: boolean) => () => void
+  readonly afterIo: (work: () => void) => void
+  /** Calls `work` at once, as code of this process. */
+  readonly enter: (work: () => void) => void
+  readonly randomBytes: (length: number) => Uint8Array
+  /** Adds a warning to the description of a failed test. */
+  readonly log: (message: string) => void
+  /** The links of a client that was given addresses with these ports. */
+  readonly network: (ports: ReadonlyArray<number>) => ClientNetwork["Type"]
+  /** Provides the cache or the state machine from the node of this machine. */
+  readonly embed: (valid: NodeOptions.Valid) => Layer.Layer<never, Invalid>
+  /** `COPY` in the bundle of the simulator. */
+  readonly copy: symbol
+}
+
+/** Differs between the copies of this module in the bundles. */
+export const COPY: symbol = Symbol()
+
+export const current = (): Process | undefined => Simulation.currentProcess() as Process | undefined
+
+const clockOf = (simulated: Process, isBackground: boolean): Clock.Clock => ({
+  [Clock.ClockTypeId]: Clock.ClockTypeId,
+  currentTimeMillis: Effect.sync(simulated.nowMillis),
+  unsafeCurrentTimeMillis: simulated.nowMillis,
+  currentTimeNanos: Effect.sync(simulated.monotonicNanos),
+  unsafeCurrentTimeNanos: simulated.monotonicNanos,
+  sleep: (time) =>
+    Effect.async((resume) =>
+      Effect.sync(simulated.after(Duration.toMillis(time), () => resume(Effect.void), isBackground))
+    )
+})
+
+/** Keeps fibers in the process, whoever wakes them. */
+const schedulerOf = ({ enter }: Process): Scheduler.Scheduler => ({
+  shouldYield: (fiber) => Scheduler.defaultScheduler.shouldYield(fiber),
+  scheduleTask: (...task) => enter(() => Scheduler.defaultScheduler.scheduleTask(...task))
+})
+
+/** Takes the place of live/Isolation.ts. Later calls get the services of the process, too. */
+export const within = <A, E>(simulated: Process, self: Layer.Layer<A, E>): Layer.Layer<A, E> =>
+  self.pipe(
+    Layer.locallyWith(
+      DefaultServices.currentServices,
+      Context.add(Clock.Clock, clockOf(simulated, true))
+    ),
+    Layer.locallyWith(FiberRef.currentLoggers, HashSet.remove(Logger.defaultLogger)),
+    Layer.locallyEffect(Effect.interruptible),
+    Layer.provideMerge(Layer.setClock(clockOf(simulated, false))),
+    Layer.provideMerge(Layer.setRandom(Random.make(simulated.randomBytes(8).join()))),
+    Layer.provideMerge(Layer.setScheduler(schedulerOf(simulated)))
+  )
+
+const OTHER_COPY =
+  "simulate runs only the nodes of raftcache/promise and raftcache/effect4, from its own copy of " +
+  "the package. With Effect 3, use ClusterTest of raftcache/testing"
+
+/** Is `real`, unless it is built in a simulated process: then it uses the node of that machine. */
+export const orNode = <A, E>(
+  valid: Effect.Effect<NodeOptions.Valid, Invalid>,
+  real: Layer.Layer<A, E>
+): Layer.Layer<A, E | Invalid> =>
+  Layer.suspend((): Layer.Layer<A, E | Invalid> => {
+    const simulated = current()
+    if (simulated === undefined) return real
+    if (simulated.copy !== COPY) return Layer.fail(new Invalid({ message: OTHER_COPY }))
+    const embedded = Effect.map(Effect.tap(valid, NodeOptions.logWarnings), simulated.embed)
+    return within(simulated, Layer.unwrapEffect(embedded) as Layer.Layer<A, Invalid>)
+  })

@@ -1,0 +1,103 @@
+/** Makes the methods of a cache with promises from the layer of a node or a client. */
+import { Context, Duration, Effect, Option, Runtime } from "effect"
+import type { Layer } from "effect"
+import * as Forms from "../cache/CallOptions.js"
+import * as GetOrSet from "../cache/GetOrSet.js"
+import * as KeyRequests from "../cache/KeyRequests.js"
+import * as Keys from "../cache/Keys.js"
+import * as Effects from "../cache/RaftCache.js"
+import * as Calls from "./Calls.js"
+import { optional, optionals } from "./Calls.js"
+import * as Channels from "./Channels.js"
+import * as Collections from "./Collections.js"
+import * as FastPaths from "./FastPaths.js"
+import * as Leases from "./Leases.js"
+import * as Loaders from "./Loaders.js"
+import type { Status } from "./Members.js"
+import * as Opening from "./Opening.js"
+import type { GetOrSetOptions, OpenCache } from "./PromiseCache.js"
+import * as Transactions from "./Transactions.js"
+
+type Requests = Omit<OpenCache, keyof Opening.Lifetime>
+
+/** The runtime of each cache, by its method `status`, which a copy of the cache also has. */
+const runtimes = new WeakMap<object, Runtime.Runtime<Effects.RaftCache>>()
+
+const requestsOf = (runtime: Runtime.Runtime<Effects.RaftCache>): Requests => {
+  const cache = Context.get(runtime.context, Effects.RaftCache)
+  const calls = Calls.make(runtime)
+  const parts = FastPaths.partsOf(runtime, calls)
+  const { follow, iterate, run } = calls
+  const status = (): Promise<Status> => run(cache.status)
+  runtimes.set(status, runtime)
+  return {
+    get: FastPaths.read(parts, KeyRequests.textLookup, Option.getOrUndefined),
+    getEntry: FastPaths.read(parts, KeyRequests.entryLookup, Option.getOrUndefined),
+    getMany: FastPaths.read(parts, KeyRequests.textsLookup, optionals),
+    getAndTouch: (key, ttl, options) =>
+      run(optional(Effects.getAndTouch(key, ttl)), options, Forms.plain),
+    set: FastPaths.set(parts),
+    setMany: (entries, options) => run(Effects.setMany(entries), options, Forms.setMany),
+    setIfAbsent: (key, value, options) => run(Effects.setIfAbsent(key, value, options), options),
+    compareAndSet: (key, expected, value, options) =>
+      run(cache.compareAndSet(key, expected, value, options), options),
+    increment: (key, by, options) => run(cache.increment(key, by, options), options),
+    delete: (key, given, list?: unknown) => {
+      // `keys.map(cache.delete)` passes an index and the list. Another number is refused.
+      const options = Array.isArray(list) ? undefined : given
+      return run(cache.delete(key, options), options)
+    },
+    deleteMany: (keys, options) => run(Effects.deleteMany(keys), options, Forms.plain),
+    expire: (key, ttl, options) => run(Effects.expire(key, ttl), options, Forms.plain),
+    ttl: (key, options) =>
+      run(
+        optional(Effect.map(Effects.ttl(key), Option.map(Duration.toMillis))),
+        options,
+        Forms.read
+      ),
+    transaction: Transactions.make(calls),
+    getOrSet: FastPaths.getOrSet(
+      parts,
+      (key, options: GetOrSetOptions<string>) => GetOrSet.callOf(key, options, GetOrSet.plain),
+      Effects.getOrSet
+    ),
+    cached: Loaders.make(parts),
+    invalidateTags: (tags, options) => run(Effects.invalidateTags(tags), options, Forms.plain),
+    collection: Collections.make(calls, parts),
+    command: (words, options) => run(Effects.command(words, options), options),
+    keys: {
+      withPrefix: (prefix, options) => iterate(Keys.withPrefix(prefix), options, Forms.read),
+      size: (prefix, options) => run(Keys.size(prefix), options, Forms.read),
+      deletePrefix: (prefix, options) => run(Keys.deletePrefix(prefix), options, Forms.plain),
+      changes: (prefix, options) => follow(Keys.changes(prefix, options), options)
+    },
+    messages: { channel: Channels.channelOf(calls) },
+    lease: Leases.make(calls),
+    ready: (options) => run(Effects.ready, options, Forms.read),
+    status,
+    metrics: () => run(Effects.metrics),
+    members: () => run(cache.members),
+    changeMembers: (change, options) =>
+      run(cache.changeMembers(change as Effects.MembersChange), options, Forms.plain)
+  }
+}
+
+const stopped = Effect.flatMap(Effects.RaftCache, (cache) => cache.stopped)
+
+/** Starts the node or the client that `layer` describes, without waiting for a majority. */
+export const start = (
+  layer: Layer.Layer<Effects.RaftCache, Calls.Failure>,
+  signal?: AbortSignal
+): Promise<OpenCache> => Opening.start(layer, signal, stopped, requestsOf)
+
+/** The same cache, whose calls run as if they were within `wrap`. */
+export const within = (
+  cache: OpenCache,
+  wrap: <A, R>(self: Effect.Effect<A, never, R>) => Effect.Effect<A, never, R>
+): OpenCache => {
+  const runtime = runtimes.get(cache.status)
+  if (runtime === undefined) {
+    throw new TypeError("this is no cache of raftcache. Pass one of connect, open or openMemory")
+  }
+  return { ...cache, ...requestsOf(Runtime.runSync(runtime)(wrap(Effect.runtime()))) }
+}

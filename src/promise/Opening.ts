@@ -1,0 +1,135 @@
+/** Runs the layer of a cache or of a state machine, from its start until `close`. */
+import { Cause, Effect, Either, Layer, Logger, LogLevel, Option, Runtime, Scope } from "effect"
+import { Invalid } from "../cache/CacheError.js"
+import * as MemoryNode from "../cache/MemoryNode.js"
+import * as Simulated from "../cache/Simulated.js"
+import * as NodeOptions from "../live/NodeOptions.js"
+import { check } from "../live/options/OptionCheck.js"
+import type { Entrance } from "../live/options/OptionCheck.js"
+import * as OptionTable from "../live/options/OptionTable.js"
+import * as Calls from "./Calls.js"
+import type { MemoryOptions, Options } from "./OpenOptions.js"
+import type { RaftCache } from "./PromiseCache.js"
+import { RaftCacheError } from "./RaftCacheError.js"
+
+type Log = NonNullable<Options["log"]>
+
+/** Prints warnings and errors. A simulation keeps them for the description of a failure. */
+const defaultLog = (): Log => {
+  const simulated = Simulated.current()
+  return (level, message) => {
+    if (level !== "warn" && level !== "error") return
+    if (simulated === undefined) console[level](`raftcache: ${message}`)
+    else simulated.log(message)
+  }
+}
+
+/** Passes the log messages of a node or a client to `log`. */
+export const logTo = (log: Log = defaultLog()): Layer.Layer<never> => {
+  const logger = Logger.make<unknown, void>(({ logLevel, message }) => {
+    const text = Array.isArray(message) ? message.join(" ") : String(message)
+    if (LogLevel.greaterThanEqual(logLevel, LogLevel.Error)) log("error", text)
+    else if (LogLevel.greaterThanEqual(logLevel, LogLevel.Warning)) log("warn", text)
+    else if (LogLevel.greaterThanEqual(logLevel, LogLevel.Info)) log("info", text)
+    else log("debug", text)
+  })
+  return Layer.mergeAll(
+    Logger.replace(Logger.defaultLogger, logger),
+    Logger.minimumLogLevel(LogLevel.Debug),
+    // Effect would log each call that rejects as a fiber with an unhandled error.
+    Layer.setUnhandledErrorLogLevel(Option.none())
+  )
+}
+
+/** Checks the options of a node, and passes its warnings and its log to the option `log`. */
+export const nodeLayer = <R>(
+  given: unknown,
+  entrance: Entrance,
+  layerOf: (valid: NodeOptions.Valid) => Layer.Layer<R, Calls.Failure>
+): Layer.Layer<R, Calls.Failure> =>
+  Either.match(NodeOptions.validate(given, entrance), {
+    onLeft: (message) => Layer.fail(new Invalid({ message })),
+    onRight: (valid) =>
+      layerOf(valid).pipe(
+        Layer.provide(Layer.effectDiscard(NodeOptions.logWarnings(valid))),
+        Layer.provideMerge(logTo(valid.options.log))
+      )
+  })
+
+/** Looks `Date` up at each call, because a test may fake it after it has opened the cache. */
+const currentDate = (): number => Date.now()
+
+/** Gives a node in memory the time that its options name. */
+export const memoryLayer = <R>(
+  given: MemoryOptions,
+  entrance: Entrance,
+  layer: Layer.Layer<R>
+): Layer.Layer<R> => {
+  const { options, warnings } = check(OptionTable.memory, given, entrance)
+  for (const warning of Either.isLeft(options) ? [options.left] : warnings) {
+    defaultLog()("warn", warning)
+  }
+  const now = Either.getOrUndefined(options)?.now ?? currentDate
+  return Layer.provideMerge(layer, Layer.merge(logTo(), Layer.setClock(MemoryNode.clockOf(now))))
+}
+
+export type Lifetime = Pick<RaftCache, "close" | "stopped" | typeof Symbol.asyncDispose>
+
+/** Builds `layer`, which runs until `close` is called or `stopping` is interrupted. */
+export const start = async <R, A>(
+  layer: Layer.Layer<R, Calls.Failure>,
+  signal: AbortSignal | undefined,
+  stopping: Effect.Effect<never, Calls.Failure, R>,
+  requestsOf: (runtime: Runtime.Runtime<R>) => A
+): Promise<A & Lifetime> => {
+  const { close, scope } = Calls.makeScope()
+  try {
+    const built = Scope.extend(Layer.toRuntime(layer), scope)
+    const runtime = await Calls.run(Runtime.defaultRuntime, built, { signal })
+    const stopped = Calls.run(
+      runtime,
+      Effect.catchAllCause(
+        stopping,
+        (cause) => Cause.isInterruptedOnly(cause) ? Effect.promise(close) : Effect.failCause(cause)
+      )
+    )
+    // Prevent an unhandled rejection. An application that does not use `stopped` learns of the
+    // failure from its requests.
+    stopped.catch(() => {})
+    return {
+      ...requestsOf(runtime),
+      // Not `Promise<void>`, because programs that race it with their work must keep compiling.
+      stopped: stopped as Promise<never>,
+      close,
+      [Symbol.asyncDispose]: close
+    }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}
+
+/** Reasons for which a request is refused while a cluster starts. */
+const LATER: ReadonlyArray<string | undefined> = ["NoLeader", "Behind"]
+
+/**
+ * Repeats `ask` until the node can serve it, however long the other members take to start. If the
+ * node stops, or `ask` fails for another reason, the node is closed.
+ */
+export const whenReady = async <A extends Lifetime>(
+  opened: A,
+  ask: () => Promise<unknown>
+): Promise<A> => {
+  const repeat = (): Promise<unknown> =>
+    ask().catch((error: unknown) => {
+      if (error instanceof RaftCacheError && LATER.includes(error.reason)) return repeat()
+      throw error
+    })
+  try {
+    await Promise.race([repeat(), opened.stopped])
+    return opened
+  } catch (error) {
+    await opened.close()
+    throw error
+  }
+}

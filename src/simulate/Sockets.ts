@@ -1,0 +1,124 @@
+/**
+ * TCP for a simulated process. A `net.Socket` that connects to a port of the cluster stays what it
+ * is, but gets no handle: its stream methods are replaced by ones on a simulated connection
+ * (RedisPorts.ts). Any other use of the network fails the test before it reaches the system.
+ */
+import net from "node:net"
+import { HOST } from "./RedisPorts.js"
+import type { Route } from "./Routing.js"
+import type { SimProcess, WireHandlers } from "./SimProcess.js"
+import * as Timers from "./Timers.js"
+import * as Turns from "./Turns.js"
+
+type Done = (error?: Error | null) => void
+
+interface Chunk {
+  readonly chunk: Buffer | string
+  readonly encoding: BufferEncoding
+}
+
+const simulated = new WeakSet<net.Socket>()
+
+/** The timers of `socket.setTimeout`. */
+const idleTimers = new WeakMap<net.Socket, Timers.Timer>()
+
+const define = (socket: net.Socket, values: Readonly<Record<string, unknown>>): void => {
+  for (const [name, value] of Object.entries(values)) {
+    Object.defineProperty(socket, name, { value, configurable: true, writable: true })
+  }
+}
+
+const handlersOf = (socket: net.Socket, port: number): WireHandlers => ({
+  connected: () => {
+    if (socket.destroyed) return
+    define(socket, { connecting: false, pending: false, remoteAddress: HOST, remotePort: port })
+    socket.emit("connect")
+    socket.emit("ready")
+  },
+  received: (text) => {
+    idleTimers.get(socket)?.refresh()
+    if (!socket.destroyed) socket.push(Buffer.from(text, "latin1"))
+  },
+  ended: () => {
+    socket.push(null)
+    socket.read(0)
+  },
+  failed: (syscall, code) =>
+    void socket.destroy(Object.assign(new Error(`${syscall} ${code}`), { code, syscall }))
+})
+
+const connect = (process: SimProcess, socket: net.Socket, given: ReadonlyArray<unknown>): void => {
+  // `net.connect` passes its arguments as a list.
+  const [first, ...rest] = given.flat()
+  const port = Number(typeof first === "object" ? (first as { port?: unknown }).port : first)
+  if ("encrypted" in socket) throw process.refuse("a connection with TLS")
+  const wire = process.parts.dial(process, port, handlersOf(socket, port))
+  if (wire === undefined) {
+    const where = Number.isNaN(port) ? "a path" : `port ${port} (see the option port)`
+    throw process.refuse(`a connection to ${where}`)
+  }
+  const whenConnected = (work: () => void): void =>
+    void (socket.connecting ? socket.once("connect", work) : work())
+  const _writev = (chunks: ReadonlyArray<Chunk>, done: Done): void => {
+    process.checkClient()
+    whenConnected(() => {
+      const parts = chunks.map(({ chunk, encoding }) =>
+        typeof chunk === "string" ? Buffer.from(chunk, encoding) : chunk
+      )
+      idleTimers.get(socket)?.refresh()
+      wire.write(Buffer.concat(parts).toString("latin1"))
+      done()
+    })
+  }
+  simulated.add(socket)
+  define(socket, {
+    connecting: true,
+    _read: () => {},
+    _writev,
+    _write: (chunk: Buffer | string, encoding: BufferEncoding, done: Done) =>
+      _writev([{ chunk, encoding }], done),
+    _final: (done: Done) =>
+      whenConnected(() => {
+        wire.end()
+        done()
+      }),
+    _destroy: (error: Error | null, done: Done) => {
+      define(socket, { connecting: false })
+      idleTimers.get(socket)?.close()
+      wire.reset()
+      done(error)
+      process.post(() => socket.emit("close", Boolean(error)))
+    }
+  })
+  const connected = rest.at(-1)
+  if (typeof connected === "function") socket.once("connect", connected as () => void)
+}
+
+export const replace = (route: Route): void => {
+  const { prototype } = net.Socket
+  route(prototype, "connect", (process, given, _, socket: net.Socket) => {
+    connect(process, socket, given)
+    return socket
+  })
+  type Idle = [millis: number, expired?: () => void]
+  route(prototype, "setTimeout", (process, [millis, expired]: Idle, _, socket: net.Socket) => {
+    idleTimers.get(socket)?.close()
+    define(socket, { timeout: millis })
+    if (millis > 0) {
+      idleTimers.set(
+        socket,
+        Timers.timeout(process, millis, () => socket.emit("timeout"))
+      )
+    }
+    if (expired !== undefined) socket[millis > 0 ? "once" : "off"]("timeout", expired)
+    return socket
+  })
+  route(prototype, "write", (process, _, original, socket: net.Socket) => {
+    const { stderr, stdout } = Turns.realProcess
+    if (simulated.has(socket) || socket === stdout || socket === stderr) return original()
+    throw process.refuse("a client that was opened before the simulation")
+  })
+  route(net.Server.prototype, "listen", (process) => {
+    throw process.refuse("the connections of a server")
+  })
+}

@@ -1,0 +1,195 @@
+/**
+ * Replaces globals and modules of Node.js while a simulated cluster exists, so that its programs
+ * get simulated time and random numbers. All other code in the process, such as the test runner and
+ * other tests, still gets the originals.
+ */
+import { GlobalValue } from "effect"
+import type { Clock } from "effect"
+import crypto from "node:crypto"
+import { syncBuiltinESMExports } from "node:module"
+import * as Random from "../raft/Random.js"
+
+export type AnyFunction = (this: unknown, ...given: Array<unknown>) => unknown
+
+/** Random 32-bit numbers, which depend only on the seed. */
+export interface Chance {
+  readonly word: () => number
+  /** Returns a number to use as the hash of an object that does not implement `Hash`. */
+  readonly hash: () => number
+}
+
+export const chance = (seed: number): Chance => {
+  const generator = (purpose: string) => {
+    let state = Random.seed(seed, purpose)
+    return (): number => {
+      const [next, value] = Random.next(state)
+      state = next
+      return value
+    }
+  }
+  return { word: generator("random numbers of programs"), hash: generator("hashes of objects") }
+}
+
+/** What a simulated program uses instead of the real world. */
+export interface Surroundings {
+  readonly clock: Clock.Clock
+  readonly chance: Chance
+}
+
+/** Returns the surroundings of the running code; undefined if it is not simulated. */
+type Current = () => Surroundings | undefined
+
+/** Replaces a property by what `make` returns for its present value. */
+export type Replace = (
+  target: object,
+  name: string | symbol,
+  make: (original: AnyFunction) => unknown
+) => void
+
+/**
+ * Makes a function that replaces the globals, until the function that it returns is called. Its
+ * calls may overlap. `replaceWaits` deals with timers and I/O, and returns its own last step.
+ */
+export const replacer = (
+  current: Current,
+  replaceWaits: (replace: Replace) => () => void
+): () => () => void => {
+  let users = 0
+  const undo: Array<() => void> = []
+  const replace: Replace = (target, name, make) => {
+    const before = Object.getOwnPropertyDescriptor(target, name)
+    const value = make(Reflect.get(target, name) as AnyFunction)
+    Object.defineProperty(target, name, { configurable: true, writable: true, value })
+    undo.push(() => {
+      if (before === undefined) Reflect.deleteProperty(target, name)
+      else Object.defineProperty(target, name, before)
+    })
+  }
+  return () => {
+    if (users++ === 0) {
+      undo.push(replaceWaits(replace))
+      replaceTime(replace, current)
+      replaceChance(replace, current)
+      // Named imports of Node.js modules see a replacement only after this call.
+      syncBuiltinESMExports()
+    }
+    return () => {
+      if (--users > 0) return
+      for (const restore of undo.splice(0).toReversed()) restore()
+      syncBuiltinESMExports()
+    }
+  }
+}
+
+const BILLION = 1e9
+
+/**
+ * Makes `Date`, `performance.now`, `process.hrtime` and `process.uptime` return simulated time to
+ * programs.
+ */
+const replaceTime = (replace: Replace, current: Current): void => {
+  const realNow = Date.now
+  const now = (): number => current()?.clock.unsafeCurrentTimeMillis() ?? realNow()
+  replace(globalThis, "Date", (original) =>
+    new Proxy(original as unknown as DateConstructor, {
+      apply: (target) => new target(now()).toString(),
+      construct: (target, given, self) =>
+        Reflect.construct(target, given.length > 0 ? given : [now()], self) as Date,
+      get: (target, name) => name === "now" ? now : Reflect.get(target, name)
+    }))
+  const nanos = (): bigint | undefined => current()?.clock.unsafeCurrentTimeNanos()
+  replace(performance, "now", (original) => () => {
+    const simulated = nanos()
+    return simulated === undefined ? original.call(performance) : Number(simulated) / 1e6
+  })
+  replace(process.hrtime, "bigint", (original) => () => nanos() ?? original())
+  replace(process, "uptime", (original) => () => {
+    const simulated = nanos()
+    return simulated === undefined ? original() : Number(simulated) / BILLION
+  })
+  replace(process, "hrtime", (original) =>
+    new Proxy(original, {
+      apply: (_, self, given: [since?: [number, number]]) => {
+        const [simulated, [seconds, rest] = [0, 0]] = [nanos(), ...given]
+        if (simulated === undefined) return original.apply(self, given)
+        const passed = Number(simulated) - BILLION * seconds - rest
+        return [Math.floor(passed / BILLION), passed % BILLION]
+      }
+    }))
+}
+
+const WORDS = 2 ** 32
+
+/**
+ * Replaces the random functions of JavaScript and Node.js, so that programs get numbers that depend
+ * only on the seed.
+ */
+const replaceChance = (replace: Replace, current: Current): void => {
+  const simulate = <Given extends Array<never>>(
+    target: object,
+    name: string,
+    simulated: (word: () => number, ...given: Given) => unknown
+  ) =>
+    replace(target, name, (original) =>
+      function(this: unknown, ...given: Array<unknown>) {
+        const chance = current()?.chance
+        // A call with a callback is asynchronous. It is not simulated, because programs cannot wait
+        // for its result.
+        const isReal = chance === undefined || typeof given.at(-1) === "function"
+        return isReal ? original.apply(this, given) : simulated(chance.word, ...given as Given)
+      })
+  simulate(Math, "random", (word) => word() / WORDS)
+  // This also covers `getRandomValues` of `node:crypto`, which calls the global function.
+  simulate(globalThis.crypto, "getRandomValues", fill)
+  for (const target of [globalThis.crypto, crypto]) simulate(target, "randomUUID", uuid)
+  simulate(crypto, "randomFillSync", fillPart)
+  simulate(crypto, "randomBytes", (word, size: number) => fill(word, Buffer.alloc(size)))
+  simulate(
+    crypto,
+    "randomInt",
+    (word, least: number, limit?: number) =>
+      limit === undefined ? word() % least : least + word() % (limit - least)
+  )
+
+  // Take object hashes from a separate generator. Effect would call `Math.random` and cache the
+  // hash. Only the first run would make that call, so later runs with the same seed would get a
+  // shifted sequence of random numbers.
+  const hashes = GlobalValue.globalValue(
+    Symbol.for("effect/Hash/randomHashCache"),
+    () => new WeakMap<object, number>()
+  )
+  replace(hashes, "has", (original) => (self: object) => {
+    const isKnown = original.call(hashes, self) === true
+    const chance = current()?.chance
+    if (isKnown || chance === undefined) return isKnown
+    hashes.set(self, chance.hash() >>> 2)
+    return true
+  })
+}
+
+const fill = <A extends NodeJS.ArrayBufferView>(word: () => number, view: A): A => {
+  const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength)
+  for (let at = 0; at < bytes.length; at++) bytes[at] = word()
+  return view
+}
+
+/** Like `crypto.randomFillSync`, where `offset` and `size` count the elements of the buffer. */
+const fillPart = <A extends ArrayBuffer | NodeJS.ArrayBufferView>(
+  word: () => number,
+  buffer: A,
+  offset = 0,
+  size = Infinity
+): A => {
+  const view: NodeJS.ArrayBufferView = ArrayBuffer.isView(buffer) ? buffer : new DataView(buffer)
+  const elementBytes = "BYTES_PER_ELEMENT" in view ? view.BYTES_PER_ELEMENT : 1
+  const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength)
+  fill(word, bytes.subarray(offset * elementBytes, (offset + size) * elementBytes))
+  return buffer
+}
+
+const uuid = (word: () => number): string => {
+  const hex = fill(word, Buffer.alloc(16)).toString("hex")
+  const variant = "89ab"[word() % 4]!
+  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-${variant}` +
+    `${hex.slice(17, 20)}-${hex.slice(20)}`
+}

@@ -1,0 +1,58 @@
+/**
+ * Recognizes that a simulated program waits for the real world, by the type of the resource
+ * (node:async_hooks) that it has created, and finds the line of the program.
+ */
+import { fileURLToPath } from "node:url"
+
+const AWAITED: ReadonlyArray<readonly [RegExp, string]> = [
+  [/^(FS|FILEHANDLE|STATWATCHER|DIRHANDLE)/, "a file"],
+  [/^(TCP|PIPE(CONNECT|SERVER)|UDP|TLS|HTTP)/, "a connection"],
+  [/^(GETADDRINFO|GETNAMEINFO|QUERY|DNS)/, "a name lookup"],
+  [/^PROCESSWRAP/, "another process"],
+  [/^WORKER/, "another thread"]
+]
+
+/** What a program that creates such a resource waits for, if it is sure to wait. */
+export const awaitedBy = (type: string): string | undefined =>
+  AWAITED.find(([pattern]) => pattern.test(type))?.[1]
+
+/**
+ * Whether both asynchronous and synchronous functions create such a resource, as `scrypt` and
+ * `scryptSync` do, or `gzip` and `gzipSync`. Programs may call the synchronous ones.
+ */
+export const mayBeAwaited = (type: string): boolean => /REQUEST$|^ZLIB|^MESSAGEPORT/.test(type)
+
+/** The longest delay of a timer of Node.js. `Effect.never` keeps a process alive with it. */
+export const NEVER_MILLIS = 2 ** 31 - 1
+
+const OWN_FOLDER = fileURLToPath(new URL("..", import.meta.url))
+
+/** Maximum number of lines of a stack trace that are searched for a line of the program. */
+const TRACE_LINES = 50
+
+/**
+ * Captures the stack above the call of `callee`. Returns a function that lists its lines, without
+ * those of Node.js.
+ */
+export const captureCallers = (
+  callee?: (...given: Array<never>) => unknown
+): () => ReadonlyArray<string> => {
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = TRACE_LINES
+  const error = new Error()
+  Error.captureStackTrace(error, callee)
+  Error.stackTraceLimit = stackTraceLimit
+  return () =>
+    (error.stack ?? "").split("\n").map((line) => line.trim())
+      .filter((line) => /:\d+:\d+\)?$/.test(line) && !/[ (]node:/.test(line))
+}
+
+export const isOfRaftcache = (line: string): boolean => line.includes(OWN_FOLDER)
+
+/** The first line of the program or test, or else that of a library. */
+export const programLine = (callers: ReadonlyArray<string>): string => {
+  const others = callers.filter((line) => !isOfRaftcache(line))
+  return others.find((line) => !line.includes("node_modules")) ?? others[0] ?? "at an unknown line"
+}
+
+export const currentLine = (): string => programLine(captureCallers()())

@@ -1,0 +1,34 @@
+/** Checks the options that the tests of all entry points have. A wrong one throws a RangeError. */
+import { MEMBERS_LIMIT } from "../node/Members.js"
+
+/** The environment variable that sets the seed of all tests that do not set their own. */
+export const SEED_VARIABLE = "RAFTCACHE_SEED"
+
+/** The default of the option `timeLimit`. */
+export const TIME_LIMIT_MILLIS = 600_000
+
+const NODES = 3
+
+export interface Seeds {
+  readonly seed?: number | undefined
+  readonly seeds?: number | readonly [from: number, to: number] | undefined
+}
+
+const checkedSeed = (seed: number): number => {
+  if (Number.isSafeInteger(seed)) return seed
+  throw new RangeError(`the seed ${seed} is not a whole number`)
+}
+
+export const seedsOf = ({ seed, seeds }: Seeds): readonly [from: number, to: number] => {
+  const text = process.env[SEED_VARIABLE]
+  const one = seed ?? (text === undefined || text === "" ? undefined : Number(text))
+  if (one !== undefined) return [checkedSeed(one), one]
+  const [from, to] = typeof seeds === "object" ? seeds : [1, seeds ?? 1]
+  if (checkedSeed(from) <= checkedSeed(to)) return [from, to]
+  throw new RangeError(`the first seed (${from}) must not be greater than the last (${to})`)
+}
+
+export const nodesOf = (nodes = NODES): number => {
+  if (Number.isInteger(nodes) && nodes >= 1 && nodes <= MEMBERS_LIMIT) return nodes
+  throw new RangeError(`a cluster can have 1 to ${MEMBERS_LIMIT} nodes, not ${nodes}`)
+}
