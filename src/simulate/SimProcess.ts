@@ -6,6 +6,7 @@
  * between two runs, such as a pool of buffers with its timer, and that must not change a run.
  */
 import { AsyncResource } from "node:async_hooks"
+import { setMaxListeners } from "node:events"
 import type * as Simulated from "../cache/Simulated.js"
 import type { ClientHost } from "../sim/clients/ClientHost.js"
 import * as Dice from "../sim/engine/Dice.js"
@@ -87,6 +88,8 @@ export class SimProcess {
     this.host = host
     this.parts = parts
     this.surroundings = { clock: host.clock.service, chance: Globals.chance(dice.below(2 ** 31)) }
+    // All programs of the process share the signal.
+    setMaxListeners(0, this.stopping.signal)
     this.handle = { name: host.id, stopping: this.stopping.signal }
     this.#scheduler = host.process!.scheduler
     this.#phaseMicros = dice.below(TICK_MICROS)

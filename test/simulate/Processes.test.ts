@@ -110,6 +110,18 @@ describe("a process", () => {
       })
   )
 
+  it("lets any number of programs wait for its stop, without a warning", async () => {
+    const warn = vi.spyOn(process, "emitWarning")
+    await simulate({ nodes: 1 }, async (cluster) => {
+      for (let count = 0; count < 20; count++) {
+        cluster.launch("web", ({ stopping }) => stopping.addEventListener("abort", () => {}))
+      }
+      await cluster.sleep(100)
+    })
+    expect(warn).not.toHaveBeenCalled()
+    warn.mockRestore()
+  })
+
   it("that ignores its stop is killed after 30 seconds", () =>
     simulate({ nodes: 1 }, async (cluster) => {
       const began = Date.now()
