@@ -98,6 +98,9 @@ export class Loop {
   #writesHeldUntil = 0
   #readsHeldUntil = 0
   #wantsReadLease = false
+  #wantsLeaderLease = false
+  /** The rest of the inputs of this turn. `close` answers them if the turn has thrown. */
+  #untaken: Iterable<Input> = []
   #oldestSent: number | undefined
   #resendAt = 0
 
@@ -148,9 +151,10 @@ export class Loop {
     return this.#parts.reads.questions
   }
 
-  /** Makes the next turn ask for a read lease, or keep the one that this node holds. */
-  wantReadLease(): void {
-    this.#wantsReadLease = true
+  /** Makes the next turn ask for the lease that reads of this mode need, or keep it. */
+  wantLease(mode: "lease" | "local"): void {
+    if (mode === "local") this.#wantsReadLease = true
+    else this.#wantsLeaderLease = true
   }
 
   takeObservations(): ReadonlyArray<NodeObservation> {
@@ -159,11 +163,12 @@ export class Loop {
     return taken
   }
 
-  turn(inputs: Iterable<Input>, { heldUp, ticks }: Elapsed): void {
+  turn(inputs: ReadonlyArray<Input>, { heldUp, ticks }: Elapsed): void {
+    this.#untaken = inputs.values()
     if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp })
     else if (ticks > 0) this.#advance({ _tag: "Tick", count: ticks })
     this.#parts.applying.step()
-    for (const input of inputs) this.#take(input)
+    for (const input of this.#untaken) this.#take(input)
     const longTrial = this.#parts.applying.follow(this.#state, this.#core)
     if (longTrial !== undefined) this.#observations.push(longTrial)
     this.#parts.featureLevels.turn(this.#state, this.#core)
@@ -189,7 +194,7 @@ export class Loop {
    * Answers all pending requests, including those in `inputs`. No request may be added after this.
    */
   close(inputs: Iterable<Input>): void {
-    for (const input of inputs) {
+    for (const input of [...this.#untaken, ...inputs]) {
       if ("answer" in input) input.answer({ _tag: "Refused", reason: "Stopping" })
     }
     this.#parts.writes.close()
@@ -403,7 +408,8 @@ export class Loop {
   #serveReads(): void {
     const { reads } = this.#parts
     if (this.#wantsReadLease) this.#step({ _tag: "WantReadLease", isWanted: true })
-    this.#wantsReadLease = false
+    if (this.#wantsLeaderLease) this.#step({ _tag: "WantLeaderLease" })
+    this.#wantsReadLease = this.#wantsLeaderLease = false
     if (reads.pending === 0) return
     for (const mode of ["linearizable", "lease", "local", "timed"] as const) {
       if (!reads.canAsk(mode) || this.#state.leader === undefined) continue

@@ -7,6 +7,7 @@
  */
 import { Cause, Deferred, Effect, Exit, FiberSet, Layer, Runtime } from "effect"
 import type { Clock, Scope } from "effect"
+import * as Assertions from "../raft/Assertions.js"
 import * as Configurations from "../raft/Configuration.js"
 import type { SyncMode } from "../raft/Configuration.js"
 import type { Index } from "../raft/EntryId.js"
@@ -73,10 +74,7 @@ export interface Options {
   readonly sync?: SyncMode
   /** Where its peers reach this node. It replaces the node's address in the log. */
   readonly address?: string
-  /**
-   * The function that steps the Raft core. Default `Raft.step`. Tests pass `ShellContract.step`,
-   * which also checks the events.
-   */
+  /** The function that steps the Raft core. Default `Assertions.step`, which tests may wrap. */
   readonly step?: typeof Raft.step
   /** Wakes the node when a timeout is due. Default `Ticker.clockAlarm`. */
   readonly alarm?: Ticker.Alarm
@@ -295,7 +293,7 @@ const makeShell = (
       outbox: new Outbox(network),
       chores: new LeaderChores(chores, replica.time.nowMillis),
       persist: (batch) => writer.add(batch),
-      step: options.step ?? Raft.step,
+      step: options.step ?? Assertions.step,
       offer,
       firstRef: epoch * REFS_PER_START,
       requestTimeoutTicks
@@ -344,7 +342,7 @@ const makeDirectReads = (
       state: () => loop.state,
       shown: () => shell.phase === "Running" && !applying.isApplying ? applier.applied : undefined,
       unapplied: new UnappliedKeys(footprint),
-      wantReadLease: () => shell.phase === "Running" ? loop.wantReadLease() : undefined,
+      wantLease: (mode) => shell.phase === "Running" ? loop.wantLease(mode) : undefined,
       ticksSinceTurn: ticker.ticksSinceTurn,
       wallMillis: () => clock.unsafeCurrentTimeMillis(),
       correct: shell.time.nowMillis,
@@ -403,7 +401,8 @@ export const make = (
     yield* network.run({
       received: (from, payload) => offer({ _tag: "Payload", from, payload }),
       introduced: (peer, introduction) => offer({ _tag: "Introduced", peer, introduction }),
-      unreachable: (peer) => offer({ _tag: "Unreachable", peer })
+      unreachable: (peer) => offer({ _tag: "Unreachable", peer }),
+      refused: (peer) => offer({ _tag: "PeerRefused", peer })
     }, {
       featureLevel: shell.featureLevels.highest,
       electionTimeoutMillis: options.electionTimeoutMillis

@@ -155,7 +155,7 @@ const restore = (
 
 const read = (
   { snapshots }: Storage["Type"],
-  { lengthBytes, offset, round, snapshot, term, to }: SendChunk,
+  { lengthBytes, offset, snapshot, to, ...rest }: SendChunk,
   offer: (result: WorkerResult) => void
 ): Effect.Effect<void> =>
   snapshots.read(snapshot, offset, lengthBytes).pipe(
@@ -163,7 +163,7 @@ const read = (
       offer({
         _tag: "ChunkRead",
         to,
-        message: { _tag: "SnapshotChunk", term, round, snapshot, offset, bytes }
+        message: { ...rest, _tag: "SnapshotChunk", snapshot, offset, bytes }
       })
     ),
     // The node then checks the file (checks/Scrubber.ts). The core requests the chunk again, unless

@@ -108,7 +108,8 @@ export const make = (
           return { ticks: counted, heldUp: true }
         }
         countedTo += ticks * TICK_MILLIS
-        return { ticks, heldUp: slept }
+        // The clock of a test may be set back.
+        return { ticks: Math.max(0, ticks), heldUp: slept }
       },
       ticksSinceTurn: (wall) => {
         const now = monotonicMillis(clock)

@@ -14,7 +14,7 @@ import type { Configuration } from "./Configuration.js"
 import type { Entry } from "./Entry.js"
 import type { EntryId, Index, Term } from "./EntryId.js"
 import type { NodeId, Ref } from "./Event.js"
-import type { Message } from "./Message.js"
+import type { Message, OfRound } from "./Message.js"
 import type { Snapshot } from "./snapshots/Snapshot.js"
 
 /** What a node must persist besides its log: its term, and its vote in that term (thesis 3.4). */
@@ -103,11 +103,10 @@ export interface RestoreSnapshot {
 /**
  * Read this part of the snapshot and send it as a `SnapshotChunk`, or answer with `ChunkNotSent`.
  */
-export interface SendChunk {
+export interface SendChunk extends OfRound {
   readonly _tag: "SendChunk"
   readonly to: NodeId
   readonly term: Term
-  readonly round: number
   readonly snapshot: Snapshot
   readonly offset: number
   readonly lengthBytes: number

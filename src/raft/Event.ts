@@ -86,6 +86,14 @@ export interface WantReadLease {
 }
 
 /**
+ * Clients of this node read under the leader lease without a `Read`. As the leader, it then keeps
+ * its followers bound for some time (`Limits.leaseIdleTimeouts`).
+ */
+export interface WantLeaderLease {
+  readonly _tag: "WantLeaderLease"
+}
+
+/**
  * Transfers leadership to `to` (thesis 3.10). If `to` is undefined, the leader chooses a voter.
  * Answered with `Transferred`, `TransferFailed` or `NotLeader`, after at most three election
  * timeouts, counted from the end of the read leases that this node has granted.
@@ -198,6 +206,15 @@ export interface PeerUnreachable {
   readonly peer: NodeId
 }
 
+/**
+ * This node has no connection with `peer` any more, and a new one was refused. So the process of
+ * `peer` has probably ended (election/Vacancy.ts). Safety does not depend on that.
+ */
+export interface PeerRefused {
+  readonly _tag: "PeerRefused"
+  readonly peer: NodeId
+}
+
 /** Requests a snapshot now. Answered with `SnapshotDurable` or `SnapshotFailed`. */
 export interface WantSnapshot {
   readonly _tag: "WantSnapshot"
@@ -276,6 +293,7 @@ export type Event =
   | Propose
   | Read
   | WantReadLease
+  | WantLeaderLease
   | TransferLeadership
   | ChangeMembership
   | RaiseFeatureLevel
@@ -285,6 +303,7 @@ export type Event =
   | Persisted
   | Applied
   | PeerUnreachable
+  | PeerRefused
   | WantSnapshot
   | SnapshotTaken
   | SnapshotNotTaken

@@ -30,7 +30,8 @@
  *   have tags. Nodes compare their clocks and their replicas (node/checks). Scripts see
  *   numbers of subscribers, and can make the further calls that kv/Levels.ts names.
  * - 9: a transaction that exceeds a limit is undone whole (kv/Transaction.ts). A result is refused
- *   for its own size, not for that of its sources.
+ *   for its own size, not for that of its sources. A leader may waive the promise of its followers
+ *   (reads/LeaderLease.ts).
  */
 export const FIRST = 1
 
@@ -57,6 +58,9 @@ export const SNAPSHOT_FORMAT_7 = 8
 
 /** From this level on, nodes compare their clocks and their replicas. */
 export const CHECKS = 8
+
+/** From this level on, a leader's messages may carry a waiver. */
+export const WAIVERS = 9
 
 /** The highest level that this version supports. */
 export const NEWEST = 9

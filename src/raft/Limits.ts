@@ -56,7 +56,16 @@ export interface Limits {
    * At least 0.
    */
   readonly clockDriftPercent: number
+  /**
+   * If this is set, a leader waives the promise of its followers once no lease has been wanted for
+   * so many election timeouts (reads/LeaderLease.ts). A shell that sets it should report
+   * `PeerRefused`, and `WantLeaderLease` for reads that bypass the core. By default it never does.
+   */
+  readonly leaseIdleTimeouts?: number
 }
+
+/** What a node sets `Limits.leaseIdleTimeouts` to: nine seconds with the default timeout. */
+export const LEASE_IDLE_TIMEOUTS = 30
 
 /** The default limits. */
 export const defaultLimits: Limits = {

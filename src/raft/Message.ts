@@ -56,14 +56,23 @@ export interface VoteResponse {
   readonly isConditional?: true
 }
 
+/** A message of a leader that belongs to a heartbeat round (reads/HeartbeatRounds.ts). */
+export interface OfRound {
+  readonly round: number
+  /**
+   * No lease will rest on this round, so the receiver promises nothing (reads/LeaderLease.ts). All
+   * messages of a round agree in this.
+   */
+  readonly isWaived?: true
+}
+
 /**
  * AppendEntries (thesis 3.5). `entries` follow `prev` without a gap. They may be empty, to probe
  * the follower's log or to send only the commit index.
  */
-export interface Append {
+export interface Append extends OfRound {
   readonly _tag: "Append"
   readonly term: Term
-  readonly round: number
   readonly prev: EntryId
   readonly entries: ReadonlyArray<Entry>
   /**
@@ -94,14 +103,10 @@ export interface AppendRejected {
   readonly hint: EntryId
 }
 
-/**
- * Asserts that the sender is still the leader. `round` numbers its heartbeats
- * (reads/HeartbeatRounds.ts).
- */
-export interface Heartbeat {
+/** Asserts that the sender is still the leader, and begins a round. */
+export interface Heartbeat extends OfRound {
   readonly _tag: "Heartbeat"
   readonly term: Term
-  readonly round: number
   /** The commit index, but at most the last index that the receiver is known to hold. */
   readonly commit: Index
 }
@@ -218,10 +223,9 @@ export interface RejoinResponse {
  * receiver's election timer. The receiver stores the chunk and answers with `SnapshotProgress`.
  * A receiver that already holds everything that the snapshot covers answers with `AppendAccepted`.
  */
-export interface SnapshotChunk {
+export interface SnapshotChunk extends OfRound {
   readonly _tag: "SnapshotChunk"
   readonly term: Term
-  readonly round: number
   readonly snapshot: Snapshot
   /** Position of `bytes` in the snapshot. */
   readonly offset: number

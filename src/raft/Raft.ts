@@ -16,6 +16,7 @@ import * as Durability from "./Durability.js"
 import * as Election from "./election/Election.js"
 import * as LeadershipTransfer from "./election/LeadershipTransfer.js"
 import * as Rejoining from "./election/Rejoining.js"
+import * as Vacancy from "./election/Vacancy.js"
 import type { Applied, Event, NodeId, PeerIntroduced, Tick } from "./Event.js"
 import * as Log from "./Log.js"
 import * as LogTail from "./LogTail.js"
@@ -88,7 +89,7 @@ export const ticksUntilDue = (state: State): number => {
       HeartbeatRounds.quorumLostAt(state),
       ReadGrants.expireAt(state)
     )
-    : Math.min(electionDueAt, ReadIndex.expireAt(state))
+    : Math.min(electionDueAt, Vacancy.askAt(state), ReadIndex.expireAt(state))
   const alsoDue = Math.min(LeadershipTransfer.expireAt(state), LogCompaction.retryAt(state))
   return Math.max(1, Math.min(due, alsoDue) - now)
 }
@@ -105,6 +106,8 @@ const dispatch = (current: Step, event: Event): void => {
       return ReadIndex.read(current, event.ref, event.mode)
     case "WantReadLease":
       return event.isWanted ? ReadLease.want(current) : ReadLease.release(current)
+    case "WantLeaderLease":
+      return LeaderLease.want(current.next)
     case "TransferLeadership":
       return LeadershipTransfer.request(current, event.ref, event.to)
     case "ChangeMembership":
@@ -129,6 +132,9 @@ const dispatch = (current: Step, event: Event): void => {
       StepDown.leaderUnreachable(current, event.peer)
       Replication.unreachable(current, event.peer)
       return LeadershipTransfer.unreachable(current, event.peer)
+    case "PeerRefused":
+      Vacancy.begin(current, event.peer)
+      return Election.askEarly(current)
     case "WantSnapshot":
       return LogCompaction.wanted(current, event)
     case "SnapshotTaken":
@@ -295,6 +301,7 @@ const receiveAsLeader = (current: Step, from: NodeId, message: Message): void =>
     case "ReadIndexRequest":
       return ReadIndex.requested(current, from, message)
     case "ReadLeaseRequest":
+      HeartbeatRounds.leaseRequested(current)
       return ReadGrants.requested(current, from, message)
     case "ReadLeaseReturned":
       return ReadGrants.returned(current.next, from, message) ? grantEnded(current) : undefined

@@ -1,31 +1,19 @@
 /**
  * Checks the events that the Raft core receives from its shell, the code that runs the core
  * (Action.ts). For example, the shell must not report a write as durable that the core never
- * requested. `Raft.step` ignores such a report, and so hides the shell's bug. Tests and the
- * simulator therefore call this file's `step`, which throws. Production skips the checks.
+ * requested. `Raft.step` ignores such a report, and so hides the shell's bug. A node therefore
+ * checks each event first (Assertions.ts).
  */
 import * as EntryId from "./EntryId.js"
 import type { EntryId as Id } from "./EntryId.js"
 import type { Event } from "./Event.js"
-import * as Raft from "./Raft.js"
 import type { State } from "./State.js"
-
-/** Like `Raft.step`, but throws if the event breaks the contract of the shell (Action.ts). */
-export const step: typeof Raft.step = (state, event) => {
-  const breach = breachOf(state, event)
-  if (breach !== undefined) {
-    throw new Error(
-      `Bug in the shell, the code that runs the Raft core of ${state.config.id}: ${breach}.`
-    )
-  }
-  return Raft.step(state, event)
-}
 
 /**
  * Describes how the event breaks the contract; undefined if it does not. Late and repeated reports
  * are allowed.
  */
-const breachOf = (state: State, event: Event): string | undefined => {
+export const breachOf = (state: State, event: Event): string | undefined => {
   switch (event._tag) {
     case "Tick": {
       const least = event.heldUp === true ? 0 : 1

@@ -6,6 +6,7 @@ import type { Action, HardState } from "./Action.js"
 import type { Configuration } from "./Configuration.js"
 import * as Configurations from "./Configuration.js"
 import type { Vote } from "./election/Quorum.js"
+import type { Vacancy } from "./election/Vacancy.js"
 import type { Entry } from "./Entry.js"
 import type { EntryId, Index, Term } from "./EntryId.js"
 import * as EntryIds from "./EntryId.js"
@@ -254,6 +255,10 @@ export interface State {
   readonly electionDueAt: number
   /** When this node last heard from a leader, in ticks; initially the time of the boot. */
   readonly leaderContactAt: number
+  /** An election timeout after the last message of a leader that had no waiver, in ticks. */
+  readonly boundUntil: number
+  /** Set from `PeerRefused` for the leader until there is a leader again. */
+  readonly vacancy: Vacancy | undefined
   /**
    * Whether a node with a less up-to-date log has asked for this node's vote since
    * `leaderContactAt`. If so, this node may start an election even if it is not a voter
@@ -291,6 +296,8 @@ export interface State {
   readonly rounds: ReadonlyArray<SentRound>
   readonly reads: ReadonlyArray<PendingRead>
   readonly lease: Lease
+  /** Whether the messages of the last round carry a waiver (reads/LeaderLease.ts). */
+  readonly isWaiving: boolean
   readonly change: PendingChange | undefined
   readonly catchingUp: CatchingUp | undefined
   readonly parting: Readonly<Record<NodeId, Parting>>
@@ -309,6 +316,8 @@ export interface State {
   readonly readLease: ReadLease
   /** The read leases that this node has granted as the leader. They stay when it steps down. */
   readonly readGrants: ReadGrants
+  /** Until when this node sends no waiver if it leads, in ticks. */
+  readonly leaseWantedUntil: number
 }
 
 /** State recovered from disk. Empty for a new node. */
@@ -385,6 +394,8 @@ export const boot = (config: Config, recovered: Recovered): State => {
     // A node that is the only voter need not wait for a leader.
     electionDueAt: Configurations.isAlone(configuration, config.id) ? 0 : electionTimeout,
     leaderContactAt: 0,
+    boundUntil: 0,
+    vacancy: undefined,
     isCalledUpon: false,
     votes: {},
     rejoining: recovered.mayLackEntries === true ? { goal: undefined } : undefined,
@@ -399,6 +410,7 @@ export const boot = (config: Config, recovered: Recovered): State => {
     rounds: [],
     reads: [],
     lease: LeaderLease.none,
+    isWaiving: false,
     change: undefined,
     catchingUp: undefined,
     parting: {},
@@ -407,6 +419,7 @@ export const boot = (config: Config, recovered: Recovered): State => {
     forwardedReads: [],
     confirmedReads: [],
     readLease: ReadLeases.none,
-    readGrants: Grants.none
+    readGrants: Grants.none,
+    leaseWantedUntil: 0
   }
 }

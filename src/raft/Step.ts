@@ -64,6 +64,8 @@ const copy = (state: State): Draft => ({
   electionTimeout: state.electionTimeout,
   electionDueAt: state.electionDueAt,
   leaderContactAt: state.leaderContactAt,
+  boundUntil: state.boundUntil,
+  vacancy: state.vacancy,
   isCalledUpon: state.isCalledUpon,
   votes: state.votes,
   rejoining: state.rejoining,
@@ -79,6 +81,7 @@ const copy = (state: State): Draft => ({
   reads: state.reads,
   snapshots: state.snapshots,
   lease: state.lease,
+  isWaiving: state.isWaiving,
   change: state.change,
   catchingUp: state.catchingUp,
   parting: state.parting,
@@ -86,7 +89,8 @@ const copy = (state: State): Draft => ({
   forwardedReads: state.forwardedReads,
   confirmedReads: state.confirmedReads,
   readLease: state.readLease,
-  readGrants: state.readGrants
+  readGrants: state.readGrants,
+  leaseWantedUntil: state.leaseWantedUntil
 })
 
 export const begin = (state: State): Step => ({

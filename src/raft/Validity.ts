@@ -7,7 +7,14 @@ import type { Configuration } from "./Configuration.js"
 import type { Entry } from "./Entry.js"
 import type { EntryId, Term } from "./EntryId.js"
 import type { NodeId } from "./Event.js"
-import type { Append, Message, PreVoteResponse, SnapshotChunk, VoteResponse } from "./Message.js"
+import type {
+  Append,
+  Message,
+  OfRound,
+  PreVoteResponse,
+  SnapshotChunk,
+  VoteResponse
+} from "./Message.js"
 import type { Snapshot } from "./snapshots/Snapshot.js"
 
 const isCount = (value: unknown): value is number =>
@@ -87,6 +94,9 @@ const isVote = ({ granted, isConditional }: PreVoteResponse | VoteResponse): boo
   typeof granted === "boolean" &&
   (isConditional === undefined || (granted && isConditional === true))
 
+const isOfRound = ({ isWaived, round }: OfRound): boolean =>
+  isCount(round) && (isWaived === undefined || isWaived === true)
+
 export const isValid = (message: Message): boolean => {
   if (typeof message !== "object" || message === null || !isCount(message.term)) return false
   switch (message._tag) {
@@ -100,14 +110,14 @@ export const isValid = (message: Message): boolean => {
     case "VoteResponse":
       return isVote(message)
     case "Append":
-      return isCount(message.round) && isCount(message.commit) && isEntryId(message.prev) &&
+      return isOfRound(message) && isCount(message.commit) && isEntryId(message.prev) &&
         message.prev.term <= message.term && areContinuous(message)
     case "AppendAccepted":
       return isCount(message.round) && isCount(message.match)
     case "AppendRejected":
       return isCount(message.round) && isCount(message.rejected) && isEntryId(message.hint)
     case "Heartbeat":
-      return isCount(message.round) && isCount(message.commit)
+      return isOfRound(message) && isCount(message.commit)
     case "HeartbeatResponse":
       return isCount(message.round) && isCount(message.verifiedTo)
     case "ReadIndexRequest":
@@ -126,7 +136,7 @@ export const isValid = (message: Message): boolean => {
     case "RejoinResponse":
       return isCount(message.process) && isCount(message.last)
     case "SnapshotChunk":
-      return isCount(message.round) && isChunk(message)
+      return isOfRound(message) && isChunk(message)
     case "SnapshotProgress":
       return isCount(message.round) && isEntryId(message.id) && isCount(message.offset) &&
         isCount(message.receivedBytes)

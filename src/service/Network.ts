@@ -28,6 +28,11 @@ export interface Receiver {
   readonly introduced: (peer: string, introduction: Introduction) => void
   /** Called when payloads that were sent to `peer` and not answered may be lost. */
   readonly unreachable: (peer: string) => void
+  /**
+   * Called when `peer` has refused a new connection, and none is left in either direction. Its
+   * process has probably ended. A machine that only falls silent causes no call.
+   */
+  readonly refused: (peer: string) => void
 }
 
 /**

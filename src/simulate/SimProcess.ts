@@ -186,7 +186,8 @@ export class SimProcess {
 
   /** Code of a process that runs between turns was woken by the real world, at a real time. */
   checkTurn(): void {
-    if (!Turns.isInTurn()) this.refuse("a promise from outside of the simulation")
+    if (Turns.isInTurn()) return
+    this.refuse("a promise from outside of the simulation, as of a client that was opened before")
   }
 
   /**

@@ -6,6 +6,7 @@
 import type { Fault } from "../api/Faults.js"
 import { defaults } from "../node/NodeProgram.js"
 import * as FeatureLevel from "../raft/FeatureLevel.js"
+import { LEASE_IDLE_TIMEOUTS } from "../raft/Limits.js"
 import { defaultLimits } from "../raft/State.js"
 import * as Dice from "../sim/engine/Dice.js"
 import type { ClockConditions, NetworkConditions, Scenario } from "../sim/faults/Scenario.js"
@@ -34,7 +35,8 @@ export const GOOD_NETWORK: NetworkConditions = {
   heldBack: { leastMicros: 1_000, meanMicros: 50_000 },
   isUnordered: false,
   tellsUnreachable: true,
-  silence: { leastMicros: 100_000, meanMicros: 500_000 }
+  silence: { leastMicros: 100_000, meanMicros: 500_000 },
+  refusal: { leastMicros: 400, meanMicros: 600 }
 }
 
 const GOOD_DISK: Scenario["disk"] = {
@@ -59,7 +61,7 @@ export const make = ({ faults, nodes, seed }: Options): Scenario => {
     granularityMicros: 1,
     windowMicros: 0,
     ...defaults,
-    limits: defaultLimits,
+    limits: { ...defaultLimits, leaseIdleTimeouts: LEASE_IDLE_TIMEOUTS },
     segmentLimitBytes: 1 << 26,
     snapshotBlockBytes: 20_000,
     network: GOOD_NETWORK,

@@ -9,9 +9,12 @@ import type { Pieces } from "../base/bytes/Pieces.js"
 import { Slab } from "../base/bytes/Slab.js"
 import * as EntryId from "../raft/EntryId.js"
 import type {
+  Append,
+  Heartbeat,
   Message,
   PreVoteRequest,
   PreVoteResponse,
+  SnapshotChunk,
   VoteRequest,
   VoteResponse
 } from "../raft/Message.js"
@@ -153,6 +156,9 @@ const tags = {
  */
 const VOTE_REQUEST_OF_TRANSFER = 23
 
+/** Precedes a message with `isWaived`, for the same reason. Since protocol 10. */
+const WAIVER = 37
+
 const reasons = { NotLeader: 0, Overloaded: 1, Gap: 2 } as const satisfies Record<
   ForwardRefused["reason"],
   number
@@ -174,7 +180,7 @@ const capacityBytes = (messages: ReadonlyArray<PeerMessage>): number => {
   let total = messages.length * MESSAGE_BYTES_MAX
   for (const message of messages) {
     if (message._tag === "Append") {
-      total += AppendMessage.capacityBytes(message)
+      total += AppendMessage.capacityBytes(message) + (message.isWaived ? 1 : 0)
     } else if (message._tag === "SnapshotChunk") {
       total += CHUNK_BYTES_MORE + message.bytes.length
     } else if (message._tag === "Forward") {
@@ -185,6 +191,7 @@ const capacityBytes = (messages: ReadonlyArray<PeerMessage>): number => {
 }
 
 const writeMessage = (writer: Bytes.Writer, message: PeerMessage): void => {
+  if ("isWaived" in message) writer.u8(WAIVER)
   const isOfTransfer = message._tag === "VoteRequest" && message.transfer === true
   writer.u8(isOfTransfer ? VOTE_REQUEST_OF_TRANSFER : tags[message._tag])
   switch (message._tag) {
@@ -296,18 +303,15 @@ const readMessage = (reader: Bytes.Reader): PeerMessage => {
     case tags.VoteResponse:
       return { _tag: "VoteResponse", term: reader.integer(), ...readVote(reader) }
     case tags.Append:
-      return AppendMessage.readAppend(reader)
+    case tags.Heartbeat:
+    case tags.SnapshotChunk:
+      return readOfRound(tag, reader)
+    case WAIVER:
+      return Object.assign(readOfRound(reader.u8(), reader), { isWaived: true } as const)
     case tags.AppendAccepted:
       return AppendMessage.readAccepted(reader)
     case tags.AppendRejected:
       return AppendMessage.readRejected(reader)
-    case tags.Heartbeat:
-      return {
-        _tag: "Heartbeat",
-        term: reader.integer(),
-        round: reader.integer(),
-        commit: reader.integer()
-      }
     case tags.HeartbeatResponse:
       return {
         _tag: "HeartbeatResponse",
@@ -328,8 +332,6 @@ const readMessage = (reader: Bytes.Reader): PeerMessage => {
       return { _tag: "ReadIndexRefused", term: reader.integer(), id: reader.integer() }
     case tags.Forward:
       return { _tag: "Forward", proposals: readProposals(reader) }
-    case tags.SnapshotChunk:
-      return SnapshotMessage.readChunk(reader)
     case tags.SnapshotProgress:
       return SnapshotMessage.readProgress(reader)
     case tags.ForwardRefused:
@@ -346,6 +348,24 @@ const readMessage = (reader: Bytes.Reader): PeerMessage => {
       return RejoinMessage.readResponse(reader)
     default:
       return readLeaseMessage(tag, reader) ?? readOperatorMessage(tag, reader)
+  }
+}
+
+const readOfRound = (tag: number, reader: Bytes.Reader): Append | Heartbeat | SnapshotChunk => {
+  switch (tag) {
+    case tags.Append:
+      return AppendMessage.readAppend(reader)
+    case tags.Heartbeat:
+      return {
+        _tag: "Heartbeat",
+        term: reader.integer(),
+        round: reader.integer(),
+        commit: reader.integer()
+      }
+    case tags.SnapshotChunk:
+      return SnapshotMessage.readChunk(reader)
+    default:
+      throw new Bytes.Malformed()
   }
 }
 

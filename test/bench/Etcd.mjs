@@ -1,5 +1,5 @@
 /**
- * Starts three etcd nodes on this machine with default timeouts, and runs the load generator
+ * Starts three etcd nodes on this machine, and runs the load generator
  * (EtcdLoad.c) on one of them.
  */
 import { once } from "node:events"
@@ -24,7 +24,8 @@ const statusAt = async (port) => {
   return status
 }
 
-export const startCluster = async (folder) => {
+/** `flags` are names and values. */
+export const startCluster = async (folder, flags = {}) => {
   const ids = ["e1", "e2", "e3"]
   const ports = await Processes.freePorts(6)
   const url = (port) => `http://127.0.0.1:${port}`
@@ -39,7 +40,8 @@ export const startCluster = async (folder) => {
       "initial-advertise-peer-urls": peerUrl,
       "listen-client-urls": clientUrl,
       "advertise-client-urls": clientUrl,
-      "quota-backend-bytes": 8 * 2 ** 30
+      "quota-backend-bytes": 8 * 2 ** 30,
+      ...flags
     })
     // etcd logs a lot even without errors.
     return { id, port: ports[3 + at], program: Processes.start("etcd", words, "ignore") }
@@ -81,22 +83,31 @@ const headOf = (key, valueBytes) => {
   return head
 }
 
+/** Opens a connection. `put` resolves with whether it has succeeded. */
+export const connect = (port) => {
+  const session = Http2.connect(`http://127.0.0.1:${port}`)
+  const put = async (key, value) => {
+    const stream = session.request(PUT)
+    let status
+    stream.on("trailers", (trailers) => status = trailers["grpc-status"])
+    stream.write(headOf(key, value.length))
+    await once(stream.end(value).resume(), "close")
+    return status === "0"
+  }
+  return { put, close: () => session.destroy() }
+}
+
 /** Like `load`, for values that need the flow control of HTTP/2, which EtcdLoad.c lacks. */
 export const putLarge = async ({ connections, keys, port, requests, valueBytes }) => {
   const value = Buffer.alloc(valueBytes, "x")
   const beganAt = performance.now()
   let left = requests
   await Promise.all(Array.from({ length: connections }, async () => {
-    const session = Http2.connect(`http://127.0.0.1:${port}`)
+    const { close, put } = connect(port)
     while (left-- > 0) {
-      const stream = session.request(PUT)
-      let status
-      stream.on("trailers", (trailers) => status = trailers["grpc-status"])
-      stream.write(headOf(`key:${left % keys}`, valueBytes))
-      await once(stream.end(value).resume(), "close")
-      if (status !== "0") throw new Error("etcd failed a request")
+      if (!await put(`key:${left % keys}`, value)) throw new Error("etcd failed a request")
     }
-    session.close()
+    close()
   }))
   return { rate: 1_000 * requests / (performance.now() - beganAt) }
 }

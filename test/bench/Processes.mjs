@@ -34,6 +34,7 @@ export const {
   eventually,
   freePorts,
   MAIN,
+  Node,
   Program,
   RespClient,
   startEmbedded,

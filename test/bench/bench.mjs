@@ -1,7 +1,7 @@
 /**
  * `npm run bench`: measures the throughput of three nodes on this machine, compared with etcd and
  * Redis if they are installed and with a skeleton without Raft, the processor time of idle nodes,
- * the time of a failover, and the time in which the program starts.
+ * the time of a failover, the round trips of calls, and the time in which the program starts.
  *
  * All nodes and the client share the machine and its disk, so the ratios say more than the rates.
  * For fair ratios, all servers run all the time and are measured in turns, in alternating order, and
@@ -23,6 +23,7 @@ import * as Processes from "./Processes.mjs"
 import * as Raftcache from "./Raftcache.mjs"
 import * as Redis from "./Redis.mjs"
 import * as Requests from "./Requests.mjs"
+import * as RoundTrips from "./RoundTrips.mjs"
 import * as Skeleton from "./Skeleton.mjs"
 import * as Stages from "./Stages.mjs"
 import { median } from "./Table.mjs"
@@ -201,10 +202,14 @@ const benchStages = async (within) => {
 
 const benchFailover = async (cluster) => {
   progress("failover")
-  results.failovers = []
-  for (let kill = 0; kill < kills; kill++) results.failovers.push(await Failover.measure(cluster))
   print()
-  for (const line of Failover.tell(results.failovers)) print(line)
+  results.failovers = await Failover.bench(cluster, { folder, kills, print })
+}
+
+const benchRoundTrips = async () => {
+  progress("round trips")
+  print()
+  results.roundTrips = await RoundTrips.bench(newFolder(), { calls: quick ? 1 : 7, print })
 }
 
 const benchStart = async () => {
@@ -225,7 +230,13 @@ const ON_CLUSTER = {
   idle: benchIdle,
   failover: benchFailover
 }
-const PARTS = { ...ON_CLUSTER, everysec: benchEverysec, variants: benchVariants, start: benchStart }
+const PARTS = {
+  ...ON_CLUSTER,
+  "round-trips": benchRoundTrips,
+  everysec: benchEverysec,
+  variants: benchVariants,
+  start: benchStart
+}
 
 const benchParts = async (names) => {
   const unknown = names.find((name) => !Object.hasOwn(PARTS, name))

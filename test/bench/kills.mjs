@@ -6,13 +6,12 @@
  */
 import { parseArgs } from "node:util"
 import * as Failover from "./Failover.mjs"
+import * as Processes from "./Processes.mjs"
 import * as Raftcache from "./Raftcache.mjs"
 
 const { kills } = parseArgs({ options: { kills: { type: "string", default: "20" } } }).values
 
 const cluster = await Raftcache.startCluster()
-const times = []
-for (let kill = 0; kill < Number(kills); kill++) times.push(await Failover.measure(cluster))
+const folder = Processes.temporaryFolder()
+await Failover.bench(cluster, { folder, kills: Number(kills), print: console.log })
 await cluster.stop()
-console.log(`each      ${times.map((time) => time.toFixed(0)).join(" ")} ms`)
-for (const line of Failover.tell(times)) console.log(line)

@@ -53,7 +53,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: `    if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp })
     else if (ticks > 0) this.#advance({ _tag: "Tick", count: ticks })
     this.#parts.applying.step()
-    for (const input of inputs) this.#take(input)
+    for (const input of this.#untaken) this.#take(input)
     const longTrial = this.#parts.applying.follow(this.#state, this.#core)
     if (longTrial !== undefined) this.#observations.push(longTrial)
     this.#parts.featureLevels.turn(this.#state, this.#core)
@@ -61,7 +61,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     this.#serveReads()
 `,
     replace: `    this.#parts.applying.step()
-    for (const input of inputs) this.#take(input)
+    for (const input of this.#untaken) this.#take(input)
     this.#parts.applying.follow(this.#state, this.#core)
     this.#serveReads()
     if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp })
@@ -126,18 +126,17 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A node votes at once after its start",
     source: "analysis",
     file: "raft/replication/StepDown.ts",
-    find: `next.now < promisedUntil(next) ||
-  next.now - next.leaderContactAt`,
-    replace: `
-  next.leaderContactAt > 0 && next.now - next.leaderContactAt`
+    find: "export const hasLeader = (next: Draft): boolean =>\n",
+    replace: `export const hasLeader = (next: Draft): boolean =>
+  next.leaderContactAt === 0 && next.role !== "Leader" ? false :`
   },
   {
     id: "L17",
     title: "A follower votes although it hears a leader",
     source: "Raft thesis 4.2.3, 6.4.1",
     file: "raft/replication/StepDown.ts",
-    find: ` ||
-  next.now - next.leaderContactAt < next.config.electionTimeoutTicks`,
-    replace: ""
+    find: "export const hasLeader = (next: Draft): boolean =>\n",
+    replace: `export const hasLeader = (next: Draft): boolean =>
+  next.role === "Follower" && next.leader !== undefined ? false :`
   }
 ]

@@ -6,6 +6,7 @@ import { mutants as checks } from "./CheckMutants.js"
 import { mutants as clients } from "./ClientsMutants.js"
 import { mutants as databases } from "./DatabaseMutants.js"
 import { mutants as durability } from "./DurabilityMutants.js"
+import { mutants as failovers } from "./FailoverMutants.js"
 import { mutants as featureLevels } from "./FeatureLevelMutants.js"
 import { mutants as fleet } from "./FleetMutants.js"
 import { mutants as holders } from "./HolderMutants.js"
@@ -43,6 +44,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...featureLevels,
   ...leases,
   ...readLeases,
+  ...failovers,
   ...holders,
   ...clients,
   ...fleet,

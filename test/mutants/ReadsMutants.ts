@@ -55,9 +55,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A node that is not the leader grants reads",
     source: "tikv/raft-rs in_lease, etcd-io/raft#166",
     file: "raft/reads/ReadIndex.ts",
-    find: `  Steps.send(step, from, { _tag: "ReadIndexRefused", term: next.term, id })`,
-    replace:
-      `  Steps.send(step, from, { _tag: "ReadIndexGranted", term: next.term, id, index: next.commit })`
+    find: `{ _tag: "ReadIndexRefused", term, id }`,
+    replace: `{ _tag: "ReadIndexGranted", term, id, index: next.commit }`
   },
   {
     id: "Q11",

@@ -75,8 +75,8 @@ const elections: ReadonlyArray<Mutant> = [
     title: "Pre-votes are counted as votes",
     source: "analysis",
     file: "raft/election/Election.ts",
-    find: "  next.verifiedTo = next.commit\n  next.votes = {}\n",
-    replace: "  next.verifiedTo = next.commit\n"
+    find: "  next.votes = Vacancy.firstVotes(next)\n",
+    replace: ""
   },
   {
     id: "Y14",

@@ -160,11 +160,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A heartbeat does not restart the election timer",
     source: "analysis",
     file: "raft/replication/AppendHandling.ts",
-    find: `  StepDown.heardFromLeader(step, from)
-  const { next } = step
-  advanceCommit(step, commit)`,
-    replace: `  const { next } = step
-  advanceCommit(step, commit)`
+    find: "  StepDown.heardFromLeader(step, from, isWaived)\n",
+    replace: ""
   },
   {
     id: "V30",

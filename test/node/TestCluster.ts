@@ -30,7 +30,7 @@ import type {
 } from "../../src/node/Node.js"
 import * as NodeProgram from "../../src/node/NodeProgram.js"
 import type { Change } from "../../src/node/requests/Memberships.js"
-import * as ShellContract from "../../src/raft/ShellContract.js"
+import * as Assertions from "../../src/raft/Assertions.js"
 import type { Limits } from "../../src/raft/State.js"
 import * as States from "../../src/raft/State.js"
 import { Disk } from "../../src/service/Disk.js"
@@ -66,7 +66,8 @@ export const increment = (key: string): Uint8Array => Command.encodeCall(Command
 export const make = (
   ids: ReadonlyArray<string>,
   seed: number,
-  limits: Limits = States.defaultLimits
+  limits: Limits = States.defaultLimits,
+  step = Assertions.step
 ) =>
   Effect.gen(function*() {
     const hub = yield* MemoryNetwork.make({
@@ -95,7 +96,7 @@ export const make = (
         const storage = Layer.provide(WriteAheadLog.layer({ ...folder, readBytes }), disk)
         const rest = (work: () => void) =>
           void fork(Effect.delay(Effect.sync(work), restMillis.get(id) ?? STEP_MILLIS))
-        const options = { ...NodeProgram.defaults, limits, rest, step: ShellContract.step }
+        const options = { ...NodeProgram.defaults, limits, rest, step }
         const layer = NodeProgram.layer(options).pipe(
           Layer.provide(Layer.merge(storage, MemoryNetwork.layer(hub, id))),
           Layer.provideMerge(LocalStore.layer())

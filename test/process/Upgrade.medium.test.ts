@@ -5,58 +5,72 @@ import { connect } from "../../src/promise/index.js"
 import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
 import { contentOf, someOfEachType } from "./Contents.js"
+import { watchLocalReads } from "./LocalReads.js"
 import * as ReleasedProgram from "./ReleasedProgram.js"
 import { Load } from "./RollingLoad.js"
 
 const A_WHILE = 30
 
-/** The test starts eight processes. */
+/** The test starts nine processes. */
 const LIMIT_MILLIS = 300_000
 
 afterEach(cleanUp)
 
-it("a rolling upgrade from 0b98ee61 loses no write and no invalidation", async (context) => {
-  const released = ReleasedProgram.build(context, "0b98ee61")
-  const cluster = await Cluster.make()
-  const [first, second, third] = cluster.nodes as [Node, Node, Node]
-  for (const node of cluster.nodes) node.script = released
-  await cluster.complete()
-  await first.raised()
-  await (await first.connect()).sendAll(someOfEachType(4))
+it(
+  "a rolling upgrade from 0b98ee61 loses no write, and shows no outdated value",
+  async (context) => {
+    const released = ReleasedProgram.build(context, "0b98ee61")
+    const cluster = await Cluster.make()
+    const [first, second, third] = cluster.nodes as [Node, Node, Node]
+    for (const node of cluster.nodes) node.script = released
+    await cluster.complete()
+    await first.raised()
+    await (await first.connect()).sendAll(someOfEachType(4))
 
-  const at = `127.0.0.1:${first.redisPort}`
-  const cache = await connect({ at, requestTimeout: "1 minute", log: () => {} })
-  onTestFinished(cache.close)
-  let loads = 0
-  const values = cache.cached({
-    prefix: "value:",
-    ttl: "1h",
-    ifUnavailable: "fail",
-    load: () => ++loads,
-    tags: () => ["all"]
-  })
+    const at = `127.0.0.1:${first.redisPort}`
+    const cache = await connect({ at, requestTimeout: "1 minute", log: () => {} })
+    onTestFinished(cache.close)
+    let loads = 0
+    const values = cache.cached({
+      prefix: "value:",
+      ttl: "1h",
+      ifUnavailable: "fail",
+      load: () => ++loads,
+      tags: () => ["all"]
+    })
 
-  const load = new Load(cluster)
-  const restart = async (node: Node, script: string | undefined) => {
-    const before = await values.get(1)
+    const load = new Load(cluster)
+    const localReads = watchLocalReads(cluster.nodes)
+    onTestFinished(async () => void await localReads.stop())
+    const restart = async (node: Node, script: string | undefined) => {
+      const before = await values.get(1)
+      await load.more(A_WHILE)
+      assert.deepStrictEqual(await node.end("SIGTERM"), { code: 0, signal: null })
+      node.script = script
+      await node.start()
+      await cluster.compare()
+      assert.strictEqual(await values.get(1), before)
+      await cache.invalidateTags(["all"])
+      assert.isAbove(await values.get(1), before)
+    }
+    await restart(first, undefined)
+    // The way back is open until the last node is upgraded.
+    await restart(first, released)
+    for (const node of [first, second, third]) await restart(node, undefined)
+
+    const leader = await cluster.agreed()
+    await leader.end("SIGKILL")
     await load.more(A_WHILE)
-    assert.deepStrictEqual(await node.end("SIGTERM"), { code: 0, signal: null })
-    node.script = script
-    await node.start()
-    await cluster.compare()
-    assert.strictEqual(await values.get(1), before)
-    await cache.invalidateTags(["all"])
-    assert.isAbove(await values.get(1), before)
-  }
-  await restart(first, undefined)
-  // The way back is open until the last node is upgraded.
-  await restart(first, released)
-  for (const node of [first, second, third]) await restart(node, undefined)
-
-  await load.more(A_WHILE)
-  await load.stop()
-  await load.verify()
-  const clients = await Promise.all(cluster.nodes.map((node) => node.connect()))
-  const [content, ...others] = await Promise.all(clients.map(contentOf))
-  assert.deepStrictEqual(others, [content, content])
-}, LIMIT_MILLIS)
+    await leader.start()
+    const { outdated, reads } = await localReads.stop()
+    assert.deepStrictEqual(outdated, [])
+    assert.isAbove(reads, A_WHILE)
+    await cluster.agreed()
+    await load.stop()
+    await load.verify()
+    const clients = await Promise.all(cluster.nodes.map((node) => node.connect()))
+    const [content, ...others] = await Promise.all(clients.map(contentOf))
+    assert.deepStrictEqual(others, [content, content])
+  },
+  LIMIT_MILLIS
+)

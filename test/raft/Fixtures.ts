@@ -84,6 +84,8 @@ export const introduced = (peer: NodeId, electionTimeoutTicks = 10): Event => ({
 
 export const unreachable = (peer: NodeId): Event => ({ _tag: "PeerUnreachable", peer })
 
+export const refused = (peer: NodeId): Event => ({ _tag: "PeerRefused", peer })
+
 // Entries and messages
 
 export const id = EntryIds.make
@@ -136,6 +138,8 @@ export const heartbeat = (term: Term, round: number, commit: Index = 0): Message
   round,
   commit
 })
+
+export const waived = (message: Message): Message => ({ ...message, isWaived: true }) as Message
 
 export const heartbeatResponse = (term: Term, round: number, verifiedTo: Index): Message => ({
   _tag: "HeartbeatResponse",

@@ -1,8 +1,9 @@
 /**
  * Invariants of one node after every step, whatever messages it has received. These are the
- * comments of State.ts and Progress.ts as code.
+ * comments of State.ts and Progress.ts as code. They include those that stop a node (Assertions.ts).
  */
 import type { Action } from "../../src/raft/Action.js"
+import * as Assertions from "../../src/raft/Assertions.js"
 import * as Configurations from "../../src/raft/Configuration.js"
 import * as Log from "../../src/raft/Log.js"
 import * as Raft from "../../src/raft/Raft.js"
@@ -12,19 +13,6 @@ import { areEqual, defined, insist } from "./Insist.js"
 
 const isAscending = (values: ReadonlyArray<number>): boolean =>
   values.every((value, i) => i === 0 || value >= (values[i - 1] ?? 0))
-
-const checkIndexes = (state: State): void => {
-  const { applied, applying, commit, log, stable, verifiedTo } = state
-  const indexes = [0, applied, applying, commit, log.last]
-  insist(isAscending(indexes), "applied <= applying <= commit <= last", indexes)
-  insist(applying <= stable, "nothing is applied that is not durable here")
-  insist(stable <= log.last, "stable <= last")
-  insist(log.base.index <= commit, "only what is committed is let go of")
-  const { latest } = state.snapshots
-  insist(log.base.index <= latest.id.index, "a snapshot covers what is gone", latest)
-  insist(latest.id.index <= commit, "a snapshot covers only what is committed", latest)
-  insist(verifiedTo <= log.last, "verifiedTo <= last")
-}
 
 const checkLog = (before: State, { commit, log, term }: State): void => {
   if (log === before.log) return
@@ -45,11 +33,9 @@ const checkLog = (before: State, { commit, log, term }: State): void => {
 }
 
 const checkNothingRegresses = (before: State, after: State): void => {
-  for (const key of ["now", "term", "commit", "applying", "applied", "seq", "round"] as const) {
+  for (const key of ["now", "applying", "seq", "round"] as const) {
     insist(after[key] >= before[key], `${key} never falls`)
   }
-  const mayVote = after.term > before.term || before.vote === undefined
-  insist(mayVote || after.vote === before.vote, "a vote is never changed within its term")
 }
 
 const checkWrites = ({ deferred, log, persistedSeq, seq, stable, writes }: State): void => {
@@ -134,7 +120,9 @@ const checkActions = (before: State, after: State, actions: ReadonlyArray<Action
 }
 
 export const check = (before: State, after: State, actions: ReadonlyArray<Action>): void => {
-  checkIndexes(after)
+  const breach = Assertions.breachOf(before, after, actions)
+  insist(breach === undefined, `a node would stop: ${breach}`)
+  insist(after.verifiedTo <= after.log.last, "verifiedTo <= last")
   checkLog(before, after)
   checkNothingRegresses(before, after)
   checkWrites(after)

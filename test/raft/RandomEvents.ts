@@ -160,7 +160,7 @@ const drawMessage = (dice: Dice, state: State): Message => {
       return { _tag, term, round, rejected, hint: drawEntryId(dice, state) }
     }
     case "Heartbeat":
-      return { _tag, term, round, commit: drawIndex(dice, state) }
+      return { _tag, term, round, commit: drawIndex(dice, state), ...granted && { isWaived: true } }
     case "HeartbeatResponse":
       return { _tag, term, round, verifiedTo: drawIndex(dice, state) }
     case "ReadIndexRequest":
@@ -307,7 +307,10 @@ export const draw = (dice: Dice, state: State, newRef: () => number): Event => {
     case "applied":
       return { _tag: "Applied", index: dice.between(state.applied, state.applying + 1) }
     case "lost":
-      return { _tag: "PeerUnreachable", peer: drawPeer(dice, state) }
+      return {
+        _tag: dice.chance(0.5) ? "PeerUnreachable" : "PeerRefused",
+        peer: drawPeer(dice, state)
+      }
     case "ask": {
       if (dice.chance(0.2)) return drawChange(dice, state, newRef())
       if (dice.chance(0.1)) {

@@ -3,10 +3,10 @@
  * a test says so. The state machine is the list of applied entries.
  */
 import type { Action, Persist } from "../../src/raft/Action.js"
+import * as Assertions from "../../src/raft/Assertions.js"
 import type { Entry } from "../../src/raft/Entry.js"
 import type { Event } from "../../src/raft/Event.js"
 import * as Raft from "../../src/raft/Raft.js"
-import * as ShellContract from "../../src/raft/ShellContract.js"
 import type { Config, Recovered, State } from "../../src/raft/State.js"
 import * as States from "../../src/raft/State.js"
 import * as DeepFreeze from "./DeepFreeze.js"
@@ -50,7 +50,7 @@ export class Shell {
   }
 
   step(event: Event): ReadonlyArray<Action> {
-    const [state, actions] = DeepFreeze.step(this.state, event, ShellContract.step)
+    const [state, actions] = DeepFreeze.step(this.state, event, Assertions.step)
     this.state = state
     for (const action of actions) {
       if (action._tag === "Persist") {

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
+import * as Assertions from "../../src/raft/Assertions.js"
 import type { Event } from "../../src/raft/Event.js"
-import * as ShellContract from "../../src/raft/ShellContract.js"
 import type { State } from "../../src/raft/State.js"
 import { applied, follower, id, leader, persisted, propose, run, tick } from "./Fixtures.js"
 
@@ -34,7 +34,7 @@ describe("a shell keeps its contract", () => {
     ["counted a tick", applying(), tick()],
     ["been paused", applying(), { _tag: "Tick", count: 0, heldUp: true }]
   ])("if it reports that it has %s", (_, state, event) => {
-    assert.doesNotThrow(() => ShellContract.step(state, event))
+    assert.doesNotThrow(() => Assertions.step(state, event))
   })
 })
 
@@ -82,6 +82,6 @@ describe("a shell breaks its contract", () => {
     ["counted no tick", applying(), tick(0), /0 ticks/],
     ["counted a part of a tick", applying(), tick(1.5), /1.5 ticks/]
   ])("if it reports that it has %s", (_, state, event, message) => {
-    assert.throws(() => ShellContract.step(state, event), message)
+    assert.throws(() => Assertions.step(state, event), message)
   })
 })

@@ -16,6 +16,7 @@ export interface Member {
   readonly received: Queue.Queue<readonly [from: string, payload: Uint8Array]>
   readonly introduced: Queue.Queue<readonly [peer: string, introduction: Introduction]>
   readonly unreachable: Queue.Queue<string>
+  readonly refused: Queue.Dequeue<string>
   readonly leave: Effect.Effect<void>
 }
 
@@ -29,6 +30,7 @@ export const join = (
     const received = yield* Queue.unbounded<readonly [string, Uint8Array]>()
     const introduced = yield* Queue.unbounded<readonly [string, Introduction]>()
     const unreachable = yield* Queue.unbounded<string>()
+    const refused = yield* Queue.unbounded<string>()
     const scope = yield* Effect.acquireRelease(
       Scope.make(),
       (scope) => Scope.close(scope, Exit.void)
@@ -42,7 +44,8 @@ export const join = (
       service.run({
         received: (from, payload) => void received.unsafeOffer([from, payload]),
         introduced: (peer, introduction) => void introduced.unsafeOffer([peer, introduction]),
-        unreachable: (peer) => void unreachable.unsafeOffer(peer)
+        unreachable: (peer) => void unreachable.unsafeOffer(peer),
+        refused: (peer) => void refused.unsafeOffer(peer)
       }, self),
       scope
     )
@@ -54,6 +57,7 @@ export const join = (
       received,
       introduced,
       unreachable,
+      refused,
       leave: Scope.close(scope, Exit.void)
     }
   }).pipe(Effect.provide(Logger.remove(Logger.defaultLogger)))

@@ -35,6 +35,10 @@ const snapshot = fc.record({
   checksum: fc.nat({ max: 0xffff_ffff })
 })
 
+/** Messages of a round, with and without a waiver. */
+const ofRound = <A>(message: fc.Arbitrary<A>): fc.Arbitrary<A> =>
+  fc.oneof(message, message.map((plain) => ({ ...plain, isWaived: true })))
+
 const append = fc.record({
   prev: fc.tuple(term, fc.nat()).map(([term, index]) => EntryId.make(term, index)),
   contents: fc.array(Arbitraries.entryAt, { maxLength: 8 }),
@@ -54,10 +58,10 @@ const arbitraries: Arbitraries = {
     { requiredKeys: ["term", "last"] }
   ),
   VoteResponse: fc.tuple(fc.record({ term }), vote).map(([term, vote]) => ({ ...term, ...vote })),
-  Append: append,
+  Append: ofRound(append),
   AppendAccepted: fc.record({ term, round, match: index }),
   AppendRejected: fc.record({ term, round, rejected: index, hint: entryId }),
-  Heartbeat: fc.record({ term, round, commit: index }),
+  Heartbeat: ofRound(fc.record({ term, round, commit: index })),
   HeartbeatResponse: fc.record({ term, round, verifiedTo: index }),
   ReadIndexRequest: fc.record({ term, id }),
   ReadIndexGranted: fc.record({ term, id, index }),
@@ -68,7 +72,7 @@ const arbitraries: Arbitraries = {
   ReadLeaseReturned: fc.record({ term, process: id, askedAt: id }),
   RejoinRequest: fc.record({ term, process: fc.maxSafeNat(), last: entryId }),
   RejoinResponse: fc.record({ term, process: fc.maxSafeNat(), last: index }),
-  SnapshotChunk: fc.record({ term, round, snapshot, offset: fc.maxSafeNat(), bytes }),
+  SnapshotChunk: ofRound(fc.record({ term, round, snapshot, offset: fc.maxSafeNat(), bytes })),
   SnapshotProgress: fc.record({
     term,
     round,

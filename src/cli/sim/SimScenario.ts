@@ -51,7 +51,8 @@ const network = (self: NetworkConditions): string =>
       ? undefined
       : `${share(self.reorderPerMille)} held back ${delay(self.heldBack)}`,
     self.isUnordered ? "unordered" : undefined,
-    self.tellsUnreachable ? "reports unreachable nodes" : undefined
+    self.tellsUnreachable ? "reports unreachable nodes" : undefined,
+    self.tellsUnreachable && self.refusal !== undefined ? "reports refusals" : undefined
   ])
 
 const disk = (self: DiskConditions): string =>

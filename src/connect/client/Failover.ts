@@ -22,8 +22,12 @@ const LEAST_PATIENCE_MILLIS = 200
 const MOST_PATIENCE_MILLIS = 1_250
 const CHECKS_PER_PATIENCE = 4
 
-/** Interval of the checks until a node has a leader, because writes wait for that. */
-const EAGER_CHECK_MILLIS = 50
+/**
+ * Writes wait until the node has a leader, which may take only a few milliseconds. So the interval
+ * of the checks until then doubles from the first to the second.
+ */
+const FIRST_EAGER_CHECK_MILLIS = 5
+const MOST_EAGER_CHECK_MILLIS = 50
 
 /** The pause after a round of addresses doubles from the first to the second, with jitter. */
 const FIRST_BACKOFF_MILLIS = 25
@@ -69,6 +73,7 @@ export class Failover {
   /** When the next check or the end of the pause is due, and how long after the last check. */
   #dueAtMillis = 0
   #intervalMillis = 0
+  #eagerMillis = FIRST_EAGER_CHECK_MILLIS
   #busyMillis = 0
 
   constructor(parts: Parts) {
@@ -158,8 +163,12 @@ export class Failover {
   }
 
   #planCheck(): void {
-    const isEager = this.#current?.hasLeader !== true
-    this.#plan(isEager ? EAGER_CHECK_MILLIS : this.#patienceMillis() / CHECKS_PER_PATIENCE)
+    if (this.#current?.hasLeader === true) {
+      this.#eagerMillis = FIRST_EAGER_CHECK_MILLIS
+      return this.#plan(this.#patienceMillis() / CHECKS_PER_PATIENCE)
+    }
+    this.#plan(this.#eagerMillis)
+    this.#eagerMillis = Math.min(2 * this.#eagerMillis, MOST_EAGER_CHECK_MILLIS)
   }
 
   #plan(millis: number): void {
@@ -181,6 +190,7 @@ export class Failover {
       ended: (trouble) => this.#ended(address, trouble)
     })
     this.#current = connection
+    this.#eagerMillis = FIRST_EAGER_CHECK_MILLIS
     this.#planCheck()
     connection.hello((welcome) => {
       const known = this.#welcome?.history ?? welcome.history
@@ -236,6 +246,8 @@ export class Failover {
       // A node that is cut off names only itself.
       this.#addresses.learn(welcome.addresses)
       if (this.connection !== undefined) this.#journal.found(address, welcome.node)
+    } else if (this.#intervalMillis > MOST_EAGER_CHECK_MILLIS) {
+      this.#planCheck()
     }
     this.#parts.usable(index)
   }

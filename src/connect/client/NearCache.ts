@@ -50,6 +50,10 @@ const GRAIN_MILLIS = 1
 
 const NO_KEYS: Fetch = { _tag: "Fetch", keys: [], purpose: "Peek" }
 
+/** The monotonic clock stands still while the machine is suspended, and the other can be set. */
+const ageOf = (proof: Proof, nowMillis: number, wallMillis: number): number =>
+  GRAIN_MILLIS + Math.max(nowMillis - proof.millis, wallMillis - proof.wallMillis)
+
 export class NearCache {
   hits = 0
   misses = 0
@@ -82,16 +86,13 @@ export class NearCache {
     const wallMillis = this.#parts.wallMillis()
     const nowMillis = this.#parts.nowMillis()
     this.#unsent.flush(nowMillis)
-    // The monotonic clock stands still while the machine is suspended, and the other can be set.
-    const ageMillis = GRAIN_MILLIS +
-      Math.max(nowMillis - proof.millis, wallMillis - proof.wallMillis)
+    const ageMillis = ageOf(proof, nowMillis, wallMillis)
     if (ageMillis > this.#maxAgeMillis) return undefined
     const timeMillis = proof.nodeMillis + ageMillis
     const found: Array<Found | undefined> = []
     for (const key of keys) {
-      const entry = this.entries.get(key)
-      // Only the log can say that a key has expired: a write may have extended its TTL.
-      if (entry === undefined || (entry.found?.expiresAtMillis ?? Infinity) <= timeMillis) return
+      const entry = this.#live(key, timeMillis)
+      if (entry === undefined) return undefined
       found.push(entry.found)
       this.#unsent.add(key, entry, nowMillis)
     }
@@ -101,9 +102,12 @@ export class NearCache {
     return { found, timeMillis, isHeld: true }
   }
 
-  /** Call it when `now` has no answer. */
+  /** Call it when `now` has no answer. Nobody may modify the values. */
   read(query: Fetch, answer: Answer<Fetched>): void {
-    if (!this.#slices.isSpent) return this.#fetch(query, answer)
+    if (!this.#slices.isSpent) {
+      this.misses++
+      return this.#complete(query, answer)
+    }
     this.#waiting.push(() => {
       const result = this.now(query)
       if (result === undefined) this.read(query, answer)
@@ -124,8 +128,50 @@ export class NearCache {
     this.#isOff = false
   }
 
+  /** Only the log can say that a key has expired: a write may have extended its TTL. */
+  #live(key: Key, timeMillis: number): ReturnType<NearEntries["get"]> {
+    const entry = this.entries.get(key)
+    return (entry?.found?.expiresAtMillis ?? Infinity) > timeMillis ? entry : undefined
+  }
+
+  /**
+   * Fetches only the keys that are not here, which may be none. The reply is the proof for the
+   * others. If one of those has changed meanwhile, all are fetched.
+   */
+  #complete(query: Fetch, answer: Answer<Fetched>): void {
+    const proof = this.#proof
+    if (proof === undefined) return this.#fetch(query, answer)
+    const { nowMillis, wallMillis } = this.#parts
+    const timeMillis = proof.nodeMillis + ageOf(proof, nowMillis(), wallMillis())
+    const keys = query.keys.filter((key) => this.#live(key, timeMillis) === undefined)
+    if (keys.length === query.keys.length) return this.#fetch(query, answer)
+    this.#track({ ...query, keys }, (outcome) => {
+      if (outcome._tag === "Refused") return answer(outcome)
+      const result = outcome._tag === "Answered" && this.#join(query, keys, outcome.result)
+      if (result) answer({ _tag: "Answered", result })
+      else this.#fetch(query, answer)
+    })
+  }
+
+  /** `fetched` has the values of `keys`, and has just arrived. The entries have the others. */
+  #join(query: Fetch, keys: ReadonlyArray<Key>, fetched: Fetched): Fetched | undefined {
+    const nowMillis = this.#parts.nowMillis()
+    const found: Array<Found | undefined> = []
+    let next = 0
+    for (const key of query.keys) {
+      if (key === keys[next]) {
+        found.push(fetched.found[next++])
+        continue
+      }
+      const entry = this.#live(key, fetched.timeMillis)
+      if (entry === undefined) return undefined
+      found.push(entry.found)
+      this.#unsent.add(key, entry, nowMillis)
+    }
+    return { ...fetched, found }
+  }
+
   #fetch(query: Fetch, answer: Answer<Fetched>): void {
-    this.misses++
     if (this.#isOff) return this.#parts.fetch(query, answer)
     this.#track(query, (outcome) => {
       if (outcome._tag !== "Rejected") return answer(outcome)

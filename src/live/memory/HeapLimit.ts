@@ -13,6 +13,7 @@ import { resourceLimits } from "node:worker_threads"
 import { LocalStore } from "../../access/LocalStore.js"
 import * as MemoryShares from "../../base/MemoryShares.js"
 import * as Layout from "../../kv/memory/Layout.js"
+import { LEASE_IDLE_TIMEOUTS } from "../../raft/Limits.js"
 import { defaultLimits } from "../../raft/State.js"
 import type { Limits } from "../../raft/State.js"
 import * as Measurements from "../Measurements.js"
@@ -84,6 +85,7 @@ export const oldGenerationBytes = (
  */
 export const limits = ({ logBytes, queueBytes }: MemoryShares.Shares, hasDisk = true): Limits => ({
   ...defaultLimits,
+  leaseIdleTimeouts: LEASE_IDLE_TIMEOUTS,
   uncommittedBytes: queueBytes,
   ...(hasDisk ? { tailBytes: logBytes } : { snapshotBytes: logBytes, trailingBytes: 0 })
 })

@@ -9,7 +9,7 @@
  * next connection, but in a much smaller queue. That queue has room for the first vote request of a
  * new cluster, but not for minutes of heartbeats for a dead peer.
  */
-import { Effect, Random } from "effect"
+import { Clock, Effect, Random } from "effect"
 import * as Pieces from "../../base/bytes/Pieces.js"
 import * as Members from "../../node/Members.js"
 import type { Receiver } from "../../service/Network.js"
@@ -37,9 +37,10 @@ export const UNCONNECTED_LIMIT_BYTES = 64 * 1024
 export const DIAL_LIMIT_MILLIS = 2000
 
 /**
- * Maximum delay before the next attempt: `BACK_OFF_MIN_MILLIS` after a connection was lost, then
- * twice as much with each failed attempt, up to `BACK_OFF_MAX_MILLIS`. The actual delay is random,
- * but at least half of this maximum.
+ * Maximum delay before the next attempt: `BACK_OFF_MIN_MILLIS` after a connection that was lost
+ * within that time, then twice as much with each failed attempt, up to `BACK_OFF_MAX_MILLIS`. The
+ * actual delay is random, but at least half of this maximum. There is none after a connection that
+ * has lasted longer, so that a follower learns at once whether its leader has died.
  */
 export const BACK_OFF_MIN_MILLIS = 50
 export const BACK_OFF_MAX_MILLIS = 1000
@@ -55,11 +56,13 @@ export interface Options {
   readonly knownPeers: KnownPeers
   readonly timeLimits: TcpConnection.TimeLimits
   readonly queueLimitBytes: number
-  readonly receiver: Receiver
+  readonly receiver: Pick<Receiver, "received" | "unreachable">
   /** Returns the notes (wire/Note.ts) that are sent first on every connection. */
   readonly notes: (version: number) => ReadonlyArray<Uint8Array>
   /** Called when the handshake is complete and protocol `version` is agreed on. */
   readonly connected: (peer: string, version: number) => void
+  /** Called when an attempt is refused, or is closed before the handshake, as by a proxy. */
+  readonly refused: (peer: string) => void
   readonly noteReceived: (peer: string, note: Uint8Array) => void
   /** Counts of Pub/Sub subscriptions. This node sends its counts to the peer after `notes`. */
   readonly subscriptions: ClusterSubscriptions
@@ -78,8 +81,8 @@ export interface Link {
   /** Closes the connection, if there is one. The link then dials again. */
   readonly disconnect: () => void
   /**
-   * Ends the delay before the next attempt: the peer has just connected to this node, so it is
-   * probably reachable.
+   * Ends the delay before the next attempt, because the peer has just connected to this node, or
+   * has closed that connection.
    */
   readonly wake: () => void
   /**
@@ -179,11 +182,14 @@ const redial = (
     while (true) {
       yield* peerSeen.close
       const { address, connectOnce } = routes[route]!
+      const beganAt = yield* Clock.currentTimeMillis
       const ending = yield* connectOnce
+      const lastedMillis = (yield* Clock.currentTimeMillis) - beganAt
       yield* options.warn(warningOf(options.peer, address, ending))
       if (!ending.established) route = (route + 1) % routes.length
       failures = ending.established ? 0 : failures + 1
-      // After an established connection, wait even if the peer has dialled this node meanwhile
+      if (ending.established && lastedMillis >= BACK_OFF_MIN_MILLIS) continue
+      // After a short connection, wait even if the peer has dialled this node meanwhile
       // (`wake`). Otherwise two nodes whose connections keep breaking would redial without delay.
       if (ending.established) yield* peerSeen.close
       yield* Effect.timeoutOption(peerSeen.await, yield* backOffMillis(failures))
@@ -248,6 +254,7 @@ const dial = (
       },
       closed: (ending) => {
         if (isAdmitted && ending.reason !== "Stopped") handlers.lost()
+        if (isRefusal(ending)) options.refused(peer)
         const isTlsFailure = socket.isEncrypted && !ending.established
         const explained = isTlsFailure ? ClusterSecret.explain(ending.code) : undefined
         resume(Effect.succeed({ ...ending, ...explained, established: isAdmitted }))
@@ -256,6 +263,17 @@ const dial = (
     connection.write(Handshake.hello(self, peer, offeredVersions))
     return Effect.sync(() => connection.close("Stopped", "the connection is no longer needed"))
   })
+
+/** No code means an orderly close. Other errors, such as a missing route, say nothing of a peer. */
+const REFUSAL_CODES: ReadonlyArray<string | undefined> = [
+  undefined,
+  "ECONNREFUSED",
+  "ECONNRESET",
+  "EPIPE"
+]
+
+const isRefusal = ({ code, established, reason }: TcpConnection.Ending): boolean =>
+  !established && reason === "Lost" && REFUSAL_CODES.includes(code)
 
 /**
  * Reasons that last until an operator corrects something. The node goes on trying, but its warning

@@ -71,6 +71,8 @@ export interface Options {
 export interface Listener {
   /** Sends a payload on the connection that `peer` has opened. Returns false if there is none. */
   readonly answer: (peer: string, payload: Pieces) => boolean
+  /** Whether a connection that `peer` has opened is established. */
+  readonly has: (peer: string) => boolean
   /** Closes the connection that `peer` has opened, if there is one. */
   readonly disconnect: (peer: string) => void
 }
@@ -123,7 +125,7 @@ export const serve = (options: Options): Effect.Effect<Listener, NetworkError, S
     }
     const disconnect: Listener["disconnect"] = (peer) =>
       inbound.established.get(peer)?.connection.close("Lost", "this node closed it")
-    return { answer, disconnect }
+    return { answer, has: (peer) => inbound.established.has(peer), disconnect }
   })
 
 interface InboundConnection {

@@ -184,19 +184,23 @@ const run = (
           timeLimits,
           receiver: guarded,
           connected: introductions.dialled,
+          refused: (peer) => listener.has(peer) ? undefined : receiver.refused(peer),
           subscriptions: state.subscriptions
         }),
       options,
       fork
     )
-    const listener = yield* TcpListener.serve({
+    const listener: TcpListener.Listener = yield* TcpListener.serve({
       ...shared,
       ...listen,
       timeLimits: { handshakeMillis: limits.handshakeMillis, pingMillis },
       unidentifiedLimit,
       received: guarded.received,
       lost: receiver.unreachable,
-      disconnected: (peer) => state.subscriptions.forget(peer),
+      disconnected: (peer) => {
+        state.subscriptions.forget(peer)
+        links.get(peer)?.wake()
+      },
       connected: (peer, version) => {
         state.subscriptions.forget(peer)
         introductions.acceptedFrom(peer, version)

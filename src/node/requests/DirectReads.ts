@@ -23,7 +23,7 @@ export interface Parts {
    */
   readonly shown: () => Index | undefined
   readonly unapplied: UnappliedKeys
-  readonly wantReadLease: () => void
+  readonly wantLease: (mode: "lease" | "local") => void
   readonly ticksSinceTurn: Ticker["ticksSinceTurn"]
   readonly wallMillis: () => number
   /** Corrects a reading of the wall clock (checks/ClusterClock.ts). */
@@ -60,7 +60,7 @@ export class DirectReads {
     const nowMillis = this.#parts.wallMillis()
     const readMillis = this.#readAt(mode, keys, nowMillis)
     if (readMillis === undefined || !this.#slices.spend(nowMillis)) return undefined
-    if (mode === "local") this.#countLocal(true)
+    this.#count(mode, true)
     return readMillis
   }
 
@@ -76,7 +76,7 @@ export class DirectReads {
   soon(answer: Answer, mode: ReadMode, keys: Keys): void {
     const isLeased = mode !== "stale" && this.peek(mode, keys) !== undefined
     if (isLeased && this.#slices.isSpent) return void this.#waiting.push({ answer, mode, keys })
-    if (mode === "local") this.#countLocal(isLeased)
+    this.#count(mode, isLeased)
     this.#parts.submit(answer, mode)
   }
 
@@ -99,10 +99,11 @@ export class DirectReads {
     return logMillis === undefined ? undefined : Math.max(nowMillis, logMillis)
   }
 
-  #countLocal(isFromMemory: boolean): void {
+  #count(mode: ReadMode, isFromMemory: boolean): void {
+    if (mode === "lease" || mode === "local") this.#parts.wantLease(mode)
+    if (mode !== "local") return
     this.#local.total += 1
     if (isFromMemory) this.#local.fromMemory += 1
-    this.#parts.wantReadLease()
   }
 
   #renew(): void {
@@ -110,7 +111,7 @@ export class DirectReads {
     this.#waiting = []
     for (const { answer, keys, mode } of waiting) {
       const nowMillis = this.#readAt(mode, keys, this.#parts.wallMillis())
-      if (mode === "local") this.#countLocal(nowMillis !== undefined)
+      this.#count(mode, nowMillis !== undefined)
       if (nowMillis !== undefined) answer({ _tag: "Readable", nowMillis })
       else this.#parts.submit(answer, mode)
     }

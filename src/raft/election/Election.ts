@@ -20,6 +20,7 @@ import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
 import * as Quorum from "./Quorum.js"
 import * as Rejoining from "./Rejoining.js"
+import * as Vacancy from "./Vacancy.js"
 
 /** Advances the time by `count` ticks and runs the timers that are due. */
 export const tick = (step: Step, count: number): void => {
@@ -27,6 +28,7 @@ export const tick = (step: Step, count: number): void => {
   next.now += count
   if (next.role === "Leader") return tickLeader(step)
   ReadIndex.expire(step)
+  askEarly(step)
   if (next.now < next.electionDueAt) return
   const promisedUntil = StepDown.promisedUntil(next)
   if (next.now < promisedUntil) return void (next.electionDueAt = promisedUntil)
@@ -58,21 +60,47 @@ const tickLeader = (step: Step): void => {
 
 /** Starts a pre-vote: asks whether this node could win an election, without entering a new term. */
 const startPreVote = (step: Step): void => {
+  becomePreCandidate(step)
+  StepDown.drawElectionTimeout(step.next)
+  askForPreVotes(step)
+}
+
+/** If it is due, starts the early pre-vote of a vacancy, or repeats its open requests. */
+export const askEarly = (step: Step): void => {
+  const { next } = step
+  if (next.now < Vacancy.askAt(next)) return
+  Vacancy.askAgain(next)
+  if (next.role === "Candidate" || !mayCampaign(next)) return
+  if (next.role === "Follower") becomePreCandidate(step)
+  askForPreVotes(step)
+}
+
+const mayCampaign = (next: Draft): boolean =>
+  next.now < Durability.stalledAt(next) && EffectiveConfiguration.mayStartElection(next)
+
+const becomePreCandidate = (step: Step): void => {
   const { next } = step
   StepDown.forgetLeader(step)
   next.role = "PreCandidate"
   next.votes = { [next.config.id]: Rejoining.grantOf(next) }
-  StepDown.drawElectionTimeout(next)
   Steps.observe(step, { _tag: "BecamePreCandidate", term: next.term })
-  for (const peer of Steps.otherVoters(next)) {
-    Steps.send(step, peer, {
-      _tag: "PreVoteRequest",
-      term: next.term,
-      campaignTerm: next.term + 1,
-      last: Log.lastId(next.log)
-    })
+}
+
+const askForPreVotes = (step: Step): void => {
+  for (const peer of Steps.otherVoters(step.next)) {
+    if (!Object.hasOwn(step.next.votes, peer)) askForPreVote(step, peer)
   }
   tally(step)
+}
+
+const askForPreVote = (step: Step, peer: NodeId): void => {
+  const { next } = step
+  Steps.send(step, peer, {
+    _tag: "PreVoteRequest",
+    term: next.term,
+    campaignTerm: next.term + 1,
+    last: Log.lastId(next.log)
+  })
 }
 
 /**
@@ -84,7 +112,7 @@ const startElection = (step: Step, ofTransfer = false): void => {
   next.term += 1
   next.vote = next.config.id
   next.verifiedTo = next.commit
-  next.votes = {}
+  next.votes = Vacancy.firstVotes(next)
   StepDown.drawElectionTimeout(next)
   Steps.observe(step, { _tag: "BecameCandidate", term: next.term })
   const last = Log.lastId(next.log)
@@ -101,10 +129,7 @@ const startElection = (step: Step, ofTransfer = false): void => {
  */
 export const startElectionForTransfer = (step: Step): void => {
   const { next } = step
-  if (next.now >= Durability.stalledAt(next) || !EffectiveConfiguration.mayStartElection(next)) {
-    return
-  }
-  if (next.rejoining !== undefined) return
+  if (!mayCampaign(next) || next.rejoining !== undefined) return
   StepDown.forgetLeader(step)
   startElection(step, true)
 }
@@ -124,7 +149,10 @@ export const countOwnVote = (step: Step): void => {
 const tally = (step: Step): void => {
   const { next } = step
   const result = Quorum.voteResult(next.configuration, next.votes)
-  if (result === "Lost") return StepDown.stepDown(step, next.term, "election lost")
+  if (result === "Lost") {
+    StepDown.stepDown(step, next.term, "election lost")
+    return Vacancy.askAgain(next)
+  }
   if (result === "Pending") return
   if (next.role === "PreCandidate") startElection(step)
   else becomeLeader(step)
@@ -140,6 +168,7 @@ const becomeLeader = (step: Step): void => {
   Rejoining.elected(step)
   next.role = "Leader"
   next.leader = next.config.id
+  next.vacancy = undefined
   next.votes = {}
   next.termStart = first
   next.urgent = first
@@ -161,8 +190,10 @@ export const preVoteRequested = (step: Step, from: NodeId, request: PreVoteReque
   const { next } = step
   const { campaignTerm, last } = request
   const isOpen = campaignTerm > next.term && !StepDown.hasLeader(next)
-  const granted = isOpen && isUpToDate(next, last)
-  if (isOpen && !granted) next.isCalledUpon = true
+  const isOutranked = isOpen && Vacancy.outranks(next, from, last)
+  const granted = isOpen && !isOutranked && isUpToDate(next, last)
+  if (isOpen && !isUpToDate(next, last)) next.isCalledUpon = true
+  if (granted) Vacancy.giveWay(step, from)
   Steps.send(step, from, {
     _tag: "PreVoteResponse",
     term: next.term,
@@ -170,6 +201,8 @@ export const preVoteRequested = (step: Step, from: NodeId, request: PreVoteReque
     granted,
     ...Rejoining.conditionOf(next, granted)
   })
+  // The rival may have refused this node before it knew of the vacancy.
+  if (isOutranked && next.role === "PreCandidate") askForPreVote(step, from)
 }
 
 /**
@@ -179,6 +212,8 @@ export const preVoteRequested = (step: Step, from: NodeId, request: PreVoteReque
 export const preVoteAnswered = (step: Step, from: NodeId, answer: PreVoteResponse): void => {
   const { next } = step
   if (next.role !== "PreCandidate" || answer.campaignTerm !== next.term + 1) return
+  // The voter may learn of the vacancy a moment later, so it is asked again.
+  if (!answer.granted && Vacancy.isEarly(next)) return
   next.votes = { ...next.votes, [from]: voteIn(answer) }
   tally(step)
 }

@@ -19,6 +19,10 @@ export const reached = (
   valueOf: (voter: NodeId) => number
 ): number => Math.min(reachedBy(voters, valueOf), reachedBy(outgoing, valueOf))
 
+/** Whether these nodes include a majority. */
+export const isMajority = (voters: Voters, nodes: ReadonlyArray<NodeId>): boolean =>
+  reached(voters, (voter) => Number(nodes.includes(voter))) > 0
+
 /** Like `reached`, for one set of voters. For a few values, counting is faster than sorting. */
 const reachedBy = (voters: ReadonlyArray<NodeId>, valueOf: (voter: NodeId) => number): number => {
   if (voters.length === 0) return Infinity

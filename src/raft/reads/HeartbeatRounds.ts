@@ -9,6 +9,7 @@
 import * as Quorum from "../election/Quorum.js"
 import type { NodeId } from "../Event.js"
 import * as Followers from "../membership/Followers.js"
+import type { Heartbeat } from "../Message.js"
 import * as Progresses from "../replication/Progress.js"
 import type { State } from "../State.js"
 import type { Draft, Step } from "../Step.js"
@@ -27,18 +28,26 @@ export const begin = (step: Step): void => {
   next.round += 1
   next.rounds = [...next.rounds, { round: next.round, sentAt: next.now }]
   next.heartbeatDueAt = next.now + next.config.heartbeatTicks
+  LeaderLease.roundBegun(next)
   const { round, term } = next
   for (const peer of Steps.followers(next)) {
     const progress = next.progress[peer]
     if (progress === undefined || Followers.dismiss(step, peer)) continue
     const commit = Math.min(next.commit, progress.match)
-    Steps.send(step, peer, { _tag: "Heartbeat", term, round, commit })
+    const heartbeat: Heartbeat = { _tag: "Heartbeat", term, round, commit }
+    Steps.send(step, peer, LeaderLease.withWaiver(next, heartbeat))
     const marked = Progresses.copy(progress)
     marked.mark ??= { round, next: progress.next, match: progress.match }
     marked.commitSent = Math.max(progress.commitSent, commit)
     Steps.setProgress(next, peer, marked)
   }
   confirm(next)
+}
+
+/** A follower asks for a read lease. A leader that has waived gets its own lease back at once. */
+export const leaseRequested = (step: Step): void => {
+  LeaderLease.want(step.next)
+  if (step.next.isWaiving) begin(step)
 }
 
 /** Records that `from` has answered `round`. Ignores a round that never began. */

@@ -15,8 +15,13 @@
  * machine was paused, because more time may have passed than the leader has counted (`Tick` in
  * Event.ts). It ends for the rest of the term when the leader tells another node to start an
  * election, because voters grant votes to that node without waiting.
+ *
+ * The voters' promise delays the election after the leader's death. So a leader whose lease nobody
+ * wants waives the promise, round by round (election/Vacancy.ts).
  */
 import * as Configurations from "../Configuration.js"
+import * as FeatureLevel from "../FeatureLevel.js"
+import type { OfRound } from "../Message.js"
 import type { Limits, SentRound, State } from "../State.js"
 import type { Draft } from "../Step.js"
 
@@ -49,10 +54,38 @@ export const lengthTicks = (electionTimeoutTicks: number, { clockDriftPercent }:
 export const isHeld = ({ commit, lease: { until }, now, role, termStart }: State): boolean =>
   role === "Leader" && commit >= termStart && now < until
 
+/** A new leader sends no waiver for so many heartbeat intervals, until holders have asked it. */
+const FIRST_HEARTBEATS = 3
+
 /** Starts the term of a new leader without a lease. */
 export const begin = (next: Draft): void => {
+  const { config, leaseWantedUntil, now } = next
   next.lease = { until: 0, afterRound: next.round }
+  next.isWaiving = false
+  next.leaseWantedUntil = Math.max(leaseWantedUntil, now + FIRST_HEARTBEATS * config.heartbeatTicks)
 }
+
+/** Notes that a read needs the lease, on this node or on a follower. */
+export const want = (next: Draft): void => {
+  const { electionTimeoutTicks, limits: { leaseIdleTimeouts = 0 } } = next.config
+  next.leaseWantedUntil = next.now + leaseIdleTimeouts * electionTimeoutTicks
+}
+
+/**
+ * Decides whether the round that has just begun is waived. If so, only later rounds can extend the
+ * lease. So a voter whose highest answered round counts for the lease has answered an unwaived one.
+ */
+export const roundBegun = (next: Draft): void => {
+  const { config, configuration, leaseWantedUntil, now } = next
+  next.isWaiving = config.limits.leaseIdleTimeouts !== undefined && now >= leaseWantedUntil &&
+    Configurations.featureLevel(configuration) >= FeatureLevel.WAIVERS &&
+    !Configurations.isAlone(configuration, config.id)
+  if (next.isWaiving) interrupt(next)
+}
+
+/** Adds the waiver, if there is one, to a new message of the last round. */
+export const withWaiver = <A extends OfRound>({ isWaiving }: State, message: A): A =>
+  isWaiving ? Object.assign(message, { isWaived: true }) : message
 
 /**
  * Extends the lease, because a majority has answered a round. The lease begins when the round was
@@ -80,7 +113,7 @@ const shortestTimeout = (next: Draft, round: number): number => {
 
 /**
  * Ends the lease because this process or the machine was paused, so that more time may have passed
- * than the ticks show, or because the voters change. Only rounds that are sent from now on can
+ * than the ticks show, because the voters change, or because of a waiver. Only later rounds can
  * extend it again.
  */
 export const interrupt = (next: Draft): void => {

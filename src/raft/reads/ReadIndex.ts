@@ -4,7 +4,12 @@
  * arrived. This proves that it was still the leader. Then any node that has applied that index may
  * serve the read. One round confirms all reads that arrived before it began. Later reads wait for
  * the next round.
+ *
+ * A follower's request needs no round if that follower and the leader are a majority: both were in
+ * the leader's term after the read began, so no later leader had been elected by then.
  */
+import * as Quorum from "../election/Quorum.js"
+import type { Index } from "../EntryId.js"
 import type { NodeId, Read, Ref } from "../Event.js"
 import type { ReadIndexGranted, ReadIndexRefused, ReadIndexRequest } from "../Message.js"
 import * as Replication from "../replication/Replication.js"
@@ -18,6 +23,7 @@ import * as ReadLease from "./ReadLease.js"
 /** Handles a read that was requested on this node. */
 export const read = (step: Step, ref: Ref, mode: Read["mode"]): void => {
   const { next } = step
+  if (mode !== "linearizable") LeaderLease.want(next)
   if (mode === "lease" && LeaderLease.isHeld(next)) return serve(step, ref, next.commit)
   const horizon = mode === "local" ? ReadLease.horizon(next) : undefined
   if (horizon !== undefined && horizon <= next.commit) return serve(step, ref, horizon)
@@ -29,21 +35,25 @@ export const read = (step: Step, ref: Ref, mode: Read["mode"]): void => {
   Steps.send(step, next.leader, { _tag: "ReadIndexRequest", term: next.term, id: ref })
 }
 
-/** Handles a follower's request for a read index. */
+/** Handles a follower's request for a read index. The request is of this node's term. */
 export const requested = (step: Step, from: NodeId, { id }: ReadIndexRequest): void => {
-  const { next } = step
-  if (next.role === "Leader") return enqueue(step, { _tag: "Remote", from, id })
-  Steps.send(step, from, { _tag: "ReadIndexRefused", term: next.term, id })
+  const { next, next: { config, configuration, role, term } } = step
+  if (role !== "Leader") return Steps.send(step, from, { _tag: "ReadIndexRefused", term, id })
+  if (Quorum.isMajority(configuration, [config.id, from])) grant(step, from, id, readIndex(next))
+  else enqueue(step, { _tag: "Remote", from, id })
 }
 
 /**
- * Queues a read until a heartbeat round confirms that this node is still the leader. The index of
- * the read is never below this leader's no-op: the commit index of a new leader may be lower than
- * that of its predecessor, but all entries that the predecessor acknowledged precede the no-op.
+ * The index of a read is never below this leader's no-op: the commit index of a new leader may be
+ * lower than that of its predecessor, but all entries that the predecessor acknowledged precede the
+ * no-op.
  */
+const readIndex = (next: State): Index => Math.max(next.commit, next.termStart)
+
+/** Queues a read until a heartbeat round confirms that this node is still the leader. */
 const enqueue = (step: Step, origin: ReadOrigin): void => {
   const { next } = step
-  const index = Math.max(next.commit, next.termStart)
+  const index = readIndex(next)
   next.reads = [...next.reads, { origin, index, round: next.round + 1 }]
   confirm(step)
 }
@@ -71,15 +81,15 @@ const settle = (step: Step): void => {
   for (const read of next.reads) (read.round <= upTo ? ready : waiting).push(read)
   next.reads = waiting
   for (const { index, origin } of ready) {
-    if (origin._tag === "Remote") {
-      const { from, id } = origin
-      Steps.send(step, from, { _tag: "ReadIndexGranted", term: next.term, id, index })
-      Replication.awaitCommit(step, from, index)
-      Replication.replicateTo(step, from)
-    } else {
-      serve(step, origin.ref, index)
-    }
+    if (origin._tag === "Remote") grant(step, origin.from, origin.id, index)
+    else serve(step, origin.ref, index)
   }
+}
+
+const grant = (step: Step, to: NodeId, id: number, index: Index): void => {
+  Steps.send(step, to, { _tag: "ReadIndexGranted", term: step.next.term, id, index })
+  Replication.awaitCommit(step, to, index)
+  Replication.replicateTo(step, to)
 }
 
 const serve = (step: Step, ref: Ref, index: number): void => {

@@ -76,6 +76,7 @@ export const want = (step: Step): void => {
   const { next } = step
   const wantedUntil = next.now + WANTED_ELECTION_TIMEOUTS * next.config.electionTimeoutTicks
   next.readLease = { ...next.readLease, wantedUntil }
+  LeaderLease.want(next)
   if (!isHeld(next)) ask(step)
 }
 
@@ -87,12 +88,14 @@ export const release = (step: Step): void => {
 
 /**
  * Asks the leader for a lease if one is wanted. Called for each heartbeat, but asks at most twice
- * in a heartbeat interval, because reads cause further heartbeats.
+ * in a heartbeat interval, because reads cause further heartbeats. The end of a waiver is an
+ * exception: the leader could not grant the last request.
  */
 export const ask = (step: Step): void => {
   const { next, next: { config, configuration, leader, now, readLease, term } } = step
   if (now >= readLease.wantedUntil || now < readLease.validFrom) return
-  if (now - readLease.askedAt < config.heartbeatTicks / 2) return
+  const isBoundAnew = step.previous.boundUntil <= now && now < next.boundUntil
+  if (now - readLease.askedAt < config.heartbeatTicks / 2 && !isBoundAnew) return
   if (next.role !== "Follower" || leader === undefined) return
   if (Configurations.featureLevel(configuration) < FeatureLevel.READ_LEASES) return
   // The leader may count entries that this node has acknowledged and lost (election/Rejoining.ts).

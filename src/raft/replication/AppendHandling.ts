@@ -18,7 +18,7 @@ import * as Steps from "../Step.js"
 import * as StepDown from "./StepDown.js"
 
 export const append = (step: Step, from: NodeId, message: Append): void => {
-  StepDown.heardFromLeader(step, from)
+  StepDown.heardFromLeader(step, from, message.isWaived)
   const { next } = step
   const { commit, entries, prev } = skipCommitted(step, message)
   if (!Log.has(next.log, prev)) return reject(step, from, message.round, prev)
@@ -79,8 +79,9 @@ const reject = (step: Step, from: NodeId, asked: number, prev: EntryId): void =>
   Rejoining.rejected(step, from)
 }
 
-export const heartbeat = (step: Step, from: NodeId, { commit, round }: Heartbeat): void => {
-  StepDown.heardFromLeader(step, from)
+export const heartbeat = (step: Step, from: NodeId, message: Heartbeat): void => {
+  const { commit, isWaived, round } = message
+  StepDown.heardFromLeader(step, from, isWaived)
   const { next } = step
   advanceCommit(step, commit)
   const { term, verifiedTo } = next

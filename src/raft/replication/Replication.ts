@@ -11,6 +11,7 @@ import type { NodeId } from "../Event.js"
 import * as Log from "../Log.js"
 import * as LogTail from "../LogTail.js"
 import type { Append, AppendAccepted, AppendRejected, HeartbeatResponse } from "../Message.js"
+import * as LeaderLease from "../reads/LeaderLease.js"
 import * as ReadGrants from "../reads/ReadGrants.js"
 import * as SnapshotSending from "../snapshots/SnapshotSending.js"
 import type { State } from "../State.js"
@@ -66,7 +67,7 @@ const sendAppend = (
   const prev = EntryId.make(prevTerm, progress.next - 1)
   const { commit, round, term } = next
   const message: Append = { _tag: "Append", term, round, prev, entries, commit }
-  Steps.send(step, peer, sentBefore(step, message) ?? message)
+  Steps.send(step, peer, sentBefore(step, message) ?? LeaderLease.withWaiver(next, message))
   const bytes = entries.reduce((sum, entry) => sum + sizeBytes(entry), 0)
   return Progresses.sent(progress, prev.index + entries.length, bytes, commit)
 }

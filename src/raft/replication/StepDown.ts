@@ -37,6 +37,7 @@ export const stepDown = (step: Step, term: Term, why: string): void => {
   abandonLeadership(step)
   next.role = "Follower"
   next.votes = {}
+  if (next.vacancy !== undefined) next.vacancy = { ...next.vacancy, askAt: Infinity }
   forgetLeader(step)
   if (!wasFollower) drawElectionTimeout(next)
   if (!wasFollower || hadLeader) {
@@ -61,8 +62,11 @@ export const forgetLeader = (step: Step): void => {
   next.confirmedReads = committed
 }
 
-/** Handles a message from this term's leader: follows `from` and restarts the election timer. */
-export const heardFromLeader = (step: Step, from: NodeId): void => {
+/**
+ * Handles a message from this term's leader: follows `from` and restarts the election timer. A
+ * waiver makes no new promise, but does not end an earlier one.
+ */
+export const heardFromLeader = (step: Step, from: NodeId, isWaived = false): void => {
   const { next } = step
   if (next.role !== "Follower") stepDown(step, next.term, `${from} leads`)
   if (next.leader !== from) {
@@ -70,6 +74,8 @@ export const heardFromLeader = (step: Step, from: NodeId): void => {
     Steps.observe(step, { _tag: "LeaderKnown", term: next.term, leader: from })
   }
   next.leaderContactAt = next.now
+  if (!isWaived) next.boundUntil = next.now + next.config.electionTimeoutTicks
+  next.vacancy = undefined
   next.isCalledUpon = false
   next.electionDueAt = next.now + next.electionTimeout
 }
@@ -95,25 +101,24 @@ export const leaderUnreachable = (step: Step, peer: NodeId): void => {
 
 /**
  * Whether this node is the leader or has heard from one within the minimum election timeout (thesis
- * 4.2.3, 6.4.1). If so, no other leader should be elected. A boot counts as hearing from a leader,
- * because the previous process of this node may have promised a leader not to vote
- * (reads/LeaderLease.ts).
+ * 4.2.3, 6.4.1). If so, no other leader should be elected. In a vacancy, only its promises count.
  */
 export const hasLeader = (next: Draft): boolean =>
   next.role === "Leader" || next.now < promisedUntil(next) ||
-  next.now - next.leaderContactAt < next.config.electionTimeoutTicks
+  (next.vacancy === undefined && next.now - next.leaderContactAt < next.config.electionTimeoutTicks)
 
 /**
  * The time, in ticks after boot, until which this node must not vote, except in a leadership
- * transfer. Its previous process may have promised a leader not to vote until then
- * (reads/LeaderLease.ts), and read leases that it has granted as the leader rest on its own vote,
- * too (reads/ReadGrants.ts). 0 if this node is the only voter, because then no other node can be
+ * transfer. It has promised that to a leader, or its previous process may have
+ * (reads/LeaderLease.ts). Read leases that it has granted as the leader rest on its own vote, too
+ * (reads/ReadGrants.ts). The only voter need not wait after a boot, because no other node can be
  * the leader.
  */
 export const promisedUntil = (next: Draft): number => {
-  const { config, configuration } = next
-  if (Configurations.isAlone(configuration, config.id)) return 0
-  return Math.max(config.promisedTicks ?? config.electionTimeoutTicks, ReadGrants.endAt(next))
+  const { boundUntil, config, configuration } = next
+  if (Configurations.isAlone(configuration, config.id)) return boundUntil
+  const sinceBoot = config.promisedTicks ?? config.electionTimeoutTicks
+  return Math.max(boundUntil, sinceBoot, ReadGrants.endAt(next))
 }
 
 const abandonLeadership = (step: Step): void => {

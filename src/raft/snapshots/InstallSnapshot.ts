@@ -18,7 +18,7 @@ import type { Snapshot } from "./Snapshot.js"
 import * as Snapshots from "./Snapshot.js"
 
 export const chunk = (step: Step, from: NodeId, message: SnapshotChunk): void => {
-  StepDown.heardFromLeader(step, from)
+  StepDown.heardFromLeader(step, from, message.isWaived)
   const { next } = step
   const { bytes, offset, round, snapshot } = message
   if (holds(next, snapshot.id)) return answerHeld(step, from, snapshot, round)

@@ -11,6 +11,7 @@
 import * as EntryId from "../EntryId.js"
 import type { ChunkNotSent, NodeId } from "../Event.js"
 import type { SnapshotChunk, SnapshotProgress } from "../Message.js"
+import * as LeaderLease from "../reads/LeaderLease.js"
 import type { Progress, Stream } from "../replication/Progress.js"
 import * as Progresses from "../replication/Progress.js"
 import type { Draft, Step } from "../Step.js"
@@ -35,7 +36,8 @@ export const send = (step: Step, peer: NodeId, progress: Progress): Progress => 
     const { next: offset, snapshot }: Stream = stream
     const { config: { limits }, round, term } = step.next
     const lengthBytes = Math.min(limits.chunkBytes, snapshot.sizeBytes - offset)
-    step.actions.push({ _tag: "SendChunk", to: peer, term, round, snapshot, offset, lengthBytes })
+    const chunk = { term, round, snapshot, offset, lengthBytes }
+    step.actions.push({ _tag: "SendChunk", to: peer, ...LeaderLease.withWaiver(step.next, chunk) })
     stream = stream.isProbing
       ? { ...stream, isAwaiting: true }
       : { ...stream, next: offset + lengthBytes }

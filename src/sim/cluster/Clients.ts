@@ -260,6 +260,7 @@ export class Clients {
     // The node may not have applied commands on other keys. The answer must be right after them.
     const index = reads === "stale" ? replica.appliedIndex : known.index
     this.#world.marks.hit("direct read served")
+    if (reads !== "stale") host.leaseUsed()
     if (index > replica.appliedIndex) this.#world.marks.hit("direct read passed unapplied writes")
     this.#read(call, host, known, outcome, index)
     return true

@@ -266,6 +266,11 @@ export class Host {
     this.start()
   }
 
+  /** Tells the oracles of a direct read under a lease. */
+  leaseUsed(): void {
+    this.#oracles.leaseUsed(this.number)
+  }
+
   pause(): void {
     if (this.#nodeProcess === undefined || this.#isPaused) return
     this.#isPaused = true

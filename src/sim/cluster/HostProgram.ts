@@ -6,7 +6,7 @@ import { Effect, Layer } from "effect"
 import * as WriteAheadLog from "../../node/log/WriteAheadLog.js"
 import type { Node } from "../../node/Node.js"
 import * as NodeProgram from "../../node/NodeProgram.js"
-import * as ShellContract from "../../raft/ShellContract.js"
+import * as Assertions from "../../raft/Assertions.js"
 import type { NetworkError } from "../../service/Network.js"
 import * as StateMachine from "../../service/StateMachine.js"
 import { Storage } from "../../service/Storage.js"
@@ -70,7 +70,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   )
   const { heartbeatMillis, limits, requestTimeoutMillis } = scenario
   const ticks = new TickOracle(world, scenario.clocks[number]?.driftPartsPerMillion ?? 0)
-  const step = TailOracle.watch(world, ticks.watch(ShellContract.step))
+  const step = TailOracle.watch(world, ticks.watch(Assertions.step))
   return NodeProgram.layer({
     ...start,
     ...(scenario.sync === undefined ? {} : { sync: scenario.sync }),
@@ -80,6 +80,6 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     limits,
     rest,
     scrubMillis: scenario.audit?.scrubMillis,
-    step: new RetryOracle(world).watch(oracles.restores.watchSteps(step))
+    step: new RetryOracle(world).watch(oracles.watchSteps(number, step))
   }).pipe(Layer.provide(Layer.merge(ports, machine)))
 }

@@ -214,7 +214,7 @@ export class FaultInjector {
       case "Cut":
         return this.#cut(trouble.links)
       case "Reset":
-        this.#network.reset(trouble.links)
+        this.#network.reset(trouble.links, trouble.isRefused)
         return nothing
       case "Clog":
         this.#network.clog(trouble.links)

@@ -18,7 +18,9 @@ const CRASH_POINTS: Readonly<Record<CrashPoint, string>> = {
 
 export const describe = (kind: FaultKind): string => {
   if (kind._tag === "Cut") return `links cut: ${linksText(kind.links)}`
-  if (kind._tag === "Reset") return `connections lost: ${linksText(kind.links)}`
+  if (kind._tag === "Reset") {
+    return `connections lost${kind.isRefused ? " and refused" : ""}: ${linksText(kind.links)}`
+  }
   if (kind._tag === "Clog") return `links clogged: ${linksText(kind.links)}`
   if (kind._tag === "Echo") return `old messages arrive again: ${linksText(kind.links)}`
   const name = typeof kind.node === "string" ? `the ${kind.node}` : nodeId(kind.node)

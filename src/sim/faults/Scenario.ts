@@ -38,6 +38,8 @@ export interface NetworkConditions {
    * Undefined in replay files before version 4: then nodes are only notified of dead processes.
    */
   readonly silence?: Delay
+  /** Time from the loss of a connection to the refusal of the next one. Default never. */
+  readonly refusal?: Delay
 }
 
 /** How the disks behave. */
@@ -113,9 +115,10 @@ export type FaultKind =
   | { readonly _tag: "Cut"; readonly links: ReadonlyArray<Link> }
   /**
    * The connections on these links break, and messages in transit are lost. This happens once;
-   * nothing changes at the end of the fault.
+   * nothing changes at the end of the fault. With `isRefused`, the next attempt to connect is
+   * refused, as by a proxy.
    */
-  | { readonly _tag: "Reset"; readonly links: ReadonlyArray<Link> }
+  | { readonly _tag: "Reset"; readonly links: ReadonlyArray<Link>; readonly isRefused?: true }
   /** Messages on all links of one node are lost. */
   | {
     readonly _tag: "Isolate"
@@ -337,6 +340,8 @@ export interface Scenario {
   readonly loadUsers?: number
   /** Number of Redis clients (redis/RedisClients.ts). Without it, nodes run no Redis server. */
   readonly redisClients?: number
+  /** Whether a dead leader must be replaced at once (oracles/FailoverOracle.ts). */
+  readonly isFailoverTest?: true
   /** How the checks that nodes make of themselves are tried (cluster/Audit.ts). */
   readonly audit?: {
     readonly compareAtMicros: ReadonlyArray<number>

@@ -27,6 +27,7 @@ import type {
 } from "./Scenario.js"
 import * as SwarmAudits from "./SwarmAudits.js"
 import * as SwarmElections from "./SwarmElections.js"
+import * as SwarmFailovers from "./SwarmFailovers.js"
 import * as SwarmFaults from "./SwarmFaults.js"
 import * as SwarmLeaseHolders from "./SwarmLeaseHolders.js"
 import * as SwarmLeases from "./SwarmLeases.js"
@@ -55,6 +56,9 @@ export interface Overrides {
 }
 
 const OPERATIONS_LIMIT = 250
+
+/** Share of runs that only test failovers (SwarmFailovers.ts). The shares below are of the rest. */
+const FAILOVER_TESTS_PER_MILLE = 80
 
 /** Share of runs, of all kinds, whose clients read in the mode `local` (SwarmLocalReads.ts). */
 const LOCAL_READS_PER_MILLE = 240
@@ -111,9 +115,13 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
     nodes === undefined ? overrides : { ...overrides, nodes },
     application
   )
+  const hasOutsiders = application === clients || application === redis
+  const failovers = Dice.make(seed, "failovers")
+  const isFailoverTest = drawn.nodes >= SwarmFailovers.NODES_LEAST && !hasOutsiders &&
+    failovers.chance(FAILOVER_TESTS_PER_MILLE)
+  if (isFailoverTest) return withDriftBound(SwarmFailovers.tune(failovers, drawn, application))
   const localReads = Dice.make(seed, "follower reads")
   const readsLocally = localReads.chance(LOCAL_READS_PER_MILLE)
-  const hasOutsiders = application === clients || application === redis
   const isReadLeaseTest = readsLocally && !hasOutsiders &&
     drawn.nodes >= SwarmReadLeases.NODES_LEAST &&
     localReads.chance(READ_LEASE_TESTS_PER_MILLE)
@@ -147,20 +155,22 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
       SwarmMembers.tune(Dice.make(seed, "members"), drawn)
     )
   const varied = SwarmAudits.tune(Dice.make(seed, "audits"), vary(scenario, isLeaseTest))
-  const complete = hasOutsiders ? withOutsiders(application, varied) : varied
+  const complete = SwarmFailovers.allow(
+    failovers,
+    hasOutsiders ? withOutsiders(application, varied) : varied
+  )
   return readsLocally ? SwarmLocalReads.tune(localReads, complete, application) : complete
 }
 
 /** Adds what runs of every kind may have. A lease test gets only what does not disturb it. */
 const vary = (scenario: Scenario, isLeaseTest: boolean): Scenario => {
   const { seed } = scenario
-  const clockDriftPercent = drawDriftBound(seed, scenario.clocks)
-  const limits = { ...scenario.limits, clockDriftPercent }
+  const bounded = withDriftBound(scenario)
   const started = isLeaseTest
-    ? SwarmStarts.uniform({ ...scenario, limits })
+    ? SwarmStarts.uniform(bounded)
     : SwarmStarts.tune(
       Dice.make(seed, "starts"),
-      SwarmLeaseUsers.tune(Dice.make(seed, "lease users"), { ...scenario, limits })
+      SwarmLeaseUsers.tune(Dice.make(seed, "lease users"), bounded)
     )
   const restored = isLeaseTest ? started : SwarmRestores.tune(Dice.make(seed, "restores"), started)
   const moved = isLeaseTest ? restored : SwarmMoves.tune(Dice.make(seed, "moves"), restored)
@@ -169,6 +179,11 @@ const vary = (scenario: Scenario, isLeaseTest: boolean): Scenario => {
   const queued = withQueueUsers(Dice.make(seed, "queue users"), synced)
   return SwarmTails.tune(Dice.make(seed, "tails"), queued)
 }
+
+const withDriftBound = (scenario: Scenario): Scenario => ({
+  ...scenario,
+  limits: { ...scenario.limits, clockDriftPercent: drawDriftBound(scenario.seed, scenario.clocks) }
+})
 
 const withQueueUsers = (dice: Dice.Dice, scenario: Scenario): Scenario =>
   scenario.application === "types" && dice.chance(QUEUE_USERS_PER_MILLE)

@@ -102,6 +102,9 @@ const describeOperatorMessage = (message: PeerMessage.OperatorMessage): string =
 
 const countWrites = (count: number): string => `${count} ${count === 1 ? "write" : "writes"}`
 
+const describeWithWaiver = (message: PeerMessage.PeerMessage): string =>
+  describeMessage(message) + ("isWaived" in message ? "; waived" : "")
+
 export const describe = (payload: Uint8Array): string =>
-  PeerMessage.decode(payload)?.map(describeMessage).join(" | ") ??
+  PeerMessage.decode(payload)?.map(describeWithWaiver).join(" | ") ??
     "a payload that cannot be decoded"

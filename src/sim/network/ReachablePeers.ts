@@ -41,8 +41,9 @@ export const make = (): ReachablePeers => {
     },
     featureLevel: () => inForce,
     isKnown: (node) => peers.has(node) || senders.has(node),
-    tracking: ({ introduced, received, unreachable }) => ({
+    tracking: ({ introduced, received, refused, unreachable }) => ({
       introduced,
+      refused,
       received: (from, payload) => {
         senders.add(from)
         received(from, payload)

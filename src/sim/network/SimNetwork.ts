@@ -129,11 +129,26 @@ export class SimNetwork {
   }
 
   /** Breaks the connections on these links, and drops the messages in transit. */
-  reset(links: ReadonlyArray<Link>): void {
+  reset(links: ReadonlyArray<Link>, isRefused = false): void {
     for (const [from, to] of links) {
-      const link = this.#link(from, to)
-      this.#connections.reset(link, from, this.#delay(), this.#unreachable(from, to))
+      const notify = this.#unreachable(from, to)
+      this.#connections.reset(this.#link(from, to), from, this.#delay(), () => {
+        notify()
+        if (isRefused) this.#redial(from, to, () => true)
+      })
     }
+  }
+
+  /** `from` has lost its connection to `to`, and learns soon whether a new one is refused. */
+  #redial(from: number, to: number, isRefused: () => boolean): void {
+    const { refusal, tellsUnreachable } = this.#conditions
+    if (refusal === undefined || !tellsUnreachable) return
+    const endpoint = this.#sockets.endpointOf(from)
+    const micros = this.#world.chooser.delay("network", refusal.leastMicros, refusal.meanMicros)
+    this.#world.timeline.after(micros, from, "connection refused", () => {
+      if (this.#sockets.endpointOf(from) !== endpoint || !isRefused()) return
+      this.#sockets.arrive(from, ({ receiver }) => receiver.refused(nodeId(to)))
+    })
   }
 
   /** Notifies `from` after a timeout that its connection to `to` has become silent. */
@@ -254,8 +269,10 @@ export class SimNetwork {
     if (!this.#conditions.tellsUnreachable) return
     for (let peer = 0; peer < this.#nodes; peer++) {
       if (peer === node || this.isCut(node, peer)) continue
-      const notify = (): void =>
+      const notify = (): void => {
         this.#sockets.arrive(peer, ({ receiver }) => receiver.unreachable(nodeId(node)))
+        this.#redial(peer, node, () => this.#sockets.endpointOf(node) === undefined)
+      }
       const isSilent = isMachineDown && this.#conditions.silence !== undefined
       if (isSilent) this.#silence(peer, node)
       else this.#world.timeline.after(this.#delay(), peer, "connection lost", notify)

@@ -3,6 +3,7 @@
  * logs of their followers, and when they step down.
  */
 import * as Log from "../../raft/Log.js"
+import type * as Raft from "../../raft/Raft.js"
 import type { State } from "../../raft/State.js"
 import type { World } from "../engine/World.js"
 import { nodeId } from "../faults/Scenario.js"
@@ -108,6 +109,34 @@ export const checkConfirmed = (
       "but no majority of its voters has answered it"
   )
 }
+
+/**
+ * Returns a function that does what `step` does. It checks that a leader answers a follower's
+ * request for a read index without a round only if the two are a majority in one term.
+ */
+export const watchReadIndexes =
+  (world: World, step: typeof Raft.step): typeof Raft.step => (before, event) => {
+    const stepped = step(before, event)
+    if (event._tag !== "Receive" || event.message._tag !== "ReadIndexRequest") return stepped
+    const [{ config, configuration: { outgoing, voters }, term }, actions] = stepped
+    const { from, message: { id } } = event
+    const isGranted = actions.some((action) =>
+      action._tag === "Send" && action.message._tag === "ReadIndexGranted" &&
+      action.to === from && action.message.id === id
+    )
+    if (!isGranted) return stepped
+    world.marks.hit("read confirmed by its own question")
+    const witnesses = event.message.term === term ? [config.id, from] : [config.id]
+    const isMajorityOf = (set: ReadonlyArray<string>): boolean =>
+      set.length === 0 || 2 * set.filter((voter) => witnesses.includes(voter)).length > set.length
+    if (isMajorityOf(voters) && isMajorityOf(outgoing)) return stepped
+    world.violate(
+      "confirmed-by-majority",
+      `${config.id}, leader of term ${term}, confirms a read of ${from} without a round, ` +
+        `although only ${witnesses.join(" and ")} can be known to be in that term`
+    )
+    return stepped
+  }
 
 /** How long a leader may continue without responses from a majority, in election timeouts. */
 const SILENT_TIMEOUTS = 2

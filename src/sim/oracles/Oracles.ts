@@ -13,6 +13,7 @@ import type { Node } from "../../node/Node.js"
 import * as Entries from "../../raft/Entry.js"
 import type { Term } from "../../raft/EntryId.js"
 import * as Log from "../../raft/Log.js"
+import type * as Raft from "../../raft/Raft.js"
 import type { Role, State } from "../../raft/State.js"
 import type { Storage } from "../../service/Storage.js"
 import * as PeerMessage from "../../wire/PeerMessage.js"
@@ -21,12 +22,14 @@ import { nodeId } from "../faults/Scenario.js"
 import * as VerdictOracle from "../types/VerdictOracle.js"
 import * as BeliefOracle from "./BeliefOracle.js"
 import { DurableState, sameBytes } from "./DurableState.js"
+import { FailoverOracle } from "./FailoverOracle.js"
 import type { Applied } from "./History.js"
 import * as LeaderOracle from "./LeaderOracle.js"
 import { MemberOracle } from "./MemberOracle.js"
 import * as OrderOracle from "./OrderOracle.js"
 import { PromiseOracle } from "./PromiseOracle.js"
 import { ReadIdOracle } from "./ReadIdOracle.js"
+import { WaiverOracle } from "./reads/WaiverOracle.js"
 import type { Copy } from "./RestoreOracle.js"
 import { RestoreOracle } from "./RestoreOracle.js"
 import { SessionModel } from "./SessionModel.js"
@@ -81,6 +84,9 @@ export class Oracles {
   readonly restores: RestoreOracle
   readonly #transfers: TransferOracle
   readonly #readIds: ReadIdOracle
+  /** By node: that of its latest process. */
+  readonly #waivers: Array<WaiverOracle> = []
+  readonly #failovers: FailoverOracle
   readonly #committed: Array<Committed> = []
   readonly #sessions = new SessionModel()
   readonly #forwards = new StateMarks.Forwards()
@@ -106,6 +112,11 @@ export class Oracles {
     this.restores = new RestoreOracle(world, this.#durable)
     this.#transfers = new TransferOracle(world, this.#durable)
     this.#readIds = new ReadIdOracle(world)
+    this.#failovers = new FailoverOracle(world, () =>
+      this.#waivers.flatMap((waivers, node) => {
+        const state = this.stateOf(node)
+        return state === undefined ? [] : [{ state, freedOf: waivers.freedOf(state) }]
+      }))
     this.#promises = new PromiseOracle(world, this.#durable, this.#logs)
     this.#numbers = new Map(Array.from({ length: nodes }, (_, node) => [nodeId(node), node]))
   }
@@ -193,6 +204,18 @@ export class Oracles {
     return this.#storage.watch(node, { ...service, knownPeers }, onStep)
   }
 
+  /** Wraps the core of a new process of the node, so that the oracles see each of its steps. */
+  watchSteps(node: number, step: typeof Raft.step): typeof Raft.step {
+    const waivers = this.#waivers[node] = new WaiverOracle(this.#world)
+    return this.restores.watchSteps(waivers.watch(LeaderOracle.watchReadIndexes(this.#world, step)))
+  }
+
+  /** Called when a node has answered a read in the mode `lease` or `local` without its core. */
+  leaseUsed(node: number): void {
+    const state = this.stateOf(node)
+    if (state?.role === "Leader") this.#waivers[node]?.leaseUsed(state)
+  }
+
   /** Checks the state of a node. Called after an event that may have changed it. */
   observe(node: number): void {
     const watched = this.#watched[node]!
@@ -221,6 +244,7 @@ export class Oracles {
     this.#checkCommit(node, watched, state)
     this.snapshots.observe(node, before, state)
     this.#transfers.observe(node, before, state)
+    this.#failovers.observe()
     this.members.observe(node, before, state, this.#durableOf)
     this.#checkApplied(node, watched, state)
     if (StateMarks.differ(before, state)) this.#world.progressed()

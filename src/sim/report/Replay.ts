@@ -37,7 +37,7 @@ export const FORMAT = "raftcache replay"
  *   reads, the mode `local`, and the name of the application;
  * - 8: processes that support feature level 7, Redis clients, and the fault `Strand`;
  * - 9: processes that support feature level 8, and logs of which only the tail is in memory;
- * - 10: processes that support feature level 9.
+ * - 10: processes that support feature level 9, waivers, and refused connections.
  *
  * A file has the lowest version that covers its contents. A release rejects files with a newer
  * version than it supports, because it would ignore the additions.
@@ -48,6 +48,7 @@ const versionOf = (scenario: Scenario): number => {
   const { application, disk, faults, limits, network, operations, sync } = scenario
   const { leaseUsers = [], starts = [] } = scenario
   if (starts.flat().some(({ featureLevel }) => featureLevel > 8)) return 10
+  if (limits.leaseIdleTimeouts !== undefined || network.refusal !== undefined) return 10
   if (limits.tailBytes !== undefined || disk.logReads !== undefined) return 9
   if (starts.flat().some(({ featureLevel }) => featureLevel > 7)) return 9
   if (starts.flat().some(({ featureLevel }) => featureLevel > 6)) return 8

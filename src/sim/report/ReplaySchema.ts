@@ -39,7 +39,8 @@ const NetworkConditions = Schema.Struct({
   heldBack: Delay,
   isUnordered: Schema.Boolean,
   tellsUnreachable: Schema.Boolean,
-  silence: Schema.optionalWith(Delay, { exact: true })
+  silence: Schema.optionalWith(Delay, { exact: true }),
+  refusal: Schema.optionalWith(Delay, { exact: true })
 })
 
 const DiskConditions = Schema.Struct({
@@ -99,6 +100,7 @@ const Limits = Schema.Struct({
   uncommittedBytes: Positive,
   applyBytes: Positive,
   tailBytes: Schema.optionalWith(Count, { exact: true }),
+  leaseIdleTimeouts: Schema.optionalWith(Positive, { exact: true }),
   snapshotEntries: Positive,
   snapshotBytes: Positive,
   trailingEntries: Count,
@@ -117,7 +119,10 @@ const links = { links: Schema.Array(Schema.Tuple(Count, Count)) }
 
 const FaultKind = Schema.Union(
   Schema.TaggedStruct("Cut", links),
-  Schema.TaggedStruct("Reset", links),
+  Schema.TaggedStruct("Reset", {
+    ...links,
+    isRefused: Schema.optionalWith(Schema.Literal(true), { exact: true })
+  }),
   Schema.TaggedStruct("Isolate", {
     node: Target,
     direction: Schema.Literal("both", "in", "out")
@@ -254,6 +259,7 @@ export const Scenario = Schema.Struct({
   heartbeatMillis: Millis,
   requestTimeoutMillis: Millis,
   sync: Schema.optionalWith(Schema.Literal("everysec"), { exact: true }),
+  isFailoverTest: Schema.optionalWith(Schema.Literal(true), { exact: true }),
   limits: Limits,
   segmentLimitBytes: Positive,
   snapshotBlockBytes: Positive,

@@ -46,6 +46,8 @@ const conditions: ReadonlyArray<Edit> = [
   network({ isUnordered: false }),
   (scenario) => network({ delay: withoutMean(scenario.network.delay) })(scenario),
   (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, "silence") }),
+  (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, "refusal") }),
+  (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "leaseIdleTimeouts") }),
   disk({ stallPerMille: 0 }),
   (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, "read") }),
   (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, "logReads") }),

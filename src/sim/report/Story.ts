@@ -226,6 +226,11 @@ export const invariants: Readonly<Record<string, string>> = {
   "pipeline-order": "requests of one connection take effect in the order in which they were sent",
   "progress": "a leader's match index covers only entries that the follower holds",
   "promise-before-durable": "a node sends a vote or acknowledges an entry only after syncing it",
+  "promise-kept":
+    "a voter waits out its election timeout, unless its leader has waived and refused",
+  "waiver-is-harmless":
+    "a leader waives whole rounds, and only if no member is old or wants a lease",
+  "quick-failover": "a majority that is free to vote replaces a dead leader at once",
   "proposed-in-turn": "a leader appends the commands of each client session in sequence",
   "right-answers": "the state machine answers as its model does",
   "right-events": "the state machine reports the same events as its model",

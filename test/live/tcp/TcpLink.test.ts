@@ -131,6 +131,36 @@ describe("a node that dials a peer", () => {
       yield* next(n2)
     }))
 
+  it.scoped("dials again without a pause after a lasting connection, and reports a refusal", () =>
+    Effect.gen(function*() {
+      const { n1, n2 } = yield* dialling()
+      const connection = yield* next(n2)
+      accept(connection)
+      yield* Queue.take(n1.introduced)
+      yield* TestClock.adjust(BACK_OFF_MIN_MILLIS)
+      connection.socket.destroy()
+      const again = yield* next(n2)
+      assert.strictEqual(yield* Queue.size(n1.refused), 0)
+      again.socket.end()
+      assert.strictEqual(yield* Queue.take(n1.refused), "n2")
+    }))
+
+  it.scoped("reports no refusal until the peer's own connection has ended, too", () =>
+    Effect.gen(function*() {
+      const { n1, n2, port } = yield* dialling({ pingMillis: 60_000 })
+      const first = yield* next(n2)
+      const incoming = yield* RawPeer.dial(port)
+      yield* RawPeer.introduce(incoming, Handshake.hello(RawPeer.identity("n2"), "n1"))
+      first.socket.end()
+      const second = yield* next(n2)
+      assert.strictEqual(yield* Queue.size(n1.refused), 0)
+      incoming.socket.end()
+      yield* incoming.closed
+      second.socket.end()
+      yield* next(n2)
+      assert.strictEqual(yield* Queue.take(n1.refused), "n2")
+    }))
+
   it.scopedLive("disconnects from another node, or a node of another cluster", () =>
     Effect.gen(function*() {
       const { n2 } = yield* dialling()

@@ -1,4 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
+import type { Configuration } from "../../../src/raft/Configuration.js"
 import type { State } from "../../../src/raft/State.js"
 import {
   accepted,
@@ -16,6 +17,7 @@ import {
   id,
   leader,
   leaderKnown,
+  members,
   node,
   noop,
   notLeader,
@@ -211,10 +213,29 @@ describe("a follower's read", () => {
     equal(actionsOf(state, applied(1)), [readable(7, 1)])
   })
 
-  it("is confirmed by the leader like the leader's own reads", () => {
-    const [state, actions] = run(leader(), receive("n2", readIndexRequest(1, 4)))
-    equal(actions, sendAll(heartbeat(1, 1, 1)))
-    equal(actionsOf(state, receive("n3", heartbeatResponse(1, 1, 1))), [
+  const FIVE = { voters: ["n1", "n2", "n3", "n4", "n5"] }
+
+  it("is confirmed at once if that follower and the leader are a majority", () => {
+    equal(actionsOf(leader(), receive("n2", readIndexRequest(1, 4))), [
+      send("n2", readIndexGranted(1, 4, 1))
+    ])
+  })
+
+  it.each<[string, Partial<Configuration>]>([
+    ["there are five voters", FIVE],
+    ["it is a learner", { voters: ["n1", "n3", "n4"], learners: ["n2"] }],
+    ["it is not among the outgoing voters", { outgoing: ["n1", "n3", "n4"] }],
+    ["the leader is no voter", { voters: ["n2", "n3", "n4"] }]
+  ])("waits for a round if %s", (_, change) => {
+    const start = leader(FIVE)
+    const configuration = members(9, ["n1", "n2", "n3"], change)
+    const [state] = run({ ...start, configuration }, receive("n2", readIndexRequest(1, 4)))
+    equal([state.reads.length, state.round], [1, 1])
+  })
+
+  it("is otherwise confirmed by the leader like the leader's own reads", () => {
+    const answers = ["n3", "n4"].map((voter) => receive(voter, heartbeatResponse(1, 1, 1)))
+    equal(actionsOf(leader(FIVE), receive("n2", readIndexRequest(1, 4)), ...answers), [
       send("n2", readIndexGranted(1, 4, 1))
     ])
   })
@@ -226,7 +247,7 @@ describe("a follower's read", () => {
   })
 
   it("is refused by a leader that steps down before a majority has responded", () => {
-    const start = run(leader(), receive("n2", readIndexRequest(1, 4)))[0]
+    const start = run(leader(FIVE), receive("n2", readIndexRequest(1, 4)))[0]
     equal(actionsOf(start, receive("n3", append(2, id(0, 0)))), [
       persist(3, { hardState: hardState(2) }),
       send("n2", readIndexRefused(2, 4)),

@@ -33,6 +33,8 @@ export interface Transition {
   readonly machine: Machine
   /** The messages that the machine has sent, and the ends of the writes that it has begun. */
   readonly caused: ReadonlyArray<Input>
+  /** The reads that it has answered, and at which index. */
+  readonly served: ReadonlyArray<readonly [ref: number, index: number]>
 }
 
 /** All machines and inputs of one search. */
@@ -72,6 +74,7 @@ export class Machines {
       writes = writes.filter(({ seq }) => seq > first.seq)
     }
     const caused: Array<Input> = []
+    const served: Array<readonly [number, number]> = []
     const events = [first]
     for (const event of events) {
       const [next, actions] = Raft.step(state, event)
@@ -85,10 +88,12 @@ export class Machines {
           caused.push(this.input(id, { _tag: "Persisted", seq: action.seq }))
         } else if (action._tag === "Apply") {
           events.push({ _tag: "Applied", index: state.applying })
+        } else if (action._tag === "Reply" && action.outcome._tag === "Readable") {
+          served.push([action.ref, action.outcome.index])
         }
       }
     }
-    return { machine: this.#machine(state, disk, writes), caused }
+    return { machine: this.#machine(state, disk, writes), caused, served }
   }
 
   /** The JSON of a log lacks its entries, but they follow from the disk and the writes. */

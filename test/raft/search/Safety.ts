@@ -7,7 +7,7 @@ import * as ReadLease from "../../../src/raft/reads/ReadLease.js"
 import type { State } from "../../../src/raft/State.js"
 import { defined, insist } from "../Insist.js"
 import { isMajority } from "../Oracles.js"
-import type { Machine } from "./Machine.js"
+import type { Machine, Transition } from "./Machine.js"
 
 /** What the checks must remember of a schedule. */
 export interface History {
@@ -15,6 +15,8 @@ export interface History {
   readonly leaders: ReadonlyArray<NodeId | undefined>
   /** The terms of the committed entries. A term has one leader, so they identify the entries. */
   readonly committed: ReadonlyArray<Term>
+  /** By open read: the number of entries that were committed when it began. */
+  readonly reads: Readonly<Record<number, number>>
 }
 
 export const isQuorum = ({ outgoing, voters }: Configuration, ids: ReadonlyArray<NodeId>) =>
@@ -53,6 +55,18 @@ export const record = (
   return history
 }
 
+/** A read sees what was committed before it began. */
+export const recordReads = (history: History, event: Event, { served }: Transition): History => {
+  if (event._tag !== "Read" && served.length === 0) return history
+  const reads = { ...history.reads }
+  if (event._tag === "Read") reads[event.ref] = history.committed.length
+  for (const [ref, index] of served) {
+    insist(index >= defined(reads[ref], "a read is answered twice"), "a read is recent")
+    delete reads[ref]
+  }
+  return { ...history, reads }
+}
+
 /** A node that would answer a read by itself has all committed entries, and no rival can win. */
 export const checkLeases = (
   { committed, leaders }: History,
@@ -79,4 +93,8 @@ const RIVAL: Event = {
 
 /** Asks the core itself, so that the check does not repeat the rule that it checks. */
 const wouldVote = (machine: Machine): boolean =>
-  machine.wouldVote ??= Raft.step(machine.state, RIVAL)[0].vote === "rival"
+  machine.wouldVote ??= Raft.step(afterRefusal(machine.state), RIVAL)[0].vote === "rival"
+
+/** A leader may refuse a connection at any time. */
+const afterRefusal = (state: State): State =>
+  Raft.step(state, { _tag: "PeerRefused", peer: state.leader ?? "rival" })[0]

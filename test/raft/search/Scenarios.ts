@@ -1,6 +1,6 @@
 /** The situations that are searched. Without a departure, n1 becomes the leader at tick 10. */
 import type { Event, NodeId } from "../../../src/raft/Event.js"
-import { change, heartbeatResponse, propose, receive, transfer } from "../Fixtures.js"
+import { change, heartbeatResponse, propose, read, receive, transfer } from "../Fixtures.js"
 import type { Scenario } from "./Search.js"
 
 const THREE = ["n1", "n2", "n3"]
@@ -13,6 +13,17 @@ const asking = (
 (now) => [
   ...readers.map((id) => [id, { _tag: "WantReadLease", isWanted: true }] as const),
   ...events[now] === undefined ? [] : [["n1", events[now]] as const]
+]
+
+/** Adds a linearizable read at `reader` in each tick of a period. */
+const reading = (
+  reader: NodeId,
+  [first, last]: readonly [number, number],
+  requests: Scenario["requests"]
+): Scenario["requests"] =>
+(now) => [
+  ...requests(now),
+  ...now >= first && now <= last ? [[reader, read(100 + now)] as const] : []
 ]
 
 export const scenarios = {
@@ -68,5 +79,42 @@ export const scenarios = {
     voters: THREE,
     window: [14, 16],
     requests: asking({ 15: change(1, { remove: ["n1"] }) }, ["n3"])
+  },
+  // With waivers, n1 binds its followers until tick 14, so they are free from tick 24 on.
+  "a follower reads while the leader waives": {
+    voters: THREE,
+    waives: true,
+    window: [25, 26],
+    requests: reading("n3", [25, 28], asking({ 25: propose(1) }))
+  },
+  "one of five reads while the leader waives": {
+    voters: [...THREE, "n4", "n5"],
+    waives: true,
+    window: [26, 26],
+    requests: reading("n3", [27, 27], asking({}))
+  },
+  "a follower reads while the voters change": {
+    voters: THREE,
+    waives: true,
+    window: [25, 25],
+    requests: reading("n3", [25, 27], asking({ 25: change(1, { remove: ["n3"] }) }))
+  },
+  "a lease read ends a waiver": {
+    voters: THREE,
+    waives: true,
+    window: [25, 27],
+    requests: asking({ 26: { _tag: "Read", ref: 1, mode: "lease" }, 27: propose(2) })
+  },
+  "a read lease ends a waiver": {
+    voters: THREE,
+    waives: true,
+    window: [25, 26],
+    requests: (now) => asking({ 27: propose(1) }, now < 25 ? [] : ["n3"])(now)
+  },
+  "a waiver follows a lease": {
+    voters: THREE,
+    waives: true,
+    window: [14, 17],
+    requests: asking({})
   }
 } satisfies Record<string, Scenario>

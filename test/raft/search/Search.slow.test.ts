@@ -22,7 +22,9 @@ const SHORT: ReadonlyArray<string> = [
   "the first election",
   "a third voter joins",
   "writes with a read lease",
-  "a transfer with a read lease"
+  "a transfer with a read lease",
+  "a follower reads while the leader waives",
+  "a lease read ends a waiver"
 ] satisfies ReadonlyArray<keyof typeof scenarios>
 
 const searched = Object.entries(scenarios).filter(([name]) =>
@@ -65,6 +67,9 @@ const bugs: ReadonlyArray<readonly [Mutant, keyof typeof scenarios, number, stri
   [pausedHolder, "writes with a read lease", 1, "a node with a lease has every committed entry"],
   [byId("M08"), "a third voter joins", 1, "no write is committed after the faults"],
   [byId("L05"), "a transfer", 1, "during a lease"],
+  [byId("W11"), "one of five reads while the leader waives", 1, "a read is recent"],
+  [byId("W16"), "a lease read ends a waiver", 1, "no majority is free to vote during a lease"],
+  [byId("W20"), "a waiver follows a lease", 1, "no majority is free to vote during a lease"],
   [byId("L14"), "writes", 2, "no majority is free to vote during a lease"]
 ]
 

@@ -24,6 +24,8 @@ export interface Scenario {
   readonly spares?: ReadonlyArray<NodeId>
   /** The first and the last tick with departures. The ticks before them prepare the cluster. */
   readonly window: readonly [first: number, last: number]
+  /** Whether leaders waive, and connections may be refused. */
+  readonly waives?: true
   /** What the nodes are asked to do in a tick. */
   readonly requests: (now: number) => ReadonlyArray<readonly [NodeId, Event]>
 }
@@ -75,7 +77,7 @@ export class Search {
   }
 
   #first(): World {
-    const { spares = [], voters } = this.#scenario
+    const { spares = [], voters, waives } = this.#scenario
     const ids = [...voters, ...spares]
     const first = { ...Configurations.bootstrap(voters), featureLevel: FeatureLevel.NEWEST }
     const machines = ids.map((id) =>
@@ -86,13 +88,13 @@ export class Search {
           electionTimeoutTicks: ELECTION_TICKS,
           heartbeatTicks: 2,
           seed: SEED,
-          limits: States.defaultLimits
+          limits: { ...States.defaultLimits, ...waives && { leaseIdleTimeouts: 1 } }
         },
         States.nothing,
         ids
       )
     )
-    const history = { leaders: [], committed: [] }
+    const history = { leaders: [], committed: [], reads: {} }
     return { now: 0, machines, queue: [], late: [], faults: [], history, story: [] }
   }
 

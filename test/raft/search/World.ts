@@ -37,7 +37,8 @@ export const keyOf = ({ faults, history, late, machines, now }: World): string =
     late.map(({ at, input }) => `${at}:${input.number}`),
     faults.map(({ name, until }) => `${until}:${name}`).sort(),
     history.leaders,
-    history.committed
+    history.committed,
+    Object.entries(history.reads)
   ].join("/")
 
 /** Begins the next tick, in which these inputs arrive after those that have waited for it. */
@@ -74,10 +75,12 @@ export const proceed = (all: Machines, world: World): World => {
   const place = placeOf(world, input.to)
   const before = world.machines[place]
   if (fault !== undefined || before === undefined) return drop(world)
-  const { caused, machine } = all.step(before, input)
+  const transition = all.step(before, input)
+  const { caused, machine } = transition
   const machines = world.machines.slice()
   machines[place] = machine
-  const history = Safety.record(world.history, machines, before.state, machine.state)
+  const withReads = Safety.recordReads(world.history, input.event, transition)
+  const history = Safety.record(withReads, machines, before.state, machine.state)
   Safety.checkLeases(history, machines)
   const { faults, late, now, story } = world
   return { now, machines, queue: world.queue.slice(1).concat(caused), late, faults, history, story }
@@ -114,11 +117,20 @@ export function* departures(all: Machines, world: World, end: number): Generator
   })
   const fault = (name: string, fate: Fault["fate"], until = end, next = world): World =>
     told(name, { ...next, faults: [...faults, { name, until, fate }] })
-  const cut = (name: string, isCut: (from: NodeId, to: NodeId) => boolean): World =>
-    fault(
-      name,
-      ({ event, to }) => event._tag === "Receive" && isCut(event.from, to) ? "Lost" : undefined
+  /** Where leaders waive, a node that cannot reach its leader may also be refused. */
+  function* cut(name: string, isCut: (from: NodeId, to: NodeId) => boolean): Generator<World> {
+    const fate: Fault["fate"] = ({ event, to }) =>
+      event._tag === "Receive" && isCut(event.from, to) ? "Lost" : undefined
+    yield fault(name, fate)
+    const refusals = machines.flatMap(({ state: { config: { id, limits }, leader } }) =>
+      limits.leaseIdleTimeouts !== undefined && leader !== undefined && leader !== id &&
+        isCut(id, leader)
+        ? [all.input(id, { _tag: "PeerRefused", peer: leader })]
+        : []
     )
+    if (refusals.length === 0) return
+    yield fault(`${name}, with refusals`, fate, end, { ...world, queue: [...queue, ...refusals] })
+  }
 
   yield told(`${to} restarts`, restart(all, world, to))
   if (event._tag === "Receive") {
@@ -129,12 +141,12 @@ export function* departures(all: Machines, world: World, end: number): Generator
     }
     const late = [...world.late, { at: now + timeout, input }]
     yield told(`it arrives again after ${timeout}`, { ...world, late })
-    yield cut(`${from} cannot reach ${to}`, (one, other) => one === from && other === to)
-    yield cut(`${from} can reach nobody`, (sender) => sender === from)
-    for (const id of [from, to]) yield cut(`${id} is cut off`, (...ends) => ends.includes(id))
+    yield* cut(`${from} cannot reach ${to}`, (one, other) => one === from && other === to)
+    yield* cut(`${from} can reach nobody`, (sender) => sender === from)
+    for (const id of [from, to]) yield* cut(`${id} is cut off`, (...ends) => ends.includes(id))
     if (machines.length > 3) {
       const isInside = (id: NodeId): boolean => id === from || id === to
-      yield cut(`${from} and ${to} are cut off`, (one, other) => isInside(one) !== isInside(other))
+      yield* cut(`${from} and ${to} are cut off`, (one, other) => isInside(one) !== isInside(other))
     }
     yield fault(
       `messages to ${to} pile up`,
@@ -161,13 +173,16 @@ export function* departures(all: Machines, world: World, end: number): Generator
       now + timeout,
       { ...world, queue: [heldUp, ...queue] }
     )
-    const { leader } = machines[placeOf(world, to)]!.state
+    const { config: { limits }, leader } = machines[placeOf(world, to)]!.state
     if (leader !== undefined && leader !== to) {
       const unreachable = all.input(to, { _tag: "PeerUnreachable", peer: leader })
       yield told("its connection to the leader breaks", {
         ...world,
         queue: [unreachable, ...queue]
       })
+      if (limits.leaseIdleTimeouts === undefined) return
+      const refused = all.input(to, { _tag: "PeerRefused", peer: leader })
+      yield told("the leader refuses it", { ...world, queue: [refused, ...queue] })
     }
   }
 }

@@ -57,6 +57,7 @@ class Stage {
       pauses: 0,
       clock: new SimClock(this.world.timeline, node, { skewMillis: 0, driftPartsPerMillion: 0 }),
       replica: this.replica,
+      leaseUsed: () => {},
       node: this.#node(node, answersAtOnce)
     }))
     this.clients = new Clients(

@@ -137,6 +137,7 @@ class Bench {
       received: (from: string, payload: Uint8Array) =>
         void received.push([from, payload[0]!, this.world.nowMicros]),
       introduced: () => {},
+      refused: () => {},
       unreachable: (peer: string) => void unreachable.push([peer, this.world.nowMicros])
     }
     Effect.runSync(Scope.extend(run(receiver, self), scope))
@@ -199,6 +200,7 @@ describe("the simulated network", () => {
     const receiver = {
       received: (_: string, payload: Uint8Array) => void payloads.push(payload),
       introduced: () => {},
+      refused: () => {},
       unreachable: () => {}
     }
     Effect.runSync(Scope.extend(run(receiver, self), Effect.runSync(Scope.make())))

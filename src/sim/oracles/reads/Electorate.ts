@@ -13,9 +13,14 @@ import type { State } from "../../../raft/State.js"
 
 const CANDIDATE = "candidate"
 
-/** Whether the node would vote for a candidate with its own log, `ticks` after its last tick. */
+/**
+ * Whether the node would vote for a candidate with its own log, `ticks` after its last tick. Its
+ * leader refuses a connection first, because that may happen at any time.
+ */
 export const isFree = (state: State, ticks: number): boolean => {
-  const [{ vote }] = Raft.step({ ...state, now: state.now + ticks }, {
+  const later = { ...state, now: state.now + ticks }
+  const [refused] = Raft.step(later, { _tag: "PeerRefused", peer: state.leader ?? CANDIDATE })
+  const [{ vote }] = Raft.step(refused, {
     _tag: "Receive",
     from: CANDIDATE,
     message: { _tag: "VoteRequest", term: state.term + 1, last: Log.lastId(state.log) }

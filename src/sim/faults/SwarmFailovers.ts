@@ -1,0 +1,151 @@
+/**
+ * Generates runs in which leaders waive the promise of their followers, and in which connections
+ * are refused, by dead processes and by living ones (raft/election/Vacancy.ts).
+ */
+import * as FeatureLevel from "../../raft/FeatureLevel.js"
+import { requestOf } from "../Application.js"
+import type { Application, Request } from "../Application.js"
+import type { Dice } from "../engine/Dice.js"
+import type { Fault, FaultKind, Operation, Scenario } from "./Scenario.js"
+import { between, range } from "./SwarmFamily.js"
+import * as SwarmLeases from "./SwarmLeases.js"
+
+export const NODES_LEAST = 3
+
+/** Share of the runs of all kinds in which leaders waive. */
+const WAIVERS_PER_MILLE = 800
+
+/** Lets the leaders of any run waive, and lets its connections be refused. */
+export const allow = (dice: Dice, scenario: Scenario): Scenario => {
+  const { delay } = scenario.network
+  const refusal = dice.oneOf([delay, { ...delay, meanMicros: 20_000 }])
+  const faults = scenario.faults.map((fault): Fault =>
+    fault.trouble._tag === "Reset" && dice.chance(500)
+      ? { ...fault, trouble: { ...fault.trouble, isRefused: true } }
+      : fault
+  )
+  const limits = dice.chance(WAIVERS_PER_MILLE)
+    ? { ...scenario.limits, leaseIdleTimeouts: dice.oneOf([1, 3, 30]) }
+    : scenario.limits
+  return { ...scenario, network: { ...scenario.network, refusal }, faults, limits }
+}
+
+const TIMEOUT_MILLIS = 500
+const TIMEOUT_MICROS = 1_000 * TIMEOUT_MILLIS
+const PROBES = 4
+
+/** The length of a probe in election timeouts, including the time to recover from it. */
+const PROBE_TIMEOUTS = 7
+
+/** Share of the runs in which node 0 has a version that sends no waivers. */
+const OLD_VERSION_PER_MILLE = 150
+
+/** One test. Its times are in election timeouts since its beginning. */
+interface Probe {
+  readonly dice: Dice
+  readonly leader: number
+  /** In a random order. */
+  readonly followers: ReadonlyArray<number>
+  readonly fault: (at: number, length: number, trouble: FaultKind) => void
+  /** Sends requests at even distances. */
+  readonly send: (what: Sent, node: number, at: number, length: number, count: number) => void
+}
+
+type Sent = "write" | "linearizable" | "lease" | "local"
+
+/** Turns the run into a series of failover tests without other faults. */
+export const tune = (dice: Dice, drawn: Scenario, application: Application): Scenario => {
+  const faults: Array<Fault> = []
+  const operations: Array<Operation> = []
+  const hasOld = dice.chance(OLD_VERSION_PER_MILLE)
+  for (const number of range(PROBES)) {
+    const micros = (at: number): number =>
+      Math.floor((5 + number * PROBE_TIMEOUTS + at) * TIMEOUT_MICROS)
+    const leader = hasOld ? 0 : dice.below(drawn.nodes)
+    const probe: Probe = {
+      dice,
+      leader,
+      followers: dice.shuffle(range(drawn.nodes).filter((node) => node !== leader)),
+      fault: (at, length, trouble) => {
+        const forMicros = Math.max(1, micros(at + length) - micros(at))
+        faults.push({ atMicros: micros(at), forMicros, trouble })
+      },
+      send: (what, node, at, length, count) => {
+        for (const step of range(count)) {
+          const id = 1 + operations.length
+          const kind: Request["kind"] = what === "write" ? "write" : "read"
+          const request = requestOf(application, kind, id, () => dice.below)
+          const atMicros = micros(at + step * length / count)
+          const own = { id, client: id, atMicros, node, request, patienceMicros: TIMEOUT_MICROS }
+          const isLeased = request.kind === "read" && (what === "lease" || what === "local")
+          operations.push(isLeased ? { ...own, reads: what, isDirect: true } : own)
+        }
+      }
+    }
+    probe.fault(-2.5, 0, { _tag: "Transfer", node: "leader", to: leader })
+    if (dice.chance(400)) changeReadMode(probe)
+    dice.oneOf([killed, killed, killed, refused, refusedAndCutOff])(probe)
+  }
+  const quiet = SwarmLeases.quiet(dice, drawn)
+  const refusal = { leastMicros: 2_000, meanMicros: dice.oneOf([0, 500, 10_000]) }
+  const byTime = (one: Fault | Operation, other: Fault | Operation) => one.atMicros - other.atMicros
+  return {
+    ...quiet,
+    isFailoverTest: true,
+    granularityMicros: 1,
+    windowMicros: 0,
+    electionTimeoutMillis: TIMEOUT_MILLIS,
+    heartbeatMillis: 50,
+    limits: { ...quiet.limits, leaseIdleTimeouts: 1 },
+    network: { ...quiet.network, duplicatePerMille: 0, tellsUnreachable: true, refusal },
+    starts: range(drawn.nodes).map((node) => [{
+      featureLevel: hasOld && node === 0 ? FeatureLevel.WAIVERS - 1 : FeatureLevel.NEWEST,
+      electionTimeoutMillis: TIMEOUT_MILLIS
+    }]),
+    safetyMicros: (3 + PROBES * PROBE_TIMEOUTS) * TIMEOUT_MICROS,
+    faults: faults.sort(byTime),
+    operations: operations.sort(byTime)
+  }
+}
+
+/** Reads under a lease begin while the leader waives. They end before the fault, or go on. */
+const changeReadMode = ({ dice, followers, leader, send }: Probe): void => {
+  const [mode, node] = dice.oneOf<[Sent, number]>([
+    ["lease", leader],
+    ["local", leader],
+    ["local", followers[0]!]
+  ])
+  send(mode, node, -dice.between(1, 200) / 100, dice.oneOf([0.1, 1, 2.5]), 12)
+}
+
+/** The leader dies, perhaps while some followers lack its last entries. */
+const killed = ({ dice, fault, followers, leader, send }: Probe): void => {
+  const lagging = followers.slice(0, dice.below(followers.length))
+  if (lagging.length > 0) fault(-0.06, 0.055, { _tag: "Cut", links: between([leader], lagging) })
+  send("write", leader, -0.05, 0.03, 2)
+  fault(0, 1.5, { _tag: "Kill", node: leader, while: "any" })
+  send("write", followers[0]!, 0, 0.5, 4)
+}
+
+/** Some followers lose their connections to a leader that lives. New ones may be refused. */
+const refused = ({ dice, fault, followers, leader, send }: Probe): void => {
+  const links = between(followers.slice(0, dice.between(1, followers.length)), [leader])
+  fault(0, 0, { _tag: "Reset", links, ...dice.chance(700) ? { isRefused: true } : {} })
+  // Only the refusal of its leader may free a follower.
+  fault(0, 0, {
+    _tag: "Reset",
+    links: between(followers.slice(1), [followers[0]!]),
+    isRefused: true
+  })
+  send("write", followers[0]!, 0, 0.5, 4)
+}
+
+/** A majority takes the leader for dead, while it still answers reads with the other nodes. */
+const refusedAndCutOff = ({ fault, followers, leader, send }: Probe): void => {
+  const majority = followers.slice(-1 - ((1 + followers.length) >> 1))
+  const side = [leader, ...followers.filter((node) => !majority.includes(node))]
+  fault(0, 2, { _tag: "Cut", links: [...between(side, majority), ...between(majority, side)] })
+  fault(0, 0, { _tag: "Reset", links: between(majority, [leader]), isRefused: true })
+  send("write", majority[0]!, 0.02, 0.8, 8)
+  send("linearizable", side.at(-1)!, 0.05, 0.8, 8)
+}
