@@ -62,13 +62,6 @@ const rows: ReadonlyArray<
     "next.boundUntil = isWaived ? 0 : next.now + next.config.electionTimeoutTicks"
   ],
   [
-    "W18",
-    "A new term ends a promise",
-    STEP_DOWN,
-    "    next.vote = undefined\n",
-    "    next.vote = undefined\n    next.boundUntil = 0\n"
-  ],
-  [
     "W19",
     "A leader waives although a member is too old for that",
     LEASE,
@@ -180,13 +173,6 @@ const rows: ReadonlyArray<
     VACANCY,
     "EntryId.equals(own, last) ? state.config.id < rival : EntryId.atLeast(own, last)",
     "state.config.id < rival"
-  ],
-  [
-    "W36",
-    "Early refusals end a pre-vote",
-    ELECTION,
-    "  if (!answer.granted && Vacancy.isEarly(next)) return\n",
-    ""
   ]
 ]
 

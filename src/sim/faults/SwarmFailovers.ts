@@ -118,11 +118,12 @@ const changeReadMode = ({ dice, followers, leader, send }: Probe): void => {
   send(mode, node, -dice.between(1, 200) / 100, dice.oneOf([0.1, 1, 2.5]), 12)
 }
 
-/** The leader dies, perhaps while some followers lack its last entries. */
+/** The leader dies, perhaps while followers lack its last entries, or one has just started. */
 const killed = ({ dice, fault, followers, leader, send }: Probe): void => {
   const lagging = followers.slice(0, dice.below(followers.length))
   if (lagging.length > 0) fault(-0.06, 0.055, { _tag: "Cut", links: between([leader], lagging) })
   send("write", leader, -0.05, 0.03, 2)
+  if (dice.chance(200)) fault(-0.5, 0, { _tag: "Kill", node: followers.at(-1)!, while: "any" })
   fault(0, 1.5, { _tag: "Kill", node: leader, while: "any" })
   send("write", followers[0]!, 0, 0.5, 4)
 }

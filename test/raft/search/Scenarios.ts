@@ -1,6 +1,14 @@
 /** The situations that are searched. Without a departure, n1 becomes the leader at tick 10. */
 import type { Event, NodeId } from "../../../src/raft/Event.js"
-import { change, heartbeatResponse, propose, read, receive, transfer } from "../Fixtures.js"
+import {
+  change,
+  heartbeatResponse,
+  propose,
+  read,
+  receive,
+  refused,
+  transfer
+} from "../Fixtures.js"
 import type { Scenario } from "./Search.js"
 
 const THREE = ["n1", "n2", "n3"]
@@ -110,6 +118,16 @@ export const scenarios = {
     waives: true,
     window: [25, 26],
     requests: (now) => asking({ 27: propose(1) }, now < 25 ? [] : ["n3"])(now)
+  },
+  "refused followers learn of a later term during a lease": {
+    voters: THREE,
+    waives: true,
+    window: [14, 14],
+    requests: (now) =>
+      now !== 15 ? [] : ([["n2", "n3"], ["n3", "n2"]] as const).flatMap(([id, other]) => [
+        [id, refused("n1")] as const,
+        [id, receive(other, heartbeatResponse(2, 0, 0))] as const
+      ])
   },
   "a waiver follows a lease": {
     voters: THREE,
