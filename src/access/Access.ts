@@ -73,6 +73,8 @@ export interface Fetch {
   readonly purpose: "Lookup" | "Use" | "Peek"
   /** A lease, by its name in the log, of which `Fetched.isHeld` tells. */
   readonly lease?: { readonly name: string; readonly token: number } | undefined
+  /** Asks also for the keys of the tags that the values of loading caches have. */
+  readonly withTags?: boolean | undefined
 }
 
 export interface Found {
@@ -89,6 +91,13 @@ export interface Fetched {
   readonly timeMillis: number
   /** True if no lease was named. */
   readonly isHeld: boolean
+  /** For `Fetch.withTags`, as of the same moment. Any of them may be left out. */
+  readonly tags?: ReadonlyArray<FoundTag> | undefined
+}
+
+export interface FoundTag {
+  readonly key: Key
+  readonly found: Found | undefined
 }
 
 /** A page of the keys that begin with `prefix`. The first cursor is 0. Cursors fit any node. */

@@ -7,6 +7,7 @@ import type { Steps } from "../base/Steps.js"
 import { keyAt } from "../kv/commands/DataCommand.js"
 import { indexesOf, namesAllKeys } from "../kv/commands/KeyPositions.js"
 import * as CommandTable from "../kv/CommandTable.js"
+import type { Key } from "../kv/Key.js"
 import type { Listener } from "../kv/store/Events.js"
 import { isOn } from "../kv/store/MessageHistory.js"
 import type { Store } from "../kv/store/Store.js"
@@ -32,10 +33,15 @@ const write = (node: Source, store: Store): Access["write"] => (command, answer,
   )
 }
 
-const resultOf = (node: Source, store: Store, query: Query): Results[Query["_tag"]] => {
+const resultOf = (
+  node: Source,
+  store: Store,
+  query: Query,
+  tags: ReadonlyArray<Key> | undefined
+): Results[Query["_tag"]] => {
   switch (query._tag) {
     case "Fetch":
-      return Queries.fetch(store, query)
+      return Queries.fetch(store, query, tags)
     case "Scan":
       return Queries.scan(store, query)
     case "Holders":
@@ -46,8 +52,12 @@ const resultOf = (node: Source, store: Store, query: Query): Results[Query["_tag
 }
 
 const read = (node: Source, store: Store): Access["read"] => (query, freshness, answer) => {
-  const keys = query._tag === "Fetch" ? query.keys : undefined
-  const look = () => resultOf(node, store, query)
+  const named = query._tag === "Fetch" ? query.keys : undefined
+  const tags = query._tag === "Fetch" && query.withTags
+    ? Queries.tagsOf(store, query.keys)
+    : undefined
+  const keys = tags === undefined ? named : named!.concat(tags)
+  const look = () => resultOf(node, store, query, tags)
   StoreReads.read(node, store.overdue, look, freshness, keys, (outcome) => {
     if (query._tag === "Fetch" && outcome._tag === "Answered") {
       Queries.count(store, query, outcome.result as Fetched)

@@ -1,8 +1,9 @@
 /** Answers the queries of Access.ts from a store, once the node has granted the read. */
-import type * as Key from "../kv/Key.js"
+import * as Key from "../kv/Key.js"
 import type { Store } from "../kv/store/Store.js"
 import { isString, typeOf } from "../kv/types/Types.js"
 import type { Fetch, Fetched, Found, Scan, Scanned } from "./Access.js"
+import * as Envelope from "./loading/Envelope.js"
 
 /** Number of keys that one page of a scan looks at. */
 const PAGE = 500
@@ -20,11 +21,40 @@ const peek = (store: Store, key: Key.Key): Found | undefined => {
     { value: record.type.name, revision: record.revision, expiresAtMillis: record.expiresAtMillis }
 }
 
-export const fetch = (store: Store, { keys, lease, purpose }: Fetch): Fetched => ({
-  found: keys.map((key) => purpose === "Peek" ? peek(store, key) : use(store, key)),
-  timeMillis: Math.max(store.timeMillis, store.overdue.nowMillis),
-  isHeld: lease === undefined || store.leases.isHeld(lease.name, lease.token)
-})
+/** Maximum length of the heads in which one query looks for tags. */
+const HEADS_BYTES = 256 * 1024
+
+/**
+ * The keys of the tags that these values have now. A read must name its keys before it is granted,
+ * so it lacks the tags of a value that is stored meanwhile.
+ */
+export const tagsOf = (store: Store, keys: ReadonlyArray<Key.Key>): ReadonlyArray<Key.Key> => {
+  const tags = new Set<Key.Key>()
+  let leftBytes = HEADS_BYTES
+  for (const key of keys) {
+    const record = store.keys.get(key)
+    const value = record?.type.name === "string" ? record.value : undefined
+    if (value === undefined || !isString(value)) continue
+    const head = Envelope.headIn(value.subarray(0, leftBytes))
+    for (const tag of head?.tags ?? []) if (tag.length <= Key.LIMIT_BYTES) tags.add(tag)
+    leftBytes -= head?.lengthBytes ?? value.length
+    if (leftBytes <= 0) break
+  }
+  return [...tags]
+}
+
+export const fetch = (
+  store: Store,
+  { keys, lease, purpose }: Fetch,
+  tags?: ReadonlyArray<Key.Key>
+): Fetched => {
+  const fetched = {
+    found: keys.map((key) => purpose === "Peek" ? peek(store, key) : use(store, key)),
+    timeMillis: Math.max(store.timeMillis, store.overdue.nowMillis),
+    isHeld: lease === undefined || store.leases.isHeld(lease.name, lease.token)
+  }
+  return tags ? { ...fetched, tags: tags.map((key) => ({ key, found: use(store, key) })) } : fetched
+}
 
 /** Counts the hits and misses of a fetch. Apart from `fetch`, because that may be repeated. */
 export const count = ({ lookups }: Store, { purpose }: Fetch, { found }: Fetched): void => {

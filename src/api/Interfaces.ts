@@ -242,6 +242,14 @@ export interface Cached<T extends Types, Id, A, E, R> {
   readonly getMany: (
     ids: Iterable<Id>
   ) => Effect<T, Array<A>, E | T["ReadError"], R | T["RaftCache"]>
-  /** Run it after the source has changed. If it fails, it must be repeated. */
+  /** Run it after the source has changed. If it fails, the process repeats it in the background. */
   readonly invalidate: (id: Id) => Effect<T, void, T["WriteError"], T["RaftCache"]>
+}
+
+export interface LoadingCache<T extends Types, Id, A, E, R> extends Cached<T, Id, A, E, R> {
+  /** Loads the value anew and returns it. Until then, other callers get the stored one. */
+  readonly refresh: (id: Id) => Effect<T, A, E | T["ReadError"], R | T["RaftCache"]>
+  readonly invalidateMany: (ids: Iterable<Id>) => Effect<T, void, T["WriteError"], T["RaftCache"]>
+  /** Invalidates all values. It looks at every key of the cluster. */
+  readonly clear: () => Effect<T, void, T["WriteError"], T["RaftCache"]>
 }

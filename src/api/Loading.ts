@@ -5,12 +5,26 @@ export type Codec<A> =
   | { readonly encode: (value: A) => string; readonly decode: (text: string) => A }
   | { readonly encode: (value: A) => Uint8Array; readonly decode: (bytes: Uint8Array) => A }
 
+/** A string, a number, or an object with a `toString` of its own, such as the id of a database. */
+export type KeyPart = string | number | bigint | object
+
+/** How the instances of one class are stored. */
+export interface Type {
+  readonly class: abstract new(...given: never) => object
+  /** Returns anything that can be stored, such as a text. */
+  readonly encode: (instance: never) => unknown
+  readonly decode: (encoded: never) => unknown
+}
+
 /**
- * The options of `cached`, without those that load. `D` is what an entrance takes as a duration.
+ * The options of `cached`, without those that load. `D` is what an entrance takes as a duration,
+ * and `Found` is `A` without `undefined`.
  */
-export interface Options<D, Schema, Id, A> {
+export interface Options<D, Schema, Id, A, Found = Exclude<A, undefined>> {
   /** The key of a value is this text, such as `"product:"`, followed by its id. */
   readonly prefix: string
+  /** Names an id of any type, by one part or by several. Two ids with one name share their value. */
+  readonly key?: ((id: Id) => KeyPart | ReadonlyArray<KeyPart>) | undefined
   /**
    * For how long a value is fresh. Zero: it is not stored. A function also gets `undefined`, which
    * is cached as "not found".
@@ -18,12 +32,16 @@ export interface Options<D, Schema, Id, A> {
   readonly ttl: D | ((value: A, id: Id) => D)
   /** For how long after `ttl` a value is still returned, while it is loaded anew. Default zero. */
   readonly staleFor?: D | undefined
-  /** The names by which `invalidateTags` invalidates a value. `undefined` has none. */
-  readonly tags?: ((value: Exclude<A, undefined>, id: Id) => Iterable<string>) | undefined
+  /** The names by which `invalidateTags` invalidates a value. It is not called for `undefined`. */
+  readonly tags?: ((value: Found, id: Id) => Iterable<string>) | undefined
+  /** The tags of "not found": of `undefined` and of `null`. */
+  readonly notFoundTags?: ((id: Id) => Iterable<string>) | undefined
   /** Stores values as JSON, as a collection does. One that does not fit is loaded anew. */
   readonly schema?: Schema | undefined
   /** Without this and `schema`, plain data with dates, bigints, maps, sets and bytes is stored. */
-  readonly codec?: Codec<Exclude<A, undefined>> | undefined
+  readonly codec?: Codec<Found> | undefined
+  /** The classes whose instances may be in plain data, by the names under which they are stored. */
+  readonly types?: Readonly<Record<string, Type>> | undefined
   /** What `get` does while the cluster is down or full. Default `load`: it asks the source. */
   readonly ifUnavailable?: "load" | "fail" | undefined
   /** How long to wait for an earlier load before another begins beside it. Default 5 seconds. */
@@ -61,5 +79,14 @@ export const spanOptions = (prefix: string, count: number) => ({
 /** The option of `cached` by which `raftcache/effect4` gets the metrics. Not for applications. */
 export const meter: unique symbol = Symbol.for("raftcache/meter")
 
+/** One call of `load` or `loadMany`. */
+export interface Load {
+  /** Says how to end it when its callers have gone. Its result then counts for nothing. */
+  abortWith(abort: () => void): void
+}
+
 /** The option of `get` that is passed on to the loads that it begins. Not for applications. */
 export const caller: unique symbol = Symbol.for("raftcache/caller")
+
+/** The `Load` in the second argument of a load, and among the options of the calls that it makes. */
+export const load: unique symbol = Symbol.for("raftcache/load")

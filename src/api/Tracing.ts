@@ -6,6 +6,8 @@ export interface Failure extends Error {
   readonly code: string
 }
 
+export const failureOf = (code: string): Failure => Object.assign(new Error(code), { code })
+
 /** Is called when a request begins. Returns what is called when it has ended. */
 export type Observer = (command: string) => (failure: Failure | undefined) => void
 

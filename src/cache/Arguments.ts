@@ -60,6 +60,12 @@ export const key = (given: string): Checked<Key.Key> => {
     : Either.right(Key.fromBytes(bytes))
 }
 
+/** What an object without a text of its own shows, also as a part of another. */
+const NO_TEXT = /^\[object |\[object Object]/
+
+/** Effect 3 shows a secret as `<redacted>`, and Effect 4 may add a label. */
+const REDACTED = "<redacted"
+
 /**
  * The text of a key of a collection, or of the name of a channel. Besides a string, it may be a
  * number, or an object with a `toString` of its own, such as the id of a database.
@@ -67,9 +73,18 @@ export const key = (given: string): Checked<Key.Key> => {
 export const name = (what: string, given: unknown): Checked<string> => {
   if (typeof given === "string") return Either.right(given)
   if (Number.isFinite(given) || typeof given === "bigint") return Either.right(String(given))
-  const isId = Predicate.isRecord(given) && "toString" in given && !ArrayBuffer.isView(given) &&
-    typeOf(given) !== "Date" && !String(given).startsWith("[object ")
-  return isId ? Either.right(String(given)) : invalid(`${what} is ${show(given)}, not a string`)
+  const hasText = Predicate.isRecord(given) && "toString" in given && !ArrayBuffer.isView(given) &&
+    typeOf(given) !== "Date"
+  const own = hasText ? String(given) : undefined
+  if (own === undefined || NO_TEXT.test(own)) {
+    return invalid(`${what} is ${show(given)}, not a string`)
+  }
+  return own.includes(REDACTED)
+    ? invalid(
+      `${what} is or contains a Redacted, which has the same text for every secret. ` +
+        "Pass a hash of its value"
+    )
+    : Either.right(own)
 }
 
 /** Converts each item of a list. A string is iterable, but it is not taken for a list. */

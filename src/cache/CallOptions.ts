@@ -52,13 +52,16 @@ export const collection: Form = form(
 export const cached: Form = {
   names: new Set([
     "prefix",
+    "key",
     "ttl",
     "staleFor",
     "load",
     "loadMany",
     "tags",
+    "notFoundTags",
     "schema",
     "codec",
+    "types",
     "ifUnavailable",
     "maxWait",
     "retryAfter",

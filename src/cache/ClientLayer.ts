@@ -1,12 +1,12 @@
 /** A client in production: the service `RaftCache` over connections to the Redis ports of nodes. */
 import { Effect, Layer } from "effect"
 import { randomBytes } from "node:crypto"
+import { nextTurn } from "../live/ImmediateScheduler.js"
 import * as Isolation from "../live/Isolation.js"
 import type { Outcome } from "../live/options/OptionCheck.js"
 import type * as OptionTable from "../live/options/OptionTable.js"
 import type { RedisClientError } from "../live/RedisClient.js"
 import * as RedisLinks from "../live/RedisLinks.js"
-import { afterIo } from "../live/SystemTime.js"
 import { ClientNetwork } from "../service/ClientNetwork.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache } from "./CacheService.js"
@@ -30,6 +30,7 @@ const layerOf = ({ options, warnings }: Outcome<OptionTable.Client>, system: Sys
       requestTimeoutMillis: requestTimeout,
       randomBytes: system.randomBytes,
       wait,
+      afterIo: system.afterIo,
       near: near && { ...near, reads, afterIo: system.afterIo }
     }
     return Layer.provide(ClientService.layer(settings), network)
@@ -43,7 +44,9 @@ export const of = (outcome: Outcome<OptionTable.Client>): Start =>
   Layer.suspend(() => {
     const simulated = Simulated.current()
     if (simulated === undefined) {
-      return Isolation.layer(layerOf(outcome, { afterIo, randomBytes, links: RedisLinks.make }))
+      return Isolation.layer(
+        layerOf(outcome, { afterIo: nextTurn, randomBytes, links: RedisLinks.make })
+      )
     }
     const links: System["links"] = (options) =>
       Effect.map(RedisLinks.check(options), (all) => simulated.network(all.map(({ port }) => port)))

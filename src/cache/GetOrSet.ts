@@ -6,10 +6,10 @@ import { Cause, Effect, Either, Option } from "effect"
 import type { Clock, Scope } from "effect"
 import type { Fetch, Fetched } from "../access/Access.js"
 import type { Found, Work } from "../access/leases/SharedComputations.js"
-import { LONGEST_MILLIS } from "../access/loading/Envelope.js"
 import type * as Options from "../api/Options.js"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
+import { UNTAGGED_LIMIT_MILLIS } from "../kv/leases/LeaseCommand.js"
 import * as Leases from "../kv/leases/Leases.js"
 import * as Levels from "../kv/Levels.js"
 import * as AsyncContext from "../live/AsyncContext.js"
@@ -34,7 +34,7 @@ export const MAX_WAIT_MILLIS = 5_000
  * of a key tells whether its value is fresh. With such a `staleFor`, every value is stored with a
  * TTL, and a key without one has an unknown age.
  */
-const LONGEST_STALE_MILLIS = LONGEST_MILLIS
+const LONGEST_STALE_MILLIS = UNTAGGED_LIMIT_MILLIS
 
 /**
  * A value that would be fresh for more than so many times its `ttl` was stored with a longer

@@ -11,7 +11,9 @@ const WHAT: Readonly<Record<Mishap, string>> = {
   Unavailable: "is taken from its source, without the cache",
   Undecodable: "cannot be decoded, and is taken from its source",
   NotStored: "is returned, but not stored",
-  NotRefreshed: "could not be refreshed, and the old one stays in use"
+  NotRefreshed: "could not be refreshed, and the old one stays in use",
+  NotLoaded: "could not be loaded, after its callers had gone",
+  NotInvalidated: "may not have been invalidated"
 }
 
 const quoted = (text: string): string => JSON.stringify(text.slice(0, SHOWN_CHARACTERS))

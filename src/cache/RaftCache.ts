@@ -42,7 +42,7 @@ import * as NodeService from "./NodeService.js"
 import * as Simulated from "./Simulated.js"
 
 export { cached, invalidateTags } from "./cached/Cached.js"
-export type { Cached, CachedOptions } from "./cached/Cached.js"
+export type { Cached, CachedOptions, LoadingCache } from "./cached/Cached.js"
 export {
   Invalid,
   LeaseLost,
@@ -119,7 +119,7 @@ const assemble = <E>(
   const endpoints = Layer.effect(Endpoints, Endpoints)
   const { electionTimeoutMillis, heartbeatMillis } = options
   return Layer.mergeAll(
-    NodeService.layer(options, clock),
+    NodeService.layer({ ...options, afterIo: ImmediateScheduler.nextTurn }, clock),
     HeapLimit.layer,
     watch(electionTimeoutMillis)
   ).pipe(

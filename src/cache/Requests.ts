@@ -18,8 +18,7 @@ import type {
 } from "../access/Access.js"
 import * as LeaseKeeper from "../access/leases/LeaseKeeper.js"
 import { SharedComputations } from "../access/leases/SharedComputations.js"
-import { Outages } from "../access/loading/Outages.js"
-import * as Pacing from "../access/loading/Pacing.js"
+import * as LoadingProcess from "../access/loading/Process.js"
 import * as NodeAccess from "../access/NodeAccess.js"
 import type * as Options from "../api/Options.js"
 import type { NearCache } from "../connect/client/NearCache.js"
@@ -29,8 +28,11 @@ import * as EncodedReply from "../kv/replies/EncodedReply.js"
 import type { Store } from "../kv/store/Store.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import { LoadMetrics } from "../live/metrics/LoadMetrics.js"
+import * as Background from "../node/Background.js"
 import type { Node, ReadMode } from "../node/Node.js"
+import type { AfterIo } from "../node/requests/ReadSlices.js"
 import * as Arguments from "./Arguments.js"
+import * as Invalidating from "./cached/Invalidating.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, UnknownOutcome } from "./CacheError.js"
 import type { Unavailable } from "./CacheError.js"
@@ -107,13 +109,12 @@ interface Loading {
   /** The scope of the node or the client, for work in the background. */
   readonly scope: Scope.Scope
   readonly computations: SharedComputations
-  readonly outages: Outages
-  readonly pace: Pacing.Pace
+  readonly loading: LoadingProcess.Process
   readonly mishaps: Mishaps
   readonly loadFigures: LoadMetrics
 }
 
-export interface Requests extends Backend, Loading {
+export interface Sending extends Pick<Backend, "level"> {
   /**
    * Replicates a command. An error reply of the command becomes a failure. `watched` is as for
    * `Access.write`.
@@ -125,6 +126,9 @@ export interface Requests extends Backend, Loading {
     reads?: ReadMode,
     isCurrent?: boolean
   ) => Effect.Effect<Results[Q["_tag"]], ReadError>
+}
+
+export interface Requests extends Backend, Loading, Sending {
   /** Waits like `read` for any request that changes nothing. It gets the mode of the read. */
   readonly ask: <A>(request: Asking<A>, reads?: ReadMode) => Effect.Effect<A, ReadError>
   /** Like `read`, for the application's own reads of keys, which a near cache may keep. */
@@ -163,6 +167,8 @@ export type Asking<A> = (mode: ReadMode, answer: Answer<A>) => void | (() => voi
 export interface Settings {
   readonly reads: ReadMode
   readonly requestTimeoutMillis: number
+  /** Runs work after the callbacks of readable sockets. A simulation may use Effect's scheduler. */
+  readonly afterIo?: AfterIo | undefined
 }
 
 const NO_ANSWER = "no answer within the timeout of the call. Try again, or raise the timeout"
@@ -266,17 +272,43 @@ export const ask =
       return within(answered, options, () => late(node))
     })
 
+export const sendingOf = (
+  { access, level }: Pick<Backend, "access" | "level">,
+  asked: Requests["ask"]
+): Sending => ({
+  level,
+  write: (command, watched) =>
+    Traces.traced(
+      () => Traces.nameOfWrite(command),
+      replicate((bytes, answer) => access.write(bytes, answer, watched), command, decoded)
+    ),
+  read: <Q extends Query>(query: Q, given?: ReadMode, isCurrent?: boolean) =>
+    Traces.traced(
+      () => Traces.nameOfQuery(query),
+      asked<Results[Q["_tag"]]>(
+        (mode, answer) => access.read(query, { mode, isCurrent }, answer),
+        given
+      )
+    )
+})
+
 const makeLoading = (
   backend: Backend,
+  sending: Sending,
   leases: LeaseKeeper.LeaseKeeper,
-  clock: Clock.Clock
+  clock: Clock.Clock,
+  afterIo: AfterIo | undefined
 ): Effect.Effect<Loading, never, Scope.Scope> =>
   Effect.gen(function*() {
     const scope = yield* Effect.scope
     return {
       scope,
-      outages: yield* Outages.make({ ...backend, clock }),
-      pace: yield* Pacing.make(clock),
+      loading: yield* LoadingProcess.make({
+        ...backend,
+        clock,
+        afterIo: afterIo ?? (yield* Background.later),
+        send: (invalidation) => Invalidating.send(sending, invalidation)
+      }),
       computations: new SharedComputations(leases, scope),
       mishaps: new Mishaps(),
       loadFigures: new LoadMetrics()
@@ -287,7 +319,7 @@ const makeLoading = (
 export const make = (
   backend: Backend,
   stopped: Effect.Effect<never, unknown>,
-  { reads, requestTimeoutMillis }: Settings,
+  { afterIo, reads, requestTimeoutMillis }: Settings,
   clock: Clock.Clock
 ): Effect.Effect<Requests, never, Scope.Scope> =>
   Effect.gen(function*() {
@@ -296,12 +328,14 @@ export const make = (
     const lifetime = yield* Lifetime.make(stopped)
     lifetime.onEnd(() => leases.close())
     const asked = ask(local?.node, reads)
+    const sending = sendingOf(backend, asked)
     const fetch = (query: Fetch, named: ReadMode | undefined, answer: Answer<Fetched>): void =>
       near === undefined || named !== undefined
         ? access.read(query, { mode: named ?? reads }, answer)
         : near.read(query, answer)
     return {
       ...backend,
+      ...sending,
       reads,
       whenSupported: (level, what) =>
         Effect.suspend(() =>
@@ -311,30 +345,14 @@ export const make = (
               within(lifetime.bound(backend.whenSupported(level, what)), options, () =>
                 late(local?.node)))
         ),
-      write: (command, watched) =>
-        Traces.traced(
-          () =>
-            Traces.nameOfWrite(command),
-          replicate(
-            (bytes, answer) =>
-              access.write(bytes, answer, watched),
-            command,
-            decoded
-          )
-        ),
-      read: <Q extends Query>(query: Q, given?: ReadMode, isCurrent?: boolean) =>
-        Traces.traced(
-          () => Traces.nameOfQuery(query),
-          asked<Results[Q["_tag"]]>(
-            (mode, answer) => access.read(query, { mode, isCurrent }, answer),
-            given
-          )
-        ),
       ask: asked,
       lookUp: (query, named) =>
         Traces.traced(
-          () => Traces.nameOfQuery(query),
-          asked<Fetched>((_, answer) => fetch(query, named, answer))
+          () =>
+            Traces.nameOfQuery(query),
+          asked<Fetched>((_, answer) =>
+            fetch(query, named, answer)
+          )
         ),
       readNow: (query, named) => {
         const fetched = local === undefined
@@ -351,7 +369,7 @@ export const make = (
       repeating: yield* Effect.makeSemaphore(1),
       lifetime,
       leases,
-      ...yield* makeLoading(backend, leases, clock)
+      ...yield* makeLoading(backend, sending, leases, clock, afterIo)
     }
   })
 

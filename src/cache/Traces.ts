@@ -2,7 +2,7 @@
  * Shows the requests of the typed API on a tracing channel of Node.js, and as spans of the calling
  * effect (docs/monitoring.md). A request is known by the name of its command, and nothing else.
  */
-import { Cause, Clock, Effect, Exit, FiberRef, Option } from "effect"
+import { Cause, Clock, Effect, Exit, FiberRef, Option, Runtime } from "effect"
 import type { Tracer } from "effect"
 import { tracingChannel } from "node:diagnostics_channel"
 import type { Query } from "../access/Access.js"
@@ -58,7 +58,6 @@ export const nameOfQuery = (query: Query): string => {
 export const nameOfWrite = (encoded: Uint8Array): string => {
   const command = Command.decode(encoded)
   if (command?._tag === "Guarded") return nameOfWrite(command.command)
-  if (command?._tag === "Fill") return "SET"
   if (command?._tag !== "Call") return "MULTI"
   return String.fromCharCode(...command.words[0]!).toUpperCase()
 }
@@ -76,11 +75,11 @@ interface Tagged {
   readonly _tag: string
 }
 
-const failureOf = (cause: Cause.Cause<Tagged>): Tracing.Failure => {
-  const code = Option.getOrUndefined(Cause.failureOption(cause))?._tag ??
-    (Cause.isInterruptedOnly(cause) ? "Interrupted" : "Defect")
-  return Object.assign(new Error(code), { code })
-}
+const failureOf = (cause: Cause.Cause<Tagged>): Tracing.Failure =>
+  Tracing.failureOf(
+    Option.getOrUndefined(Cause.failureOption(cause))?._tag ??
+      (Cause.isInterruptedOnly(cause) ? "Interrupted" : "Defect")
+  )
 
 /** Traces a request. Calls `nameOf` only if someone listens, or the caller has a trace. */
 export const traced = <A, E extends Tagged, R>(
@@ -110,3 +109,16 @@ const endSpan = (span: Tracer.Span, failure: Tracing.Failure | undefined): Effec
     ([isTimed, nanos]) =>
       span.end(isTimed ? nanos : 0n, failure === undefined ? Exit.void : Exit.fail(failure))
   )
+
+/** Like `traced`, for a caller without a fiber. Undefined if nobody listens. */
+export const observerOf = (own: Tracing.Observer | undefined): Tracing.Observer | undefined =>
+  !channel.hasSubscribers ? own : (command) => {
+    const ends = [publish(command, false), own?.(command)]
+    return (failure) => ends.forEach((end) => end?.(failure))
+  }
+
+/** Makes the spans of requests within the trace that `runtime` has. */
+export const spansIn = (runtime: Runtime.Runtime<never>): Tracing.Observer => (command) => {
+  const span = Runtime.runSync(runtime, Effect.makeSpan(command, Tracing.spanOptions(command)))
+  return (failure) => Runtime.runSync(runtime, endSpan(span, failure))
+}

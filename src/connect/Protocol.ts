@@ -38,6 +38,9 @@ interface Seen {
   readonly seen: Index
 }
 
+/** Stands for the field of the query. Nodes before 0.5.0 reject a request that has it. */
+type WithTags = Pick<Access.Fetch, "withTags">
+
 /** Any request but `Cancel` may get a `Failure` as its last reply. */
 export type Asked =
   /** Is answered at once, with `Welcome` if the node can serve clients. Also a sign of life. */
@@ -49,7 +52,7 @@ export type Asked =
    */
   | { readonly _tag: "Submit"; readonly command: Uint8Array }
   /** The reply is `Result`. */
-  | { readonly _tag: "Read"; readonly query: Access.Query } & Access.Freshness & Seen
+  | { readonly _tag: "Read"; readonly query: Access.Query } & Access.Freshness & Seen & WithTags
   /** The reply is `Replied`. */
   | { readonly _tag: "Command" } & Access.ReadCommand & Seen
   /** Opens a feed, which has the id of this request. The reply is `Following`. */
@@ -66,7 +69,7 @@ export type Asked =
    * A linearizable `Read`, after which the node tells of the next change of each key by
    * `Invalidated`. Nodes before 0.3.0 reject it.
    */
-  | { readonly _tag: "Track" } & Pick<Access.Fetch, "keys" | "purpose">
+  | { readonly _tag: "Track" } & Pick<Access.Fetch, "keys" | "purpose"> & WithTags
   /**
    * Like `Subscribe`, but the messages after `position` come before `Subscribed`. Nodes before
    * 0.3.0 reject it.
@@ -159,7 +162,7 @@ export const NOTICE = 0
 
 export const rejected = (message: string): Access.Rejected => ({ _tag: "Rejected", message })
 
-const { boolean, bytes, list, number, oneOf, optional, struct, text, union } = Layout
+const { boolean, bytes, list, number, oneOf, optional, struct, text, trailing, union } = Layout
 
 const key = text as Layout.Layout<unknown> as Layout.Layout<Key>
 
@@ -176,7 +179,11 @@ const fetched = {
   purpose: oneOf<Access.Fetch["purpose"]>(["Lookup", "Use", "Peek"])
 }
 
-const query = union<Access.Query>({
+const withTags = trailing(boolean)
+
+type Sent = Exclude<Access.Query, Access.Fetch> | Omit<Access.Fetch, "withTags">
+
+const query = union<Sent>({
   Fetch: {
     ...fetched,
     lease: optional(struct<{ name: string; token: number }>({ name: text, token: number }))
@@ -191,14 +198,14 @@ const request = struct<Request>({
   asked: union<Asked>({
     Hello: {},
     Submit: { command: bytes },
-    Read: { query, mode, isCurrent: optional(boolean), seen: number },
+    Read: { query, mode, isCurrent: optional(boolean), seen: number, withTags },
     Command: { words: list(bytes, ARGUMENTS_LIMIT), mode, draw: number, seen: number },
     Follow: { prefix: key, start },
     Next: {},
     Subscribe: { channel: bytes },
     WatchLeases: { process: number, seen: number },
     Cancel: {},
-    Track: fetched,
+    Track: { ...fetched, withTags },
     Resume: { channel: bytes, position: struct<Position>({ index: number, count: number }) },
     Used: { hits: list(struct<Hits>({ key, count: number }), USED_KEYS) }
   })
@@ -234,7 +241,14 @@ const found = struct<Access.Found>({
 })
 
 const result = union<Result>({
-  Fetch: { value: struct({ found: list(optional(found)), timeMillis: millis, isHeld: boolean }) },
+  Fetch: {
+    value: struct<Access.Fetched>({
+      found: list(optional(found)),
+      timeMillis: millis,
+      isHeld: boolean,
+      tags: trailing(list(struct<Access.FoundTag>({ key, found: optional(found) })))
+    })
+  },
   Scan: { value: struct({ found: list(struct({ key, revision: number })), next: number }) },
   Holders: { value: list(struct({ node: text, token: number })) },
   Status: { value: status }

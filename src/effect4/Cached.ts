@@ -1,6 +1,6 @@
 /** A loading cache with exact invalidation, for Effect 4 (docs/caching.md). */
-import { Cause, Effect, Metric, Record } from "effect-4"
-import type { Context, Scope } from "effect-4"
+import { Cause, Context, Effect, Metric, Record } from "effect-4"
+import type { Scope } from "effect-4"
 import * as Direct from "../api/Direct.js"
 import type * as Interfaces from "../api/Interfaces.js"
 import * as Loading from "../api/Loading.js"
@@ -18,7 +18,8 @@ export interface CachedOptions<Id, A, E = never, R = never, Absent = never> exte
     DurationInput,
     SchemaOf<NoInfer<Exclude<A, undefined>>>,
     Id,
-    NoInfer<A | Absent>
+    NoInfer<A | Absent>,
+    NoInfer<Exclude<A, undefined>>
   >
 {
   readonly load?: ((id: Id) => Effect.Effect<A, E, R>) | undefined
@@ -26,9 +27,14 @@ export interface CachedOptions<Id, A, E = never, R = never, Absent = never> exte
   readonly loadMany?: ((ids: Array<Id>) => Effect.Effect<ReadonlyMap<Id, A>, E, R>) | undefined
 }
 
-/** A loading cache. `E` and `R` are those of its source. */
+/** The calls of a loading cache that a mock needs. `E` and `R` are those of its source. */
 export interface Cached<Id, A, E = never, R = never>
   extends Interfaces.Cached<Types, Id, A, E, R>
+{}
+
+/** A loading cache, as `cached` returns it. */
+export interface LoadingCache<Id, A, E = never, R = never>
+  extends Interfaces.LoadingCache<Types, Id, A, E, R>
 {}
 
 const meterOf = (context: Context.Context<never>) => (prefix: string): Loading.Meter => {
@@ -51,6 +57,11 @@ const exposed = (error: unknown): unknown => {
 
 const NO_EFFECT = "the load is not an effect. Return one such as Effect.promise(() => load(id))"
 
+/** The load in which an effect runs. */
+const CurrentLoad = Context.Reference<Loading.Load | undefined>("raftcache/CurrentLoad", {
+  defaultValue: () => undefined
+})
+
 /** Runs a load with the services of the caller that has begun it. */
 const promised = <Given, A, E, R>(
   prefix: string,
@@ -61,7 +72,8 @@ const promised = <Given, A, E, R>(
     const effect = load(given)
     if (!Effect.isEffect(effect)) throw new RaftCacheError("Invalid", NO_EFFECT)
     const span = Loading.spanOptions(prefix, Array.isArray(given) ? given.length : 1)
-    return run(Effect.withSpan(Effect.scoped(effect), Loading.SPAN, span), context.signal)
+    const work = Effect.provideService(effect, CurrentLoad, Reflect.get(context, Loading.load))
+    return run(Effect.withSpan(Effect.scoped(work), Loading.SPAN, span), context.signal)
   }
 
 /** `context` is that of the first call. It has the registry of metrics, and the loggers. */
@@ -105,30 +117,42 @@ const optionsOf = <Id, A, E, R>(
 export const cached: {
   <Id, A, E = never, R = never>(
     options: CachedOptions<Id, A, E, R> & { readonly loadMany?: undefined }
-  ): Cached<Id, A, E, Exclude<R, Scope.Scope>>
+  ): LoadingCache<Id, A, E, Exclude<R, Scope.Scope>>
   <Id, A, E = never, R = never>(
     options: CachedOptions<Id, A, E, R, undefined>
-  ): Cached<Id, A | undefined, E, Exclude<R, Scope.Scope>>
+  ): LoadingCache<Id, A | undefined, E, Exclude<R, Scope.Scope>>
 } = <Id, A, E, R>(
   options: CachedOptions<Id, A, E, R, A>
-): Cached<Id, A, E, Exclude<R, Scope.Scope>> => {
-  const made = new WeakMap<Promised.RaftCache, Promised.Cached<Id, A>>()
+): LoadingCache<Id, A, E, Exclude<R, Scope.Scope>> => {
+  const made = new WeakMap<Promised.RaftCache, Promised.LoadingCache<Id, A>>()
   const own = Effect.flatMap(Calls.cache, (cache) =>
     Effect.withFiber(({ context }) => {
       if (!made.has(cache)) {
-        made.set(cache, cache.cached!<Id, A>(optionsOf(options, context) as never))
+        made.set(
+          cache,
+          (cache as Promised.OpenCache).cached<Id, A>(optionsOf(options, context) as never)
+        )
       }
       return Effect.succeed(made.get(cache)!)
     }))
-  const getMany = (given: Iterable<Id>) => {
-    const ids = Calls.repeatable(given)
-    return Effect.flatMap(
+  type Made = Promised.LoadingCache<Id, A>
+  const loading = <B>(call: (found: Made, options: Promised.ReadOptions) => Promise<B>) =>
+    Effect.flatMap(
       own,
       (found) =>
-        Calls.requestRunning<Calls.Reading, E, Exclude<R, Scope.Scope>>()((_, common, run) =>
-          found.getMany(ids, Object.assign(common, { [Loading.caller]: run }))
+        Effect.flatMap(
+          CurrentLoad,
+          (load) =>
+            Calls.requestRunning<Calls.Reading, E, Exclude<R, Scope.Scope>>()((_, common, run) =>
+              call(found, Object.assign(common, { [Loading.caller]: run, [Loading.load]: load }))
+            )
         )
     )
+  const ending = (call: (found: Made, options: Promised.CallOptions) => Promise<void>) =>
+    Effect.flatMap(own, (found) => Calls.call()((common) => call(found, common)))
+  const getMany = (given: Iterable<Id>) => {
+    const ids = Calls.repeatable(given)
+    return loading((found, common) => found.getMany(ids, common))
   }
   return {
     get: (id) =>
@@ -141,14 +165,19 @@ export const cached: {
             : Effect.map(getMany([id]), ([value]) => value as A)
         })),
     getMany,
-    invalidate: (id) =>
-      Effect.flatMap(own, (found) => Calls.call()((common) => found.invalidate(id, common)))
+    refresh: (id) => loading((found, common) => found.refresh(id, common)),
+    invalidate: (id) => ending((found, common) => found.invalidate(id, common)),
+    invalidateMany: (given) => {
+      const ids = Calls.repeatable(given)
+      return ending((found, common) => found.invalidateMany(ids, common))
+    },
+    clear: () => ending((found, common) => found.clear(common))
   }
 }
 
 /**
  * Invalidates the values of all loading caches that have one of these tags, also those that are
- * being loaded, by one write. If it fails, it must be repeated.
+ * being loaded, by one write. If it fails, the process repeats it in the background.
  *
  * ```ts
  * yield* RaftCache.invalidateTags(["shop:3"])

@@ -46,7 +46,7 @@ export type {
   Word
 } from "../promise/index.js"
 export { cached, invalidateTags } from "./Cached.js"
-export type { Cached, CachedOptions } from "./Cached.js"
+export type { Cached, CachedOptions, LoadingCache } from "./Cached.js"
 export {
   Invalid,
   LeaseLost,

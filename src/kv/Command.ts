@@ -137,7 +137,7 @@ const TRANSACTION = 8
 const TIME = 9
 const MEMORY = 10
 /**
- * ScriptSettings, and the call or transaction that has them. 11 to 15 and 23 are the commands for
+ * ScriptSettings, and the call or transaction that has them. 11 to 15, 23 and 26 are the commands for
  * leases, 17 to 20 those for clients, 24 and 25 those of OperatorCommand.ts.
  */
 const WITH_SETTINGS = 16
@@ -355,6 +355,7 @@ const isRequest = ([kind]: Uint8Array): boolean => kind === CALL || kind === TRA
 export const countItems = (bytes: Uint8Array): number => {
   if (ClientCommand.isOnce(bytes) || LeaseCommand.isGuarded(bytes)) return 1
   if (LeaseCommand.isFill(bytes)) return LeaseCommand.TAGS_LIMIT
+  if (LeaseCommand.isBatch(bytes)) return LeaseCommand.BATCH_LIMIT * LeaseCommand.BATCHED_TAGS_LIMIT
   if (!isRequest(bytes)) return bytes.length
   const cursor: VarInt.Cursor = { bytes, at: 1 }
   let count = bytes[0] === TRANSACTION ? VarInt.read(cursor) ?? 0 : 0

@@ -2,11 +2,12 @@
  * Applies one entry of the log to the store. An entry that may take long, because it has thousands
  * of arguments or requests, is applied in steps (base/Steps.ts).
  */
-import type * as Steps from "../base/Steps.js"
+import * as Steps from "../base/Steps.js"
 import * as ClientEntry from "./clients/ClientEntry.js"
 import * as Command from "./Command.js"
 import * as Filling from "./commands/Filling.js"
-import type { LeaseCommand } from "./leases/LeaseCommand.js"
+import type { Batch, Fill, LeaseCommand, TakeLease } from "./leases/LeaseCommand.js"
+import { claimOf, keyOf } from "./leases/Leases.js"
 import * as Levels from "./Levels.js"
 import { LEASE_LOST, NOT_UNDERSTOOD, OUT_OF_MEMORY } from "./replies/ErrorTexts.js"
 import { findWellFormed, needsMemory, run } from "./Request.js"
@@ -79,15 +80,10 @@ const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps
     case "RenewLeases":
     case "EndLeases":
     case "Guarded":
-      return entry.featureLevel < Levels.LEASES
-        ? writer.error(NOT_UNDERSTOOD)
-        : applyLease(entry, command)
     case "EndClaims":
-      return entry.featureLevel < Levels.CLAIMS_END_BY_PREFIX
-        ? writer.error(NOT_UNDERSTOOD)
-        : applyLease(entry, command)
     case "Fill":
-      return entry.featureLevel < Levels.TAGS
+    case "Batch":
+      return entry.featureLevel < LEASE_LEVELS[command._tag]
         ? writer.error(NOT_UNDERSTOOD)
         : applyLease(entry, command)
     case "OpenClient":
@@ -113,14 +109,21 @@ function* resetTime({ index, store, writer }: Entry, millis: number): Steps.Step
   writer.integer(aheadMillis)
 }
 
+const LEASE_LEVELS: Readonly<Record<LeaseCommand["_tag"], number>> = {
+  TakeLease: Levels.LEASES,
+  RenewLeases: Levels.LEASES,
+  EndLeases: Levels.LEASES,
+  Guarded: Levels.LEASES,
+  EndClaims: Levels.CLAIMS_END_BY_PREFIX,
+  Fill: Levels.TAGS,
+  Batch: Levels.BATCHES
+}
+
 const applyLease = (entry: Entry, command: LeaseCommand): Steps.Steps | void => {
   const { index, store: { leases }, writer } = entry
   switch (command._tag) {
-    case "TakeLease": {
-      const token = leases.take(command, index)
-      if (token === "NotFree") return writer.nil()
-      return token === "Full" ? writer.error(TOO_MANY_LEASES) : writer.integer(token)
-    }
+    case "TakeLease":
+      return take(entry, command)
     case "RenewLeases": {
       // Nil tells a holder that it had lost the lease that it has just released.
       const last = command.released.at(-1)
@@ -138,11 +141,43 @@ const applyLease = (entry: Entry, command: LeaseCommand): Steps.Steps | void => 
         ? applyEntry(entry, command.command)
         : writer.error(LEASE_LOST)
     case "Fill":
-      if (!Filling.isCurrent(entry.store, command)) return writer.error(LEASE_LOST)
-      if (entry.store.isFull) return writer.error(OUT_OF_MEMORY)
-      Filling.fill(entry.store, command)
-      return writer.simple("OK")
+      return fill(entry, command)
+    case "Batch":
+      return applyBatch(entry, command)
   }
+}
+
+/** Replies with `answer` if the request is granted or waits, by default with its token. */
+const take = ({ index, store, writer }: Entry, command: TakeLease, answer?: number): void => {
+  const token = store.leases.take(command, index)
+  if (token === "NotFree") return writer.nil()
+  return token === "Full" ? writer.error(TOO_MANY_LEASES) : writer.integer(answer ?? token)
+}
+
+const fill = ({ store, writer }: Entry, command: Fill): void => {
+  if (!Filling.isCurrent(store, command)) return writer.error(LEASE_LOST)
+  if (store.isFull) return writer.error(OUT_OF_MEMORY)
+  Filling.fill(store, command)
+  writer.simple("OK")
+}
+
+const applyBatch = (entry: Entry, { commands }: Batch): Steps.Steps => {
+  const { store, writer } = entry
+  writer.array(commands.length)
+  return Steps.over([commands], (command) => {
+    switch (command._tag) {
+      case "TakeLease":
+        take(entry, command, store.revision(keyOf(command.name)))
+        return command.name.length
+      case "Fill":
+        fill(entry, command)
+        return command.value.length + Steps.VISIT_BYTES * command.tags.length
+      case "ShareClaim":
+        store.leases.share(claimOf(command.key), command.token)
+        writer.simple("OK")
+        return command.key.length
+    }
+  })
 }
 
 export const TOO_MANY_LEASES = "ERR too many processes hold leases or wait for them"

@@ -9,6 +9,7 @@ import { keyAt } from "./commands/DataCommand.js"
 import { indexesOf, namesKeys } from "./commands/KeyPositions.js"
 import * as CommandTable from "./CommandTable.js"
 import type { Key } from "./Key.js"
+import type { Batched } from "./leases/LeaseCommand.js"
 
 interface Footprint {
   readonly keys: ReadonlyArray<Key>
@@ -29,7 +30,9 @@ export const of = (bytes: Uint8Array): Footprint | undefined => {
     case "Guarded":
       return of(command.command)
     case "Fill":
-      return { keys: [command.key, ...command.tags] }
+      return { keys: keysOf(command) }
+    case "Batch":
+      return { keys: command.commands.flatMap(keysOf) }
     case "Once":
       return command.command.length === 0 ? { keys: [] } : of(command.command)
     case "Time":
@@ -48,6 +51,9 @@ export const of = (bytes: Uint8Array): Footprint | undefined => {
       return { keys: [] }
   }
 }
+
+const keysOf = (command: Batched): ReadonlyArray<Key> =>
+  command._tag === "Fill" ? [command.key, ...command.tags] : []
 
 const ofCalls = (calls: Command.Calls): Footprint | undefined => {
   const keys: Array<Key> = []

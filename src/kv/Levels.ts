@@ -116,3 +116,6 @@ export const LASTING_EDITS = 9
 
 /** From this level on, a result is refused for its own size only (commands/Growth.ts). */
 export const MEASURED_RESULTS = 9
+
+/** From this level on, one entry can have many claims and fills (leases/LeaseCommand.ts). */
+export const BATCHES = 9

@@ -26,6 +26,12 @@ export const bind = <A>(callback: (value: A) => void): (value: A) => void => {
   return (value) => context.runInAsyncScope(callback, undefined, value)
 }
 
+/** Returns a function that runs any work in the current context. */
+export const current = (): <A>(work: () => A) => A => {
+  const context = capture()
+  return (work) => context.runInAsyncScope(work)
+}
+
 /** Calls `start` in nobody's context, which its timers and sockets then inherit. */
 export const detached = <A>(start: () => A): A => nobody.runInAsyncScope(start)
 

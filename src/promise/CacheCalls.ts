@@ -62,7 +62,7 @@ const requestsOf = (runtime: Runtime.Runtime<Effects.RaftCache>): Requests => {
       Effects.getOrSet
     ),
     cached: Loaders.make(parts),
-    invalidateTags: (tags, options) => run(Effects.invalidateTags(tags), options, Forms.plain),
+    invalidateTags: Loaders.invalidateTags(parts),
     collection: Collections.make(calls, parts),
     command: (words, options) => run(Effects.command(words, options), options),
     keys: {

@@ -32,7 +32,7 @@ export const orThrow = <A>(result: Either.Either<A, Failure>): A =>
  * Converts the failure of an effect to a `RaftCacheError`. Errors that a function of the
  * application has thrown are returned unchanged.
  */
-const errorOf = (cause: Cause.Cause<Failure>): unknown =>
+export const errorOf = (cause: Cause.Cause<Failure>): unknown =>
   Option.match(Cause.failureOption(cause), {
     onNone: () => {
       const defect = Cause.squash(cause)

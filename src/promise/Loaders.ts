@@ -1,72 +1,148 @@
-/** Loading caches (cache/cached), with promises. */
-import { Effect, Either } from "effect"
+/** Loading caches (cache/cached), with promises. A call that loads needs no fiber. */
+import { Effect, Either, Exit } from "effect"
+import type { Call, Values } from "../access/loading/Ports.js"
+import type { Invalidation } from "../access/loading/Unsent.js"
 import * as Direct from "../api/Direct.js"
 import * as Loading from "../api/Loading.js"
-import { Binding, loadOf } from "../cache/cached/Binding.js"
-import { invalidate } from "../cache/cached/Cached.js"
+import * as Tracing from "../api/Tracing.js"
+import * as Arguments from "../cache/Arguments.js"
+import { Binding, reportOf } from "../cache/cached/Binding.js"
+import * as Invalidating from "../cache/cached/Invalidating.js"
 import * as Settings from "../cache/cached/Settings.js"
 import { Invalid, Unavailable, Undecodable } from "../cache/CacheError.js"
 import * as Forms from "../cache/CallOptions.js"
-import type { Cached, CachedOptions, LoadContext } from "./Cached.js"
-import { toError } from "./Calls.js"
+import * as Traces from "../cache/Traces.js"
+import * as AsyncContext from "../live/AsyncContext.js"
+import type { CachedOptions, LoadingCache } from "./Cached.js"
+import * as Calls from "./Calls.js"
 import * as FastPaths from "./FastPaths.js"
-import type { ReadOptions } from "./Requests.js"
+import * as Loads from "./Loads.js"
+import type { OpenCache } from "./PromiseCache.js"
+import type { CallOptions, ReadOptions } from "./Requests.js"
 import * as StandardSchema from "./StandardSchema.js"
+
+type Checked<A> = Either.Either<A, Invalid>
 
 interface Hidden {
   readonly [Loading.meter]?: (label: string) => Loading.Meter
   readonly [Loading.caller]?: unknown
+  readonly [Loading.load]?: Loading.Load | undefined
 }
 
 const exposed = (error: unknown): unknown =>
   error instanceof Invalid || error instanceof Unavailable || error instanceof Undecodable
-    ? toError(error)
+    ? Calls.toError(error)
     : error
 
-/** If the function throws, the effect dies with that error, which `Calls.run` passes on. */
-const effectOf = <Given, A>(
-  load: ((given: Given, context: LoadContext) => A | PromiseLike<A>) | undefined,
-  caller: unknown
+const settingsOf = <Id, A>(options: CachedOptions<Id, A>): Checked<Settings.Settings> =>
+  Either.flatMap(
+    Forms.check(options, Forms.cached),
+    ({ onError, schema }) =>
+      Settings.check<Id, A>({
+        ...options,
+        schema: schema && StandardSchema.toEffect(schema),
+        onError: typeof onError === "function"
+          ? (error, context) => onError(exposed(error), context)
+          : onError
+      })
+  )
+
+/** It is repeated even if it was aborted before it began: the source has changed nevertheless. */
+const invalidate = async (
+  { requests, run }: FastPaths.Parts,
+  checked: Checked<Invalidation>,
+  settings: Settings.Settings | undefined,
+  given: CallOptions | undefined,
+  form: Forms.Form
+): Promise<void> => {
+  const invalidation = Calls.orThrow(checked)
+  try {
+    await run(Invalidating.send(requests, invalidation), given, form)
+  } catch (error) {
+    if (Reflect.get(Object(error), "code") !== "Invalid") {
+      requests.loading.unsent.add(invalidation, reportOf(requests, settings, run))
+    }
+    throw error
+  }
+}
+
+export const invalidateTags =
+  (parts: FastPaths.Parts): OpenCache["invalidateTags"] => async (tags, given) =>
+    invalidate(parts, Settings.ofTags(tags), undefined, given, Forms.plain)
+
+/** Resolves with the values or their failure. Rejects if the call is aborted. */
+const ask = (
+  binding: Binding,
+  ids: Iterable<unknown>,
+  call: Call,
+  signal: AbortSignal | undefined
 ) =>
-  load &&
-  ((given: Given): Effect.Effect<A> =>
-    Effect.promise(async (signal) =>
-      load(given, { signal, ...caller !== undefined && { [Loading.caller]: caller } })
-    ))
+  new Promise<Values>((resolve, reject) => {
+    if (signal === undefined) return void binding.get(ids, call, resolve)
+    const abort = (): void => {
+      cancel?.()
+      reject(signal.reason)
+    }
+    let isAnswered = false
+    const cancel = binding.get(ids, call, (values) => {
+      isAnswered = true
+      signal.removeEventListener("abort", abort)
+      resolve(values)
+    })
+    if (!isAnswered) signal.addEventListener("abort", abort, { once: true })
+  })
 
 export const make =
-  ({ clock, requests, run }: FastPaths.Parts) =>
-  <Id, A>(options: CachedOptions<Id, A> & Hidden): Cached<Id, A> => {
-    const { load, loadMany, onError, schema, [Loading.meter]: meterOf } = options ?? {}
-    const checked = Either.flatMap(
-      Forms.check(options, Forms.cached),
-      () => Settings.check<Id, A>({ ...options, schema: schema && StandardSchema.toEffect(schema) })
-    )
-    const binding = Either.map(checked, (settings) =>
-      new Binding<Id, A, never>(requests, clock, {
-        ...settings,
-        onError: onError && ((error, context) => onError(exposed(error), context))
-      }, meterOf))
-    const getMany = (ids: Iterable<Id>, given?: ReadOptions & Hidden): Promise<Array<A>> => {
-      const caller = given?.[Loading.caller]
-      const source = loadOf({ load: effectOf(load, caller), loadMany: effectOf(loadMany, caller) })
-      return run(
-        Effect.flatMap(binding, (found) => found.getMany(ids, source)),
-        given,
-        Forms.loading
-      )
+  (parts: FastPaths.Parts) =>
+  <Id, A>(options: CachedOptions<Id, A> & Hidden): LoadingCache<Id, A> => {
+    const { clock, requests, run } = parts
+    const checked = settingsOf(options)
+    const bound = Either.map(checked, (settings) => ({
+      binding: new Binding(requests, clock, settings, options[Loading.meter]),
+      report: reportOf(requests, settings, run),
+      loadOf: Loads.of({ ...options }, settings)
+    }))
+    const fetch = async (
+      ids: Iterable<Id>,
+      given: ReadOptions & Hidden | undefined,
+      isRefresh = false
+    ) => {
+      const own = FastPaths.accepted(given, Forms.loading)
+      if (own === undefined) await run(Effect.void, given, Forms.loading)
+      const { binding, loadOf, report } = Calls.orThrow(bound)
+      const values = await ask(binding, ids, {
+        isRefresh,
+        reads: own?.reads ?? undefined,
+        timeoutMillis: Calls.orThrow(Arguments.timeout(own?.timeout)),
+        parent: given?.[Loading.load] ?? Loads.current(),
+        enter: AsyncContext.current(),
+        load: loadOf(given?.[Loading.caller]),
+        report,
+        observer: Traces.observerOf(own?.[Tracing.observer])
+      }, own?.signal)
+      // The error is created after the `await`, so that its stack trace includes the caller.
+      if (Exit.isFailure(values)) throw Calls.errorOf(values.cause as never)
+      return values.value as Array<A>
     }
     const sync = (id: Id, given?: ReadOptions): Direct.Answer<A> => {
       const own = FastPaths.accepted(given, Forms.loading)
-      return own && Either.isRight(binding) ? binding.right.getNow(id, own.reads) : undefined
+      if (own === undefined || Either.isLeft(bound)) return undefined
+      return bound.right.binding.getNow(id, own.reads) as Direct.Answer<A>
     }
     const get = async (id: Id, given?: ReadOptions): Promise<A> => {
       const hit = sync(id, given)
-      return hit === undefined ? (await getMany([id], given))[0] as A : hit.value
+      return hit === undefined ? (await fetch([id], given))[0] as A : hit.value
+    }
+    const end = async (ids: Iterable<Id> | typeof Settings.ALL, given: CallOptions | undefined) => {
+      const settings = Calls.orThrow(checked)
+      await invalidate(parts, Settings.ofIds(settings, ids), settings, given, Forms.loading)
     }
     return {
       get: Object.assign(get, { [Direct.sync]: sync }),
-      getMany,
-      invalidate: (id, given) => run(invalidate(checked, id), given, Forms.loading)
+      getMany: (ids, given) => fetch(ids, given),
+      refresh: async (id, given) => (await fetch([id], given, true))[0] as A,
+      invalidate: (id, given) => end([id], given),
+      invalidateMany: end,
+      clear: (given) => end(Settings.ALL, given)
     }
   }

@@ -5,7 +5,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Change, CompareAndSet, Entry, Grant, Reply, Value, Word } from "../api/Data.js"
 import type * as Options from "../api/Options.js"
-import type { Cached, CachedOptions } from "./Cached.js"
+import type { Cached, CachedOptions, LoadingCache } from "./Cached.js"
 import type { MembersChange, Membership, Status } from "./Members.js"
 import type {
   CallOptions,
@@ -316,7 +316,7 @@ export interface RaftCache extends AsyncDisposable {
   cached?<Id, A>(options: CachedOptions<Id, A, undefined>): Cached<Id, A | undefined>
   /**
    * Invalidates the values of all loading caches that have one of these tags, also those that are
-   * being loaded, by one write. If it rejects, it must be repeated.
+   * being loaded, by one write. If it rejects, the process repeats it in the background.
    */
   invalidateTags?(tags: Iterable<string>, options?: CallOptions): Promise<void>
   /**
@@ -368,7 +368,11 @@ export interface RaftCache extends AsyncDisposable {
 
 /** What `open`, `connect` and `openMemory` return: a cache that lacks no method. */
 export interface OpenCache extends RaftCache {
-  cached: NonNullable<RaftCache["cached"]>
+  /** Makes a loading cache: see `RaftCache.cached`. */
+  cached<Id, A>(
+    options: CachedOptions<Id, A> & { readonly loadMany?: undefined }
+  ): LoadingCache<Id, A>
+  cached<Id, A>(options: CachedOptions<Id, A, undefined>): LoadingCache<Id, A | undefined>
   invalidateTags: NonNullable<RaftCache["invalidateTags"]>
   command: NonNullable<RaftCache["command"]>
   metrics: NonNullable<RaftCache["metrics"]>

@@ -1,11 +1,13 @@
 /** Makes requests fail, to test how an application handles the errors of the cache. */
 import { Context, Effect, Either } from "effect"
+import type { Access, WriteOutcome } from "../access/Access.js"
 import * as CacheError from "../cache/CacheError.js"
 import { UnknownOutcome } from "../cache/CacheError.js"
 import * as CacheService from "../cache/CacheService.js"
 import { RaftCache } from "../cache/CacheService.js"
 import * as KeyRequests from "../cache/KeyRequests.js"
 import * as Requests from "../cache/Requests.js"
+import { takenBy } from "../kv/leases/LeaseCommand.js"
 
 export interface Options {
   /** Whether a write with an unknown outcome has taken effect. Default false. */
@@ -51,6 +53,15 @@ export const failing = (
     )
   })
 
+/** A loading cache writes through this. Its claims succeed, as all leases do. */
+const accessWith = (access: Access, outcome: WriteOutcome, applied: boolean): Access => ({
+  ...access,
+  write: (command, answer) => {
+    if (takenBy(command).length > 0) return access.write(command, answer)
+    return applied ? access.write(command, () => answer(outcome)) : answer(outcome)
+  }
+})
+
 const failingRequests = (
   requests: Requests.Requests,
   error: "Unavailable" | "UnknownOutcome",
@@ -60,6 +71,7 @@ const failingRequests = (
   if (error === "Unavailable") {
     return {
       ...requests,
+      access: accessWith(requests.access, { _tag: "Refused", reason: "NoLeader" }, false),
       write: () => unavailable,
       read: () => unavailable,
       ask: () => unavailable,
@@ -74,6 +86,7 @@ const failingRequests = (
   })
   return {
     ...requests,
+    access: accessWith(requests.access, { _tag: "UnknownOutcome" }, applied),
     write: (...given) => applied ? Effect.zipRight(requests.write(...given), unknown) : unknown,
     writeThen: (command, answer) => {
       const fail = (): void => answer(Either.left(unknown))

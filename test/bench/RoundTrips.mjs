@@ -53,7 +53,7 @@ const startNodes = async (folder) => {
   return nodes
 }
 
-/** Each gets a number that no other call has had. */
+/** Each gets a number that no other call has had. In a pair, the first is not timed. */
 const callsOf = (plain, cache) => {
   const loading = (prefix, tags) =>
     cache.cached({ prefix, ttl: "5m", load: (id) => ({ id }), tags })
@@ -68,6 +68,7 @@ const callsOf = (plain, cache) => {
     "cached: hit, 3 tags": () => tagged.get("hot"),
     "cached: miss": (id) => bare.get(id),
     "cached: miss, 3 tags": (id) => tagged.get(id),
+    "cached: miss by a tag": [() => cache.invalidateTags(["a"]), () => tagged.get("hot")],
     "cached: 100 misses": (id) =>
       tagged.getMany(Array.from({ length: 100 }, (_, at) => `${id}.${at}`)),
     "getOrSet: miss": (id) => cache.getOrSet(`g${id}`, () => "v", { ttl: "5m" }),
@@ -80,9 +81,11 @@ const callsOf = (plain, cache) => {
 let lastId = 0
 
 /** The first call only warms up. */
-const count = async (call, calls) => {
+const count = async (steps, calls) => {
+  const [call, prepare] = [steps].flat().toReversed()
   const times = []
   for (let number = 0; number <= calls; number++) {
+    await prepare?.()
     // At different moments between two heartbeats.
     await sleep(2 * TRIP_MILLIS + 7 * number)
     const beganAt = performance.now()

@@ -1,8 +1,7 @@
 /** `cached` and `getOrSet` with a bad source, a bad value or no cluster, in simulated time. */
 import { describe, expect, it } from "@effect/vitest"
-import { Array, Clock, Duration, Effect, Logger, LogLevel, Metric, Option, Schema } from "effect"
+import { Array, Duration, Effect, Logger, LogLevel, Metric, Option, Schema } from "effect"
 import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
-import { ROUND_KEYS } from "../../src/access/loading/Pacing.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as ClusterTest from "../../src/testing/ClusterTest.js"
 
@@ -40,23 +39,6 @@ const numbered = () => {
 }
 
 describe("cached", () => {
-  scenario("spreads the encoding of long values over time", () =>
-    on(
-      "c1",
-      Effect.gen(function*() {
-        const clock = yield* Effect.clock
-        const times = new Set<number>()
-        const encode = () => {
-          times.add(clock.unsafeCurrentTimeMillis())
-          return new Uint8Array(2 ** 20)
-        }
-        const codec = { encode, decode: () => 1 }
-        const load = () => Effect.succeed(1)
-        yield* RaftCache.cached({ prefix: "p:", ttl: 0, codec, load }).getMany(Array.range(1, 5))
-        expect(times.size).toBeGreaterThanOrEqual(3)
-      })
-    ))
-
   scenario(
     "returns the parts of a long batch in order, with a copy for each repeated id",
     () =>
@@ -165,19 +147,12 @@ describe("cached", () => {
   }
 
   scenario(
-    "spreads a burst of misses over time, and stores them all",
+    "lets time pass in a loop of calls that never reach the cluster",
     () =>
       Effect.gen(function*() {
-        const { get } = RaftCache.cached({
-          prefix: "p:",
-          ttl: "1h",
-          load: () => Clock.currentTimeMillis
-        })
-        const burst = (from: number) =>
-          Effect.forEach(Array.makeBy(3 * ROUND_KEYS, (at) => from + at), get, atOnce)
-        expect(yield* on("c1", burst(0))).toEqual(yield* on("n1", burst(0)))
-        const times = yield* on("n1", ClusterTest.failing("Unavailable")(burst(1_000)))
-        expect(new Set(times).size).toBeGreaterThanOrEqual(3)
+        const { get } = RaftCache.cached({ prefix: "p:", ttl: "1h", load: () => Effect.succeed(1) })
+        const loop = ClusterTest.failing("Unavailable")(Effect.forever(get(1)))
+        expect(yield* on("n1", Effect.timeoutOption(loop, 3))).toEqual(Option.none())
       })
   )
 

@@ -1,5 +1,5 @@
 /** What a loading cache adds for Effect 4 to that of `raftcache/promise`. */
-import { Context, Deferred, Effect, Fiber, Metric, Schema } from "effect-4"
+import { Context, Deferred, Effect, Fiber, Metric, Redacted, Schema } from "effect-4"
 import { expect, it } from "vitest"
 import { RaftCache } from "../../src/effect4/index.js"
 
@@ -58,4 +58,44 @@ it("interrupts a load with its last caller", () =>
     yield* Deferred.await(begun)
     yield* Fiber.interrupt(caller)
     expect(yield* Deferred.await(ended)).toBe("ended")
+  })))
+
+it("refreshes, invalidates many and clears, by the option key", () =>
+  run(Effect.gen(function*() {
+    let loads = 0
+    const rows = RaftCache.cached({
+      prefix: "p:",
+      ttl: "5m",
+      key: (id: { shop: number }) => [id.shop, "row"],
+      load: ({ shop }) => Effect.sync(() => shop > 0 ? { version: ++loads } : undefined),
+      tags: ({ version }) => [`${version}`]
+    })
+    const id = { shop: 1 }
+    const versions = yield* Effect.forEach(
+      [Effect.void, rows.refresh(id), rows.invalidateMany([id]), rows.clear(), Effect.void],
+      (before) => Effect.andThen(before, rows.get(id))
+    )
+    expect(versions.map((row) => row?.version)).toEqual([1, 2, 3, 4, 4])
+  })))
+
+it("refuses a secret as an id, also with a label", () =>
+  run(Effect.gen(function*() {
+    const { get } = RaftCache.cached({ prefix: "p:", ttl: "5m", load: () => Effect.succeed(1) })
+    for (const id of [Redacted.make("a"), Redacted.make("a", { label: "token" })]) {
+      expect(yield* Effect.flip(get(id))).toMatchObject({ _tag: "Invalid" })
+    }
+  })))
+
+it("does not let a load wait for its own batch", () =>
+  run(Effect.gen(function*() {
+    const first: RaftCache.LoadingCache<number, string | undefined, unknown, RaftCache.RaftCache> =
+      RaftCache.cached({
+        prefix: "p:",
+        ttl: "5m",
+        maxWait: Infinity,
+        load: () => Effect.succeed("alone"),
+        loadMany: (ids: Array<number>) =>
+          Effect.map(first.get(ids[0]!), (value) => new Map(ids.map((id) => [id, value!])))
+      })
+    expect(yield* first.getMany([1, 2])).toEqual(["alone", "alone"])
   })))

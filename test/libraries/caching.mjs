@@ -2,7 +2,7 @@
  * `npm run bench -- caching`: three instances of a service read products through a cache, while the
  * products change and are invalidated by key or by tag. A read is outdated if it lacks a change whose
  * invalidation had returned before it began. Compares `cached` on three nodes with bentocache on one
- * Redis, and then the rates of direct hits. Needs `npm ci --prefix test/libraries`.
+ * Redis, then the processor time of their calls, and then the rates of direct hits. Needs `npm ci --prefix test/libraries`.
  */
 import { BentoCache, bentostore } from "bentocache"
 import { memoryDriver } from "bentocache/drivers/memory"
@@ -22,20 +22,22 @@ const CHANGES = 200
 const [LOAD_MILLIS, READ_GAP_MILLIS, CHANGE_GAP_MILLIS] = [20, 10, 25]
 const [HITS, ROUNDS] = [20_000, 7]
 
+const [CALLERS, CALLS] = [64, 3_000]
+
 const redis = await Redis.start(Processes.temporaryFolder())
 if (redis === undefined) throw new Error("this benchmark needs redis-server")
 const cluster = await Raftcache.startCluster()
 const at = cluster.nodes.map(({ redisPort }) => `127.0.0.1:${redisPort}`)
 
-const tagsOf = (id) => [`shop:${id >> 1}`]
+const shopOf = (id) => [`shop:${id >> 1}`]
 
-const ours = async (prefix, load) => {
+const ours = async (prefix, load, tagsOf = shopOf) => {
   const cache = await connect({ at })
   const { get, invalidate } = cache.cached({ prefix, ttl: "5m", load, tags: (_, id) => tagsOf(id) })
   return { get, key: invalidate, tag: (id) => cache.invalidateTags(tagsOf(id)), close: cache.close }
 }
 
-const bento = (hasMemory) => (prefix, load) => {
+const bento = (hasMemory) => (prefix, load, tagsOf = shopOf) => {
   const connection = { host: "127.0.0.1", port: redis.port }
   const store = bentostore().useL2Layer(redisDriver({ connection }))
   if (hasMemory) store.useL1Layer(memoryDriver()).useBus(redisBusDriver({ connection }))
@@ -79,6 +81,50 @@ const measure = async (prefix, open, way) => {
   return [reads, outdated, loads].map(String)
 }
 
+/** What an application would write without a loading cache. */
+const plain = async (prefix, load) => {
+  const cache = await connect({ at })
+  const get = async (id) => {
+    const text = await cache.get(prefix + id)
+    return text
+      ? JSON.parse(text)
+      : cache.set(prefix + id, JSON.stringify(await load(id)), { ttl: "5m" })
+  }
+  return { get, close: cache.close }
+}
+
+const microsOf = async ({ get }, from) => {
+  let next = 0
+  const before = process.cpuUsage()
+  await Promise.all(Array.from({ length: CALLERS }, async () => {
+    while (next < CALLS) await get(from + next++)
+  }))
+  const { system, user } = process.cpuUsage(before)
+  return (user + system) / CALLS
+}
+
+/** Prints the processor time of this process for a miss and a hit. The rounds take turns. */
+const compareCosts = async () => {
+  const load = async (id) => ({ id, name: `green tea ${id}`, text: "x".repeat(200) })
+  const kinds = Object.entries({
+    "get and set": await plain("plain:", load),
+    cached: await ours("bare:", load, () => []),
+    "cached, one tag": await ours("tagged:", load),
+    bentocache: await bento(false)("bare", load, () => []),
+    "bentocache, one tag": await bento(false)("tagged", load)
+  }).map(([name, cache]) => ({ name, cache, misses: [], hits: [] }))
+  for (let round = 0; round < ROUNDS; round++) {
+    for (const { cache, hits, misses } of kinds) {
+      for (const times of [misses, hits]) times.push(await microsOf(cache, round * CALLS))
+    }
+  }
+  console.log(row("processor time, µs", ["miss", "hit"]))
+  for (const { cache, hits, misses, name } of kinds) {
+    console.log(row(name, [misses, hits].map((times) => median(times).toFixed(0))))
+    await cache.close()
+  }
+}
+
 const rateOf = async (hit) => {
   await hit()
   const beganAt = performance.now()
@@ -118,6 +164,7 @@ for (
     console.log(row(`${name}, by ${way}`, await measure(`${name}:${way}:`, open, way)))
   }
 }
+await compareCosts()
 console.log(row("hits", ["getOrSet/s", "no tag", "one tag", "five tags"]))
 console.log(row("member", await compareHits(await openMemory(), { reads: "local" })))
 console.log(row("near cache", await compareHits(await connect({ at, near: {} }))))

@@ -162,16 +162,16 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "E35",
     "A direct hit ignores its tags",
-    "access/loading/Shelf.ts",
-    " || !Envelope.isValid(envelope, tags)",
+    "access/loading/Lookups.ts",
+    " && Envelope.isValid(envelope, tags)",
     ""
   ),
   own(
     "E36",
     "A value that was not stored goes to callers that came during its load",
-    "access/loading/Loader.ts",
-    "isStored ? arrivals : job.began",
-    "arrivals"
+    "access/loading/Flights.ts",
+    "isCurrent ? asked.arrival : began",
+    "isCurrent ? asked.arrival : this.arrivals"
   ),
   own(
     "E37",
@@ -182,9 +182,72 @@ export const mutants: ReadonlyArray<Mutant> = [
   ),
   own(
     "E38",
-    "The callers that a load cannot serve are not woken",
+    "The callers that a load cannot serve get no other",
     "access/loading/Flights.ts",
-    "    this.lapse(flight)\n",
-    "    for (const each of line.callers) if (each.arrival <= arrival) each.news.unsafeOpen()\n"
+    "    this.#lapse(flight)\n    this.#review([line])\n",
+    "    this.#review([line])\n"
+  ),
+  own(
+    "E39",
+    "The tags that are read with a value are not tracked for a near cache",
+    "connect/server/ClientConnection.ts",
+    "keys.concat(tags.map(({ key }) => key))",
+    "keys"
+  ),
+  own(
+    "E40",
+    "A process takes hits that its unsent invalidations concern",
+    "access/loading/Lookups.ts",
+    "this.#cluster.unsent.concerns(prefix, key, head.tags)",
+    "false"
+  ),
+  own(
+    "E41",
+    "An invalidation counts as delivered when its repetition fails",
+    "access/loading/Unsent.ts",
+    `result.left._tag !== "Invalid"`,
+    "false"
+  ),
+  own(
+    "E42",
+    "A stored value goes to callers that came after an unsent invalidation of it",
+    "access/loading/Flights.ts",
+    "!unsent.concerns(prefix, line.key, packed!.tags)",
+    "true"
+  ),
+  own(
+    "E43",
+    "A cache is cleared, but its running loads are stored",
+    "cache/PrefixKeys.ts",
+    `Command.encode({ _tag: "EndClaims", prefix })`,
+    `Command.encode({ _tag: "EndClaims", prefix: "none" })`
+  ),
+  own(
+    "E44",
+    "A refresh takes the result of a load that began before it",
+    "access/loading/Lines.ts",
+    "call.isRefresh ? flight.load !== undefined && own <= flight.began : own <= arrival",
+    "own <= arrival"
+  ),
+  own(
+    "E45",
+    "The result of an aborted load is stored",
+    "access/loading/Loads.ts",
+    `if (!this.#end(load, "Abandoned")) return`,
+    "if (load.abort !== undefined) return load.abort()"
+  ),
+  own(
+    "E46",
+    "A lookup that an invalidation has overtaken on its way is not repeated",
+    "access/loading/Lookups.ts",
+    "unsent.deliveries !== query.deliveries",
+    "false"
+  ),
+  own(
+    "E47",
+    "A local read does not wait for the writes of the tags that it reads with a value",
+    "access/NodeAccess.ts",
+    "tags === undefined ? named : named!.concat(tags)",
+    "named"
   )
 ]

@@ -19,9 +19,13 @@ const run = (command: string, words: ReadonlyArray<string>, cwd: string): string
 
 /**
  * Returns the path of its `main.js`, in a temporary folder. A checkout without the commit skips the
- * test, except in CI: there nobody would notice.
+ * test, except in CI: there nobody would notice. `more` are further entry points.
  */
-export const build = (context: TestContext, commit: string): string => {
+export const build = (
+  context: TestContext,
+  commit: string,
+  ...more: ReadonlyArray<string>
+): string => {
   const folder = temporaryFolder()
   const archive = join(folder, "source.tar")
   const why = run("git", ["archive", "--output", archive, commit], ROOT) ??
@@ -36,7 +40,7 @@ export const build = (context: TestContext, commit: string): string => {
   // Its own build also checks the types of all modules, which takes much longer.
   buildSync({
     absWorkingDir: folder,
-    entryPoints: ["src/main.ts"],
+    entryPoints: ["src/main.ts", ...more],
     outdir: "dist",
     bundle: true,
     splitting: true,

@@ -1,5 +1,6 @@
 /** A rolling upgrade from the last release. OlderUpgrades.slow.test.ts has the others. */
 import { afterEach, assert, it } from "@effect/vitest"
+import { join } from "node:path"
 import { onTestFinished } from "vitest"
 import { connect } from "../../src/promise/index.js"
 import { cleanUp, Cluster } from "./Cluster.js"
@@ -19,7 +20,7 @@ afterEach(cleanUp)
 it(
   "a rolling upgrade from 0b98ee61 loses no write, and shows no outdated value",
   async (context) => {
-    const released = ReleasedProgram.build(context, "0b98ee61")
+    const released = ReleasedProgram.build(context, "0b98ee61", "src/promise/index.ts")
     const cluster = await Cluster.make()
     const [first, second, third] = cluster.nodes as [Node, Node, Node]
     for (const node of cluster.nodes) node.script = released
@@ -28,30 +29,41 @@ it(
     await (await first.connect()).sendAll(someOfEachType(4))
 
     const at = `127.0.0.1:${first.redisPort}`
-    const cache = await connect({ at, requestTimeout: "1 minute", log: () => {} })
-    onTestFinished(cache.close)
+    const old = await import(join(released, "../promise/index.js")) as { connect: typeof connect }
     let loads = 0
-    const values = cache.cached({
-      prefix: "value:",
-      ttl: "1h",
-      ifUnavailable: "fail",
-      load: () => ++loads,
-      tags: () => ["all"]
-    })
+    const clientOf = async (open: typeof connect) => {
+      const cache = await open({ at, requestTimeout: "1 minute", log: () => {} })
+      onTestFinished(cache.close)
+      const { getMany } = cache.cached({
+        prefix: "value:",
+        ttl: "1h",
+        ifUnavailable: "fail",
+        load: () => ++loads,
+        tags: () => ["all"]
+      })
+      return { get: () => getMany([1, 2]), invalidate: () => cache.invalidateTags(["all"]) }
+    }
+    const users = await Promise.all([connect, old.connect].map(clientOf))
 
     const load = new Load(cluster)
     const localReads = watchLocalReads(cluster.nodes)
     onTestFinished(async () => void await localReads.stop())
     const restart = async (node: Node, script: string | undefined) => {
-      const before = await values.get(1)
+      const before = await users[0]!.get()
       await load.more(A_WHILE)
       assert.deepStrictEqual(await node.end("SIGTERM"), { code: 0, signal: null })
       node.script = script
       await node.start()
       await cluster.compare()
-      assert.strictEqual(await values.get(1), before)
-      await cache.invalidateTags(["all"])
-      assert.isAbove(await values.get(1), before)
+      // Each version gets what the other has stored, until the other invalidates it.
+      let stored = before
+      for (const [one, other] of [users, users.toReversed()]) {
+        assert.deepStrictEqual(await other!.get(), stored)
+        await one!.invalidate()
+        const loaded = await other!.get()
+        assert.isAbove(Math.min(...loaded), Math.max(...stored))
+        stored = loaded
+      }
     }
     await restart(first, undefined)
     // The way back is open until the last node is upgraded.

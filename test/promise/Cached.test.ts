@@ -1,8 +1,16 @@
 /** A loading cache, as an application without Effect uses it. */
+import { Effect, FiberId } from "effect"
+import { AsyncLocalStorage } from "node:async_hooks"
 import * as V8 from "node:v8"
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest"
+import { TURN_TASKS } from "../../src/access/loading/Turns.js"
 import { json, openMemory } from "../../src/promise/index.js"
-import type { CachedOptions, LoadContext, OpenCache } from "../../src/promise/index.js"
+import type {
+  CachedOptions,
+  LoadContext,
+  LoadingCache,
+  OpenCache
+} from "../../src/promise/index.js"
 import { samplesOf } from "../live/metrics/Samples.js"
 import { turn } from "../Turn.js"
 
@@ -96,7 +104,7 @@ describe("a value", () => {
 
   it.each([
     ["a text", () => cache.set("p:1", "null\n")],
-    ["a list", () => cache.command(["RPUSH", "p:1", "a"])],
+    ["a damaged head", () => cache.set("p:1", `[1,"json",0,["\\u0100"]]\n`)],
     ["another encoding", () => make({ schema: json(), tags: () => [], load: () => [1] }).get(1)],
     ["a value from before there were tags", () => make({ load: () => 1 }).get(1)]
   ])("replaces what cannot be decoded: %s", async (_, store) => {
@@ -117,15 +125,17 @@ describe("a value", () => {
   })
 })
 
-describe.each(["key", "tag"])("an invalidation by %s", (way) => {
+describe.each(["key", "tag", "list", "clear"] as const)("an invalidation by %s", (way) => {
   const setUp = () => {
     const source = controlled()
-    const { get, invalidate } = make({ load: source.load, staleFor: "1h", tags: () => ["a", "b"] })
-    return {
-      ...source,
-      get,
-      end: () => way === "key" ? invalidate(1) : cache.invalidateTags(["b"])
+    const made = make({ load: source.load, staleFor: "1h", tags: () => ["a", "b"] })
+    const ways = {
+      key: () => made.invalidate(1),
+      tag: () => cache.invalidateTags(["b"]),
+      list: () => made.invalidateMany(new Set([3, 1])),
+      clear: made.clear
     }
+    return { ...source, get: made.get, end: ways[way] }
   }
 
   it("ends a stale value, also if another value has renewed its tags", async () => {
@@ -150,6 +160,179 @@ describe.each(["key", "tag"])("an invalidation by %s", (way) => {
     expect(await earlier).toBe("old")
     void begun(1).then(({ resolve }) => resolve("new"))
     expect([await later, await get(1)]).toEqual(["new", "new"])
+  })
+})
+
+describe("an id", () => {
+  it("of any type has the key that its parts make, also in the result of loadMany", async () => {
+    const ids = [["a:b", "c"], ["a", "b:c"], ["a%3Ab", "c"], ["a", "b", "c"]].map((path) => ({
+      path
+    }))
+    const paths = cache.cached({
+      prefix: "p:",
+      ttl: "5m",
+      key: (id: { path: Array<string> }) => id.path,
+      loadMany: (all) => new Map(all.map(({ path }) => [{ path }, { path }])),
+      tags: (found) => found.path
+    })
+    expect([await paths.getMany(ids), await paths.getMany(ids)]).toEqual([ids, ids])
+    expect(await cache.get("p:a:b:c")).toBeDefined()
+  })
+
+  it("is refused if its text does not tell it from others", async () => {
+    const id = { toString: () => `7:${{}}` }
+    await expect(make({ load: () => 1 }).get(id as never)).rejects.toMatchObject({
+      code: "Invalid"
+    })
+  })
+})
+
+describe("a key that an id names by accident", () => {
+  const setUp = async () => {
+    const users = cache.cached({
+      prefix: "u:",
+      ttl: "5m",
+      load: (_: string) => "user",
+      onError: () => {}
+    })
+    const load = vi.fn<(id: number) => string>(() => "draft")
+    const drafts = cache.cached({ prefix: "u:drafts:", ttl: "5m", load })
+    await Promise.all([drafts.get(7), cache.command(["HSET", "u:cart", "tea", "2"])])
+    return { users, drafts, load }
+  }
+
+  it("keeps its other type, or the value of a cache with a longer prefix", async () => {
+    const { drafts, load, users } = await setUp()
+    for (const id of ["cart", "drafts:7"]) {
+      expect([await users.get(id), await users.refresh(id)]).toEqual(["user", "user"])
+    }
+    await users.getMany(["drafts:8", "1"])
+    await cache.set("u:name", "ann")
+    expect(await drafts.getMany([7, 8])).toEqual(["draft", "draft"])
+    await users.clear()
+    expect(await drafts.getMany([7, 8])).toEqual(["draft", "draft"])
+    expect([load.mock.calls, await cache.command(["EXISTS", "u:cart", "u:name", "u:1"])])
+      .toEqual([[[7, expect.anything()], [8, expect.anything()]], 2])
+  })
+})
+
+it("a value without a prefix, as 0.4.0 stores it, is valid until it is cleared", async () => {
+  await cache.set("p:1", `[1,"devalue",0,null]\n["old"]`, { ttl: "1h" })
+  const { clear, get } = make({ load: () => "new" })
+  expect([await get(1), await clear(), await get(1)]).toEqual(["old", undefined, "new"])
+})
+
+it.each([undefined, null])("%s has the tags of notFoundTags", async (absent) => {
+  const results = [absent, { title: "back" }]
+  const { get } = make({
+    load: () => results.shift(),
+    tags: (page) => [(page as { title: string }).title],
+    notFoundTags: (id) => [`slug:${id}`]
+  })
+  expect([await get(1), await get(1)]).toEqual([absent, absent])
+  await cache.invalidateTags(["slug:1"])
+  expect([await get(1), errors]).toEqual([{ title: "back" }, []])
+})
+
+describe("an instance of a class", () => {
+  class Cents {
+    readonly amount: number
+    constructor(amount: number) {
+      this.amount = amount
+    }
+  }
+
+  it("is stored if the option types names its class", async () => {
+    const value = { prices: [new Cents(0), new Cents(450)], at: new Date(5) }
+    const encode = ({ amount }: Cents) => amount
+    const types = { Date: { class: Cents, encode, decode: (amount: number) => new Cents(amount) } }
+    await make({ types, load: () => value }).get(1)
+    expect([await make({ types, load: () => 0 }).get(1), errors]).toStrictEqual([value, []])
+  })
+
+  it("otherwise stays as it is, in plain objects and arrays that each caller has for itself", async () => {
+    const value = { items: [{ price: new Cents(1) }], self: {} }
+    value.self = value
+    const { get } = make({ load: () => value })
+    const [one, other] = await Promise.all([get(1), get(1)]) as Array<typeof value>
+    expect(one).toStrictEqual(value)
+    expect(new Set([one, other, value].map((each) => each!.items[0])).size).toBe(3)
+    expect([one!.self === one, one!.items[0]!.price === value.items[0]!.price]).toEqual([
+      true,
+      true
+    ])
+    expect(errors).toEqual([expect.stringMatching(/value.items\[0].price.*option types/)])
+  })
+})
+
+describe("a refresh", () => {
+  it("replaces a fresh value, which other callers get meanwhile", async () => {
+    await make({ load: () => "old" }).get(1)
+    const { begun, load } = controlled()
+    const { get, refresh } = make({ load })
+    const refreshed = refresh(1)
+    const { resolve } = await begun(0)
+    expect(await get(1)).toBe("old")
+    resolve("new")
+    expect([await refreshed, await get(1)]).toEqual(["new", "new"])
+  })
+
+  it("loads after a load that began before it", async () => {
+    const { begun, load } = controlled()
+    const { get, refresh } = make({ load })
+    const earlier = get(1)
+    const { resolve } = await begun(0)
+    const refreshed = Promise.all([refresh(1), refresh(1)])
+    resolve("old")
+    void begun(1).then((second) => second.resolve("new"))
+    expect([await earlier, await refreshed, await get(1)]).toEqual(["old", ["new", "new"], "new"])
+  })
+})
+
+describe("an invalidation that is aborted", () => {
+  const signal = AbortSignal.abort("gone")
+
+  it("is repeated", async () => {
+    let loads = 0
+    const { get, invalidate } = make({ load: () => ++loads })
+    await get(1)
+    await expect(invalidate(1, { signal })).rejects.toBe("gone")
+    expect(await get(1)).toBe(2)
+    await until(async () => await get(1) === await get(1))
+  })
+
+  it("is reported if the cache is closed before that", async () => {
+    await cache.close()
+    await expect(make({ load: () => 1 }).invalidate(1, { signal })).rejects.toBe("gone")
+    expect(errors).toEqual([expect.stringMatching(/^p:1.*closed before/)])
+  })
+})
+
+describe("a burst of misses", () => {
+  const ids = [...Array(100).keys()]
+  const entries = async () => (await cache.status()).commitIndex
+  const fibers = () => Math.max(...FiberId.ids(Effect.runSync(Effect.fiberId)))
+
+  it("takes one entry for its claims and one for its fills, and no fibers of its own", async () => {
+    const { get, getMany } = make({ load: async (id) => id, tags: (_, id) => ["a", `${id}`] })
+    await get(-1)
+    const [entriesBefore, fibersBefore] = [await entries(), fibers()]
+    await Promise.all(ids.map((id) => get(id)))
+    await cache.invalidateTags(["a"])
+    expect(await getMany(ids)).toEqual(ids)
+    expect(fibers() - fibersBefore).toBeLessThan(ids.length / 2)
+    expect(await entries() - entriesBefore).toBeLessThanOrEqual(2 + 1 + 2 + 2)
+  })
+
+  it("is stored whole, and a hit does not wait for it", async () => {
+    let loads = 0
+    const { get } = make({ load: () => ++loads })
+    await get(-1)
+    const burst = Array.from({ length: 3 * TURN_TASKS }, (_, id) => get(id))
+    await get(-1)
+    expect(loads).toBeLessThan(burst.length / 2)
+    await Promise.all(burst)
+    expect(await cache.keys.size("p:")).toBe(1 + burst.length)
   })
 })
 
@@ -191,6 +374,58 @@ describe("a load", () => {
     await until(() => signal.aborted)
   })
 
+  it.each([
+    ["never reads its signal, and is stored", () => {}, "first"],
+    ["reads its signal later, and is not", ({ signal }: LoadContext) => signal.aborted, "second"]
+  ])("whose callers have gone %s", async (_, finish, stored) => {
+    const loads: Array<() => void> = []
+    const load = (_id: number, context: LoadContext) =>
+      new Promise((resolve) => loads.push(() => resolve(finish(context) ? "aborted" : "first")))
+    const caller = new AbortController()
+    const call = make({ load }).get(1, { signal: caller.signal }).catch(String)
+    await until(() => loads[0])
+    caller.abort("gone")
+    expect(await call).toBe("gone")
+    loads[0]!()
+    expect(await make({ load: () => "second" }).get(1)).toBe(stored)
+  })
+
+  it("that asks for another id of its batch does not wait for itself", async () => {
+    const depths: LoadingCache<number, unknown> = make({
+      maxWait: Infinity,
+      loadMany: async (ids) => {
+        await turn()
+        const of = async (id: number) => [id, id === 0 ? 0 : Number(await depths.get(id - 1)) + 1]
+        return new Map(await Promise.all(ids.map(of)) as Array<[number, number]>)
+      }
+    })
+    expect(await depths.getMany([0, 1, 2])).toEqual([0, 1, 2])
+  })
+
+  it("that always asks for its own id fails", async () => {
+    const endless: LoadingCache<number, unknown> = make({ load: (id) => endless.get(id) })
+    await expect(endless.get(1)).rejects.toThrow(/without end/)
+  })
+
+  it("of another cache is shared by the loads that ask for it", async () => {
+    const load = vi.fn<() => Promise<void>>(turn)
+    const shops = cache.cached({ prefix: "shop:", ttl: "5m", load })
+    await Promise.all([shops.get(1), make({ load: () => shops.get(1) }).getMany([1, 2, 3])])
+    expect(load).toHaveBeenCalledOnce()
+  })
+
+  it("runs in the context of the caller that began it, as its codec does", async () => {
+    const tenant = new AsyncLocalStorage<string>()
+    const codec = {
+      encode: (value: unknown) => `${value}`,
+      decode: (text: string) => text + tenant.getStore()
+    }
+    const { get } = make({ codec, load: () => tenant.getStore() })
+    const calls = [["a", 1], ["b", 1], ["c", 2]] as const
+    expect(await Promise.all(calls.map(([name, id]) => tenant.run(name, () => get(id)))))
+      .toEqual(["aa", "ab", "cc"])
+  })
+
   it("ends with the cache", async () => {
     const { begun, load } = controlled()
     const { get } = make({ load })
@@ -220,6 +455,13 @@ it.each([
   [{ tags: ["a"] }, /tags is an Array, not a function/],
   [{ ifUnavailable: "throw" }, /neither "load" nor "fail"/],
   [{ codec: JSON }, /the codec lacks a function/],
+  [{ key: () => [] }, /empty list/],
+  [{ key: () => [1, undefined] }, /a part of the result of the option key is undefined/],
+  [{ key: () => ({}) }, /the result of the option key is an object/],
+  [{ types: [Date] }, /types is an Array, not an object/],
+  [{ types: { Date } }, /the type "Date" lacks its class/],
+  [{ types: { "\"": {} } }, /is not a word/],
+  [{ types: {}, schema: json() }, /schema and types cannot be used together/],
   [{ load: undefined, loadMany: () => [] }, /Return a Map/]
 ])("refuses wrong options: %o", async (options, message) => {
   await expect(make({ load: () => 1, ...options as object }).get(1)).rejects.toThrow(message)

@@ -5,7 +5,7 @@ import { join } from "node:path"
 import * as Lease from "../../src/cache/Lease.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import { open } from "../../src/promise/index.js"
-import type { RaftCache as Cache } from "../../src/promise/index.js"
+import type { OpenCache } from "../../src/promise/index.js"
 import * as FeatureLevel from "../../src/raft/FeatureLevel.js"
 import { freePort } from "../live/tcp/RawPeer.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
@@ -29,13 +29,13 @@ const cluster = Effect.gen(function*() {
       (cache) => Effect.promise(() => cache.close())
     )
   const nodes = yield* Effect.forEach(IDS, (id) => start(id), { concurrency: "unbounded" })
-  return { nodes: nodes as [Cache, Cache, Cache], optionsOf, start }
+  return { nodes: nodes as [OpenCache, OpenCache, OpenCache], optionsOf, start }
 })
 
 const until = (condition: () => Promise<boolean>) =>
   Effect.repeat(Effect.promise(condition), { until: (isMet) => isMet })
 
-const close = (cache: Cache) => Effect.promise(() => cache.close())
+const close = (cache: OpenCache) => Effect.promise(() => cache.close())
 
 describe("a node that is started again", () => {
   it.scopedLive("brings a new address into the log, so two moved nodes are a majority", () =>

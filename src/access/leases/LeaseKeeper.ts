@@ -10,7 +10,7 @@
 import { Deferred, Duration, Effect, FiberHandle, FiberId, Random } from "effect"
 import type { Clock, Scope } from "effect"
 import * as Command from "../../kv/Command.js"
-import type { LeaseCommand, Mode } from "../../kv/leases/LeaseCommand.js"
+import type { LeaseCommand, Mode, TakeLease } from "../../kv/leases/LeaseCommand.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { UnknownOutcome } from "../../node/Node.js"
@@ -59,11 +59,15 @@ const STOPPING: Refusal = { _tag: "Refused", reason: "Stopping" }
  * A request for a lease and, once it is granted, the lease itself. The caller must end it with
  * `release`, unless the request is refused.
  */
-export interface Lease {
+export interface Request {
   /** Identifies the request in this process. */
   readonly number: number
   /** Whether the write of the request has been answered. */
   readonly isApplied: boolean
+}
+
+/** A request that a fiber can wait for. */
+export interface Lease extends Request {
   /**
    * Succeeds with the fencing token when the lease is granted. Fails if the request is refused, and
    * is interrupted if the request is released first.
@@ -79,9 +83,26 @@ export interface Lease {
 /** `isLate` tells whether the lease was not renewed in time. */
 export type OnLost = (isLate: boolean) => void
 
-interface Own extends Lease {
+/** Is told what `Lease.granted` and `Lease.lost` tell. */
+export interface Listener {
+  readonly granted: (token: number) => void
+  /** May be called again. Without a refusal, the request was released before it was granted. */
+  readonly refused: (refusal?: Refusal) => void
+  readonly lost: OnLost
+}
+
+/** A request whose command is yet to be written. */
+export interface Prepared {
+  readonly request: Request
+  /** Undefined if the request is already refused. */
+  readonly command: TakeLease | undefined
+  /** Takes the outcome of the write. Until then, a release could overtake the command. */
+  readonly answered: (outcome: WriteOutcome) => void
+}
+
+interface Own extends Request {
   readonly ttlMillis: number
-  readonly onLost: OnLost
+  readonly listener: Listener
   isApplied: boolean
   /** What the last list of all requests has said of this one, while its write was unanswered. */
   listed?: { readonly index: number; readonly token: number | undefined }
@@ -145,33 +166,47 @@ export class LeaseKeeper {
   }
 
   /** Requests a lease. Calls `onLost` at the moment at which `Lease.lost` succeeds. */
-  take({ mode, name, permits, ttlMillis }: Wanted, onLost: OnLost = () => {}): Lease {
+  take(wanted: Wanted, onLost?: OnLost): Lease {
+    const granted = Deferred.unsafeMake<number, Refusal>(FiberId.none)
+    const lost = Deferred.unsafeMake<void>(FiberId.none)
+    const { answered, command, request } = this.prepare(wanted, {
+      granted: (token) => Deferred.unsafeDone(granted, Effect.succeed(token)),
+      refused: (why) => Deferred.unsafeDone(granted, why ? Effect.fail(why) : Effect.interrupt),
+      lost: (isLate) => {
+        Deferred.unsafeDone(lost, Effect.void)
+        onLost?.(isLate)
+      }
+    })
+    if (command !== undefined) this.#write(command, answered)
+    return Object.assign(request, { granted, lost })
+  }
+
+  /** Like `take`, for a caller without a fiber that writes the command itself, together with others. */
+  prepare({ mode, name, permits, ttlMillis }: Wanted, listener: Listener): Prepared {
     const { access, nowMillis, process, wakeAt } = this.#parts
     const number = ++this.#lastNumber
     const own: Own = {
       number,
       ttlMillis,
-      onLost,
-      granted: Deferred.unsafeMake(FiberId.none),
-      lost: Deferred.unsafeMake(FiberId.none),
+      listener,
       isApplied: false,
       token: 0,
       isHeld: false
     }
     if (this.#isClosed) {
-      this.#refuse(own, STOPPING)
-      return own
+      own.listener.refused(STOPPING)
+      return { request: own, command: undefined, answered: () => {} }
     }
     const sentAtMillis = nowMillis()
     if (this.#own.size === 0) this.#sentAtMillis = sentAtMillis
     this.#own.set(number, own)
     const node = access.name()
-    this.#write(
-      { _tag: "TakeLease", process, node, number, ttlMillis, permits, mode, name },
-      (outcome) => this.#taken(own, outcome, sentAtMillis)
-    )
     wakeAt(this.#sentAtMillis + ttlMillis / RENEWALS)
-    return own
+    return {
+      request: own,
+      command: { _tag: "TakeLease", process, node, number, ttlMillis, permits, mode, name },
+      answered: (outcome) => this.#taken(own, outcome, sentAtMillis)
+    }
   }
 
   /** Whether any process holds this lease, as far as this process knows. */
@@ -204,13 +239,22 @@ export class LeaseKeeper {
     const { nowMillis } = this.#parts
     this.#forget(own)
     this.#released.push(number)
-    if (!own.isHeld) Deferred.unsafeDone(own.granted, Effect.interrupt)
+    if (!own.isHeld) own.listener.refused()
     else if (nowMillis() >= this.#endOf(own)) this.#ended(own)
     // The clock does not show every loss: it stands still while the machine is suspended.
     this.#renew((hadEnded) => {
       if (hadEnded && own.isHeld) this.#ended(own)
       done()
     })
+  }
+
+  /** Like `release`, but tells nobody, and shares its entry with all others of this moment. */
+  drop({ number }: Request): void {
+    const own = this.#own.get(number)
+    if (own === undefined) return
+    this.#forget(own)
+    this.#released.push(number)
+    this.#parts.wakeAt(this.#parts.nowMillis())
   }
 
   /** Ends all requests and leases, and refuses further requests, because the node stops. */
@@ -256,7 +300,7 @@ export class LeaseKeeper {
     if (outcome._tag === "UnknownOutcome" || outcome._tag === "ReplyLost") {
       // A client may have learned of the grant, although the answer to its write was lost.
       if (own.isHeld) return
-      this.#refuse(own, { _tag: "UnknownOutcome" })
+      own.listener.refused({ _tag: "UnknownOutcome" })
       // Release the lease, because the request may have been applied, or may still be, and nobody
       // else would release it.
       this.release(own)
@@ -272,8 +316,7 @@ export class LeaseKeeper {
       return this.#renewed(sentAtMillis)
     }
     this.#forget(own)
-    this.#refuse(
-      own,
+    own.listener.refused(
       answer._tag === "Error"
         ? { _tag: "Failed", message: answer.message }
         : { _tag: "NotFree" }
@@ -301,7 +344,7 @@ export class LeaseKeeper {
     this.#withheld.delete(own)
     own.isHeld = true
     this.#parts.wakeAt(endsAtMillis)
-    Deferred.unsafeDone(own.granted, Effect.succeed(own.token))
+    own.listener.granted(own.token)
   }
 
   /** Tells `done` whether the request that was released last is known to have ended before. */
@@ -330,14 +373,9 @@ export class LeaseKeeper {
 
   #ended(own: Own, refusal: Refusal = { _tag: "Ended" }): void {
     this.#forget(own)
-    if (!own.isHeld) return this.#refuse(own, refusal)
+    if (!own.isHeld) return own.listener.refused(refusal)
     own.isHeld = false
-    Deferred.unsafeDone(own.lost, Effect.void)
-    own.onLost(this.#parts.nowMillis() >= this.#endOf(own))
-  }
-
-  #refuse({ granted }: Own, refusal: Refusal): void {
-    Deferred.unsafeDone(granted, Effect.fail(refusal))
+    own.listener.lost(this.#parts.nowMillis() >= this.#endOf(own))
   }
 
   #forget(own: Own): void {

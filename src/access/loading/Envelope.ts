@@ -3,10 +3,11 @@
  * which the cluster appends (kv/commands/Filling.ts).
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
+import { Slab } from "../../base/bytes/Slab.js"
 import * as Command from "../../kv/Command.js"
 import type { Key } from "../../kv/Key.js"
-import { TAGGED_LIMIT_MILLIS } from "../../kv/leases/LeaseCommand.js"
-import { claimOf } from "../../kv/leases/Leases.js"
+import { longestMillis } from "../../kv/leases/LeaseCommand.js"
+import type { Fill } from "../../kv/leases/LeaseCommand.js"
 import { PREFIX, STAMP_BYTES } from "../../kv/leases/Tags.js"
 import type { Found } from "../Access.js"
 
@@ -24,67 +25,80 @@ export interface Packed extends Contents {
   readonly staleMillis: number
 }
 
+export interface Head extends Omit<Contents, "payload"> {
+  readonly lengthBytes: number
+  /** The end of freshness is relative to the key's expiry, so it depends on no client's clock. */
+  readonly staleMillis: number
+  /** That of the cache that has stored the value. Version 0.4.0 stores none, and ignores it. */
+  readonly prefix: string | undefined
+}
+
 export interface Envelope extends Contents {
   readonly freshUntilMillis: number
   readonly bytes: Uint8Array
 }
 
-/** The end of freshness is relative to the key's expiry, so it depends on no client's clock. */
-type Head = [version: 1, format: string, staleMillis: number, tags: Array<string> | null]
+type Line = [
+  version: 1,
+  format: string,
+  staleMillis: number,
+  tags: Array<string> | null,
+  prefix?: string
+]
 
 const NEWLINE = 0x0a
 
-/** A value that can be stale needs an expiry. A longer time counts as these 1,000 years. */
-export const LONGEST_MILLIS = 1_000 * 365 * 24 * 60 * 60 * 1_000
+/** Every line begins so. */
+const START = Latin1.encode("[1,")
 
-const guarded = (key: Key, token: number, words: Command.Words): Uint8Array =>
-  Command.encode({ _tag: "Guarded", name: claimOf(key), token, command: Command.encodeCall(words) })
-
-/** The command that deletes the key's value while its claim `token` is held. */
-export const remove = (key: Key, token: number): Uint8Array =>
-  guarded(key, token, Command.words("del", key))
+/** A value is kept only until it is copied into its entry. */
+const values = new Slab(16 * 1024)
 
 /** The command that stores a value unless it was invalidated. Undefined if it is too long. */
-export const fill = (key: Key, token: number, packed: Packed): Uint8Array | undefined => {
+export const fill = (prefix: Key, key: Key, token: number, packed: Packed): Fill | undefined => {
   const { format, freshMillis, payload, staleMillis, tags = [] } = packed
-  const longestMillis = tags.length === 0 ? LONGEST_MILLIS : TAGGED_LIMIT_MILLIS
-  const ttlMillis = Math.min(freshMillis + staleMillis, longestMillis)
+  const ttlMillis = Math.min(freshMillis + staleMillis, longestMillis(tags))
   const names = packed.tags?.map((tag) => tag.slice(PREFIX.length)) ?? null
-  const head: Head = [1, format, Math.max(0, ttlMillis - freshMillis), names]
+  const head: Line = [1, format, Math.max(0, ttlMillis - freshMillis), names, prefix]
   const line = `${JSON.stringify(head)}\n`
   const length = line.length + payload.length
-  if (length + STAMP_BYTES * tags.length > Command.VALUE_LIMIT_BYTES) return undefined
-  const value = new Uint8Array(length)
+  const sizeBytes = tags.reduce((sum, tag) => sum + tag.length + STAMP_BYTES, length)
+  if (sizeBytes > Command.VALUE_LIMIT_BYTES) return undefined
+  const value = values.take(length)
   value.set(payload, Latin1.write(line, value, 0))
-  return tags.length === 0
-    ? guarded(key, token, Command.words("set", key, value, "px", String(ttlMillis)))
-    : Command.encode({ _tag: "Fill", key, token, ttlMillis, tags, value })
+  return { _tag: "Fill", key, token, ttlMillis, tags, value }
 }
 
-const headOf = (line: string): Head | undefined => {
+/** Undefined if `cached` has not stored these bytes. Never throws. */
+export const headIn = (bytes: Uint8Array): Head | undefined => {
+  if (START.some((byte, at) => byte !== bytes[at])) return undefined
   try {
-    const head: Head = JSON.parse(line)
-    const isValid = head[0] === 1 && typeof head[2] === "number" &&
-      (head[3] === null || Array.isArray(head[3]))
-    return isValid ? head : undefined
+    const lengthBytes = bytes.indexOf(NEWLINE) + 1
+    const [, format, staleMillis, names, prefix]: Line = JSON.parse(
+      Latin1.decode(bytes, 0, lengthBytes)
+    )
+    const tags = names === null ? undefined : names.map((name) => PREFIX + name as Key)
+    const isValid = typeof staleMillis === "number" && !tags?.some((tag) => WIDE.test(tag))
+    return isValid ? { format, staleMillis, tags, prefix, lengthBytes } : undefined
   } catch {
     return undefined
   }
 }
 
-/** Throws if the key holds something else. */
-export const open = ({ expiresAtMillis = Infinity, value: bytes }: Found): Envelope => {
-  if (typeof bytes === "string") throw new Error(`the key holds a ${bytes}`)
-  const from = bytes.indexOf(NEWLINE) + 1
-  const head = headOf(Latin1.decode(bytes, 0, from))
-  if (head === undefined) throw new Error("it was not stored by `cached`")
-  const [, format, staleMillis, names] = head
-  const tags = names?.map((name) => PREFIX + name as Key)
-  const payload = bytes.subarray(from, bytes.length - STAMP_BYTES * (tags?.length ?? 0))
+/** An escape of JSON can stand for a character that no key has. */
+const WIDE = /[\u0100-\uffff]/
+
+/** Whether a cache with this prefix may return the value. */
+export const belongsTo = (head: Head | undefined, prefix: Key): head is Head =>
+  head !== undefined && (head.prefix ?? prefix) === prefix
+
+export const open = (head: Head, bytes: Uint8Array, expiresAtMillis = Infinity): Envelope => {
+  const { format, lengthBytes, staleMillis, tags } = head
+  const payload = bytes.subarray(lengthBytes, bytes.length - STAMP_BYTES * (tags?.length ?? 0))
   return { format, payload, tags, freshUntilMillis: expiresAtMillis - staleMillis, bytes }
 }
 
-/** Whether no tag was invalidated. `found` has the keys of the tags, read after the value. */
+/** Whether no tag was invalidated. `found` has the keys of the tags, not read before the value. */
 export const isValid = ({ bytes }: Envelope, found: ReadonlyArray<Found | undefined>): boolean => {
   let at = bytes.length - STAMP_BYTES * found.length
   for (const tag of found) {

@@ -1,126 +1,321 @@
 /**
- * Lets the callers of one process share loads. A flight gets the value of one key, from the cluster
- * or from the source. A caller may have invalidated the key just before it asked, so it takes only
- * a result that was current after that. Callers are numbered by their arrival for this purpose.
+ * The shell around the state machine of Flight.ts: it begins the flights that callers need, carries
+ * out their actions, and turns the answers into events.
  */
-import { Effect } from "effect"
-import type { Cause } from "effect"
+import { Cause, Either } from "effect"
+import { failureOf } from "../../api/Tracing.js"
 import type { Key } from "../../kv/Key.js"
+import type { Failure } from "../Access.js"
+import { Batches } from "./Batches.js"
+import { Claim } from "./Claim.js"
+import { attempt, copyOf } from "./Copies.js"
+import * as Envelope from "./Envelope.js"
+import * as Machine from "./Flight.js"
+import type { Action, Event, Purpose } from "./Flight.js"
+import * as Lines from "./Lines.js"
+import { Flight, report } from "./Lines.js"
+import type { Caller, Line, Waiter } from "./Lines.js"
+import { Loads } from "./Loads.js"
+import type { Lookups, Sighting } from "./Lookups.js"
+import { DOWN, LATE } from "./Outages.js"
+import { Pauses } from "./Pauses.js"
+import type { Cluster, Definition, Trouble } from "./Ports.js"
 
-export class Caller<A, E> {
-  readonly arrival: number
-  readonly pending = new Set<Key>()
-  /** Each is a function, so that every caller can have a copy of its own. */
-  readonly results = new Map<Key, () => A>()
-  /** Opens when a flight for a pending key has ended or lapsed. */
-  readonly news: Effect.Latch = Effect.unsafeMakeLatch()
-  failure: Cause.Cause<E> | undefined
+/** So many loads of one key may wait for each other, because each asks for that key again. */
+const NESTING_LIMIT = 16
 
-  constructor(arrival: number) {
-    this.arrival = arrival
-  }
+const ENDLESS: Failure = {
+  _tag: "Rejected",
+  message: "the load of a value asks for that same value, without end. Read the source instead"
 }
 
-/** The flights that one fiber carries out. */
-export interface Batch {
-  readonly keys: ReadonlyArray<Key>
-  /** Is called when no caller waits for any of the keys. */
-  abandon: () => void
-}
-
-export interface Flight {
-  readonly key: Key
-  readonly batch: Batch
-  /** The last arrival before its load began. Infinite until then. */
-  began: number
-  /** Whether later callers should not wait for it: it is slow, or will not be stored. */
-  hasLapsed: boolean
-}
-
-interface Line<A, E> {
-  readonly callers: Set<Caller<A, E>>
-  readonly flights: Set<Flight>
-}
-
-export class Flights<A, E> {
+export class Flights {
   /** The number of the latest caller. */
   arrivals = 0
-  readonly #lines = new Map<Key, Line<A, E>>()
+  readonly loads: Loads
+  readonly #cluster: Cluster
+  readonly #definition: Definition
+  readonly #lookups: Lookups
+  readonly #batches: Batches
+  readonly #pauses: Pauses
+  readonly #lines = new Map<Key, Line>()
+  /** Whether the last value could not be stored. It is then no use to wait for other processes. */
+  #isRefused = false
 
-  join(caller: Caller<A, E>, key: Key): void {
-    caller.pending.add(key)
-    this.#lineOf(key).callers.add(caller)
+  constructor(cluster: Cluster, definition: Definition, lookups: Lookups) {
+    this.#cluster = cluster
+    this.#definition = definition
+    this.#lookups = lookups
+    this.#batches = new Batches(cluster)
+    this.#pauses = new Pauses(cluster.dateMillis, definition.retryAfterMillis)
+    this.loads = new Loads(cluster, definition, {
+      arrivals: () => this.arrivals,
+      step: (flight, event) => this.#step(flight, event),
+      lapse: (flight) => this.#lapse(flight),
+      loaded: (flight, value) => this.#loaded(flight, value)
+    })
   }
 
-  /** `keys` are all that the caller has joined. */
-  leave(caller: Caller<A, E>, keys: ReadonlyArray<Key>): void {
-    const batches = new Set<Batch>()
-    for (const key of keys) {
-      const line = this.#lines.get(key)
-      line?.callers.delete(caller)
-      for (const { batch } of line?.flights ?? []) batches.add(batch)
-      this.#tidy(key)
+  /** Lets a caller wait for a key. `looked` is as in `Waiter`. */
+  join(caller: Caller, key: Key, id: unknown, looked: Event | undefined): void {
+    const waiter: Waiter = { caller, line: this.#lineOf(key), id, looked }
+    waiter.line.waiters.add(waiter)
+    caller.waiters.add(waiter)
+    this.#provide(waiter)
+  }
+
+  /** Replaces a stale value in the background, unless that is being done or has just failed. */
+  revalidate(caller: Caller, key: Key, id: unknown, revision: number): void {
+    if (this.#pauses.has(key)) return
+    const looked: Event = { _tag: "Looked", value: "Stale", revision }
+    const waiter = { caller, line: this.#lineOf(key), id, looked }
+    if (!Lines.hasFlight(waiter)) this.#begin(waiter, "Revalidation")
+  }
+
+  /** The caller waits no longer. */
+  leave(caller: Caller): void {
+    const lines = Array.from(caller.waiters, (waiter) => {
+      waiter.line.waiters.delete(waiter)
+      return waiter.line
+    })
+    caller.waiters.clear()
+    this.#review(lines)
+    this.loads.gather(caller)
+  }
+
+  /** All callers have left. */
+  readonly #close = (): void => {
+    for (const flight of [...this.#lines.values()].flatMap(({ flights }) => [...flights])) {
+      if (flight.load === undefined) this.#step(flight, { _tag: "Abandoned" })
+      else this.loads.abandon(flight.load)
     }
-    const isWanted = (key: Key): boolean => (this.#lines.get(key)?.callers.size ?? 0) > 0
-    for (const batch of batches) if (!batch.keys.some(isWanted)) batch.abandon()
   }
 
-  has(key: Key): boolean {
-    return (this.#lines.get(key)?.flights.size ?? 0) > 0
+  #lineOf(key: Key): Line {
+    let line = this.#lines.get(key)
+    if (line !== undefined) return line
+    if (this.#lines.size === 0) this.#cluster.closers.add(this.#close)
+    this.#lines.set(key, line = { key, waiters: new Set(), flights: new Set() })
+    return line
   }
 
-  /** Whether there is no flight for which a caller with this arrival should wait. */
-  isNeeded(key: Key, arrival: number): boolean {
-    for (const { began, hasLapsed } of this.#lines.get(key)?.flights ?? []) {
-      if (!hasLapsed || arrival <= began) return false
+  /** Abandons the flights that have lost their last caller, and forgets lines that are empty. */
+  #review(lines: ReadonlyArray<Line>): void {
+    const flights = lines.flatMap((line) => [...line.flights])
+    for (const load of new Set(flights.map((flight) => flight.load))) {
+      if (load !== undefined) this.loads.review(load)
     }
-    return true
+    for (const flight of flights) {
+      if (flight.load !== undefined || flight.state.purpose === "Revalidation") continue
+      if (!Lines.hasCallers(flight)) this.#step(flight, { _tag: "Abandoned" })
+    }
+    for (const line of lines) {
+      if (line.waiters.size + line.flights.size > 0 || this.#lines.get(line.key) !== line) continue
+      this.#lines.delete(line.key)
+      if (this.#lines.size === 0) this.#cluster.closers.delete(this.#close)
+    }
   }
 
-  add(flight: Flight): void {
-    this.#lineOf(flight.key).flights.add(flight)
-  }
-
-  lapse(flight: Flight): void {
-    flight.hasLapsed = true
-    for (const { news } of this.#lines.get(flight.key)?.callers ?? []) news.unsafeOpen()
-  }
-
-  /** Ends a flight with a result that was current when the caller `arrival` had asked. */
-  succeed(flight: Flight, arrival: number, result: () => A): void {
-    for (const caller of this.end(flight, arrival)) caller.results.set(flight.key, result)
-  }
-
-  /** Ends a flight with a failure for all that wait for it. Returns whether there were any. */
-  fail(flight: Flight, cause: Cause.Cause<E>): boolean {
-    const callers = this.end(flight, flight.hasLapsed ? flight.began : Infinity)
-    for (const caller of callers) caller.failure ??= cause
-    return callers.length > 0
+  #provide(waiter: Waiter): void {
+    if (Lines.hasFlight(waiter)) return
+    const { caller, line } = waiter
+    const nested = [...line.flights].filter(({ load }) => load && caller.dependents.has(load))
+    if (nested.length >= NESTING_LIMIT) caller.failed(Cause.fail(this.#cluster.troubleOf(ENDLESS)))
+    else this.#begin(waiter, caller.call.isRefresh ? "Refresh" : "Miss")
   }
 
   /**
-   * Ends a flight, if it has not ended. Returns the callers up to `arrival`, which stop waiting.
+   * A flight does not queue for a claim that a lapsed one may hold. Nor does it within a load of
+   * the same cache, because the holder may be a batch that waits for this load.
    */
-  end(flight: Flight, arrival = 0): ReadonlyArray<Caller<A, E>> {
-    const { key } = flight
-    const line = this.#lines.get(key)
-    if (line?.flights.delete(flight) !== true) return []
-    this.lapse(flight)
-    const served = [...line.callers].filter((caller) => caller.arrival <= arrival)
-    for (const caller of served) {
-      line.callers.delete(caller)
-      caller.pending.delete(key)
+  #begin(waiter: Waiter, purpose: Purpose): void {
+    const { caller, line, looked } = waiter
+    const mayWait = !this.#isRefused && ![...line.flights].some(({ hasLapsed }) => hasLapsed) &&
+      ![...caller.dependents].some(({ prefix }) => prefix === this.#definition.prefix)
+    const flight = new Flight(waiter, Machine.initial(purpose, mayWait))
+    line.flights.add(flight)
+    this.loads.moved(flight)
+    if (looked === undefined) this.#carryOut(flight, { _tag: "Look" })
+    else this.#post(flight, looked)
+  }
+
+  #lapse(flight: Flight): void {
+    flight.hasLapsed = true
+    for (const waiter of flight.line.waiters) this.#provide(waiter)
+  }
+
+  #post(flight: Flight, event: Event): void {
+    this.#cluster.turns.later(() => this.#step(flight, event))
+  }
+
+  #step(flight: Flight, event: Event): void {
+    const { line, state: { phase } } = flight
+    const [state, actions] = Machine.step(flight.state, event)
+    flight.state = state
+    if (state.phase !== phase) flight.unwatch?.(event)
+    if (state.phase === "Loading" || state.phase === "Ended") flight.unwait?.()
+    if (phase === "Storing" && state.phase === "Ended") this.#isRefused = event._tag === "Failed"
+    for (const action of actions) this.#carryOut(flight, action)
+    if (state.phase === phase) return
+    if (state.phase === "Ended") line.flights.delete(flight)
+    this.loads.moved(flight)
+    if (state.phase !== "Ended") return
+    this.#lapse(flight)
+    this.#review([line])
+  }
+
+  #carryOut(flight: Flight, action: Action): void {
+    const { claim, line: { key } } = flight
+    switch (action._tag) {
+      case "Look":
+        return this.#request(
+          flight,
+          "GET",
+          () =>
+            this.#lookups.find(
+              [key],
+              "Use",
+              "linearizable",
+              (_, seen) => this.#looked(flight, seen)
+            )
+        )
+      case "Claim":
+        return this.#request(flight, undefined, () => this.#claim(flight, action.mode))
+      case "Wait":
+        flight.unwait ??= this.#cluster.alarms.after(
+          this.#definition.maxWaitMillis,
+          () => this.#post(flight, { _tag: "WaitedOut" })
+        )
+        return this.#request(flight)
+      case "Load":
+        return this.loads.start(flight)
+      case "Store":
+        return this.#request(
+          flight,
+          "SET",
+          () =>
+            claim!.fill(Envelope.fill(this.#definition.prefix, key, action.token, flight.packed!))
+        )
+      case "Remove":
+        return this.#request(flight, "DEL", () => claim!.remove(action.token))
+      case "Release":
+      case "Share":
+        flight.claim = undefined
+        return action._tag === "Share" ? claim?.share() : claim?.release()
+      case "Lapse":
+        this.#lapse(flight)
+        return flight.load && this.loads.review(flight.load)
+      case "Serve":
+        return this.#serve(flight, action.value)
+      case "Fail":
+        for (const { caller } of Lines.take(flight.line, (each) => Lines.waitsFor(each, flight))) {
+          caller.failed(action.trouble ? Cause.fail(action.trouble) : flight.cause!)
+        }
+        return
+      case "Report":
+        return report(flight, action.mishap, Cause.fail(action.error))
+      case "Pause":
+        return this.#pauses.add(key)
     }
-    this.#tidy(key)
-    return served
   }
 
-  #lineOf(key: Key): Line<A, E> {
-    if (!this.#lines.has(key)) this.#lines.set(key, { callers: new Set(), flights: new Set() })
-    return this.#lines.get(key)!
+  /**
+   * Waits for the cluster until the phase ends, or an outage or the owner's timeout does. `command`
+   * is what a trace shows. Without `send`, it is a wait for another process, which has no timeout.
+   */
+  #request(flight: Flight, command?: string, send?: () => void): void {
+    const { alarms, outages, troubleOf, unsent } = this.#cluster
+    const { call } = flight.owner
+    flight.unwatch?.()
+    const giveUp = (failure: Failure) => () => this.#post(flight, this.#failed(troubleOf(failure)))
+    const isWatched = !this.#definition.failsIfUnavailable
+    if (isWatched && outages.isDown) return giveUp(DOWN)()
+    const unwatch = isWatched ? outages.watch(giveUp(DOWN), true) : undefined
+    const millis = send && call.timeoutMillis
+    const cancel = millis === undefined ? undefined : alarms.after(millis, giveUp(LATE))
+    const traced = command && call.observer && call.enter(() => call.observer!(command))
+    flight.unwatch = (event) => {
+      flight.unwatch = undefined
+      unwatch?.()
+      cancel?.()
+      if (traced) traced(event?._tag === "Failed" ? failureOf(event.trouble._tag) : undefined)
+    }
+    flight.asked = { arrival: this.arrivals, deliveries: unsent.deliveries }
+    send?.()
   }
 
-  #tidy(key: Key): void {
-    if (this.#lines.get(key)?.callers.size === 0 && !this.has(key)) this.#lines.delete(key)
+  #failed(trouble: Trouble): Event {
+    const isFatal = this.#definition.failsIfUnavailable && trouble._tag === "Unavailable"
+    return { _tag: "Failed", trouble, isFatal }
+  }
+
+  #claim(flight: Flight, mode: "Wait" | "Beside"): void {
+    const { troubleOf, turns } = this.#cluster
+    const claim = new Claim(
+      this.#cluster,
+      this.#batches,
+      flight.line.key,
+      mode,
+      (news) =>
+        turns.later(() => {
+          if (flight.claim !== claim) return
+          const isFailure = news._tag === "Refused" || news._tag === "Rejected"
+          this.#step(flight, isFailure ? this.#failed(troubleOf(news)) : news)
+        })
+    )
+    flight.claim = claim
+  }
+
+  #looked(flight: Flight, seen: Sighting): void {
+    if (flight.state.phase !== "Looking") return
+    if (seen._tag === "Failed") return this.#post(flight, this.#failed(seen.trouble))
+    if (seen._tag === "Taken") {
+      report(flight, "NotStored", Cause.fail(seen.error))
+      return this.#post(flight, { _tag: "Bypassed" })
+    }
+    const { call } = flight.owner
+    flight.copy = seen._tag === "Miss"
+      ? undefined
+      : Either.getOrUndefined(call.enter(() => copyOf(this.#definition, seen.envelope)))
+    const value = seen._tag === "Miss" || !flight.copy
+      ? "Missing"
+      : seen.isFresh
+      ? "Fresh"
+      : "Stale"
+    this.#post(flight, { _tag: "Looked", value, revision: seen.revision })
+  }
+
+  #loaded(flight: Flight, value: unknown): void {
+    const { copy, pack } = this.#definition
+    const made = flight.owner.call.enter(() =>
+      Either.flatMap(
+        attempt(() => flight.packed = pack(value, flight.id)),
+        (packed) => copyOf(this.#definition, packed)
+      )
+    )
+    flight.copy = Either.getOrElse(made, () => () => copy(value))
+    if (Either.isLeft(made)) {
+      this.#isRefused = true
+      report(flight, "NotStored", Cause.fail(made.left))
+    }
+    const isStorable = Either.isRight(made) && flight.packed!.freshMillis > 0
+    this.#step(flight, { _tag: "Loaded", isStorable })
+  }
+
+  /** What the cluster has shown or accepted was current when that was asked for. */
+  #serve(flight: Flight, value: "Found" | "Stored" | "Loaded"): void {
+    const { asked, began, copy, line, packed } = flight
+    const { meter, prefix } = this.#definition
+    const { unsent } = this.#cluster
+    if (value === "Loaded") meter("notStored", 1)
+    const isCurrent = value === "Found" ||
+      (value === "Stored" && asked.deliveries === unsent.deliveries &&
+        !unsent.concerns(prefix, line.key, packed!.tags))
+    for (const { caller } of Lines.takeServed(flight, isCurrent ? asked.arrival : began)) {
+      caller.served(line.key, copy!)
+    }
+    if (value === "Loaded") return
+    // The others have looked before this value was there.
+    for (const waiter of line.waiters) waiter.looked = undefined
   }
 }

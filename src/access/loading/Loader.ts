@@ -1,364 +1,234 @@
 /**
- * A loading cache in one process (docs/adr/0043-cached.md). For the values that a caller misses, it
- * claims their keys, looks again, loads them, and stores them unless they were invalidated. If the
- * cluster is of no use, only the load remains.
+ * A loading cache in one process (docs/adr/0043-cached.md). It looks up the keys of a call, and
+ * leaves those that are missing or stale to their flights (Flight.ts).
  */
-import { Array, Cause, Clock, Effect, Either, Exit, FiberId } from "effect"
+import { Cause, Either, Exit } from "effect"
+import { failureOf } from "../../api/Tracing.js"
+import type { Observer } from "../../api/Tracing.js"
 import type { Key } from "../../kv/Key.js"
-import type { Mode } from "../../kv/leases/LeaseCommand.js"
-import type { Lease } from "../leases/LeaseKeeper.js"
-import { Caller, Flights } from "./Flights.js"
-import type { Batch, Flight } from "./Flights.js"
-import { SLOW_REFRESH } from "./Ports.js"
-import type { Cluster, Definition, Load, Trouble } from "./Ports.js"
-import { Shelf } from "./Shelf.js"
+import type { ReadMode } from "../../node/Node.js"
+import type { Cancel } from "../Access.js"
+import { attempt, copyOf } from "./Copies.js"
+import type { Copy } from "./Copies.js"
+import type { Event } from "./Flight.js"
+import { Flights } from "./Flights.js"
+import type { Caller, Waiter } from "./Lines.js"
+import { dependentsOf } from "./Loads.js"
+import type { Load } from "./Loads.js"
+import { Lookups } from "./Lookups.js"
+import type { Sighting } from "./Lookups.js"
+import { LATE } from "./Outages.js"
+import type { Call, Cluster, Definition, Mishap, Values } from "./Ports.js"
 
 /** More keys are handled in parts of this size, one after the other. */
 export const BATCH_KEYS = 1_000
 
-const LATE = "this process did not reach the cluster for seconds during the load. Check whether " +
-  "its event loop was blocked"
+export type Wanted = readonly [key: Key, id: unknown]
 
-export type Wanted<Id> = readonly [key: Key, id: Id]
+const BYPASSED: Event = { _tag: "Bypassed" }
 
-interface Job<Id> extends Flight {
-  readonly id: Id
-  lease?: Lease
-  /** The token of its claim, from the grant until the claim is lost or used. */
-  token?: number | undefined
-  /** Whether it has lost its claim by the time, and not by a write of the key. */
-  isLate?: boolean
+const NO_LOADS: ReadonlySet<Load> = new Set()
+
+interface Parts {
+  readonly cluster: Cluster
+  readonly definition: Definition
+  readonly lookups: Lookups
+  readonly flights: Flights
 }
 
-/** What the jobs of a batch have in common. */
-interface Errand<Id, A, E, R> {
-  readonly load: Load<Id, A, E, R>
-  /** `Refresh` replaces stale values in the background. `Bypass` leaves out the cluster. */
-  readonly kind: "Miss" | "Refresh" | "Bypass"
-}
+/** The keys of a call that are handled together. */
+class Part implements Caller {
+  readonly call: Call
+  readonly arrival: number
+  readonly waiters = new Set<Waiter>()
+  readonly #parts: Parts
+  readonly #wanted: ReadonlyArray<Wanted>
+  readonly #answer: (values: Values) => void
+  /** The ids whose lookups have no answer yet. */
+  readonly #unseen: Map<Key, unknown>
+  readonly #copies = new Map<Key, Copy>()
+  readonly #count: number
+  #dependents: ReadonlySet<Load> | undefined
+  #cancelTimeout: Cancel | undefined
+  #traced: ReturnType<Observer> | undefined
+  #hasReportedOutage = false
+  #isOver = false
 
-/** Runs once. Methods are generators, because V8 makes a prototype for each generator closure. */
-const run = <A, E, R>(steps: Effect.fn.Return<A, E, R>): Effect.Effect<A, E, R> =>
-  Effect.gen(() => steps)
-
-/** A single effect needs no fiber, which takes kilobytes. */
-const atOnce = <E, R>(all: ReadonlyArray<Effect.Effect<void, E, R>>): Effect.Effect<void, E, R> =>
-  all.length === 1 ? all[0]! : Effect.all(all, { concurrency: "unbounded", discard: true })
-
-export class Loader<Id, A, E, T extends Trouble> {
-  readonly shelf: Shelf<Id, A, T>
-  readonly #cluster: Cluster<T>
-  readonly #definition: Definition<Id, A>
-  readonly #flights = new Flights<A, E | T>()
-  /** When the refresh of each key has ended without a new value, the oldest first. */
-  readonly #paused = new Map<Key, number>()
-  /** Whether the last value could not be stored. It is then no use to wait for other processes. */
-  #isRefused = false
-
-  constructor(cluster: Cluster<T>, definition: Definition<Id, A>) {
-    this.shelf = new Shelf(cluster, definition)
-    this.#cluster = cluster
-    this.#definition = definition
+  constructor(
+    parts: Parts,
+    call: Call,
+    arrival: number,
+    wanted: ReadonlyArray<Wanted>,
+    answer: (values: Values) => void
+  ) {
+    this.call = call
+    this.arrival = arrival
+    this.#parts = parts
+    this.#wanted = wanted
+    this.#answer = answer
+    this.#unseen = new Map(wanted)
+    this.#count = this.#unseen.size
+    parts.cluster.closers.add(this.#close)
+    if (call.isRefresh) parts.cluster.turns.first(() => this.#refresh())
+    else this.#lookUp()
   }
 
-  /** Returns a value for each of `wanted`. A load that this call begins runs in its context. */
-  get<R>(
-    wanted: ReadonlyArray<Wanted<Id>>,
-    load: Load<Id, A, E, R>
-  ): Effect.Effect<Array<A>, E | T, R> {
-    return Effect.suspend(() => {
-      const arrival = ++this.#flights.arrivals
-      const parts = Effect.forEach(Array.chunksOf(wanted, BATCH_KEYS), (part) => {
-        // A caller for each part, because its results also hold the encoded values.
-        const caller = new Caller<A, E | T>(arrival)
-        const keys = part.map(([key]) => key)
-        return run(this.#getPart(caller, [...new Map(part)], load)).pipe(
-          Effect.ensuring(Effect.sync(() => this.#flights.leave(caller, keys))),
-          Effect.map(() => keys.map((key) => caller.results.get(key)!()))
-        )
-      })
-      return Effect.map(parts, Array.flatten)
-    })
+  get isLookingUp(): boolean {
+    return this.#unseen.size > 0
   }
 
-  *#getPart<R>(
-    caller: Caller<A, E | T>,
-    wanted: ReadonlyArray<Wanted<Id>>,
-    load: Load<Id, A, E, R>
-  ): Effect.fn.Return<void, E | T, R> {
-    const { meter } = this.#definition
-    yield* this.#cluster.pace(wanted.length)
-    const found = yield* Effect.either(run(this.shelf.find(wanted.map(([key]) => key), "Lookup")))
-    if (Either.isLeft(found)) {
-      if (found.left._tag === "Invalid") return yield* Effect.fail(found.left)
-      yield* this.#endure("Unavailable", wanted[0]![0], found.left)
-      return yield* this.#await(caller, wanted, { load, kind: "Bypass" })
-    }
-    const hits = found.right
-    for (const [key, { copy, isFresh }] of hits) {
-      caller.results.set(key, copy)
-      meter(isFresh ? "hits" : "staleHits", 1)
-    }
-    const nowMillis = yield* Clock.currentTimeMillis
-    const stale = wanted.filter(([key]) =>
-      hits.get(key)?.isFresh === false && !this.#isPaused(key, nowMillis)
+  get dependents(): ReadonlySet<Load> {
+    const { parent } = this.call
+    return parent === undefined ? NO_LOADS : this.#dependents ??= dependentsOf(parent as Load)
+  }
+
+  served(key: Key, copy: Copy): void {
+    if (this.#copies.set(key, copy).size < this.#count) return
+    const decode = () => this.#wanted.map(([each]) => this.#copies.get(each)!())
+    this.#finish(() => Either.match(attempt(decode), { onLeft: Exit.die, onRight: Exit.succeed }))
+  }
+
+  failed(cause: Cause.Cause<unknown>): void {
+    this.#finish(() => Exit.failCause(cause))
+  }
+
+  /** The call gets no answer. */
+  leave(): void {
+    this.#isOver = true
+    this.#parts.cluster.closers.delete(this.#close)
+    this.#endLookup("Interrupted")
+    this.#parts.flights.leave(this)
+  }
+
+  /** In a task of its own, because one flight may have thousands of callers. */
+  #finish(valuesOf: () => Values): void {
+    this.#parts.cluster.turns.first(() => this.#end(valuesOf))
+  }
+
+  #end(valuesOf: () => Values): void {
+    if (this.#isOver) return
+    this.leave()
+    this.call.enter(() => this.#answer(valuesOf()))
+  }
+
+  readonly #close = (): void =>
+    this.#end(() =>
+      Exit.fail(this.#parts.cluster.troubleOf({ _tag: "Refused", reason: "Stopping" }))
     )
-    if (stale.length > 0) {
-      yield* Effect.uninterruptible(run(this.#launch(caller, stale, { load, kind: "Refresh" })))
-    }
-    const missing = wanted.filter(([key]) => !hits.has(key))
-    if (missing.length > 0) yield* this.#await(caller, missing, { load, kind: "Miss" })
+
+  #refresh(): void {
+    for (const [key, id] of this.#unseen) this.#parts.flights.join(this, key, id, undefined)
+    this.#endLookup()
   }
 
-  /** Waits for the flights of these keys, and begins those that are needed. */
-  *#await<R>(
-    caller: Caller<A, E | T>,
-    wanted: ReadonlyArray<Wanted<Id>>,
-    errand: Errand<Id, A, E, R>
-  ): Effect.fn.Return<void, E | T, R> {
-    this.#definition.meter("misses", wanted.length)
-    for (const [key] of wanted) this.#flights.join(caller, key)
-    while (caller.pending.size > 0 && caller.failure === undefined) {
-      caller.news.unsafeClose()
-      yield* Effect.uninterruptible(
-        run(this.#launch(caller, wanted.filter(([key]) => caller.pending.has(key)), errand))
-      )
-      yield* caller.news.await
-    }
-    if (caller.failure !== undefined) return yield* Effect.failCause(caller.failure)
-  }
-
-  /** Begins a batch for those of the keys that have no flight for which the caller could wait. */
-  *#launch<R>(
-    { arrival }: Caller<A, E | T>,
-    wanted: ReadonlyArray<Wanted<Id>>,
-    errand: Errand<Id, A, E, R>
-  ): Effect.fn.Return<void, never, R> {
-    const flights = this.#flights
-    const needed = wanted.filter(([key]) => flights.isNeeded(key, arrival))
-    if (needed.length === 0) return
-    const batch: Batch = { keys: needed.map(([key]) => key), abandon: () => {} }
-    const jobs = needed.map(([key, id]): Job<Id> => (
-      { key, id, batch, began: Infinity, hasLapsed: false }
-    ))
-    // A lapsed flight may still hold the claim.
-    const mode = this.#isRefused || batch.keys.some((key) => flights.has(key))
-      ? "Beside"
-      : "IfFree"
-    for (const job of jobs) flights.add(job)
-    const endsAtMillis = (yield* Clock.currentTimeMillis) + this.#definition.maxWaitMillis
-    const work = errand.kind === "Bypass"
-      ? this.#loadAll(jobs, errand)
-      : run(this.#claimAndLoad(jobs, errand, mode, endsAtMillis))
-    const fiber = yield* Effect.forkIn(Effect.interruptible(work), this.#cluster.scope)
-    fiber.addObserver((exit) => Exit.isFailure(exit) && this.#broken(jobs, exit.cause))
-    if (errand.kind === "Refresh") return
-    batch.abandon = () => {
-      for (const job of jobs) flights.end(job)
-      fiber.unsafeInterruptAsFork(FiberId.none)
-    }
-  }
-
-  /** If callers wait for a batch that was interrupted, the cache is being closed. */
-  #broken(jobs: ReadonlyArray<Job<Id>>, cause: Cause.Cause<T>): void {
-    const failure = Cause.isInterruptedOnly(cause)
-      ? Cause.fail(this.#cluster.troubleOf({ _tag: "Refused", reason: "Stopping" }))
-      : cause
-    for (const job of jobs) {
-      this.#release(job)
-      this.#flights.fail(job, failure)
-    }
-  }
-
-  /**
-   * Keys that other processes have claimed are tried again, and from `endsAtMillis` beside them.
-   */
-  *#claimAndLoad<R>(
-    jobs: ReadonlyArray<Job<Id>>,
-    errand: Errand<Id, A, E, R>,
-    mode: Mode,
-    endsAtMillis: number
-  ): Effect.fn.Return<void, T, R> {
-    const claimed = yield* Effect.either(run(this.#claim(jobs, errand, mode, endsAtMillis)))
-    if (Either.isLeft(claimed)) {
-      for (const job of jobs) this.#release(job)
-      yield* this.#endure("Unavailable", jobs[0]!.key, claimed.left, errand)
-    }
-    const [own, busy] = Either.getOrElse(claimed, () => [jobs, []] as const)
-    const nowMillis = yield* Clock.currentTimeMillis
-    // A refresh that could not be stored would serve nobody.
-    const [useful, futile] = Array.partition(
-      own,
-      ({ token }) => errand.kind === "Refresh" && token === undefined
-    )
-    for (const job of futile) {
-      this.#pause(job.key, nowMillis)
-      this.#flights.end(job)
-    }
-    if (busy.length === 0) return yield* this.#loadAll(useful, errand)
-    const next = nowMillis >= endsAtMillis ? "Beside" : mode === "Wait" ? "IfFree" : "Wait"
-    const again = this.#claimAndLoad(busy, errand, next, endsAtMillis)
-    yield* atOnce([this.#loadAll(useful, errand), run(again)])
-  }
-
-  /**
-   * Asks for the claims, and ends the jobs whose values were stored meanwhile. Returns the jobs to
-   * load, and those that are left to other processes.
-   */
-  *#claim<R>(
-    jobs: ReadonlyArray<Job<Id>>,
-    errand: Errand<Id, A, E, R>,
-    mode: Mode,
-    endsAtMillis: number
-  ): Effect.fn.Return<readonly [own: ReadonlyArray<Job<Id>>, busy: ReadonlyArray<Job<Id>>], T> {
-    const { shelf } = this
-    const leases = jobs.map((job) =>
-      job.lease = shelf.take(job.key, mode, (isLate) => this.#lost(job, isLate))
-    )
-    const leftMillis = endsAtMillis - (yield* Clock.currentTimeMillis)
-    const claims = yield* mode === "Wait" ? shelf.turns(leases, leftMillis) : shelf.answers(leases)
-    const busy = new Set(jobs.filter((_, at) => claims[at] === "Busy" && mode !== "Beside"))
-    for (const [at, job] of jobs.entries()) {
-      const claim = claims[at]!
-      if (typeof claim === "number") job.token = claim
-      else this.#release(job)
-      if (typeof claim === "object") yield* this.#endure("NotStored", job.key, claim, errand)
-    }
-    const { arrivals } = this.#flights
-    const hits = yield* shelf.find(jobs.map(({ key }) => key), "Use", "linearizable")
-    const missing = jobs.filter((job) => {
-      const hit = hits.get(job.key)
-      if (hit === undefined || (!hit.isFresh && errand.kind === "Refresh")) return true
-      this.#release(job)
-      this.#flights.succeed(job, arrivals, hit.copy)
-      return false
-    })
-    return Array.partition(missing, (job) => busy.has(job))
-  }
-
-  #loadAll<R>(
-    jobs: ReadonlyArray<Job<Id>>,
-    errand: Errand<Id, A, E, R>
-  ): Effect.Effect<void, never, R> {
-    const groups = this.#definition.loadsMany && jobs.length > 0 ? [jobs] : jobs.map((job) => [job])
-    return atOnce(groups.map((group) => run(this.#load(group, errand))))
-  }
-
-  *#load<R>(
-    jobs: ReadonlyArray<Job<Id>>,
-    errand: Errand<Id, A, E, R>
-  ): Effect.fn.Return<void, never, R> {
-    const { maxWaitMillis, meter, report } = this.#definition
-    let isLoading = true
-    const lapse = Effect.suspend(() => {
-      for (const job of jobs) this.#flights.lapse(job)
-      return isLoading && errand.kind === "Refresh"
-        ? report("NotRefreshed", jobs[0]!.key, Cause.fail(new Error(SLOW_REFRESH)))
-        : Effect.void
-    })
-    yield* Effect.fork(Effect.delay(lapse, maxWaitMillis))
-    const beganAtNanos = yield* Clock.currentTimeNanos
-    for (const job of jobs) job.began = this.#flights.arrivals
-    meter("loads", 1)
-    const loaded = yield* Effect.exit(errand.load(jobs.map(({ id }) => id)))
-    isLoading = false
-    meter("loadSeconds", Number((yield* Clock.currentTimeNanos) - beganAtNanos) / 1e9)
-    if (Exit.isFailure(loaded)) {
-      meter("loadErrors", 1)
-      return yield* this.#fail(jobs, loaded.cause, errand)
-    }
-    yield* atOnce(jobs.map((job, at) =>
-      Effect.catchAllCause(
-        run(this.#finish(job, loaded.value[at]!, errand)),
-        (cause) => this.#fail([job], cause, errand)
-      )
-    ))
-  }
-
-  #fail<R>(
-    jobs: ReadonlyArray<Job<Id>>,
-    cause: Cause.Cause<E | T>,
-    { kind }: Errand<Id, A, E, R>
-  ): Effect.Effect<void> {
-    return Effect.flatMap(Clock.currentTimeMillis, (nowMillis) => {
-      const seen = jobs.filter((job) => {
-        if (kind === "Refresh") this.#pause(job.key, nowMillis)
-        this.#release(job)
-        return this.#flights.fail(job, cause)
-      })
-      const { report } = this.#definition
-      return seen.length > 0 ? Effect.void : report("NotRefreshed", jobs[0]!.key, cause)
+  #lookUp(): void {
+    const { cluster: { alarms, troubleOf, turns }, lookups } = this.#parts
+    const { observer, reads, timeoutMillis } = this.call
+    const keys = [...this.#unseen.keys()]
+    if (!lookups.find(keys, "Lookup", reads, this.#seen)) return
+    this.#traced = observer?.(keys.length === 1 ? "GET" : "MGET")
+    if (timeoutMillis === undefined) return
+    this.#cancelTimeout = alarms.after(timeoutMillis, () => {
+      const sighting: Sighting = { _tag: "Failed", trouble: troubleOf(LATE) }
+      for (const key of keys) turns.first(() => this.#seen(key, sighting))
     })
   }
 
-  /** Stores a loaded value if it can, and gives it to the callers. */
-  *#finish<R>(job: Job<Id>, value: A, errand: Errand<Id, A, E, R>): Effect.fn.Return<void, T> {
-    const { meter, report } = this.#definition
-    const encoded = yield* Effect.either(this.shelf.encode(value, job.id))
-    if (Either.isLeft(encoded)) {
-      this.#isRefused = true
-      yield* report("NotStored", job.key, Cause.fail(encoded.left))
+  #endLookup(code?: string): void {
+    this.#unseen.clear()
+    this.#cancelTimeout?.()
+    this.#traced?.(code === undefined ? undefined : failureOf(code))
+    this.#traced = undefined
+    this.#parts.flights.loads.gather(this)
+  }
+
+  readonly #seen = (key: Key, sighting: Sighting): void => {
+    const id = this.#unseen.get(key)
+    if (!this.#unseen.delete(key)) return
+    const code = sighting._tag === "Failed" ? sighting.trouble._tag : undefined
+    const { definition, flights } = this.#parts
+    if (sighting._tag === "Failed" && (code === "Invalid" || definition.failsIfUnavailable)) {
+      this.#endLookup(code)
+      return this.failed(Cause.fail(sighting.trouble))
     }
-    const { copy = (): A => value, packed } = Either.getOrUndefined(encoded) ?? {}
-    const { key, token } = job
-    // A value that the cluster accepts was not invalidated before this moment.
-    const { arrivals } = this.#flights
-    const isWanted = packed !== undefined && packed.freshMillis > 0
-    let isStored = false
-    job.token = undefined
-    if (token !== undefined && (isWanted || errand.kind === "Refresh")) {
-      const written = yield* Effect.either(
-        isWanted ? this.shelf.store(key, token, packed) : this.shelf.remove(key, token)
-      )
-      this.#isRefused = Either.isLeft(written)
-      if (Either.isRight(written)) isStored = isWanted && written.right
-      else {
-        if (errand.kind === "Refresh") this.#pause(key, yield* Clock.currentTimeMillis)
-        yield* this.#endure("NotStored", key, written.left, errand)
+    if (this.#unseen.size === 0) this.#endLookup(code)
+    const looked = this.#judge(key, id, sighting)
+    if (looked === undefined) return
+    definition.meter("misses", 1)
+    flights.join(this, key, id, looked)
+  }
+
+  /** Takes a hit. Otherwise returns what a flight needs to know. */
+  #judge(key: Key, id: unknown, sighting: Sighting): Event | undefined {
+    const { definition, flights } = this.#parts
+    switch (sighting._tag) {
+      case "Failed":
+        if (!this.#hasReportedOutage) this.#report("Unavailable", key, sighting.trouble)
+        this.#hasReportedOutage = true
+        return BYPASSED
+      case "Taken":
+        this.#report("NotStored", key, sighting.error)
+        return BYPASSED
+      case "Miss":
+        if (sighting.error !== undefined) this.#report("Undecodable", key, sighting.error)
+        break
+      case "Hit": {
+        const copy = this.call.enter(() => copyOf(definition, sighting.envelope))
+        if (Either.isLeft(copy)) {
+          this.#report("Undecodable", key, copy.left)
+          break
+        }
+        definition.meter(sighting.isFresh ? "hits" : "staleHits", 1)
+        if (!sighting.isFresh) flights.revalidate(this, key, id, sighting.revision)
+        return void this.served(key, copy.right)
       }
     }
-    if (job.isLate && !isStored) yield* report("NotStored", key, Cause.fail(new Error(LATE)))
-    if (!isStored) meter("notStored", 1)
-    this.#release(job)
-    this.#flights.succeed(job, isStored ? arrivals : job.began, copy)
+    return { _tag: "Looked", value: "Missing", revision: sighting.revision }
   }
 
-  /** Reports an error of the cluster, or fails with it if the application wants that. */
-  #endure<R>(
-    mishap: "Unavailable" | "NotStored",
-    key: Key,
-    trouble: T,
-    errand?: Errand<Id, A, E, R>
-  ): Effect.Effect<void, T> {
-    const { failsIfUnavailable, report } = this.#definition
-    return failsIfUnavailable && trouble._tag === "Unavailable" && errand?.kind !== "Refresh"
-      ? Effect.fail(trouble)
-      : report(mishap, key, Cause.fail(trouble))
+  #report(mishap: Mishap, key: Key, error: unknown): void {
+    this.call.enter(() => this.call.report(mishap, key, Cause.fail(error)))
+  }
+}
+
+export class Loader {
+  readonly #parts: Parts
+
+  constructor(cluster: Cluster, definition: Definition) {
+    const lookups = new Lookups(cluster, definition)
+    const flights = new Flights(cluster, definition, lookups)
+    this.#parts = { cluster, definition, lookups, flights }
   }
 
-  #lost(job: Job<Id>, isLate: boolean): void {
-    if (job.token !== undefined) this.#flights.lapse(job)
-    job.isLate = isLate
-    job.token = undefined
-  }
-
-  #release(job: Job<Id>): void {
-    job.token = undefined
-    if (job.lease !== undefined) this.#cluster.leases.release(job.lease)
-  }
-
-  #pause(key: Key, nowMillis: number): void {
-    for (const earlier of this.#paused.keys()) {
-      if (this.#isPaused(earlier, nowMillis)) break
-      this.#paused.delete(earlier)
+  /** The value, if direct reads find it and it is fresh. All else is left to `get`. */
+  getNow(key: Key, reads: ReadMode | undefined): { readonly value: unknown } | undefined {
+    const { definition, lookups } = this.#parts
+    const envelope = lookups.findNow(key, reads)
+    if (envelope === undefined) return undefined
+    try {
+      const value = definition.unpack(envelope)
+      definition.meter("hits", 1)
+      return { value }
+    } catch {
+      return undefined
     }
-    this.#paused.delete(key)
-    this.#paused.set(key, nowMillis)
   }
 
-  #isPaused(key: Key, nowMillis: number): boolean {
-    // The clock may have been set back.
-    const ageMillis = Math.abs(nowMillis - (this.#paused.get(key) ?? Infinity))
-    return ageMillis < this.#definition.retryAfterMillis
+  /** Answers with a value for each of `wanted`, in the context of the call, unless it is cancelled. */
+  get(wanted: ReadonlyArray<Wanted>, call: Call, answer: (values: Values) => void): Cancel {
+    const arrival = ++this.#parts.flights.arrivals
+    const values: Array<unknown> = []
+    let part: Part | undefined
+    const next = (): void => {
+      if (values.length === wanted.length) return answer(Exit.succeed(values))
+      const keys = wanted.slice(values.length, values.length + BATCH_KEYS)
+      part = new Part(this.#parts, call, arrival, keys, (exit) => {
+        if (Exit.isFailure(exit)) return answer(exit)
+        values.push(...exit.value)
+        next()
+      })
+    }
+    next()
+    return () => part?.leave()
   }
 }

@@ -2,9 +2,9 @@
  * Notices that the cluster does not serve this process, so that loading caches go to their sources
  * without a timeout for each call. One fiber watches all requests, and only while some wait.
  */
-import { Deferred, Duration, Effect } from "effect"
+import { Duration, Effect } from "effect"
 import type { Clock, Scope } from "effect"
-import type { Access, Fetch } from "../Access.js"
+import type { Access, Cancel, Failure, Fetch } from "../Access.js"
 
 const TICK_MILLIS = 50
 
@@ -15,6 +15,19 @@ const LEADERLESS_MILLIS = 100
 const SILENCE_MILLIS = 1_000
 
 const PROBE: Fetch = { _tag: "Fetch", keys: [], purpose: "Peek" }
+
+export const DOWN: Failure = {
+  _tag: "Refused",
+  reason: "NoLeader",
+  message: "the cluster has no leader, or does not answer. Check that a majority of the nodes " +
+    "runs and is reachable"
+}
+
+export const LATE: Failure = {
+  _tag: "Refused",
+  reason: "Behind",
+  message: "no answer within the timeout of the call"
+}
 
 export interface Parts {
   readonly hasLeader: () => boolean
@@ -45,34 +58,18 @@ export class Outages {
     return Effect.as(Effect.forkScoped(Effect.interruptible(watch)), outages)
   }
 
-  #isDown(): boolean {
+  get isDown(): boolean {
     this.#isStarting &&= !this.#parts.hasLeader()
     if (this.#state === "Leaderless" && this.#parts.hasLeader()) this.#state = "Up"
     return this.#state !== "Up"
   }
 
-  /**
-   * Calls `begin` and waits for `result`. Fails it with `error` as soon as the cluster is known to
-   * be down, which may be at once.
-   */
-  within<A, E>(
-    result: Deferred.Deferred<A, E>,
-    error: E,
-    begin: () => void,
-    isQueued = false
-  ): Effect.Effect<A, E> {
+  /** Calls `giveUp` when the cluster goes down, unless the wait is cancelled before. */
+  watch(giveUp: () => void, isQueued = false): Cancel {
     const waits = isQueued ? this.#queued : this.#waiting
-    const release = (): void => Deferred.unsafeDone(result, Effect.fail(error))
-    const waited = Effect.suspend(() => {
-      if (this.#isDown()) release()
-      else {
-        waits.add(release)
-        this.#isNeeded.unsafeOpen()
-        begin()
-      }
-      return Deferred.await(result)
-    })
-    return Effect.ensuring(waited, Effect.sync(() => waits.delete(release)))
+    waits.add(giveUp)
+    this.#isNeeded.unsafeOpen()
+    return () => void waits.delete(giveUp)
   }
 
   /** Makes a request by which silence shows while all others are queued. */
@@ -103,7 +100,10 @@ export class Outages {
       leaderlessMillis = hasLeader() || this.#isStarting ? 0 : leaderlessMillis + TICK_MILLIS
     }
     this.#state = "Silent"
-    for (const release of [...this.#waiting, ...this.#queued]) release()
+    for (const waits of [this.#waiting, this.#queued]) {
+      for (const giveUp of waits) giveUp()
+      waits.clear()
+    }
     while (hasLeader() && !(yield* probe)) yield* tick
     this.#state = hasLeader() ? "Up" : "Leaderless"
   })

@@ -1,59 +1,87 @@
 /** What a loading cache (Loader.ts) needs of the cluster, and of the application. */
-import type { Cause, Effect, Scope } from "effect"
-import type { Meter } from "../../api/Loading.js"
+import type { Cause, Either, Exit } from "effect"
+import type { Load, Meter } from "../../api/Loading.js"
+import type { Observer } from "../../api/Tracing.js"
 import type { Key } from "../../kv/Key.js"
 import type { ReadMode } from "../../node/Node.js"
-import type { Failure, Fetch, Fetched } from "../Access.js"
+import type { Access, Failure, Fetch, Fetched } from "../Access.js"
 import type { LeaseKeeper } from "../leases/LeaseKeeper.js"
+import type { Alarms } from "./Alarms.js"
 import type { Contents, Packed } from "./Envelope.js"
-import type { Outages } from "./Outages.js"
-import type { Pace } from "./Pacing.js"
+import type { Process } from "./Process.js"
 
 /** The error of a request. `Invalid` does not pass by itself, as for a lack of permissions. */
 export interface Trouble {
   readonly _tag: "Unavailable" | "Invalid"
 }
 
-/**
- * Makes a request and waits for its answer. A callback, so that an outage needs no fiber to end it.
- */
-export type Wait<T> = <A>(
-  begin: (answer: (result: Effect.Effect<A, T>) => void) => void
-) => Effect.Effect<A, T>
-
-export interface Cluster<T extends Trouble> {
-  /** Without `reads`, as current as the calling effect has asked for. */
-  readonly fetch: (wait: Wait<T>, query: Fetch, reads?: ReadMode) => Effect.Effect<Fetched, T>
-  /** Returns false if the command was refused because its value was invalidated. */
-  readonly write: (wait: Wait<T>, command: Uint8Array) => Effect.Effect<boolean, T>
+export interface Cluster extends Pick<Process, "closers" | "outages" | "turns" | "unsent"> {
+  readonly leases: LeaseKeeper
+  /** A direct read. Undefined if `read` is needed. Without `reads`, in the process's own mode. */
+  readonly readNow: (query: Fetch, reads: ReadMode | undefined) => Fetched | undefined
+  readonly read: (
+    query: Fetch,
+    reads: ReadMode | undefined,
+    answer: (result: Either.Either<Fetched, Trouble>) => void
+  ) => void
+  readonly write: Access["write"]
+  /** The feature level of the cluster, or a higher one if it is not known. */
+  readonly level: () => number
   /** The time by which to judge what was fetched. */
   readonly timeOf: (fetched: Fetched) => number
-  readonly troubleOf: (failure: Failure) => T
-  readonly leases: LeaseKeeper
-  readonly outages: Outages
-  readonly pace: Pace
+  readonly troubleOf: (failure: Failure) => Trouble
+  readonly alarms: Alarms
+  /** The date, for pauses that a test's clock can end. */
+  readonly dateMillis: () => number
+  readonly nowNanos: () => bigint
   readonly claimMillis: number
-  /** The scope in which values are loaded. */
-  readonly scope: Scope.Scope
 }
 
 /** A kind of error that no caller sees. */
-export type Mishap = "Unavailable" | "Undecodable" | "NotStored" | "NotRefreshed"
+export type Mishap =
+  | "Unavailable"
+  | "Undecodable"
+  | "NotStored"
+  | "NotLoaded"
+  | "NotRefreshed"
+  | "NotInvalidated"
+
+export type Report = (mishap: Mishap, key: Key, cause: Cause.Cause<unknown>) => void
 
 export const SLOW_REFRESH = "the source has not answered within maxWait. Give its requests a " +
   "timeout, or raise maxWait"
 
-export interface Definition<Id, A> {
+/** Ids and values mean nothing to a loader, so they have no types here. */
+export interface Definition {
+  /** The beginning of all its keys. */
+  readonly prefix: Key
   /** These two may throw. */
-  readonly pack: (value: A, id: Id) => Packed
-  readonly unpack: (contents: Contents) => A
+  readonly pack: (value: unknown, id: unknown) => Packed
+  readonly unpack: (contents: Contents) => unknown
+  /** Copies a value that cannot be packed, as far as that is possible. */
+  readonly copy: (value: unknown) => unknown
   readonly loadsMany: boolean
   readonly failsIfUnavailable: boolean
   readonly maxWaitMillis: number
   readonly retryAfterMillis: number
   readonly meter: Meter
-  readonly report: (mishap: Mishap, key: Key, cause: Cause.Cause<unknown>) => Effect.Effect<void>
 }
 
-/** Returns a value for each id. Gets several only if `Definition.loadsMany`. */
-export type Load<Id, A, E, R> = (ids: ReadonlyArray<Id>) => Effect.Effect<ReadonlyArray<A>, E, R>
+export type Values = Exit.Exit<Array<unknown>, unknown>
+
+/** One call of the application. What it begins runs with its options, and in its context. */
+export interface Call {
+  /** Whether it wants values that are loaded anew. */
+  readonly isRefresh: boolean
+  readonly reads: ReadMode | undefined
+  /** For each of its requests to the cluster. */
+  readonly timeoutMillis: number | undefined
+  /** The load that has made this call, of any cache. */
+  readonly parent: Load | undefined
+  /** Runs `work` in the asynchronous context of the call. The following are called only there. */
+  readonly enter: <A>(work: () => A) => A
+  /** Answers with a value for each id. Gets several only if `Definition.loadsMany`. */
+  readonly load: (ids: Array<unknown>, load: Load, answer: (values: Values) => void) => void
+  readonly report: Report
+  readonly observer: Observer | undefined
+}

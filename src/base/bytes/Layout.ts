@@ -39,6 +39,12 @@ export const optional = <A>({ read, write }: Layout<A>): Layout<A | undefined> =
   read: (reader) => reader.below(2) === 0 ? undefined : read(reader)
 })
 
+/** The last field of a record, which is left out if it is undefined, as older versions do. */
+export const trailing = <A>({ read, write }: Layout<A>): Layout<A | undefined> => ({
+  write: (value, fields) => value === undefined ? undefined : write(value, fields),
+  read: (reader) => reader.isComplete ? undefined : read(reader)
+})
+
 /** A list of more than `limit` items is not read. */
 export const list = <A>({ read, write }: Layout<A>, limit?: number): Layout<ReadonlyArray<A>> => ({
   write: (items, fields) => {

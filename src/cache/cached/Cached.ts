@@ -1,15 +1,33 @@
 /** A loading cache with exact invalidation, for Effect 3 (docs/caching.md). */
-import { Effect, Either, Metric, MetricBoundaries, MetricKey, Predicate, Record } from "effect"
+import {
+  Cause,
+  Context,
+  Effect,
+  Either,
+  Exit,
+  FiberId,
+  FiberSet,
+  Metric,
+  MetricBoundaries,
+  MetricKey,
+  Predicate,
+  Record,
+  Runtime
+} from "effect"
 import type { MetricKeyType, Scope } from "effect"
+import type { Call } from "../../access/loading/Ports.js"
+import type { Invalidation } from "../../access/loading/Unsent.js"
 import type * as Interfaces from "../../api/Interfaces.js"
 import * as Loading from "../../api/Loading.js"
+import * as AsyncContext from "../../live/AsyncContext.js"
 import * as Arguments from "../Arguments.js"
-import type { Invalid } from "../CacheError.js"
-import type { DurationInput, RaftCache, Types, WriteError } from "../CacheService.js"
+import { Invalid } from "../CacheError.js"
+import type { DurationInput, RaftCache, ReadError, Types, WriteError } from "../CacheService.js"
 import type { SchemaOf } from "../Collection.js"
 import * as Requests from "../Requests.js"
-import { deleteMany } from "../Values.js"
-import { Binding, loadOf, nameOf } from "./Binding.js"
+import * as Traces from "../Traces.js"
+import { Binding, reportOf } from "./Binding.js"
+import * as Invalidating from "./Invalidating.js"
 import * as Settings from "./Settings.js"
 
 /** Options of `cached`. At least one of `load` and `loadMany` is needed. */
@@ -18,7 +36,8 @@ export interface CachedOptions<Id, A, E = never, R = never, Absent = never> exte
     DurationInput,
     SchemaOf<NoInfer<Exclude<A, undefined>>>,
     Id,
-    NoInfer<A | Absent>
+    NoInfer<A | Absent>,
+    NoInfer<Exclude<A, undefined>>
   >
 {
   readonly load?: ((id: Id) => Effect.Effect<A, E, R>) | undefined
@@ -26,9 +45,14 @@ export interface CachedOptions<Id, A, E = never, R = never, Absent = never> exte
   readonly loadMany?: ((ids: Array<Id>) => Effect.Effect<ReadonlyMap<Id, A>, E, R>) | undefined
 }
 
-/** A loading cache. `E` and `R` are those of its source. */
+/** The calls of a loading cache that a mock needs. `E` and `R` are those of its source. */
 export interface Cached<Id, A, E = never, R = never>
   extends Interfaces.Cached<Types, Id, A, E, R>
+{}
+
+/** A loading cache, as `cached` returns it. */
+export interface LoadingCache<Id, A, E = never, R = never>
+  extends Interfaces.LoadingCache<Types, Id, A, E, R>
 {}
 
 /** The label is a part of each key, because `Metric.tagged` would look it up at each update. */
@@ -46,12 +70,101 @@ const meterOf = (label: string): Loading.Meter => {
 
 const NO_EFFECT = "the load is not an effect. Return one such as Effect.promise(() => load(id))"
 
-const scoped = <Given, A, E, R>(load: ((given: Given) => Effect.Effect<A, E, R>) | undefined) =>
-  load && ((given: Given) =>
-    Effect.scoped(Effect.suspend((): Effect.Effect<A, E | Invalid, R> => {
-      const effect = load(given)
-      return Effect.isEffect(effect) ? effect : Arguments.invalid(NO_EFFECT)
-    })))
+/** The load in which an effect runs. */
+class CurrentLoad extends Context.Reference<CurrentLoad>()("raftcache/CurrentLoad", {
+  defaultValue: (): Loading.Load | undefined => undefined
+}) {}
+
+const checked = <A, E, R>(make: () => Effect.Effect<A, E, R>): Effect.Effect<A, E | Invalid, R> =>
+  Effect.suspend((): Effect.Effect<A, E | Invalid, R> => {
+    const effect = make()
+    return Effect.isEffect(effect) ? effect : Arguments.invalid(NO_EFFECT)
+  })
+
+type Source<R> = (ids: Array<unknown>) => Effect.Effect<Array<unknown>, unknown, R>
+
+const sourceOf = <Id, A, E, R>(
+  { load, loadMany }: CachedOptions<Id, A, E, R, A>,
+  { label, match }: Settings.Settings
+): Source<Exclude<R, Scope.Scope>> =>
+(ids) => {
+  const values = load !== undefined && ids.length === 1
+    ? Effect.map(checked(() => load(ids[0] as Id)), (value): Array<unknown> => [value])
+    : Effect.flatMap(checked(() => loadMany!([...ids] as Array<Id>)), (found) => match(ids, found))
+  return Effect.withSpan(
+    Effect.scoped(values),
+    Loading.SPAN,
+    Loading.spanOptions(label, ids.length)
+  )
+}
+
+/** A loading cache on one node or client. */
+interface Bound<R> {
+  readonly requests: Requests.Requests
+  readonly settings: Settings.Settings
+  readonly binding: Binding
+  readonly source: Source<R>
+}
+
+/** Each load runs in a fiber of its own, with the services of the caller that has begun it. */
+const loadOf =
+  <R>({ requests, source }: Bound<R>, runtime: Runtime.Runtime<R>): Call["load"] =>
+  (ids, load, answer) => {
+    const work = Effect.provideService(source(ids), CurrentLoad, load)
+    const fiber = Runtime.runFork(
+      runtime,
+      Effect.exit(AsyncContext.keep(Effect.interruptible(work)))
+    )
+    FiberSet.unsafeAdd(requests.loading.fibers, fiber)
+    fiber.addObserver((exit) => answer(Exit.flatten(exit)))
+    load.abortWith(() => fiber.unsafeInterruptAsFork(FiberId.none))
+  }
+
+const ask = <R>(bound: Bound<R>, ids: Iterable<unknown>, isRefresh: boolean) =>
+  Effect.flatMap(
+    Effect.runtime<R>(),
+    (runtime) =>
+      Effect.withFiberRuntime<Array<unknown>, unknown>((fiber) => {
+        const { reads, timeout } = Requests.optionsOf(fiber)
+        const { binding, requests, settings } = bound
+        const call: Call = {
+          isRefresh,
+          reads,
+          timeoutMillis: timeout,
+          parent: Context.get(fiber.currentContext, CurrentLoad),
+          enter: AsyncContext.current(),
+          load: loadOf(bound, runtime),
+          report: reportOf(requests, settings, Runtime.runFork(runtime)),
+          observer: Traces.observerOf(fiber.currentSpan && Traces.spansIn(runtime))
+        }
+        return Effect.async((resume) => {
+          const cancel = binding.get(ids, call, resume)
+          return cancel && Effect.sync(cancel)
+        })
+      })
+  )
+
+/** If it fails or is interrupted, the process repeats it. Without `settings`, it is one of tags. */
+const invalidate = (
+  invalidation: Invalidation,
+  settings?: Settings.Settings
+): Effect.Effect<void, WriteError, RaftCache> =>
+  Effect.flatMap(
+    Requests.ofService,
+    (requests) =>
+      Effect.onError(Invalidating.send(requests, invalidation), (cause) =>
+        Effect.map(Effect.runtime(), (runtime) => {
+          if (Cause.squash(cause) instanceof Invalid) {
+            return
+          }
+          const report = reportOf(requests, settings, Runtime.runFork(runtime))
+          requests.loading.unsent.add(invalidation, report)
+        }))
+  )
+
+/** An iterator can be read only once, and an effect may run again. */
+const listed = <A>(given: Iterable<A>): Iterable<A> =>
+  Predicate.hasProperty(given, "next") ? Array.from(given) : given
 
 /**
  * Makes a loading cache. A `get` that begins after an invalidation has returned, in any process,
@@ -70,61 +183,62 @@ const scoped = <Given, A, E, R>(load: ((given: Given) => Effect.Effect<A, E, R>)
 export const cached: {
   <Id, A, E = never, R = never>(
     options: CachedOptions<Id, A, E, R> & { readonly loadMany?: undefined }
-  ): Cached<Id, A, E, Exclude<R, Scope.Scope>>
+  ): LoadingCache<Id, A, E, Exclude<R, Scope.Scope>>
   <Id, A, E = never, R = never>(
     options: CachedOptions<Id, A, E, R, undefined>
-  ): Cached<Id, A | undefined, E, Exclude<R, Scope.Scope>>
+  ): LoadingCache<Id, A | undefined, E, Exclude<R, Scope.Scope>>
 } = <Id, A, E, R>(
   options: CachedOptions<Id, A, E, R, A>
-): Cached<Id, A, E, Exclude<R, Scope.Scope>> => {
+): LoadingCache<Id, A, E, Exclude<R, Scope.Scope>> => {
+  type Needs = Exclude<R, Scope.Scope>
   // Wrong options fail each request, and not the start of the application.
-  const checked = Settings.check<Id, A>(options)
-  const source = loadOf({ load: scoped(options?.load), loadMany: scoped(options?.loadMany) })
-  const load: typeof source = (ids) =>
-    Effect.withSpan(source(ids), Loading.SPAN, Loading.spanOptions(options.prefix, ids.length))
-  const bindings = new WeakMap<Requests.Requests, Binding<Id, A, E>>()
-  const binding = Effect.flatMap(Requests.ofService, (requests) => {
-    const known = bindings.get(requests)
-    return known ?
-      Effect.succeed(known) :
-      Effect.zipWith(checked, Effect.clock, (settings, clock) => {
-        if (!bindings.has(requests)) {
-          bindings.set(requests, new Binding(requests, clock, settings, meterOf))
-        }
-        return bindings.get(requests)!
-      })
-  })
-  const getMany = (given: Iterable<Id>) => {
-    const ids = Predicate.hasProperty(given, "next") ? Array.from(given) : given
-    return Effect.flatMap(binding, (found) => found.getMany(ids, load))
-  }
+  const valid = Either.map(
+    Settings.check<Id, A>(options),
+    (settings) => ({ settings, source: sourceOf(options, settings) })
+  )
+  const known = new WeakMap<Requests.Requests, Bound<Needs>>()
+  const bind = (requests: Requests.Requests) =>
+    Effect.zipWith(valid, Effect.clock, (parts, clock) => {
+      const binding = new Binding(requests, clock, parts.settings, meterOf)
+      if (!known.has(requests)) known.set(requests, { ...parts, requests, binding })
+      return known.get(requests)!
+    })
+  const bound = Effect.flatMap(
+    Requests.ofService,
+    (requests) => known.has(requests) ? Effect.succeed(known.get(requests)!) : bind(requests)
+  )
+  const fetch = (ids: Iterable<Id>, isRefresh: boolean) =>
+    Effect.flatMap(bound, (found) => ask(found, ids, isRefresh)) as Effect.Effect<
+      Array<A>,
+      E | ReadError,
+      Needs | RaftCache
+    >
+  const one = (id: Id, isRefresh: boolean) =>
+    Effect.map(fetch([id], isRefresh), ([value]) => value as A)
+  const end = (ids: Iterable<Id> | typeof Settings.ALL) =>
+    Effect.flatMap(
+      valid,
+      ({ settings }) =>
+        Effect.flatMap(Settings.ofIds(settings, ids), (all) => invalidate(all, settings))
+    )
   return {
     get: (id) =>
-      Effect.flatMap(binding, (found) =>
+      Effect.flatMap(bound, ({ binding }) =>
         Effect.withFiberRuntime((fiber) => {
-          const hit = found.getNow(id, Requests.optionsOf(fiber).reads)
-          return hit
-            ? Effect.succeed(hit.value)
-            : Effect.map(getMany([id]), ([value]) => value as A)
+          const hit = binding.getNow(id, Requests.optionsOf(fiber).reads)
+          return hit ? Effect.succeed(hit.value as A) : one(id, false)
         })),
-    getMany,
-    invalidate: (id) => invalidate(checked, id)
+    getMany: (ids) => fetch(listed(ids), false),
+    refresh: (id) => one(id, true),
+    invalidate: (id) => end([id]),
+    invalidateMany: (ids) => end(listed(ids)),
+    clear: () => end(Settings.ALL)
   }
 }
 
-/** @internal */
-export const invalidate = (
-  checked: Either.Either<{ readonly prefix: string }, Invalid>,
-  id: unknown
-): Effect.Effect<void, WriteError, RaftCache> =>
-  Effect.flatMap(
-    Either.flatMap(checked, ({ prefix }) => nameOf(prefix, id)),
-    (name) => Effect.asVoid(deleteMany([name]))
-  )
-
 /**
  * Invalidates the values of all loading caches that have one of these tags, also those that are
- * being loaded, by one write. If it fails, it must be repeated.
+ * being loaded, by one write. If it fails, the process repeats it in the background.
  *
  * ```ts
  * yield* RaftCache.invalidateTags(["shop:3"])
@@ -133,6 +247,6 @@ export const invalidate = (
 export const invalidateTags = (
   tags: Iterable<string>
 ): Effect.Effect<void, WriteError, RaftCache> => {
-  const check = Arguments.repeatable(tags, () => Settings.tagNames(tags))
-  return Effect.asVoid(Effect.flatMap(Effect.suspend(check), deleteMany))
+  const names = listed(tags)
+  return Effect.flatMap(Effect.suspend(() => Settings.ofTags(names)), (all) => invalidate(all))
 }

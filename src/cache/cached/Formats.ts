@@ -2,7 +2,7 @@
 import * as Devalue from "devalue"
 import { Either, identity } from "effect"
 import type { Contents } from "../../access/loading/Envelope.js"
-import type { Codec } from "../../api/Loading.js"
+import type { Codec, Type } from "../../api/Loading.js"
 import * as Arguments from "../Arguments.js"
 import { typeOf } from "../CallOptions.js"
 import type { SchemaOf } from "../Collection.js"
@@ -50,26 +50,45 @@ const revivers = {
     isBuffer ? Buffer.from(text, "base64") : new Uint8Array(Buffer.from(text, "base64"))
 }
 
-const stringify = (value: unknown): string => {
+/** An instance is stored in a list, because devalue takes a falsy result for "not this type". */
+const ofTypes = <A>(types: Readonly<Record<string, Type>>): Codec<A> => {
+  const all = Object.entries(types)
+  const reducing = Object.fromEntries(all.map(([name, type]) => [
+    `$${name}`,
+    (value: unknown) => value instanceof type.class && [type.encode(value as never)]
+  ]))
+  const reviving = Object.fromEntries(
+    all.map(([name, type]) => [`$${name}`, ([encoded]: [never]) => type.decode(encoded)])
+  )
+  // The application's classes come first: one may extend `Uint8Array`.
+  const [allReducers, allRevivers] = [{ ...reducing, ...reducers }, { ...reviving, ...revivers }]
+  return {
+    encode: (value) => stringify(value, allReducers),
+    decode: (text: string) => Devalue.parse(text, allRevivers)
+  }
+}
+
+const stringify = (value: unknown, all: Parameters<typeof Devalue.stringify>[1]): string => {
   try {
-    const text = Devalue.stringify(value, reducers)
+    const text = Devalue.stringify(value, all)
     // UTF-8 cannot store half of a surrogate pair, but an escape of JSON can.
     return text.replace(/\p{Surrogate}/gu, (half) => JSON.stringify(half).slice(1, -1))
   } catch (cause) {
     if (!(cause instanceof Devalue.DevalueError)) throw cause
-    const advice = "Load plain data, or pass a schema or a codec"
+    const advice = "Load plain data, or name its class in the option types"
     throw new Error(`value${cause.path}: ${cause.message}. ${advice}`, { cause })
   }
 }
 
-export const of = <A>(schema: SchemaOf<A> | undefined, codec: Codec<A> | undefined): Format<A> => {
+export interface Options<A> {
+  readonly schema?: SchemaOf<A> | undefined
+  readonly codec?: Codec<A> | undefined
+  readonly types?: Readonly<Record<string, Type>> | undefined
+}
+
+export const of = <A>({ codec, schema, types = {} }: Options<A>): Format<A> => {
   if (codec !== undefined) return ofCodec("codec", codec)
-  if (schema === undefined) {
-    return ofCodec<A>("devalue", {
-      encode: stringify,
-      decode: (text: string) => Devalue.parse(text, revivers)
-    })
-  }
+  if (schema === undefined) return ofCodec("devalue", ofTypes<A>(types))
   const { decode, encode } = CollectionCodec.make(schema, { prefix: "" })
   return ofCodec<A>("json", {
     encode: (value) => Arguments.orThrow(encode(value)).text,

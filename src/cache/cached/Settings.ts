@@ -1,10 +1,10 @@
 /** Checks the options of a loading cache, and converts them for its loader (access/loading). */
-import { Either } from "effect"
+import { Either, Predicate } from "effect"
 import type { Definition } from "../../access/loading/Ports.js"
+import type { Invalidation } from "../../access/loading/Unsent.js"
 import type * as Loading from "../../api/Loading.js"
 import type { Key } from "../../kv/Key.js"
 import { TAGS_LIMIT } from "../../kv/leases/LeaseCommand.js"
-import * as Tags from "../../kv/leases/Tags.js"
 import * as Arguments from "../Arguments.js"
 import { Invalid } from "../CacheError.js"
 import type { DurationInput } from "../CacheService.js"
@@ -12,6 +12,8 @@ import * as CallOptions from "../CallOptions.js"
 import type { SchemaOf } from "../Collection.js"
 import { MAX_WAIT_MILLIS } from "../GetOrSet.js"
 import * as Formats from "./Formats.js"
+import * as Names from "./Names.js"
+import * as PlainCopy from "./PlainCopy.js"
 
 const RETRY_AFTER_MILLIS = 1_000
 
@@ -22,71 +24,146 @@ export interface Given<Id, A>
   readonly loadMany?: unknown
 }
 
-export interface Settings<Id, A>
-  extends Omit<Definition<Id, A>, "meter" | "report">, Pick<Given<Id, A>, "onError" | "prefix">
-{}
+type Checked<A> = Either.Either<A, Invalid>
 
-/** The names of the keys of these tags. */
-export const tagNames = (tags: Iterable<string>): Either.Either<Array<string>, Invalid> =>
-  Arguments.list(
-    "tags",
-    `["shop:3"]`,
-    tags,
-    (tag) => Either.map(Arguments.name("a tag", tag), (name) => Tags.PREFIX + name)
-  )
+export interface Settings extends Omit<Definition, "meter">, Pick<Given<never, never>, "onError"> {
+  /** The prefix as it was given. */
+  readonly label: string
+  /** These two throw what the application's `key` throws. */
+  readonly keyOf: (id: unknown) => Checked<Key>
+  /** Returns the values of the ids, from the result of `loadMany`. */
+  readonly match: (ids: ReadonlyArray<unknown>, found: unknown) => Checked<Array<unknown>>
+}
+
+/** Stands for all ids of a cache. */
+export const ALL: unique symbol = Symbol("all ids")
+
+const ofKeys = (keys: ReadonlyArray<Key>): Invalidation => ({ _tag: "Keys", keys })
+
+export const ofIds = (
+  { keyOf, prefix }: Settings,
+  ids: Iterable<unknown> | typeof ALL
+): Checked<Invalidation> =>
+  ids === ALL
+    ? Either.right({ _tag: "Prefix", prefix })
+    : Either.map(Arguments.list("ids", "[7, 8]", ids, keyOf), ofKeys)
+
+export const ofTags = (tags: Iterable<string>): Checked<Invalidation> =>
+  Either.map(Names.tagKeys(tags), ofKeys)
 
 const tagKeys = (tags: Iterable<string>): ReadonlyArray<Key> => {
-  const names = new Set(Arguments.orThrow(tagNames(tags)))
-  if (names.size <= TAGS_LIMIT) return Arguments.orThrow(Arguments.keys(names, Arguments.key))
-  throw new Invalid({ message: `it has ${names.size} tags, but the limit is ${TAGS_LIMIT}` })
+  const keys = new Set(Arguments.orThrow(Names.tagKeys(tags)))
+  if (keys.size <= TAGS_LIMIT) return [...keys]
+  throw new Invalid({ message: `it has ${keys.size} tags, but the limit is ${TAGS_LIMIT}` })
+}
+
+/** Without the option `key`, ids count by their texts: a database may return `"7"` for `7`. */
+const matchBy = (nameOf: Names.NameOf): Settings["match"] => (ids, found) => {
+  if (CallOptions.typeOf(found) !== "Map") {
+    return Arguments.invalid(
+      `loadMany has returned ${CallOptions.kindOf(found)}. Return a Map by id`
+    )
+  }
+  const byName = new Map<string, unknown>()
+  for (const [id, value] of found as Map<unknown, unknown>) {
+    const name = nameOf(id)
+    if (Either.isLeft(name)) {
+      return Arguments.invalid(`${name.left.message}, in the Map of loadMany`)
+    }
+    byName.set(name.right, value)
+  }
+  return Either.all(ids.map((id) => Either.map(nameOf(id), (name) => byName.get(name))))
+}
+
+const TYPES = "{ Decimal: { class: Decimal, encode: String, decode: (text) => new Decimal(text) } }"
+
+const mistakeInTypes = (types: Readonly<Record<string, Loading.Type>>): string | undefined => {
+  if (CallOptions.typeOf(types) !== "Object") {
+    return `the option types is ${CallOptions.kindOf(types)}, not an object. Pass ${TYPES}`
+  }
+  for (const [name, type] of Object.entries(types)) {
+    const shown = Arguments.show(name)
+    if (!/^[\w.$-]+$/.test(name)) {
+      return `the name of the type ${shown} is not a word. Pass ${TYPES}`
+    }
+    const lacking = (["class", "encode", "decode"] as const)
+      .find((part) => typeof type?.[part] !== "function")
+    if (lacking !== undefined) return `the type ${shown} lacks its ${lacking}. Pass ${TYPES}`
+  }
+  return undefined
 }
 
 const mistakeIn = <Id, A>(options: Partial<Given<Id, A>>): string | undefined => {
-  const { codec, ifUnavailable = "load", load, loadMany, schema } = options
+  const { codec, ifUnavailable = "load", load, loadMany, schema, types } = options
   if (load === undefined && loadMany === undefined) {
     return `there is nothing that loads a value. Pass ${CallOptions.cached.example}`
   }
   if (ifUnavailable !== "load" && ifUnavailable !== "fail") {
     return `ifUnavailable: ${Arguments.show(ifUnavailable)} is neither "load" nor "fail"`
   }
+  const formats = Object.entries({ schema, codec, types }).filter(([, each]) => each !== undefined)
+  if (formats.length > 1) {
+    return `the options ${formats.map(([name]) => name).join(" and ")} cannot be used together`
+  }
+  if (types !== undefined) return mistakeInTypes(types)
   if (codec === undefined) return undefined
-  if (schema !== undefined) return "the options schema and codec cannot be used together"
   return typeof codec?.encode === "function" && typeof codec.decode === "function"
     ? undefined
     : "the codec lacks a function. Pass { encode: JSON.stringify, decode: JSON.parse }"
 }
 
-export const check = <Id, A>(given: Given<Id, A>): Either.Either<Settings<Id, A>, Invalid> =>
+const packingOf = <Id, A>(
+  { notFoundTags, tags, ttl, ...formats }: Given<Id, A>,
+  staleMillis: number
+): Pick<Definition, "pack" | "unpack"> => {
+  type Found = Exclude<A, undefined>
+  const { decode, encode } = Formats.of<Found>(formats)
+  const hasTags = tags !== undefined || notFoundTags !== undefined
+  const tagsOf = (value: A, id: Id): Iterable<string> => {
+    if (notFoundTags !== undefined && Predicate.isNullable(value)) return notFoundTags(id)
+    return value === undefined || tags === undefined ? [] : tags(value as Found, id)
+  }
+  return {
+    pack: (value, id) => {
+      const fresh = typeof ttl === "function" ? ttl(value as A, id as Id) : ttl
+      const { format, payload } = encode(value as Found)
+      return {
+        format,
+        payload,
+        tags: hasTags ? tagKeys(tagsOf(value as A, id as Id)) : undefined,
+        freshMillis: Arguments.orThrow(Arguments.millis("ttl", fresh)),
+        staleMillis
+      }
+    },
+    unpack: (contents) => {
+      if (!hasTags || contents.tags !== undefined) return decode(contents)
+      throw new Error("it was stored without the option `tags`")
+    }
+  }
+}
+
+export const check = <Id, A>(given: Given<Id, A>): Checked<Settings> =>
   Either.gen(function*() {
     const mistake = mistakeIn(yield* CallOptions.check(given, CallOptions.cached))
     if (mistake !== undefined) return yield* Arguments.invalid(mistake)
-    for (const name of ["load", "loadMany", "tags", "onError"] as const) {
+    for (const name of ["load", "loadMany", "key", "tags", "notFoundTags", "onError"] as const) {
       if (given[name] !== undefined) yield* Arguments.callback(name, given[name])
     }
-    const { maxWait = MAX_WAIT_MILLIS, retryAfter = RETRY_AFTER_MILLIS, tags, ttl } = given
+    const { key, maxWait = MAX_WAIT_MILLIS, retryAfter = RETRY_AFTER_MILLIS, ttl } = given
     if (typeof ttl !== "function") yield* Arguments.millis("ttl", ttl)
-    const staleMillis = yield* Arguments.millis("staleFor", given.staleFor ?? 0)
-    const { decode, encode } = Formats.of(given.schema, given.codec)
+    const label = yield* Arguments.text("the prefix", given.prefix)
+    const nameOf = Names.of(key)
     return {
-      prefix: yield* Arguments.text("the prefix", given.prefix),
+      ...packingOf(given, yield* Arguments.millis("staleFor", given.staleFor ?? 0)),
+      label,
+      prefix: yield* Arguments.key(label),
+      keyOf: (id) => Either.flatMap(nameOf(id), (name) => Arguments.key(label + name)),
+      match: matchBy(key === undefined ? (id) => Either.right(String(id)) : nameOf),
+      copy: PlainCopy.of,
       onError: given.onError,
       loadsMany: given.loadMany !== undefined,
       failsIfUnavailable: given.ifUnavailable === "fail",
       maxWaitMillis: yield* Arguments.millis("maxWait", maxWait),
-      retryAfterMillis: yield* Arguments.millis("retryAfter", retryAfter),
-      pack: (value, id) => {
-        const found = value as Exclude<A, undefined>
-        const fresh = typeof ttl === "function" ? ttl(value, id) : ttl
-        return {
-          ...encode(found),
-          tags: tags && tagKeys(value === undefined ? [] : tags(found, id)),
-          freshMillis: Arguments.orThrow(Arguments.millis("ttl", fresh)),
-          staleMillis
-        }
-      },
-      unpack: (contents) => {
-        if (tags === undefined || contents.tags !== undefined) return decode(contents)
-        throw new Error("it was stored without the option `tags`")
-      }
+      retryAfterMillis: yield* Arguments.millis("retryAfter", retryAfter)
     }
   })

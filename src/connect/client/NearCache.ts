@@ -201,8 +201,10 @@ export class NearCache {
     )
   }
 
-  #learn({ keys }: Fetch, { found, timeMillis: nodeMillis }: Fetched, sent: Sent): void {
+  #learn({ keys }: Fetch, fetched: Fetched, sent: Sent): void {
+    const { found, tags = [], timeMillis: nodeMillis } = fetched
     if (sent.millis >= (this.#proof?.millis ?? -Infinity)) this.#proof = { ...sent, nodeMillis }
     for (const [at, key] of keys.entries()) this.entries.set(key, found[at])
+    for (const tag of tags) this.entries.set(tag.key, tag.found)
   }
 }

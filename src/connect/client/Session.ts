@@ -3,7 +3,7 @@
  * and hands it to the part that carries it through failovers. It has one timer, whatever the number
  * of requests.
  */
-import type { Access, Answer, Failure, Unserved } from "../../access/Access.js"
+import type { Access, Answer, Failure, Query, Unserved } from "../../access/Access.js"
 import * as ClientCommand from "../../kv/clients/ClientCommand.js"
 import * as LeaseCommand from "../../kv/leases/LeaseCommand.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
@@ -11,7 +11,7 @@ import { tooLarge } from "../../kv/replies/ErrorTexts.js"
 import type { ReadMode } from "../../node/Node.js"
 import type { LinkFailure } from "../../service/ClientNetwork.js"
 import { REQUEST_LIMIT_BYTES } from "../Protocol.js"
-import type { Told } from "../Protocol.js"
+import type { Asked, Told } from "../Protocol.js"
 import { Failover } from "./Failover.js"
 import type { Parts as FailoverParts } from "./Failover.js"
 import { NearCache } from "./NearCache.js"
@@ -81,6 +81,8 @@ export class Session implements Access {
   /** How long the row may outlast the last write: the idle time, or the longest TTL of a lease. */
   #rowMillis: number
   #isClosing = false
+  /** Whether the node of this connection does not know `Fetch.withTags`. */
+  #lacksTags = false
   /** Called when the client is closing and no request is pending. */
   #drained: (() => void) | undefined
 
@@ -96,6 +98,7 @@ export class Session implements Access {
       },
       invalidated: (keys) => this.near?.invalidate(keys),
       lost: () => {
+        this.#lacksTags = false
         this.near?.lost()
         this.#registration.lost()
         this.#writes.lost()
@@ -124,22 +127,20 @@ export class Session implements Access {
     const idleMillis = now - this.#lastWriteAtMillis
     this.#lastWriteAtMillis = now
     if (idleMillis >= this.#rowMillis) this.#writes.retireRow()
-    const forLeases = LeaseCommand.decode(command, () => false)
-    if (forLeases?._tag === "TakeLease") {
+    for (const { ttlMillis } of LeaseCommand.takenBy(command)) {
       this.#registration.needWatch()
-      this.#failover.mind(forLeases.ttlMillis)
-      this.#rowMillis = Math.max(this.#rowMillis, forLeases.ttlMillis)
+      this.#failover.mind(ttlMillis)
+      this.#rowMillis = Math.max(this.#rowMillis, ttlMillis)
     }
     const withdraw = this.#writes.add(command, answer, this.#deadline())
     return () => withdraw() ? this.#failover.refusal : undefined
   }
 
   readonly read: Access["read"] = (query, { isCurrent, mode }, answer) =>
-    this.#read(
-      query._tag === "Fetch" ? [...query.keys, query.lease?.name ?? ""] : [],
-      (seen) => ({ _tag: "Read", query, mode, isCurrent, seen }),
-      answer as Answer<unknown>,
-      resultIn
+    this.#query(
+      query,
+      (seen, withTags) => ({ _tag: "Read", query, mode, isCurrent, seen, withTags }),
+      answer as Answer<unknown>
     )
 
   readonly readCommand: Access["readCommand"] = (command, reply, answer) =>
@@ -239,13 +240,11 @@ export class Session implements Access {
         this.#failover.connection?.ask({ _tag: "Used", hits }, ({ _tag }) => {
           if (_tag === "Rejected") rejected()
         }),
-      track: ({ keys, purpose }, sending, answer) => {
-        const asked: Read["asked"] = () => {
+      track: (query, sending, answer) =>
+        this.#query(query, (_, withTags) => {
           sending()
-          return { _tag: "Track", keys, purpose }
-        }
-        this.#read(keys, asked, answer as Answer<unknown>, resultIn)
-      }
+          return { _tag: "Track", keys: query.keys, purpose: query.purpose, withTags }
+        }, answer as Answer<unknown>)
     })
   }
 
@@ -266,6 +265,25 @@ export class Session implements Access {
     const failure = this.#isClosing ? CLOSED : isTooLong ? TOO_LONG : hasRoom ? undefined : FULL
     if (failure !== undefined) this.#parts.defer(() => answer(failure))
     return failure === undefined
+  }
+
+  /** A node that rejects a query with tags, and answers it without them, is an older one. */
+  #query(
+    query: Query,
+    asked: (seen: number, withTags: true | undefined) => Asked,
+    answer: Answer<unknown>
+  ): void {
+    const contents = query._tag === "Fetch" ? [...query.keys, query.lease?.name ?? ""] : []
+    const ask = (withTags: true | undefined, then: Answer<unknown>): void =>
+      this.#read(contents, (seen) => asked(seen, withTags), then, resultIn)
+    if (query._tag !== "Fetch" || !query.withTags || this.#lacksTags) return ask(undefined, answer)
+    ask(true, (outcome) => {
+      if (outcome._tag !== "Rejected") return answer(outcome)
+      ask(undefined, (plain) => {
+        this.#lacksTags ||= plain._tag === "Answered"
+        answer(plain)
+      })
+    })
   }
 
   #read<A>(

@@ -3,7 +3,7 @@
  * command needs that does the same, and the name of a lease counts as a key (docs/permissions.md).
  * Each function returns the error to reply, or undefined.
  */
-import type { Query } from "../../access/Access.js"
+import type { Fetched, Query } from "../../access/Access.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Denials from "../../kv/acl/Denials.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
@@ -11,6 +11,7 @@ import type { Rights } from "../../kv/acl/Permissions.js"
 import type { Submission } from "../../kv/clients/Submission.js"
 import type * as Command from "../../kv/Command.js"
 import * as CommandTable from "../../kv/CommandTable.js"
+import { keyOf } from "../../kv/leases/Leases.js"
 
 type Refusal = string | undefined
 
@@ -29,9 +30,8 @@ const toAccess = (
     ? undefined
     : refusalOf(Denials.denialOfNames("Key", names.map(Latin1.encode), () => keys[access]))
 
-/** The name of a lease in the log is a letter, and then its own name or a key (Leases.ts). */
 const toUseLease = (rights: Rights, access: Permissions.Access, name: string | undefined) =>
-  name === undefined ? undefined : toAccess(rights, access, [name.slice(1)])
+  name === undefined ? undefined : toAccess(rights, access, [keyOf(name)])
 
 export const toRead = (rights: Rights, query: Query): Refusal => {
   switch (query._tag) {
@@ -47,6 +47,12 @@ export const toRead = (rights: Rights, query: Query): Refusal => {
   }
 }
 
+/** Leaves out the tags that the user may not read. A client then asks for them, and is told why. */
+export const shown = (rights: Rights, fetched: Fetched): Fetched =>
+  fetched.tags === undefined || rights.keys.read.matchesAll
+    ? fetched
+    : { ...fetched, tags: fetched.tags.filter(({ key }) => !toAccess(rights, "read", [key])) }
+
 /** `CommandTable.find` must know the command. */
 export const toCall = (rights: Rights, words: Command.Words): Refusal =>
   refusalOf(Denials.denialOf(rights, CommandTable.find(words)!, words))
@@ -58,10 +64,15 @@ export const toSubscribe = (rights: Rights, channel: Uint8Array): Refusal =>
   toRun(rights, "subscribe") ??
     refusalOf(Denials.denialOfNames("Channel", [channel], () => rights.channels))
 
-const toChangeLeases = (rights: Rights, { lease }: Submission): Refusal => {
-  switch (lease?._tag) {
+const toChangeLease = (
+  rights: Rights,
+  lease: NonNullable<Submission["leases"]>[number]
+): Refusal => {
+  switch (lease._tag) {
     case "TakeLease":
       return toRun(rights, "set") ?? toUseLease(rights, "write", lease.name)
+    case "ShareClaim":
+      return toRun(rights, "set") ?? toAccess(rights, "write", [lease.key])
     case "EndClaims":
       return toRun(rights, "del") ?? (rights.keys.write.coversPrefix(lease.prefix)
         ? undefined
@@ -91,4 +102,4 @@ export const toSubmit = (rights: Rights, submission: Submission): Refusal =>
     : toLog(rights, submission.calls) ??
       toAccess(rights, "none", submission.watched.map(({ key }) => key)) ??
       toUseLease(rights, "none", submission.guard) ??
-      toChangeLeases(rights, submission)
+      submission.leases?.map((each) => toChangeLease(rights, each)).find(Boolean)

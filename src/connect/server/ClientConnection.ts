@@ -94,8 +94,11 @@ const READS = new Set(CommandTable.all.filter(({ kind }) => kind === "Read"))
 const toldOf = (outcome: WriteOutcome): Told =>
   outcome._tag === "Done" ? { _tag: "Applied", at: outcome.index, answer: outcome.answer } : outcome
 
-const sizeOf = ({ found }: Fetched): number =>
-  found.reduce((sum, each) => sum + (each?.value.length ?? 0), 0)
+const sizeOf = ({ found, tags = [] }: Fetched): number =>
+  found.concat(tags.map((tag) => tag.found)).reduce(
+    (sum, each) => sum + (each?.value.length ?? 0),
+    0
+  )
 
 export class ClientConnection {
   readonly #node: Source
@@ -317,7 +320,10 @@ export class ClientConnection {
   }
 
   #read(asked: Of<"Read">, answer: Answer): void {
-    const { query, seen } = asked
+    const { seen, withTags } = asked
+    const query = withTags && asked.query._tag === "Fetch"
+      ? { ...asked.query, withTags }
+      : asked.query
     const rights = this.#host.rights()
     const refusal = Authorization.toRead(rights, query)
     if (refusal !== undefined) return answer(Protocol.rejected(refusal))
@@ -325,8 +331,9 @@ export class ClientConnection {
       if (outcome._tag !== "Answered") return answer(outcome)
       if (this.#host.rights() !== rights) return this.#read(asked, answer)
       let value = outcome.result
-      if (query._tag === "Fetch" && sizeOf(value as Fetched) > Protocol.REPLY_LIMIT_BYTES) {
-        return answer(REPLY_TOO_LONG)
+      if (query._tag === "Fetch") {
+        value = Authorization.shown(rights, value as Fetched)
+        if (sizeOf(value) > Protocol.REPLY_LIMIT_BYTES) return answer(REPLY_TOO_LONG)
       }
       if (query._tag === "Scan") {
         const { found, next } = value as Scanned
@@ -356,11 +363,13 @@ export class ClientConnection {
     return { _tag: "Replied", answer: EncodedReply.ok }
   }
 
-  #track({ keys, purpose }: Of<"Track">, answer: Answer): void {
+  #track({ keys, purpose, withTags }: Of<"Track">, answer: Answer): void {
     const query = { _tag: "Fetch", keys, purpose } as const
-    this.#read({ _tag: "Read", query, mode: "linearizable", seen: 0 }, (told) => {
+    this.#read({ _tag: "Read", query, mode: "linearizable", seen: 0, withTags }, (told) => {
       answer(told)
-      if (told._tag === "Result") this.#invalidations.track(keys)
+      if (told._tag !== "Result") return
+      const { tags = [] } = told.result.value as Fetched
+      this.#invalidations.track(keys.concat(tags.map(({ key }) => key)))
     })
   }
 

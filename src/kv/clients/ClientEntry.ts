@@ -1,6 +1,7 @@
 /** Applies an entry of the log that concerns the table of clients (ClientTable.ts). */
 import type { Steps } from "../../base/Steps.js"
 import * as Command from "../Command.js"
+import type { Batched } from "../leases/LeaseCommand.js"
 import * as DeferredReply from "../replies/DeferredReply.js"
 import * as EncodedReply from "../replies/EncodedReply.js"
 import type { ReplyEncoder } from "../replies/ReplyEncoder.js"
@@ -88,10 +89,16 @@ const once = <E extends Entry>(entry: E, write: Once, applyInner: ApplyInner<E>)
 }
 
 /** Lets a client take and renew only its own leases. */
-const ownedBy = ({ id }: Row, command: Command.Command | undefined): Command.Command | undefined =>
-  command?._tag === "TakeLease" || command?._tag === "RenewLeases"
-    ? { ...command, process: id }
-    : command
+const ownedBy = (
+  { id }: Row,
+  command: Command.Command | undefined
+): Command.Command | undefined => {
+  const owned = <C extends Command.Command | Batched>(each: C): C =>
+    each._tag === "TakeLease" || each._tag === "RenewLeases" ? { ...each, process: id } : each
+  return command?._tag === "Batch"
+    ? { ...command, commands: command.commands.map(owned) }
+    : command && owned(command)
+}
 
 function* finish(steps: Steps, ...applied: Parameters<typeof conclude>): Steps {
   yield* steps

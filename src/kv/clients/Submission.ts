@@ -8,7 +8,13 @@ import { fits, quotable, wrongArity } from "../commands/DataCommand.js"
 import * as LoggedRequest from "../commands/LoggedRequest.js"
 import * as CommandTable from "../CommandTable.js"
 import * as Key from "../Key.js"
-import type { EndClaims, RenewLeases, TakeLease } from "../leases/LeaseCommand.js"
+import type {
+  Batched,
+  EndClaims,
+  RenewLeases,
+  ShareClaim,
+  TakeLease
+} from "../leases/LeaseCommand.js"
 import { STAMP_BYTES } from "../leases/Tags.js"
 import { MALFORMED, tooLarge } from "../replies/ErrorTexts.js"
 import * as ClientCommand from "./ClientCommand.js"
@@ -30,8 +36,8 @@ export interface Submission {
   readonly calls: Command.Calls
   /** The keys whose revisions it compares. */
   readonly watched: ReadonlyArray<Command.Watched>
-  /** Its command for leases, if it is one. */
-  readonly lease?: TakeLease | RenewLeases | EndClaims
+  /** Its commands that take or end leases. */
+  readonly leases?: ReadonlyArray<TakeLease | RenewLeases | EndClaims | ShareClaim>
   /** The name of the lease that guards `calls`, if one does. */
   readonly guard?: string
   /** Those of `calls` that concern scripts. The node must add its settings (`withSettings`). */
@@ -119,24 +125,42 @@ const ofWrite = (bytes: Uint8Array): Contents | string => {
       // A guarded request cannot have settings, so its scripts could do everything.
       return inner.scripts.length > 0 ? GUARDED_SCRIPT : { ...inner, guard: write.name }
     }
-    case "Fill": {
-      // It needs the permissions of the requests that write the same keys.
-      const ofTags = write.tags.map((tag) => Command.words("set", tag, "", "get"))
-      return write.value.length + STAMP_BYTES * ofTags.length > Command.VALUE_LIMIT_BYTES
-        ? ARGUMENT_TOO_LONG
-        : ofCalls([Command.words("set", write.key, write.value), ...ofTags], [])
-    }
+    case "Fill":
     case "TakeLease":
-      return isName(write.name) && write.node.length <= HOLDER_LIMIT_BYTES
-        ? { ...NOTHING, lease: write }
-        : MALFORMED
+      return ofClaims([write])
+    case "Batch":
+      return ofClaims(write.commands)
     case "RenewLeases":
-      return { ...NOTHING, lease: write }
+      return { ...NOTHING, leases: [write] }
     case "EndClaims":
-      return isName(write.prefix) ? { ...NOTHING, lease: write } : MALFORMED
+      return isName(write.prefix) ? { ...NOTHING, leases: [write] } : MALFORMED
     default:
       return MALFORMED
   }
+}
+
+const ofClaims = (commands: ReadonlyArray<Batched>): Contents | string => {
+  const calls: Array<Command.Words> = []
+  const leases: Array<TakeLease | ShareClaim> = []
+  for (const each of commands) {
+    if (each._tag === "Fill") {
+      const { key, tags, value } = each
+      if (value.length + STAMP_BYTES * tags.length > Command.VALUE_LIMIT_BYTES) {
+        return ARGUMENT_TOO_LONG
+      }
+      // It needs the permissions of the requests that write the same keys.
+      calls.push(Command.words("set", key, value))
+      for (const tag of tags) calls.push(Command.words("set", tag, "", "get"))
+      continue
+    }
+    const isValid = each._tag === "ShareClaim"
+      ? isName(each.key)
+      : isName(each.name) && each.node.length <= HOLDER_LIMIT_BYTES
+    if (!isValid) return MALFORMED
+    leases.push(each)
+  }
+  const contents = ofCalls(calls, [])
+  return typeof contents === "string" ? contents : { ...contents, leases }
 }
 
 const ofCalls = (calls: Command.Calls, watched: Contents["watched"]): Contents | string => {

@@ -92,32 +92,75 @@ export const TAGS_LIMIT = 1_000
 /** The longest TTL of a value with tags, so that the keys of unused tags expire: 30 days. */
 export const TAGGED_LIMIT_MILLIS = 30 * 24 * 60 * 60 * 1_000
 
-export type LeaseCommand = TakeLease | RenewLeases | EndLeases | EndClaims | Guarded | Fill
+/** The longest TTL of a value without tags: 1,000 years. */
+export const UNTAGGED_LIMIT_MILLIS = 1_000 * 365 * 24 * 60 * 60 * 1_000
+
+/**
+ * Ends the claim `token`, whose holder stores nothing, and grants the claim to all who wait for it.
+ * One after the other, each would wait for the loads of all before it.
+ */
+export interface ShareClaim {
+  readonly _tag: "ShareClaim"
+  readonly key: Key
+  readonly token: number
+}
+
+export type Batched = TakeLease | Fill | ShareClaim
+
+/**
+ * Commands on claims in one entry. Each succeeds or fails by itself, and has an item of the reply.
+ * For `TakeLease` that is not the token, which the process learns anyway, but the revision of the
+ * claimed key. Needs feature level `Levels.BATCHES`.
+ */
+export interface Batch {
+  readonly _tag: "Batch"
+  readonly commands: ReadonlyArray<Batched>
+}
+
+/** Maximum number of commands in a batch, and of the tags of each. */
+export const BATCH_LIMIT = 1_000
+export const BATCHED_TAGS_LIMIT = 100
+
+export type LeaseCommand = TakeLease | RenewLeases | EndLeases | EndClaims | Guarded | Fill | Batch
 
 const GUARDED = 14
 const FILL = 23
+const BATCH = 26
 
-const { bytes, list, number, oneOf, struct, text } = Layout
+const { bytes, list, number, oneOf, struct, text, union } = Layout
 
 const key = text as Layout.Layout<unknown> as Layout.Layout<Key>
 
+const takeLease = {
+  process: number,
+  node: text,
+  number,
+  ttlMillis: number,
+  permits: number,
+  mode: oneOf<Mode>(["Wait", "IfFree", "Beside"]),
+  name: text
+}
+
+const fill = (tagsLimit: number) => (
+  { key, token: number, ttlMillis: number, tags: list(key, tagsLimit), value: bytes }
+)
+
+const batched = union<Batched>({
+  TakeLease: takeLease,
+  Fill: fill(BATCHED_TAGS_LIMIT),
+  ShareClaim: { key, token: number }
+})
+
 const kinds = Layout.kinds<LeaseCommand>({
-  TakeLease: [11, {
-    process: number,
-    node: text,
-    number,
-    ttlMillis: number,
-    permits: number,
-    mode: oneOf(["Wait", "IfFree", "Beside"]),
-    name: text
-  }],
+  TakeLease: [11, takeLease],
   RenewLeases: [12, { process: number, released: list(number) }],
   EndLeases: [13, {
     overdue: list(struct<Overdue>({ process: number, renewal: number, ttlMillis: number }))
   }],
   Guarded: [GUARDED, { name: text, token: number, command: bytes }],
   EndClaims: [15, { prefix: text }],
-  Fill: [FILL, { key, token: number, ttlMillis: number, tags: list(key, TAGS_LIMIT), value: bytes }]
+  Fill: [FILL, fill(TAGS_LIMIT)],
+  Batch: [BATCH, { commands: list(batched, BATCH_LIMIT) }]
 })
 
 export const { encode } = kinds
@@ -125,6 +168,15 @@ export const { encode } = kinds
 export const isGuarded = (encoded: Uint8Array): boolean => encoded[0] === GUARDED
 
 export const isFill = (encoded: Uint8Array): boolean => encoded[0] === FILL
+
+export const isBatch = (encoded: Uint8Array): boolean => encoded[0] === BATCH
+
+/** The longest TTL of a loaded value with these tags. */
+export const longestMillis = ({ length }: ReadonlyArray<Key>): number =>
+  length === 0 ? UNTAGGED_LIMIT_MILLIS : TAGGED_LIMIT_MILLIS
+
+const lastsTooLong = (command: Batched): boolean =>
+  command._tag === "Fill" && command.ttlMillis > longestMillis(command.tags)
 
 /**
  * Decodes a command. Never throws: returns undefined for bytes that `encode` does not produce.
@@ -136,5 +188,13 @@ export const decode = (
 ): LeaseCommand | undefined => {
   const command = kinds.decode(encoded)
   if (command?._tag === "Fill" && command.ttlMillis > TAGGED_LIMIT_MILLIS) return undefined
+  if (command?._tag === "Batch" && command.commands.some(lastsTooLong)) return undefined
   return command?._tag === "Guarded" && !isInner(command.command) ? undefined : command
+}
+
+/** The requests for leases in an encoded command of any kind. */
+export const takenBy = (encoded: Uint8Array): ReadonlyArray<TakeLease> => {
+  const command = decode(encoded, () => false)
+  const all = command?._tag === "Batch" ? command.commands : [command]
+  return all.filter((each) => each?._tag === "TakeLease")
 }

@@ -33,6 +33,9 @@ export const nameOf = (name: string): string => LEASE + name
 /** Returns the name that the claim of a key has in the log. */
 export const claimOf = (key: Key): string => CLAIM + key
 
+/** The key of a claim, or the name of an application's lease. */
+export const keyOf = (name: string): Key => name.slice(1) as Key
+
 export interface Holder {
   readonly node: string
   readonly token: number
@@ -150,6 +153,15 @@ export class Leases {
       count += ended.length
     }
     return count
+  }
+
+  /** Ends the lease `token`, if it is held, and grants the lease to all requests that wait. */
+  share(name: string, token: number): void {
+    const queue = this.#queues.get(name)
+    const held = queue?.holders.get(token)
+    if (queue === undefined || held === undefined) return
+    this.#remove(held)
+    for (const request of Array.from(queue.waiting())) this.#grant(queue, request)
   }
 
   /** Ends all requests of a process. */

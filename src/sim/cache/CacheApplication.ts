@@ -187,6 +187,12 @@ const describe = ({ bytes }: Request): string => {
       return `end claims of ${command.prefix}*`
     case "Fill":
       return `fill ${command.key} for claim ${command.token}, tags ${command.tags.join(" ")}`
+    case "Batch":
+      return command.commands.map((each) =>
+        each._tag === "ShareClaim"
+          ? `share claim ${each.token} of ${each.key}`
+          : describe({ kind: "write", bytes: Command.encode(each) })
+      ).join("; ")
     case "OpenClient":
       return "open client"
     case "Once": {
@@ -258,7 +264,8 @@ const markOf: Application["markOf"] = (bytes, answer) => {
  */
 const isOwn = (bytes: Uint8Array): boolean => {
   const command = Command.decode(bytes)
-  if (command === undefined || command._tag === "Transaction") return false
+  if (command === undefined) return false
+  if (command._tag === "Transaction") return command.watched[0]?.key.startsWith(COMPUTED) === true
   if (command._tag !== "Call") return true
   const key = textOf(command.words[1] ?? NOTHING)
   return key.startsWith(COMPUTED) || key.startsWith(Tags.PREFIX)

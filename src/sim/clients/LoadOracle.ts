@@ -1,48 +1,85 @@
 /**
  * Checks the promise of `cached`: a `get` that begins after an invalidation has returned gets no
- * value whose load began before that invalidation.
+ * value whose load began before that invalidation. In its own process, that also holds for an
+ * invalidation that has failed.
  */
+import type { Invalidation } from "../../access/loading/Unsent.js"
 import type { Key } from "../../kv/Key.js"
 import type { World } from "../engine/World.js"
 import { SLOWEST_CLOCK } from "./ClientOracle.js"
 
 export interface Loaded {
-  /** The number of invalidations that had begun before the load. */
+  /** The number of invalidations and refreshes that had begun before the load. */
   readonly version: number
   readonly key: Key
   readonly tags: ReadonlyArray<Key>
+  /** Whether the load has caught its abort, and has returned this in place of a value. */
+  readonly isAborted?: true
 }
+
+interface Ended {
+  readonly invalidation: Invalidation
+  readonly version: number
+  readonly micros: number
+  /** If it has failed: the number of its process. */
+  readonly failedIn: number | undefined
+}
+
+export interface Asker {
+  readonly name: string
+  readonly process: number
+  /** That of its near cache, or 0. */
+  readonly maxAgeMillis: number
+}
+
+const concerns = (invalidation: Invalidation, { key, tags }: Loaded): boolean =>
+  invalidation._tag === "Prefix" ||
+  invalidation.keys.some((each) => each === key || tags.includes(each))
+
+const describe = ({ failedIn, invalidation, version }: Ended): string =>
+  `the invalidation ${version} of ${
+    invalidation._tag === "Keys" ? invalidation.keys : "all keys"
+  } ` +
+  `${failedIn === undefined ? "was acknowledged" : "had failed there"} before it asked`
 
 export class LoadOracle {
   version = 0
   readonly #world: World
-  readonly #returned: Array<{ key: Key; version: number; micros: number }> = []
+  readonly #ended: Array<Ended> = []
 
   constructor(world: World) {
     this.#world = world
   }
 
-  /** Call the result when the invalidation of a value's or a tag's key was acknowledged. */
-  invalidating(key: Key): () => void {
+  /** Call the result when it was acknowledged, or with its process when it has failed. */
+  invalidating(invalidation: Invalidation): (failedIn?: number) => void {
     const version = ++this.version
-    return () => void this.#returned.push({ key, version, micros: this.#world.nowMicros })
+    return (failedIn) =>
+      void this.#ended.push({ invalidation, version, failedIn, micros: this.#world.nowMicros })
   }
 
-  /** Call the result with each value. `maxAgeMillis` is that of the near cache, or 0. */
-  asked(who: string, maxAgeMillis: number): (wanted: Key, value: Loaded) => void {
-    const fromMicros = this.#world.nowMicros - 1_000 * maxAgeMillis * SLOWEST_CLOCK
-    const known = this.#returned.filter(({ micros }) => micros <= fromMicros)
-    return (wanted, { key, tags, version }) => {
+  /** Call the result with each value. */
+  asked(asker: Asker, isRefresh = false): (wanted: Key, value: Loaded) => void {
+    const fromMicros = this.#world.nowMicros - 1_000 * asker.maxAgeMillis * SLOWEST_CLOCK
+    const known = this.#ended.filter(({ failedIn, micros }) =>
+      failedIn === undefined ? micros <= fromMicros : failedIn === asker.process
+    )
+    const least = isRefresh ? ++this.version : 0
+    const mistakeIn = (wanted: Key, value: Loaded): string | undefined => {
+      if (value.key !== wanted) return `it asked for ${wanted}`
+      if (value.isAborted) return "its load was aborted"
+      if (value.version < least) return `it asked for the refresh ${least}`
       const missed = known.find((each) =>
-        each.version > version && [key, ...tags].includes(each.key)
+        each.version > value.version && concerns(each.invalidation, value)
       )
-      if (key === wanted && missed === undefined) return
-      const why = missed === undefined
-        ? `it asked for ${wanted}`
-        : `the invalidation ${missed.version} of ${missed.key} was acknowledged before it asked`
+      return missed && describe(missed)
+    }
+    return (wanted, value) => {
+      const why = mistakeIn(wanted, value)
+      if (why === undefined) return
       this.#world.violate(
         "invalidation-wins",
-        `${who} was given version ${version} of ${key}, although ${why}`
+        `${asker.name} was given version ${value.version} of ${value.key}, although ${why}`
       )
     }
   }

@@ -28,6 +28,8 @@ const connected = (features: Partial<Features> = {}) => {
   const store = LocalStore.makeStore()
   const status = new FakeNode().status()
   const modes: Array<string | undefined> = []
+  const named: Array<ReadonlyArray<string> | undefined> = []
+  let nowMillis = 0
   const waiting: Array<() => void> = []
   const node: Source = {
     features: {
@@ -40,9 +42,10 @@ const connected = (features: Partial<Features> = {}) => {
     status: () => ({ ...status, leader: "n1", appliedIndex: store.index }),
     state: () => ({ config: { limits: { clockDriftPercent: 25 } }, log: { entries: [] } }) as never,
     write: () => {},
-    read: (answer, mode) => {
+    read: (answer, mode, keys) => {
       modes.push(mode)
-      waiting.push(() => answer({ _tag: "Readable" }))
+      named.push(keys)
+      waiting.push(() => answer({ _tag: "Readable", ...nowMillis > 0 && { nowMillis } }))
     }
   }
   let rights = Permissions.ALL
@@ -56,6 +59,9 @@ const connected = (features: Partial<Features> = {}) => {
   return {
     connection,
     modes,
+    named,
+    setTime: (millis: number) => void (nowMillis = millis),
+    allow: (given: Permissions.Permissions) => void (rights = given),
     store,
     apply: (...words: ReadonlyArray<string | Uint8Array>) =>
       Machine.apply(
@@ -66,13 +72,77 @@ const connected = (features: Partial<Features> = {}) => {
       ),
     send: (asked: Asked, id = ++lastId) =>
       connection.received(Protocol.encodeRequest({ id, asked })),
-    grant: () => {
-      while (waiting.length > 0) waiting.shift()!()
+    grant: (most = Infinity) => {
+      for (let left = most; left > 0 && waiting.length > 0; left--) waiting.shift()!()
     },
     revoke: () => void (rights = Permissions.NONE),
     take: () => connection.take().map((reply) => Protocol.decodeReply(reply)!.told)
   }
 }
+
+describe("the tags that a node reads with a value", () => {
+  const [A, B] = ["raftcache:tag:a", "raftcache:tag:b"]
+  const TAGGED = { ...fetchOf("p:1"), mode: "local", withTags: true } as const
+
+  const stored = () => {
+    const made = connected()
+    made.apply("SET", "p:1", `[1,"json",0,["a","b"]]\n1`)
+    made.apply("SET", A, "stamp", "PXAT", "1000")
+    return made
+  }
+
+  const tagsIn = ([told]: ReadonlyArray<Protocol.Told>) =>
+    told?._tag === "Result" && told.result._tag === "Fetch" &&
+    told.result.value.tags?.map(({ found, key }) => [key, found !== undefined])
+
+  it("are named to a local read, which waits for their writes", () => {
+    const { grant, named, send, take } = stored()
+    send(TAGGED)
+    grant()
+    expect([named, tagsIn(take())]).toEqual([[["p:1", A, B]], [[A, true], [B, false]]])
+  })
+
+  it("are not sent to a client that has not asked for them", () => {
+    const { grant, send, take } = stored()
+    send(fetchOf("p:1"))
+    grant()
+    expect(tagsIn(take())).toBeUndefined()
+  })
+
+  it("are left out if the value has got them after the read was named", () => {
+    const { apply, grant, send, take } = stored()
+    send(TAGGED)
+    apply("SET", "p:1", `[1,"json",0,["c"]]\n1`)
+    grant()
+    expect(tagsIn(take())).toEqual([[A, true], [B, false]])
+  })
+
+  it("make the read wait for the time of the log if one is due to expire", () => {
+    const { grant, modes, send, setTime } = stored()
+    setTime(2_000)
+    send(TAGGED)
+    grant(1)
+    expect(modes).toEqual(["local", "timed"])
+  })
+
+  it("are tracked for a near cache", () => {
+    const { apply, grant, send, take } = stored()
+    send({ _tag: "Track", keys: [keyOf("p:1")], purpose: "Lookup", withTags: true })
+    grant()
+    take()
+    apply("DEL", A)
+    expect(take()).toEqual([{ _tag: "Invalidated", keys: [A] }])
+  })
+
+  it("are left out if the user may not read them", () => {
+    const { allow, grant, send, take } = stored()
+    const { keys } = Permissions.ofKeys([["p:*", "both"], [B, "read"]])
+    allow({ ...Permissions.ALL, keys })
+    send(TAGGED)
+    grant()
+    expect(tagsIn(take())).toEqual([[B, false]])
+  })
+})
 
 describe("a node's connection with a client", () => {
   it("names the members that hold the feature level back", () => {

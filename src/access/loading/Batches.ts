@@ -1,0 +1,147 @@
+/**
+ * Writes the claims and fills of a loading cache. Those of one turn are one entry of the log, or
+ * one each if the cluster is too old for that.
+ */
+import * as Command from "../../kv/Command.js"
+import { BATCH_LIMIT, BATCHED_TAGS_LIMIT } from "../../kv/leases/LeaseCommand.js"
+import type { Batched } from "../../kv/leases/LeaseCommand.js"
+import { claimOf } from "../../kv/leases/Leases.js"
+import * as Levels from "../../kv/Levels.js"
+import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import type { WriteOutcome } from "../Access.js"
+import type { Cluster } from "./Ports.js"
+import { Queue } from "./Queue.js"
+
+/** A batch takes no further command once it has this size. */
+const BATCH_BYTES = 512 * 1024
+
+/**
+ * Nothing more is sent while so much is unanswered. A whole burst would hold up the other requests
+ * of the process, and take more claims than the cluster has room for.
+ */
+const WINDOW_BYTES = 4 * BATCH_BYTES
+const WINDOW_COMMANDS = 2 * BATCH_LIMIT
+
+/** For how long commands are sent one by one after the cluster has refused a whole batch. */
+const UNBATCHED_MILLIS = 10_000
+
+export interface Write {
+  readonly command: Batched
+  /** Runs in the turn of the node or the client. */
+  readonly answer: (outcome: WriteOutcome, isBatched: boolean) => void
+}
+
+/** Is called when the write can leave. Returns undefined if it is not wanted any more. */
+export type MakeWrite = () => Write | undefined
+
+const sizeOf = ({ command }: Write): number => {
+  if (command._tag === "TakeLease") return command.name.length
+  if (command._tag === "ShareClaim") return command.key.length
+  return command.tags.reduce((sum, tag) => sum + tag.length, command.key.length) +
+    command.value.length
+}
+
+const fitsBatch = (write: Write): boolean =>
+  write.command._tag !== "Fill" ||
+  (write.command.tags.length <= BATCHED_TAGS_LIMIT && sizeOf(write) <= BATCH_BYTES)
+
+/** The form that every cluster with leases knows, unless the value has tags. */
+const encodeAlone = (command: Exclude<Batched, { _tag: "ShareClaim" }>): Uint8Array => {
+  if (command._tag === "TakeLease" || command.tags.length > 0) return Command.encode(command)
+  const { key, token, ttlMillis, value } = command
+  const set = Command.encodeCall(Command.words("set", key, value, "px", String(ttlMillis)))
+  return Command.encode({ _tag: "Guarded", name: claimOf(key), token, command: set })
+}
+
+const UNSUPPORTED: WriteOutcome = { _tag: "Rejected", message: "ERR the cluster is too old" }
+
+export class Batches {
+  readonly #cluster: Cluster
+  readonly #claims = new Queue<MakeWrite>()
+  readonly #endings = new Queue<MakeWrite>()
+  #isDue = false
+  #unansweredBytes = 0
+  #unanswered = 0
+  #mayBatch = true
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster
+  }
+
+  addClaim(make: MakeWrite): void {
+    this.#claims.add(make)
+    this.#schedule()
+  }
+
+  /** For a write that ends a claim. It leaves before any that asks for a new one. */
+  addEnding(make: MakeWrite): void {
+    this.#endings.add(make)
+    this.#schedule()
+  }
+
+  get #canSend(): boolean {
+    return !(this.#endings.isEmpty && this.#claims.isEmpty) &&
+      this.#unanswered < WINDOW_COMMANDS && this.#unansweredBytes < WINDOW_BYTES
+  }
+
+  #schedule(): void {
+    if (this.#isDue || !this.#canSend) return
+    this.#isDue = true
+    this.#cluster.turns.later(this.#flush)
+  }
+
+  readonly #flush = (): void => {
+    const mayBatch = this.#mayBatch && this.#cluster.level() >= Levels.BATCHES
+    const batch: Array<Write> = []
+    for (let [count, bytes] = [0, 0]; count < BATCH_LIMIT && bytes < BATCH_BYTES;) {
+      const make = this.#endings.take() ?? this.#claims.take()
+      if (make === undefined) break
+      const write = make()
+      if (write === undefined) continue
+      count++
+      bytes += sizeOf(write)
+      if (mayBatch && fitsBatch(write)) batch.push(write)
+      else this.#sendAlone(write)
+    }
+    if (batch.length > 0) this.#sendBatch(batch)
+    this.#isDue = false
+    this.#schedule()
+  }
+
+  /** A node rejects a whole batch if it is older, or if the user may not write one of its keys. */
+  #sendBatch(writes: ReadonlyArray<Write>): void {
+    const commands = writes.map(({ command }) => command)
+    this.#send(Command.encode({ _tag: "Batch", commands }), writes.length, (outcome) => {
+      const items = outcome._tag === "Done" ? EncodedReply.itemsOf(outcome.answer) : undefined
+      if (outcome._tag !== "Rejected" && (outcome._tag !== "Done" || items !== undefined)) {
+        for (const [at, { answer }] of writes.entries()) {
+          answer(outcome._tag === "Done" ? { ...outcome, answer: items![at]! } : outcome, true)
+        }
+        return
+      }
+      if (this.#mayBatch) this.#cluster.alarms.after(UNBATCHED_MILLIS, () => this.#mayBatch = true)
+      this.#mayBatch = false
+      for (const write of writes) this.#sendAlone(write)
+    })
+  }
+
+  #sendAlone({ answer, command }: Write): void {
+    if (command._tag === "ShareClaim") answer(UNSUPPORTED, false)
+    else this.#send(encodeAlone(command), 1, (outcome) => answer(outcome, false))
+  }
+
+  #send(command: Uint8Array, count: number, answer: (outcome: WriteOutcome) => void): void {
+    const { length } = command
+    this.#unanswered += count
+    this.#unansweredBytes += length
+    // The flights watch for an outage themselves, but cannot tell silence from a long queue.
+    const unwatch = this.#cluster.outages.watch(() => {})
+    this.#cluster.write(command, (outcome) => {
+      unwatch()
+      this.#unanswered -= count
+      this.#unansweredBytes -= length
+      answer(outcome)
+      this.#schedule()
+    })
+  }
+}

@@ -1,0 +1,120 @@
+/** One request for the claim of a key, and the write that ends it, as events of a flight. */
+import * as Command from "../../kv/Command.js"
+import type { Key } from "../../kv/Key.js"
+import type { Fill, Mode } from "../../kv/leases/LeaseCommand.js"
+import { claimOf } from "../../kv/leases/Leases.js"
+import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import { tagOf } from "../../kv/replies/ErrorTexts.js"
+import type { Failure, WriteOutcome } from "../Access.js"
+import type { Refusal, Request } from "../leases/LeaseKeeper.js"
+import type { Batches, Write } from "./Batches.js"
+import type { Event } from "./Flight.js"
+import { DOWN } from "./Outages.js"
+import type { Cluster } from "./Ports.js"
+
+const TOO_OLD = "values with tags need a newer cluster. Upgrade every node (docs/upgrades.md)"
+
+const TOO_LONG = `it has more than ${Command.VALUE_LIMIT_BYTES} bytes. Cache smaller parts of it`
+
+export type Tell = (news: Event | Failure) => void
+
+const newsOf = (refusal: Refusal): Event | Failure => {
+  switch (refusal._tag) {
+    case "Ended":
+    case "NotFree":
+      return { _tag: "Lost", isLate: false }
+    case "Failed":
+      return { _tag: "Rejected", message: refusal.message }
+    case "UnknownOutcome":
+      return DOWN
+    default:
+      return refusal
+  }
+}
+
+const writtenOf = (outcome: WriteOutcome, isFill: boolean): Event | Failure => {
+  if (outcome._tag === "UnknownOutcome" || outcome._tag === "ReplyLost") return DOWN
+  if (outcome._tag === "Refused") return outcome
+  const message = outcome._tag === "Done" ? EncodedReply.errorIn(outcome.answer) : outcome.message
+  if (message === undefined) return { _tag: "Written", isStored: isFill }
+  if (tagOf(message) === "LeaseLost") return { _tag: "Written", isStored: false }
+  return { _tag: "Rejected", message: tagOf(message) === "NotUnderstood" ? TOO_OLD : message }
+}
+
+export class Claim {
+  readonly #cluster: Cluster
+  readonly #batches: Batches
+  readonly #key: Key
+  readonly #tell: Tell
+  #asked: Request | undefined
+  /** Undefined unless the claim is held. */
+  #token: number | undefined
+  #isAnswered = false
+  #isReleased = false
+
+  constructor(cluster: Cluster, batches: Batches, key: Key, mode: Mode, tell: Tell) {
+    this.#cluster = cluster
+    this.#batches = batches
+    this.#key = key
+    this.#tell = tell
+    batches.addClaim(() => this.#isReleased ? undefined : this.#request(mode))
+  }
+
+  /** `command` is undefined if the value is too long. */
+  fill(command: Fill | undefined): void {
+    if (command === undefined) return this.#tell({ _tag: "Rejected", message: TOO_LONG })
+    const answer = (outcome: WriteOutcome): void => this.#tell(writtenOf(outcome, true))
+    this.#batches.addEnding(() => this.#isReleased ? undefined : { command, answer })
+  }
+
+  /** Deletes the key's value, if the claim is still held. */
+  remove(token: number): void {
+    const command = Command.encodeCall(Command.words("del", this.#key))
+    this.#cluster.write(
+      Command.encode({ _tag: "Guarded", name: claimOf(this.#key), token, command }),
+      (outcome) => this.#tell(writtenOf(outcome, false))
+    )
+  }
+
+  release(): void {
+    this.#isReleased = true
+    if (this.#isAnswered) this.#cluster.leases.drop(this.#asked!)
+  }
+
+  share(): void {
+    const token = this.#token
+    if (token === undefined || this.#cluster.outages.isDown) return this.release()
+    this.#isReleased = true
+    const command = { _tag: "ShareClaim", key: this.#key, token } as const
+    this.#batches.addEnding(() => ({ command, answer: () => this.release() }))
+  }
+
+  #request(mode: Mode): Write | undefined {
+    const { claimMillis: ttlMillis, leases } = this.#cluster
+    let isRefused = false
+    const wanted = { name: claimOf(this.#key), ttlMillis, permits: 1, mode }
+    const { answered, command, request } = leases.prepare(wanted, {
+      granted: (token) => this.#tell({ _tag: "Granted", token: this.#token = token }),
+      refused: (refusal) => {
+        if (!isRefused && refusal !== undefined) this.#tell(newsOf(refusal))
+        isRefused = true
+      },
+      lost: (isLate) => {
+        isRefused = true
+        this.#token = undefined
+        this.#tell({ _tag: "Lost", isLate })
+      }
+    })
+    this.#asked = request
+    const answer: Write["answer"] = (outcome, isBatched) => {
+      answered(outcome)
+      this.#isAnswered = true
+      if (this.#isReleased) return this.release()
+      if (isRefused) return
+      const reply = isBatched && outcome._tag === "Done" && EncodedReply.read(outcome.answer)
+      const revision = reply && reply._tag === "Integer" ? Number(reply.value) : undefined
+      this.#tell({ _tag: "Claimed", revision })
+    }
+    return command && { command, answer }
+  }
+}

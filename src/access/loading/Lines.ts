@@ -1,0 +1,114 @@
+/**
+ * Lets the callers of one process share flights (Flight.ts). Each key has a line of the callers
+ * that wait for it, and of its flights.
+ *
+ * A caller may have invalidated the key just before it asked, so it takes only a result that was
+ * current after that. Callers are numbered by their arrival for this purpose.
+ */
+import type { Cause } from "effect"
+import type { Key } from "../../kv/Key.js"
+import type { Claim } from "./Claim.js"
+import type { Copy } from "./Copies.js"
+import type { Packed } from "./Envelope.js"
+import type { Event, State } from "./Flight.js"
+import type { Load } from "./Loads.js"
+import type { Call, Mishap } from "./Ports.js"
+
+export interface Caller {
+  readonly call: Call
+  readonly arrival: number
+  /** Whether some of its keys are still being looked up. */
+  readonly isLookingUp: boolean
+  /** The loads that wait for this caller, and so cannot end before it. */
+  readonly dependents: ReadonlySet<Load>
+  readonly waiters: Set<Waiter>
+  readonly served: (key: Key, copy: Copy) => void
+  readonly failed: (cause: Cause.Cause<unknown>) => void
+}
+
+export interface Waiter {
+  readonly caller: Caller
+  readonly line: Line
+  readonly id: unknown
+  /** The first event of a flight that it begins. Undefined if that must look first. */
+  looked: Event | undefined
+}
+
+export interface Line {
+  readonly key: Key
+  readonly waiters: Set<Waiter>
+  readonly flights: Set<Flight>
+}
+
+export class Flight {
+  readonly line: Line
+  readonly id: unknown
+  /** The caller that has begun it, and may have gone. */
+  readonly owner: Caller
+  state: State
+  claim: Claim | undefined
+  load: Load | undefined
+  /** The last arrival before its load began. */
+  began = Infinity
+  /** The last arrival and `Unsent.deliveries` before its last look, or its fill, was sent. */
+  asked = { arrival: 0, deliveries: 0 }
+  /** Whether later callers should not wait for it: it is slow, or will not be stored. */
+  hasLapsed = false
+  /** Its value, or why its load has failed. */
+  copy: Copy | undefined
+  packed: Packed | undefined
+  cause: Cause.Cause<unknown> | undefined
+  /** These end what watches its current request, and its wait for other processes. */
+  unwatch: ((event?: Event) => void) | undefined
+  unwait: (() => void) | undefined
+
+  constructor({ caller, id, line }: Omit<Waiter, "looked">, state: State) {
+    this.line = line
+    this.id = id
+    this.owner = caller
+    this.state = state
+  }
+}
+
+/** Whether the caller should wait for this flight, and not begin another. */
+export const waitsFor = (caller: Caller, flight: Flight): boolean => {
+  if (flight.load !== undefined && caller.dependents.has(flight.load)) return false
+  const isEarly = caller.arrival <= flight.began
+  return caller.call.isRefresh
+    ? isEarly && flight.state.purpose === "Refresh"
+    : isEarly || !flight.hasLapsed
+}
+
+export const hasCallers = (flight: Flight): boolean => {
+  for (const { caller } of flight.line.waiters) if (waitsFor(caller, flight)) return true
+  return false
+}
+
+export const hasFlight = ({ caller, line }: Pick<Waiter, "caller" | "line">): boolean => {
+  for (const flight of line.flights) if (waitsFor(caller, flight)) return true
+  return false
+}
+
+/** Takes out of the line those who may have a result that was current at `arrival`. */
+export const takeServed = (flight: Flight, arrival: number): ReadonlyArray<Waiter> =>
+  take(
+    flight.line,
+    ({ arrival: own, call }) =>
+      call.isRefresh ? flight.load !== undefined && own <= flight.began : own <= arrival
+  )
+
+export const take = (line: Line, isTaken: (caller: Caller) => boolean): ReadonlyArray<Waiter> => {
+  const taken = [...line.waiters].filter(({ caller }) => isTaken(caller))
+  for (const waiter of taken) {
+    line.waiters.delete(waiter)
+    waiter.caller.waiters.delete(waiter)
+  }
+  return taken
+}
+
+/** Tells the application of an error that no caller sees. */
+export const report = (
+  { line, owner }: Flight,
+  mishap: Mishap,
+  cause: Cause.Cause<unknown>
+): void => owner.call.enter(() => owner.call.report(mishap, line.key, cause))

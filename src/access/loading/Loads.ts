@@ -1,0 +1,210 @@
+/**
+ * The calls of a loading cache's source. It gathers the flights of a caller for `loadMany`, and
+ * decides what becomes of a load whose callers have gone.
+ */
+import { Cause, Exit } from "effect"
+import type * as Loading from "../../api/Loading.js"
+import type { Cancel } from "../Access.js"
+import type { Event } from "./Flight.js"
+import { hasCallers, report } from "./Lines.js"
+import type { Caller, Flight } from "./Lines.js"
+import { SLOW_REFRESH } from "./Ports.js"
+import type { Cluster, Definition, Values } from "./Ports.js"
+
+/**
+ * A load without callers that has lasted `maxWait` is kept only if it is the first such load of a
+ * key, if the cache has less than so many keys in such loads, and for this long.
+ */
+export const OVERDUE_KEYS = 1_000
+export const OVERDUE_MILLIS = 10 * 60 * 1_000
+
+export class Load implements Loading.Load {
+  readonly prefix: string
+  readonly flights: ReadonlyArray<Flight>
+  /** `Kept`: it is overdue and has no callers, but may still be stored. */
+  state: "Running" | "Overdue" | "Kept" | "Abandoned" | "Ended" = "Running"
+  abort: (() => void) | undefined
+  cancelAlarm: Cancel | undefined
+  readonly #review: (load: Load) => void
+
+  constructor(prefix: string, flights: ReadonlyArray<Flight>, review: (load: Load) => void) {
+    this.prefix = prefix
+    this.flights = flights
+    this.#review = review
+  }
+
+  get isOver(): boolean {
+    return this.state === "Abandoned" || this.state === "Ended"
+  }
+
+  abortWith(abort: () => void): void {
+    if (this.state === "Abandoned") return abort()
+    this.abort = abort
+    this.#review(this)
+  }
+}
+
+/** The load, and those that wait for it because they have asked a loading cache themselves. */
+export const dependentsOf = (load: Load): ReadonlySet<Load> => {
+  const found = new Set(load.isOver ? [] : [load])
+  for (const { flights } of found) {
+    for (const { line } of flights) {
+      for (const { caller } of line.waiters) {
+        const parent = caller.call.parent as Load | undefined
+        if (parent?.isOver === false) found.add(parent)
+      }
+    }
+  }
+  return found
+}
+
+/** What is done with the flights of a load. */
+export interface Parts {
+  readonly arrivals: () => number
+  readonly step: (flight: Flight, event: Event) => void
+  readonly lapse: (flight: Flight) => void
+  readonly loaded: (flight: Flight, value: unknown) => void
+}
+
+/** The flights of one caller that could share a call of `loadMany`. */
+interface Group {
+  readonly flights: Set<Flight>
+  isDue: boolean
+}
+
+const isRevalidation = ({ state }: Flight): boolean => state.purpose === "Revalidation"
+
+const isPreparing = ({ state: { phase } }: Flight): boolean =>
+  phase === "Looking" || phase === "Claiming"
+
+export class Loads {
+  readonly #cluster: Cluster
+  readonly #definition: Definition
+  readonly #parts: Parts
+  readonly #groups = new Map<Caller, Group>()
+  #keptKeys = 0
+
+  constructor(cluster: Cluster, definition: Definition, parts: Parts) {
+    this.#cluster = cluster
+    this.#definition = definition
+    this.#parts = parts
+  }
+
+  /** The flight is ready to load. */
+  start(flight: Flight): void {
+    if (this.#definition.loadsMany) this.moved(flight)
+    else this.#begin([flight])
+  }
+
+  /** Call it when a flight begins, and when its phase has changed. */
+  moved(flight: Flight): void {
+    if (!this.#definition.loadsMany || flight.load !== undefined) return
+    const { owner } = flight
+    const group = this.#groups.get(owner) ?? { flights: new Set(), isDue: false }
+    this.#groups.set(owner, group)
+    group.flights.add(flight)
+    this.gather(owner)
+  }
+
+  /**
+   * Loads what is ready of a caller's flights, once the cluster has answered for all of them. It
+   * never waits for another process, so batches that overlap cannot wait for each other.
+   */
+  gather(owner: Caller): void {
+    const group = this.#groups.get(owner)
+    if (group === undefined || group.isDue) return
+    group.isDue = true
+    this.#cluster.turns.later(() => {
+      group.isDue = false
+      const flights = [...group.flights]
+      if (owner.isLookingUp || flights.some(isPreparing)) return
+      this.#groups.delete(owner)
+      const ready = flights.filter(({ state }) => state.phase === "Loading")
+      this.#begin(ready.filter((flight) => !isRevalidation(flight)))
+      this.#begin(ready.filter(isRevalidation))
+    })
+  }
+
+  /**
+   * Abandons a load that nobody waits for, unless its result is still of use. That of a load that
+   * can be aborted is not: it may be the abort, caught by the application.
+   */
+  readonly review = (load: Load): void => {
+    const { flights } = load
+    if (load.isOver || (load.state !== "Kept" && flights.some(hasCallers))) return
+    const isOfUse = flights.some(({ state }) => typeof state.claim === "number") &&
+      (load.abort === undefined || isRevalidation(flights[0]!))
+    if (!isOfUse) return this.abandon(load)
+    if (load.state !== "Overdue") return
+    const isFirst = flights.some(({ line }) =>
+      ![...line.flights].some((other) => other.load?.state === "Kept")
+    )
+    if (!isFirst || this.#keptKeys >= OVERDUE_KEYS) return this.abandon(load)
+    load.state = "Kept"
+    this.#keptKeys += flights.length
+    load.cancelAlarm = this.#after(OVERDUE_MILLIS, () => this.abandon(load))
+  }
+
+  abandon(load: Load): void {
+    if (!this.#end(load, "Abandoned")) return
+    for (const flight of load.flights) this.#parts.step(flight, { _tag: "Abandoned" })
+    load.abort?.()
+  }
+
+  /** Returns false if it has ended before. */
+  #end(load: Load, state: "Abandoned" | "Ended"): boolean {
+    if (load.isOver) return false
+    if (load.state === "Kept") this.#keptKeys -= load.flights.length
+    load.state = state
+    load.cancelAlarm?.()
+    return true
+  }
+
+  #after(millis: number, work: () => void): Cancel {
+    return this.#cluster.alarms.after(millis, () => this.#cluster.turns.later(work))
+  }
+
+  #begin(flights: ReadonlyArray<Flight>): void {
+    if (flights.length === 0) return
+    const { maxWaitMillis, meter, prefix } = this.#definition
+    const { call } = flights[0]!.owner
+    const load = new Load(prefix, flights, this.review)
+    for (const flight of flights) {
+      flight.load = load
+      flight.began = this.#parts.arrivals()
+    }
+    load.cancelAlarm = this.#after(maxWaitMillis, () => this.#overdue(load))
+    meter("loads", 1)
+    const beganAtNanos = this.#cluster.nowNanos()
+    const answer = (values: Values): void => {
+      if (!this.#end(load, "Ended")) return
+      meter("loadSeconds", Number(this.#cluster.nowNanos() - beganAtNanos) / 1e9)
+      if (Exit.isFailure(values)) return this.#cluster.turns.later(() => this.#fail(load, values))
+      for (const [at, flight] of flights.entries()) {
+        this.#cluster.turns.later(() => this.#parts.loaded(flight, values.value[at]))
+      }
+    }
+    call.enter(() => call.load(flights.map(({ id }) => id), load, answer))
+  }
+
+  #overdue(load: Load): void {
+    if (load.isOver) return
+    load.state = "Overdue"
+    const [first] = load.flights as [Flight]
+    if (isRevalidation(first)) report(first, "NotRefreshed", Cause.fail(new Error(SLOW_REFRESH)))
+    for (const flight of load.flights) this.#parts.lapse(flight)
+    this.review(load)
+  }
+
+  #fail({ flights }: Load, { cause }: Exit.Failure<unknown, unknown>): void {
+    this.#definition.meter("loadErrors", 1)
+    const [first] = flights as [Flight]
+    if (!flights.some(hasCallers)) {
+      report(first, isRevalidation(first) ? "NotRefreshed" : "NotLoaded", cause)
+    }
+    for (const flight of flights) {
+      flight.cause = cause
+      this.#parts.step(flight, { _tag: "LoadFailed" })
+    }
+  }
+}

@@ -1,0 +1,200 @@
+/** Finds the values of a loading cache. The keys of one turn are read together, with their tags. */
+import { Either } from "effect"
+import type { Key } from "../../kv/Key.js"
+import type { ReadMode } from "../../node/Node.js"
+import type { Fetch, Fetched, Found } from "../Access.js"
+import * as Envelope from "./Envelope.js"
+import { DOWN } from "./Outages.js"
+import type { Cluster, Definition, Trouble } from "./Ports.js"
+
+/** Maximum number of keys in one query. */
+const QUERY_KEYS = 256
+
+export type Sighting =
+  | {
+    readonly _tag: "Hit"
+    readonly envelope: Envelope.Envelope
+    readonly isFresh: boolean
+    readonly revision: number
+  }
+  /** `error` is there if the key holds a string that is no loaded value. */
+  | { readonly _tag: "Miss"; readonly revision: number; readonly error?: Error }
+  /** The key holds something that this cache must not replace. */
+  | { readonly _tag: "Taken"; readonly error: Error }
+  | { readonly _tag: "Failed"; readonly trouble: Trouble }
+
+export type Seen = (key: Key, sighting: Sighting) => void
+
+/** Keys that wait for the end of the turn. */
+interface Pending {
+  readonly purpose: Fetch["purpose"]
+  readonly reads: ReadMode | undefined
+  readonly keys: Map<Key, Array<Seen>>
+}
+
+/** One query, from its start to its sightings. */
+interface Query {
+  readonly fetch: Fetch
+  readonly reads: ReadMode | undefined
+  readonly seen: Seen
+  /** `Unsent.deliveries` at its start. */
+  readonly deliveries: number
+}
+
+const ABSENT: Sighting = { _tag: "Miss", revision: 0 }
+
+const taken = (what: string): Sighting => ({
+  _tag: "Taken",
+  error: new Error(`the key holds ${what}. Choose a prefix with which no other key begins`)
+})
+
+export class Lookups {
+  readonly #cluster: Cluster
+  readonly #definition: Definition
+  #pending: Array<Pending> = []
+
+  constructor(cluster: Cluster, definition: Definition) {
+    this.#cluster = cluster
+    this.#definition = definition
+  }
+
+  /** The envelope, if direct reads find it and it is fresh. All else is left to `find`. */
+  findNow(key: Key, reads: ReadMode | undefined): Envelope.Envelope | undefined {
+    const { readNow, timeOf } = this.#cluster
+    const fetched = readNow({ _tag: "Fetch", keys: [key], purpose: "Use" }, reads)
+    const sighting = fetched && this.#open(key, fetched.found[0], timeOf(fetched))
+    if (sighting?._tag !== "Hit" || !sighting.isFresh) return undefined
+    const { envelope } = sighting
+    const { tags: keys = [] } = envelope
+    const tags = keys.length === 0
+      ? []
+      : readNow({ _tag: "Fetch", keys, purpose: "Use" }, reads)?.found
+    return tags !== undefined && Envelope.isValid(envelope, tags) ? envelope : undefined
+  }
+
+  /**
+   * Calls `seen` for each of these distinct keys, in a turn. A caller's own look has the purpose
+   * `Lookup`. Returns whether it needs a request.
+   */
+  find(
+    keys: ReadonlyArray<Key>,
+    purpose: Fetch["purpose"],
+    reads: ReadMode | undefined,
+    seen: Seen
+  ): boolean {
+    const { readNow, turns, unsent } = this.#cluster
+    const fetch: Fetch = { _tag: "Fetch", keys, purpose }
+    const fetched = readNow(fetch, reads)
+    if (fetched !== undefined) {
+      const query = { fetch, reads, seen, deliveries: unsent.deliveries }
+      turns.first(() => this.#received(query, fetched))
+      return false
+    }
+    if (this.#pending.length === 0) turns.first(this.#flush)
+    let pending = this.#pending.findLast((each) => each.purpose === purpose && each.reads === reads)
+    for (const key of keys) {
+      if (pending === undefined || pending.keys.size >= QUERY_KEYS) {
+        this.#pending.push(pending = { purpose, reads, keys: new Map() })
+      }
+      if (pending.keys.get(key)?.push(seen) === undefined) pending.keys.set(key, [seen])
+    }
+    return true
+  }
+
+  readonly #flush = (): void => {
+    for (const { keys, purpose, reads } of this.#pending.splice(0)) {
+      this.#send([...keys.keys()], purpose, reads, (key, sighting) => {
+        for (const seen of keys.get(key)!) this.#cluster.turns.first(() => seen(key, sighting))
+      })
+    }
+  }
+
+  #send(
+    keys: ReadonlyArray<Key>,
+    purpose: Fetch["purpose"],
+    reads: ReadMode | undefined,
+    seen: Seen
+  ): void {
+    const fetch: Fetch = { _tag: "Fetch", keys, purpose, withTags: true }
+    const query = { fetch, reads, seen, deliveries: this.#cluster.unsent.deliveries }
+    this.#read(query, fetch, (fetched) => this.#received(query, fetched))
+  }
+
+  /** Calls `then` in a turn. If the read fails, so does the query. */
+  #read(query: Query, fetch: Fetch, then: (fetched: Fetched) => void): void {
+    const { outages, read, troubleOf, turns } = this.#cluster
+    let isAnswered = false
+    const answer = (result: Either.Either<Fetched, Trouble>): void => {
+      if (isAnswered) return
+      isAnswered = true
+      unwatch?.()
+      turns.first(() =>
+        Either.isRight(result) ? then(result.right) : this.#fail(query, result.left)
+      )
+    }
+    const giveUp = (): void => answer(Either.left(troubleOf(DOWN)))
+    const isWatched = !this.#definition.failsIfUnavailable
+    const unwatch = isWatched && !outages.isDown ? outages.watch(giveUp) : undefined
+    if (isWatched && unwatch === undefined) giveUp()
+    else read(fetch, query.reads, answer)
+  }
+
+  /** A node rejects a reply that is too long, or one key that is denied. The halves may do. */
+  #fail({ fetch: { keys, purpose }, reads, seen }: Query, trouble: Trouble): void {
+    if (trouble._tag === "Invalid" && keys.length > 1) {
+      this.#send(keys.slice(0, keys.length >> 1), purpose, reads, seen)
+      this.#send(keys.slice(keys.length >> 1), purpose, reads, seen)
+    } else {
+      for (const key of keys) seen(key, { _tag: "Failed", trouble })
+    }
+  }
+
+  /** Reads the tags that the node has left out, as older nodes do with all. */
+  #received(query: Query, fetched: Fetched): void {
+    const { readNow, timeOf, unsent } = this.#cluster
+    const { fetch: { keys, purpose }, reads, seen } = query
+    // The values may be from before an invalidation that is not unsent any more.
+    if (unsent.deliveries !== query.deliveries) return this.#send(keys, purpose, reads, seen)
+    const nowMillis = timeOf(fetched)
+    const sightings = keys.map((key, at) => this.#open(key, fetched.found[at], nowMillis))
+    const tags = new Map(fetched.tags?.map(({ found, key }) => [key, found]))
+    const lacking = new Set<Key>()
+    for (const each of sightings) {
+      if (each._tag !== "Hit") continue
+      for (const tag of each.envelope.tags ?? []) if (!tags.has(tag)) lacking.add(tag)
+    }
+    const fetch: Fetch = { _tag: "Fetch", keys: [...lacking], purpose: "Use" }
+    const finish = (more?: Fetched): void => {
+      for (const [at, tag] of fetch.keys.entries()) tags.set(tag, more!.found[at])
+      for (const [at, each] of sightings.entries()) {
+        const isInvalid = each._tag === "Hit" &&
+          !Envelope.isValid(each.envelope, each.envelope.tags?.map((tag) => tags.get(tag)) ?? [])
+        seen(keys[at]!, isInvalid ? { _tag: "Miss", revision: each.revision } : each)
+      }
+    }
+    const direct = lacking.size === 0 ? undefined : readNow(fetch, reads)
+    if (lacking.size === 0 || direct !== undefined) finish(direct)
+    else this.#read(query, fetch, finish)
+  }
+
+  /** A hit is yet to be compared with its tags. */
+  #open(key: Key, found: Found | undefined, nowMillis: number): Sighting {
+    if (found === undefined) return ABSENT
+    const { prefix } = this.#definition
+    const { expiresAtMillis, revision, value } = found
+    if (typeof value === "string") return taken(`a ${value}`)
+    const head = Envelope.headIn(value)
+    if (head === undefined) {
+      return { _tag: "Miss", revision, error: new Error("it was not stored by `cached`") }
+    }
+    // A key that two caches can name is left to the one with the longer prefix.
+    if (head.prefix?.length! > prefix.length) return taken("a value of another loading cache")
+    if (
+      !Envelope.belongsTo(head, prefix) || this.#cluster.unsent.concerns(prefix, key, head.tags)
+    ) {
+      return { _tag: "Miss", revision }
+    }
+    const envelope = Envelope.open(head, value, expiresAtMillis)
+    return { _tag: "Hit", envelope, isFresh: envelope.freshUntilMillis > nowMillis, revision }
+  }
+}

@@ -1,0 +1,64 @@
+/** What the loading caches of one process share, from the start of its node or client to its end. */
+import { Duration, Effect, FiberId, FiberSet } from "effect"
+import type { Clock, Scope } from "effect"
+import type { AfterIo } from "../../node/requests/ReadSlices.js"
+import * as Ticker from "../../node/Ticker.js"
+import type { Cancel } from "../Access.js"
+import { Alarms } from "./Alarms.js"
+import { Outages } from "./Outages.js"
+import type { Parts as OutageParts } from "./Outages.js"
+import { Turns } from "./Turns.js"
+import { Unsent } from "./Unsent.js"
+import type { Parts as UnsentParts } from "./Unsent.js"
+
+export interface Process {
+  readonly outages: Outages
+  readonly turns: Turns
+  readonly unsent: Unsent
+  /** Are called when the process closes its node or client. */
+  readonly closers: Set<() => void>
+  readonly isClosed: () => boolean
+  /** Closing interrupts these, and waits for them. */
+  readonly fibers: FiberSet.FiberSet
+  /** For the timeouts of a cache, which go by the application's clock. */
+  readonly alarmsOn: (clock: Clock.Clock) => Alarms
+}
+
+export interface Parts extends OutageParts, Pick<UnsentParts, "send"> {
+  readonly afterIo: AfterIo
+}
+
+export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =>
+  Effect.gen(function*() {
+    const fibers = yield* FiberSet.make()
+    const run = yield* FiberSet.runtime(fibers)<never>()
+    // Through the scheduler, so that a timer does not inherit the context of a caller.
+    const fork = (work: Effect.Effect<void>): Cancel => {
+      const fiber = run(Effect.interruptible(work), { immediate: false })
+      return () => fiber.unsafeInterruptAsFork(FiberId.none)
+    }
+    const timerOf = (clock: Clock.Clock) => ({
+      nowMillis: (): number => Ticker.monotonicMillis(clock),
+      sleep: (millis: number, work: () => void): Cancel =>
+        fork(Effect.map(clock.sleep(Duration.millis(millis)), work))
+    })
+    const { afterIo, clock, send } = parts
+    const unsent = new Unsent({ send, fork: (work) => fork(Effect.withClock(work, clock)) })
+    const closers = new Set([() => unsent.close()])
+    let isClosed = false
+    yield* Effect.addFinalizer(() =>
+      Effect.sync(() => {
+        isClosed = true
+        for (const close of closers) close()
+      })
+    )
+    return {
+      outages: yield* Outages.make(parts),
+      turns: new Turns({ afterIo, ...timerOf(clock) }),
+      unsent,
+      closers,
+      isClosed: () => isClosed,
+      fibers,
+      alarmsOn: (own) => new Alarms(timerOf(own))
+    }
+  })

@@ -1,0 +1,18 @@
+/** First in, first out, in constant time. `Array.shift` moves all items of a long array. */
+export class Queue<A> {
+  #taken: Array<A> = []
+  #added: Array<A> = []
+
+  get isEmpty(): boolean {
+    return this.#taken.length + this.#added.length === 0
+  }
+
+  add(item: A): void {
+    this.#added.push(item)
+  }
+
+  take(): A | undefined {
+    if (this.#taken.length === 0) this.#taken = this.#added.splice(0).toReversed()
+    return this.#taken.pop()
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * The invalidations of a process that have failed. It repeats them until the cluster has them, and
+ * meanwhile takes no hit that they concern.
+ */
+import { Cause, Effect, Either } from "effect"
+import type { Key } from "../../kv/Key.js"
+import type { Report } from "./Ports.js"
+
+/** What the unsent invalidations may take in memory. Each counts as its name and `ENTRY_BYTES`. */
+export const UNSENT_BYTES = 32 * 1024 * 1024
+const ENTRY_BYTES = 128
+
+/** One write deletes at most so many keys, and stops at this length of their names. */
+const DELETED_KEYS = 10_000
+const DELETED_BYTES = 1024 * 1024
+
+const RETRY_MILLIS = 200
+
+/** The keys of values and tags, or the prefix of a cache that is cleared. */
+export type Invalidation =
+  | { readonly _tag: "Keys"; readonly keys: ReadonlyArray<Key> }
+  | { readonly _tag: "Prefix"; readonly prefix: Key }
+
+export interface Parts {
+  readonly send: (invalidation: Invalidation) => Effect.Effect<unknown, { readonly _tag: string }>
+  readonly fork: (work: Effect.Effect<void>) => void
+}
+
+/** Each failure has one of its own, so that a delivery does not clear a later failure. */
+interface Debt {
+  readonly report: Report
+}
+
+const OVERFLOW = "too many invalidations wait for the cluster. Clear the cache when it is back"
+
+const CLOSED = "the cache was closed before the cluster had confirmed the invalidation. Repeat it"
+
+/** The first keys, as many as one write deletes. */
+export const firstPart = (keys: Iterable<Key>, most = DELETED_KEYS): ReadonlyArray<Key> => {
+  const part: Array<Key> = []
+  let bytes = 0
+  for (const key of keys) {
+    if (part.push(key) >= most || (bytes += key.length) >= DELETED_BYTES) break
+  }
+  return part
+}
+
+export class Unsent {
+  /** Counts the moments at which invalidations have ceased to be unsent. */
+  deliveries = 0
+  readonly #parts: Parts
+  readonly #keys = new Map<Key, Debt>()
+  readonly #prefixes = new Map<Key, Debt>()
+  #bytes = 0
+  #state: "Idle" | "Repeating" | "Closed" = "Idle"
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  /** Whether a value of the cache with this prefix is to be invalidated. */
+  concerns(prefix: Key, key: Key, tags: ReadonlyArray<Key> = []): boolean {
+    return this.#bytes > 0 &&
+      (this.#prefixes.has(prefix) || this.#keys.has(key) || tags.some((tag) => this.#keys.has(tag)))
+  }
+
+  /** `report` is told of each key that is given up. */
+  add(invalidation: Invalidation, report: Report): void {
+    const isPrefix = invalidation._tag === "Prefix"
+    const debts = isPrefix ? this.#prefixes : this.#keys
+    const debt: Debt = { report }
+    for (const name of isPrefix ? [invalidation.prefix] : invalidation.keys) {
+      const bytes = debts.has(name) ? 0 : ENTRY_BYTES + name.length
+      if (this.#state === "Closed" || this.#bytes + bytes > UNSENT_BYTES) {
+        giveUp(name, debt, new Error(this.#state === "Closed" ? CLOSED : OVERFLOW))
+        continue
+      }
+      this.#bytes += bytes
+      debts.set(name, debt)
+    }
+    if (this.#state !== "Idle") return
+    this.#state = "Repeating"
+    this.#parts.fork(this.#repeat)
+  }
+
+  close(): void {
+    this.#state = "Closed"
+    const error = new Error(CLOSED)
+    for (const [name, debt] of [...this.#prefixes, ...this.#keys]) giveUp(name, debt, error)
+  }
+
+  /** Keys that the cluster rejects together are tried in halves, to find the one that it means. */
+  readonly #repeat: Effect.Effect<void> = Effect.gen(this, function*() {
+    let most = DELETED_KEYS
+    while (this.#bytes > 0) {
+      const debts = this.#keys.size > 0 ? this.#keys : this.#prefixes
+      const names = firstPart(debts.keys(), debts === this.#keys ? most : 1)
+      const sent = names.map((name) => [name, debts.get(name)!] as const)
+      const result = yield* Effect.either(this.#parts.send(
+        debts === this.#keys ? { _tag: "Keys", keys: names } : { _tag: "Prefix", prefix: names[0]! }
+      ))
+      if (Either.isLeft(result) && result.left._tag !== "Invalid") yield* Effect.sleep(RETRY_MILLIS)
+      else if (Either.isLeft(result) && names.length > 1) most = names.length >> 1
+      else {
+        most = Math.min(2 * most, DELETED_KEYS)
+        this.deliveries++
+        for (const [name, debt] of sent) {
+          if (Either.isLeft(result)) giveUp(name, debt, result.left)
+          if (debts.get(name) !== debt) continue
+          debts.delete(name)
+          this.#bytes -= ENTRY_BYTES + name.length
+        }
+      }
+    }
+    if (this.#state === "Repeating") this.#state = "Idle"
+  })
+}
+
+const giveUp = (name: Key, { report }: Debt, error: unknown): void =>
+  report("NotInvalidated", name, Cause.fail(error))

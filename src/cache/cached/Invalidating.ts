@@ -1,0 +1,46 @@
+/** Sends the invalidations of loading caches to the cluster. */
+import { Effect } from "effect"
+import * as Envelope from "../../access/loading/Envelope.js"
+import { firstPart } from "../../access/loading/Unsent.js"
+import type { Invalidation } from "../../access/loading/Unsent.js"
+import * as Command from "../../kv/Command.js"
+import * as Key from "../../kv/Key.js"
+import type { ReadError, WriteError } from "../CacheService.js"
+import type { Page } from "../PrefixKeys.js"
+import * as PrefixKeys from "../PrefixKeys.js"
+import type { Sending } from "../Requests.js"
+
+/** The keys that hold values of the cache. A reply that is too long is asked for in halves. */
+const ownOf = (requests: Sending, prefix: Key.Key, page: Page): Effect.Effect<Page, ReadError> => {
+  if (page.length === 0) return Effect.succeed(page)
+  const keys = page.map(({ key }) => key)
+  const half = (from: number, to?: number) => ownOf(requests, prefix, page.slice(from, to))
+  return requests.read({ _tag: "Fetch", keys, purpose: "Use" }, "linearizable").pipe(
+    Effect.map(({ found }) =>
+      page.filter((_, at) => {
+        const value = found[at]?.value
+        return typeof value === "object" && Envelope.belongsTo(Envelope.headIn(value), prefix)
+      })
+    ),
+    Effect.catchIf(
+      ({ _tag }) => _tag === "Invalid" && page.length > 1,
+      () => Effect.zipWith(half(0, page.length >> 1), half(page.length >> 1), (a, b) => a.concat(b))
+    )
+  )
+}
+
+export const send = (
+  requests: Sending,
+  invalidation: Invalidation
+): Effect.Effect<void, WriteError> =>
+  Effect.gen(function*() {
+    if (invalidation._tag === "Prefix") {
+      const { prefix } = invalidation
+      return void (yield* PrefixKeys.remove(requests, prefix, (page) =>
+        ownOf(requests, prefix, page)))
+    }
+    const keys = invalidation.keys.values()
+    for (let part = firstPart(keys); part.length > 0; part = firstPart(keys)) {
+      yield* requests.write(Command.encodeCall(Command.words("del").concat(part.map(Key.toBytes))))
+    }
+  })

@@ -1,0 +1,39 @@
+/** The keys of a loading cache's values and tags. Two ids never get one key by accident. */
+import { Either } from "effect"
+import type { Key } from "../../kv/Key.js"
+import * as Tags from "../../kv/leases/Tags.js"
+import * as Arguments from "../Arguments.js"
+import type { Invalid } from "../CacheError.js"
+
+type Checked<A> = Either.Either<A, Invalid>
+
+const RESULT = "the result of the option key"
+
+/** Colons join the parts, so a part has none of its own. */
+const escaped = (part: unknown): Checked<string> =>
+  Either.map(
+    Arguments.name(`a part of ${RESULT}`, part),
+    (text) => text.replace(/[%:]/g, (sign) => sign === "%" ? "%25" : "%3A")
+  )
+
+const ofResult = (result: unknown): Checked<string> => {
+  if (!Array.isArray(result)) return Arguments.name(RESULT, result)
+  return result.length === 0
+    ? Arguments.invalid(`${RESULT} is an empty list. Return at least one part`)
+    : Either.map(Either.all(Array.from(result, escaped)), (parts) => parts.join(":"))
+}
+
+/** What follows the prefix in the key of an id. Throws what the application's `key` throws. */
+export type NameOf = (id: unknown) => Checked<string>
+
+export const of = (key: ((id: never) => unknown) | undefined): NameOf =>
+  key === undefined ? (id) => Arguments.name("the id", id) : (id) => ofResult(key(id as never))
+
+export const tagKeys = (tags: Iterable<string>): Checked<Array<Key>> =>
+  Arguments.list(
+    "tags",
+    `["shop:3"]`,
+    tags,
+    (tag) =>
+      Either.flatMap(Arguments.name("a tag", tag), (name) => Arguments.key(Tags.PREFIX + name))
+  )

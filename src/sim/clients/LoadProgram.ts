@@ -1,0 +1,226 @@
+/**
+ * What one process does with a loading cache (access/loading). It gets batches of values from a
+ * source that is slow and fails, refreshes them, and invalidates keys, tags and the whole cache. A
+ * member also evicts those keys, by the command of a leader.
+ */
+import { Effect, Either, Exit, FiberSet } from "effect"
+import type { Scope } from "effect"
+import type { Access, Answer, Fetched } from "../../access/Access.js"
+import type { LeaseKeeper } from "../../access/leases/LeaseKeeper.js"
+import { Loader } from "../../access/loading/Loader.js"
+import type { Call, Cluster, Definition } from "../../access/loading/Ports.js"
+import * as LoadingProcess from "../../access/loading/Process.js"
+import type { Invalidation } from "../../access/loading/Unsent.js"
+import * as Latin1 from "../../base/bytes/Latin1.js"
+import * as Invalidating from "../../cache/cached/Invalidating.js"
+import * as CacheError from "../../cache/CacheError.js"
+import * as Requests from "../../cache/Requests.js"
+import type { NearCache } from "../../connect/client/NearCache.js"
+import * as Command from "../../kv/Command.js"
+import type { Key } from "../../kv/Key.js"
+import * as Tags from "../../kv/leases/Tags.js"
+import * as Levels from "../../kv/Levels.js"
+import type { Store } from "../../kv/store/Store.js"
+import * as Background from "../../node/Background.js"
+import { COMPUTED } from "../cache/CacheDraws.js"
+import type { Dice } from "../engine/Dice.js"
+import type { Asker, Loaded, LoadOracle } from "./LoadOracle.js"
+
+const PREFIX = `${COMPUTED}:` as Key
+const KEYS = ["1", "2", "3"].map((id) => PREFIX + id as Key)
+const TAGS = ["a", "b"].map((name) => Tags.PREFIX + name as Key)
+
+/** A member or a client. */
+export interface Host {
+  readonly access: Access
+  readonly hasLeader: () => boolean
+  readonly leases: LeaseKeeper
+  readonly near?: { readonly cache: NearCache; readonly maxAgeMillis: number } | undefined
+  readonly store?: Store
+  readonly level?: () => number
+}
+
+export interface Parts {
+  readonly host: Host
+  readonly dice: Dice
+  readonly oracle: LoadOracle
+  /** Differs for each start of a process. */
+  readonly process: number
+}
+
+/** Some processes act as if their nodes were of version 0.4.0, without batches and `withTags`. */
+const requestsOf = ({ dice, host }: Parts): Pick<Cluster, "level" | "read" | "readNow"> => {
+  const { access, level = () => Infinity, near } = host
+  const isOld = dice.chance(200)
+  return {
+    level: () => Math.min(level(), isOld ? Levels.BATCHES - 1 : Infinity),
+    readNow: (query, reads) => reads === undefined ? near?.cache.now(query) : undefined,
+    read: (given, reads, then) => {
+      const query = isOld ? { ...given, withTags: undefined } : given
+      const answer: Answer<Fetched> = (outcome) =>
+        then(
+          outcome._tag === "Answered"
+            ? Either.right(outcome.result)
+            : Either.left(CacheError.ofFailure(outcome))
+        )
+      if (near !== undefined && reads === undefined) return near.cache.read(query, answer)
+      access.read(query, { mode: reads ?? dice.oneOf(["linearizable", "lease", "local"]) }, answer)
+    }
+  }
+}
+
+const definitionOf = (dice: Dice): Definition => ({
+  prefix: PREFIX,
+  pack: (value) => ({
+    format: "json",
+    payload: Latin1.encode(JSON.stringify(value)),
+    tags: (value as Loaded).tags,
+    freshMillis: dice.oneOf([0, 200, 2_000, 2_000]),
+    staleMillis: dice.oneOf([0, 1_000])
+  }),
+  unpack: ({ payload }) => JSON.parse(Latin1.decode(payload, 0, payload.length)),
+  copy: (value) => value,
+  loadsMany: dice.chance(500),
+  failsIfUnavailable: dice.chance(200),
+  maxWaitMillis: dice.oneOf([100, 1_000]),
+  retryAfterMillis: 100,
+  meter: () => {}
+})
+
+/** An invalidation, sent once. */
+type Send = (invalidation: Invalidation) => Effect.Effect<void, { readonly _tag: string }>
+
+const sendOf = ({ host: { access, level = () => Infinity }, oracle }: Parts): Send => {
+  const sending = Requests.sendingOf({ access, level }, Requests.ask(undefined, "linearizable"))
+  return (invalidation) =>
+    Effect.suspend(() => {
+      const ended = oracle.invalidating(invalidation)
+      return Effect.map(Invalidating.send(sending, invalidation), () => ended())
+    })
+}
+
+export class LoadProgram {
+  readonly #parts: Parts
+  readonly #shared: LoadingProcess.Process
+  readonly #loader: Loader
+  readonly #send: Send
+  readonly #fork: (work: Effect.Effect<void>) => void
+
+  private constructor(
+    parts: Parts,
+    shared: LoadingProcess.Process,
+    loader: Loader,
+    fork: (work: Effect.Effect<void>) => void
+  ) {
+    this.#parts = parts
+    this.#shared = shared
+    this.#loader = loader
+    this.#send = sendOf(parts)
+    this.#fork = fork
+  }
+
+  static make(parts: Parts): Effect.Effect<LoadProgram, never, Scope.Scope> {
+    return Effect.gen(function*() {
+      const { dice, host } = parts
+      const clock = yield* Effect.clock
+      const afterIo = yield* Background.later
+      const shared = yield* LoadingProcess.make({ ...host, clock, afterIo, send: sendOf(parts) })
+      const loader = new Loader({
+        ...shared,
+        ...requestsOf(parts),
+        write: host.access.write,
+        timeOf: ({ timeMillis }) => timeMillis,
+        troubleOf: CacheError.ofFailure,
+        leases: host.leases,
+        alarms: shared.alarmsOn(clock),
+        dateMillis: () => clock.unsafeCurrentTimeMillis(),
+        nowNanos: () => clock.unsafeCurrentTimeNanos(),
+        claimMillis: 800
+      }, definitionOf(dice))
+      return new LoadProgram(parts, shared, loader, yield* FiberSet.runtime(shared.fibers)<never>())
+    })
+  }
+
+  /** Whether all invalidations of this process have reached the cluster. */
+  get hasDelivered(): boolean {
+    return !this.#shared.unsent.concerns(PREFIX, KEYS[0]!, [...KEYS, ...TAGS])
+  }
+
+  readonly round: Effect.Effect<void> = Effect.gen(this, function*() {
+    const { dice } = this.#parts
+    if (dice.chance(200)) yield* this.#remove([...KEYS, ...TAGS])
+    const got = this.#get(KEYS.filter(() => dice.chance(700)), dice.chance(100))
+    yield* dice.chance(100) ? Effect.ignore(Effect.timeout(got, dice.between(1, 100))) : got
+  })
+
+  #get(keys: ReadonlyArray<Key>, isRefresh: boolean): Effect.Effect<void> {
+    const { dice, host: { access, near }, oracle, process } = this.#parts
+    const asker: Asker = { name: access.name(), process, maxAgeMillis: near?.maxAgeMillis ?? 0 }
+    const call: Call = {
+      isRefresh,
+      reads: undefined,
+      timeoutMillis: dice.chance(100) ? dice.between(1, 50) : undefined,
+      parent: undefined,
+      enter: (work) => work(),
+      load: this.#load,
+      report: () => {},
+      observer: undefined
+    }
+    return Effect.async((resume) => {
+      const hit = this.#loader.getNow(KEYS[0]!, undefined)
+      if (hit !== undefined) oracle.asked(asker)(KEYS[0]!, hit.value as Loaded)
+      const check = oracle.asked(asker, isRefresh)
+      return Effect.sync(this.#loader.get(keys.map((key) => [key, key]), call, (exit) => {
+        const values = Exit.isSuccess(exit) ? exit.value : []
+        for (const [at, value] of values.entries()) check(keys[at]!, value as Loaded)
+        resume(Effect.void)
+      }))
+    })
+  }
+
+  readonly #load: Call["load"] = (ids, load, answer) => {
+    const { dice, oracle: { version } } = this.#parts
+    let values = (ids as Array<Key>).map((key): Loaded => (
+      { key, version, tags: TAGS.filter(() => dice.chance(500)) }
+    ))
+    if (dice.chance(500)) {
+      load.abortWith(() => values = values.map((each) => ({ ...each, isAborted: true })))
+    }
+    const meanwhile = dice.chance(250)
+      ? this.#remove(values.flatMap(({ key, tags }) => [key, ...tags]))
+      : Effect.sleep(dice.oneOf([5, 5, 100, 400]))
+    const result = () => dice.chance(100) ? Exit.fail("Source") : Exit.succeed(values)
+    this.#fork(Effect.map(meanwhile, () => answer(result())))
+  }
+
+  #remove(keys: ReadonlyArray<Key>): Effect.Effect<void> {
+    const { dice, host: { access, store } } = this.#parts
+    const draw = (): Key => keys[dice.below(keys.length)]!
+    if (store === undefined || dice.chance(600)) {
+      if (dice.chance(150)) return this.#invalidate({ _tag: "Prefix", prefix: PREFIX })
+      return this.#invalidate({
+        _tag: "Keys",
+        keys: dice.chance(200) ? [draw(), draw()] : [draw()]
+      })
+    }
+    const evicted = [draw()].map((key) => ({ key, revision: store.revision(key) }))
+    const command = Command.encode({ _tag: "Memory", limitBytes: store.limitBytes, evicted })
+    return Effect.async((resume) => void access.write(command, () => resume(Effect.void)))
+  }
+
+  /** Some fail before they are sent, as an aborted call does. */
+  #invalidate(invalidation: Invalidation): Effect.Effect<void> {
+    const { dice, oracle, process } = this.#parts
+    return Effect.suspend(() => {
+      const ended = oracle.invalidating(invalidation)
+      const sent: Effect.Effect<void, unknown> = dice.chance(200)
+        ? Effect.fail("Aborted")
+        : this.#send(invalidation)
+      return Effect.catchAll(sent, () =>
+        Effect.sync(() => {
+          this.#shared.unsent.add(invalidation, () => {})
+          ended(process)
+        }))
+    })
+  }
+}

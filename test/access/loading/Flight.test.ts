@@ -1,0 +1,133 @@
+import { describe, expect, it } from "vitest"
+import { initial, step, WAITS } from "../../../src/access/loading/Flight.js"
+import type { Action, Event, Purpose } from "../../../src/access/loading/Flight.js"
+import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
+
+const trouble = { _tag: "Unavailable" } as const
+
+/** The key had the revision 1 at the lookup, and has 2 once it has changed. */
+const EVENTS = {
+  missing: { _tag: "Looked", value: "Missing", revision: 1 },
+  "missing again": { _tag: "Looked", value: "Missing", revision: 2 },
+  stale: { _tag: "Looked", value: "Stale", revision: 1 },
+  fresh: { _tag: "Looked", value: "Fresh", revision: 1 },
+  unchanged: { _tag: "Claimed", revision: 1 },
+  changed: { _tag: "Claimed", revision: 2 },
+  "old node": { _tag: "Claimed", revision: undefined },
+  granted: { _tag: "Granted", token: 7 },
+  lost: { _tag: "Lost", isLate: false },
+  late: { _tag: "Lost", isLate: true },
+  "waited out": { _tag: "WaitedOut" },
+  down: { _tag: "Failed", trouble, isFatal: false },
+  fatal: { _tag: "Failed", trouble, isFatal: true },
+  bypassed: { _tag: "Bypassed" },
+  loaded: { _tag: "Loaded", isStorable: true },
+  unstorable: { _tag: "Loaded", isStorable: false },
+  threw: { _tag: "LoadFailed" },
+  stored: { _tag: "Written", isStored: true },
+  refused: { _tag: "Written", isStored: false },
+  abandoned: { _tag: "Abandoned" }
+} satisfies Record<string, Event>
+
+const textOf = (action: Action): string =>
+  [action._tag, ...["mode", "value", "mishap"].flatMap((name) => Reflect.get(action, name) ?? [])]
+    .join(" ")
+
+/** The actions that the last of these events causes. */
+const after = (events: string, purpose: Purpose = "Miss", mayWait = true): string => {
+  let [state, actions] = [initial(purpose, mayWait), [] as ReadonlyArray<Action>]
+  for (const name of events.split(", ")) {
+    ;[state, actions] = step(state, EVENTS[name as keyof typeof EVENTS])
+  }
+  return actions.map(textOf).join(", ")
+}
+
+const CLAIMED = "missing, granted, unchanged"
+
+describe("a miss", () => {
+  it.each([
+    ["claims its key", "missing", "Release, Claim Wait"],
+    ["loads without a second look", CLAIMED, "Load"],
+    ["stores under its claim", `${CLAIMED}, loaded`, "Store"],
+    ["serves all with what is stored", `${CLAIMED}, loaded, lost, stored`, "Release, Serve Stored"],
+    ["looks again if the key has changed", "missing, granted, changed", "Look"],
+    ["or if the node does not say", "missing, granted, old node", "Look"],
+    ["keeps its claim for that look", "missing, granted, changed, missing again", "Load"],
+    ["takes a stale value that it finds", "missing, changed, stale", "Release, Serve Found"],
+    ["waits for another process", "missing, unchanged", "Wait"],
+    ["looks for the value of that process", "missing, unchanged, lost", "Look"],
+    ["loads if that has stored nothing", "missing, unchanged, granted", "Load"],
+    ["loads beside it after maxWait", "missing, unchanged, waited out", "Release, Claim Beside"],
+    [
+      "claims anew what it has lost during a look",
+      "missing, changed, lost, missing",
+      "Release, Claim Wait"
+    ],
+    ["lapses if it loses its claim", `${CLAIMED}, lost`, "Lapse"],
+    ["then stores nothing", `${CLAIMED}, lost, loaded`, "Share, Serve Loaded"],
+    [
+      "and tells if the time was why",
+      `${CLAIMED}, late, loaded`,
+      "Share, Report NotStored, Serve Loaded"
+    ],
+    [
+      "lets all who wait load if it is refused",
+      `${CLAIMED}, loaded, refused`,
+      "Share, Serve Loaded"
+    ],
+    ["or cannot be stored", `${CLAIMED}, unstorable`, "Share, Serve Loaded"],
+    ["or fails", `${CLAIMED}, threw`, "Share, Fail"],
+    ["but only one if it is abandoned", `${CLAIMED}, abandoned`, "Release"],
+    ["loads without the cluster", "missing, down", "Release, Report Unavailable, Load"],
+    ["unless the application would rather fail", "missing, fatal", "Release, Fail"],
+    ["finishes a fill that nobody waits for", `${CLAIMED}, loaded, abandoned`, ""]
+  ])("%s", (_, events, actions) => expect(after(events)).toBe(actions))
+
+  it("waits for a limited number of loads, and then loads whatever becomes of its claim", () => {
+    const waits = `missing${", unchanged, lost, missing".repeat(WAITS)}`
+    expect(after(waits)).toBe("Release, Claim Beside")
+    expect(after(`${waits}, granted, lost, missing`)).toBe("Release, Load")
+    expect(after("missing", "Miss", false)).toBe("Release, Claim Beside")
+  })
+})
+
+describe("a revalidation", () => {
+  it.each([
+    ["goes on if the value is still stale", "stale, granted, changed, stale", "Load"],
+    ["ends if it is fresh", "stale, granted, changed, fresh", "Release, Serve Found"],
+    ["does not load what it could not store", "stale, fatal", "Release, Report Unavailable, Pause"],
+    ["pauses after its load has failed", "stale, granted, unchanged, threw", "Share, Pause, Fail"],
+    ["removes a value that it cannot replace", "stale, granted, unchanged, unstorable", "Remove"]
+  ])("%s", (_, events, actions) => expect(after(events, "Revalidation")).toBe(actions))
+})
+
+it("a refresh loads although the value is fresh", () => {
+  expect(after("fresh, granted, unchanged", "Refresh")).toBe("Load")
+})
+
+it("in any order of events, a flight loads once, writes only under its claim, and ends that", () => {
+  const draw = PseudoRandom.from(1)
+  const events = Object.values(EVENTS)
+  for (let run = 0; run < 3_000; run++) {
+    let state = initial((["Miss", "Revalidation", "Refresh"] as const)[draw(3)]!, draw(2) === 0)
+    const done: Array<string> = []
+    let isHeld = false
+    while (state.phase !== "Ended") {
+      const event = events[draw(events.length)]!
+      if (event._tag === "Claimed" && state.phase !== "Claiming") continue
+      if (event._tag === "Granted" && state.claim !== "Asked") continue
+      if (event._tag === "Granted" || event._tag === "Lost") isHeld = event._tag === "Granted"
+      const [next, actions] = step(state, event)
+      for (const { _tag } of actions) {
+        if (_tag === "Release") isHeld = false
+        if (_tag === "Store" || _tag === "Remove") {
+          expect(isHeld && done.includes("Load")).toBe(true)
+        }
+        done.push(_tag)
+      }
+      state = next
+    }
+    expect(done.filter((tag) => tag === "Load").length).toBeLessThanOrEqual(1)
+    expect(done.findLast((tag) => /Claim|Release|Share/.test(tag))).not.toBe("Claim")
+  }
+})
