@@ -72,7 +72,9 @@ export const BUCKETS = { start: 0.001, factor: 2, count: 16 } as const
 
 export const SPAN = "raftcache.load"
 
+/** The stack of a load shows only this library, and takes longer to capture than a miss. */
 export const spanOptions = (prefix: string, count: number) => ({
+  captureStackTrace: false,
   attributes: { "raftcache.prefix": prefix, "raftcache.ids": count }
 })
 
@@ -85,8 +87,15 @@ export interface Load {
   abortWith(abort: () => void): void
 }
 
-/** The option of `get` that is passed on to the loads that it begins. Not for applications. */
+/** A call of `raftcache/effect4`, which needs no signals, and knows in which load it runs. */
+export interface Caller {
+  readonly parent: Load | undefined
+  /** Is set by the call. After it, the promise of the call is never settled. */
+  leave?: (() => void) | void
+}
+
+/** The `Caller`, as an option of `get` and in the second argument of its loads. Not for applications. */
 export const caller: unique symbol = Symbol.for("raftcache/caller")
 
-/** The `Load` in the second argument of a load, and among the options of the calls that it makes. */
+/** The `Load`, in the second argument of a load that has a `Caller`. */
 export const load: unique symbol = Symbol.for("raftcache/load")

@@ -1,5 +1,5 @@
 /** A loading cache with exact invalidation, for Effect 4 (docs/caching.md). */
-import { Cause, Context, Effect, Metric, Record } from "effect-4"
+import { Cause, Context, Effect, Exit, Fiber, Metric, Record } from "effect-4"
 import type { Scope } from "effect-4"
 import * as Direct from "../api/Direct.js"
 import type * as Interfaces from "../api/Interfaces.js"
@@ -7,7 +7,7 @@ import * as Loading from "../api/Loading.js"
 import { RaftCacheError } from "../promise/index.js"
 import type * as Promised from "../promise/index.js"
 import * as CacheError from "./CacheError.js"
-import type { DurationInput, RaftCache, Types, WriteError } from "./CacheService.js"
+import type { DurationInput, RaftCache, ReadError, Types, WriteError } from "./CacheService.js"
 import * as Calls from "./Calls.js"
 import * as StandardSchema from "./StandardSchema.js"
 import type { SchemaOf } from "./StandardSchema.js"
@@ -62,19 +62,67 @@ const CurrentLoad = Context.Reference<Loading.Load | undefined>("raftcache/Curre
   defaultValue: () => undefined
 })
 
+interface Caller extends Loading.Caller {
+  readonly context: Context.Context<never>
+  /** The loads that this caller has begun, and that have been interrupted. */
+  readonly interrupted: Array<Fiber.Fiber<unknown, unknown>>
+}
+
 /** Runs a load with the services of the caller that has begun it. */
 const promised = <Given, A, E, R>(
   prefix: string,
   load: ((given: Given) => Effect.Effect<A, E, R>) | undefined
 ) =>
   typeof load !== "function" ? load : (given: Given, context: Promised.LoadContext): Promise<A> => {
-    const run: Calls.Run<E, R> = Reflect.get(context, Loading.caller)
+    const caller: Caller = Reflect.get(context, Loading.caller)
+    const own: Loading.Load = Reflect.get(context, Loading.load)
     const effect = load(given)
     if (!Effect.isEffect(effect)) throw new RaftCacheError("Invalid", NO_EFFECT)
-    const span = Loading.spanOptions(prefix, Array.isArray(given) ? given.length : 1)
-    const work = Effect.provideService(effect, CurrentLoad, Reflect.get(context, Loading.load))
-    return run(Effect.withSpan(Effect.scoped(work), Loading.SPAN, span), context.signal)
+    const span = Loading.spanOptions(
+      prefix,
+      Array.isArray(given) ? given.length : 1
+    )
+    const work = Effect.withSpan(Effect.scoped(effect), Loading.SPAN, span)
+    const services = Context.add(caller.context as Context.Context<R>, CurrentLoad, own)
+    const fiber = Effect.runForkWith(services)(work as Effect.Effect<A, E, R>)
+    own.abortWith(() => {
+      caller.interrupted.push(fiber)
+      fiber.interruptUnsafe()
+    })
+    return new Promise((resolve, reject) =>
+      fiber.addObserver((exit) =>
+        Exit.isSuccess(exit) ? resolve(exit.value) : reject(new Calls.Failed(exit.cause))
+      )
+    )
   }
+
+/** Runs a call that may load. If it is interrupted, it waits for the loads that this has ended. */
+const loading = <A, E, R>(
+  call: (options: Promised.ReadOptions) => Promise<A>
+): Effect.Effect<A, E | ReadError, R> =>
+  Effect.flatMap(
+    Calls.optionsOf(undefined),
+    (common) =>
+      Effect.withFiber((fiber) =>
+        Effect.callback<A, E | ReadError>((resume) => {
+          const { context } = fiber
+          const caller: Caller = { context, parent: fiber.getRef(CurrentLoad), interrupted: [] }
+          call(Object.assign(common, { [Loading.caller]: caller })).then(
+            (value) => resume(Effect.succeed(value)),
+            (error: unknown) =>
+              resume(
+                error instanceof Calls.Failed
+                  ? Effect.failCause(error.cause as Cause.Cause<E>)
+                  : CacheError.fromPromise<Calls.Reading>(error)
+              )
+          )
+          return Effect.suspend(() => {
+            caller.leave?.()
+            return Effect.asVoid(Fiber.awaitAll(caller.interrupted))
+          })
+        })
+      )
+  )
 
 /** `context` is that of the first call. It has the registry of metrics, and the loggers. */
 const optionsOf = <Id, A, E, R>(
@@ -136,23 +184,16 @@ export const cached: {
       return Effect.succeed(made.get(cache)!)
     }))
   type Made = Promised.LoadingCache<Id, A>
-  const loading = <B>(call: (found: Made, options: Promised.ReadOptions) => Promise<B>) =>
+  const fetching = <B>(call: (found: Made, options: Promised.ReadOptions) => Promise<B>) =>
     Effect.flatMap(
       own,
-      (found) =>
-        Effect.flatMap(
-          CurrentLoad,
-          (load) =>
-            Calls.requestRunning<Calls.Reading, E, Exclude<R, Scope.Scope>>()((_, common, run) =>
-              call(found, Object.assign(common, { [Loading.caller]: run, [Loading.load]: load }))
-            )
-        )
+      (found) => loading<B, E, Exclude<R, Scope.Scope>>((common) => call(found, common))
     )
   const ending = (call: (found: Made, options: Promised.CallOptions) => Promise<void>) =>
     Effect.flatMap(own, (found) => Calls.call()((common) => call(found, common)))
   const getMany = (given: Iterable<Id>) => {
     const ids = Calls.repeatable(given)
-    return loading((found, common) => found.getMany(ids, common))
+    return fetching((found, common) => found.getMany(ids, common))
   }
   return {
     get: (id) =>
@@ -165,7 +206,7 @@ export const cached: {
             : Effect.map(getMany([id]), ([value]) => value as A)
         })),
     getMany,
-    refresh: (id) => loading((found, common) => found.refresh(id, common)),
+    refresh: (id) => fetching((found, common) => found.refresh(id, common)),
     invalidate: (id) => ending((found, common) => found.invalidate(id, common)),
     invalidateMany: (given) => {
       const ids = Calls.repeatable(given)

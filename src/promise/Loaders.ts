@@ -25,8 +25,7 @@ type Checked<A> = Either.Either<A, Invalid>
 
 interface Hidden {
   readonly [Loading.meter]?: (label: string) => Loading.Meter
-  readonly [Loading.caller]?: unknown
-  readonly [Loading.load]?: Loading.Load | undefined
+  readonly [Loading.caller]?: Loading.Caller
 }
 
 const exposed = (error: unknown): unknown =>
@@ -75,10 +74,14 @@ const ask = (
   binding: Binding,
   ids: Iterable<unknown>,
   call: Call,
-  signal: AbortSignal | undefined
+  ending: AbortSignal | Loading.Caller | undefined
 ) =>
   new Promise<Values>((resolve, reject) => {
-    if (signal === undefined) return void binding.get(ids, call, resolve)
+    if (ending === undefined || "parent" in ending) {
+      const leave = binding.get(ids, call, resolve)
+      return void (ending && (ending.leave = leave))
+    }
+    const signal = ending
     const abort = (): void => {
       cancel?.()
       reject(signal.reason)
@@ -110,16 +113,17 @@ export const make =
       const own = FastPaths.accepted(given, Forms.loading)
       if (own === undefined) await run(Effect.void, given, Forms.loading)
       const { binding, loadOf, report } = Calls.orThrow(bound)
+      const caller = given?.[Loading.caller]
       const values = await ask(binding, ids, {
         isRefresh,
         reads: own?.reads ?? undefined,
         timeoutMillis: Calls.orThrow(Arguments.timeout(own?.timeout)),
-        parent: given?.[Loading.load] ?? Loads.current(),
+        parent: caller === undefined ? Loads.current() : caller.parent,
         enter: AsyncContext.current(),
-        load: loadOf(given?.[Loading.caller]),
+        load: loadOf(caller),
         report,
         observer: Traces.observerOf(own?.[Tracing.observer])
-      }, own?.signal)
+      }, own?.signal ?? caller)
       // The error is created after the `await`, so that its stack trace includes the caller.
       if (Exit.isFailure(values)) throw Calls.errorOf(values.cause as never)
       return values.value as Array<A>

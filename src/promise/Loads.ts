@@ -36,10 +36,9 @@ const contextOf = (load: Loading.Load): LoadContext => {
   }
 }
 
-/** Only `raftcache/effect4` has a `caller`, and it keeps track of the current load itself. */
 export const of =
   <Id, A>({ load, loadMany }: CachedOptions<Id, A>, { match }: Settings) =>
-  (caller: unknown): Call["load"] =>
+  (caller: Loading.Caller | undefined): Call["load"] =>
   (given, own, answer) => {
     const ids = given as Array<Id>
     const context = contextOf(own)

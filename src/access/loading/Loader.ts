@@ -41,6 +41,7 @@ class Part implements Caller {
   readonly call: Call
   readonly arrival: number
   readonly waiters = new Set<Waiter>()
+  dependents = NO_LOADS
   readonly #parts: Parts
   readonly #wanted: ReadonlyArray<Wanted>
   readonly #answer: (values: Values) => void
@@ -48,9 +49,9 @@ class Part implements Caller {
   readonly #unseen: Map<Key, unknown>
   readonly #copies = new Map<Key, Copy>()
   readonly #count: number
-  #dependents: ReadonlySet<Load> | undefined
   #cancelTimeout: Cancel | undefined
   #traced: ReturnType<Observer> | undefined
+  #unjoined = 0
   #hasReportedOutage = false
   #isOver = false
 
@@ -69,17 +70,12 @@ class Part implements Caller {
     this.#unseen = new Map(wanted)
     this.#count = this.#unseen.size
     parts.cluster.closers.add(this.#close)
-    if (call.isRefresh) parts.cluster.turns.first(() => this.#refresh())
+    if (call.isRefresh) this.#refresh()
     else this.#lookUp()
   }
 
   get isLookingUp(): boolean {
-    return this.#unseen.size > 0
-  }
-
-  get dependents(): ReadonlySet<Load> {
-    const { parent } = this.call
-    return parent === undefined ? NO_LOADS : this.#dependents ??= dependentsOf(parent as Load)
+    return this.#unseen.size + this.#unjoined > 0
   }
 
   served(key: Key, copy: Copy): void {
@@ -117,8 +113,8 @@ class Part implements Caller {
     )
 
   #refresh(): void {
-    for (const [key, id] of this.#unseen) this.#parts.flights.join(this, key, id, undefined)
-    this.#endLookup()
+    for (const [key, id] of this.#unseen) this.#join(key, id, undefined)
+    this.#unseen.clear()
   }
 
   #lookUp(): void {
@@ -146,7 +142,7 @@ class Part implements Caller {
     const id = this.#unseen.get(key)
     if (!this.#unseen.delete(key)) return
     const code = sighting._tag === "Failed" ? sighting.trouble._tag : undefined
-    const { definition, flights } = this.#parts
+    const { definition } = this.#parts
     if (sighting._tag === "Failed" && (code === "Invalid" || definition.failsIfUnavailable)) {
       this.#endLookup(code)
       return this.failed(Cause.fail(sighting.trouble))
@@ -155,7 +151,21 @@ class Part implements Caller {
     const looked = this.#judge(key, id, sighting)
     if (looked === undefined) return
     definition.meter("misses", 1)
-    flights.join(this, key, id, looked)
+    this.#join(key, id, looked)
+  }
+
+  /** In the queue of the loads, so that other lookups need not wait for it. */
+  #join(key: Key, id: unknown, looked: Event | undefined): void {
+    const { cluster, flights } = this.#parts
+    this.#unjoined++
+    cluster.turns.later(() => {
+      const parent = this.call.parent as Load | undefined
+      if (parent !== undefined && this.dependents === NO_LOADS) {
+        this.dependents = dependentsOf(parent)
+      }
+      if (!this.#isOver) flights.join(this, key, id, looked)
+      if (--this.#unjoined === 0) flights.loads.gather(this)
+    })
   }
 
   /** Takes a hit. Otherwise returns what a flight needs to know. */

@@ -6,7 +6,7 @@ import { Cause, Exit } from "effect"
 import type * as Loading from "../../api/Loading.js"
 import type { Cancel } from "../Access.js"
 import type { Event } from "./Flight.js"
-import { hasCallers, report } from "./Lines.js"
+import { hasCallers, report, waitsFor } from "./Lines.js"
 import type { Caller, Flight } from "./Lines.js"
 import { SLOW_REFRESH } from "./Ports.js"
 import type { Cluster, Definition, Values } from "./Ports.js"
@@ -48,10 +48,10 @@ export class Load implements Loading.Load {
 export const dependentsOf = (load: Load): ReadonlySet<Load> => {
   const found = new Set(load.isOver ? [] : [load])
   for (const { flights } of found) {
-    for (const { line } of flights) {
-      for (const { caller } of line.waiters) {
+    for (const flight of flights) {
+      for (const { caller } of flight.line.waiters) {
         const parent = caller.call.parent as Load | undefined
-        if (parent?.isOver === false) found.add(parent)
+        if (parent?.isOver === false && waitsFor(caller, flight)) found.add(parent)
       }
     }
   }
