@@ -21,8 +21,9 @@ const peek = (store: Store, key: Key.Key): Found | undefined => {
     { value: record.type.name, revision: record.revision, expiresAtMillis: record.expiresAtMillis }
 }
 
-/** Maximum length of the heads in which one query looks for tags. */
+/** Maximum length of the heads in which one query looks for tags, and number of those tags. */
 const HEADS_BYTES = 256 * 1024
+const QUERY_TAGS = 4_096
 
 /**
  * The keys of the tags that these values have now. A read must name its keys before it is granted,
@@ -38,9 +39,9 @@ export const tagsOf = (store: Store, keys: ReadonlyArray<Key.Key>): ReadonlyArra
     const head = Envelope.headIn(value.subarray(0, leftBytes))
     for (const tag of head?.tags ?? []) if (tag.length <= Key.LIMIT_BYTES) tags.add(tag)
     leftBytes -= head?.lengthBytes ?? value.length
-    if (leftBytes <= 0) break
+    if (leftBytes <= 0 || tags.size >= QUERY_TAGS) break
   }
-  return [...tags]
+  return [...tags].slice(0, QUERY_TAGS)
 }
 
 export const fetch = (

@@ -23,7 +23,7 @@ export interface Type {
 export interface Options<D, Schema, Id, A, Found = Exclude<A, undefined>> {
   /** The key of a value is this text, such as `"product:"`, followed by its id. */
   readonly prefix: string
-  /** Names an id of any type, by one part or by several. Two ids with one name share their value. */
+  /** Names an id of any type, by one part or by several. Ids with one name share a value. */
   readonly key?: ((id: Id) => KeyPart | ReadonlyArray<KeyPart>) | undefined
   /**
    * For how long a value is fresh. Zero: it is not stored. A function also gets `undefined`, which
@@ -94,7 +94,7 @@ export interface Caller {
   leave?: (() => void) | void
 }
 
-/** The `Caller`, as an option of `get` and in the second argument of its loads. Not for applications. */
+/** The `Caller`, as an option of `get` and in the context of its loads. Not for applications. */
 export const caller: unique symbol = Symbol.for("raftcache/caller")
 
 /** The `Load`, in the second argument of a load that has a `Caller`. */

@@ -5,12 +5,12 @@
  */
 import { Effect, Option, Stream } from "effect"
 import type { Scanned } from "../access/Access.js"
+import * as PrefixKeys from "../access/PrefixKeys.js"
 import * as Key from "../kv/Key.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache, ReadError, WriteError } from "./CacheService.js"
 import * as KeyRequests from "./KeyRequests.js"
-import * as PrefixKeys from "./PrefixKeys.js"
 import * as Requests from "./Requests.js"
 
 export { changes } from "./Changes.js"

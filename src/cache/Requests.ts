@@ -18,6 +18,7 @@ import type {
 } from "../access/Access.js"
 import * as LeaseKeeper from "../access/leases/LeaseKeeper.js"
 import { SharedComputations } from "../access/leases/SharedComputations.js"
+import * as Invalidating from "../access/loading/Invalidating.js"
 import * as LoadingProcess from "../access/loading/Process.js"
 import * as NodeAccess from "../access/NodeAccess.js"
 import type * as Options from "../api/Options.js"
@@ -32,7 +33,6 @@ import * as Background from "../node/Background.js"
 import type { Node, ReadMode } from "../node/Node.js"
 import type { AfterIo } from "../node/requests/ReadSlices.js"
 import * as Arguments from "./Arguments.js"
-import * as Invalidating from "./cached/Invalidating.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, UnknownOutcome } from "./CacheError.js"
 import type { Unavailable } from "./CacheError.js"
@@ -114,7 +114,7 @@ interface Loading {
   readonly loadFigures: LoadMetrics
 }
 
-export interface Sending extends Pick<Backend, "level"> {
+interface Sending extends Pick<Backend, "level"> {
   /**
    * Replicates a command. An error reply of the command becomes a failure. `watched` is as for
    * `Access.write`.
@@ -272,7 +272,7 @@ export const ask =
       return within(answered, options, () => late(node))
     })
 
-export const sendingOf = (
+const sendingOf = (
   { access, level }: Pick<Backend, "access" | "level">,
   asked: Requests["ask"]
 ): Sending => ({

@@ -1,26 +1,15 @@
 /** Calls the functions `load` and `loadMany` of a loading cache with promises. */
 import { Either, Exit } from "effect"
-import { AsyncLocalStorage } from "node:async_hooks"
 import type { Call, Values } from "../access/loading/Ports.js"
 import * as Loading from "../api/Loading.js"
 import type { Settings } from "../cache/cached/Settings.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import type { CachedOptions, LoadContext } from "./Cached.js"
 
-/** Is enabled only while loads run, because before Node.js 24 it slows down every promise. */
-const running = new AsyncLocalStorage<Loading.Load>()
-let count = 0
+const running = new AsyncContext.Variable<Loading.Load>()
 
 /** The load in which the caller runs, if there is one. It may have ended. */
-export const current = (): Loading.Load | undefined => running.getStore()
-
-const within = async <A>(load: Loading.Load, work: () => Promise<A>): Promise<A> => {
-  count++
-  try {
-    return await running.run(load, work)
-  } finally {
-    if (--count === 0) running.disable()
-  }
-}
+export const current = (): Loading.Load | undefined => running.get()
 
 /** A load that never reads its signal cannot be aborted, so its result is good in any case. */
 const contextOf = (load: Loading.Load): LoadContext => {
@@ -52,6 +41,6 @@ export const of =
     if (caller !== undefined) {
       Object.assign(context, { [Loading.caller]: caller, [Loading.load]: own })
     }
-    const values = caller === undefined ? within(own, work) : work()
+    const values = caller === undefined ? running.within(own, work) : work()
     values.then(answer, (error: unknown) => answer(Exit.die(error)))
   }

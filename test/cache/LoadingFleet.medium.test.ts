@@ -76,7 +76,7 @@ describe("an invalidation that fails is repeated, and its process takes no hit m
           const names = RaftCache.cached({
             prefix: "p:",
             ttl: "1h",
-            load: (_: number) => Effect.sync(() => source),
+            load: (_id: number) => Effect.sync(() => source),
             tags: () => ["a"],
             onError: () => {}
           })
@@ -183,7 +183,11 @@ scenario(
         extends Schema.Class<Login>("Login")({ token: Schema.RedactedFromSelf(Schema.String) })
       {}
       const token = Redacted.make("secret")
-      const options = { prefix: "p:", ttl: "1h", load: (_: unknown) => Effect.succeed(1) } as const
+      const options = {
+        prefix: "p:",
+        ttl: "1h",
+        load: (_id: unknown) => Effect.succeed(1)
+      } as const
       const refused = [token, new Login({ token })].flatMap((id) => [
         RaftCache.cached(options).get(id),
         RaftCache.cached({ ...options, key: (each) => [1, each as object] }).invalidate(id),

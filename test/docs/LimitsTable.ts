@@ -1,5 +1,7 @@
 /** The table of docs/limits.md, generated from the constants that it describes. */
 import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
+import { OVERDUE_KEYS, OVERDUE_MILLIS } from "../../src/access/loading/Loads.js"
+import { UNSENT_BYTES } from "../../src/access/loading/Unsent.js"
 import * as TrackingTable from "../../src/access/TrackingTable.js"
 import * as Waiters from "../../src/access/waiters/Waiters.js"
 import * as Pattern from "../../src/base/bytes/Pattern.js"
@@ -243,7 +245,17 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       `${TAGGED_LIMIT_MILLIS / 86_400_000} days`,
       "the value expires then"
     ],
-    ["ids in one call of `loadMany`", number(BATCH_KEYS), "it is called again for the next ones"]
+    ["ids in one call of `loadMany`", number(BATCH_KEYS), "it is called again for the next ones"],
+    [
+      "invalidations that a process repeats",
+      `${bytes(UNSENT_BYTES)}, about 200,000 keys`,
+      "further ones that fail are reported, and not repeated"
+    ],
+    [
+      "loads without callers that outlast `maxWait`",
+      `${number(OVERDUE_KEYS)} keys of a cache, for ${OVERDUE_MILLIS / 60_000} minutes`,
+      "the signal is aborted, and the result is dropped"
+    ]
   ],
   "clients of `connect`": [
     [

@@ -218,7 +218,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "E43",
     "A cache is cleared, but its running loads are stored",
-    "cache/PrefixKeys.ts",
+    "access/PrefixKeys.ts",
     `Command.encode({ _tag: "EndClaims", prefix })`,
     `Command.encode({ _tag: "EndClaims", prefix: "none" })`
   ),

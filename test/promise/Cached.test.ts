@@ -192,7 +192,7 @@ describe("a key that an id names by accident", () => {
     const users = cache.cached({
       prefix: "u:",
       ttl: "5m",
-      load: (_: string) => "user",
+      load: (_id: string) => "user",
       onError: () => {}
     })
     const load = vi.fn<(id: number) => string>(() => "draft")

@@ -181,7 +181,7 @@ export class LeaseKeeper {
     return Object.assign(request, { granted, lost })
   }
 
-  /** Like `take`, for a caller without a fiber that writes the command itself, together with others. */
+  /** Like `take`, for a caller without a fiber that writes the command together with others. */
   prepare({ mode, name, permits, ttlMillis }: Wanted, listener: Listener): Prepared {
     const { access, nowMillis, process, wakeAt } = this.#parts
     const number = ++this.#lastNumber

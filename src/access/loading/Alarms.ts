@@ -1,6 +1,4 @@
-/**
- * Many timeouts on one timer. Nearly all are cancelled, and a timer of Effect's clock costs a fiber.
- */
+/** Many timeouts on one timer. Most are cancelled, and a timer of Effect's clock costs a fiber. */
 import type { Cancel } from "../Access.js"
 
 interface Alarm {

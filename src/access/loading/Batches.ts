@@ -79,13 +79,13 @@ export class Batches {
     this.#schedule()
   }
 
-  get #canSend(): boolean {
+  #canSend(): boolean {
     return !(this.#endings.isEmpty && this.#claims.isEmpty) &&
       this.#unanswered < WINDOW_COMMANDS && this.#unansweredBytes < WINDOW_BYTES
   }
 
   #schedule(): void {
-    if (this.#isDue || !this.#canSend) return
+    if (this.#isDue || !this.#canSend()) return
     this.#isDue = true
     this.#cluster.turns.later(this.#flush)
   }

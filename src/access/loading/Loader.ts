@@ -224,7 +224,7 @@ export class Loader {
     }
   }
 
-  /** Answers with a value for each of `wanted`, in the context of the call, unless it is cancelled. */
+  /** Answers with a value for each of `wanted`, in the context of the call. */
   get(wanted: ReadonlyArray<Wanted>, call: Call, answer: (values: Values) => void): Cancel {
     const arrival = ++this.#parts.flights.arrivals
     const values: Array<unknown> = []

@@ -188,7 +188,7 @@ export class Lookups {
       return { _tag: "Miss", revision, error: new Error("it was not stored by `cached`") }
     }
     // A key that two caches can name is left to the one with the longer prefix.
-    if (head.prefix?.length! > prefix.length) return taken("a value of another loading cache")
+    if ((head.prefix ?? "").length > prefix.length) return taken("a value of another loading cache")
     if (
       !Envelope.belongsTo(head, prefix) || this.#cluster.unsent.concerns(prefix, key, head.tags)
     ) {

@@ -1,4 +1,4 @@
-/** What the loading caches of one process share, from the start of its node or client to its end. */
+/** What the loading caches of one process share, as long as its node or client lives. */
 import { Duration, Effect, FiberId, FiberSet } from "effect"
 import type { Clock, Scope } from "effect"
 import type { AfterIo } from "../../node/requests/ReadSlices.js"

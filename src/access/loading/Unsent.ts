@@ -45,6 +45,12 @@ export const firstPart = (keys: Iterable<Key>, most = DELETED_KEYS): ReadonlyArr
   return part
 }
 
+/** One report for the keys of one invalidation, which may be thousands. */
+const giveUp = ([first, ...others]: ReadonlyArray<Key>, { report }: Debt, why: string): void => {
+  const more = others.length > 0 ? ` (also for ${others.length} more keys)` : ""
+  if (first !== undefined) report("NotInvalidated", first, Cause.fail(new Error(why + more)))
+}
+
 export class Unsent {
   /** Counts the moments at which invalidations have ceased to be unsent. */
   deliveries = 0
@@ -64,20 +70,19 @@ export class Unsent {
       (this.#prefixes.has(prefix) || this.#keys.has(key) || tags.some((tag) => this.#keys.has(tag)))
   }
 
-  /** `report` is told of each key that is given up. */
+  /** `report` is told if any of it is given up. */
   add(invalidation: Invalidation, report: Report): void {
     const isPrefix = invalidation._tag === "Prefix"
     const debts = isPrefix ? this.#prefixes : this.#keys
     const debt: Debt = { report }
-    for (const name of isPrefix ? [invalidation.prefix] : invalidation.keys) {
+    const left = (isPrefix ? [invalidation.prefix] : invalidation.keys).filter((name) => {
       const bytes = debts.has(name) ? 0 : ENTRY_BYTES + name.length
-      if (this.#state === "Closed" || this.#bytes + bytes > UNSENT_BYTES) {
-        giveUp(name, debt, new Error(this.#state === "Closed" ? CLOSED : OVERFLOW))
-        continue
-      }
+      if (this.#state === "Closed" || this.#bytes + bytes > UNSENT_BYTES) return true
       this.#bytes += bytes
       debts.set(name, debt)
-    }
+      return false
+    })
+    giveUp(left, debt, this.#state === "Closed" ? CLOSED : OVERFLOW)
     if (this.#state !== "Idle") return
     this.#state = "Repeating"
     this.#parts.fork(this.#repeat)
@@ -85,8 +90,11 @@ export class Unsent {
 
   close(): void {
     this.#state = "Closed"
-    const error = new Error(CLOSED)
-    for (const [name, debt] of [...this.#prefixes, ...this.#keys]) giveUp(name, debt, error)
+    const names = new Map<Debt, Array<Key>>()
+    for (const [name, debt] of [...this.#prefixes, ...this.#keys]) {
+      if (names.get(debt)?.push(name) === undefined) names.set(debt, [name])
+    }
+    for (const [debt, own] of names) giveUp(own, debt, CLOSED)
   }
 
   /** Keys that the cluster rejects together are tried in halves, to find the one that it means. */
@@ -105,7 +113,7 @@ export class Unsent {
         most = Math.min(2 * most, DELETED_KEYS)
         this.deliveries++
         for (const [name, debt] of sent) {
-          if (Either.isLeft(result)) giveUp(name, debt, result.left)
+          if (Either.isLeft(result)) debt.report("NotInvalidated", name, Cause.fail(result.left))
           if (debts.get(name) !== debt) continue
           debts.delete(name)
           this.#bytes -= ENTRY_BYTES + name.length
@@ -115,6 +123,3 @@ export class Unsent {
     if (this.#state === "Repeating") this.#state = "Idle"
   })
 }
-
-const giveUp = (name: Key, { report }: Debt, error: unknown): void =>
-  report("NotInvalidated", name, Cause.fail(error))

@@ -15,6 +15,7 @@ import {
   Runtime
 } from "effect"
 import type { MetricKeyType, Scope } from "effect"
+import * as Invalidating from "../../access/loading/Invalidating.js"
 import type { Call } from "../../access/loading/Ports.js"
 import type { Invalidation } from "../../access/loading/Unsent.js"
 import type * as Interfaces from "../../api/Interfaces.js"
@@ -27,7 +28,6 @@ import type { SchemaOf } from "../Collection.js"
 import * as Requests from "../Requests.js"
 import * as Traces from "../Traces.js"
 import { Binding, reportOf } from "./Binding.js"
-import * as Invalidating from "./Invalidating.js"
 import * as Settings from "./Settings.js"
 
 /** Options of `cached`. At least one of `load` and `loadMany` is needed. */

@@ -8,7 +8,7 @@ const isPlain = (value: unknown): value is object => {
   return prototype === null || Object.getPrototypeOf(prototype) === null
 }
 
-/** Its plain objects and arrays are new. Instances of classes stay as they are, with their contents. */
+/** Its plain objects and arrays are new. Instances stay as they are, with their contents. */
 export const of = (value: unknown): unknown => {
   const copies = new Map<object, object>()
   const copyOf = (part: unknown): unknown => {

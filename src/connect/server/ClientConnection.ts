@@ -36,9 +36,10 @@ import { ReplyQueue } from "./ReplyQueue.js"
 export const UNANSWERED_LIMIT = 4_096
 export const UNANSWERED_LIMIT_BYTES = 16 * 1024 * 1024
 
-/** About what V8 takes for an unanswered request, and for each of its keys or arguments. */
+/** About what V8 takes for an unanswered request, for each of its arguments, and for a key. */
 const REQUEST_BYTES = 1_000
 const WORD_BYTES = 250
+const NAME_BYTES = 64
 
 export type Source = NodeAccess.Source & Pick<Node["Type"], "features">
 
@@ -119,7 +120,7 @@ export class ClientConnection {
     this.#store = store
     this.#host = host
     this.#replies = new ReplyQueue(node, store, host.onReply)
-    this.#access = NodeAccess.make({ ...node, read: this.#replies.reader() }, store)
+    this.#access = NodeAccess.make({ ...node, read: this.#counting(this.#replies.reader()) }, store)
     this.#invalidations = new Invalidations(store, this.#replies)
     this.#pushes = new Pushes(this.#access, store, this.#replies, this.#invalidations, host.rights)
   }
@@ -195,6 +196,22 @@ export class ClientConnection {
     }
     if (asked._tag === "Submit") this.#submit(asked, settle)
     else this.#start(id, asked, this.#accounted(asked, Calls.of(asked), settle))
+  }
+
+  /** A read holds its keys until it is granted. Those of tags were not in its request. */
+  #counting(read: Source["read"]): Source["read"] {
+    return (granted, mode, keys) => {
+      const bytes = keys?.reduce((sum, key) => sum + NAME_BYTES + key.length, 0) ?? 0
+      this.#unansweredBytes += bytes
+      read(
+        (outcome) => {
+          this.#unansweredBytes -= bytes
+          granted(outcome)
+        },
+        mode,
+        keys
+      )
+    }
   }
 
   #accounted(asked: Asked, calls: Command.Calls, settle: Settle): Settle {
@@ -321,7 +338,7 @@ export class ClientConnection {
 
   #read(asked: Of<"Read">, answer: Answer): void {
     const { seen, withTags } = asked
-    const query = withTags && asked.query._tag === "Fetch"
+    const query = withTags && !this.isFull && asked.query._tag === "Fetch"
       ? { ...asked.query, withTags }
       : asked.query
     const rights = this.#host.rights()

@@ -7,19 +7,19 @@ import { Effect, Either, Exit, FiberSet } from "effect"
 import type { Scope } from "effect"
 import type { Access, Answer, Fetched } from "../../access/Access.js"
 import type { LeaseKeeper } from "../../access/leases/LeaseKeeper.js"
+import * as Invalidating from "../../access/loading/Invalidating.js"
 import { Loader } from "../../access/loading/Loader.js"
-import type { Call, Cluster, Definition } from "../../access/loading/Ports.js"
+import type { Call, Cluster, Definition, Trouble } from "../../access/loading/Ports.js"
 import * as LoadingProcess from "../../access/loading/Process.js"
 import type { Invalidation } from "../../access/loading/Unsent.js"
+import type { Sending } from "../../access/PrefixKeys.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Invalidating from "../../cache/cached/Invalidating.js"
-import * as CacheError from "../../cache/CacheError.js"
-import * as Requests from "../../cache/Requests.js"
 import type { NearCache } from "../../connect/client/NearCache.js"
 import * as Command from "../../kv/Command.js"
 import type { Key } from "../../kv/Key.js"
 import * as Tags from "../../kv/leases/Tags.js"
 import * as Levels from "../../kv/Levels.js"
+import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import type { Store } from "../../kv/store/Store.js"
 import * as Background from "../../node/Background.js"
 import { COMPUTED } from "../cache/CacheDraws.js"
@@ -29,6 +29,8 @@ import type { Asker, Loaded, LoadOracle } from "./LoadOracle.js"
 const PREFIX = `${COMPUTED}:` as Key
 const KEYS = ["1", "2", "3"].map((id) => PREFIX + id as Key)
 const TAGS = ["a", "b"].map((name) => Tags.PREFIX + name as Key)
+
+const UNAVAILABLE: Trouble = { _tag: "Unavailable" }
 
 /** A member or a client. */
 export interface Host {
@@ -61,7 +63,7 @@ const requestsOf = ({ dice, host }: Parts): Pick<Cluster, "level" | "read" | "re
         then(
           outcome._tag === "Answered"
             ? Either.right(outcome.result)
-            : Either.left(CacheError.ofFailure(outcome))
+            : Either.left(UNAVAILABLE)
         )
       if (near !== undefined && reads === undefined) return near.cache.read(query, answer)
       access.read(query, { mode: reads ?? dice.oneOf(["linearizable", "lease", "local"]) }, answer)
@@ -90,8 +92,32 @@ const definitionOf = (dice: Dice): Definition => ({
 /** An invalidation, sent once. */
 type Send = (invalidation: Invalidation) => Effect.Effect<void, { readonly _tag: string }>
 
-const sendOf = ({ host: { access, level = () => Infinity }, oracle }: Parts): Send => {
-  const sending = Requests.sendingOf({ access, level }, Requests.ask(undefined, "linearizable"))
+const sendingOf = ({ access, level = () => Infinity }: Host): Sending<Trouble, Trouble> => ({
+  level,
+  read: (query, mode = "linearizable", isCurrent) =>
+    Effect.async((resume) =>
+      access.read(
+        query,
+        { mode, isCurrent },
+        (outcome) =>
+          resume(
+            outcome._tag === "Answered" ? Effect.succeed(outcome.result) : Effect.fail(UNAVAILABLE)
+          )
+      )
+    ),
+  write: (command) =>
+    Effect.async((resume) =>
+      void access.write(command, (outcome) =>
+        resume(
+          outcome._tag === "Done" && EncodedReply.errorIn(outcome.answer) === undefined
+            ? Effect.succeed({ index: outcome.index, answer: EncodedReply.read(outcome.answer) })
+            : Effect.fail(UNAVAILABLE)
+        ))
+    )
+})
+
+const sendOf = ({ host, oracle }: Parts): Send => {
+  const sending = sendingOf(host)
   return (invalidation) =>
     Effect.suspend(() => {
       const ended = oracle.invalidating(invalidation)
@@ -130,7 +156,7 @@ export class LoadProgram {
         ...requestsOf(parts),
         write: host.access.write,
         timeOf: ({ timeMillis }) => timeMillis,
-        troubleOf: CacheError.ofFailure,
+        troubleOf: () => UNAVAILABLE,
         leases: host.leases,
         alarms: shared.alarmsOn(clock),
         dateMillis: () => clock.unsafeCurrentTimeMillis(),

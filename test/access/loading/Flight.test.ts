@@ -120,9 +120,7 @@ it("in any order of events, a flight loads once, writes only under its claim, an
       const [next, actions] = step(state, event)
       for (const { _tag } of actions) {
         if (_tag === "Release") isHeld = false
-        if (_tag === "Store" || _tag === "Remove") {
-          expect(isHeld && done.includes("Load")).toBe(true)
-        }
+        expect(!/Store|Remove/.test(_tag) || (isHeld && done.includes("Load"))).toBe(true)
         done.push(_tag)
       }
       state = next

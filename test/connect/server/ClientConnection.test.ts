@@ -125,6 +125,13 @@ describe("the tags that a node reads with a value", () => {
     expect(modes).toEqual(["local", "timed"])
   })
 
+  it("count as memory of the connection, and are left out while that is full", () => {
+    const { apply, connection, named, send } = stored()
+    apply("SET", "p:1", `[1,"json",0,["${"x".repeat(60_000)}"]]\n1`)
+    for (let count = 0; count < 400; count++) send(TAGGED)
+    expect([connection.isFull, named.at(-1)]).toEqual([true, ["p:1"]])
+  })
+
   it("are tracked for a near cache", () => {
     const { apply, grant, send, take } = stored()
     send({ _tag: "Track", keys: [keyOf("p:1")], purpose: "Lookup", withTags: true })

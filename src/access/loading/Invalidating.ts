@@ -1,17 +1,20 @@
 /** Sends the invalidations of loading caches to the cluster. */
 import { Effect } from "effect"
-import * as Envelope from "../../access/loading/Envelope.js"
-import { firstPart } from "../../access/loading/Unsent.js"
-import type { Invalidation } from "../../access/loading/Unsent.js"
 import * as Command from "../../kv/Command.js"
 import * as Key from "../../kv/Key.js"
-import type { ReadError, WriteError } from "../CacheService.js"
-import type { Page } from "../PrefixKeys.js"
 import * as PrefixKeys from "../PrefixKeys.js"
-import type { Sending } from "../Requests.js"
+import type { Page, Sending } from "../PrefixKeys.js"
+import * as Envelope from "./Envelope.js"
+import type { Trouble } from "./Ports.js"
+import { firstPart } from "./Unsent.js"
+import type { Invalidation } from "./Unsent.js"
 
 /** The keys that hold values of the cache. A reply that is too long is asked for in halves. */
-const ownOf = (requests: Sending, prefix: Key.Key, page: Page): Effect.Effect<Page, ReadError> => {
+const ownOf = <R extends Trouble, W>(
+  requests: Sending<R, W>,
+  prefix: Key.Key,
+  page: Page
+): Effect.Effect<Page, R> => {
   if (page.length === 0) return Effect.succeed(page)
   const keys = page.map(({ key }) => key)
   const half = (from: number, to?: number) => ownOf(requests, prefix, page.slice(from, to))
@@ -29,10 +32,10 @@ const ownOf = (requests: Sending, prefix: Key.Key, page: Page): Effect.Effect<Pa
   )
 }
 
-export const send = (
-  requests: Sending,
+export const send = <R extends Trouble, W>(
+  requests: Sending<R, W>,
   invalidation: Invalidation
-): Effect.Effect<void, WriteError> =>
+): Effect.Effect<void, R | W> =>
   Effect.gen(function*() {
     if (invalidation._tag === "Prefix") {
       const { prefix } = invalidation

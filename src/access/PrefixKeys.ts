@@ -1,12 +1,25 @@
 /** Lists and deletes the keys that begin with a prefix, page by page. */
 import { Effect } from "effect"
-import type { Scanned } from "../access/Access.js"
 import * as Command from "../kv/Command.js"
 import type * as Key from "../kv/Key.js"
 import * as Levels from "../kv/Levels.js"
+import type { Decoded } from "../kv/replies/EncodedReply.js"
 import type { ReadMode } from "../node/Node.js"
-import type { ReadError, WriteError } from "./CacheService.js"
-import type { Sending } from "./Requests.js"
+import type { Query, Results, Scanned } from "./Access.js"
+
+/** `Access` with effects, which fail with `R` for a read and with `W` for a write. */
+export interface Sending<R, W> {
+  readonly level: () => number
+  readonly read: <Q extends Query>(
+    query: Q,
+    reads?: ReadMode,
+    isCurrent?: boolean
+  ) => Effect.Effect<Results[Q["_tag"]], R>
+  /** An error reply is a failure. */
+  readonly write: (
+    command: Uint8Array
+  ) => Effect.Effect<{ readonly index: number; readonly answer: Decoded }, W>
+}
 
 /** Maximum total length of the keys in one deletion. A page of long keys exceeds a log entry. */
 const DELETED_AT_ONCE_BYTES = 1024 * 1024
@@ -18,22 +31,22 @@ export type Page = Scanned["found"]
  * first page waits until the node's state is current. Later pages need not wait: a key that exists
  * during the whole listing existed when the first page was read, so this node has it.
  */
-export const pageFrom = (
-  { read }: Sending,
+export const pageFrom = <R, W>(
+  { read }: Sending<R, W>,
   prefix: Key.Key,
   cursor: number,
   reads?: ReadMode
-): Effect.Effect<Scanned, ReadError> => read({ _tag: "Scan", prefix, cursor }, reads, cursor !== 0)
+): Effect.Effect<Scanned, R> => read({ _tag: "Scan", prefix, cursor }, reads, cursor !== 0)
 
 /**
  * Keeps the loads and computations that are under way for keys with this prefix from storing
  * their results, if the feature level allows it. Returns a log index that is not before any result
  * that they have stored, nor before any acknowledged write.
  */
-const invalidate = (
-  { level, read, write }: Sending,
+const invalidate = <R, W>(
+  { level, read, write }: Sending<R, W>,
   prefix: Key.Key
-): Effect.Effect<number, WriteError> =>
+): Effect.Effect<number, R | W> =>
   Effect.gen(function*() {
     const isSupported = (): boolean => level() >= Levels.CLAIMS_END_BY_PREFIX
     if (!isSupported()) {
@@ -48,11 +61,11 @@ const invalidate = (
  * Deletes those keys of each page that `select` returns, unless they were written after the start.
  * Returns how many.
  */
-export const remove = (
-  requests: Sending,
+export const remove = <R, W>(
+  requests: Sending<R, W>,
   prefix: Key.Key,
-  select: (page: Page) => Effect.Effect<Page, ReadError> = Effect.succeed
-): Effect.Effect<number, WriteError> =>
+  select: (page: Page) => Effect.Effect<Page, R> = Effect.succeed
+): Effect.Effect<number, R | W> =>
   Effect.gen(function*() {
     const { write } = requests
     const latest = yield* invalidate(requests, prefix)
