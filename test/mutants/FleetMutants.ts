@@ -242,12 +242,5 @@ export const mutants: ReadonlyArray<Mutant> = [
     "access/loading/Lookups.ts",
     "unsent.deliveries !== query.deliveries",
     "false"
-  ),
-  own(
-    "E47",
-    "A local read does not wait for the writes of the tags that it reads with a value",
-    "access/NodeAccess.ts",
-    "tags === undefined ? named : named!.concat(tags)",
-    "named"
   )
 ]

@@ -179,9 +179,21 @@ export class LoadProgram {
     yield* dice.chance(100) ? Effect.ignore(Effect.timeout(got, dice.between(1, 100))) : got
   })
 
+  #asker(): Asker {
+    const { host: { access, near }, process } = this.#parts
+    return { name: access.name(), process, maxAgeMillis: near?.maxAgeMillis ?? 0 }
+  }
+
+  /** Checks what direct reads would return now. */
+  #probe(): void {
+    for (const key of KEYS) {
+      const hit = this.#loader.getNow(key, undefined)
+      if (hit !== undefined) this.#parts.oracle.asked(this.#asker())(key, hit.value as Loaded)
+    }
+  }
+
   #get(keys: ReadonlyArray<Key>, isRefresh: boolean): Effect.Effect<void> {
-    const { dice, host: { access, near }, oracle, process } = this.#parts
-    const asker: Asker = { name: access.name(), process, maxAgeMillis: near?.maxAgeMillis ?? 0 }
+    const { dice, oracle } = this.#parts
     const call: Call = {
       isRefresh,
       reads: undefined,
@@ -193,9 +205,8 @@ export class LoadProgram {
       observer: undefined
     }
     return Effect.async((resume) => {
-      const hit = this.#loader.getNow(KEYS[0]!, undefined)
-      if (hit !== undefined) oracle.asked(asker)(KEYS[0]!, hit.value as Loaded)
-      const check = oracle.asked(asker, isRefresh)
+      this.#probe()
+      const check = oracle.asked(this.#asker(), isRefresh)
       return Effect.sync(this.#loader.get(keys.map((key) => [key, key]), call, (exit) => {
         const values = Exit.isSuccess(exit) ? exit.value : []
         for (const [at, value] of values.entries()) check(keys[at]!, value as Loaded)
@@ -206,6 +217,7 @@ export class LoadProgram {
 
   readonly #load: Call["load"] = (ids, load, answer) => {
     const { dice, oracle: { version } } = this.#parts
+    this.#probe()
     let values = (ids as Array<Key>).map((key): Loaded => (
       { key, version, tags: TAGS.filter(() => dice.chance(500)) }
     ))
