@@ -116,10 +116,12 @@ const sendingOf = ({ access, level = () => Infinity }: Host): Sending<Trouble, T
     )
 })
 
-const sendOf = ({ host, oracle }: Parts): Send => {
+/** Some fail before they are sent, as an aborted call does. */
+const sendOf = ({ dice, host, oracle }: Parts): Send => {
   const sending = sendingOf(host)
   return (invalidation) =>
     Effect.suspend(() => {
+      if (dice.chance(250)) return Effect.fail(UNAVAILABLE)
       const ended = oracle.invalidating(invalidation)
       return Effect.map(Invalidating.send(sending, invalidation), () => ended())
     })
@@ -246,15 +248,11 @@ export class LoadProgram {
     return Effect.async((resume) => void access.write(command, () => resume(Effect.void)))
   }
 
-  /** Some fail before they are sent, as an aborted call does. */
   #invalidate(invalidation: Invalidation): Effect.Effect<void> {
-    const { dice, oracle, process } = this.#parts
+    const { oracle, process } = this.#parts
     return Effect.suspend(() => {
       const ended = oracle.invalidating(invalidation)
-      const sent: Effect.Effect<void, unknown> = dice.chance(200)
-        ? Effect.fail("Aborted")
-        : this.#send(invalidation)
-      return Effect.catchAll(sent, () =>
+      return Effect.catchAll(this.#send(invalidation), () =>
         Effect.sync(() => {
           this.#shared.unsent.add(invalidation, () => {})
           ended(process)
