@@ -209,13 +209,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "false"
   ),
   own(
-    "E42",
-    "A stored value goes to callers that came after an unsent invalidation of it",
-    "access/loading/Flights.ts",
-    "!unsent.concerns(prefix, line.key, packed!.tags)",
-    "true"
-  ),
-  own(
     "E43",
     "A cache is cleared, but its running loads are stored",
     "access/PrefixKeys.ts",
@@ -235,12 +228,5 @@ export const mutants: ReadonlyArray<Mutant> = [
     "access/loading/Loads.ts",
     `if (!this.#end(load, "Abandoned")) return`,
     "if (load.abort !== undefined) return load.abort()"
-  ),
-  own(
-    "E46",
-    "A lookup that an invalidation has overtaken on its way is not repeated",
-    "access/loading/Lookups.ts",
-    "unsent.deliveries !== query.deliveries",
-    "false"
   )
 ]

@@ -7,7 +7,7 @@ import { failureOf } from "../../api/Tracing.js"
 import type { Observer } from "../../api/Tracing.js"
 import type { Key } from "../../kv/Key.js"
 import type { ReadMode } from "../../node/Node.js"
-import type { Cancel } from "../Access.js"
+import type { Cancel, Failure } from "../Access.js"
 import { attempt, copyOf } from "./Copies.js"
 import type { Copy } from "./Copies.js"
 import type { Event } from "./Flight.js"
@@ -24,6 +24,8 @@ import type { Call, Cluster, Definition, Mishap, Values } from "./Ports.js"
 export const BATCH_KEYS = 1_000
 
 export type Wanted = readonly [key: Key, id: unknown]
+
+const STOPPING: Failure = { _tag: "Refused", reason: "Stopping" }
 
 const BYPASSED: Event = { _tag: "Bypassed" }
 
@@ -107,10 +109,7 @@ class Part implements Caller {
     this.call.enter(() => this.#answer(valuesOf()))
   }
 
-  readonly #close = (): void =>
-    this.#end(() =>
-      Exit.fail(this.#parts.cluster.troubleOf({ _tag: "Refused", reason: "Stopping" }))
-    )
+  readonly #close = (): void => this.#end(() => Exit.fail(this.#parts.cluster.troubleOf(STOPPING)))
 
   #refresh(): void {
     for (const [key, id] of this.#unseen) this.#join(key, id, undefined)
@@ -212,8 +211,8 @@ export class Loader {
 
   /** The value, if direct reads find it and it is fresh. All else is left to `get`. */
   getNow(key: Key, reads: ReadMode | undefined): { readonly value: unknown } | undefined {
-    const { definition, lookups } = this.#parts
-    const envelope = lookups.findNow(key, reads)
+    const { cluster, definition, lookups } = this.#parts
+    const envelope = cluster.isClosed() ? undefined : lookups.findNow(key, reads)
     if (envelope === undefined) return undefined
     try {
       const value = definition.unpack(envelope)
@@ -225,7 +224,14 @@ export class Loader {
   }
 
   /** Answers with a value for each of `wanted`, in the context of the call. */
-  get(wanted: ReadonlyArray<Wanted>, call: Call, answer: (values: Values) => void): Cancel {
+  get(
+    wanted: ReadonlyArray<Wanted>,
+    call: Call,
+    answer: (values: Values) => void
+  ): Cancel | undefined {
+    const { isClosed, troubleOf } = this.#parts.cluster
+    // It keeps no invalidation any more, so it must take no hit either.
+    if (isClosed()) return void answer(Exit.fail(troubleOf(STOPPING)))
     const arrival = ++this.#parts.flights.arrivals
     const values: Array<unknown> = []
     let part: Part | undefined

@@ -15,7 +15,9 @@ export interface Trouble {
   readonly _tag: "Unavailable" | "Invalid"
 }
 
-export interface Cluster extends Pick<Process, "closers" | "outages" | "turns" | "unsent"> {
+export interface Cluster
+  extends Pick<Process, "closers" | "isClosed" | "outages" | "turns" | "unsent">
+{
   readonly leases: LeaseKeeper
   /** A direct read. Undefined if `read` is needed. Without `reads`, in the process's own mode. */
   readonly readNow: (query: Fetch, reads: ReadMode | undefined) => Fetched | undefined

@@ -99,9 +99,9 @@ export class Binding {
 
   /** Like `Loader.get`, but may answer at once. Throws what the application's `key` throws. */
   get(ids: Iterable<unknown>, call: Call, answer: (values: Values) => void): Cancel | void {
-    const { lifetime: { end }, loading } = this.#requests
+    const { end } = this.#requests.lifetime
     // A node that has stopped by itself is an outage like any other.
-    if (loading.isClosed() || (end !== undefined && Exit.isSuccess(end))) {
+    if (end !== undefined && Exit.isSuccess(end)) {
       return answer(Exit.fail(CacheError.unavailable({ reason: "Stopping" })))
     }
     const wanted = Arguments.list(

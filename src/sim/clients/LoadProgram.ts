@@ -209,11 +209,12 @@ export class LoadProgram {
     return Effect.async((resume) => {
       this.#probe()
       const check = oracle.asked(this.#asker(), isRefresh)
-      return Effect.sync(this.#loader.get(keys.map((key) => [key, key]), call, (exit) => {
+      const cancel = this.#loader.get(keys.map((key) => [key, key]), call, (exit) => {
         const values = Exit.isSuccess(exit) ? exit.value : []
         for (const [at, value] of values.entries()) check(keys[at]!, value as Loaded)
         resume(Effect.void)
-      }))
+      })
+      return cancel && Effect.sync(cancel)
     })
   }
 
