@@ -12,6 +12,7 @@ import type { AppendRejected } from "../../raft/Message.js"
 import type * as Raft from "../../raft/Raft.js"
 import type { State } from "../../raft/State.js"
 import type { Admission, KnownPeers, Storage } from "../../service/Storage.js"
+import { LIMIT as LINEAGE_LIMIT } from "../../wire/Lineage.js"
 import type { Lineage } from "../../wire/Lineage.js"
 import type { World } from "../engine/World.js"
 import { nodeId } from "../faults/Scenario.js"
@@ -137,9 +138,11 @@ export class RestoreOracle {
     }
     if (admission.reason === "WrongIncarnation") return
     if (isOnCopy) return this.#world.marks.hit("old copy refused")
+    // Simulated restarts take no time, so a handshake can outlast a whole lineage of processes.
+    const isForgotten = process > 0 && processes.length - process >= LINEAGE_LIMIT
     const isWrong = admission.reason === "Replaced"
       ? process === processes.length
-      : restoredAfter === Infinity
+      : restoredAfter === Infinity && !isForgotten
     if (isWrong) this.#accused(self, peer)
   }
 
