@@ -60,15 +60,16 @@ const { exports: exported } = JSON.parse(readFileSync(join(root, "package.json")
 
 const moduleOf = (types) => types.slice("./dist/types/".length, -".d.ts".length)
 
-/** The modules that package.json exports for applications with Effect 3, by their bundles. */
-const library = Object.fromEntries(
-  Object.entries(exported)
-    .filter(([name]) => !/^\.\/(promise|effect4|package\.json)/.test(name))
-    .map(([, { default: script, types }]) => [
-      script.slice("./dist/".length, -".js".length),
-      moduleOf(types)
-    ])
-)
+/** The modules that package.json exports and that pass `isWanted`, by their bundles. */
+const entryPointsOf = (isWanted) =>
+  Object.fromEntries(
+    Object.values(exported)
+      .filter(({ types }) => types !== undefined && isWanted(moduleOf(types)))
+      .map(({ default: script, types }) => [
+        script.slice("./dist/".length).replace(/\.c?js$/, ""),
+        `${moduleOf(types)}.js`
+      ])
+  )
 
 const common = {
   absWorkingDir: aside,
@@ -209,13 +210,22 @@ const bundle = async () => {
     ...modules,
     ...compact,
     splitting: true,
-    entryPoints: Object.fromEntries(
-      Object.entries(library).map(([name, module]) => [name, `${module}.js`])
+    entryPoints: entryPointsOf((module) =>
+      !/^(promise|simulate|effect4|frameworks)\//.test(module)
     ),
     external: ["@effect/*"],
     plugins: [needsEffect3]
   })
   await bundleForPromises()
+  // These get their cache from the application, and so contain neither Effect nor a node.
+  await build({
+    ...common,
+    entryPoints: entryPointsOf((module) => module.startsWith("frameworks/")),
+    outExtension: { ".js": ".cjs" },
+    format: "cjs",
+    external: ["express-session", "next"],
+    plugins: [builtinModules]
+  })
   rmSync(EMPTY)
 }
 
@@ -260,7 +270,7 @@ const declarations = () => {
   const entries = Object.values(exported).flatMap(({ types }) => types ? [moduleOf(types)] : [])
   keepOnly(types, entries.filter((entry) => existsSync(join(types, `${entry}.d.ts`))))
   // The bundles for promises are CommonJS, and so must be all declarations that theirs import.
-  for (const folder of ["promise", "simulate", "api"]) {
+  for (const folder of ["promise", "simulate", "frameworks", "api"]) {
     writeFileSync(join(types, folder, "package.json"), `{ "type": "commonjs" }\n`)
   }
 }

@@ -17,6 +17,8 @@ export interface Page {
   readonly errors: ReadonlyArray<string>
   /** Evaluates JavaScript in the page, after the next frame has been drawn. */
   readonly evaluate: <A>(expression: string) => Promise<A>
+  /** Loads another page. */
+  readonly go: (url: string) => Promise<unknown>
   readonly press: (key: string) => Promise<void>
   /** Returns a picture of the window, as PNG. */
   readonly screenshot: () => Promise<Buffer>
@@ -80,9 +82,12 @@ const load = async (url: string, commands: Writable, messages: Readable): Promis
     .on("Runtime.exceptionThrown", (it) => errors.push(it.exceptionDetails.exception.description))
     .on("Log.entryAdded", ({ entry }) => entry.level === "error" && errors.push(entry.text))
   for (const domain of ["Page", "Runtime", "Log"]) await send(`${domain}.enable`)
-  await Promise.all([once(messages, "Page.loadEventFired"), send("Page.navigate", { url })])
+  const go = (to: string) =>
+    Promise.all([once(messages, "Page.loadEventFired"), send("Page.navigate", { url: to })])
+  await go(url)
   return {
     errors,
+    go,
     evaluate: async (code) => {
       const drawn = "new Promise((done) => requestAnimationFrame(() => setTimeout(done)))"
       const expression = `${drawn}.then(() => (${code}))`

@@ -79,6 +79,7 @@ const below: Readonly<Record<string, ReadonlyArray<string>>> = {
   redis: [...CACHE_NODE, "live"],
   cache: [...CACHE_NODE, "live"],
   promise: [...CACHE_NODE, "live", "redis", "cache", "machine"],
+  frameworks: ["api", "promise"],
   effect4: ["api", "promise", "simulate"],
   sim: [...CACHE_NODE, "redis"],
   adapters: ["live", "cache"],
@@ -107,6 +108,7 @@ const packages: Readonly<Record<string, RegExp>> = {
   // The build bundles devalue.
   cache: /^(devalue|effect|node:.*)$/,
   promise: /^effect$/,
+  frameworks: /^node:.*$/,
   effect4: /^effect-4(\/persistence\/\w+)?$/,
   adapters: /^(effect|node:crypto|@effect\/(cluster|experimental|platform)(\/\w+)?)$/,
   machine: /^effect$/,
@@ -175,7 +177,7 @@ const OUTER_SERVER =
   /^redis\/(tls\/|\w+\/(Server|OpenFiles|PasswordHash|Users|UsersFile|MemoryCommands)\.ts)/
 
 const isWorldly = ({ floor, path }: Source): boolean =>
-  ["live", "promise", "effect4", "testing", "simulate", "cli"].includes(floor) ||
+  ["live", "promise", "frameworks", "effect4", "testing", "simulate", "cli"].includes(floor) ||
   path === "main.ts" ||
   OUTER_SERVER.test(path)
 

@@ -1,6 +1,7 @@
 /** Makes the methods of a cache with promises from the layer of a node or a client. */
 import { Context, Duration, Effect, Option, Runtime } from "effect"
 import type { Layer } from "effect"
+import * as Shelf from "../api/Shelf.js"
 import * as Forms from "../cache/CallOptions.js"
 import * as GetOrSet from "../cache/GetOrSet.js"
 import * as KeyRequests from "../cache/KeyRequests.js"
@@ -16,9 +17,10 @@ import * as Loaders from "./Loaders.js"
 import type { Status } from "./Members.js"
 import * as Opening from "./Opening.js"
 import type { GetOrSetOptions, OpenCache } from "./PromiseCache.js"
+import * as Shelves from "./Shelves.js"
 import * as Transactions from "./Transactions.js"
 
-type Requests = Omit<OpenCache, keyof Opening.Lifetime>
+type Requests = Omit<OpenCache, keyof Opening.Lifetime> & Shelf.Provider
 
 /** The runtime of each cache, by its method `status`, which a copy of the cache also has. */
 const runtimes = new WeakMap<object, Runtime.Runtime<Effects.RaftCache>>()
@@ -63,6 +65,7 @@ const requestsOf = (runtime: Runtime.Runtime<Effects.RaftCache>): Requests => {
     ),
     cached: Loaders.make(parts),
     invalidateTags: Loaders.invalidateTags(parts),
+    [Shelf.shelf]: Shelves.make(parts),
     collection: Collections.make(calls, parts),
     command: (words, options) => run(Effects.command(words, options), options),
     keys: {

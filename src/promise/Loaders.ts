@@ -33,6 +33,12 @@ const exposed = (error: unknown): unknown =>
     ? Calls.toError(error)
     : error
 
+type OnError = Settings.Settings["onError"]
+
+/** Gives `onError` the errors of this entrance. Anything but a function is left to be refused. */
+export const exposing = (onError: OnError): OnError =>
+  typeof onError === "function" ? (error, context) => onError(exposed(error), context) : onError
+
 const settingsOf = <Id, A>(options: CachedOptions<Id, A>): Checked<Settings.Settings> =>
   Either.flatMap(
     Forms.check(options, Forms.cached),
@@ -40,9 +46,7 @@ const settingsOf = <Id, A>(options: CachedOptions<Id, A>): Checked<Settings.Sett
       Settings.check<Id, A>({
         ...options,
         schema: schema && StandardSchema.toEffect(schema),
-        onError: typeof onError === "function"
-          ? (error, context) => onError(exposed(error), context)
-          : onError
+        onError: exposing(onError)
       })
   )
 

@@ -186,6 +186,7 @@ export class Flights {
           this.#definition.maxWaitMillis,
           () => this.#post(flight, { _tag: "WaitedOut" })
         )
+        flight.owner.call.waits?.()
         return this.#request(flight)
       case "Load":
         return this.loads.start(flight)
@@ -274,7 +275,7 @@ export class Flights {
       return this.#post(flight, { _tag: "Bypassed" })
     }
     const { call } = flight.owner
-    flight.copy = seen._tag === "Miss"
+    flight.copy = seen._tag === "Miss" || seen.revision === call.outdated
       ? undefined
       : Either.getOrUndefined(call.enter(() => copyOf(this.#definition, seen.envelope)))
     const value = seen._tag === "Miss" || !flight.copy

@@ -72,8 +72,9 @@ class Part implements Caller {
     this.#unseen = new Map(wanted)
     this.#count = this.#unseen.size
     parts.cluster.closers.add(this.#close)
-    if (call.isRefresh) this.#refresh()
-    else this.#lookUp()
+    if (call.isRefresh) this.#joinAll(undefined)
+    else if (call.outdated === undefined) this.#lookUp()
+    else this.#joinAll({ _tag: "Looked", value: "Missing", revision: call.outdated })
   }
 
   get isLookingUp(): boolean {
@@ -111,8 +112,9 @@ class Part implements Caller {
 
   readonly #close = (): void => this.#end(() => Exit.fail(this.#parts.cluster.troubleOf(STOPPING)))
 
-  #refresh(): void {
-    for (const [key, id] of this.#unseen) this.#join(key, id, undefined)
+  #joinAll(looked: Event | undefined): void {
+    if (looked !== undefined) this.#parts.definition.meter("misses", this.#count)
+    for (const [key, id] of this.#unseen) this.#join(key, id, looked)
     this.#unseen.clear()
   }
 
@@ -201,10 +203,11 @@ class Part implements Caller {
 }
 
 export class Loader {
+  readonly lookups: Lookups
   readonly #parts: Parts
 
   constructor(cluster: Cluster, definition: Definition) {
-    const lookups = new Lookups(cluster, definition)
+    const lookups = this.lookups = new Lookups(cluster, definition)
     const flights = new Flights(cluster, definition, lookups)
     this.#parts = { cluster, definition, lookups, flights }
   }

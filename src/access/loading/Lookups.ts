@@ -62,7 +62,7 @@ export class Lookups {
   findNow(key: Key, reads: ReadMode | undefined): Envelope.Envelope | undefined {
     const { readNow, timeOf } = this.#cluster
     const fetched = readNow({ _tag: "Fetch", keys: [key], purpose: "Use" }, reads)
-    const sighting = fetched && this.#open(key, fetched.found[0], timeOf(fetched))
+    const sighting = fetched && this.open(key, fetched.found[0], timeOf(fetched))
     if (sighting?._tag !== "Hit" || !sighting.isFresh) return undefined
     const { envelope } = sighting
     const { tags: keys = [] } = envelope
@@ -101,6 +101,23 @@ export class Lookups {
     return true
   }
 
+  /** Like `Cluster.read`, but fails as soon as the cluster is known to be down. */
+  readonly read: Cluster["read"] = (fetch, reads, then) => {
+    const { outages, read, troubleOf } = this.#cluster
+    let isAnswered = false
+    const answer: typeof then = (result) => {
+      if (isAnswered) return
+      isAnswered = true
+      unwatch?.()
+      then(result)
+    }
+    const giveUp = (): void => answer(Either.left(troubleOf(DOWN)))
+    const isWatched = !this.#definition.failsIfUnavailable
+    const unwatch = isWatched && !outages.isDown ? outages.watch(giveUp) : undefined
+    if (isWatched && unwatch === undefined) giveUp()
+    else read(fetch, reads, answer)
+  }
+
   readonly #flush = (): void => {
     for (const { keys, purpose, reads } of this.#pending.splice(0)) {
       this.#send([...keys.keys()], purpose, reads, (key, sighting) => {
@@ -122,21 +139,14 @@ export class Lookups {
 
   /** Calls `then` in a turn. If the read fails, so does the query. */
   #read(query: Query, fetch: Fetch, then: (fetched: Fetched) => void): void {
-    const { outages, read, troubleOf, turns } = this.#cluster
-    let isAnswered = false
-    const answer = (result: Either.Either<Fetched, Trouble>): void => {
-      if (isAnswered) return
-      isAnswered = true
-      unwatch?.()
-      turns.first(() =>
-        Either.isRight(result) ? then(result.right) : this.#fail(query, result.left)
-      )
-    }
-    const giveUp = (): void => answer(Either.left(troubleOf(DOWN)))
-    const isWatched = !this.#definition.failsIfUnavailable
-    const unwatch = isWatched && !outages.isDown ? outages.watch(giveUp) : undefined
-    if (isWatched && unwatch === undefined) giveUp()
-    else read(fetch, query.reads, answer)
+    this.read(
+      fetch,
+      query.reads,
+      (result) =>
+        this.#cluster.turns.first(() =>
+          Either.isRight(result) ? then(result.right) : this.#fail(query, result.left)
+        )
+    )
   }
 
   /** A node rejects a reply that is too long, or one key that is denied. The halves may do. */
@@ -156,7 +166,7 @@ export class Lookups {
     // The values may be from before an invalidation that is not unsent any more.
     if (unsent.deliveries !== query.deliveries) return this.#send(keys, purpose, reads, seen)
     const nowMillis = timeOf(fetched)
-    const sightings = keys.map((key, at) => this.#open(key, fetched.found[at], nowMillis))
+    const sightings = keys.map((key, at) => this.open(key, fetched.found[at], nowMillis))
     const tags = new Map(fetched.tags?.map(({ found, key }) => [key, found]))
     const lacking = new Set<Key>()
     for (const each of sightings) {
@@ -178,7 +188,7 @@ export class Lookups {
   }
 
   /** A hit is yet to be compared with its tags. */
-  #open(key: Key, found: Found | undefined, nowMillis: number): Sighting {
+  open(key: Key, found: Found | undefined, nowMillis: number): Sighting {
     if (found === undefined) return ABSENT
     const { prefix } = this.#definition
     const { expiresAtMillis, revision, value } = found

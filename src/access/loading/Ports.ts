@@ -75,6 +75,10 @@ export type Values = Exit.Exit<Array<unknown>, unknown>
 export interface Call {
   /** Whether it wants values that are loaded anew. */
   readonly isRefresh: boolean
+  /** If the caller has looked itself: the revision of a value that is of no use to it, or 0. */
+  readonly outdated?: number | undefined
+  /** Is called when a flight that it has begun waits for another process. */
+  readonly waits?: (() => void) | undefined
   readonly reads: ReadMode | undefined
   /** For each of its requests to the cluster. */
   readonly timeoutMillis: number | undefined

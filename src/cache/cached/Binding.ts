@@ -63,9 +63,10 @@ export const reportOf = (
 }
 
 export class Binding {
+  readonly loader: Loader
+  readonly meter: Meter
   readonly #requests: Requests.Requests
   readonly #settings: Settings
-  readonly #loader: Loader
 
   /** `meterOf` makes a further meter for a label, beside that of the process's own metrics. */
   constructor(
@@ -76,13 +77,13 @@ export class Binding {
   ) {
     const label = requests.loadFigures.labelOf(settings.label)
     const [own, further] = [requests.loadFigures.meterOf(label), meterOf?.(label)]
-    const meter: Meter = (measure, amount) => {
+    const meter: Meter = this.meter = (measure, amount) => {
       own(measure, amount)
       further?.(measure, amount)
     }
     this.#requests = requests
     this.#settings = settings
-    this.#loader = new Loader(clusterOf(requests, clock), { ...settings, meter })
+    this.loader = new Loader(clusterOf(requests, clock), { ...settings, meter })
   }
 
   /** The value, if direct reads find it and it is fresh. */
@@ -90,7 +91,7 @@ export class Binding {
     const { local, near } = this.#requests
     const key = (local ?? near) && this.#settings.keyOf(id)
     if (key === undefined || Either.isLeft(key)) return undefined
-    const hit = this.#loader.getNow(key.right, reads)
+    const hit = this.loader.getNow(key.right, reads)
     if (hit === undefined) return undefined
     local?.store.lookups.countUnlogged(true)
     Traces.direct({ _tag: "Fetch", keys: [key.right], purpose: "Lookup" })
@@ -111,6 +112,6 @@ export class Binding {
       (id) => Either.map(this.#settings.keyOf(id), (key): Wanted => [key, id])
     )
     if (Either.isLeft(wanted)) return answer(Exit.fail(wanted.left))
-    return this.#loader.get(wanted.right, call, answer)
+    return this.loader.get(wanted.right, call, answer)
   }
 }

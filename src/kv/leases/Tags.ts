@@ -10,6 +10,7 @@ import type { Key } from "../Key.js"
 import { placeOf } from "../values/HashOrderedMap.js"
 import { DELETED_TAGS } from "../values/SnapshotKind.js"
 
+/** api/Shelf.ts repeats it, because kv/ imports nothing from there. */
 export const PREFIX = "raftcache:tag:"
 
 export const STAMP_BYTES = 22

@@ -1,0 +1,80 @@
+/**
+ * The parts of a loading cache, for an adapter that judges its values itself, and whose framework
+ * loads them (frameworks/next). Not for applications.
+ */
+import type { Meter } from "./Loading.js"
+
+/** The method of a cache with promises that makes a `Shelf`. */
+export const shelf: unique symbol = Symbol.for("raftcache/shelf")
+
+export interface Options {
+  readonly prefix: string
+  readonly maxWaitMillis: number
+  readonly onError?: ((error: unknown, context: { readonly key: string }) => unknown) | undefined
+}
+
+export interface Item {
+  readonly payload: Uint8Array
+  /** For how long it is fresh, and then stale. */
+  readonly freshMillis: number
+  readonly staleMillis: number
+}
+
+export interface Looked {
+  /** Nobody may modify the payload. */
+  readonly value: { readonly payload: Uint8Array; readonly isFresh: boolean } | undefined
+  /** That of the value's key; 0 if it does not exist. */
+  readonly revision: number
+  /** The other keys as Latin-1. `null` if this process has an unsent invalidation of one. */
+  readonly texts: ReadonlyArray<string | undefined | null>
+  /** The time of the cluster. */
+  readonly timeMillis: number
+}
+
+/** The right to load a value. The first call of either function ends it. */
+export interface Ticket {
+  /** After `release`, it stores the item only if the key has not changed. Never rejects. */
+  readonly fill: (item: Item) => Promise<void>
+  readonly release: () => void
+}
+
+/** With neither, another load has failed, or is still running. */
+export interface Turn {
+  readonly ticket?: Ticket
+  /** The result of another load, which may not have been stored. */
+  readonly payload?: Uint8Array
+}
+
+export interface Shelf {
+  /**
+   * Reads the value `name` and other keys by one request. Resolves with undefined if the cluster
+   * does not serve that, at once during an outage.
+   */
+  readonly look: (
+    name: string | undefined,
+    keys: ReadonlyArray<string>
+  ) => Promise<Looked | undefined>
+  /**
+   * Asks to replace the value that has this revision. One caller in the cluster gets a ticket. The
+   * others wait for its result, unless `mayWait` is false.
+   */
+  readonly claim: (name: string, revision: number, mayWait: boolean) => Promise<Turn>
+  /** Stores an item without a claim. Never rejects. */
+  readonly put: (name: string, item: Item) => Promise<void>
+  /** Deletes keys in the background, as a failed invalidation does, until the cluster has that. */
+  readonly repeat: (keys: ReadonlyArray<string>) => void
+  /** Tells `onError`, or warns, that a value is not used or not stored. */
+  readonly report: (
+    mishap: "Unavailable" | "Undecodable" | "NotStored",
+    name: string,
+    error: unknown
+  ) => void
+  readonly meter: Meter
+}
+
+export interface Provider {
+  readonly [shelf]?: (options: Options) => Shelf
+}
+
+/** The key of a tag of `cached` begins so. */
+export const TAG_PREFIX = "raftcache:tag:"

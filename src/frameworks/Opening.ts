@@ -1,0 +1,44 @@
+/** What the adapters share: how they are given their cache, and their options. */
+import type { OpenCache } from "../promise/PromiseCache.js"
+
+/** A cache of `connect`, `open` or `openMemory`. With a promise, a module need not wait for it. */
+export type Given = OpenCache | PromiseLike<OpenCache>
+
+const NO_CACHE = "this is no cache of raftcache. Pass one of connect, open or openMemory"
+
+/** If it rejects, each use does, and nothing is unhandled. */
+export const cacheOf = (given: Given): Promise<OpenCache> => {
+  const isCache = (found: unknown): boolean =>
+    typeof Reflect.get(Object(found), "cached") === "function"
+  if (!isCache(given) && typeof Reflect.get(Object(given), "then") !== "function") {
+    throw new TypeError(NO_CACHE)
+  }
+  const opened = Promise.resolve(given).then((cache) => {
+    if (isCache(cache)) return cache
+    throw new TypeError(NO_CACHE)
+  })
+  opened.catch(() => {})
+  return opened
+}
+
+/** Throws for an option that is unknown, or does not have its type. */
+export const checkOptions = (
+  given: object,
+  types: Readonly<Record<string, "function" | "number" | "string">>
+): void => {
+  for (const [name, value] of Object.entries(given)) {
+    if (value === undefined) continue
+    if (!Object.hasOwn(types, name)) {
+      throw new TypeError(
+        `there is no option ${name}. Pass any of ${Object.keys(types).join(", ")}`
+      )
+    }
+    if (
+      typeof value !== types[name] || value === "" || (typeof value === "number" && !(value > 0))
+    ) {
+      const wanted =
+        { function: "a function", number: "milliseconds", string: "a text" }[types[name]!]
+      throw new TypeError(`the option ${name} is wrong. Pass ${wanted}, not empty or 0`)
+    }
+  }
+}

@@ -1,0 +1,85 @@
+/**
+ * Tells from which reading of the cluster's clock (Marks.ts) a computation of this process counts.
+ * Any reading from before its start is safe, and the latest one is best.
+ */
+import type { Moment } from "./Marks.js"
+
+/** So many readings and shared results are remembered. An older computation is not stored. */
+const REMEMBERED = 1_000
+
+/** The least step of `now`, which a double still shows. */
+const STEP_MILLIS = 0.001
+
+/**
+ * An older birth is passed on so often. Each computation that takes it is a guess, so without a
+ * limit, overlapping ones could keep it alive for ever, and none would ever be valid.
+ */
+const NESTING = 4
+
+/** `born` is undefined if it is unknown. `steps` counts the computations through which it has come. */
+export interface Birth {
+  readonly born: Moment | undefined
+  readonly steps: number
+}
+
+interface Reading {
+  readonly atMillis: number
+  readonly moment: Moment
+}
+
+interface Shared extends Birth {
+  readonly atMillis: number
+  readonly tags: ReadonlyArray<string>
+}
+
+export class Births {
+  readonly #readings: Array<Reading> = []
+  readonly #shared: Array<Shared> = []
+  #forgottenAtMillis = 0
+  #lastMillis = 0
+
+  /** The time as Next.js takes it for the start of a computation. It never repeats. */
+  now(): number {
+    const millis = performance.timeOrigin + performance.now()
+    return this.#lastMillis = Math.max(millis, this.#lastMillis + STEP_MILLIS)
+  }
+
+  read(moment: Moment): void {
+    if (this.#aheadOf(moment) <= 0) return
+    if (this.#readings.push({ atMillis: this.now(), moment }) > REMEMBERED) this.#readings.shift()
+  }
+
+  /**
+   * Notes a result that the computations under way may contain although it is older than they are.
+   * Each that has all its tags then counts from its birth.
+   */
+  share({ born, steps }: Birth, tags: ReadonlyArray<string>): void {
+    if (steps >= NESTING || (born !== undefined && this.#aheadOf(born) >= 0)) return
+    if (this.#shared.push({ atMillis: this.now(), born, steps, tags }) <= REMEMBERED) return
+    this.#forgottenAtMillis = this.#shared.shift()!.atMillis
+  }
+
+  /** For a computation that began at this time, and has these tags. */
+  of(beganMillis: number, tags: ReadonlyArray<string>): Birth {
+    const read = this.#readings.findLast(({ atMillis }) => atMillis < beganMillis)
+    let birth: Birth = {
+      born: beganMillis < this.#forgottenAtMillis ? undefined : read?.moment,
+      steps: 0
+    }
+    for (const { atMillis, born, steps, tags: own } of this.#shared) {
+      if (birth.born === undefined) break
+      if (atMillis < beganMillis || !own.every((tag) => tags.includes(tag))) continue
+      const older = born?.epoch === birth.born.epoch ? born : undefined
+      if (older === undefined || older.time < birth.born.time) {
+        birth = { born: older, steps: steps + 1 }
+      }
+    }
+    return birth
+  }
+
+  /** By how much a moment is later than the latest reading. NaN if they cannot be compared. */
+  #aheadOf({ epoch, time }: Moment): number {
+    const latest = this.#readings.at(-1)?.moment
+    return latest !== undefined && latest.epoch === epoch ? time - latest.time : NaN
+  }
+}

@@ -1,0 +1,96 @@
+/** `raftcache/next`: the shared cache of self-hosted instances of Next.js (docs/frameworks.md). */
+import { cacheOf, checkOptions } from "../Opening.js"
+import type { Given } from "../Opening.js"
+import * as Builds from "./Build.js"
+import { Connection } from "./Connection.js"
+import * as Incremental from "./Incremental.js"
+import * as Internals from "./Internals.js"
+import type { IncrementalClass, UseCacheHandler } from "./Internals.js"
+import * as UseCache from "./UseCache.js"
+
+export interface NextCacheOptions {
+  /** The beginning of all its keys. Each application needs its own. Default `next:`. */
+  readonly prefix?: string | undefined
+  /** For how many milliseconds a request waits for the render of another instance. Default 3,000. */
+  readonly maxWait?: number | undefined
+  /** Receives the errors that no request sees. Default: a warning a minute for each kind. */
+  readonly onError?: ((error: unknown, context: { readonly key: string }) => unknown) | undefined
+}
+
+/** The default export of the file that the options `cacheHandler` and `cacheHandlers` name. */
+export interface NextCache extends IncrementalClass, UseCacheHandler {
+  /**
+   * After it has resolved, no instance serves a stored page or value with one of these tags whose
+   * computation began earlier. It also ends the values of `cached` with these tags. If it rejects,
+   * the process repeats it in the background.
+   */
+  invalidate(tags: Iterable<string>): Promise<void>
+}
+
+const MAX_WAIT_MILLIS = 3_000
+
+/** The memory of `"use cache"` in `next build` and `next dev`, as Next.js has it by default. */
+const OWN_CACHE_BYTES = 50 * 1024 * 1024
+
+/** Next.js also bundles the application's file into its routes, and so runs it several times. */
+const MADE = Symbol.for("raftcache/next")
+
+const listOf = (tags: Iterable<string>): Array<string> => {
+  const all = typeof tags === "object" && Symbol.iterator in Object(tags) ? [...tags] : [undefined]
+  if (all.every((tag) => typeof tag === "string")) return all
+  throw new TypeError(`the tags are not a list of strings. Pass ["product:7"]`)
+}
+
+const joined = (Handler: IncrementalClass, useCache: UseCacheHandler): NextCache =>
+  Object.assign(class extends Handler {}, useCache, {
+    invalidate: async (tags: Iterable<string>) => await useCache.updateTags(listOf(tags))
+  })
+
+/** `next build` and `next dev` keep Next.js's own caches, and need no cluster. */
+const ownCacheOf = (
+  { createDefaultCacheHandler, FileSystemCache }: Internals.Internals
+): NextCache | undefined => {
+  const { env } = process
+  const isBuild = env["NEXT_PHASE"] === "phase-production-build"
+  if (!isBuild && !env["__NEXT_DEV_SERVER"]) return undefined
+  const Handler = isBuild ? Builds.handlerOf(FileSystemCache) : FileSystemCache
+  return joined(Handler, createDefaultCacheHandler(OWN_CACHE_BYTES))
+}
+
+const make = (
+  open: () => Given,
+  prefix: string,
+  { maxWait, onError }: NextCacheOptions
+): NextCache => {
+  const internals = Internals.load()
+  const own = internals && ownCacheOf(internals)
+  if (own !== undefined) return own
+  const options = { prefix, maxWaitMillis: maxWait ?? MAX_WAIT_MILLIS, onError }
+  const connection = new Connection(cacheOf(open()), options)
+  return joined(
+    Incremental.classOf(connection, internals),
+    UseCache.make(connection, internals?.isCaching ?? (() => false))
+  )
+}
+
+/**
+ * Makes both cache handlers of Next.js. Pass a function that opens the cache: it is called once in
+ * a process, and not by `next build` or `next dev`.
+ *
+ * ```ts
+ * const pages = nextCache(() => connect({ at: "127.0.0.1:6379", wait: false }))
+ * await pages.invalidate(["product:7"])
+ * ```
+ */
+export const nextCache = (
+  cache: Given | (() => Given),
+  options: NextCacheOptions = {}
+): NextCache => {
+  checkOptions(options, { prefix: "string", maxWait: "number", onError: "function" })
+  const { prefix = "next:" } = options
+  if (typeof cache !== "function") return make(() => cache, prefix, options)
+  const made: Map<string, NextCache> = Reflect.get(globalThis, MADE) ?? new Map()
+  Reflect.set(globalThis, MADE, made)
+  if (!made.has(prefix)) made.set(prefix, make(cache, prefix, options))
+  return made.get(prefix)!
+}

@@ -1,0 +1,166 @@
+/** Offers the parts of a loading cache to adapters (api/Shelf.ts). */
+import { Cause, Either, Exit } from "effect"
+import type { Fetch, Fetched } from "../access/Access.js"
+import * as Envelope from "../access/loading/Envelope.js"
+import type { Call, Report, Trouble } from "../access/loading/Ports.js"
+import type * as Api from "../api/Shelf.js"
+import * as Latin1 from "../base/bytes/Latin1.js"
+import * as Arguments from "../cache/Arguments.js"
+import { Binding, reportOf } from "../cache/cached/Binding.js"
+import * as Settings from "../cache/cached/Settings.js"
+import * as Requests from "../cache/Requests.js"
+import * as Command from "../kv/Command.js"
+import type { Key } from "../kv/Key.js"
+import * as AsyncContext from "../live/AsyncContext.js"
+import { orThrow } from "./Calls.js"
+import type { Parts } from "./FastPaths.js"
+import { exposing } from "./Loaders.js"
+
+const FORMAT = "shelf"
+
+const TOO_LONG = `it has more than ${Command.VALUE_LIMIT_BYTES} bytes`
+
+const packedOf = (item: Api.Item): Envelope.Packed => ({ ...item, format: FORMAT, tags: undefined })
+
+const keyOf = (name: string): Key => orThrow(Arguments.key(name))
+
+class Shelf implements Api.Shelf {
+  readonly meter: Api.Shelf["meter"]
+  readonly #requests: Requests.Requests
+  readonly #settings: Settings.Settings
+  readonly #binding: Binding
+  readonly #report: Report
+  /** How many calls of `claim` have not ended, by name. */
+  readonly #claims = new Map<string, number>()
+
+  constructor({ clock, requests, run }: Parts, { maxWaitMillis, onError, prefix }: Api.Options) {
+    const given = { prefix, maxWait: maxWaitMillis, onError: exposing(onError) }
+    this.#requests = requests
+    this.#settings = {
+      ...orThrow(Settings.check({ ...given, ttl: 0, load: () => {} })),
+      pack: (item) => packedOf(item as Api.Item),
+      unpack: ({ payload }) => payload
+    }
+    this.#binding = new Binding(requests, clock, this.#settings)
+    this.#report = reportOf(requests, this.#settings, run)
+    this.meter = this.#binding.meter
+  }
+
+  readonly look: Api.Shelf["look"] = async (name, others) => {
+    const { loading: { unsent }, readNow } = this.#requests
+    const { lookups } = this.#binding.loader
+    const own = name === undefined ? [] : [this.#keyOf(name)]
+    const fetch: Fetch = { _tag: "Fetch", keys: own.concat(others.map(keyOf)), purpose: "Use" }
+    const { deliveries } = unsent
+    const fetched = readNow(fetch, undefined) ?? Either.getOrElse(
+      await new Promise<Either.Either<Fetched, Trouble>>((resolve) =>
+        lookups.read(fetch, undefined, resolve)
+      ),
+      (trouble) => void this.#report("Unavailable", fetch.keys[0]!, Cause.fail(trouble))
+    )
+    if (fetched === undefined) return undefined
+    if (unsent.deliveries !== deliveries) return this.look(name, others)
+    const { found, timeMillis } = fetched
+    const seen = own[0] && lookups.open(own[0], found[0], timeMillis)
+    return {
+      value: seen && seen._tag === "Hit" && seen.envelope.format === FORMAT
+        ? { payload: seen.envelope.payload, isFresh: seen.isFresh }
+        : undefined,
+      revision: own[0] && found[0]?.revision || 0,
+      texts: fetch.keys.slice(own.length).map((key, at) => {
+        const value = found[own.length + at]?.value
+        if (unsent.concerns(this.#settings.prefix, key)) return null
+        return typeof value === "object" ? Latin1.decode(value, 0, value.length) : undefined
+      }),
+      timeMillis
+    }
+  }
+
+  readonly claim: Api.Shelf["claim"] = (name, revision, mayWait) =>
+    new Promise((resolve) => {
+      if (!mayWait && this.#claims.has(name)) return resolve({})
+      this.#claims.set(name, 1 + (this.#claims.get(name) ?? 0))
+      let isAnswered = false
+      const answer = (turn: Api.Turn): void => {
+        isAnswered = true
+        resolve(turn)
+      }
+      let end: () => void
+      const ended = new Promise<void>((done) => end = done)
+      const call: Call = {
+        isRefresh: false,
+        outdated: revision,
+        waits: mayWait ? undefined : () => answer({}),
+        reads: undefined,
+        timeoutMillis: undefined,
+        parent: undefined,
+        enter: AsyncContext.detached,
+        // Nobody would use the ticket of a caller that has gone on.
+        load: (_ids, _load, loaded) =>
+          isAnswered
+            ? loaded(Exit.fail("unused"))
+            : answer({ ticket: this.#ticketOf(name, revision, loaded, ended) }),
+        report: (mishap, ...rest) => mishap === "NotLoaded" || this.#report(mishap, ...rest),
+        observer: undefined
+      }
+      this.#binding.get([name], call, (exit) => {
+        const left = this.#claims.get(name)! - 1
+        if (left === 0) this.#claims.delete(name)
+        else this.#claims.set(name, left)
+        answer(Exit.isSuccess(exit) ? { payload: exit.value[0] as Uint8Array } : {})
+        end()
+      })
+    })
+
+  readonly put = (name: string, item: Api.Item, revision?: number): Promise<void> =>
+    new Promise((resolve) => {
+      const { loading: { outages }, writeThen } = this.#requests
+      const key = this.#keyOf(name)
+      const fill = Envelope.fill(this.#settings.prefix, key, 0, packedOf(item))
+      if (fill === undefined) this.#report("NotStored", key, Cause.fail(new Error(TOO_LONG)))
+      if (fill === undefined || item.freshMillis === 0 || outages.isDown) return resolve()
+      const words = Command.words("set", key, fill.value, "px", String(fill.ttlMillis))
+      const unwatch = outages.watch(() => resolve())
+      const command = revision === undefined
+        ? Command.encodeCall(words)
+        : Requests.ifRevision(key, revision, words)
+      writeThen(command, (result) => {
+        unwatch()
+        resolve(
+          Either.isRight(result) ?
+            undefined :
+            Promise.resolve().then(() => this.#report("NotStored", key, Cause.fail(result.left)))
+        )
+      })
+    })
+
+  readonly repeat: Api.Shelf["repeat"] = (names) =>
+    this.#requests.loading.unsent.add({ _tag: "Keys", keys: names.map(keyOf) }, this.#report)
+
+  readonly report: Api.Shelf["report"] = (mishap, name, error) =>
+    this.#report(mishap, this.#keyOf(name), Cause.fail(error))
+
+  #keyOf(name: string): Key {
+    return orThrow(this.#settings.keyOf(name))
+  }
+
+  #ticketOf(
+    name: string,
+    revision: number,
+    loaded: Parameters<Call["load"]>[2],
+    ended: Promise<void>
+  ): Api.Ticket {
+    let isOpen = true
+    const close = (values: Parameters<typeof loaded>[0]): Promise<void> => {
+      if (isOpen) loaded(values)
+      isOpen = false
+      return ended
+    }
+    return {
+      fill: (item) => isOpen ? close(Exit.succeed([item])) : this.put(name, item, revision),
+      release: () => void close(Exit.fail("released"))
+    }
+  }
+}
+
+export const make = (parts: Parts) => (options: Api.Options): Api.Shelf => new Shelf(parts, options)

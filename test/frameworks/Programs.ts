@@ -1,0 +1,132 @@
+/**
+ * Tests of the marks and of the session store under `simulate`. Each takes what it tests, so that a
+ * copy with a planted bug can be passed.
+ */
+import { assert } from "vitest"
+import { placeOf } from "../../src/frameworks/next/Marks.js"
+import type { Store } from "../../src/frameworks/next/Store.js"
+import type { SessionStore } from "../../src/frameworks/Session.js"
+import { connect } from "../../src/promise/index.js"
+import type { Cluster } from "../../src/simulate/index.js"
+
+const PROCESSES = ["web1", "web2", "web3"]
+const TAGS = ["a", "b", "c"]
+const RUN_MILLIS = 5_000
+
+const below = (limit: number): number => Math.floor(Math.random() * limit)
+const pause = (most: number) => new Promise((done) => setTimeout(done, below(most)))
+
+/** Runs `step` again and again in each process, also after its restarts. */
+const repeating = async <A>(
+  cluster: Cluster,
+  open: () => Promise<A>,
+  step: (opened: A) => Promise<unknown>
+): Promise<void> => {
+  let isOver = false
+  for (const name of PROCESSES) {
+    cluster.launch(name, async () => {
+      const opened = await open()
+      await Promise.all([1, 2].map(async () => {
+        for (await pause(100); !isOver; await pause(300)) await step(opened)
+      }))
+    })
+  }
+  await cluster.sleep(RUN_MILLIS)
+  await cluster.heal()
+  await cluster.sleep(1_000)
+  isOver = true
+}
+
+/**
+ * No lookup finds a value whose computation began before an invalidation that had returned, or that
+ * had failed in its own process. Shards and the clock are evicted meanwhile. Returns the hits.
+ */
+export const marks = async (Made: typeof Store, cluster: Cluster): Promise<number> => {
+  let [version, hits] = [0, 0]
+  const returned = new Map<string, number>()
+  const raise = (map: Map<string, number>, tag: string, to: number) =>
+    map.set(tag, Math.max(to, map.get(tag) ?? 0))
+  const open = async () => {
+    const cache = await connect({ at: cluster.url, wait: false, requestTimeout: 2_000 })
+    const store = new Made(cache, { prefix: "next:", maxWaitMillis: 300, onError: () => {} })
+    return { cache, store, failed: new Map<string, number>() }
+  }
+  await repeating(cluster, open, async ({ cache, failed, store }) => {
+    const [tag, readers] = [TAGS[below(3)]!, TAGS[below(3)]!]
+    const invalidate = async () => {
+      const own = ++version
+      await store.tags.invalidate([tag], 0).then(
+        () => raise(returned, tag, own),
+        () => raise(failed, tag, own)
+      )
+    }
+    const kind = below(40)
+    if (kind < 5) return invalidate()
+    if (kind < 7) return store.tags.invalidate([tag], below(2_000)).catch(() => {})
+    if (kind < 8) {
+      return cache.delete(below(4) ? store.tags.keyOf(placeOf(tag).shard) : "next:clock").catch(
+        () => {}
+      )
+    }
+    const least = Math.max(
+      ...[returned, failed].flatMap((map) => [tag, readers].map((each) => map.get(each) ?? 0))
+    )
+    const { entry, ticket } = await store.lookUp(tag, { tags: [readers] })
+    if (entry !== undefined) {
+      hits++
+      assert.isAtLeast(entry.about["version"] as number, least, `the value ${tag} is outdated`)
+      if (ticket === undefined) return
+    }
+    const computed = {
+      beganMillis: store.births.now(),
+      about: { version },
+      tags: [tag],
+      fields: null
+    }
+    await (below(4) === 0 ? invalidate() : pause(400))
+    if (below(10) > 0) {
+      await store.save(tag, { ...computed, freshMillis: 3_000, usableMillis: 9_000 }, ticket)
+    }
+  })
+  return hits
+}
+
+/**
+ * Each acknowledged change of a field stays, and a session that was destroyed stays away. Returns
+ * the number of changes.
+ */
+export const sessions = async (Made: typeof SessionStore, cluster: Cluster): Promise<number> => {
+  const open = async () => new Made(await connect({ at: cluster.url, wait: false, near: {} }))
+  const known: Array<{ id: string; fields: Array<string>; state: "Open" | "Ending" | "Ended" }> = []
+  let [names, changes] = [0, 0]
+  await repeating(cluster, open, async (store) => {
+    const name = `${++names}`
+    const own = known[known.length - 1 - below(2)]
+    if (own === undefined || (known.at(-1)!.state !== "Open" && below(2) === 0)) {
+      return store.set(name, {}).then(
+        () => known.push({ id: name, fields: [], state: "Open" }),
+        () => {}
+      )
+    }
+    if (own.state === "Open" && below(10) === 0) {
+      own.state = "Ending"
+      return store.destroy(own.id).then(() => own.state = "Ended", () => {})
+    }
+    const [fields, hasEnded] = [[...own.fields], own.state === "Ended"]
+    // As in Fastify, the request gets a copy of what was loaded.
+    const session = await new Promise<object | null | undefined>((resolve) =>
+      store.get(own.id, (error, data) => resolve(error ? undefined : data && { ...data }))
+    )
+    if (hasEnded) assert.notExists(session, "a session is back after its logout")
+    if (session !== undefined && own.state === "Open") {
+      assert.includeMembers(Object.keys(session!), fields, "a change is lost")
+    }
+    if (!session) return
+    await pause(300)
+    await store.set(own.id, { ...session, [name]: true }).then(
+      () => (own.fields.push(name), changes++),
+      () => {}
+    )
+  })
+  return changes
+}

@@ -1,0 +1,3 @@
+import { passSeeds } from "./Simulated.js"
+
+passSeeds(3)

@@ -1,0 +1,3 @@
+export default function Layout({ children }) {
+  return <html><body><i>{`build=${process.env.BUILD};`}</i>{children}</body></html>
+}

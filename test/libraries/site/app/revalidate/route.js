@@ -1,0 +1,10 @@
+import { revalidatePath, revalidateTag } from "next/cache"
+import cache from "../../cache.mjs"
+
+export async function POST(request) {
+  const { how, what } = await request.json()
+  if (how === "path") revalidatePath(what)
+  else if (how === "awaited") await cache.invalidate([what])
+  else revalidateTag(what, how === "max" ? "max" : { expire: 0 })
+  return new Response("done")
+}
