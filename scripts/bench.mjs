@@ -29,6 +29,7 @@ const FILES = new Map([
   ["maintenance", "maintenance.mjs"],
   ["memory", "memory.mjs"],
   ["metrics", "metrics.mjs"],
+  ["next", "../libraries/next.mjs"],
   ["reads", "reads.mjs"],
   ["restart", "restart.mjs"],
   ["scripts", "scripts.mjs"],

@@ -34,7 +34,7 @@ export interface Looked {
 /** The right to load a value. The first call of either function ends it. */
 export interface Ticket {
   /** After `release`, it stores the item only if the key has not changed. Never rejects. */
-  readonly fill: (item: Item) => Promise<void>
+  readonly store: (item: Item) => Promise<void>
   readonly release: () => void
 }
 

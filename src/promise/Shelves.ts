@@ -126,11 +126,8 @@ class Shelf implements Api.Shelf {
         : Requests.ifRevision(key, revision, words)
       writeThen(command, (result) => {
         unwatch()
-        resolve(
-          Either.isRight(result) ?
-            undefined :
-            Promise.resolve().then(() => this.#report("NotStored", key, Cause.fail(result.left)))
-        )
+        if (Either.isLeft(result)) this.#report("NotStored", key, Cause.fail(result.left))
+        resolve()
       })
     })
 
@@ -157,7 +154,7 @@ class Shelf implements Api.Shelf {
       return ended
     }
     return {
-      fill: (item) => isOpen ? close(Exit.succeed([item])) : this.put(name, item, revision),
+      store: (item) => isOpen ? close(Exit.succeed([item])) : this.put(name, item, revision),
       release: () => void close(Exit.fail("released"))
     }
   }

@@ -11,6 +11,8 @@ const FOLDERS = [
   "cache/commands",
   "effect4",
   "effect4/testing",
+  "frameworks",
+  "frameworks/next",
   "live",
   "machine",
   "node",

@@ -86,7 +86,10 @@ const APPLICATIONS = {
   promise: {
     modules: {
       "raftcache/promise": exportsOf("promise/index"),
-      "raftcache/promise/testing": ["checkMachine", "failing", "ProcessEnded", "simulate"]
+      "raftcache/promise/testing": ["checkMachine", "failing", "ProcessEnded", "simulate"],
+      "raftcache/next": ["nextCache"],
+      "raftcache/keyv": ["KeyvStore"],
+      "raftcache/session": ["SessionStore"]
     },
     packages: ["@types/node"]
   }
@@ -126,7 +129,7 @@ const importsOf = (code: string, modules: Modules): ReadonlyArray<string> =>
 
 const applicationOf = ({ at }: Example): ApplicationName => {
   const [folder] = at.split("/")
-  if (folder === "simulate") return "promise"
+  if (folder === "simulate" || folder === "frameworks") return "promise"
   return folder === "promise" || folder === "effect4" ? folder : "effect"
 }
 

@@ -3,7 +3,7 @@ import keyvSuite, { keyvIteratorTests } from "@keyv/test-suite"
 import { CACHE_MANAGER, CacheModule } from "@nestjs/cache-manager"
 import { Controller, Get, Inject, Module, Param } from "@nestjs/common"
 import { NestFactory } from "@nestjs/core"
-import Keyv from "keyv"
+import { Keyv } from "keyv"
 import { Keyv as Keyv6 } from "keyv-6"
 import { KeyvStore } from "raftcache/keyv"
 import { connect, openMemory } from "raftcache/promise"
@@ -77,6 +77,7 @@ it("a service of NestJS keeps its cache when the leader is killed", async () => 
     Object.getOwnPropertyDescriptor(Products.prototype, "find")
   )
   Param("id")(Products.prototype, "find", 0)
+  // oxlint-disable-next-line no-extraneous-class -- a module of NestJS is nothing but its decorator
   class Shop {}
   const caching = CacheModule.register({
     stores: [new Keyv({ store: new KeyvStore(cache) })],

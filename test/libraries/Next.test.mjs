@@ -66,7 +66,6 @@ beforeAll(async () => {
   cache = await connect({ at: env.CACHE_AT, requestTimeout: "1m", log: () => {} })
   // The marks are older than the builds, as in each deployment but the first.
   await nextCache(cache).get("none", [])
-  if (process.env.SKIP_BUILD) return
   for (const BUILD of ["1", "2"]) await build(BUILD, source)
 }, BUILD_MILLIS)
 

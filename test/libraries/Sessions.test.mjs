@@ -32,7 +32,7 @@ const frameworks = {
     const options = { store, secret: SECRET, resave: false, saveUninitialized: false }
     const app = express()
       .use(expressSession({ ...options, cookie: { maxAge: HOUR_MILLIS } }))
-      .get("/:action", async (request, response) => void response.send(await handle(request)))
+      .get("/:action", (request, response) => handle(request).then((text) => response.send(text)))
     const server = closing(app.listen(0, "127.0.0.1"))
     await once(server, "listening")
     return `http://127.0.0.1:${server.address().port}`
@@ -42,7 +42,7 @@ const frameworks = {
     return closing(Fastify({ forceCloseConnections: true }))
       .register(fastifyCookie)
       .register(fastifySession, { store, secret: SECRET, saveUninitialized: false, cookie })
-      .get("/:action", handle)
+      .get("/:action", (request) => handle(request))
       .listen({ host: "127.0.0.1", port: 0 })
   }
 }

@@ -112,7 +112,7 @@ export class Store {
       const payload = Entries.encode({ born, tags, about, fields })
       const item = { payload, freshMillis, staleMillis: Math.max(0, usableMillis - freshMillis) }
       this.#remember(name, tags)
-      await (ticket === undefined ? this.#shelf.put(name, item) : ticket.fill(item))
+      await (ticket === undefined ? this.#shelf.put(name, item) : ticket.store(item))
     } catch (error) {
       ticket?.release()
       this.#shelf.report("NotStored", name, error)
@@ -196,11 +196,11 @@ export class Store {
     if (this.#tagsByName.set(name, tags).size > REMEMBERED_VALUES) this.#tagsByName.clear()
   }
 
-  #limited({ fill, release }: Ticket): Ticket {
+  #limited({ release, store }: Ticket): Ticket {
     const timer = setTimeout(release, this.#maxWaitMillis)
     timer.unref()
     return {
-      fill: (item) => (clearTimeout(timer), fill(item)),
+      store: (item) => (clearTimeout(timer), store(item)),
       release: () => (clearTimeout(timer), release())
     }
   }

@@ -1,0 +1,121 @@
+import { afterAll, beforeEach, expect, it } from "vitest"
+import * as Marks from "../../src/frameworks/next/Marks.js"
+import { Store } from "../../src/frameworks/next/Store.js"
+import { openMemory } from "../../src/promise/index.js"
+
+const HOUR_MILLIS = 3_600_000
+
+const cache = await openMemory()
+afterAll(() => cache.close())
+
+let store, errors
+beforeEach(({ task }) => {
+  errors = []
+  const onError = (error) => errors.push(error)
+  store = new Store(cache, { prefix: `${task.id}:`, maxWaitMillis: HOUR_MILLIS, onError })
+})
+
+/** Begins to compute a value. Returns the function that stores it. */
+const begin = async (name, tags) => {
+  const { ticket } = await store.lookUp(name, { tags })
+  const life = { freshMillis: HOUR_MILLIS, usableMillis: HOUR_MILLIS }
+  const computed = { beganMillis: store.births.now(), tags, about: {}, fields: null, ...life }
+  return () => store.save(name, computed, ticket)
+}
+
+const compute = async (name, tags) => (await begin(name, tags))()
+
+const stateOf = async (name, wanted = {}) => {
+  const { entry, isStale } = await store.lookUp(name, { claims: "Never", ...wanted })
+  return entry === undefined ? "gone" : isStale ? "stale" : "fresh"
+}
+
+const neighboursOf = (tag, count) => {
+  const found = []
+  for (let at = 0; found.length < count; at++) {
+    if (Marks.placeOf(`t${at}`).shard === Marks.placeOf(tag).shard) found.push(`t${at}`)
+  }
+  return found
+}
+
+it("an invalidation ends the values with its tag, also one that is being computed", async () => {
+  await compute("stored", ["a"])
+  await compute("other", ["b"])
+  const finish = await begin("running", ["a"])
+  await store.tags.invalidate(["a"], 0)
+  await finish()
+  await compute("later", ["a"])
+  const states = await Promise.all(["stored", "running", "other", "later"].map((n) => stateOf(n)))
+  expect(states).toEqual(["gone", "gone", "fresh", "fresh"])
+})
+
+it("the tag of a reader ends a value for that reader alone", async () => {
+  await compute("shared", [])
+  await store.tags.invalidate(["/second"], 0)
+  expect(await stateOf("shared", { tags: ["/second"] })).toBe("gone")
+  expect(await stateOf("shared", { tags: ["/first"] })).toBe("fresh")
+})
+
+it("a grace leaves a value stale, but not for what is cached, and brings none back", async () => {
+  await compute("ended", ["a"])
+  await store.tags.invalidate(["a"], 0)
+  await compute("kept", ["a"])
+  await store.tags.invalidate(["a"], HOUR_MILLIS)
+  expect([await stateOf("kept"), await stateOf("ended")]).toEqual(["stale", "gone"])
+  expect(await stateOf("kept", { needsFresh: true })).toBe("gone")
+})
+
+it("a stale value is gone at its deadline", () => {
+  const place = { shard: 0, name: "x" }
+  const at = (millis) => Marks.judge("e 1|x 0 20 500", place, { epoch: "e", time: 10 }, millis)
+  expect([at(499), at(500)]).toEqual(["Stale", "Gone"])
+})
+
+it("a value outlives a full shard of other marks, and a mark that overflows still counts", async () => {
+  const [first, ...others] = neighboursOf("a", 1 + Marks.SHARD_MARKS)
+  await compute("invalidated", [first])
+  await compute("spared", ["a"])
+  await store.tags.invalidate([first, ...others.slice(1)], 0)
+  expect(await stateOf("spared")).toBe("fresh")
+  await store.tags.invalidate([others[0]], 0)
+  expect(await stateOf("invalidated")).toBe("gone")
+})
+
+it.each(["shard", "clock"])(
+  "the loss of the %s ends a value, and the next is kept",
+  async (lost) => {
+    await compute("value", ["a"])
+    const { tags } = store
+    await cache.delete(lost === "clock" ? tags.clockKey : tags.keyOf(Marks.placeOf("a").shard))
+    expect(await stateOf("value")).toBe("gone")
+    await compute("value", ["a"])
+    expect(await stateOf("value")).toBe("fresh")
+  }
+)
+
+it("a page that may have joined an older computation counts from that one's start", async () => {
+  await compute("first", ["a"])
+  const older = store.births.of(store.births.now(), ["a"])
+  await store.tags.invalidate(["a"], 0)
+  const [joined, unrelated] = [await begin("joined", ["a", "b"]), await begin("unrelated", ["b"])]
+  store.births.share(older, ["a"])
+  await Promise.all([joined(), unrelated()])
+  expect([await stateOf("joined"), await stateOf("unrelated")]).toEqual(["gone", "fresh"])
+})
+
+it("an invalidation also ends the values of cached with its tags", async () => {
+  let loads = 0
+  const products = cache.cached({ prefix: "p:", ttl: "1h", load: () => ++loads, tags: () => ["a"] })
+  await products.get(1)
+  await store.tags.invalidate(["a"], HOUR_MILLIS)
+  expect(await products.get(1)).toBe(2)
+})
+
+it("a value that cannot be decoded is a miss, is reported, and is replaced", async () => {
+  const { ticket } = await store.lookUp("value", {})
+  await ticket.store({ payload: Buffer.from("[2]\n"), freshMillis: HOUR_MILLIS, staleMillis: 0 })
+  expect(await stateOf("value")).toBe("gone")
+  expect(errors).toHaveLength(1)
+  await compute("value", [])
+  expect(await stateOf("value")).toBe("fresh")
+})

@@ -1,0 +1,66 @@
+import { promisify } from "node:util"
+import { afterAll, beforeEach, expect, it } from "vitest"
+import { SessionStore } from "../../src/frameworks/Session.js"
+import { openMemory } from "../../src/promise/index.js"
+
+const MINUTE_MILLIS = 60_000
+
+const cache = await openMemory()
+afterAll(() => cache.close())
+
+const store = new SessionStore(cache)
+beforeEach(() => store.clear())
+
+const cookieFor = (millis) => ({ originalMaxAge: millis, expires: new Date(Date.now() + millis) })
+
+const minutesOf = async (id) => Math.round(await cache.command(["PTTL", `sess:${id}`]) / 60_000)
+
+it("lists, counts and clears its sessions, and no other key", async () => {
+  await cache.set("session", "kept")
+  for (const id of ["a", "b"]) await store.set(id, { user: id })
+  expect((await store.ids()).sort()).toEqual(["a", "b"])
+  expect(await promisify(store.length).call(store)).toBe(2)
+  expect(await store.all()).toContainEqual({ id: "b", user: "b" })
+  await store.clear()
+  expect([await store.length(), await cache.get("session")]).toEqual([0, "kept"])
+})
+
+it("keeps a session as long as its cookie, or else for a day", async () => {
+  await store.set("day", { cookie: {} })
+  await store.set("short", { cookie: cookieFor(5 * MINUTE_MILLIS) })
+  await store.set("over", { cookie: cookieFor(-1) })
+  expect([await minutesOf("day"), await minutesOf("short")]).toEqual([24 * 60, 5])
+  expect(await store.get("over")).toBeNull()
+  await store.touch("short", { cookie: cookieFor(30 * MINUTE_MILLIS) })
+  expect(await minutesOf("short")).toBe(30)
+})
+
+it("neither a save nor a touch brings back a session that was destroyed", async () => {
+  await store.set("a", { user: "ann" })
+  const loaded = await store.get("a")
+  await store.destroy("a")
+  await store.set("a", Object.assign(loaded, { seen: true }))
+  await store.touch("a", loaded)
+  expect(await store.get("a")).toBeNull()
+})
+
+it("merges what concurrent requests have added, changed and deleted", async () => {
+  await store.set("a", { user: "ann", cart: [1], hint: "x" })
+  const [one, other] = [await store.get("a"), await store.get("a")]
+  one.cart.push(2)
+  delete other.hint
+  other.theme = "dark"
+  await Promise.all([store.set("a", one), store.set("a", other)])
+  expect(await store.get("a")).toEqual({ user: "ann", cart: [1, 2], theme: "dark" })
+})
+
+it("refuses what is no cache, and a wrong option", () => {
+  expect(() => new SessionStore({ client: cache })).toThrow(/no cache of raftcache/)
+  expect(() => new SessionStore(cache, { client: 1 })).toThrow(/no option client/)
+  expect(() => new SessionStore(cache, { ttl: "1d" })).toThrow(/Pass milliseconds/)
+})
+
+it("gives its callback the error of a cache that could not be opened", async () => {
+  const closed = new SessionStore(Promise.reject(new Error("no cluster")))
+  await expect(promisify(closed.get).call(closed, "a")).rejects.toThrow("no cluster")
+})
