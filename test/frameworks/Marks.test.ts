@@ -1,4 +1,4 @@
-import { afterAll, beforeEach, expect, it } from "vitest"
+import { afterAll, beforeEach, expect, it, vi } from "vitest"
 import * as Marks from "../../src/frameworks/next/Marks.js"
 import { Store } from "../../src/frameworks/next/Store.js"
 import { openMemory } from "../../src/promise/index.js"
@@ -101,6 +101,14 @@ it("a page that may have joined an older computation counts from that one's star
   store.births.share(older, ["a"])
   await Promise.all([joined(), unrelated()])
   expect([await stateOf("joined"), await stateOf("unrelated")]).toEqual(["gone", "fresh"])
+})
+
+it("an invalidation that fails is repeated until other processes see it", async ({ task }) => {
+  await compute("value", ["a"])
+  const failing = { ...cache, command: () => Promise.reject(new Error("no answer")) }
+  const other = new Store(failing, { prefix: `${task.id}:`, maxWaitMillis: HOUR_MILLIS })
+  await expect(other.tags.invalidate(["a"], 0)).rejects.toThrow("no answer")
+  await vi.waitUntil(async () => await stateOf("value") === "gone", HOUR_MILLIS)
 })
 
 it("an invalidation also ends the values of cached with its tags", async () => {

@@ -81,8 +81,7 @@ export const findPlantedBugs = (seeds: number): void => {
       "next/Marks.ts",
       "floor, text = clock, ''",
       "floor, text = 0, ''"
-    ],
-    ["a failed invalidation is forgotten", "next/Tags.ts", "this.#shelf.repeat(", "void ("]
+    ]
   ])("finds in the marks: %s", async (_, file, find, replace) => {
     const { Store: Made } = await planted("next/Store.ts", file, find, replace)
     await expect(run(seeds, (cluster) => Programs.marks(Made, cluster))).rejects.toThrow(
