@@ -22,11 +22,12 @@ const [SETTLE_MILLIS, RETURN_MILLIS] = [1_000, 8_000]
 const [HITS, ROUNDS] = [500, 9]
 
 const ours = async () => {
-  const { nodes } = await Raftcache.startCluster()
+  const cluster = await Raftcache.startCluster()
+  const { nodes } = cluster
   return {
     env: { CACHE_AT: nodes.map(({ redisPort }) => `127.0.0.1:${redisPort}`).join() },
     down: () => Promise.all(nodes.map((node) => node.end("SIGKILL"))),
-    up: () => Promise.all(nodes.map((node) => node.start()))
+    up: () => cluster.heal()
   }
 }
 
