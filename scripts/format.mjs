@@ -48,7 +48,7 @@ const filesIn = (folder, recursive) =>
   readdirSync(join(root, folder), { recursive, withFileTypes: true })
     .filter((entry) => entry.isFile() && /\.(ts|[cm]js|md)$/.test(entry.name))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
-    .filter((file) => !file.includes("node_modules"))
+    .filter((file) => !/node_modules|\.next-/.test(file))
 
 const isChosen = (file) =>
   paths.length === 0 || paths.some((path) => file === path || file.startsWith(`${path}/`))
