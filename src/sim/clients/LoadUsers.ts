@@ -34,6 +34,11 @@ export class LoadUsers {
     return found === undefined ? undefined : `a program on ${nodeId(found)} still waits for a value`
   }
 
+  /** Stops waiting for the programs on these nodes. Returns whether any had not ended. */
+  excuse(nodes: ReadonlyArray<number>): boolean {
+    return nodes.filter((node) => this.#running.delete(node)).length > 0
+  }
+
   processEnded(node: number): void {
     this.#running.delete(node)
   }

@@ -215,9 +215,11 @@ export class Liveness {
         const idleMicros = IDLE_TIMEOUTS * timeoutMicros +
           1_000 * this.#scenario.requestTimeoutMillis * (IDLE_REQUEST_TIMEOUTS + nonMembers.length)
         if (age <= idleMicros) return
-        // A program on a removed node may wait for a lease forever, because the node may never
-        // learn of its removal. That is not a failure.
-        const isExcused = members.length > 0 && this.#parts.leaseUsers.excuse(nonMembers)
+        // A program on a removed node may wait for a lease or repeat an invalidation forever,
+        // because the node may never learn of its removal. That is not a failure.
+        const { fleet, leaseUsers } = this.#parts
+        const isExcused = members.length > 0 &&
+          (leaseUsers.excuse(nonMembers) || fleet.loadUsers.excuse(nonMembers))
         if (!isExcused) this.#fail(why)
         return
       }
