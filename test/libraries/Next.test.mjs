@@ -65,7 +65,8 @@ beforeAll(async () => {
   }
   cache = await connect({ at: env.CACHE_AT, requestTimeout: "1m", log: () => {} })
   // The marks are older than the builds, as in each deployment but the first.
-  await nextCache(cache).get("none", [])
+  const pages = nextCache(cache)
+  await until(() => pages.get("none", []).then(() => cache.get("next:clock")))
   for (const BUILD of ["1", "2"]) await build(BUILD, source)
 }, BUILD_MILLIS)
 
@@ -93,6 +94,8 @@ it.each([
       loads: 0,
       path: `/${kind}/built-${kind}`
     })
+    // An instance that has not reached the cluster yet renders the page again.
+    await warm(source.fresh("fetch"), [instance])
     expect([await instance.ask(row.path), row.loads]).toMatchObject([{ version: 1 }, 0])
     await instance.change(row, "awaited")
     const [pages, later] = [

@@ -16,10 +16,11 @@ export default {
 
   distDir: `.next-${BUILD}`,
   env: { BUILD },
+  agentRules: false,
   compress: false,
   images: { customCacheHandler: true },
   outputFileTracingRoot: pathOf(".."),
   cacheComponents: BUILD === "2",
-  experimental: { agentUpgrade: false, cpus: 1, ...BUILD === "1" && { useCache: true } },
+  experimental: { agentUpgrade: false, cpus: 1, ...BUILD !== "2" && { useCache: true } },
   ...BUILD === "1" && { output: "standalone" }
 }
