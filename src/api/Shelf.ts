@@ -58,7 +58,7 @@ export interface Shelf {
    * Asks to replace the value that has this revision. One caller in the cluster gets a ticket. The
    * others wait for its result, unless `mayWait` is false.
    */
-  readonly claim: (name: string, revision: number, mayWait: boolean) => Promise<Turn>
+  readonly contend: (name: string, revision: number, mayWait: boolean) => Promise<Turn>
   /** Stores an item without a claim. Never rejects. */
   readonly put: (name: string, item: Item) => Promise<void>
   /** Deletes keys in the background, as a failed invalidation does, until the cluster has that. */

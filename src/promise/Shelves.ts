@@ -30,7 +30,7 @@ class Shelf implements Api.Shelf {
   readonly #settings: Settings.Settings
   readonly #binding: Binding
   readonly #report: Report
-  /** How many calls of `claim` have not ended, by name. */
+  /** How many calls of `contend` have not ended, by name. */
   readonly #claims = new Map<string, number>()
 
   constructor({ clock, requests, run }: Parts, { maxWaitMillis, onError, prefix }: Api.Options) {
@@ -76,7 +76,7 @@ class Shelf implements Api.Shelf {
     }
   }
 
-  readonly claim: Api.Shelf["claim"] = (name, revision, mayWait) =>
+  readonly contend: Api.Shelf["contend"] = (name, revision, mayWait) =>
     new Promise((resolve) => {
       if (!mayWait && this.#claims.has(name)) return resolve({})
       this.#claims.set(name, 1 + (this.#claims.get(name) ?? 0))

@@ -1,4 +1,5 @@
 import { afterAll, beforeEach, expect, it, vi } from "vitest"
+import { shelf } from "../../src/api/Shelf.js"
 import * as Marks from "../../src/frameworks/next/Marks.js"
 import { Store } from "../../src/frameworks/next/Store.js"
 import { openMemory } from "../../src/promise/index.js"
@@ -47,6 +48,16 @@ it("an invalidation ends the values with its tag, also one that is being compute
   await compute("later", ["a"])
   const states = await Promise.all(["stored", "running", "other", "later"].map((n) => stateOf(n)))
   expect(states).toEqual(["gone", "gone", "fresh", "fresh"])
+})
+
+it("a repeated hit takes one request", async ({ task }) => {
+  await compute("value", ["a", "b"])
+  const options = { prefix: `${task.id}:`, maxWaitMillis: HOUR_MILLIS }
+  const real = cache[shelf](options)
+  const look = vi.fn(real.look)
+  store = new Store({ ...cache, [shelf]: () => ({ ...real, look }) }, options)
+  expect([await stateOf("value"), look.mock.calls.length]).toEqual(["fresh", 2])
+  expect([await stateOf("value"), look.mock.calls.length]).toEqual(["fresh", 3])
 })
 
 it("the tag of a reader ends a value for that reader alone", async () => {

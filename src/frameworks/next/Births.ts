@@ -16,7 +16,7 @@ const STEP_MILLIS = 0.001
  */
 const NESTING = 4
 
-/** `born` is undefined if it is unknown. `steps` counts the computations through which it has come. */
+/** `born` is undefined if it is unknown. `steps` counts the computations that passed it on. */
 export interface Birth {
   readonly born: Moment | undefined
   readonly steps: number

@@ -54,7 +54,7 @@ const cachedOf = (
   }
 }
 
-/** A server action or a navigation looks at a partial prerender, and makes none if it is missing. */
+/** A server action or a navigation looks at a partial prerender, but never makes one. */
 const isPeek = ({ isRoutePPREnabled }: GetContext, headers: object = {}): boolean =>
   isRoutePPREnabled === true &&
   ["rsc", "next-action", "content-type"].some((name) => name in headers)
@@ -149,7 +149,7 @@ class Incremental implements IncrementalHandler {
     return `${SHARED[kind] ?? `page:${this.#parts.build.name}`}:${key}`
   }
 
-  /** A request that asks again must not wait for its own ticket, whose computation may have failed. */
+  /** A request that asks again must not wait for its own ticket: its work may have failed. */
   async #lookUp(store: Store, key: string, context: GetContext): Promise<Found> {
     const { kind, softTags = [], tags = [] } = context
     const name = this.#nameOf(kind, key)

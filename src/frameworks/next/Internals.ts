@@ -36,7 +36,7 @@ export interface Cached {
   readonly cacheControl?: CacheControl | undefined
 }
 
-/** Without it, values are gone at once. With it, they are stale for `expire` seconds, or for ever. */
+/** Without it, values are gone at once. Else they are stale for `expire` seconds or for ever. */
 export type Durations = { readonly expire?: number | undefined } | undefined
 
 /** The option `cacheHandler`: pages, `fetch` and `unstable_cache`. */
@@ -86,7 +86,7 @@ const versionOf = (): string | undefined => {
   }
 }
 
-/** Undefined in a program without Next.js. The paths are written out, so that a build traces them. */
+/** Undefined without Next.js. The paths are written out, so that a build traces them. */
 export const load = (): Internals | undefined => {
   const version = versionOf()
   if (version === undefined) return undefined

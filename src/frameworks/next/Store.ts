@@ -92,7 +92,7 @@ export class Store {
       if (verdict === "Fresh") return { entry }
       const found = isStale ? { entry, isStale } : {}
       if (wanted.claims === "Never" || (wanted.claims === "IfStale" && !isStale)) return found
-      const { payload, ticket } = await this.#shelf.claim(name, revision, !isStale)
+      const { payload, ticket } = await this.#shelf.contend(name, revision, !isStale)
       if (ticket !== undefined) return { ...found, ticket: this.#limited(ticket) }
       if (payload !== undefined) seed = async () => this.#decode(name, payload)
       else if (isStale) return found

@@ -41,7 +41,7 @@ export class Tags {
     return `${this.#prefix}marks:${shard}`
   }
 
-  /** Makes these shards, or all and the clock. Calls at the same time share the first one's write. */
+  /** Makes these shards, or all and the clock. Concurrent calls share the first one's write. */
   mend(shards: ReadonlyArray<number> = [...Array(Marks.SHARDS).keys()]): Promise<unknown> {
     return this.#mending ??= this.#run(shards.map((shard) => ({ shard, name: "" })), 0, [])
       .finally(() => this.#mending = undefined)

@@ -11,7 +11,7 @@ import * as UseCache from "./UseCache.js"
 export interface NextCacheOptions {
   /** The beginning of all its keys. Each application needs its own. Default `next:`. */
   readonly prefix?: string | undefined
-  /** For how many milliseconds a request waits for the render of another instance. Default 3,000. */
+  /** For how many milliseconds a request waits for another instance's render. Default 3,000. */
   readonly maxWait?: number | undefined
   /** Receives the errors that no request sees. Default: a warning a minute for each kind. */
   readonly onError?: ((error: unknown, context: { readonly key: string }) => unknown) | undefined
