@@ -70,7 +70,7 @@ describe("a node with a heap of 128 MB", () => {
     await client.send("SET", "long", "x".repeat(LONG_BYTES))
     const counts = (count: number) => times(count, "BITCOUNT", "long")
     assert.match((await exec(counts(1_024))).end, new RegExp(`(:${4 * LONG_BYTES}\r\n){9}$`))
-    assert.match((await exec(counts(1_025))).end, /:\d+\r\n-ERR the reads of this .*\r\n$/)
+    assert.match((await exec(counts(1_025))).end, /-EXECABORT .* the reads of this .*\r\n$/)
 
     // Bytes copied by writes in a transaction: 64 MiB besides the longest. A copied value counts
     // one eighth.

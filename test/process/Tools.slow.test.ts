@@ -60,10 +60,14 @@ describe("an application with raftcache/promise", () => {
       for (const name of Object.getOwnPropertyNames(globalThis)) {
         if (!own.includes(name)) parsingContext[name] = globalThis[name]
       }
-      const code = readFileSync(createRequire(import.meta.url).resolve("raftcache/promise"), "utf8")
-      const module = { exports: {} }
-      vm.compileFunction(code, ["module"], { parsingContext })(module)
-      const { open } = module.exports
+      const load = (file) => {
+        const [module, outer] = [{ exports: {} }, createRequire(file)]
+        const require = (name) => name.startsWith(".") ? load(outer.resolve(name)) : outer(name)
+        const code = readFileSync(file, "utf8")
+        vm.compileFunction(code, ["module", "require"], { parsingContext })(module, require)
+        return module.exports
+      }
+      const { open } = load(createRequire(import.meta.url).resolve("raftcache/promise"))
       ${COUNT}
       console.log("result:", await count(open), await count(open), await count(open))`)
     assert.strictEqual(await resultOf(sandboxed), "1 2 3")

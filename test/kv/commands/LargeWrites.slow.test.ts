@@ -66,8 +66,12 @@ describe("a write that costs more than the limit of one write", () => {
     expect(replica.exec(union("a"), ["EXISTS", "a", "b"])).toEqual([SIZE, 1])
   })
 
-  it("is refused if its result could exceed the memory limit", () => {
-    const replica = filled()
+  it.each([
+    ["could exceed the memory limit", Levels.MEASURED_RESULTS - 1, {}],
+    ["exceeds the memory limit and its excess", Levels.MEASURED_RESULTS, { excessBytes: 1_000 }]
+  ])("is refused if its result %s, at level %d", (_, level, limits) => {
+    const replica = filled(limits)
+    replica.featureLevel = level
     const limit = (spareBytes: number): Command.Command => ({
       _tag: "Memory",
       limitBytes: replica.store.usedBytes + spareBytes,
