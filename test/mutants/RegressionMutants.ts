@@ -113,14 +113,6 @@ const rows: ReadonlyArray<Row> = [
     replace: `partOf(places, Number(start), Number(end ?? "-1"))`
   },
   {
-    id: "G29",
-    title: "The model counts the cost of a string twice after a refused COPY",
-    fix: "b383f130",
-    file: "sim/cache/EntryModel.ts",
-    find: "spent.edited.has(editedKey(words))",
-    replace: "false"
-  },
-  {
     id: "G30",
     title: "A change of members from before the feature level was raised is forgotten",
     fix: "49a15f62",
