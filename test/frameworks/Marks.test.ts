@@ -1,37 +1,38 @@
 import { afterAll, beforeEach, expect, it, vi } from "vitest"
-import { shelf } from "../../src/api/Shelf.js"
+import { type Provider, shelf } from "../../src/api/Shelf.js"
 import * as Marks from "../../src/frameworks/next/Marks.js"
-import { Store } from "../../src/frameworks/next/Store.js"
-import { openMemory } from "../../src/promise/index.js"
+import { Store, type Wanted } from "../../src/frameworks/next/Store.js"
+import { type OpenCache, openMemory } from "../../src/promise/index.js"
 
 const HOUR_MILLIS = 3_600_000
 
-const cache = await openMemory()
+const cache = await openMemory() as OpenCache & Required<Provider>
 afterAll(() => cache.close())
 
-let store, errors
+let store: Store
+let errors: Array<unknown>
 beforeEach(({ task }) => {
   errors = []
-  const onError = (error) => errors.push(error)
+  const onError = (error: unknown) => errors.push(error)
   store = new Store(cache, { prefix: `${task.id}:`, maxWaitMillis: HOUR_MILLIS, onError })
 })
 
 /** Begins to compute a value. Returns the function that stores it. */
-const begin = async (name, tags) => {
+const begin = async (name: string, tags: Array<string>) => {
   const { ticket } = await store.lookUp(name, { tags })
   const life = { freshMillis: HOUR_MILLIS, usableMillis: HOUR_MILLIS }
   const computed = { beganMillis: store.births.now(), tags, about: {}, fields: null, ...life }
   return () => store.save(name, computed, ticket)
 }
 
-const compute = async (name, tags) => (await begin(name, tags))()
+const compute = async (name: string, tags: Array<string>) => (await begin(name, tags))()
 
-const stateOf = async (name, wanted = {}) => {
+const stateOf = async (name: string, wanted: Wanted = {}) => {
   const { entry, isStale } = await store.lookUp(name, { claims: "Never", ...wanted })
   return entry === undefined ? "gone" : isStale ? "stale" : "fresh"
 }
 
-const neighboursOf = (tag, count) => {
+const neighboursOf = (tag: string, count: number) => {
   const found = []
   for (let at = 0; found.length < count; at++) {
     if (Marks.placeOf(`t${at}`).shard === Marks.placeOf(tag).shard) found.push(`t${at}`)
@@ -54,7 +55,7 @@ it("a repeated hit takes one request", async ({ task }) => {
   await compute("value", ["a", "b"])
   const options = { prefix: `${task.id}:`, maxWaitMillis: HOUR_MILLIS }
   const real = cache[shelf](options)
-  const look = vi.fn(real.look)
+  const look = vi.fn<typeof real.look>(real.look)
   store = new Store({ ...cache, [shelf]: () => ({ ...real, look }) }, options)
   expect([await stateOf("value"), look.mock.calls.length]).toEqual(["fresh", 2])
   expect([await stateOf("value"), look.mock.calls.length]).toEqual(["fresh", 3])
@@ -78,17 +79,18 @@ it("a grace leaves a value stale, but not for what is cached, and brings none ba
 
 it("a stale value is gone at its deadline", () => {
   const place = { shard: 0, name: "x" }
-  const at = (millis) => Marks.judge("e 1|x 0 20 500", place, { epoch: "e", time: 10 }, millis)
+  const at = (millis: number) =>
+    Marks.judge("e 1|x 0 20 500", place, { epoch: "e", time: 10 }, millis)
   expect([at(499), at(500)]).toEqual(["Stale", "Gone"])
 })
 
 it("a value outlives a full shard of other marks, and a mark that overflows still counts", async () => {
-  const [first, ...others] = neighboursOf("a", 1 + Marks.SHARD_MARKS)
-  await compute("invalidated", [first])
+  const neighbours = neighboursOf("a", 1 + Marks.SHARD_MARKS)
+  await compute("invalidated", neighbours.slice(0, 1))
   await compute("spared", ["a"])
-  await store.tags.invalidate([first, ...others.slice(1)], 0)
+  await store.tags.invalidate(neighbours.slice(0, -1), 0)
   expect(await stateOf("spared")).toBe("fresh")
-  await store.tags.invalidate([others[0]], 0)
+  await store.tags.invalidate(neighbours.slice(-1), 0)
   expect(await stateOf("invalidated")).toBe("gone")
 })
 
@@ -132,7 +134,7 @@ it("an invalidation also ends the values of cached with its tags", async () => {
 
 it("a value that cannot be decoded is a miss, is reported, and is replaced", async () => {
   const { ticket } = await store.lookUp("value", {})
-  await ticket.store({ payload: Buffer.from("[2]\n"), freshMillis: HOUR_MILLIS, staleMillis: 0 })
+  await ticket!.store({ payload: Buffer.from("[2]\n"), freshMillis: HOUR_MILLIS, staleMillis: 0 })
   expect(await stateOf("value")).toBe("gone")
   expect(errors).toHaveLength(1)
   await compute("value", [])

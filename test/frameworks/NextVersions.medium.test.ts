@@ -23,10 +23,10 @@ const PROGRAM = `
   await nextCache(cache).invalidate(["a"])
   await cache.close()`
 
-const runBeside = (version, files) =>
+const runBeside = (version?: string, files: Record<string, string> = {}) =>
   withApplication([], (cwd) => {
     const all = version ? { "package.json": JSON.stringify({ version }), ...files } : {}
-    for (const [name, text] of Object.entries(all)) {
+    for (const [name, text] of Object.entries<string>(all)) {
       const file = join(cwd, "node_modules/next", name)
       mkdirSync(dirname(file), { recursive: true })
       writeFileSync(file, text)

@@ -11,9 +11,15 @@ afterAll(() => cache.close())
 const store = new SessionStore(cache)
 beforeEach(() => store.clear())
 
-const cookieFor = (millis) => ({ originalMaxAge: millis, expires: new Date(Date.now() + millis) })
+const cookieFor = (millis: number) => ({
+  originalMaxAge: millis,
+  expires: new Date(Date.now() + millis)
+})
 
-const minutesOf = async (id) => Math.round(await cache.command(["PTTL", `sess:${id}`]) / 60_000)
+const minutesOf = async (id: string) =>
+  Math.round(Number(await cache.command(["PTTL", `sess:${id}`])) / MINUTE_MILLIS)
+
+const load = async (id: string) => (await store.get<Record<string, unknown>>(id))!
 
 it("lists, counts and clears its sessions, and no other key", async () => {
   await cache.set("session", "kept")
@@ -37,7 +43,7 @@ it("keeps a session as long as its cookie, or else for a day", async () => {
 
 it("neither a save nor a touch brings back a session that was destroyed", async () => {
   await store.set("a", { user: "ann" })
-  const loaded = await store.get("a")
+  const loaded = await load("a")
   await store.destroy("a")
   await store.set("a", Object.assign(loaded, { seen: true }))
   await store.touch("a", loaded)
@@ -46,8 +52,9 @@ it("neither a save nor a touch brings back a session that was destroyed", async 
 
 it("merges what concurrent requests have added, changed and deleted", async () => {
   await store.set("a", { user: "ann", cart: [1], hint: "x" })
-  const [one, other] = [await store.get("a"), await store.get("a")]
-  one.cart.push(2)
+  const [one, other] = [await load("a"), await load("a")]
+  const cart = one.cart as Array<number>
+  cart.push(2)
   delete other.hint
   other.theme = "dark"
   await Promise.all([store.set("a", one), store.set("a", other)])
@@ -55,9 +62,9 @@ it("merges what concurrent requests have added, changed and deleted", async () =
 })
 
 it("refuses what is no cache, and a wrong option", () => {
-  expect(() => new SessionStore({ client: cache })).toThrow(/no cache of raftcache/)
-  expect(() => new SessionStore(cache, { client: 1 })).toThrow(/no option client/)
-  expect(() => new SessionStore(cache, { ttl: "1d" })).toThrow(/Pass milliseconds/)
+  expect(() => new SessionStore({ client: cache } as never)).toThrow(/no cache of raftcache/)
+  expect(() => new SessionStore(cache, { client: 1 } as never)).toThrow(/no option client/)
+  expect(() => new SessionStore(cache, { ttl: "1d" } as never)).toThrow(/Pass milliseconds/)
 })
 
 it("gives its callback the error of a cache that could not be opened", async () => {

@@ -55,7 +55,7 @@ describe("a submission", () => {
     const calls = [words("exists a"), words("set b 1")]
     expect(decode(write(guarded(transaction(calls, "c")))))
       .toMatchObject({ calls, watched: [{ key: "c" }], guard: "la", scripts: [] })
-    expect(decode(write(take("la")))).toMatchObject({ calls: [], lease: take("la") })
+    expect(decode(write(take("la")))).toMatchObject({ calls: [], leases: [take("la")] })
   })
 
   it("runs its scripts under the settings that the node adds", () => {
