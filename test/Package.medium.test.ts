@@ -64,7 +64,14 @@ describe("the package (built by npm run build)", () => {
   })
 
   it("needs no other package, and works beside Effect 3 and 4", () => {
-    const optional = ["@effect/cluster", "@effect/experimental", "@effect/platform", "effect"]
+    const optional = [
+      "@effect/cluster",
+      "@effect/experimental",
+      "@effect/platform",
+      "effect",
+      "express-session",
+      "next"
+    ]
     assert.deepStrictEqual(Object.keys(manifest.peerDependenciesMeta), optional)
     // npm would resolve the others to versions for Effect 3, even if nobody installs them. It
     // ignores a peer that has no range, which pnpm and Yarn take for an optional one.

@@ -9,6 +9,9 @@ import { effectOf, listOf, missingOf, withDeclarations } from "./Declarations.js
 
 const VERSIONS = [3, 4] as const
 
+/** Members of what the internal `guardOf` takes. No export gives a program a value of that type. */
+const GONE = ["raftcache Lease guardOf (1) outages", "raftcache Lease guardOf (1) pace"]
+
 const fileOf = (commit: string): string => join(import.meta.dirname, commit, "declarations.txt")
 
 const linesOf = (commit: string, effect: 3 | 4): ReadonlyArray<string> =>
@@ -29,7 +32,8 @@ describe("the built declarations", () => {
   it.each(VERSIONS)("have every export and member of the releases, beside Effect %d", (effect) => {
     const lines = releases.flatMap((commit) => linesOf(commit, effect))
     assert.isNotEmpty(lines)
-    assert.deepStrictEqual(withDeclarations(effect, (built) => missingOf(lines, built)), [])
+    const gone = GONE.filter((path) => effectOf(path) === effect)
+    assert.deepStrictEqual(withDeclarations(effect, (built) => missingOf(lines, built)), gone)
   })
 
   it("are found to lack an export, a member, an option or a value that is renamed", () => {
