@@ -1,5 +1,7 @@
 /** The shop of docs/examples/service as many processes that connect to three servers. */
+import { type IncomingMessage, request } from "node:http"
 import { join } from "node:path"
+import { json } from "node:stream/consumers"
 import { setTimeout } from "node:timers/promises"
 import { parseArgs } from "node:util"
 import { freePorts } from "../process/Cluster.js"
@@ -48,10 +50,17 @@ await fleet.heal()
 
 export const problems: Array<string> = []
 
-/** Undefined if the request has to be sent again. */
+/**
+ * Undefined if the request has to be sent again. It avoids `fetch`: in Node 20, the first calls of
+ * a process may never settle if their server is killed.
+ */
 export const send = <A>(shop: number, method: string, path: string, session = "") =>
-  fetch(`http://127.0.0.1:${shop}${path}`, { method, headers: { authorization: session } })
-    .then(async (response) => ({ status: response.status, result: await response.json() as A }))
+  new Promise<IncomingMessage>((resolve, reject) => {
+    const headers = { authorization: session }
+    request({ host: "127.0.0.1", port: shop, method, path, headers }, resolve)
+      .on("error", reject).end()
+  })
+    .then(async (response) => ({ status: response.statusCode, result: await json(response) as A }))
     // It fails if no process listens, or if that was killed before it had answered.
     .then((answer) => answer.status === 503 ? undefined : answer, () => undefined)
 
