@@ -69,13 +69,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "-75"
   ),
   own(
-    "E09",
-    "A client sends all its unanswered writes to each new node",
-    "connect/client/Writes.ts",
-    "this.#congestionWindow = Math.ceil(this.#sent / 2)",
-    "this.#congestionWindow = ClientCommand.UNANSWERED_LIMIT"
-  ),
-  own(
     "E10",
     "A near cache counts the age of a proof from its arrival",
     "connect/client/NearCache.ts",

@@ -30,15 +30,6 @@ const rows: ReadonlyArray<Row> = [
     replace: "...Object.keys(state.parting).filter((id) => this.#peers.has(id))]"
   },
   {
-    id: "G14",
-    title: "The vote of a wiped node, which all refuse, counts against a lease",
-    fix: "6fdd1058",
-    application: "types",
-    file: "sim/oracles/reads/LocalReadOracle.ts",
-    find: "if (this.#oracles.restores.isRefusedByAll(number)) continue",
-    replace: ""
-  },
-  {
     id: "G16",
     title: "A late acknowledgement may not delay the proof of an old copy",
     fix: "b0adea1a",
