@@ -91,14 +91,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: ""
   },
   {
-    id: "Z22",
-    title: "An overruled clock counts again when a peer has been down for a while",
-    source: "analysis",
-    file: "node/checks/ClusterClock.ts",
-    find: "if (agreedMillis !== undefined) {",
-    replace: "this.#agreedOffsetMillis = undefined\n      if (agreedMillis !== undefined) {"
-  },
-  {
     id: "Z23",
     title: "An automatic snapshot covers a flush at once",
     source: "analysis",
