@@ -34,6 +34,23 @@ const page = {
   load: (id: string) => id.endsWith("/src/sim/report/PageBundle.ts") ? pageBundle() : undefined
 }
 
+export const quick = {
+  plugins: [page],
+  test: {
+    name: "quick",
+    include: ["test/**/*.test.ts"],
+    exclude: [MEDIUM_TESTS, SLOW_TESTS, "test/bench/**", OTHERS_FILES],
+    setupFiles: ["test/setup.ts"],
+    // Every file loads Effect anew: as one module, which takes less than hundreds do.
+    deps: {
+      optimizer: { ssr: { enabled: true, include: ["effect", "@effect/vitest"] } }
+    },
+    // Generous: a slow machine is not a defect.
+    testTimeout: 60_000,
+    hookTimeout: 60_000
+  }
+}
+
 const longer = (name: string, include: Array<string>) => ({
   plugins: [page],
   test: {
@@ -67,22 +84,7 @@ export default defineConfig({
     isolate: false,
     globalSetup: "test/Installed.ts",
     projects: [
-      {
-        plugins: [page],
-        test: {
-          name: "quick",
-          include: ["test/**/*.test.ts"],
-          exclude: [MEDIUM_TESTS, SLOW_TESTS, "test/bench/**", OTHERS_FILES],
-          setupFiles: ["test/setup.ts"],
-          // Every file loads Effect anew: as one module, which takes less than hundreds do.
-          deps: {
-            optimizer: { ssr: { enabled: true, include: ["effect", "@effect/vitest"] } }
-          },
-          // Generous: a slow machine is not a defect.
-          testTimeout: 60_000,
-          hookTimeout: 60_000
-        }
-      },
+      quick,
       longer("medium", [MEDIUM_TESTS]),
       longer("slow", [SLOW_TESTS, EXAMPLE_TESTS]),
       {

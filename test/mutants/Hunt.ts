@@ -12,9 +12,6 @@ import type { Finding, Run, Simulator } from "./Simulator.js"
 /** A search runs the seeds from 1 to this one. */
 export const SEEDS = 500
 
-/** A mutant that one of these first seeds finds needs no replay file. */
-const QUICK_SEEDS = 100
-
 /** Before the seeds, a search tries the scenario of the replay file with so many other choices. */
 const SCHEDULES = 100
 
@@ -27,6 +24,8 @@ export interface Options {
   readonly original: Simulator
   /** The last seed of the search. Undefined: there is no search, and no file is written. */
   readonly seeds: number | undefined
+  /** Whether a mutant without a replay file gets one. */
+  readonly saves?: boolean
   readonly signal?: AbortSignal | undefined
 }
 
@@ -43,7 +42,7 @@ export type Outcome =
 
 export const hunt = (mutant: Mutant, options: Options): Promise<Outcome> =>
   withSimulator(options, mutant, async (mutated) => {
-    const { original, replays, seeds } = options
+    const { original, replays, saves = false, seeds } = options
     const file = replayFileOf(mutant, replays)
     const text = existsSync(file) ? readFileSync(file, "utf8") : undefined
     for (const run of runsOf(mutant, text, seeds)) {
@@ -51,7 +50,7 @@ export const hunt = (mutant: Mutant, options: Options): Promise<Outcome> =>
       if (finding === undefined) continue
       const control = await original.run(run)
       if (control !== undefined) return { _tag: "OriginalFails", run, finding: control }
-      const isSaved = run._tag !== "Replay" && (text !== undefined || run.seed > QUICK_SEEDS)
+      const isSaved = run._tag !== "Replay" && (text !== undefined || saves)
       if (isSaved) {
         const small = await shrunk(mutated, run)
         const control = small && await original.run(small)

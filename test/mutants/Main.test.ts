@@ -1,5 +1,5 @@
 import { afterEach, assert, describe, expect, it, vi } from "@effect/vitest"
-import { main, shuffled, summarize } from "./Main.js"
+import { judge, main, shuffled, summarize } from "./Main.js"
 import { mutants } from "./Mutants.js"
 
 afterEach(() => void vi.restoreAllMocks())
@@ -11,14 +11,24 @@ describe("npm run mutants", () => {
       ["passes if the time is up before the last one", ["Found"], false, 0],
       ["fails if a search does", ["Found", "NotFound"], false, 1],
       ["passes with a stale file if it may not search", ["Found", "NotFound"], true, 0],
-      ["fails if all files are stale", ["NotFound", "NotFound"], true, 1],
+      ["fails if nothing is found", ["NotFound", "NotFound"], true, 1],
       ["fails if the program without an edit does", ["Found", "OriginalFails"], true, 1],
+      ["fails if a named test misses its bug", ["Found", "TestMisses"], true, 1],
       ["fails if the simulator throws", ["Found", "Threw"], true, 1]
     ] as const
   )("%s", (_, verdicts, noSearch, code) => {
     vi.spyOn(console, "log").mockImplementation(() => {})
     const byId = new Map(verdicts.map((verdict, at) => [`A0${at}`, verdict]))
     assert.strictEqual(summarize(byId, 2, noSearch), code)
+  })
+
+  it("counts a test only if it passes without the edit, and fails with it", () => {
+    const results = (["Passed", "Failed", "NotRun"] as const).map((_tag) => ({ _tag, reason: "" }))
+    const counted = results.flatMap((original) =>
+      results.filter((mutated) => judge(original, mutated)[0] === "Found")
+        .map((mutated) => [original._tag, mutated._tag])
+    )
+    assert.deepStrictEqual(counted, [["Passed", "Failed"]])
   })
 
   it("has one order for a whole day, and another for the next", () => {

@@ -1,4 +1,4 @@
-/** The command `npm run mutants` (docs/mutants.md): hunts mutants, and reports each in a line. */
+/** The command `npm run mutants` (docs/mutants.md): checks mutants, and reports each in a line. */
 import { createHash } from "node:crypto"
 import { existsSync } from "node:fs"
 import { availableParallelism } from "node:os"
@@ -11,38 +11,53 @@ import type { Mutant } from "./Mutant.js"
 import { mutants } from "./Mutants.js"
 import { withSimulator } from "./Simulator.js"
 import type { Run, Simulator } from "./Simulator.js"
+import { withTestRunner } from "./TestRunner.js"
+import type { Result, TestRunner } from "./TestRunner.js"
 
-type Verdict = Outcome["_tag"] | "Threw"
+/** A mutant that one of these first seeds finds needs no test. */
+const QUICK_SEEDS = 100
+
+type Verdict = Outcome["_tag"] | "Threw" | "TestMisses"
 
 type Settings = Omit<Options, "original">
 
 /** Returns the exit code. */
 export const main = async (root: string, args: ReadonlyArray<string>): Promise<number> => {
-  const { minutes, "no-search": noSearch, only, replays: needsFile, seeds, workers } = parseArgs({
+  const flags = parseArgs({
     args: [...args],
     options: {
       "minutes": { type: "string" },
       "no-search": { type: "boolean", default: false },
       "only": { type: "string" },
       "replays": { type: "boolean", default: false },
+      "save": { type: "boolean", default: false },
       "seeds": { type: "string", default: String(SEEDS) },
       "workers": { type: "string", default: String(availableParallelism()) }
     }
   }).values
-  const settings: Settings = {
-    root,
-    replays: join(root, REPLAYS),
-    seeds: noSearch ? undefined : countOf("seeds", seeds),
-    signal: minutes === undefined
-      ? undefined
-      : AbortSignal.timeout(60_000 * countOf("minutes", minutes))
-  }
-  const chosen = named(only).filter((mutant) =>
-    !(needsFile || noSearch) || existsSync(replayFileOf(mutant, settings.replays))
+  const [seeds, workers] = [countOf("seeds", flags.seeds), countOf("workers", flags.workers)]
+  const minutes = flags.minutes === undefined ? undefined : countOf("minutes", flags.minutes)
+  const noSearch = flags["no-search"]
+  const replays = join(root, REPLAYS)
+  const hasFile = (mutant: Mutant): boolean => existsSync(replayFileOf(mutant, replays))
+  const chosen = named(flags.only).filter((mutant) =>
+    hasFile(mutant) || (!flags.replays && (mutant.test !== undefined || !noSearch))
   )
-  const ordered = minutes === undefined ? chosen : shuffled(chosen, new Date())
-  const verdicts = await huntAll(ordered, settings, countOf("workers", workers))
-  return summarize(verdicts, chosen.length, noSearch)
+  const checked = new Map([
+    ...await testAll(chosen.filter(({ test }) => test), root, workers),
+    ...await huntAll(chosen.filter(hasFile), { root, replays, seeds: undefined }, workers)
+  ])
+  if (noSearch) return summarize(checked, chosen.length, noSearch)
+
+  const settled = new Map([...checked].filter(([, verdict]) => verdict !== "NotFound"))
+  const open = chosen.filter(({ id }) => !settled.has(id))
+  const signal = minutes === undefined ? undefined : AbortSignal.timeout(60_000 * minutes)
+  const hunted = await huntAll(
+    minutes === undefined ? open : shuffled(open, new Date()),
+    { root, replays, seeds, signal, saves: flags.save },
+    workers
+  )
+  return summarize(new Map([...settled, ...hunted]), chosen.length, noSearch)
 }
 
 const countOf = (flag: string, text: string): number => {
@@ -63,6 +78,44 @@ export const shuffled = (all: ReadonlyArray<Mutant>, date: Date): ReadonlyArray<
   const rankOf = ({ id }: Mutant): number =>
     createHash("sha256").update(day + id).digest().readUInt32BE()
   return all.toSorted((one, other) => rankOf(one) - rankOf(other))
+}
+
+const report = ({ id }: Mutant, began: number, line: string): void =>
+  console.log(`${id}  ${((performance.now() - began) / 1_000).toFixed(1)} s  ${line}`)
+
+/** Runs the tests that the mutants name, and returns the verdicts by id. */
+const testAll = async (
+  chosen: ReadonlyArray<Mutant>,
+  root: string,
+  workers: number
+): Promise<ReadonlyMap<string, Verdict>> => {
+  const verdicts = new Map<string, Verdict>()
+  const length = Math.min(workers, chosen.length)
+  const work = (worker: number) => async (run: TestRunner): Promise<void> => {
+    const share = chosen.filter((_, at) => at % length === worker)
+    // In one run, because loading the sources takes longer than most tests.
+    const originals = await run(share.map(({ test }) => test!))
+    for (const [at, mutant] of share.entries()) {
+      const began = performance.now()
+      const [mutated] = await run([mutant.test!], mutant)
+      const [verdict, line] = judge(originals[at]!, mutated!)
+      verdicts.set(mutant.id, verdict)
+      report(mutant, began, line.split("\n")[0]!)
+    }
+  }
+  await Promise.all(Array.from({ length }, (_, worker) => withTestRunner(root, work(worker))))
+  return verdicts
+}
+
+/** The verdict and the line of the report, from a test's results without and with the edit. */
+export const judge = (original: Result, mutated: Result): readonly [Verdict, string] => {
+  if (mutated._tag === "NotRun") return ["TestMisses", `ITS TEST DID NOT RUN: ${mutated.reason}`]
+  if (original._tag !== "Passed") {
+    return ["OriginalFails", `ITS TEST DOES NOT PASS WITHOUT THE EDIT: ${original.reason}`]
+  }
+  return mutated._tag === "Failed"
+    ? ["Found", `found by its test: ${mutated.reason}`]
+    : ["TestMisses", "ITS TEST PASSES WITH THE EDIT"]
 }
 
 /** Returns the verdicts by id. A hunt that the time limit has ended has none. */
@@ -86,10 +139,11 @@ const huntAll = async (
         verdicts.set(mutant.id, "Threw")
         line = `THE SIMULATOR FAILED: ${cause instanceof Error ? cause.stack : String(cause)}`
       }
-      console.log(`${mutant.id}  ${((performance.now() - began) / 1_000).toFixed(1)} s  ${line}`)
+      report(mutant, began, line)
     }
   }
-  await Promise.all(Array.from({ length: workers }, () => withSimulator(settings, undefined, work)))
+  const length = Math.min(workers, chosen.length)
+  await Promise.all(Array.from({ length }, () => withSimulator(settings, undefined, work)))
   return verdicts
 }
 
@@ -108,9 +162,16 @@ const describe = (outcome: Outcome): string => {
   if (outcome._tag === "NotFound") return "NOT FOUND"
   const { finding: { message, oracle }, run } = outcome
   const violation = `${oracle}: ${message.split("\n")[0]}`
-  return outcome._tag === "OriginalFails"
-    ? `THE PROGRAM WITHOUT AN EDIT FAILS ${nameOf(run)}: ${violation}`
-    : `found by ${nameOf(run)}${outcome.isSaved ? ", and saved" : ""}: ${violation}`
+  if (outcome._tag === "OriginalFails") {
+    return `THE PROGRAM WITHOUT AN EDIT FAILS ${nameOf(run)}: ${violation}`
+  }
+  const isLate = run._tag === "Seed" && run.seed > QUICK_SEEDS
+  const note = outcome.isSaved
+    ? ", and saved"
+    : isLate
+    ? ", so late that it should name a test"
+    : ""
+  return `found by ${nameOf(run)}${note}: ${violation}`
 }
 
 /**
@@ -125,16 +186,21 @@ export const summarize = (
   const idsOf = (wanted: Verdict): ReadonlyArray<string> =>
     [...verdicts].flatMap(([id, verdict]) => verdict === wanted ? [id] : []).sort()
   const [found, lost] = [idsOf("Found"), idsOf("NotFound")]
-  const failed = [...idsOf("OriginalFails"), ...idsOf("Threw")]
+  const failed = [...idsOf("OriginalFails"), ...idsOf("Threw"), ...idsOf("TestMisses")]
   console.log(`${found.length} of ${verdicts.size} mutants were found.`)
   if (verdicts.size < chosen) console.log(`The time was up before ${chosen - verdicts.size} more.`)
-  if (failed.length > 0) console.log(`These hunts have failed: ${failed.join()}`)
+  if (failed.length > 0) console.log(`These checks have failed: ${failed.join()}`)
   if (lost.length > 0) {
     const command = `npm run mutants -- --only ${lost.join()}`
     console.log(
       noSearch
         ? `Some replay files no longer find their bugs. Write them again: ${command}`
-        : `Search longer for the others, or move them to not-found.md: ${command} --seeds N`
+        : `The simulator has not found these: ${lost.join()}`
+    )
+  }
+  if (lost.length + idsOf("TestMisses").length > 0) {
+    console.log(
+      "A harmful mutant is never retired: name a test that fails with it (docs/mutants.md)."
     )
   }
   return found.length > 0 && failed.length === 0 && (noSearch || lost.length === 0) ? 0 : 1

@@ -1,6 +1,6 @@
 /**
  * A mutant: this program with one bug in it, made by a small edit of its source. The simulator must
- * find the bug.
+ * find the bug, or the test that the mutant names must fail.
  */
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -20,12 +20,22 @@ export interface Mutant {
   /** Occurs exactly once in the file. */
   readonly find: string
   readonly replace: string
+  /** A test that fails with the edit, for a bug that the simulator does not find quickly. */
+  readonly test?: NamedTest
+}
+
+/** It must import the sources: a test that runs dist/ or a bundle does not see the edit. */
+export interface NamedTest {
+  /** Path within test/. */
+  readonly file: string
+  /** The name of one test. If it is not unique, the names of its suites precede it, with spaces. */
+  readonly name: string
 }
 
 /** The folder of the replay files, within the project. */
 export const REPLAYS = "test/mutants/replays"
 
-/** The path of a shrunk run that shows the bug. Only mutants that are hard to find have one. */
+/** The path of a shrunk run that shows the bug. It exists only if no test can show the bug. */
 export const replayFileOf = ({ id }: Mutant, folder: string): string => join(folder, `${id}.json`)
 
 /**

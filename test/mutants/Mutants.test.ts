@@ -4,7 +4,6 @@ import { readdirSync } from "node:fs"
 import { basename, join } from "node:path"
 import * as Mutant from "./Mutant.js"
 import { mutants } from "./Mutants.js"
-import { mutants as regressions } from "./RegressionMutants.js"
 
 const root = join(import.meta.dirname, "../..")
 
@@ -17,10 +16,9 @@ describe("the table of mutants", () => {
     assert.strictEqual(new Set(mutants.map(({ id }) => id)).size, mutants.length)
   })
 
-  it("has a mutant for each replay file, and a replay file for each regression", () => {
+  it("has replay files only of mutants that name no test", () => {
     const ids = readdirSync(join(root, Mutant.REPLAYS)).map((name) => basename(name, ".json"))
-    assert.includeMembers(mutants.map(({ id }) => id), ids)
-    assert.includeMembers(ids, regressions.map(({ id }) => id))
+    assert.includeMembers(mutants.filter(({ test }) => !test).map(({ id }) => id), ids)
   })
 
   it.each(mutants.map((mutant) => [mutant.id, mutant] as const))(

@@ -1,5 +1,5 @@
 /**
- * All bugs that the simulator must find.
+ * All bugs that the simulator or a named test must find.
  */
 import { mutants as changes } from "./ChangesMutants.js"
 import { mutants as checks } from "./CheckMutants.js"

@@ -17,7 +17,11 @@ const missedBefore: ReadonlyArray<Mutant> = [
       "      return Election.preVoteAnswered(current, from, message)\n    case \"VoteRequest\":",
     replace: "      return Election.preVoteAnswered(current, from, message)\n" +
       "    case \"VoteResponse\":\n" +
-      "      return Election.voteAnswered(current, from, message)\n    case \"VoteRequest\":"
+      "      return Election.voteAnswered(current, from, message)\n    case \"VoteRequest\":",
+    test: {
+      file: "raft/election/Election.test.ts",
+      name: "ignores votes of other terms, and votes that arrive after the candidacy"
+    }
   },
   {
     id: "Y04",

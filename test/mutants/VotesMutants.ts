@@ -49,7 +49,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "hashicorp/raft 441bd09",
     file: "raft/EntryId.ts",
     find: "self.term > that.term || (self.term === that.term && self.index >= that.index)",
-    replace: "self.index > that.index || (self.index === that.index && self.term >= that.term)"
+    replace: "self.index > that.index || (self.index === that.index && self.term >= that.term)",
+    test: { file: "raft/Transcript.test.ts", name: "figure-7.txt" }
   },
   {
     id: "V06",
@@ -57,7 +58,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "openraft a48a3282",
     file: "raft/EntryId.ts",
     find: "self.term > that.term || (self.term === that.term && self.index >= that.index)",
-    replace: "self.term >= that.term && self.index >= that.index"
+    replace: "self.term >= that.term && self.index >= that.index",
+    test: { file: "raft/Transcript.test.ts", name: "figure-7.txt" }
   },
   {
     id: "V07",
@@ -88,7 +90,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     case "PreVoteResponse":`,
     replace: `    case "PreVoteRequest":
       return
-    case "PreVoteResponse":`
+    case "PreVoteResponse":`,
+    test: {
+      file: "raft/Voting.test.ts",
+      name: "is rejected, with the voter's term, for a term that the voter has reached"
+    }
   },
   {
     id: "V14",
@@ -99,7 +105,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: `  if (message.term < next.term) {
     if (message._tag === "Append" || message._tag === "Heartbeat") return
     return refuseStale(current, from, message)
-  }`
+  }`,
+    test: {
+      file: "raft/Figure2.test.ts",
+      name: "Figure 2, AppendEntries 1. reply false if term < currentTerm"
+    }
   },
   {
     id: "V19",
@@ -116,7 +126,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "openraft 4490c678",
     file: "raft/election/Election.ts",
     find: `if (next.role !== "PreCandidate" || answer.campaignTerm`,
-    replace: "if (answer.campaignTerm"
+    replace: "if (answer.campaignTerm",
+    test: { file: "raft/Transcript.test.ts", name: "lost-vote.txt" }
   },
   {
     id: "V22",

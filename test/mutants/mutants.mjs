@@ -1,9 +1,9 @@
 /**
  * `npm run mutants`: puts each of the bugs of test/mutants into the program, one at a time, and
- * lets the simulator find it. Exits with 1 if a search fails (docs/mutants.md).
+ * lets the simulator or a named test find it. Exits with 1 if that fails (docs/mutants.md).
  *
  *   npm run mutants -- [--only ID,ID] [--replays] [--no-search] [--seeds N] [--minutes N]
- *                      [--workers N]
+ *                      [--save] [--workers N]
  *
  * The rest of it is TypeScript, which Node 20 does not run: it is bundled first.
  */
@@ -18,11 +18,11 @@ const folder = mkdtempSync(join(tmpdir(), "raftcache-mutants-"))
 const outfile = join(folder, "Main.mjs")
 
 /** Not bundled, and not installed beside the bundle. */
-const esbuild = {
-  name: "esbuild",
+const tools = {
+  name: "tools",
   setup: ({ onResolve }) =>
-    onResolve({ filter: /^esbuild$/ }, () => ({
-      path: import.meta.resolve("esbuild"),
+    onResolve({ filter: /^(esbuild|vitest\/node)$/ }, ({ path }) => ({
+      path: import.meta.resolve(path),
       external: true
     }))
 }
@@ -35,7 +35,7 @@ try {
     platform: "node",
     format: "esm",
     target: "node20",
-    plugins: [esbuild]
+    plugins: [tools]
   })
   const { main } = await import(pathToFileURL(outfile).href)
   process.exitCode = await main(root, process.argv.slice(2))
