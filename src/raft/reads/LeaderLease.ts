@@ -50,9 +50,14 @@ export const lengthTicks = (electionTimeoutTicks: number, { clockDriftPercent }:
 
 /**
  * Whether this node may serve linearizable reads from its own state without contacting other nodes.
+ * A leader that is no voter may not: it could be left with a single voter, which forgets its
+ * promise in a restart (`StepDown.promisedUntil`).
  */
-export const isHeld = ({ commit, lease: { until }, now, role, termStart }: State): boolean =>
-  role === "Leader" && commit >= termStart && now < until
+export const isHeld = (state: State): boolean => {
+  const { commit, config, configuration, lease: { until }, now, role, termStart } = state
+  return role === "Leader" && commit >= termStart && now < until &&
+    Configurations.isVoter(configuration, config.id)
+}
 
 /** A new leader sends no waiver for so many heartbeat intervals, until holders have asked it. */
 const FIRST_HEARTBEATS = 3

@@ -111,8 +111,8 @@ export const hasLeader = (next: Draft): boolean =>
  * The time, in ticks after boot, until which this node must not vote, except in a leadership
  * transfer. It has promised that to a leader, or its previous process may have
  * (reads/LeaderLease.ts). Read leases that it has granted as the leader rest on its own vote, too
- * (reads/ReadGrants.ts). The only voter need not wait after a boot, because no other node can be
- * the leader.
+ * (reads/ReadGrants.ts). The only voter need not wait after a boot, because only a voter holds a
+ * lease.
  */
 export const promisedUntil = (next: Draft): number => {
   const { boundUntil, config, configuration } = next

@@ -7,6 +7,7 @@ import {
   accepted,
   actionsOf,
   append,
+  change,
   elected,
   follower,
   heartbeat,
@@ -54,6 +55,21 @@ const asksAround = (round: number) => sendAll(heartbeat(1, round, 1))
 describe("a lease", () => {
   it("serves a read without contacting other nodes", () => {
     equal(actionsOf(leased, leaseRead(9)), served)
+  })
+
+  it("is neither used nor granted by a leader that is no voter", () => {
+    const [joint] = run(leader({ voters: ["n1", "n2"] }), change(1, { remove: ["n1"] }))
+    const [removed] = run(
+      joint,
+      persisted(joint.seq),
+      receive("n2", accepted(1, 2)),
+      tick(2),
+      receive("n2", heartbeatResponse(1, 1, 2))
+    )
+    equal([removed.role, removed.configuration.index, removed.rounds], ["Leader", 3, []])
+    equal(actionsOf(removed, leaseRead(9)), [send("n2", heartbeat(1, 2, 2))])
+    const request = { _tag: "ReadLeaseRequest", term: 1, process: 0, askedAt: 1 } as const
+    equal(actionsOf(removed, receive("n2", request)), [])
   })
 
   it("is not used for linearizable reads", () => {

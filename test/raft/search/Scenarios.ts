@@ -53,6 +53,12 @@ export const scenarios = {
     window: [15, 16],
     requests: asking({ 15: change(1, { remove: ["n1"] }) })
   },
+  // The last voter does not wait after a restart, because it knows of no other.
+  "the leader leaves a single voter": {
+    voters: ["n1", "n2"],
+    window: [15, 17],
+    requests: asking({ 15: change(1, { remove: ["n1"] }) }, ["n2"])
+  },
   "writes with a read lease": {
     voters: THREE,
     window: [14, 16],
