@@ -140,10 +140,9 @@ export class Loop {
 
   /** Ticks until `turn` must be called even if no input arrives. */
   get ticksUntilDue(): number {
-    const ticks = Raft.ticksUntilDue(this.#state)
-    return this.#state.role === "Leader"
-      ? Math.min(ticks, this.#parts.chores.ticksUntilDue)
-      : ticks
+    const chores = this.#state.role === "Leader" ? this.#parts.chores.ticksUntilDue : Infinity
+    const requests = this.pending > 0 ? this.#deadlines.checkTicks : Infinity
+    return Math.min(Raft.ticksUntilDue(this.#state), chores, requests)
   }
 
   /** Number of read requests that the Raft core has neither confirmed nor refused. */

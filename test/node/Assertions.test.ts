@@ -13,7 +13,7 @@ it.scoped("a node whose core breaks an invariant stops before it stores or sends
         isFaulty && event._tag === "Propose" ? { ...state, commit: 99 } : state,
         event
       )
-    const cluster = yield* TestCluster.make(["n1", "n2", "n3"], 1, undefined, step)
+    const cluster = yield* TestCluster.make(["n1", "n2", "n3"], 1, undefined, { step })
     yield* elapse(cluster.write("n1", set("key", "good")))
     const leader = cluster.status("n1").leader!
     const other = cluster.ids.find((id) => id !== leader)!

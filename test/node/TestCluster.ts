@@ -30,7 +30,6 @@ import type {
 } from "../../src/node/Node.js"
 import * as NodeProgram from "../../src/node/NodeProgram.js"
 import type { Change } from "../../src/node/requests/Memberships.js"
-import * as Assertions from "../../src/raft/Assertions.js"
 import type { Limits } from "../../src/raft/State.js"
 import * as States from "../../src/raft/State.js"
 import { Disk } from "../../src/service/Disk.js"
@@ -67,7 +66,7 @@ export const make = (
   ids: ReadonlyArray<string>,
   seed: number,
   limits: Limits = States.defaultLimits,
-  step = Assertions.step
+  changes: Partial<NodeProgram.Options> = {}
 ) =>
   Effect.gen(function*() {
     const hub = yield* MemoryNetwork.make({
@@ -96,7 +95,7 @@ export const make = (
         const storage = Layer.provide(WriteAheadLog.layer({ ...folder, readBytes }), disk)
         const rest = (work: () => void) =>
           void fork(Effect.delay(Effect.sync(work), restMillis.get(id) ?? STEP_MILLIS))
-        const options = { ...NodeProgram.defaults, limits, rest, step }
+        const options = { ...NodeProgram.defaults, limits, rest, ...changes }
         const layer = NodeProgram.layer(options).pipe(
           Layer.provide(Layer.merge(storage, MemoryNetwork.layer(hub, id))),
           Layer.provideMerge(LocalStore.layer())

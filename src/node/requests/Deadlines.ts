@@ -14,6 +14,9 @@ import type { CorePort } from "../CorePort.js"
 /** A proof lasts for one request timeout, in which the node asks for so many new ones. */
 const PROBES_PER_TIMEOUT = 4
 
+/** While requests wait, their deadlines and retries are checked so often in a request timeout. */
+const CHECKS_PER_TIMEOUT = 20
+
 type Applying = Pick<ApplySteps, "isBusy" | "needsVerdict" | "searched">
 
 export class Deadlines {
@@ -28,6 +31,11 @@ export class Deadlines {
   constructor(applying: Applying, timeoutTicks: number) {
     this.#applying = applying
     this.#timeoutTicks = timeoutTicks
+  }
+
+  /** The longest time for which a node with waiting requests may sleep. */
+  get checkTicks(): number {
+    return Math.ceil(this.#timeoutTicks / CHECKS_PER_TIMEOUT)
   }
 
   now({ now }: State): number {

@@ -1,0 +1,32 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, TestClock } from "effect"
+import * as TestCluster from "../TestCluster.js"
+
+type Cluster = Effect.Effect.Success<ReturnType<typeof TestCluster.make>>
+
+const timeouts = { requestTimeoutMillis: 500, electionTimeoutMillis: 6_000, heartbeatMillis: 2_000 }
+
+const requests: Record<string, (cluster: Cluster, id: string) => Effect.Effect<unknown>> = {
+  "a write": (cluster, id) => cluster.write(id, TestCluster.set("k", "v")),
+  "a read": (cluster, id) => cluster.read(id, "k"),
+  "a transfer": (cluster, id) => cluster.transfer(id, undefined),
+  "a change of members": (cluster, id) => cluster.changeMembers(id, { remove: ["n2"] })
+}
+
+describe("if its peers fall silent, and all its other timers are long, a node", () => {
+  for (const [name, request] of Object.entries(requests)) {
+    it.scoped(`gives up ${name} after the request timeout`, () =>
+      Effect.gen(function*() {
+        const cluster = yield* TestCluster.make(["n1", "n2"], 1, undefined, timeouts)
+        yield* TestClock.adjust(2 * timeouts.electionTimeoutMillis)
+        cluster.hub.isolate(yield* TestCluster.elapse(cluster.leader))
+        for (const id of cluster.ids) {
+          const fiber = yield* Effect.fork(request(cluster, id))
+          yield* TestClock.adjust(480)
+          assert.isNull(fiber.unsafePoll())
+          yield* TestClock.adjust(50)
+          assert.isNotNull(fiber.unsafePoll())
+        }
+      }))
+  }
+})
