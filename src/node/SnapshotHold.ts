@@ -5,6 +5,7 @@
 import type { SnapshotHold } from "../raft/Event.js"
 import type { Limits } from "../raft/Limits.js"
 import type { Drop } from "../service/StateMachine.js"
+import { WORK_BYTES_PER_MICRO } from "./ApplySteps.js"
 import * as Ticker from "./Ticker.js"
 
 export const HOLD_MILLIS = 10 * 60_000
@@ -15,9 +16,23 @@ export const HOLD_MILLIS = 10 * 60_000
  */
 const LOG_SHARE = { ofData: 3, ofSnapshotBytes: 2 }
 
+/**
+ * After a drop, applications may write so many times what it has removed. That much is reserved for
+ * the data that remains, so that the FLUSHDB of a small database takes nothing from a FLUSHALL.
+ */
+const WRITES_PER_DATA = 2
+
+/**
+ * Regular flushes extend a hold for ever, so it also ends when a restart would replay for so many
+ * times its length. A single hold cannot reach that.
+ */
+const REPLAY_HOLDS = 2
+
 /** A node whose log is all in memory has nothing to recover from, and does not wait. */
-export const after = ({ fromBytes, isLarge }: Drop, limits: Limits): SnapshotHold => ({
+export const after = ({ fromBytes, isLarge, toBytes }: Drop, limits: Limits): SnapshotHold => ({
   ticks: limits.tailBytes === undefined ? 0 : Ticker.toTicks(HOLD_MILLIS),
   logBytes: LOG_SHARE.ofData * fromBytes + LOG_SHARE.ofSnapshotBytes * limits.snapshotBytes,
+  reservedBytes: WRITES_PER_DATA * Math.min(fromBytes, toBytes),
+  workBytes: REPLAY_HOLDS * HOLD_MILLIS * 1_000 * WORK_BYTES_PER_MICRO,
   isWantedAfter: isLarge
 })

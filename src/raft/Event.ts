@@ -176,11 +176,15 @@ export interface Persisted {
   readonly seq: number
 }
 
-/** Postpones the snapshots that nobody has asked for, until the first of two limits is reached. */
+/** Postpones the snapshots that nobody has asked for, until the first of its limits is reached. */
 export interface SnapshotHold {
   readonly ticks: number
   /** The size of the entries after the latest snapshot. */
   readonly logBytes: number
+  /** The part of `logBytes` that only a later hold may use. Default 0. */
+  readonly reservedBytes?: number
+  /** The work of applying those entries, as in `Applied.workBytes`. Default no limit. */
+  readonly workBytes?: number
   /** Whether to take a snapshot then, even if none is due. */
   readonly isWantedAfter: boolean
 }

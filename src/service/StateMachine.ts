@@ -113,8 +113,9 @@ export interface Footprint {
 
 /** A sudden loss of state, which may be an operator's mistake (node/SnapshotHold.ts). */
 export interface Drop {
-  /** The size of the state before it. */
+  /** The size of the state before it, and after it. */
   readonly fromBytes: number
+  readonly toBytes: number
   /** Whether so much is gone that a snapshot is worth the disk that it frees. */
   readonly isLarge: boolean
 }

@@ -103,7 +103,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "After a flush, the log grows without a bound",
     source: "analysis",
     file: "raft/snapshots/SnapshotHold.ts",
-    find: " && bytesSince < hold.logBytes",
+    find: "logBytesSince >= endBytes(hold) || ",
     replace: ""
   }
 ]

@@ -1,9 +1,8 @@
-/** How far the log of a node grows after a flush, and while the node is slow to apply it. */
+/** How far the log of a node grows after a flush. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, TestClock } from "effect"
 import * as Command from "../../src/kv/Command.js"
 import { HOLD_MILLIS } from "../../src/node/SnapshotHold.js"
-import * as Log from "../../src/raft/Log.js"
 import * as States from "../../src/raft/State.js"
 import * as TestCluster from "./TestCluster.js"
 import { elapse, set } from "./TestCluster.js"
@@ -17,6 +16,8 @@ const limits = {
   trailingBytes: 0
 }
 
+const rarelyAwake = { electionTimeoutMillis: 30_000, heartbeatMillis: 10_000 }
+
 type Cluster = Effect.Effect.Success<ReturnType<typeof TestCluster.make>>
 
 const call = (...words: Array<string>) => Command.encodeCall(Command.words(...words))
@@ -28,8 +29,9 @@ const fill = (cluster: Cluster, id: string, writes: number, keys = writes) =>
 
 describe("after a FLUSHALL of 30 KB, a node", () => {
   const flushed = Effect.gen(function*() {
-    const cluster = yield* TestCluster.make(["n1"], 3, limits)
+    const cluster = yield* TestCluster.make(["n1"], 3, limits, rarelyAwake)
     yield* elapse(cluster.leader)
+    yield* TestClock.adjust(0.2 * HOLD_MILLIS)
     yield* fill(cluster, "n1", 30)
     yield* elapse(cluster.snapshot("n1"))
     yield* elapse(cluster.write("n1", call("flushall")))
@@ -59,21 +61,15 @@ describe("after a FLUSHALL of 30 KB, a node", () => {
     }))
 })
 
-describe("a node that applies more slowly than the others", () => {
-  const script = call("eval", "for i = 1, 300000 do end return 1", "0")
-
-  it.scoped("keeps a bounded log, and catches up", () =>
-    Effect.gen(function*() {
-      const cluster = yield* TestCluster.make(["n1", "n2", "n3"], 5, limits)
-      const leader = yield* elapse(cluster.leader)
-      const [fast, slow] = cluster.ids.filter((id) => id !== leader) as [string, string]
-      cluster.restMillis.set(slow, 60_000)
-      yield* elapse(cluster.write(fast, script))
-      yield* fill(cluster, fast, 60, 1)
-      const { applied, log } = cluster.state(slow)
-      expect(Log.rangeBytes(log, applied + 1, log.last)).toBeLessThan(2 * limits.snapshotBytes)
-      cluster.restMillis.clear()
-      yield* TestClock.adjust(60_000)
-      expect(yield* elapse(cluster.read(slow, "0"))).toBe(VALUE)
-    }))
-})
+it.scoped("a flush that leaves the keys does not use up the log that a FLUSHALL needs", () =>
+  Effect.gen(function*() {
+    const cluster = yield* TestCluster.make(["n1"], 3, limits)
+    yield* fill(cluster, "n1", 30)
+    yield* elapse(cluster.snapshot("n1"))
+    for (const _ of [1, 2]) yield* elapse(cluster.write("n1", call("swapdb", "0", "1")))
+    yield* fill(cluster, "n1", 90, 30)
+    yield* elapse(cluster.write("n1", call("flushall")))
+    const { appliedIndex } = cluster.status("n1")
+    yield* fill(cluster, "n1", 55, 30)
+    expect(cluster.status("n1").snapshotIndex).toBeLessThan(appliedIndex)
+  }))

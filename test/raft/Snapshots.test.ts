@@ -96,12 +96,31 @@ const due = (): readonly [State, ReadonlyArray<Action>] =>
   )
 
 describe("a hold of snapshots", () => {
-  const held = (hold: Partial<SnapshotHold>, log = [1, 1, 1]) =>
+  const HOLD = { ticks: 3, logBytes: Infinity, isWantedAfter: false }
+  const ENTRY_BYTES = Entries.sizeBytes(commands(1, 1)[0]!)
+
+  const held = (hold: Partial<SnapshotHold>, log = [1, 1, 1], workBytes = 0) =>
     run(follower({ log, limits }), receive("n2", heartbeat(1, 1, log.length)), {
       _tag: "Applied",
       index: log.length,
-      hold: { ticks: 3, logBytes: Infinity, isWantedAfter: false, ...hold }
+      workBytes,
+      hold: { ...HOLD, ...hold }
     })
+
+  /** Applies one more entry. */
+  const more = (state: State, hold?: Partial<SnapshotHold>) => {
+    const index = state.applied + 1
+    return run(
+      state,
+      receive("n2", append(1, id(1, index - 1), commands(index, 1), index)),
+      persisted(state.seq + 1),
+      { _tag: "Applied", index, hold: hold && { ...HOLD, ...hold } }
+    )
+  }
+
+  /** The last entry of the next snapshot, if no time passes. */
+  const endOf = ([state]: readonly [State, unknown]): Index =>
+    state.snapshots.taking?.id.index ?? endOf(more(state))
 
   it("postpones a snapshot that is due, until its time is up", () => {
     const [state, actions] = held({})
@@ -111,6 +130,29 @@ describe("a hold of snapshots", () => {
 
   it("ends when the log has reached its size", () => {
     equal(held({ logBytes: 1 })[1], [take(1, 3)])
+  })
+
+  it("does not take the work of applying for bytes of the log, but has a limit for it", () => {
+    equal(held({ logBytes: 1_000 }, [1, 1, 1], 1e9)[1], [])
+    equal(held({ workBytes: 1e8 }, [1, 1, 1], 1e9)[1], [take(1, 3)])
+  })
+
+  it("counts its time from the last of several", () => {
+    const [state] = more(run(held({})[0], tick(2))[0], {})
+    equal([actionsOf(state, tick(2)), actionsOf(state, tick(3))], [[], [take(1, 4)]])
+  })
+
+  it("leaves its reserve to a later one, and is not shortened by one", () => {
+    const whole = { logBytes: 9 * ENTRY_BYTES }
+    const modest = { ...whole, reservedBytes: 3 * ENTRY_BYTES }
+    equal(endOf(more(held(modest)[0], modest)), 6)
+    equal(endOf(more(held(modest)[0], { logBytes: 1 })), 9)
+    equal(endOf(more(held(whole)[0], modest)), 9)
+  })
+
+  it("does not count the entries of a snapshot that was under way when it began", () => {
+    const [state] = more(due()[0], { logBytes: 4 * ENTRY_BYTES })
+    equal(endOf(run(state, taken(snapshot(1, 3)))), 7)
   })
 
   it("causes a snapshot at its end only if it says so", () => {

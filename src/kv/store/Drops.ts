@@ -17,7 +17,12 @@ export class Drops {
   }
 
   /** Implements `StateMachine.takeDrop`. A flush is a drop at any size. */
-  take(usedBytes: number): { readonly fromBytes: number; readonly isLarge: boolean } | undefined {
+  take(
+    usedBytes: number
+  ):
+    | { readonly fromBytes: number; readonly toBytes: number; readonly isLarge: boolean }
+    | undefined
+  {
     const fromBytes = this.#peakBytes
     const isLarge = fromBytes - usedBytes >= Math.max(usedBytes, LARGE_BYTES)
     if (!isLarge && !this.isFlushed) return undefined
@@ -26,6 +31,6 @@ export class Drops {
       this.largeCount++
       this.#peakBytes = usedBytes
     }
-    return { fromBytes, isLarge }
+    return { fromBytes, toBytes: usedBytes, isLarge }
   }
 }

@@ -19,6 +19,7 @@ import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
 import * as SnapshotHold from "./SnapshotHold.js"
 import * as SnapshotSending from "./SnapshotSending.js"
+import { WORK_PER_BYTE } from "./SnapshotState.js"
 
 const RETRY_DOUBLINGS_LIMIT = 6
 
@@ -31,12 +32,6 @@ export const retryAfter = ({ config, now }: State, failures: number): number =>
 
 /** A snapshot may be postponed until the log has grown to this multiple of the threshold. */
 export const POSTPONED_GROWTH = 2
-
-/**
- * Entries count as at least one byte of the log's growth for this much work of the state machine.
- * Otherwise short entries that take long, such as scripts, would make a restart replay for minutes.
- */
-export const WORK_PER_BYTE = 16
 
 /**
  * A snapshot of so many times `snapshotBytes` is worth `snapshotEntries`, and a larger one more in
@@ -63,12 +58,13 @@ export const applied = (step: Step, before: Index, workBytes: number): void => {
   const from = Math.max(before, next.log.base.index) + 1
   const logBytes = Log.rangeBytes(next.log, from, next.applied)
   const bytes = Math.max(logBytes, Math.floor(workBytes / WORK_PER_BYTE))
-  const { bytesSince, incoming } = next.snapshots
+  const { bytesSince, incoming, logBytesSince = 0 } = next.snapshots
   // Stop receiving a snapshot if this node has already applied all entries that the snapshot
   // covers.
   const isOvertaken = (incoming?.snapshot.id.index ?? Infinity) <= next.applied
   change(next, {
     bytesSince: bytesSince + bytes,
+    logBytesSince: logBytesSince + logBytes,
     incoming: isOvertaken ? undefined : incoming
   })
   consider(step)
@@ -191,7 +187,8 @@ export const taken = (step: Step, { snapshot }: SnapshotTaken): void => {
   change(next, { taking: undefined, failures: 0 })
   // Keep `latest` if it is newer: a snapshot from a leader may have been installed in the meantime.
   if (snapshot.id.index >= latest.id.index) {
-    change(next, { latest: snapshot, bytesSince: bytesSince - taking.bytesSince })
+    const logBytesSince = Log.rangeBytes(next.log, snapshot.id.index + 1, next.applied)
+    change(next, { latest: snapshot, bytesSince: bytesSince - taking.bytesSince, logBytesSince })
     compact(step)
     SnapshotSending.supersede(step)
   }

@@ -1,25 +1,41 @@
 /** Keeps the entries before an `Applied.hold` replayable, by postponing automatic snapshots. */
 import type { SnapshotHold } from "../Event.js"
 import type { Draft } from "../Step.js"
+import { WORK_PER_BYTE } from "./SnapshotState.js"
+import type { Hold, Snapshotting } from "./SnapshotState.js"
 
-/** A hold that begins during another one extends it. */
-export const begin = (next: Draft, { isWantedAfter, logBytes, ticks }: SnapshotHold): void => {
-  const { hold: earlier } = next.snapshots
-  const hold = {
-    index: next.applied,
-    until: next.now + ticks,
-    logBytes: Math.max(logBytes, earlier?.logBytes ?? 0),
-    isWantedAfter: isWantedAfter || earlier?.isWantedAfter === true
+/** The size of the log at which the hold ends. */
+const endBytes = ({ logBytes, reservedBytes = 0 }: Hold): number => logBytes - reservedBytes
+
+/** A hold that begins during another one extends it, and may use its reserve. */
+export const begin = (next: Draft, { ticks, ...limits }: SnapshotHold): void => {
+  const own: Hold = { ...limits, index: next.applied, until: next.now + ticks }
+  const { hold: earlier = own } = next.snapshots
+  const logBytes = Math.max(own.logBytes, earlier.logBytes)
+  const { reservedBytes = 0 } = own
+  const isShorter = logBytes - reservedBytes < endBytes(earlier)
+  const hold: Hold = {
+    ...own,
+    logBytes,
+    reservedBytes: isShorter ? logBytes - endBytes(earlier) : reservedBytes,
+    isWantedAfter: own.isWantedAfter || earlier.isWantedAfter
   }
   next.snapshots = { ...next.snapshots, hold }
 }
 
+const isUsedUp = (hold: Hold, { bytesSince, logBytesSince = 0, taking }: Snapshotting): boolean => {
+  // A snapshot that began before the hold is about to shorten the log.
+  if (taking !== undefined) return false
+  const workBytes = (bytesSince - logBytesSince) * WORK_PER_BYTE
+  return logBytesSince >= endBytes(hold) || workBytes >= (hold.workBytes ?? Infinity)
+}
+
 /** Ends the hold at its limits, or when a requested or received snapshot has made it useless. */
 export const expire = (next: Draft): void => {
-  const { bytesSince, hold, isWanted, latest } = next.snapshots
+  const { hold, isWanted, latest } = next.snapshots
   if (hold === undefined) return
   const isCovered = latest.id.index >= hold.index
-  if (!isCovered && next.now < hold.until && bytesSince < hold.logBytes) return
+  if (!isCovered && next.now < hold.until && !isUsedUp(hold, next.snapshots)) return
   next.snapshots = {
     ...next.snapshots,
     hold: undefined,

@@ -6,6 +6,12 @@ import type { EntryId, Index, Term } from "../EntryId.js"
 import type { Ref, SnapshotHold } from "../Event.js"
 import type { Snapshot } from "./Snapshot.js"
 
+/**
+ * Entries count as at least one byte of the log's growth for this much work of the state machine.
+ * Otherwise short entries that take long, such as scripts, would make a restart replay for minutes.
+ */
+export const WORK_PER_BYTE = 16
+
 /** A snapshot that is being received from a leader. */
 export interface Incoming {
   readonly snapshot: Snapshot
@@ -35,6 +41,8 @@ export interface Snapshotting {
    */
   readonly latest: Snapshot
   /** Total size in bytes of the entries applied after `latest`, as in `Entry.sizeBytes`. */
+  readonly logBytesSince?: number
+  /** The same, but entries that took long count by their work (`WORK_PER_BYTE`). */
   readonly bytesSince: number
   /** The snapshot that is being taken, and `bytesSince` at the time it was started. */
   readonly taking: { readonly id: EntryId; readonly bytesSince: number } | undefined
@@ -61,6 +69,7 @@ export interface Snapshotting {
 /** The state of a node that starts from `latest`. */
 export const begin = (latest: Snapshot): Snapshotting => ({
   latest,
+  logBytesSince: 0,
   bytesSince: 0,
   taking: undefined,
   isWanted: false,
