@@ -8,7 +8,7 @@ import type { Clock } from "effect"
 import type { StepsTo } from "../base/Steps.js"
 import type { Entry } from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
-import type { SnapshotHold } from "../raft/Event.js"
+import type { Applied, SnapshotHold } from "../raft/Event.js"
 import * as Log from "../raft/Log.js"
 import type { State } from "../raft/State.js"
 import type { Trials } from "../service/StateMachine.js"
@@ -38,6 +38,9 @@ const PACE_LIMIT_MILLIS = 200
 
 const WAKE: Input = { _tag: "Wake" }
 
+/** Must offer the event at once or later. The step that caused it has applied `entries`. */
+export type ReportApplied = (applied: Applied, entries: number, offer: Parts["offer"]) => void
+
 export interface Parts {
   readonly applier: Applier
   readonly trials: Trials | undefined
@@ -50,6 +53,7 @@ export interface Parts {
   readonly offer: (input: Input) => void
   /** Calls its work when the node may take the next step of a trial. */
   readonly rest: AfterIo
+  readonly reportApplied?: ReportApplied | undefined
 }
 
 export class ApplySteps {
@@ -156,7 +160,7 @@ export class ApplySteps {
   }
 
   step(): void {
-    const { applier, clock, offer, pace, reads, trials } = this.#parts
+    const { applier, clock, offer, pace, reads, reportApplied, trials } = this.#parts
     if (this.#paced !== undefined) {
       const { entries, untilMillis } = this.#paced
       if (!pace.isBehind() || Ticker.monotonicMillis(clock) >= untilMillis) this.#begin(entries)
@@ -186,7 +190,8 @@ export class ApplySteps {
       reads.hold()
     }
     if (index > before) this.#restBefore(next)
-    else offer(next)
+    else if (next._tag !== "Applied" || reportApplied === undefined) offer(next)
+    else reportApplied(next, next.index - before, offer)
   }
 
   /** Looks for the verdict of the current trial. Returns what to log about it. */

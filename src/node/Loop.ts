@@ -39,9 +39,6 @@ import type { Writes } from "./requests/Writes.js"
 import type { SnapshotWorker } from "./SnapshotWorker.js"
 import type { Elapsed } from "./Ticker.js"
 
-/** Approximate maximum size of the commands that are sent in one batch. The rest waits. */
-export const BATCH_BYTES = 8 << 20
-
 interface Parts {
   readonly applier: Applier
   readonly applying: ApplySteps
@@ -440,7 +437,7 @@ export class Loop {
     if (role === "Leader") return this.#propose()
     if (!forwarded.isEmpty) this.#refuseForwarded()
     if (!writes.hasUnsent) return
-    outbox.add(leader, { _tag: "Forward", proposals: writes.takeUnsent(BATCH_BYTES) })
+    outbox.add(leader, { _tag: "Forward", proposals: writes.takeUnsent() })
     if (writes.hasUnsent) this.#parts.offer({ _tag: "Wake" })
   }
 
@@ -473,7 +470,7 @@ export class Loop {
         incomplete.push(from)
       }
     }
-    for (const bytes of writes.takeUnsent(BATCH_BYTES)) admit(undefined, bytes)
+    for (const bytes of writes.takeUnsent()) admit(undefined, bytes)
     for (const { from, proposal } of forwarded.takeAll()) admit(from, proposal)
     for (const from of incomplete) outbox.add(from, { _tag: "ForwardRefused", reason: "Gap" })
     // New commands make the leader add an entry with its current time (LeaderChores.ts). Duplicates

@@ -22,9 +22,11 @@ import { StateMachine } from "../service/StateMachine.js"
 import type { Comparable } from "../service/StateMachine.js"
 import { Storage } from "../service/Storage.js"
 import type { StorageError } from "../service/Storage.js"
+import type { ReportApplied } from "./ApplySteps.js"
 import * as Background from "./Background.js"
 import * as Backups from "./Backups.js"
 import { boot, higherLevel, orWarn } from "./Boot.js"
+import type { Bounds } from "./Bounds.js"
 import { Checkups } from "./checks/Checkups.js"
 import { Comparisons } from "./checks/Comparisons.js"
 import type { Mode as ComparisonMode } from "./checks/Comparisons.js"
@@ -82,6 +84,10 @@ export interface Options {
   readonly afterIo?: AfterIo
   /** Lets time pass between two steps of a command that is on trial. Default `afterIo`. */
   readonly rest?: AfterIo
+  /** @internal Lets a simulated node be slow to apply its entries. */
+  readonly reportApplied?: ReportApplied
+  /** @internal */
+  readonly bounds?: Bounds | undefined
   /** Whether the replicas are compared. Default `passive`. */
   readonly comparisons?: ComparisonMode
   /** How often the node checks its files. Default once a day. */
@@ -331,7 +337,7 @@ const submitTo = (shell: Shell) => (input: Request): void => {
 
 const makeDirectReads = (
   shell: Shell,
-  { afterIo }: Options
+  { afterIo, bounds }: Options
 ): Effect.Effect<DirectReads, never, StateMachine> =>
   Effect.gen(function*() {
     const { applier, applying, loop, ticker } = shell
@@ -341,7 +347,7 @@ const makeDirectReads = (
     return new DirectReads({
       state: () => loop.state,
       shown: () => shell.phase === "Running" && !applying.isApplying ? applier.applied : undefined,
-      unapplied: new UnappliedKeys(footprint),
+      unapplied: new UnappliedKeys(footprint, bounds),
       wantLease: (mode) => shell.phase === "Running" ? loop.wantLease(mode) : undefined,
       ticksSinceTurn: ticker.ticksSinceTurn,
       wallMillis: () => clock.unsafeCurrentTimeMillis(),

@@ -6,7 +6,9 @@ import { StateMachine } from "../service/StateMachine.js"
 import { Storage } from "../service/Storage.js"
 import { Applier } from "./Applier.js"
 import { ApplySteps } from "./ApplySteps.js"
+import type { ReportApplied } from "./ApplySteps.js"
 import * as Background from "./Background.js"
+import type { Bounds } from "./Bounds.js"
 import { ClusterClock } from "./checks/ClusterClock.js"
 import * as Digester from "./checks/Digester.js"
 import type { Input } from "./Input.js"
@@ -26,6 +28,8 @@ interface Options {
   readonly queueBytes?: number
   readonly afterIo?: AfterIo
   readonly rest?: AfterIo
+  readonly bounds?: Bounds | undefined
+  readonly reportApplied?: ReportApplied
 }
 
 export interface Replica {
@@ -55,7 +59,7 @@ export const make = (
     const clock = yield* Effect.clock
     const applier = new Applier(machine, session, writes, bootstrap)
     const time = new ClusterClock(storage.recovered.identity.nodeId, clock)
-    const reads = new Reads(time.nowMillis, refusal)
+    const reads = new Reads(time.nowMillis, refusal, options.bounds)
     const reader = yield* LogReader.make(storage, offer)
     const limits = options.limits ?? States.defaultLimits
     const wake = (): void => offer({ _tag: "Wake" })
@@ -67,13 +71,14 @@ export const make = (
       trials,
       takeHold: () => {
         const drop = machine.takeDrop?.()
-        return drop && SnapshotHold.after(drop, limits)
+        return drop && SnapshotHold.after(drop, limits, options.bounds?.holdMillis)
       },
       cursor: reader.cursor(),
       pace: { isBehind },
       reads,
       clock,
       offer,
+      reportApplied: options.reportApplied,
       rest: options.rest ?? options.afterIo ?? (yield* Background.later)
     })
     const snapshots = yield* SnapshotWorker.make(storage, applier, pace, (result) => {

@@ -29,10 +29,14 @@ const WRITES_PER_DATA = 2
 const REPLAY_HOLDS = 2
 
 /** A node whose log is all in memory has nothing to recover from, and does not wait. */
-export const after = ({ fromBytes, isLarge, toBytes }: Drop, limits: Limits): SnapshotHold => ({
-  ticks: limits.tailBytes === undefined ? 0 : Ticker.toTicks(HOLD_MILLIS),
+export const after = (
+  { fromBytes, isLarge, toBytes }: Drop,
+  limits: Limits,
+  millis: number = HOLD_MILLIS
+): SnapshotHold => ({
+  ticks: limits.tailBytes === undefined ? 0 : Ticker.toTicks(millis),
   logBytes: LOG_SHARE.ofData * fromBytes + LOG_SHARE.ofSnapshotBytes * limits.snapshotBytes,
   reservedBytes: WRITES_PER_DATA * Math.min(fromBytes, toBytes),
-  workBytes: REPLAY_HOLDS * HOLD_MILLIS * 1_000 * WORK_BYTES_PER_MICRO,
+  workBytes: REPLAY_HOLDS * millis * 1_000 * WORK_BYTES_PER_MICRO,
   isWantedAfter: isLarge
 })

@@ -5,6 +5,7 @@
  * refused one is simply retried until its deadline.
  */
 import type { Ref } from "../../raft/Event.js"
+import type { Bounds } from "../Bounds.js"
 import type { ReadMode, ReadOutcome, Refused } from "../Node.js"
 import * as Refusal from "./Refusal.js"
 import { SequenceMap } from "./SequenceMap.js"
@@ -51,8 +52,12 @@ export class Reads {
   /** Confirmed reads that wait for `release`. Undefined while reads are not held. */
   #held: Array<PendingRead> | undefined
   readonly #refusal: Refusal.Refusal
+  readonly #limit: number
+  readonly #askedLimit: number
 
-  constructor(now: () => number, refusal = Refusal.make()) {
+  constructor(now: () => number, refusal = Refusal.make(), bounds?: Bounds) {
+    this.#limit = bounds?.pendingReads ?? PENDING_READS
+    this.#askedLimit = bounds?.askedRefs ?? ASKED_REFS
     this.#now = now
     this.#refusal = refusal
   }
@@ -68,11 +73,11 @@ export class Reads {
 
   /** Whether reads of this mode are waiting and another request to the core is allowed. */
   canAsk(of: AskedMode): boolean {
-    return this.#asked.size < ASKED_REFS && this.#waiting.some(({ mode }) => mode === of)
+    return this.#asked.size < this.#askedLimit && this.#waiting.some(({ mode }) => mode === of)
   }
 
   add(answer: Answer, deadlineAt: number, mode: Mode = "linearizable"): void {
-    if (this.#pending >= PENDING_READS) return answer(this.#refusal("Overloaded"))
+    if (this.#pending >= this.#limit) return answer(this.#refusal("Overloaded"))
     if (mode === "stale") {
       this.#pending += 1
       return this.#grant([{ answer, mode, deadlineAt }])
@@ -122,7 +127,7 @@ export class Reads {
   expire(now: number): void {
     const late = this.#waiting.filter(({ deadlineAt }) => deadlineAt <= now)
     if (late.length > 0) this.#waiting = this.#waiting.filter(({ deadlineAt }) => deadlineAt > now)
-    this.#refuse(late, this.#asked.size < ASKED_REFS ? "NoLeader" : "Behind")
+    this.#refuse(late, this.#asked.size < this.#askedLimit ? "NoLeader" : "Behind")
     for (const asked of this.#asked.values()) {
       const late = asked.reads.filter(({ deadlineAt }) => deadlineAt <= now)
       if (late.length === 0) continue

@@ -9,6 +9,7 @@ import * as Logs from "../../raft/Log.js"
 import type { Log } from "../../raft/Log.js"
 import type { Footprint, StateMachine } from "../../service/StateMachine.js"
 import * as Proposal from "../../wire/Proposal.js"
+import type { Bounds } from "../Bounds.js"
 
 /** Maximum number of entries that one read examines. With more, every key counts as touched. */
 export const EXAMINED_ENTRIES = 1_024
@@ -20,6 +21,8 @@ const NOTHING: Footprint = { keys: [] }
 
 export class UnappliedKeys {
   readonly #footprintOf: StateMachine["Type"]["footprint"]
+  readonly #entriesLimit: number
+  readonly #keysLimit: number
   /** By key: the last examined entry that touches it. */
   readonly #touchedAt = new Map<string, Index>()
   /** The last examined entry that may touch every key. */
@@ -28,7 +31,9 @@ export class UnappliedKeys {
   /** The last examined entry. While the log has it, it also has those before it. */
   #examined: EntryId = EntryIds.zero
 
-  constructor(footprintOf: StateMachine["Type"]["footprint"]) {
+  constructor(footprintOf: StateMachine["Type"]["footprint"], bounds?: Bounds) {
+    this.#entriesLimit = bounds?.examinedEntries ?? EXAMINED_ENTRIES
+    this.#keysLimit = bounds?.rememberedKeys ?? REMEMBERED_KEYS
     this.#footprintOf = footprintOf
   }
 
@@ -47,7 +52,7 @@ export class UnappliedKeys {
     if (keys === undefined || applied < log.unloaded) return undefined
     if (this.#examined.index <= applied || !Logs.has(log, this.#examined)) this.#forget()
     const first = Math.max(applied, this.#examined.index) + 1
-    if (horizon - first >= EXAMINED_ENTRIES) return undefined
+    if (horizon - first >= this.#entriesLimit) return undefined
     for (let index = first; index <= horizon; index++) this.#examine(log, index)
     if (this.#allTouchedAt > applied) return undefined
     for (const key of keys) if ((this.#touchedAt.get(key) ?? 0) > applied) return undefined
@@ -66,7 +71,7 @@ export class UnappliedKeys {
     this.#examined = EntryIds.make(entry.term, index)
     const command = Proposal.commandIn(entry)
     const footprint = command === undefined ? NOTHING : this.#footprintOf?.(command)
-    if (footprint === undefined || this.#touchedAt.size + footprint.keys.length > REMEMBERED_KEYS) {
+    if (footprint === undefined || this.#touchedAt.size + footprint.keys.length > this.#keysLimit) {
       this.#touchedAt.clear()
       this.#allTouchedAt = index
       // The entry may set the time back.

@@ -10,6 +10,7 @@
  */
 import * as MemoryShares from "../../base/MemoryShares.js"
 import * as Proposal from "../../wire/Proposal.js"
+import type { Bounds } from "../Bounds.js"
 import type { Meters } from "../Meters.js"
 import type { Before, WriteOutcome } from "../Node.js"
 import * as Refusal from "./Refusal.js"
@@ -20,7 +21,10 @@ export const PENDING_WRITES = 65_536
 /** The default of `Parts.queueBytes`. */
 export const PENDING_BYTES = MemoryShares.ample.queueBytes
 
-/** So many verdicts (service/StateMachine.ts) may exceed these limits: they clear the queue. */
+/** Approximate maximum size of the commands that are sent in one batch. The rest waits. */
+const BATCH_BYTES = 8 << 20
+
+/** So many verdicts (service/StateMachine.ts) may enter a full queue, because they clear it. */
 const SPARE_VERDICTS = 64
 
 export type Answer = (outcome: WriteOutcome) => void
@@ -57,6 +61,7 @@ export interface SessionId {
 export interface Parts {
   /** Maximum total size of the commands of all pending writes. Further writes are refused. */
   readonly queueBytes?: number | undefined
+  readonly bounds?: Bounds | undefined
   readonly meters?: Pick<Meters, "unknownWrites">
   readonly refusal?: Refusal.Refusal
   readonly trials?: { readonly isVerdict: (command: Uint8Array) => boolean } | undefined
@@ -75,12 +80,16 @@ export class Writes {
   /** The sequence number to send next. It is moved back to send writes again. */
   #cursor = 1
   #bytes = 0
+  readonly #limit: number
   readonly #limitBytes: number
+  readonly #batchBytes: number
   readonly #meters: Pick<Meters, "unknownWrites">
   readonly #refusal: Refusal.Refusal
   readonly #trials: Parts["trials"]
 
-  constructor(session: SessionId, { meters, queueBytes, refusal, trials }: Parts = {}) {
+  constructor(session: SessionId, { bounds, meters, queueBytes, refusal, trials }: Parts = {}) {
+    this.#limit = bounds?.pendingWrites ?? PENDING_WRITES
+    this.#batchBytes = bounds?.batchBytes ?? BATCH_BYTES
     this.#limitBytes = queueBytes ?? PENDING_BYTES
     this.#session = session
     this.#meters = meters ?? { unknownWrites: 0 }
@@ -104,8 +113,8 @@ export class Writes {
 
   add(command: Uint8Array | undefined, answer: Answer, deadlineAt: number, before?: Before): void {
     const bytes = command?.length ?? 0
-    if (this.pending >= PENDING_WRITES || this.#bytes + bytes > this.#limitBytes) {
-      const isSpared = command !== undefined && this.pending < PENDING_WRITES + SPARE_VERDICTS &&
+    if (this.pending >= this.#limit || this.#bytes + bytes > this.#limitBytes) {
+      const isSpared = command !== undefined && this.pending < this.#limit + SPARE_VERDICTS &&
         this.#bytes < 2 * this.#limitBytes && this.#trials?.isVerdict(command) === true
       if (!isSpared) return answer(this.#refusal("Overloaded"))
     }
@@ -117,7 +126,7 @@ export class Writes {
    * Returns the proposals to send now, in order. Their total size is about `limitBytes`. If any
    * write waits, at least one is returned.
    */
-  takeUnsent(limitBytes: number): ReadonlyArray<Uint8Array> {
+  takeUnsent(limitBytes: number = this.#batchBytes): ReadonlyArray<Uint8Array> {
     const unsent: Array<Uint8Array> = []
     let bytes = 0
     while (this.hasUnsent && bytes < limitBytes) {
