@@ -10,10 +10,10 @@ import * as SimClock from "../engine/SimClock.js"
 import { NO_NODE } from "../engine/Timeline.js"
 import type { World } from "../engine/World.js"
 import type { Operation } from "../faults/Scenario.js"
-import { longestElectionTimeoutMillis } from "../faults/Scenario.js"
 import type { Call } from "../oracles/History.js"
 import { ReadOracle } from "../oracles/ReadOracle.js"
 import type { Known } from "../oracles/ReadOracle.js"
+import * as AnswerTime from "./AnswerTime.js"
 import * as ClientPipeline from "./ClientPipeline.js"
 import type { Ending, Host } from "./Host.js"
 
@@ -272,14 +272,14 @@ export class Clients {
    */
   #expectAnswer(call: ClientCall, host: Host): void {
     const { attempts, node } = call
-    const { isPaused, pauses } = host
+    const { isAwake, isPaused, pauses } = host
     const trialsSeen = host.replica?.trialsSeen
-    const { requestTimeoutMillis } = this.#world.scenario
-    const electionTimeoutMillis = longestElectionTimeoutMillis(this.#world.scenario)
-    const millis = 2 * requestTimeoutMillis + 2 * electionTimeoutMillis
+    // A read may have to ask again, for the leader's time, and a pipeline waits for it.
+    const requests = call.request.kind === "write" && call.pipeline === undefined ? 1 : 2
+    const millis = requests * AnswerTime.limitMillis(this.#world.scenario, host)
     this.#world.timeline.after(1_000 * millis, NO_NODE, "deadline", () => {
       const isWaiting = this.#waiting.get(node)!.has(call) && call.attempts === attempts
-      if (!isWaiting || isPaused || host.pauses !== pauses) return
+      if (!isWaiting || isPaused || !isAwake || host.pauses !== pauses) return
       if (host.replica?.trialsSeen !== trialsSeen) return this.#expectAnswer(call, host)
       this.#world.violate("answered-in-time", `${this.#describe(call)} has waited for ${millis} ms`)
     })

@@ -32,6 +32,7 @@ import type { OnStep } from "../oracles/SnapshotOracle.js"
 import * as HostProgram from "./HostProgram.js"
 import type { Replica } from "./ReplicaWatch.js"
 import * as ScriptConditions from "./ScriptConditions.js"
+import * as SlowApplying from "./SlowApplying.js"
 
 interface NodeProcess {
   readonly start: Start
@@ -315,6 +316,7 @@ export class Host {
       start: nodeProcess.start,
       timeouts: this.timeouts,
       onStep: this.#onStep,
+      reportApplied: SlowApplying.make(this.#world, this.number, scheduler),
       rest: ScriptConditions.prepare(this.#world, this.number, this.#starts, machine, scheduler)
     })
     const run = Effect.gen(this, function*() {

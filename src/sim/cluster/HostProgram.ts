@@ -3,10 +3,12 @@
  * network. The checks in sim/oracles observe its storage and its state machine.
  */
 import { Effect, Layer } from "effect"
+import type { ReportApplied } from "../../node/ApplySteps.js"
 import * as WriteAheadLog from "../../node/log/WriteAheadLog.js"
-import type { Node } from "../../node/Node.js"
+import { Node } from "../../node/Node.js"
 import * as NodeProgram from "../../node/NodeProgram.js"
 import * as Assertions from "../../raft/Assertions.js"
+import { Network } from "../../service/Network.js"
 import type { NetworkError } from "../../service/Network.js"
 import * as StateMachine from "../../service/StateMachine.js"
 import { Storage } from "../../service/Storage.js"
@@ -17,10 +19,16 @@ import { nodeId } from "../faults/Scenario.js"
 import type { Start } from "../faults/Scenario.js"
 import type { SimNetwork } from "../network/SimNetwork.js"
 import type { Oracles } from "../oracles/Oracles.js"
-import { RetryOracle } from "../oracles/RetryOracle.js"
+import { AbdicationOracle } from "../oracles/process/AbdicationOracle.js"
+import { BacklogOracle } from "../oracles/process/BacklogOracle.js"
+import { CompactionOracle } from "../oracles/process/CompactionOracle.js"
+import { NoticeOracle } from "../oracles/process/NoticeOracle.js"
+import { QueueOracle } from "../oracles/process/QueueOracle.js"
+import { RetryOracle } from "../oracles/process/RetryOracle.js"
+import * as StepOracle from "../oracles/process/StepOracle.js"
+import * as TailOracle from "../oracles/process/TailOracle.js"
+import { TickOracle } from "../oracles/process/TickOracle.js"
 import type { OnStep } from "../oracles/SnapshotOracle.js"
-import * as TailOracle from "../oracles/TailOracle.js"
-import { TickOracle } from "../oracles/TickOracle.js"
 import type { Replica } from "./ReplicaWatch.js"
 import * as ReplicaWatch from "./ReplicaWatch.js"
 
@@ -41,6 +49,7 @@ export interface Options {
   readonly onStep: OnStep
   /** See `rest` in node/NodeProgram.ts. */
   readonly rest: (work: () => void) => void
+  readonly reportApplied: ReportApplied
 }
 
 export const layer = (options: Options): Layer.Layer<Node, NetworkError | StorageError> => {
@@ -63,23 +72,44 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     Storage,
     Effect.map(Storage, (service) => oracles.watchStorage(number, service, onStep))
   )
-  const ports = network.layer(number).pipe(Layer.provideMerge(Layer.provide(watched, storage)))
+  const notices = new NoticeOracle(world)
+  const compaction = new CompactionOracle(world, replica)
+  const backlog = new BacklogOracle(world, replica.machine.trials)
+  const queues = new QueueOracle(world, replica.machine.trials)
+  const ports = Layer.effect(Network, Effect.map(Network, (each) => notices.watch(each))).pipe(
+    Layer.provide(network.layer(number)),
+    Layer.provideMerge(Layer.provide(watched, storage))
+  )
   const machine = Layer.succeed(
     StateMachine.StateMachine,
-    ReplicaWatch.make(number, replica, start.featureLevel, oracles, world.marks)
+    compaction.watch(ReplicaWatch.make(number, replica, start.featureLevel, oracles, world.marks))
   )
-  const { heartbeatMillis, limits, requestTimeoutMillis } = scenario
-  const ticks = new TickOracle(world, scenario.clocks[number]?.driftPartsPerMillion ?? 0)
-  const step = TailOracle.watch(world, ticks.watch(Assertions.step))
-  return NodeProgram.layer({
+  const stepOracles = [
+    new TickOracle(world, scenario.clocks[number]?.driftPartsPerMillion ?? 0),
+    TailOracle.make(world),
+    new RetryOracle(world, backlog),
+    new AbdicationOracle(world),
+    notices,
+    compaction,
+    backlog,
+    queues
+  ]
+  const { bounds, heartbeatMillis, limits, requestTimeoutMillis } = scenario
+  const node = NodeProgram.make({
     ...start,
     ...(scenario.sync === undefined ? {} : { sync: scenario.sync }),
+    ...(bounds?.queueBytes === undefined ? {} : { queueBytes: bounds.queueBytes }),
     heartbeatMillis,
     requestTimeoutMillis,
     ...options.timeouts,
     limits,
+    bounds,
     rest,
+    reportApplied: options.reportApplied,
     scrubMillis: scenario.audit?.scrubMillis,
-    step: new RetryOracle(world).watch(oracles.watchSteps(number, step))
-  }).pipe(Layer.provide(Layer.merge(ports, machine)))
+    step: oracles.watchSteps(number, StepOracle.watch(stepOracles, Assertions.step))
+  })
+  return Layer.scoped(Node, Effect.map(node, (each) => queues.watch(each))).pipe(
+    Layer.provide(Layer.merge(ports, machine))
+  )
 }

@@ -11,8 +11,9 @@ import * as Configurations from "../../raft/Configuration.js"
 import { NO_NODE } from "../engine/Timeline.js"
 import type { World } from "../engine/World.js"
 import type { FaultKind } from "../faults/Scenario.js"
-import { longestElectionTimeoutMillis, nodeId } from "../faults/Scenario.js"
+import { nodeId } from "../faults/Scenario.js"
 import type { Oracles } from "../oracles/Oracles.js"
+import * as AnswerTime from "./AnswerTime.js"
 import * as HealthyMajority from "./HealthyMajority.js"
 import type { Host } from "./Host.js"
 
@@ -138,12 +139,10 @@ export class Operator {
     const { node } = host
     let hasReturned = false
     let hasAnswered = false
-    const { requestTimeoutMillis } = this.#world.scenario
-    const electionTimeoutMillis = longestElectionTimeoutMillis(this.#world.scenario)
-    const { isPaused: wasPaused, pauses } = host
-    const millis = 2 * requestTimeoutMillis + 4 * electionTimeoutMillis
+    const { isAwake: wasAwake, isPaused: wasPaused, pauses } = host
+    const millis = AnswerTime.limitMillis(this.#world.scenario, host)
     this.#world.timeline.after(1_000 * millis, NO_NODE, "deadline", () => {
-      const hasRun = host.node === node && host.pauses === pauses && !wasPaused
+      const hasRun = host.node === node && host.pauses === pauses && !wasPaused && wasAwake
       if (hasAnswered || !hasRun) return
       this.#world.violate("answered-in-time", `${host.id} has not answered ${what}`)
     })

@@ -8,6 +8,7 @@
  * Times are whole microseconds of simulated time since the start. Nodes are numbered from 0.
  */
 import type { Settings } from "../../kv/store/MemoryPolicy.js"
+import type { Bounds } from "../../node/Bounds.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { Limits } from "../../raft/State.js"
 import type { Request } from "../Application.js"
@@ -311,6 +312,10 @@ export interface Scenario {
   readonly heartbeatMillis: number
   readonly requestTimeoutMillis: number
   readonly limits: Limits
+  /** The bounds of the nodes that differ from those of production. */
+  readonly bounds?: Bounds & { readonly queueBytes?: number }
+  /** By node: how long it takes to apply an entry, until the liveness phase. Default no time. */
+  readonly applyMicros?: ReadonlyArray<number>
   readonly segmentLimitBytes: number
   /** Number of bytes of a snapshot that are written at once. */
   readonly snapshotBlockBytes: number

@@ -26,6 +26,7 @@ import type {
   Schedule
 } from "./Scenario.js"
 import * as SwarmAudits from "./SwarmAudits.js"
+import * as SwarmBounds from "./SwarmBounds.js"
 import * as SwarmElections from "./SwarmElections.js"
 import * as SwarmFailovers from "./SwarmFailovers.js"
 import * as SwarmFaults from "./SwarmFaults.js"
@@ -58,7 +59,7 @@ export interface Overrides {
 const OPERATIONS_LIMIT = 250
 
 /** Share of runs that only test failovers (SwarmFailovers.ts). The shares below are of the rest. */
-const FAILOVER_TESTS_PER_MILLE = 80
+const FAILOVER_TESTS_PER_MILLE = 120
 
 /** Share of runs, of all kinds, whose clients read in the mode `local` (SwarmLocalReads.ts). */
 const LOCAL_READS_PER_MILLE = 240
@@ -154,7 +155,8 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
       Dice.make(seed, "memory"),
       SwarmMembers.tune(Dice.make(seed, "members"), drawn)
     )
-  const varied = SwarmAudits.tune(Dice.make(seed, "audits"), vary(scenario, isLeaseTest))
+  const mayFlush = application === cache || application === types
+  const varied = SwarmAudits.tune(Dice.make(seed, "audits"), vary(scenario, isLeaseTest, mayFlush))
   const complete = SwarmFailovers.allow(
     failovers,
     hasOutsiders ? withOutsiders(application, varied) : varied
@@ -163,7 +165,7 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
 }
 
 /** Adds what runs of every kind may have. A lease test gets only what does not disturb it. */
-const vary = (scenario: Scenario, isLeaseTest: boolean): Scenario => {
+const vary = (scenario: Scenario, isLeaseTest: boolean, mayFlush: boolean): Scenario => {
   const { seed } = scenario
   const bounded = withDriftBound(scenario)
   const started = isLeaseTest
@@ -177,7 +179,8 @@ const vary = (scenario: Scenario, isLeaseTest: boolean): Scenario => {
   const synced = SwarmSync.tune(Dice.make(seed, "sync"), moved)
   if (isLeaseTest) return synced
   const queued = withQueueUsers(Dice.make(seed, "queue users"), synced)
-  return SwarmTails.tune(Dice.make(seed, "tails"), queued)
+  const tailed = SwarmTails.tune(Dice.make(seed, "tails"), queued)
+  return SwarmBounds.tune(Dice.make(seed, "bounds"), tailed, mayFlush)
 }
 
 const withDriftBound = (scenario: Scenario): Scenario => ({

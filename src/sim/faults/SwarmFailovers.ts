@@ -40,6 +40,9 @@ const PROBE_TIMEOUTS = 7
 /** Share of the runs in which node 0 has a version that sends no waivers. */
 const OLD_VERSION_PER_MILLE = 150
 
+/** Share of the runs with transfers and power cuts, after which no leader need be quick. */
+const TANGLED_PER_MILLE = 350
+
 /** One test. Its times are in election timeouts since its beginning. */
 interface Probe {
   readonly dice: Dice
@@ -58,6 +61,7 @@ export const tune = (dice: Dice, drawn: Scenario, application: Application): Sce
   const faults: Array<Fault> = []
   const operations: Array<Operation> = []
   const hasOld = dice.chance(OLD_VERSION_PER_MILLE)
+  const isTangled = dice.chance(TANGLED_PER_MILLE)
   for (const number of range(PROBES)) {
     const micros = (at: number): number =>
       Math.floor((5 + number * PROBE_TIMEOUTS + at) * TIMEOUT_MICROS)
@@ -85,13 +89,14 @@ export const tune = (dice: Dice, drawn: Scenario, application: Application): Sce
     probe.fault(-2.5, 0, { _tag: "Transfer", node: "leader", to: leader })
     if (dice.chance(400)) changeReadMode(probe)
     dice.oneOf([killed, killed, killed, refused, refusedAndCutOff])(probe)
+    if (isTangled) dice.oneOf([transferred, powerCut])(probe)
   }
   const quiet = SwarmLeases.quiet(dice, drawn)
   const refusal = { leastMicros: 2_000, meanMicros: dice.oneOf([0, 500, 10_000]) }
   const byTime = (one: Fault | Operation, other: Fault | Operation) => one.atMicros - other.atMicros
   return {
     ...quiet,
-    isFailoverTest: true,
+    ...isTangled ? dice.chance(600) && { sync: "everysec" } : { isFailoverTest: true },
     granularityMicros: 1,
     windowMicros: 0,
     electionTimeoutMillis: TIMEOUT_MILLIS,
@@ -116,6 +121,27 @@ const changeReadMode = ({ dice, followers, leader, send }: Probe): void => {
     ["local", followers[0]!]
   ])
   send(mode, node, -dice.between(1, 200) / 100, dice.oneOf([0.1, 1, 2.5]), 12)
+}
+
+/** A transfer is under way at the fault, or has just ended. Its target may hear of it late. */
+const transferred = ({ dice, fault, followers, leader, send }: Probe): void => {
+  const [to, at] = [dice.oneOf(followers), -dice.oneOf([1, 2, 4, 40, 400]) / 2_000]
+  if (dice.chance(400)) {
+    fault(at, dice.between(1, 30) / 100, { _tag: "Clog", links: [[leader, to]] })
+  }
+  fault(at, 0, { _tag: "Transfer", node: leader, to })
+  send("lease", to, 0, 0.5, 4)
+}
+
+/**
+ * A follower loses its power, and with it its promise and perhaps entries: during the election, or
+ * so early that it is free to vote. Until the fault, its messages to the leader may be lost.
+ */
+const powerCut = ({ dice, fault, followers, leader, send }: Probe): void => {
+  const [node, at] = [dice.oneOf(followers), dice.oneOf([-1.3, -1.3, -0.02, 0.005])]
+  send("write", leader, at - 0.05, 0.03, 2)
+  fault(at, 0.01, { _tag: "Crash", node, while: at > 0 ? dice.oneOf(["any", "synced"]) : "any" })
+  if (at < 0 && dice.chance(700)) fault(at, -at, { _tag: "Cut", links: [[node, leader]] })
 }
 
 /** The leader dies, perhaps while followers lack its last entries, or one has just started. */

@@ -1,6 +1,6 @@
 /**
  * Checks the invariants that concern only leaders: what they commit, what they assume about the
- * logs of their followers, and when they step down.
+ * logs of their followers, and which rounds they take as confirmed.
  */
 import * as Log from "../../raft/Log.js"
 import type * as Raft from "../../raft/Raft.js"
@@ -90,7 +90,9 @@ export const checkConfirmed = (
   const roundOf = (id: string): number => {
     const round = progress[id]?.round ?? 0
     // A follower may have answered just before its progress was reset (replication/LostEntries.ts).
-    return round < (before.progress[id]?.round ?? 0) ? sentRound(id) : round
+    return round < (before.progress[id]?.round ?? 0)
+      ? sentRound(id)
+      : Math.min(round, sentRound(id))
   }
   const isConfirmed = (round: number): boolean =>
     [voters, outgoing].every((set) => {
@@ -137,31 +139,3 @@ export const watchReadIndexes =
     )
     return stepped
   }
-
-/** How long a leader may continue without responses from a majority, in election timeouts. */
-const SILENT_TIMEOUTS = 2
-
-/** How long a leader may continue while a disk write is pending, in election timeouts. */
-const STALLED_TIMEOUTS = 4
-
-/** A leader may step down this number of ticks too late, because its clock advances in steps. */
-const LATE_TICKS = 2
-
-/**
- * Checks that a leader that cannot write to its disk, or receives no responses from a majority,
- * soon steps down (thesis 6.2).
- */
-export const checkStepDown = (world: World, node: number, state: State): void => {
-  const { config: { electionTimeoutTicks }, now, rounds, term, writes } = state
-  const check = (what: string, since: number | undefined, timeouts: number): void => {
-    const ticks = now - (since ?? Infinity)
-    if (ticks <= timeouts * electionTimeoutTicks + LATE_TICKS) return
-    world.violate(
-      "abdication",
-      `${nodeId(node)} still leads term ${term}, although ${what} has been pending for ` +
-        `${ticks} ticks`
-    )
-  }
-  check("a disk write", writes[0]?.since, STALLED_TIMEOUTS)
-  check("a round of heartbeats", rounds[0]?.sentAt, SILENT_TIMEOUTS)
-}

@@ -232,7 +232,6 @@ export class Oracles {
       if (before?.role !== "Leader" || before.term !== state.term) this.#elected(node, state)
       this.#logs.set(state.term, state.log)
       LeaderOracle.checkProgress(this.#world, node, before, state, this.#durableOf)
-      LeaderOracle.checkStepDown(this.#world, node, state)
       if (before?.role === "Leader") {
         LeaderOracle.checkOwnTermCommit(this.#world, node, before, state)
         const sentRound = (id: string) => this.#sentRounds.get(`${id} ${state.term}`) ?? 0
@@ -242,7 +241,6 @@ export class Oracles {
     const leaderLog = this.#logs.get(state.term)
     BeliefOracle.check(this.#world, node, before, state, this.#durable[node]!, leaderLog)
     this.#checkCommit(node, watched, state)
-    this.snapshots.observe(node, before, state)
     this.#transfers.observe(node, before, state)
     this.#failovers.observe()
     this.members.observe(node, before, state, this.#durableOf)

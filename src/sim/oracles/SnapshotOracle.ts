@@ -1,18 +1,14 @@
 /**
- * Checks the snapshots of the simulated nodes. A node must take a snapshot before its log grows too
- * long. It may remove entries from its log only if a durable snapshot covers them. A snapshot must
- * cover committed entries only. All nodes that take or restore a snapshot at the same index must
- * have the same state there.
+ * Checks the snapshots of the simulated nodes. A node may remove entries from its log only if a
+ * durable snapshot covers them. A snapshot must cover committed entries only. All nodes that take
+ * or restore a snapshot at the same index must have the same state there.
  */
 import { Effect } from "effect"
 import * as SnapshotFiles from "../../node/log/SnapshotFiles.js"
 import type { Compact, InstallSnapshot } from "../../raft/Action.js"
 import type { Entry } from "../../raft/Entry.js"
 import type { EntryId } from "../../raft/EntryId.js"
-import * as EffectiveConfiguration from "../../raft/membership/EffectiveConfiguration.js"
-import * as LogCompaction from "../../raft/snapshots/LogCompaction.js"
 import type { Snapshot } from "../../raft/snapshots/Snapshot.js"
-import type { State } from "../../raft/State.js"
 import type { Snapshots, Storage } from "../../service/Storage.js"
 import type { World } from "../engine/World.js"
 import { nodeId } from "../faults/Scenario.js"
@@ -100,42 +96,6 @@ export class SnapshotOracle {
 
   #wrong(node: number, what: string): void {
     this.#world.violate("compacted-is-covered", `${nodeId(node)} ${what}`)
-  }
-
-  /**
-   * Checks after an event that the node does not postpone a snapshot for too long. It must begin
-   * one before the number of entries since the last snapshot reaches `POSTPONED_GROWTH` times the
-   * usual limit. Only a leader may wait longer, until these entries are as large as that snapshot.
-   */
-  observe(node: number, before: State | undefined, state: State): void {
-    const { applied, applying, snapshots } = state
-    const { failures, latest, taking } = snapshots
-    if (this.#keepsHold(node, before, state)) return
-    if (applied < applying || taking !== undefined || failures > 0) return
-    const entries = applied - latest.id.index
-    if (entries < LogCompaction.POSTPONED_GROWTH * LogCompaction.dueEntries(state)) return
-    // A leader that has just stepped down may wait until it applies the next entry.
-    const mayWait = state.role === "Leader" || before?.applied === applied
-    if (mayWait && snapshots.bytesSince < latest.sizeBytes) return
-    // Skip a new node that has not yet applied a configuration with the members: it cannot take a
-    // snapshot before that.
-    if (EffectiveConfiguration.asOf(state, applied).voters.length === 0) return
-    this.#world.violate(
-      "log-is-bounded",
-      `${nodeId(node)} applied ${entries} entries after its last snapshot, but starts no new one`
-    )
-  }
-
-  /** Whether a hold is within its limits. Checks that it lets no automatic snapshot begin. */
-  #keepsHold(node: number, before: State | undefined, { log, now, snapshots }: State): boolean {
-    const { bytesSince, hold, isRepair, taking, unreadable, waiting } = snapshots
-    if (hold === undefined || now > hold.until || bytesSince >= hold.logBytes) return false
-    const isNeeded = waiting.length > 0 || isRepair === true || unreadable > log.base.index
-    const isCovering = taking !== undefined && taking.id.index >= hold.index
-    if (isCovering && taking !== before?.snapshots.taking && !isNeeded) {
-      this.#world.violate("log-is-bounded", `${nodeId(node)} covers a flush by a snapshot at once`)
-    }
-    return true
   }
 
   /**

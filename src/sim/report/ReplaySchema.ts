@@ -112,6 +112,20 @@ const Limits = Schema.Struct({
   })
 })
 
+const Bounds = Schema.partialWith(
+  Schema.Struct({
+    queueBytes: Positive,
+    pendingWrites: Positive,
+    batchBytes: Positive,
+    pendingReads: Positive,
+    askedRefs: Positive,
+    examinedEntries: Positive,
+    rememberedKeys: Positive,
+    holdMillis: Millis
+  }),
+  { exact: true }
+)
+
 const TargetRole = Schema.Literal("candidate", "newcomer", "leaver", "outsider")
 const Target = Schema.Union(Count, Schema.Literal("leader"), TargetRole)
 const CrashPoint = Schema.Literal("any", "writing", "synced", "installing")
@@ -261,6 +275,8 @@ export const Scenario = Schema.Struct({
   sync: Schema.optionalWith(Schema.Literal("everysec"), { exact: true }),
   isFailoverTest: Schema.optionalWith(Schema.Literal(true), { exact: true }),
   limits: Limits,
+  bounds: Schema.optionalWith(Bounds, { exact: true }),
+  applyMicros: Schema.optionalWith(Schema.Array(Micros), { exact: true }),
   segmentLimitBytes: Positive,
   snapshotBlockBytes: Positive,
   network: NetworkConditions,

@@ -81,6 +81,8 @@ const conditions: ReadonlyArray<Edit> = [
   (scenario) => Struct.omit(scenario, "clientProcesses"),
   (scenario) => Struct.omit(scenario, "loadUsers"),
   (scenario) => Struct.omit(scenario, "audit"),
+  (scenario) => Struct.omit(scenario, "bounds"),
+  (scenario) => Struct.omit(scenario, "applyMicros"),
   (scenario) => Struct.omit(scenario, "redisClients"),
   (scenario) => ({ ...scenario, starts: [] }),
   (scenario) => ({
@@ -161,13 +163,14 @@ export const shortenings: ReadonlyArray<Edit> = (() => {
  */
 export const onlyNodes = (scenario: Scenario, nodes: ReadonlyArray<number>): Scenario => {
   const newNumbers = new Map(nodes.map((node, number) => [node, number]))
-  const { clocks, faults, leaseUsers = [], memory, operations, starts = [] } = scenario
+  const { applyMicros, clocks, faults, leaseUsers = [], memory, operations, starts = [] } = scenario
   return {
     ...scenario,
     nodes: nodes.length,
     spares: nodes.filter((node) => node >= scenario.nodes - scenario.spares).length,
     clocks: clocks.filter((_, node) => newNumbers.has(node)),
     memory: memory.filter((_, node) => newNumbers.has(node)),
+    ...applyMicros && { applyMicros: applyMicros.filter((_, node) => newNumbers.has(node)) },
     starts: starts.filter((_, node) => newNumbers.has(node)),
     leaseUsers: leaseUsers.flatMap((user) => {
       const node = newNumbers.get(user.node)

@@ -154,7 +154,8 @@ export const invariants: Readonly<Record<string, string>> = {
   "answered-once": "every request is answered, and only once",
   "applied-in-order": "every replica applies what is committed, in the order of the log",
   "change-true": "a membership change that is reported as done is committed",
-  "bounded": "an idle node keeps no data of finished requests",
+  "bounded": "a node keeps as many requests as its bounds allow, and nothing of finished ones",
+  "connections-known": "a node acts on each connection that is made, lost or refused",
   "changes-complete": "applying all reported changes to a copy of the store reproduces the store",
   "subscription": "a subscription gets each message once and in order, or is told of the loss",
   "near-age": "a near cache shows no state that was outdated more than its maxAge before the read",
@@ -203,7 +204,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "livelock":
     "events are processed in finite time, and messages are not exchanged for ever without progress",
   "tail-is-bounded": "a node unloads old durable entries, and replaces unreadable ones",
-  "log-is-bounded": "a node postpones snapshots after a flush, but never beyond a bound of its log",
+  "log-is-bounded": "a log is kept after a flush, but is bounded then, and if its node is slow",
   "log-matching": "two logs that share an entry share everything before it",
   "log-order": "commands are applied at growing indexes",
   "holders-delay-briefly":

@@ -772,32 +772,6 @@ oracle("one-vote-per-term", {
   ]
 })
 
-/** The election timeout is ten ticks. */
-const writesSince = (since: number): State.State["writes"] => [{ seq: 1, last: 0, since }]
-
-oracle("abdication", {
-  breaks: [
-    [
-      "a leader does not step down although its disk stalls",
-      (stage) => stage.claims(0, { ...leads(1), now: 100, writes: writesSince(50) })
-    ],
-    [
-      "a leader does not step down although no majority responds",
-      (stage) => stage.claims(0, { ...leads(1), now: 100, rounds: [{ round: 1, sentAt: 70 }] })
-    ]
-  ],
-  allows: [
-    [
-      "a leader waits for its disk for a short time",
-      (stage) => stage.claims(0, { ...leads(1), now: 100, writes: writesSince(60) })
-    ],
-    [
-      "a follower's disk stalls",
-      (stage) => stage.claims(0, { now: 100, writes: writesSince(0) })
-    ]
-  ]
-})
-
 const asksForRead = (id: number): Message => ({ _tag: "ReadIndexRequest", term: 1, id })
 
 oracle("new-read-ids", {

@@ -2,39 +2,34 @@
  * Checks that a leader soon retries a write that its Raft core has refused, and resends a lost
  * chunk of a snapshot. The liveness check at the end of a run rarely notices a missing retry,
  * because a longer timeout, a new snapshot or a new leader usually ends the wait.
- *
- * An instance watches the steps of the Raft core in one process. Times are that process's ticks.
  */
-import type { Action } from "../../raft/Action.js"
-import type { Event, NodeId, Propose } from "../../raft/Event.js"
-import type * as Raft from "../../raft/Raft.js"
-import type { State } from "../../raft/State.js"
-import type { World } from "../engine/World.js"
+import type { Action } from "../../../raft/Action.js"
+import type { Event, NodeId, Propose } from "../../../raft/Event.js"
+import type { State } from "../../../raft/State.js"
+import type { World } from "../../engine/World.js"
+import type { BacklogOracle } from "./BacklogOracle.js"
+import type { StepOracle, Stepped } from "./StepOracle.js"
 
-export class RetryOracle {
+export class RetryOracle implements StepOracle {
   readonly #world: Pick<World, "violate">
+  readonly #backlog: BacklogOracle
   /** The tick at which the Raft core refused this node's latest write. Undefined if it did not. */
   #refusedAt: number | undefined
   /** By follower: the last tick at which the snapshot transfer to it progressed. */
   readonly #transferChangedAt = new Map<NodeId, number>()
 
-  constructor(world: Pick<World, "violate">) {
+  constructor(world: Pick<World, "violate">, backlog: BacklogOracle) {
+    this.#backlog = backlog
     this.#world = world
   }
 
-  /** Returns a function that does what `step` does, and checks each step. */
-  watch(step: typeof Raft.step): typeof Raft.step {
-    return (before, event) => {
-      const stepped = step(before, event)
-      const [after, actions] = stepped
-      if (event._tag === "Tick") this.#checkWrites(before)
-      if (after.role === "Leader") {
-        if (event._tag === "Propose") this.#proposed(after, event, actions)
-        this.#checkTransfers(before, event, after, actions)
-      } else {
-        this.#refusedAt = undefined
-      }
-      return stepped
+  check({ actions, after, before, event }: Stepped): void {
+    if (event._tag === "Tick") this.#checkWrites(before)
+    if (after.role === "Leader") {
+      if (event._tag === "Propose") this.#proposed(after, event, actions)
+      this.#checkTransfers(before, event, after, actions)
+    } else {
+      this.#refusedAt = undefined
     }
   }
 
@@ -53,13 +48,12 @@ export class RetryOracle {
   /**
    * Checks that a refused write was retried by the end of a batch of inputs (node/Loop.ts). Runs
    * before each tick, because a tick begins the next batch. No retry is required while the leader
-   * writes to its disk, transfers its leadership, or has committed entries waiting on its disk
-   * (`isOverwhelmed` in node/ApplySteps.ts).
+   * writes to its disk, transfers its leadership, or must take no entries.
    */
-  #checkWrites({ applied, commit, config: { id }, log, now, transfer, writes }: State): void {
+  #checkWrites(state: State): void {
+    const { config: { id }, now, transfer, writes } = state
     if (this.#refusedAt === undefined || now === this.#refusedAt) return
-    if (writes.length > 0 || transfer !== undefined) return
-    if (applied < Math.min(commit, log.unloaded)) return
+    if (writes.length > 0 || transfer !== undefined || this.#backlog.isFull(state)) return
     this.#world.violate(
       "retried-in-time",
       `${id} has not retried a write that its Raft core refused ${now - this.#refusedAt} ticks ago`

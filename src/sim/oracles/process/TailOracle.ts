@@ -2,23 +2,20 @@
  * Checks that a node keeps no more of its log in memory than it may, and no less than it must
  * (raft/LogTail.ts). What it reads back is checked like any entry that it sends or applies.
  */
-import type { Event } from "../../raft/Event.js"
-import * as Log from "../../raft/Log.js"
-import * as EffectiveConfiguration from "../../raft/membership/EffectiveConfiguration.js"
-import type * as Raft from "../../raft/Raft.js"
-import type { State } from "../../raft/State.js"
-import type { World } from "../engine/World.js"
+import type { Event } from "../../../raft/Event.js"
+import * as Log from "../../../raft/Log.js"
+import * as EffectiveConfiguration from "../../../raft/membership/EffectiveConfiguration.js"
+import type { State } from "../../../raft/State.js"
+import type { World } from "../../engine/World.js"
+import type { StepOracle } from "./StepOracle.js"
 
-/** Returns a function that does what `step` does, and checks each step. */
-export const watch =
-  (world: World, step: typeof Raft.step): typeof Raft.step => (before, event) => {
-    const stepped = step(before, event)
-    const [after] = stepped
+export const make = (world: World): StepOracle => ({
+  check: ({ after, before, event }) => {
     const wrong = wrongIn(after) ?? keptUnreadable(after, event)
     if (wrong !== undefined) world.violate("tail-is-bounded", `${after.config.id} ${wrong}`)
     mark(world, before, event)
-    return stepped
   }
+})
 
 const wrongIn = ({ commit, config, log, role, stable }: State): string | undefined => {
   const { tailBytes } = config.limits

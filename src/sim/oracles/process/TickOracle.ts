@@ -2,15 +2,13 @@
  * Checks that a node never counts more time than has passed, by the true time of the simulation and
  * the drift of the node's clock. Leases rest on this, and a node that breaks it is rarely caught by
  * a wrong read.
- *
- * An instance watches the steps of the Raft core in one process.
  */
-import { TICK_MILLIS } from "../../node/Ticker.js"
-import type * as Raft from "../../raft/Raft.js"
-import * as SimClock from "../engine/SimClock.js"
-import type { World } from "../engine/World.js"
+import { TICK_MILLIS } from "../../../node/Ticker.js"
+import * as SimClock from "../../engine/SimClock.js"
+import type { World } from "../../engine/World.js"
+import type { StepOracle, Stepped } from "./StepOracle.js"
 
-export class TickOracle {
+export class TickOracle implements StepOracle {
   readonly #world: Pick<World, "nowMicros" | "violate">
   readonly #driftPartsPerMillion: number
   /** The most by which the ticks have lagged behind the node's clock. They lag after a pause. */
@@ -21,12 +19,8 @@ export class TickOracle {
     this.#driftPartsPerMillion = driftPartsPerMillion
   }
 
-  /** Returns a function that does what `step` does, and checks each `Tick`. */
-  watch(step: typeof Raft.step): typeof Raft.step {
-    return (before, event) => {
-      if (event._tag === "Tick") this.#check(before.config.id, before.now + event.count)
-      return step(before, event)
-    }
+  check({ before, event }: Stepped): void {
+    if (event._tag === "Tick") this.#check(before.config.id, before.now + event.count)
   }
 
   /** A node may gain less than a tick, because it carries the remainder of a tick over. */

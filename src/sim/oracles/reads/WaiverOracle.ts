@@ -10,6 +10,10 @@ import type { Message, OfRound } from "../../../raft/Message.js"
 import type * as Raft from "../../../raft/Raft.js"
 import type { State } from "../../../raft/State.js"
 import type { World } from "../../engine/World.js"
+import type { Operation } from "../../faults/Scenario.js"
+
+/** For so many election timeouts a read may keep a leader from waiving, if it meets a failover. */
+const WANTED_TIMEOUTS = { lease: 6, local: 16 }
 
 /** An instance watches one process. All times are in its ticks. */
 export class WaiverOracle {
@@ -19,6 +23,7 @@ export class WaiverOracle {
   /** When the last message without a waiver arrived. A boot counts as one. */
   #boundAt = 0
   #leaseWantedAt = -Infinity
+  #electedAt = 0
   /** The last round of which this process has sent a message. */
   #sent: OfRound & { readonly term: number } = { term: 0, round: 0 }
 
@@ -60,9 +65,15 @@ export class WaiverOracle {
     if (event._tag === "PeerRefused" && event.peer === before.leader) {
       this.#contact.refusedAt ??= now
       this.#world.marks.hit("leader refused a connection")
+      if (before.rejoining !== undefined) this.#world.marks.hit("vacancy after a power cut")
     }
+    if (before.role !== "Leader") this.#electedAt = now
     if (event._tag !== "Receive" || event.message.term !== term) return
     const { from, message } = event
+    const isOfTransfer = message._tag === "TimeoutNow" || "transfer" in message
+    if (isOfTransfer && this.#contact.refusedAt !== undefined) {
+      this.#world.marks.hit("vacancy during a transfer")
+    }
     if (message._tag === "ReadLeaseRequest" && Object.hasOwn(before.progress, from)) {
       this.#leaseWantedAt = now
     }
@@ -89,6 +100,19 @@ export class WaiverOracle {
     )
   }
 
+  /** In a failover test, the requests of the scenario are the only readers. */
+  #mustWaive({ config, configuration, now }: State): boolean {
+    const { nowMicros, scenario } = this.#world
+    if (scenario.isFailoverTest !== true || config.limits.leaseIdleTimeouts !== 1) return false
+    const mayWant = ({ atMicros, reads }: Operation): boolean =>
+      (reads === "lease" || reads === "local") && atMicros <= nowMicros &&
+      nowMicros < atMicros + 1_000 * scenario.electionTimeoutMillis * WANTED_TIMEOUTS[reads]
+    return now > this.#electedAt + config.electionTimeoutTicks &&
+      Configurations.voters(configuration).length > 1 &&
+      Configurations.featureLevel(configuration) >= FeatureLevel.WAIVERS &&
+      !scenario.operations.some(mayWant)
+  }
+
   #checkRound(state: State, sent: OfRound & { readonly term: number }): void {
     const { config: { electionTimeoutTicks, id, limits }, configuration, now } = state
     const violate = (what: string): void =>
@@ -101,7 +125,9 @@ export class WaiverOracle {
     if (last.isWaived && !sent.isWaived && last.term === sent.term) {
       this.#world.marks.hit("waiver ended for a lease")
     }
-    if (sent.isWaived !== true) return
+    if (sent.isWaived !== true) {
+      return this.#mustWaive(state) ? violate("binds its followers for no reader") : undefined
+    }
     if (Configurations.featureLevel(configuration) < FeatureLevel.WAIVERS) {
       return violate("sends a waiver that an older member could not read")
     }

@@ -1,12 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Action } from "../../../src/raft/Action.js"
-import * as Configurations from "../../../src/raft/Configuration.js"
-import * as EntryId from "../../../src/raft/EntryId.js"
-import type { Event } from "../../../src/raft/Event.js"
-import * as Progress from "../../../src/raft/replication/Progress.js"
-import * as State from "../../../src/raft/State.js"
-import { RetryOracle } from "../../../src/sim/oracles/RetryOracle.js"
-import * as Scenarios from "../Scenarios.js"
+import type { Action } from "../../../../src/raft/Action.js"
+import * as Configurations from "../../../../src/raft/Configuration.js"
+import * as EntryId from "../../../../src/raft/EntryId.js"
+import type { Event } from "../../../../src/raft/Event.js"
+import * as Progress from "../../../../src/raft/replication/Progress.js"
+import * as State from "../../../../src/raft/State.js"
+import { BacklogOracle } from "../../../../src/sim/oracles/process/BacklogOracle.js"
+import { RetryOracle } from "../../../../src/sim/oracles/process/RetryOracle.js"
+import * as Scenarios from "../../Scenarios.js"
 
 const TIMEOUT_TICKS = 10
 const bootstrap = Configurations.bootstrap(["n1", "n2"])
@@ -25,10 +26,12 @@ const blank = State.boot(
 /** A leader whose steps have the results that the test gives them. */
 const makeLeader = () => {
   const world = Scenarios.world()
-  const oracle = new RetryOracle(world)
+  const oracle = new RetryOracle(world, new BacklogOracle(world))
   let state: State.State = { ...blank, role: "Leader", term: 1 }
   const step = (event: Event, changes: Partial<State.State> = {}, actions: Array<Action> = []) => {
-    state = oracle.watch(() => [{ ...state, ...changes }, actions])(state, event)[0]
+    const before = state
+    state = { ...state, ...changes }
+    oracle.check({ before, event, after: state, actions })
   }
   return {
     step,
@@ -60,10 +63,16 @@ describe("a write that the leader has refused", () => {
     assert.isUndefined(leader.violated())
   })
 
-  it("may wait while committed entries wait on the leader's disk", () => {
-    const leader = refused({ applied: 1, commit: 3, log: { unloaded: 2 } as typeof blank.log })
-    leader.tick()
-    assert.isUndefined(leader.violated())
+  it("may wait only if more than a snapshot's worth of entries waits on the leader's disk", () => {
+    const violated = (bytes: number) => {
+      const outline = [{ first: 2, last: 2, term: 1, bytes, membership: undefined }]
+      const log = { unloaded: 2, last: 2, outline } as unknown as typeof blank.log
+      const leader = refused({ applied: 1, commit: 2, log })
+      leader.tick()
+      return leader.violated()
+    }
+    assert.strictEqual(violated(State.defaultLimits.snapshotBytes), "retried-in-time")
+    assert.isUndefined(violated(State.defaultLimits.snapshotBytes + 1))
   })
 
   it("may wait while the leader writes to its disk", () => {

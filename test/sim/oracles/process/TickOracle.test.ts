@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Raft from "../../../src/raft/Raft.js"
-import { TickOracle } from "../../../src/sim/oracles/TickOracle.js"
-import { node } from "../../raft/Fixtures.js"
+import * as Raft from "../../../../src/raft/Raft.js"
+import * as StepOracle from "../../../../src/sim/oracles/process/StepOracle.js"
+import { TickOracle } from "../../../../src/sim/oracles/process/TickOracle.js"
+import { node } from "../../../raft/Fixtures.js"
 
 /** The violations of a node that counts these ticks at these true times. */
 const violations = (
@@ -10,7 +11,7 @@ const violations = (
 ): ReadonlyArray<string> => {
   const violated: Array<string> = []
   const world = { nowMicros: 0, violate: (oracle: string) => void violated.push(oracle) }
-  const step = new TickOracle(world, driftPartsPerMillion).watch(Raft.step)
+  const step = StepOracle.watch([new TickOracle(world, driftPartsPerMillion)], Raft.step)
   let state = node()
   for (const [atMillis, count] of turns) {
     world.nowMicros = atMillis * 1_000

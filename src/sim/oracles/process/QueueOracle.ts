@@ -1,0 +1,100 @@
+/**
+ * Checks that a node keeps no more requests than `Scenario.bounds` allows, and calls itself
+ * overloaded only if the requests that it was given can have filled it.
+ */
+import type { Node, ReadOutcome, WriteOutcome } from "../../../node/Node.js"
+import type { Machine } from "../../Application.js"
+import type { World } from "../../engine/World.js"
+import type { StepOracle, Stepped } from "./StepOracle.js"
+
+/** Besides the requests of its clients, a node may have the read of a repair (Scrubber.ts). */
+const OWN_READS = 1
+
+interface Open {
+  readonly bytes: number
+  /** A verdict may exceed the bounds. */
+  readonly isSpared: boolean
+  /** The number of `Tick` events before it. */
+  readonly ticks: number
+}
+
+const bytesOf = (all: Iterable<Open>): number => [...all].reduce((sum, { bytes }) => sum + bytes, 0)
+
+const isOverloaded = (outcome: ReadOutcome | WriteOutcome): boolean =>
+  outcome._tag === "Refused" && outcome.reason === "Overloaded"
+
+export class QueueOracle implements StepOracle {
+  readonly #world: World
+  readonly #trials: Machine["trials"]
+  readonly #most: Readonly<Record<"pendingReads" | "pendingWrites" | "queueBytes", number>>
+  readonly #reads = new Set<Open>()
+  readonly #writes = new Set<Open>()
+  /** Writes with an unknown outcome may keep their room until a later one is applied. */
+  #unknown: Array<Open> = []
+  #ticks = 0
+
+  constructor(world: World, trials: Machine["trials"]) {
+    const none = { pendingReads: Infinity, pendingWrites: Infinity, queueBytes: Infinity }
+    this.#world = world
+    this.#trials = trials
+    this.#most = { ...none, ...world.scenario.bounds }
+  }
+
+  watch(node: Node["Type"]): Node["Type"] {
+    if (this.#world.scenario.bounds === undefined) return node
+    return {
+      ...node,
+      write: (command, answer, before) => {
+        const isSpared = this.#trials?.isVerdict(command) === true
+        const open = { bytes: command.length, isSpared, ticks: this.#ticks }
+        this.#writes.add(open)
+        node.write(command, (outcome) => {
+          if (isOverloaded(outcome)) this.#checkRefusal(node, "write", this.#mayRefuseWrite(node))
+          if (outcome._tag === "UnknownOutcome") this.#unknown.push(open)
+          if (outcome._tag === "Done") this.#unknown = []
+          this.#writes.delete(open)
+          answer(outcome)
+        }, before)
+      },
+      read: (answer, mode, keys) => {
+        const open = { bytes: 0, isSpared: false, ticks: this.#ticks }
+        this.#reads.add(open)
+        const answered = (outcome: ReadOutcome): void => {
+          const mayRefuse = this.#reads.size + OWN_READS > this.#most.pendingReads
+          if (isOverloaded(outcome)) this.#checkRefusal(node, "read", mayRefuse)
+          this.#reads.delete(open)
+          answer(outcome)
+        }
+        node.read(answered, mode, keys)
+      }
+    }
+  }
+
+  /** Timed reads are writes without bytes, so only the node can count its writes. */
+  #mayRefuseWrite(node: Node["Type"]): boolean {
+    return bytesOf(this.#writes) + bytesOf(this.#unknown) > this.#most.queueBytes ||
+      node.status().pendingWrites! >= this.#most.pendingWrites
+  }
+
+  #checkRefusal(node: Node["Type"], what: string, mayRefuse: boolean): void {
+    if (mayRefuse) return this.#world.marks.hit("full queue refused a request")
+    this.#world.violate("bounded", `${node.status().id} refuses a ${what} for which it has room`)
+  }
+
+  check({ before, event }: Stepped): void {
+    if (event._tag !== "Tick") return
+    // The turn that refuses a request may begin with a tick.
+    const isKept = ({ isSpared, ticks }: Open): boolean => !isSpared && ticks < this.#ticks
+    const [reads, writes] = [[...this.#reads].filter(isKept), [...this.#writes].filter(isKept)]
+    this.#ticks++
+    const { pendingReads, pendingWrites, queueBytes } = this.#most
+    const bytes = bytesOf(writes)
+    if (reads.length <= pendingReads && writes.length <= pendingWrites && bytes <= queueBytes) {
+      return
+    }
+    this.#world.violate(
+      "bounded",
+      `${before.config.id} keeps ${reads.length} reads, and ${writes.length} writes of ${bytes} bytes`
+    )
+  }
+}
