@@ -9,6 +9,7 @@ import { mutants as durability } from "./DurabilityMutants.js"
 import { mutants as failovers } from "./FailoverMutants.js"
 import { mutants as featureLevels } from "./FeatureLevelMutants.js"
 import { mutants as fleet } from "./FleetMutants.js"
+import { mutants as guards } from "./GuardMutants.js"
 import { mutants as holders } from "./HolderMutants.js"
 import { mutants as leases } from "./LeaseMutants.js"
 import { mutants as membership } from "./MembershipMutants.js"
@@ -52,6 +53,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...quorums,
   ...changes,
   ...checks,
+  ...guards,
   ...membership,
   ...snapshots,
   ...store,

@@ -55,9 +55,7 @@ interface Claim {
   readonly now?: number
   readonly stable?: number
   readonly verifiedTo?: number
-  readonly writes?: State.State["writes"]
   readonly rejoining?: State.State["rejoining"]
-  readonly rounds?: State.State["rounds"]
 }
 
 const stateOf = ({ entries = [], match = {}, ...claim }: Claim): State.State => ({
