@@ -183,7 +183,8 @@ export interface LeaseWatcher {
 
 export interface Access {
   /**
-   * Replicates a command. Commands are applied in the order of the calls, each at most once.
+   * Replicates a command. Commands are applied in the order of the calls, each at most once. Only
+   * a renewal of leases may pass others (`isUrgent` in kv/leases/LeaseCommand.ts).
    * `Written.revision` may be absent unless `watched` names the first watched key.
    */
   readonly write: (

@@ -55,6 +55,7 @@ export const layer = (
             Machine.begin(store, command, index, level, isAsked),
           lastWorkBytes: () => store.lastWorkBytes,
           trials: Machine.trials(store),
+          urgency: Machine.urgency(store),
           comparable: Machine.comparable(store),
           describe: (command) => CommandText.describe(command),
           snapshot: (_, featureLevel) => StoreSnapshot.snapshot(store, featureLevel),

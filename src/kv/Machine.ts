@@ -7,6 +7,7 @@ import { EntryBudget } from "./commands/EntryBudget.js"
 import * as OverdueKeys from "./commands/OverdueKeys.js"
 import * as CommandTable from "./CommandTable.js"
 import { applyEntry } from "./Entry.js"
+import { isUrgent } from "./leases/LeaseCommand.js"
 import { LeaseTimeouts } from "./leases/LeaseTimeouts.js"
 import * as Levels from "./Levels.js"
 import { isCompare } from "./OperatorCommand.js"
@@ -101,6 +102,12 @@ export const apply = (...given: Parameters<typeof begin>): Uint8Array => {
 export const trials = (store: Store) => ({
   current: (): Trial | undefined => store.trials.current,
   isVerdict
+})
+
+/** The renewals of leases, as a node needs them (service/StateMachine.ts). */
+export const urgency = (store: Store) => ({
+  isUrgent,
+  isExpected: (): boolean => !store.leases.isEmpty && store.trials.current === undefined
 })
 
 /** How nodes compare their stores (service/StateMachine.ts). */

@@ -205,7 +205,8 @@ export class Loop {
     this.#step(tick)
     const { memberships, reads, requestTimeoutTicks, transfers, writes } = this.#parts
     const { now } = this.#state
-    for (const requests of [writes, reads]) requests.expire(this.#deadlines.now(this.#state))
+    writes.expire(this.#deadlines.now(this.#state), this.#state.leader !== undefined)
+    reads.expire(this.#deadlines.now(this.#state))
     for (const requests of [transfers, memberships]) requests.expire(now)
     // A write that was forwarded to the leader may be lost without notice. So all writes are sent
     // again if the oldest one makes no progress.

@@ -280,7 +280,8 @@ export class Node extends Context.Tag("raftcache/Node")<Node, {
   /**
    * Replicates `command` through the log. Commands written through one node are applied in the
    * order of the calls of `write`, even across leader changes, and each at most once. `answer` is
-   * called exactly once, never before `write` returns.
+   * called exactly once, never before `write` returns. Only a command that the state machine calls
+   * urgent, such as the renewal of a lease, may pass earlier ones.
    */
   readonly write: (
     command: Uint8Array,

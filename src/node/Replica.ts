@@ -53,9 +53,9 @@ export const make = (
     const { bootstrap, identity: { incarnation: client }, start: epoch } = storage.recovered
     const session = { client, epoch }
     const machine = yield* StateMachine
-    const { trials } = machine
+    const { trials, urgency } = machine
     const refusal = Refusal.make(() => applying.describe())
-    const writes = new Writes(session, { ...options, meters, refusal, trials })
+    const writes = new Writes(session, { ...options, meters, refusal, trials, urgency })
     const clock = yield* Effect.clock
     const applier = new Applier(machine, session, writes, bootstrap)
     const time = new ClusterClock(storage.recovered.identity.nodeId, clock)

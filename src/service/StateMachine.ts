@@ -92,6 +92,17 @@ export interface Trials {
   readonly isVerdict: (command: Uint8Array) => boolean
 }
 
+/** Commands that must not wait behind a burst of writes (node/requests/Writes.ts). */
+export interface Urgency {
+  /** Whether the command may pass earlier writes of its node. Must be quick. */
+  readonly isUrgent: (command: Uint8Array) => boolean
+  /**
+   * Whether such a command may come soon, so that the node should hold a burst back. Must be false
+   * during a trial, whose verdict may be behind the burst.
+   */
+  readonly isExpected: () => boolean
+}
+
 /** Lets nodes compare their replicas (node/checks/Comparisons.ts). */
 export interface Comparable {
   /** A command that changes nothing, and at which each node digests its state. */
@@ -155,6 +166,7 @@ export class StateMachine extends Context.Tag("raftcache/StateMachine")<StateMac
    * instead: its steps are then dropped, and `restore` must replace the partly changed state.
    */
   readonly trials?: Trials
+  readonly urgency?: Urgency
   readonly comparable?: Comparable
   /** Names a command whose `apply` has thrown, without the data that it holds. */
   readonly describe?: (command: Uint8Array) => string | undefined

@@ -9,7 +9,14 @@
 import type { StepsTo } from "../base/Steps.js"
 import type { Settings } from "../kv/store/MemoryPolicy.js"
 import type { Store } from "../kv/store/Store.js"
-import type { Chore, Comparable, Footprint, Restoring, Trials } from "../service/StateMachine.js"
+import type {
+  Chore,
+  Comparable,
+  Footprint,
+  Restoring,
+  Trials,
+  Urgency
+} from "../service/StateMachine.js"
 import type { Mark } from "./engine/Marks.js"
 
 /** A command in the log. */
@@ -89,6 +96,8 @@ export interface Machine extends Model {
   readonly trials?: Trials
   /** How nodes compare their replicas (service/StateMachine.ts). It needs `store`. */
   readonly comparable?: Comparable
+  /** The commands that may pass earlier writes of their node. */
+  readonly urgency?: Urgency
   /** The keys on which alone the answer to a query depends. Undefined if they are not known. */
   readonly keysRead?: (query: Uint8Array) => ReadonlyArray<string> | undefined
   /** The keys and leases of the cache, for programs that embed a node (cluster/LeaseUsers.ts). */

@@ -105,9 +105,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A write is reported done when it is sent",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: "    this.#sent.add(sequence, { sequence, proposal, answer, before, deadlineAt, bytes })",
+    find: "    this.#sent.add(sequence, { sequence, proposal, answer,",
     replace: `    answer({ _tag: "Done", answer: new Uint8Array(0), index: 0 })
-    this.#sent.add(sequence, { sequence, proposal, answer: undefined, before, deadlineAt, bytes })`
+    this.#sent.add(sequence, { sequence, proposal, answer: undefined,`
   },
   {
     id: "X13",
@@ -163,8 +163,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Writes wait forever on a node without a leader",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: "    while ((this.#waiting[0]?.deadlineAt ?? Infinity) <= now) {",
-    replace: "    while ((this.#waiting[0]?.deadlineAt ?? Infinity) <= -now) {"
+    find: "(queue[0]?.deadlineAt ?? Infinity) <= now",
+    replace: "(queue[0]?.deadlineAt ?? Infinity) <= -now"
   },
   {
     id: "X23",

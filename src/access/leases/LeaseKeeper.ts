@@ -6,6 +6,9 @@
  * the TTL from the time when it applied the last renewal (kv/leases/LeaseTimeouts.ts). The holder
  * counts from an earlier time, when it sent the last renewal that succeeded, and shortens the TTL
  * by the maximum clock drift. Both use monotonic clocks.
+ *
+ * A release waits behind the earlier writes of the process, and a renewal passes them. So the two
+ * are separate commands, although a release that has succeeded also counts as a renewal.
  */
 import { Deferred, Duration, Effect, FiberHandle, FiberId, Random } from "effect"
 import type { Clock, Scope } from "effect"
@@ -19,6 +22,9 @@ import type { Access, Failure, LeaseWatcher, WriteOutcome } from "../Access.js"
 
 /** How many times a lease is renewed during its TTL. */
 const RENEWALS = 3
+
+/** A further renewal would come too late, and only lengthen a slow cluster's queue. */
+export const UNANSWERED_RENEWALS = RENEWALS - 1
 
 /**
  * A holder stops using a lease this much earlier than the TTL and the clock drift require, because
@@ -124,6 +130,9 @@ interface Parts {
   readonly wakeAt: (millis: number) => void
 }
 
+const replyOf = (outcome: WriteOutcome): ReturnType<typeof EncodedReply.read>["_tag"] =>
+  outcome._tag === "Done" ? EncodedReply.read(outcome.answer)._tag : "Error"
+
 export class LeaseKeeper {
   readonly #parts: Parts
   /** Requests and leases that have not ended, by number. */
@@ -134,13 +143,19 @@ export class LeaseKeeper {
    */
   readonly #withheld = new Set<Own>()
   /**
-   * Numbers of requests and leases that have ended on this node, and that the next renewal must
-   * release. A number is in one renewal at a time, and returns here if that renewal fails.
+   * Numbers of requests and leases that have ended on this node, and are yet to be released. A
+   * number is in one command at a time, and returns here if that command fails.
    */
   #released: Array<number> = []
+  /**
+   * The TTLs of leases whose release has not succeeded yet, by number. They are still renewed: if
+   * they expired, the next holder would miss the writes behind which the release waits.
+   */
+  readonly #releasing = new Map<number, number>()
+  #unansweredRenewals = 0
   #isClosed = false
   #lastNumber = 0
-  /** When the last renewal was sent. */
+  /** When the last renewal was sent, or was left out. */
   #sentAtMillis = 0
   /** When the last successful renewal was sent. */
   #renewedAtMillis = -Infinity
@@ -198,7 +213,7 @@ export class LeaseKeeper {
       return { request: own, command: undefined, answered: () => {} }
     }
     const sentAtMillis = nowMillis()
-    if (this.#own.size === 0) this.#sentAtMillis = sentAtMillis
+    if (this.#own.size + this.#releasing.size === 0) this.#sentAtMillis = sentAtMillis
     this.#own.set(number, own)
     const node = access.name()
     wakeAt(this.#sentAtMillis + ttlMillis / RENEWALS)
@@ -241,8 +256,9 @@ export class LeaseKeeper {
     this.#released.push(number)
     if (!own.isHeld) own.listener.refused()
     else if (nowMillis() >= this.#endOf(own)) this.#ended(own)
+    else this.#releasing.set(number, own.ttlMillis)
     // The clock does not show every loss: it stands still while the machine is suspended.
-    this.#renew((hadEnded) => {
+    this.#sendReleases((hadEnded) => {
       if (hadEnded && own.isHeld) this.#ended(own)
       done()
     })
@@ -264,7 +280,8 @@ export class LeaseKeeper {
       this.#released.push(own.number)
       this.#ended(own, STOPPING)
     }
-    if (this.#released.length > 0) this.#renew()
+    this.#releasing.clear()
+    if (this.#released.length > 0) this.#sendReleases()
   }
 
   /** Ends leases that were not renewed in time, and renews the others if it is time to do so. */
@@ -282,9 +299,12 @@ export class LeaseKeeper {
       shortestMillis = Math.min(shortestMillis, own.ttlMillis)
       if (own.isHeld) endsAtMillis = Math.min(endsAtMillis, this.#endOf(own))
     }
-    const isDue = now >= this.#sentAtMillis + shortestMillis / RENEWALS
-    if (this.#released.length > 0 || isDue) this.#renew()
-    if (this.#own.size === 0) return
+    for (const ttlMillis of this.#releasing.values()) {
+      shortestMillis = Math.min(shortestMillis, ttlMillis)
+    }
+    if (this.#released.length > 0) this.#sendReleases()
+    if (shortestMillis === Infinity) return
+    if (now >= this.#sentAtMillis + shortestMillis / RENEWALS) this.#renew(now)
     wakeAt(Math.min(endsAtMillis, this.#sentAtMillis + shortestMillis / RENEWALS))
   }
 
@@ -347,18 +367,28 @@ export class LeaseKeeper {
     own.listener.granted(own.token)
   }
 
+  #renew(sentAtMillis: number): void {
+    this.#sentAtMillis = sentAtMillis
+    if (this.#unansweredRenewals >= UNANSWERED_RENEWALS) return
+    this.#unansweredRenewals++
+    this.#write({ _tag: "RenewLeases", process: this.#parts.process, released: [] }, (outcome) => {
+      this.#unansweredRenewals--
+      if (replyOf(outcome) !== "Error") this.#renewed(sentAtMillis)
+    })
+  }
+
   /** Tells `done` whether the request that was released last is known to have ended before. */
-  #renew(done: (hadEnded: boolean) => void = () => {}): void {
+  #sendReleases(done: (hadEnded: boolean) => void = () => {}): void {
     const { nowMillis, process, wakeAt } = this.#parts
     const sentAtMillis = nowMillis()
     const released = this.#released
     this.#released = []
-    this.#sentAtMillis = sentAtMillis
     this.#write({ _tag: "RenewLeases", process, released }, (outcome) => {
-      const reply = outcome._tag === "Done" ? EncodedReply.read(outcome.answer)._tag : "Error"
+      const reply = replyOf(outcome)
       if (reply !== "Error") {
+        for (const number of released) this.#releasing.delete(number)
         this.#renewed(sentAtMillis)
-      } else if (released.length > 0 && !this.#isClosed) {
+      } else if (!this.#isClosed) {
         for (const number of released) this.#released.push(number)
         wakeAt(nowMillis() + RETRY_MILLIS)
       }
@@ -368,6 +398,7 @@ export class LeaseKeeper {
 
   #renewed(sentAtMillis: number): void {
     this.#renewedAtMillis = Math.max(this.#renewedAtMillis, sentAtMillis)
+    this.#sentAtMillis = Math.max(this.#sentAtMillis, sentAtMillis)
     for (const own of this.#withheld) this.#hand(own)
   }
 

@@ -48,6 +48,10 @@ export class Registration {
     return () => void this.#watchers.delete(watcher)
   }
 
+  get usesLeases(): boolean {
+    return this.#needsWatch
+  }
+
   /** Must be called before a lease is taken. */
   needWatch(): void {
     this.#needsWatch = true

@@ -11,8 +11,10 @@
  * has under way whenever it must send again, and adds one for each answer.
  */
 import type { Failure, WriteOutcome } from "../../access/Access.js"
+import { UNANSWERED_RENEWALS } from "../../access/leases/LeaseKeeper.js"
 import * as ClientCommand from "../../kv/clients/ClientCommand.js"
 import * as Outcome from "../../kv/clients/Outcome.js"
+import { isUrgent } from "../../kv/leases/LeaseCommand.js"
 import { SequenceMap } from "../../node/requests/SequenceMap.js"
 import { PENDING_BYTES, PENDING_WRITES } from "../../node/requests/Writes.js"
 import type { Told } from "../Protocol.js"
@@ -49,6 +51,8 @@ export class Writes {
   /** The writes without a sequence number, from `#firstWaiting` on in the order of the calls. */
   readonly #waiting = new SequenceMap<Write>()
   #firstWaiting = 0
+  /** Renewals of leases, which get their numbers before `#waiting`. LeaseKeeper.ts bounds them. */
+  #urgent: Array<Write> = []
   /** The writes with the sequence numbers from `#settled + 1` on. */
   #window: Array<Write> = []
   #settled = 0
@@ -73,8 +77,9 @@ export class Writes {
     return this.#unanswered
   }
 
-  hasRoomFor({ length }: Uint8Array): boolean {
-    return this.#unanswered < PENDING_WRITES && this.#bytes + length <= PENDING_BYTES
+  hasRoomFor(command: Uint8Array): boolean {
+    return isUrgent(command) ||
+      (this.#unanswered < PENDING_WRITES && this.#bytes + command.length <= PENDING_BYTES)
   }
 
   /** Returns a function that ends the write without an answer, if it surely has had no effect. */
@@ -82,7 +87,8 @@ export class Writes {
     this.#unanswered++
     this.#bytes += command.length
     const write: Write = { command, answer, deadlineAtMillis, copies: 0, place: "Waiting" }
-    this.#waiting.add(this.#firstWaiting + this.#waiting.size, write)
+    if (isUrgent(command)) this.#urgent.push(write)
+    else this.#waiting.add(this.#firstWaiting + this.#waiting.size, write)
     this.send()
     return () => {
       if (write.copies > 0 || write.answer === undefined) return false
@@ -101,8 +107,9 @@ export class Writes {
     const { connection } = this.#failover
     if (connection === undefined) return
     this.#registration.watch(connection)
+    const unsent = this.#window.length - this.#sent + this.#urgent.length + this.#waiting.size
     // A write that no node has got can still be refused for certain.
-    if (!connection.hasLeader || this.#window.length + this.#waiting.size === this.#sent) return
+    if (!connection.hasLeader || unsent === 0) return
     const row = this.#registration.prepare(connection)
     if (row === undefined) return
     while (this.#sent < this.#congestionWindow) {
@@ -139,19 +146,23 @@ export class Writes {
 
   /** Answers the writes whose deadline has passed. Returns the next deadline. */
   expire(nowMillis: number, failure: Failure): number {
-    for (const write of this.#window.filter(({ answer }) => answer !== undefined)) {
-      if (write.deadlineAtMillis > nowMillis) return write.deadlineAtMillis
-      this.#giveUp(write, failure)
+    let nextMillis = Infinity
+    // An urgent write may have a later deadline than those behind it.
+    for (const write of this.#window.concat(this.#urgent)) {
+      if (write.answer === undefined) continue
+      if (write.deadlineAtMillis <= nowMillis) this.#giveUp(write, failure)
+      else nextMillis = Math.min(nextMillis, write.deadlineAtMillis)
     }
+    this.#urgent = this.#urgent.filter(({ answer }) => answer !== undefined)
     // Not those that the callers add meanwhile.
     for (let left = this.#waiting.size; left > 0; left--) {
       const write = this.#waiting.get(this.#firstWaiting)
       if (write === undefined) break
-      if (write.deadlineAtMillis > nowMillis) return write.deadlineAtMillis
+      if (write.deadlineAtMillis > nowMillis) return Math.min(nextMillis, write.deadlineAtMillis)
       this.#waiting.take(this.#firstWaiting++)
       this.#giveUp(write, failure)
     }
-    return Infinity
+    return nextMillis
   }
 
   /** Fails all writes and drops their sequence numbers, because the client has no row. */
@@ -165,16 +176,21 @@ export class Writes {
     for (const write of writes) this.#giveUp(write, failure)
   }
 
-  /** Gives the oldest waiting write the next sequence number, if the window has room. */
+  /** Gives the next waiting write a sequence number, if the window has room. */
   #admit(): boolean {
-    const write = this.#windowBytes < WINDOW_BYTES ? this.#takeWaiting() : undefined
+    // Without places of their own, renewals would wait for a further round trip.
+    const reserved = this.#registration.usesLeases ? UNANSWERED_RENEWALS : 0
+    const hasRoom = this.#urgent.length > 0 ||
+      (this.#windowBytes < WINDOW_BYTES &&
+        this.#window.length + reserved < ClientCommand.UNANSWERED_LIMIT)
+    const write = hasRoom ? this.#takeWaiting() : undefined
     if (write !== undefined) this.#window.push(write)
     return write !== undefined
   }
 
   #takeWaiting(): Write | undefined {
-    while (this.#waiting.size > 0) {
-      const write = this.#waiting.take(this.#firstWaiting++)!
+    while (this.#urgent.length + this.#waiting.size > 0) {
+      const write = this.#urgent.shift() ?? this.#waiting.take(this.#firstWaiting++)!
       // It was withdrawn.
       if (write.answer === undefined) continue
       write.place = "Window"

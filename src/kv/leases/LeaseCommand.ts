@@ -123,6 +123,7 @@ export const BATCHED_TAGS_LIMIT = 100
 
 export type LeaseCommand = TakeLease | RenewLeases | EndLeases | EndClaims | Guarded | Fill | Batch
 
+const RENEW = 12
 const GUARDED = 14
 const FILL = 23
 const BATCH = 26
@@ -153,7 +154,7 @@ const batched = union<Batched>({
 
 const kinds = Layout.kinds<LeaseCommand>({
   TakeLease: [11, takeLease],
-  RenewLeases: [12, { process: number, released: list(number) }],
+  RenewLeases: [RENEW, { process: number, released: list(number) }],
   EndLeases: [13, {
     overdue: list(struct<Overdue>({ process: number, renewal: number, ttlMillis: number }))
   }],
@@ -170,6 +171,15 @@ export const isGuarded = (encoded: Uint8Array): boolean => encoded[0] === GUARDE
 export const isFill = (encoded: Uint8Array): boolean => encoded[0] === FILL
 
 export const isBatch = (encoded: Uint8Array): boolean => encoded[0] === BATCH
+
+/**
+ * Whether the command may pass earlier writes of its process: it renews leases and releases none. A
+ * release must stay behind them, or the next holder would miss them.
+ */
+export const isUrgent = (encoded: Uint8Array): boolean => {
+  const command = encoded[0] === RENEW ? kinds.decode(encoded) : undefined
+  return command?._tag === "RenewLeases" && command.released.length === 0
+}
 
 /** The longest TTL of a loaded value with these tags. */
 export const longestMillis = ({ length }: ReadonlyArray<Key>): number =>

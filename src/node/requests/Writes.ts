@@ -3,16 +3,22 @@
  * sequence number until there is a leader to send it to. It then gets the next sequence number of
  * the node's session, and is resent, even across leader changes, until this node has applied it. A
  * session's writes are applied in sequence order, each only once (base/Session.ts), so resending is
- * always safe and writes are never reordered.
+ * always safe and numbered writes are never reordered.
+ *
+ * An urgent write (service/StateMachine.ts) passes those without a number. So while one is
+ * expected, only a window of writes has numbers.
  *
  * At its deadline, an unsent write is refused. A sent write is answered with `UnknownOutcome`, and
  * from then on is resent without its command: the session cannot skip a sequence number.
  */
 import * as MemoryShares from "../../base/MemoryShares.js"
+import { defaultLimits } from "../../raft/Limits.js"
+import type { Limits } from "../../raft/Limits.js"
+import type { Urgency } from "../../service/StateMachine.js"
 import * as Proposal from "../../wire/Proposal.js"
 import type { Bounds } from "../Bounds.js"
 import type { Meters } from "../Meters.js"
-import type { Before, WriteOutcome } from "../Node.js"
+import type { Before, Refused, WriteOutcome } from "../Node.js"
 import * as Refusal from "./Refusal.js"
 import { SequenceMap } from "./SequenceMap.js"
 
@@ -24,8 +30,17 @@ export const PENDING_BYTES = MemoryShares.ample.queueBytes
 /** Approximate maximum size of the commands that are sent in one batch. The rest waits. */
 const BATCH_BYTES = 8 << 20
 
-/** So many verdicts (service/StateMachine.ts) may enter a full queue, because they clear it. */
-const SPARE_VERDICTS = 64
+/** So many urgent writes and verdicts, which clear the queue, may exceed these limits. */
+const SPARE_WRITES = 64
+
+/**
+ * A leader replicates `Limits.inflightBytes` in a round trip, and a follower's write takes two. So
+ * a window of that much keeps the link busy.
+ */
+const WINDOW_ROUND_TRIPS = 2
+
+/** What a write counts in the window besides its command: many short ones take long, too. */
+const ENTRY_BYTES = 256
 
 export type Answer = (outcome: WriteOutcome) => void
 
@@ -51,6 +66,7 @@ interface Sent {
   before: Before | undefined
   readonly deadlineAt: number
   readonly bytes: number
+  readonly isUrgent: boolean
 }
 
 export interface SessionId {
@@ -62,6 +78,8 @@ export interface Parts {
   /** Maximum total size of the commands of all pending writes. Further writes are refused. */
   readonly queueBytes?: number | undefined
   readonly bounds?: Bounds | undefined
+  readonly limits?: Pick<Limits, "inflightBytes"> | undefined
+  readonly urgency?: Urgency | undefined
   readonly meters?: Pick<Meters, "unknownWrites">
   readonly refusal?: Refusal.Refusal
   readonly trials?: { readonly isVerdict: (command: Uint8Array) => boolean } | undefined
@@ -70,6 +88,7 @@ export interface Parts {
 export class Writes {
   readonly #session: SessionId
   #waiting: Array<Waiting> = []
+  readonly #urgent: Array<Waiting> = []
   /**
    * The writes that have a sequence number, by that number: contiguous from `#first` up to, but not
    * including, `#nextSequence`.
@@ -80,6 +99,9 @@ export class Writes {
   /** The sequence number to send next. It is moved back to send writes again. */
   #cursor = 1
   #bytes = 0
+  #sentBytes = 0
+  readonly #windowBytes: number
+  readonly #urgency: Urgency | undefined
   readonly #limit: number
   readonly #limitBytes: number
   readonly #batchBytes: number
@@ -87,7 +109,10 @@ export class Writes {
   readonly #refusal: Refusal.Refusal
   readonly #trials: Parts["trials"]
 
-  constructor(session: SessionId, { bounds, meters, queueBytes, refusal, trials }: Parts = {}) {
+  constructor(session: SessionId, parts: Parts = {}) {
+    const { bounds, limits = defaultLimits, meters, queueBytes, refusal, trials, urgency } = parts
+    this.#windowBytes = WINDOW_ROUND_TRIPS * limits.inflightBytes
+    this.#urgency = urgency
     this.#limit = bounds?.pendingWrites ?? PENDING_WRITES
     this.#batchBytes = bounds?.batchBytes ?? BATCH_BYTES
     this.#limitBytes = queueBytes ?? PENDING_BYTES
@@ -98,12 +123,18 @@ export class Writes {
   }
 
   get pending(): number {
-    return this.#waiting.length + this.#sent.size
+    return this.#urgent.length + this.#waiting.length + this.#sent.size
   }
 
-  /** Whether a write waits to be sent, for the first time or again. */
+  /** Whether a write can be sent now, for the first time or again. */
   get hasUnsent(): boolean {
-    return this.#waiting.length > 0 || this.#cursor < this.#nextSequence
+    return this.#cursor < this.#nextSequence || this.#urgent.length > 0 ||
+      (this.#waiting.length > 0 && !this.#isWindowFull())
+  }
+
+  #isWindowFull(): boolean {
+    return this.#sentBytes + ENTRY_BYTES * this.#sent.size > this.#windowBytes &&
+      this.#urgency?.isExpected() === true
   }
 
   /** Sequence number of the oldest write that was sent and is not applied yet. */
@@ -113,18 +144,21 @@ export class Writes {
 
   add(command: Uint8Array | undefined, answer: Answer, deadlineAt: number, before?: Before): void {
     const bytes = command?.length ?? 0
+    const isUrgent = command !== undefined && this.#urgency?.isUrgent(command) === true
     if (this.pending >= this.#limit || this.#bytes + bytes > this.#limitBytes) {
-      const isSpared = command !== undefined && this.pending < this.#limit + SPARE_VERDICTS &&
-        this.#bytes < 2 * this.#limitBytes && this.#trials?.isVerdict(command) === true
+      const isSpared = command !== undefined && this.pending < this.#limit + SPARE_WRITES &&
+        this.#bytes < 2 * this.#limitBytes &&
+        (isUrgent || this.#trials?.isVerdict(command) === true)
       if (!isSpared) return answer(this.#refusal("Overloaded"))
     }
     this.#bytes += bytes
-    this.#waiting.push({ command, bytes, answer, before, deadlineAt })
+    const queue = isUrgent ? this.#urgent : this.#waiting
+    queue.push({ command, bytes, answer, before, deadlineAt })
   }
 
   /**
-   * Returns the proposals to send now, in order. Their total size is about `limitBytes`. If any
-   * write waits, at least one is returned.
+   * Returns the proposals to send now, in order. Their total size is about `limitBytes`. If
+   * `hasUnsent`, at least one is returned.
    */
   takeUnsent(limitBytes: number = this.#batchBytes): ReadonlyArray<Uint8Array> {
     const unsent: Array<Uint8Array> = []
@@ -140,14 +174,16 @@ export class Writes {
     return unsent
   }
 
-  /** Assigns the next sequence number to the oldest waiting write. */
+  /** Assigns the next sequence number to the oldest urgent write, or else the oldest of all. */
   #number(): void {
-    const write = this.#waiting.shift()
+    const isUrgent = this.#urgent.length > 0
+    const write = this.#urgent.shift() ?? this.#waiting.shift()
     if (write === undefined) return
     const { answer, before, bytes, command, deadlineAt } = write
     const sequence = this.#nextSequence++
     const proposal = this.#encode(sequence, command)
-    this.#sent.add(sequence, { sequence, proposal, answer, before, deadlineAt, bytes })
+    this.#sent.add(sequence, { sequence, proposal, answer, before, deadlineAt, bytes, isUrgent })
+    this.#sentBytes += bytes
   }
 
   /** Marks the writes from `sequence` on as unsent, because they were lost or may have been. */
@@ -185,6 +221,7 @@ export class Writes {
     this.#first += 1
     this.#cursor = Math.max(this.#cursor, this.#first)
     this.#bytes -= write.bytes
+    this.#sentBytes -= write.bytes
     write.answer?.({ _tag: "Done", answer, index })
   }
 
@@ -198,6 +235,7 @@ export class Writes {
       if (write === undefined) return
       this.#first += 1
       this.#bytes -= write.bytes
+      this.#sentBytes -= write.bytes
       if (write.answer !== undefined) this.#meters.unknownWrites++
       write.before?.(false)
       write.answer?.({ _tag: "UnknownOutcome" })
@@ -206,13 +244,15 @@ export class Writes {
   }
 
   /** Answers every write whose deadline has passed. */
-  expire(now: number): void {
-    while ((this.#waiting[0]?.deadlineAt ?? Infinity) <= now) {
-      this.#refuse(this.#waiting.shift(), "NoLeader")
+  expire(now: number, hasLeader = false): void {
+    const reason = hasLeader && this.#isWindowFull() ? "Overloaded" : "NoLeader"
+    for (const queue of [this.#urgent, this.#waiting]) {
+      while ((queue[0]?.deadlineAt ?? Infinity) <= now) this.#refuse(queue.shift(), reason)
     }
     for (const write of this.#sent.values()) {
-      if (write.deadlineAt > now) break
-      this.#abandon(write)
+      if (write.deadlineAt <= now) this.#abandon(write)
+      // An urgent write may have a later deadline than those behind it.
+      else if (!write.isUrgent) break
     }
   }
 
@@ -221,12 +261,13 @@ export class Writes {
    * is unknown.
    */
   close(): void {
+    for (const write of this.#urgent.splice(0)) this.#refuse(write, "Stopping")
     for (const write of this.#waiting) this.#refuse(write, "Stopping")
     this.#waiting = []
     for (const write of this.#sent.values()) this.#abandon(write)
   }
 
-  #refuse(write: Waiting | undefined, reason: "NoLeader" | "Stopping"): void {
+  #refuse(write: Waiting | undefined, reason: Refused["reason"]): void {
     if (write === undefined) return
     this.#bytes -= write.bytes
     write.answer(this.#refusal(reason))

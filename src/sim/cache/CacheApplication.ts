@@ -90,6 +90,7 @@ export const machineOf = (store: Store.Store): Machine => {
     meetsOverdue: (query, nowMillis) => CacheMachine.meetsOverdue(store, query, nowMillis),
     footprint: Footprint.of,
     trials: CacheMachine.trials(store),
+    urgency: CacheMachine.urgency(store),
     comparable: CacheMachine.comparable(store),
     keysRead,
     digest: () => {

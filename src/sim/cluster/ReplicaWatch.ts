@@ -126,6 +126,7 @@ export const make = (
     ...(machine.trials === undefined
       ? {}
       : { trials: watchedTrials(node, replica, machine.trials, oracles) }),
+    ...machine.urgency && { urgency: machine.urgency },
     ...machine.comparable && { comparable: withPlantedKey(replica, machine.comparable) },
     chores: choresOf(machine)
   }

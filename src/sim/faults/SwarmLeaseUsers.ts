@@ -12,12 +12,6 @@ const PRESENT_PER_MILLE = 350
 /** Lease names. Each name says how many holders the lease may have at once. */
 const NAMES = ["one", "two"] as const
 
-/**
- * The shortest TTL if a round trip replicates a single entry. Otherwise the renewals alone may be
- * more than such a cluster can commit, and no lease would ever be usable.
- */
-const NARROW_TTL_MILLIS = 1_500
-
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   if (scenario.leaseUsers !== undefined || !dice.chance(PRESENT_PER_MILLE)) return scenario
   const ttlMillis = dice.oneOf([300, 600, 1_500])
@@ -28,8 +22,6 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
     ["hold", "compute", "invalidate"]
   ])
   const isHot = dice.chance(500)
-  const { appendBytes, inflightAppends } = scenario.limits
-  const leastMillis = appendBytes === 1 && inflightAppends === 1 ? NARROW_TTL_MILLIS : 0
   const leaseUsers = Array.from({ length: 2 * scenario.nodes }, (_, at): LeaseUser => {
     const name = isHot ? NAMES[0] : dice.oneOf(NAMES)
     return {
@@ -37,7 +29,7 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
       work: works[Math.floor(at / 2) % works.length]!,
       name,
       permits: name === "two" ? 2 : 1,
-      ttlMillis: Math.max(leastMillis, dice.chance(800) ? ttlMillis : dice.between(200, 2_000)),
+      ttlMillis: dice.chance(800) ? ttlMillis : dice.between(200, 2_000),
       forMillis: dice.weighted([[dice.between(1, 50), 3], [dice.between(50, 1_000), 3]]),
       pauseMillis: dice.between(1, 300),
       maxWaitMillis: dice.between(1, 1_000)

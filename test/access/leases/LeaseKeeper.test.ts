@@ -4,6 +4,7 @@ import { LeaseKeeper } from "../../../src/access/leases/LeaseKeeper.js"
 import type { Lease } from "../../../src/access/leases/LeaseKeeper.js"
 import * as NodeAccess from "../../../src/access/NodeAccess.js"
 import * as Command from "../../../src/kv/Command.js"
+import { isUrgent } from "../../../src/kv/leases/LeaseCommand.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
 import { Store } from "../../../src/kv/store/Store.js"
@@ -144,6 +145,40 @@ describe("the leases of a process", () => {
     one.keeper.tick()
     one.apply()
     assert.isTrue(store.leases.isEmpty)
+  })
+
+  it("have at most two renewals under way, and further ones when those have ended", () => {
+    const { clock, one } = make()
+    one.keeper.take(wanted)
+    one.sent.length = 0
+    for (const round of [1, 2]) {
+      for (; clock.millis < 5 * round * TTL_MILLIS; clock.millis += 1_000) one.keeper.tick()
+      assert.lengthOf(one.sent, 2)
+      for (const { answer } of one.sent.splice(0)) answer({ _tag: "UnknownOutcome" })
+    }
+  })
+
+  it("are renewed in time while the releases of others wait", () => {
+    const { clock, one } = make()
+    const [, second, third] = ["la", "lb", "lc"].map((name) => one.keeper.take({ ...wanted, name }))
+    one.apply()
+    clock.millis = Math.ceil(TTL_MILLIS / 3)
+    one.keeper.release(second!)
+    one.keeper.drop(third!)
+    one.keeper.tick()
+    assert.deepStrictEqual(one.sent.map(({ command }) => isUrgent(command)), [false, false, true])
+  })
+
+  it("are renewed until their release has succeeded, and no longer", () => {
+    const { clock, one } = make()
+    const lease = one.keeper.take(wanted)
+    one.apply()
+    one.keeper.release(lease)
+    for (const commands of [["RenewLeases", "RenewLeases"], []]) {
+      clock.millis += TTL_MILLIS / 2
+      one.keeper.tick()
+      assert.deepStrictEqual<unknown>(one.apply(), commands)
+    }
   })
 
   it("are each named once in the log if many are released at once", () => {

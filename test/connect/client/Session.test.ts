@@ -303,6 +303,51 @@ describe("the leases of a client", () => {
     assert.lengthOf(stage.run(TTL_MILLIS / 2).outcomes, 2)
   })
 
+  const large: Command.Command = {
+    _tag: "Call",
+    words: Command.words("SET", "k", new Uint8Array(1 << 20))
+  }
+
+  const sentBy = (stage: Stage) =>
+    askedOf(stage, "Submit").slice(2).map(({ command }) =>
+      Command.decode((ClientCommand.decode(command) as ClientCommand.Once).command)?._tag
+    )
+
+  it.each<[string, (stage: Stage) => void]>([
+    ["short writes that fill the queue", (stage) => stage.increment(PENDING_WRITES)],
+    ["long writes", (stage) => upTo(8).forEach(() => stage.write(large))]
+  ])("are renewed at once behind %s", (_, burst) => {
+    const stage = holding()
+    stage.script = () => {}
+    burst(stage)
+    stage.write(renewal)
+    same(sentBy(stage.run()).at(-1), "RenewLeases")
+  })
+
+  it("are released only after all earlier writes", () => {
+    const stage = holding().increment(1_100)
+    stage.write({ ...renewal, released: [1] })
+    same(sentBy(stage.run()).indexOf("RenewLeases"), 1_100)
+  })
+
+  it("do not delay the deadline of a write that their renewal has passed", () => {
+    const stage = holding()
+    stage.script = down
+    stage.increment().run().increment().run(1_000).write(renewal)
+    stage.script = losesReplies
+    const failures = () => stage.outcomes.filter((each) => each !== "has 1")
+    stage.run(TIMEOUT_MILLIS - 1_000)
+    assert.lengthOf(failures(), 2)
+  })
+
+  it("fail to be renewed at the deadline if no node is reached", () => {
+    const stage = holding()
+    stage.script = down
+    stage.visit.cut()
+    stage.run().write(renewal)
+    same(stage.run(TIMEOUT_MILLIS).outcomes, ["Refused"])
+  })
+
   it("are listed after a reconnect, before any renewal is sent", () => {
     const stage = holding()
     stage.script = (asked, usual) => asked._tag === "WatchLeases" ? undefined : usual()

@@ -7,8 +7,8 @@ const session = { client: "00112233445566aa", epoch: 3 }
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const everything = 1 << 30
 
-const make = () => {
-  const writes = new Writes.Writes(session)
+const make = (parts?: Writes.Parts) => {
+  const writes = new Writes.Writes(session, parts)
   const answers: Array<readonly [string, WriteOutcome]> = []
   const add = (text: string, deadlineAt = 100): void =>
     writes.add(bytes(text), (outcome) => answers.push([text, outcome]), deadlineAt)
@@ -165,5 +165,51 @@ describe("the writes of a node", () => {
     add("b")
     take()
     assert.throws(() => writes.applied(2, 9, bytes("ok")), "applied write 2, expected 1")
+  })
+})
+
+describe("an urgent write of a node", () => {
+  /** Its queue is full, and its window has room for one write. "!" is urgent. */
+  const behindBurst = (isExpected = true) => {
+    const isUrgent = (command: Uint8Array): boolean => command[0] === bytes("!")[0]
+    const urgency = { isUrgent, isExpected: () => isExpected }
+    const made = make({ urgency, queueBytes: 3, limits: { inflightBytes: 0 } })
+    for (const text of ["a", "b", "c"]) made.add(text)
+    return made
+  }
+
+  it("passes a full queue, of which only a window was sent", () => {
+    const { add, take, writes } = behindBurst()
+    assert.deepStrictEqual(take(), ["1:a"])
+    add("!")
+    assert.deepStrictEqual(take(), ["2:!"])
+    writes.applied(1, 1, bytes("ok"))
+    writes.covered(2)
+    assert.deepStrictEqual(take(), ["3:b"])
+  })
+
+  it("holds nothing back unless it is expected", () => {
+    assert.deepStrictEqual(behindBurst(false).take(), ["1:a", "2:b", "3:c"])
+  })
+
+  it("does not delay the deadlines of those that it has passed", () => {
+    const { add, answers, take, writes } = behindBurst(false)
+    add("!", 200)
+    take()
+    writes.expire(100)
+    assert.deepStrictEqual(answers.map(([text]) => text), ["a", "b", "c"])
+  })
+
+  it.each<[string, (writes: Writes.Writes) => void]>([
+    ["NoLeader", (writes) => writes.expire(100, false)],
+    ["Overloaded", (writes) => writes.expire(100, true)],
+    ["Stopping", (writes) => writes.close()]
+  ])("is refused with the others that wait: %s", (reason, end) => {
+    const { add, answers, take, writes } = behindBurst()
+    take()
+    add("!")
+    end(writes)
+    const refused = ["!", "b", "c"].map((text) => [text, { _tag: "Refused", reason }])
+    assert.deepStrictEqual<unknown>(answers.slice(0, 3), refused)
   })
 })
