@@ -11,6 +11,7 @@ import * as PseudoRandom from "../../kv/PseudoRandom.js"
 import * as Ticker from "../../node/Ticker.js"
 import { ClientNetwork } from "../../service/ClientNetwork.js"
 import type { LinkFailure } from "../../service/ClientNetwork.js"
+import type { ClientLimits } from "../Limits.js"
 import type { NearCache } from "./NearCache.js"
 import type { Near } from "./Session.js"
 import { Session } from "./Session.js"
@@ -22,6 +23,7 @@ export interface Settings {
   readonly idleMillis?: number | undefined
   /** The source of secrets. The default is derived from Effect's `Random`, and can be guessed. */
   readonly randomBytes?: ((length: number) => Uint8Array) | undefined
+  readonly limits?: ClientLimits | undefined
   readonly near?: Omit<Near, "wallMillis"> | undefined
 }
 
@@ -66,6 +68,7 @@ export const make = (
     const session = new Session({
       network: yield* ClientNetwork,
       timeoutMillis: settings.requestTimeoutMillis,
+      limits: settings.limits,
       near: settings.near &&
         { ...settings.near, wallMillis: () => clock.unsafeCurrentTimeMillis() },
       idleMillis: settings.idleMillis ?? ClientCommand.IDLE_MILLIS,

@@ -149,7 +149,7 @@ export class Connection {
    * since the last check, not the real one, so that a pause of this process is not held against the
    * node.
    */
-  check(millis: number, patienceMillis: number): void {
+  check(millis: number, patienceMillis: number, idleMillis = IDLE_HELLO_MILLIS): void {
     if (this.#trouble !== undefined) return this.end(this.#trouble)
     const lasted = this.#lasted
     const isStalled = this.#oldestId !== undefined && this.#oldest() === this.#oldestId &&
@@ -168,7 +168,7 @@ export class Connection {
       return this.end(this.#troubleOf("NoLeader"))
     }
     const isNeeded = this.#awaited.size + this.#streams.size > 0 || !this.#hasLeader
-    if (this.#hellos === 0 && (isNeeded || lasted.idle >= IDLE_HELLO_MILLIS)) {
+    if (this.#hellos === 0 && (isNeeded || lasted.idle >= idleMillis)) {
       lasted.idle = 0
       this.hello()
     }

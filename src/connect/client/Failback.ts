@@ -17,11 +17,13 @@ const DEAF = { saw: ignore, welcomed: ignore, invalidated: ignore, ended: ignore
 export class Failback {
   readonly #network: ClientNetwork["Type"]
   readonly #draw: Draw
+  readonly #returnMillis: number
   #home: string | undefined
   #probe: Connection | undefined
   #leftMillis = 0
 
-  constructor(network: ClientNetwork["Type"], draw: Draw) {
+  constructor(network: ClientNetwork["Type"], draw: Draw, returnMillis = RETURN_MILLIS) {
+    this.#returnMillis = returnMillis
     this.#network = network
     this.#draw = draw
   }
@@ -57,6 +59,6 @@ export class Failback {
 
   #wait(): void {
     this.close()
-    this.#leftMillis = RETURN_MILLIS + this.#draw(RETURN_MILLIS)
+    this.#leftMillis = this.#returnMillis + this.#draw(this.#returnMillis)
   }
 }

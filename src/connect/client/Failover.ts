@@ -5,6 +5,7 @@
 import type { Unserved } from "../../access/Access.js"
 import type { Draw } from "../../kv/PseudoRandom.js"
 import type { ClientNetwork, LinkFailure } from "../../service/ClientNetwork.js"
+import type { ClientLimits } from "../Limits.js"
 import type { Welcome } from "../Protocol.js"
 import { Addresses } from "./Addresses.js"
 import { Connection } from "./Connection.js"
@@ -36,6 +37,7 @@ const MOST_BACKOFF_MILLIS = 1_000
 export interface Parts extends Pick<Events, "invalidated"> {
   readonly network: ClientNetwork["Type"]
   readonly timeoutMillis: number
+  readonly limits?: ClientLimits | undefined
   readonly draw: Draw
   /** The time of a monotonic clock. */
   readonly nowMillis: () => number
@@ -79,7 +81,7 @@ export class Failover {
   constructor(parts: Parts) {
     this.#parts = parts
     this.#addresses = new Addresses(parts.network.addresses, parts.draw)
-    this.#failback = new Failback(parts.network, parts.draw)
+    this.#failback = new Failback(parts.network, parts.draw, parts.limits?.returnMillis)
     this.#journal = new ConnectionLog(parts.log)
     this.#shortestMillis = parts.timeoutMillis
   }
@@ -116,12 +118,12 @@ export class Failover {
   }
 
   tick(): void {
-    const { nowMillis, wakeAt } = this.#parts
+    const { limits, nowMillis, wakeAt } = this.#parts
     if (nowMillis() < this.#dueAtMillis) return wakeAt(this.#dueAtMillis)
     const current = this.#current
     if (current === undefined) return this.#open()
     if (current.isBusy) this.#busyMillis += this.#intervalMillis
-    current.check(this.#intervalMillis, this.#patienceMillis())
+    current.check(this.#intervalMillis, this.#patienceMillis(), limits?.idleHelloMillis)
     if (current !== this.#current) return
     if (current.soundMillis >= this.#patienceMillis()) {
       this.#addresses.endRound()

@@ -4,6 +4,7 @@
  */
 import type { Failure } from "../../access/Access.js"
 import { SequenceMap } from "../../node/requests/SequenceMap.js"
+import type { ClientLimits } from "../Limits.js"
 import type { Asked, Told } from "../Protocol.js"
 import type { Failover } from "./Failover.js"
 
@@ -28,13 +29,21 @@ export class Reads {
   /** The last number that the current connection has been given. */
   #lastSent = 0
   #inFlight = 0
+  readonly #window: number
+  readonly #pendingLimit: number
 
-  constructor(failover: Pick<Failover, "connection" | "seen">) {
+  constructor(failover: Pick<Failover, "connection" | "seen">, limits?: ClientLimits) {
+    this.#window = limits?.windowReads ?? WINDOW
+    this.#pendingLimit = limits?.pendingReads ?? PENDING_READS
     this.#failover = failover
   }
 
   get size(): number {
     return this.#pending.size
+  }
+
+  get hasRoom(): boolean {
+    return this.size < this.#pendingLimit
   }
 
   add({ answer, asked, deadlineAtMillis }: Read): void {
@@ -46,7 +55,7 @@ export class Reads {
   send(): void {
     const { connection, seen } = this.#failover
     if (connection === undefined) return
-    while (this.#lastSent < this.#lastNumber && this.#inFlight < WINDOW) {
+    while (this.#lastSent < this.#lastNumber && this.#inFlight < this.#window) {
       const number = ++this.#lastSent
       const read = this.#pending.get(number)
       if (read === undefined) continue

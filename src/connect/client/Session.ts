@@ -16,7 +16,7 @@ import { Failover } from "./Failover.js"
 import type { Parts as FailoverParts } from "./Failover.js"
 import { NearCache } from "./NearCache.js"
 import type { Parts as NearParts, Settings as NearSettings } from "./NearCache.js"
-import { PENDING_READS, Reads } from "./Reads.js"
+import { Reads } from "./Reads.js"
 import type { Read } from "./Reads.js"
 import { Registration } from "./Registration.js"
 import { Subscriptions } from "./Subscriptions.js"
@@ -113,8 +113,8 @@ export class Session implements Access {
       advanced: () => this.#writes.send(),
       refused: (failure) => this.#writes.refuse(failure)
     })
-    this.#writes = new Writes(failover, this.#registration)
-    this.#reads = new Reads(failover)
+    this.#writes = new Writes(failover, this.#registration, parts.limits)
+    this.#reads = new Reads(failover, parts.limits)
     this.#subscriptions = new Subscriptions(failover)
     this.near = parts.near && this.#nearCache(parts.near)
     this.#connectByMillis = parts.nowMillis() + parts.timeoutMillis
@@ -292,7 +292,7 @@ export class Session implements Access {
     answer: Answer<A>,
     resultOf: (told: Told) => A
   ): void {
-    if (!this.#accepts(contents, this.#reads.size < PENDING_READS, answer)) return
+    if (!this.#accepts(contents, this.#reads.hasRoom, answer)) return
     this.#reads.add({
       asked,
       deadlineAtMillis: this.#deadline(),

@@ -17,6 +17,7 @@ import * as Outcome from "../../kv/clients/Outcome.js"
 import { isUrgent } from "../../kv/leases/LeaseCommand.js"
 import { SequenceMap } from "../../node/requests/SequenceMap.js"
 import { PENDING_BYTES, PENDING_WRITES } from "../../node/requests/Writes.js"
+import type { ClientLimits } from "../Limits.js"
 import type { Told } from "../Protocol.js"
 import type { Failover } from "./Failover.js"
 import type { Registration } from "./Registration.js"
@@ -48,6 +49,7 @@ interface Write {
 export class Writes {
   readonly #failover: Pick<Failover, "connection">
   readonly #registration: Registration
+  readonly #limits: Readonly<Record<"pendingWrites" | "windowBytes" | "windowWrites", number>>
   /** The writes without a sequence number, from `#firstWaiting` on in the order of the calls. */
   readonly #waiting = new SequenceMap<Write>()
   #firstWaiting = 0
@@ -59,7 +61,7 @@ export class Writes {
   /** How many of the window's writes the current connection has got. */
   #sent = 0
   /** The most that `#sent` may reach. */
-  #congestionWindow = ClientCommand.UNANSWERED_LIMIT
+  #congestionWindow: number
   #inFlight = 0
   /** What to do before more is sent, once the replies that are due have come. */
   #repair: "Resend" | "Register" | undefined
@@ -67,7 +69,17 @@ export class Writes {
   #bytes = 0
   #windowBytes = 0
 
-  constructor(failover: Pick<Failover, "connection">, registration: Registration) {
+  constructor(
+    failover: Pick<Failover, "connection">,
+    registration: Registration,
+    limits?: ClientLimits
+  ) {
+    this.#limits = {
+      pendingWrites: limits?.pendingWrites ?? PENDING_WRITES,
+      windowBytes: limits?.windowBytes ?? WINDOW_BYTES,
+      windowWrites: limits?.windowWrites ?? ClientCommand.UNANSWERED_LIMIT
+    }
+    this.#congestionWindow = this.#limits.windowWrites
     this.#failover = failover
     this.#registration = registration
   }
@@ -79,7 +91,8 @@ export class Writes {
 
   hasRoomFor(command: Uint8Array): boolean {
     return isUrgent(command) ||
-      (this.#unanswered < PENDING_WRITES && this.#bytes + command.length <= PENDING_BYTES)
+      (this.#unanswered < this.#limits.pendingWrites &&
+        this.#bytes + command.length <= PENDING_BYTES)
   }
 
   /** Returns a function that ends the write without an answer, if it surely has had no effect. */
@@ -181,8 +194,8 @@ export class Writes {
     // Without places of their own, renewals would wait for a further round trip.
     const reserved = this.#registration.usesLeases ? UNANSWERED_RENEWALS : 0
     const hasRoom = this.#urgent.length > 0 ||
-      (this.#windowBytes < WINDOW_BYTES &&
-        this.#window.length + reserved < ClientCommand.UNANSWERED_LIMIT)
+      (this.#windowBytes < this.#limits.windowBytes &&
+        this.#window.length + reserved < this.#limits.windowWrites)
     const write = hasRoom ? this.#takeWaiting() : undefined
     if (write !== undefined) this.#window.push(write)
     return write !== undefined
@@ -241,7 +254,7 @@ export class Writes {
       // An earlier connection may have settled a write that this one has not reached.
       if (this.#sent > 0) this.#sent--
     }
-    if (this.#congestionWindow < ClientCommand.UNANSWERED_LIMIT) this.#congestionWindow++
+    if (this.#congestionWindow < this.#limits.windowWrites) this.#congestionWindow++
     this.#answer(write, outcome)
   }
 

@@ -24,6 +24,7 @@ import { PLACES } from "../../kv/values/HashOrderedMap.js"
 import * as FeatureLevels from "../../node/FeatureLevels.js"
 import type { Node, WriteOutcome } from "../../node/Node.js"
 import type { Index } from "../../raft/EntryId.js"
+import type { ServerLimits } from "../Limits.js"
 import * as Protocol from "../Protocol.js"
 import type { Asked, Told } from "../Protocol.js"
 import * as Authorization from "./Authorization.js"
@@ -62,6 +63,7 @@ export interface Host {
     scripts: ReadonlyArray<Command.Words>
   ) => Command.ScriptSettings | undefined | string
   readonly account?: Account
+  readonly limits?: ServerLimits | undefined
 }
 
 type Of<Tag extends Asked["_tag"]> = Extract<Asked, { readonly _tag: Tag }>
@@ -119,15 +121,15 @@ export class ClientConnection {
     this.#node = node
     this.#store = store
     this.#host = host
-    this.#replies = new ReplyQueue(node, store, host.onReply)
+    this.#replies = new ReplyQueue(node, store, host.onReply, host.limits)
     this.#access = NodeAccess.make({ ...node, read: this.#counting(this.#replies.reader()) }, store)
-    this.#invalidations = new Invalidations(store, this.#replies)
+    this.#invalidations = new Invalidations(store, this.#replies, host.limits?.namesBytes)
     this.#pushes = new Pushes(this.#access, store, this.#replies, this.#invalidations, host.rights)
   }
 
   /** Whether further messages should wait. It ends only with `onReply` or `take`. */
   get isFull(): boolean {
-    return this.#unanswered >= UNANSWERED_LIMIT ||
+    return this.#unanswered >= (this.#host.limits?.unanswered ?? UNANSWERED_LIMIT) ||
       this.#unansweredBytes >= UNANSWERED_LIMIT_BYTES || !this.#replies.hasRoom
   }
 

@@ -49,12 +49,14 @@ export class Invalidations {
   readonly #store: Store
   readonly #replies: ReplyQueue
   readonly #trackers: Trackers
+  readonly #namesLimitBytes: number
   #keys: Array<Key> = []
   #namesBytes = 0
   /** Whether the client may have cached anything. */
   #isCaching = false
 
-  constructor(store: Store, replies: ReplyQueue) {
+  constructor(store: Store, replies: ReplyQueue, namesLimitBytes = NAMES_LIMIT_BYTES) {
+    this.#namesLimitBytes = namesLimitBytes
     this.#store = store
     this.#replies = replies
     this.#trackers = trackersOf(store)
@@ -90,7 +92,7 @@ export class Invalidations {
   add(key: Key): void {
     if (!this.#isCaching) return
     this.#namesBytes += key.length + 1
-    if (this.#namesBytes > NAMES_LIMIT_BYTES || this.#replies.isOverflowing) {
+    if (this.#namesBytes > this.#namesLimitBytes || this.#replies.isOverflowing) {
       return this.invalidateAll()
     }
     this.#keys.push(key)

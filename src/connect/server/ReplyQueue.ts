@@ -4,6 +4,7 @@
  */
 import type { Store } from "../../kv/store/Store.js"
 import type { Node, ReadOutcome } from "../../node/Node.js"
+import type { ServerLimits } from "../Limits.js"
 import * as Protocol from "../Protocol.js"
 
 /** From this size of the waiting replies on, no read is executed. */
@@ -23,13 +24,22 @@ export class ReplyQueue {
   readonly #node: Pick<Node["Type"], "read">
   readonly #store: Store
   readonly #onReply: () => void
+  readonly #roomBytes: number
+  readonly #limitBytes: number
   #replies: Array<Uint8Array> = []
   #held: Array<Uint8Array> = []
   #bytes = 0
   #putOff: Array<() => void> = []
   #isClosed = false
 
-  constructor(node: Pick<Node["Type"], "read">, store: Store, onReply: () => void) {
+  constructor(
+    node: Pick<Node["Type"], "read">,
+    store: Store,
+    onReply: () => void,
+    limits?: ServerLimits
+  ) {
+    this.#roomBytes = limits?.roomBytes ?? ROOM_BYTES
+    this.#limitBytes = limits?.queueBytes ?? QUEUE_LIMIT_BYTES
     this.#node = node
     this.#store = store
     this.#onReply = onReply
@@ -48,11 +58,11 @@ export class ReplyQueue {
   }
 
   get hasRoom(): boolean {
-    return this.#bytes < ROOM_BYTES
+    return this.#bytes < this.#roomBytes
   }
 
   get isOverflowing(): boolean {
-    return this.#bytes > QUEUE_LIMIT_BYTES
+    return this.#bytes > this.#limitBytes
   }
 
   add(id: number, told: Protocol.Told, index?: number): void {

@@ -37,6 +37,9 @@ const RETRY_MILLIS = 100
 /** A holder of the lease works in steps of at most this time. */
 const WORK_MILLIS = 200
 
+/** A holder leaves up to so many writes unanswered when it releases the lease. */
+const BURST_WRITES = 6
+
 export interface Parts {
   /** The number of the machine. */
   readonly number: number
@@ -105,13 +108,17 @@ export class ClientProgram {
   })
 
   /** Succeeds with whether the write was acknowledged. */
-  readonly #write: Effect.Effect<boolean> = Effect.async((resume) => {
+  readonly #write: Effect.Effect<boolean> = Effect.async((resume) =>
+    this.#add((isDone) => resume(Effect.succeed(isDone)))
+  )
+
+  #add(then?: (isDone: boolean) => void): void {
     const { ended, request } = this.#parts.calls.called(this.#caller, Counter.add)
     this.#parts.access.write(request.bytes, (outcome) => {
       ended(endingOf(outcome))
-      resume(Effect.succeed(outcome._tag === "Done"))
+      then?.(outcome._tag === "Done")
     })
-  })
+  }
 
   readonly #read: Effect.Effect<void> = Effect.async((resume) => {
     const { access, calls, dice } = this.#parts
@@ -210,6 +217,7 @@ export class ClientProgram {
       const work = Effect.repeat(step, { times: dice.oneOf([0, 10, 100]), until: isOver })
       const working = Effect.raceFirst(Deferred.await(lease.lost), work)
       yield* Effect.ensuring(working, Effect.sync(stopped))
+      for (let left = dice.between(0, BURST_WRITES); left > 0; left--) this.#add()
       keeper.release(lease)
     })
   }

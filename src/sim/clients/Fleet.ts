@@ -20,9 +20,11 @@ import { LeaseOracle } from "../oracles/LeaseOracle.js"
 import { ClientHost, clientId } from "./ClientHost.js"
 import { ClientOracle } from "./ClientOracle.js"
 import { ClientProgram } from "./ClientProgram.js"
+import * as FleetLimits from "./FleetLimits.js"
 import { LoadUsers } from "./LoadUsers.js"
 import { MessageOracle } from "./MessageOracle.js"
 import { SimClientNetwork } from "./SimClientNetwork.js"
+import * as WriteOracle from "./WriteOracle.js"
 
 const LEVEL_POLL_MILLIS = 2_000
 
@@ -69,7 +71,8 @@ export class Fleet {
       return this.#isOver() ||
         !(this.#cutOff.has(machine) || network.isCut(beside, node) || network.isCut(node, beside))
     }
-    this.links = new SimClientNetwork(world, network, hosts, { canReach })
+    const limits = FleetLimits.ofNodes(Dice.make(seed, "limits of links"))
+    this.links = new SimClientNetwork(world, network, hosts, { canReach, limits })
     this.#machines = Array.from({ length: clientProcesses }, (_, number) => {
       // The clock of a node, so that the drift stays within the bound that the cluster assumes.
       const clock = clocks[number % nodes] ?? { skewMillis: 0, driftPartsPerMillion: 0 }
@@ -125,18 +128,20 @@ export class Fleet {
       const { number } = machine
       const maxAgeMillis = dice.oneOf(NEAR_AGES_MILLIS)
       const afterIo = (work: () => void) => scheduler.scheduleTask(work, 0)
+      const { nearBytes = Infinity, ...limits } = FleetLimits.ofProcess(dice)
       const { access, hasLeader, near: cache } = yield* Client.make({
         requestTimeoutMillis,
         idleMillis,
+        limits,
         near: maxAgeMillis === 0
           ? undefined
-          : { maxAge: maxAgeMillis, maxBytes: Infinity, reads: "linearizable", afterIo }
+          : { maxAge: maxAgeMillis, maxBytes: nearBytes, reads: "linearizable", afterIo }
       })
       const near = cache && { cache, maxAgeMillis }
       const oracles = { calls: this.calls, leases: this.#leases, messages: this.#messages }
       const parts = {
         number,
-        access,
+        access: { ...access, write: WriteOracle.watch(this.#world, machine.id, access.write) },
         hasLeader,
         near,
         dice,

@@ -5,13 +5,16 @@
  * ends resets its links, or they fall silent, as when its machine loses power.
  */
 import { ClientConnection } from "../../connect/server/ClientConnection.js"
+import { trackersOf } from "../../connect/server/Invalidations.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
 import type { Node } from "../../node/Node.js"
 import type { ClientNetwork, Link, LinkHandlers } from "../../service/ClientNetwork.js"
 import type { Host } from "../cluster/Host.js"
+import { NO_NODE } from "../engine/Timeline.js"
 import type { World } from "../engine/World.js"
 import type { SimNetwork } from "../network/SimNetwork.js"
 import type { ClientHost } from "./ClientHost.js"
+import type { NodeLimits } from "./FleetLimits.js"
 import { Pipe, RETRANSMIT_MICROS } from "./Pipe.js"
 
 /** One of so many dropped messages breaks its link. */
@@ -26,12 +29,15 @@ interface Connection {
   handlers: LinkHandlers | undefined
   /** The node's end, from when the link was accepted until it has closed there. */
   served: ClientConnection | undefined
+  /** The requests that have arrived while that end was full. */
+  readonly unread: Array<Uint8Array>
   /** Whether nothing more can be sent. */
   isBroken: boolean
 }
 
 export interface Options {
   readonly canReach: (client: ClientHost, node: number) => boolean
+  readonly limits?: NodeLimits
   /** The node of a running host as it serves this client. Default `host.node`. */
   readonly nodeOf?: (host: Host, client: ClientHost) => Node["Type"]
 }
@@ -107,15 +113,23 @@ export class SimClientNetwork {
       down: new Pipe(timeline, isOpen, () => scheduler),
       handlers,
       served: undefined,
+      unread: [],
       isBroken: false
     }
     this.#connections.add(connection)
     connection.up.send(this.#delay(), () => this.#accept(connection))
     return {
       send: (message) =>
-        this.#send(connection, connection.up, () => connection.served?.received(message.slice())),
+        this.#send(connection, connection.up, () => {
+          connection.unread.push(message.slice())
+          this.#read(connection)
+        }),
       close: () => this.#close(connection)
     }
+  }
+
+  #read({ served, unread }: Connection): void {
+    while (unread.length > 0 && served?.isFull === false) served.received(unread.shift()!)
   }
 
   #accept(connection: Connection): void {
@@ -127,10 +141,18 @@ export class SimClientNetwork {
       for (const reply of connection.served?.take() ?? []) {
         this.#send(connection, connection.down, () => connection.handlers?.received(reply))
       }
+      this.#read(connection)
     }
+    const { flushMicros, messagesBytes, trackedKeys, ...limits } = this.#options.limits ?? {}
+    if (messagesBytes !== undefined) store.messages.limitBytes = messagesBytes
+    if (trackedKeys !== undefined) trackersOf(store).table.keysLimit = trackedKeys
+    const flushSoon = (): void => process!.scheduler.scheduleTask(flush, 0)
     const node = this.#options.nodeOf?.(host, client) ?? host.node!
     connection.served = new ClientConnection(node, store, {
-      onReply: () => process!.scheduler.scheduleTask(flush, 0),
+      limits,
+      onReply: flushMicros === undefined
+        ? flushSoon
+        : () => this.#world.timeline.after(flushMicros, NO_NODE, "socket drains", flushSoon),
       addresses: () => this.#hosts.map(({ id }) => id),
       rights: () => Permissions.ALL,
       settings: () => undefined
