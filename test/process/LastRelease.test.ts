@@ -1,68 +1,95 @@
 /**
- * The data folders and the backup of 0b98ee61. They have values of `cached` in each encoding, tags,
- * resets of the time, and a transaction that was undone for its size. The keys `s:` were written
- * before a snapshot, which n2 lacks, and `l:` after it. n3 was killed.
+ * The data folders and the backup of 96e9922a. They have batches of `cached`, sessions, keys of
+ * Keyv, and transactions that were undone. The keys `s:` were written before a snapshot, which n2
+ * lacks, and `l:` after it. n3 was killed. `machine` is a folder of `openMachine`.
  */
-import { afterEach, assert, describe, it } from "@effect/vitest"
-import { readFileSync } from "node:fs"
-import { connect, json } from "../../src/promise/index.js"
-import { restore } from "./Backups.js"
-import { cleanUp } from "./Cluster.js"
+import { afterEach, assert, it } from "@effect/vitest"
+import { Schema } from "effect"
+import { cpSync, readFileSync } from "node:fs"
+import { KeyvStore } from "../../src/frameworks/Keyv.js"
+import { SessionStore } from "../../src/frameworks/Session.js"
+import { connect, json, openMachine } from "../../src/promise/index.js"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
-import { Program } from "./Program.js"
-import { assertHolds, clusterOf, pathOf } from "./ReleasedFolders.js"
+import { pathOf, testDataOf } from "./ReleasedFolders.js"
 import type { Held } from "./ReleasedFolders.js"
 
-const COMMIT = "0b98ee61"
+const COMMIT = "96e9922a"
 
 const held: Held = [
-  ["DBSIZE", 75],
-  ["MGET s:text l:text s:fitted l:fitted s:rounds last", ["kept", "kept", "2", "1", "2", "write"]],
-  ["LRANGE s:list 0 -1", ["a", "b"]],
-  ["ZRANGE l:zset 0 -1 WITHSCORES", ["a", "1", "b", "2.5"]],
-  ["HGETALL l:fields", ["stays", "2"]],
-  ["PEXPIRETIME l:late", 4_071_005_206_197],
-  ["XRANGE s:stream - +", [
-    ["4070908806350-0", ["when", "ahead"]],
-    ["4070908806350-1", ["when", "back"]]
-  ]]
+  ["DBSIZE", 190],
+  ["GET last", "write"],
+  ...["s", "l"].flatMap((part): Held => [
+    [`MGET ${part}:text ${part}:copied1 ${part}:caught ${part}:edited`, ["kept", "kept", "2", "2"]],
+    [`LRANGE ${part}:list 0 -1`, ["a", "b"]],
+    [`LRANGE ${part}:sorted1 0 -1`, ["a"]],
+    [`SMEMBERS ${part}:diff2`, ["a"]],
+    [`HGETALL ${part}:hash`, ["f", "v"]]
+  ]),
+  ["PEXPIRETIME sess:bob", 4_070_995_235_487]
 ]
 
 /** What a loading cache returns if it finds no valid value. */
 const MISS = "miss"
 
-const rowOf = (id: number) => ({
+const OPTIONS = { requestTimeout: "1 minute", log: () => {} } as const
+
+class Money {
+  readonly cents: bigint
+
+  constructor(cents: bigint) {
+    this.cents = cents
+  }
+}
+
+const types = {
+  Money: {
+    class: Money,
+    encode: ({ cents }: Money) => cents,
+    decode: (cents: bigint) => new Money(cents)
+  }
+}
+
+const rowOf = (id: number, round: number) => ({
   id,
-  shop: id % 3,
-  at: new Date(1e12 + id),
-  big: 2n ** 70n,
-  map: new Map([["a", new Set([1, "\ud800"])]]),
-  bytes: Buffer.from([0, 255]),
-  none: undefined
+  round,
+  price: new Money(BigInt(id - 1)),
+  at: new Date(1e12)
 })
 
+const same = assert.deepStrictEqual<unknown>
+
 const assertCached = async ({ redisPort }: Node): Promise<void> => {
-  const at = `127.0.0.1:${redisPort}`
-  const cache = await connect({ at, requestTimeout: "1 minute", log: () => {} })
+  const cache = await connect({ ...OPTIONS, at: `127.0.0.1:${redisPort}` })
   const options = { ttl: 0, ifUnavailable: "fail", load: (): unknown => MISS } as const
   const find = (prefix: string, ids: ReadonlyArray<number | string>, more = {}) =>
-    cache.cached({ ...options, prefix, tags: () => [], ...more }).getMany(ids)
-  const codec = { encode: String, decode: (bytes: Uint8Array) => [...bytes] }
+    cache.cached({ ...options, prefix, ...more }).getMany(ids)
+  const tagged = { tags: () => [], types }
   try {
-    // The tags of row 2 and 5 were invalidated, and row 9 was not found.
     for (const part of ["s:", "l:"]) {
-      assert.deepStrictEqual(
-        await find(`${part}row:`, [1, 2, 5, 8, 9]),
-        [rowOf(1), MISS, MISS, rowOf(8), undefined]
-      )
-      assert.deepStrictEqual(await find(`${part}plain:`, ["a"], { tags: undefined }), ["text a"])
-      assert.deepStrictEqual(await find(`${part}coded:`, [7], { codec }), [[7, 200]])
-      assert.deepStrictEqual(await find(`${part}json:`, [7], { schema: json() }), [{ id: 7 }])
+      // Row 1 was refreshed, row 4 is invalid, and row 9 was not found.
+      same(await find(`${part}row:`, [1, 2, 4, 8, 9], tagged), [
+        rowOf(1, 1),
+        rowOf(2, 0),
+        MISS,
+        null,
+        undefined
+      ])
+      const key = (id: string) => id.split("|")
+      same(await find(`${part}größe:`, ["a:b|c", "5%|7"], { key }), ["a:b|c", "5%|7"])
+      same(await find(`${part}plain:inner:`, [1], { schema: json() }), [{ id: 1 }])
+      same(await find(`${part}part:`, [2, 3], tagged), [MISS, 3])
+      same(await find(`${part}cleared:`, [1]), [MISS])
+      same(await find(`${part}cleared:not:`, [1]), [1])
     }
-    // These loads began before the snapshot, and only its table of tags refuses the first.
-    assert.deepStrictEqual(await find("slow:", ["invalidated", "untouched"]), [MISS, "untouched"])
-    await cache.invalidateTags(["s:shop:1"])
-    assert.deepStrictEqual(await find("s:row:", [1, 8]), [MISS, rowOf(8)])
+    // Two processes shared the first claim while the snapshot was taken.
+    same(await find("shared:", ["across", "after"]), ["cy", "cy"])
+    same(await find("tagged:", [100, 101], tagged), [100, 101])
+    await cache.invalidateTags(["s:absent"])
+    same(await find("s:row:", [8, 9], tagged), [null, MISS])
+    assert.deepInclude(await new SessionStore(cache).get("ann"), { user: "Änn", cart: [1, 2] })
+    const keyv = Object.assign(new KeyvStore(cache), { namespace: "größe:1" })
+    same(await keyv.get("größe:1:b:c"), `{"value":[1],"expires":4102444800000}`)
   } finally {
     await cache.close()
   }
@@ -70,27 +97,33 @@ const assertCached = async ({ redisPort }: Node): Promise<void> => {
 
 afterEach(cleanUp)
 
-describe("the data of the last release", () => {
-  it("is whole in its folders, and raises no alarm", async () => {
-    const cluster = await clusterOf(COMMIT)
-    await cluster.complete()
-    for (const node of cluster.nodes) await assertHolds(node, held)
-    await assertCached(cluster.nodes[0]!)
-    await cluster.compare()
-  })
+testDataOf(COMMIT, held, assertCached)
 
-  it("is whole in its backup", async () => {
-    const node = await restore(pathOf(COMMIT, "backup"))
-    await assertHolds(node, held)
-    await assertCached(node)
-  })
-
-  it("has the same digests, which nodes of both versions compare during an upgrade", async () => {
-    const { nodes } = await clusterOf(COMMIT)
-    for (const { folder } of nodes.slice(0, 2)) {
-      const program = new Program(["wal", "keys", "--data", folder])
-      await program.ended
-      assert.strictEqual(program.output, readFileSync(pathOf(COMMIT, "digests"), "utf8"))
-    }
-  })
+it(`the state machine of ${COMMIT} replays each command with its index, time and version`, async () => {
+  const data = temporaryFolder()
+  cpSync(pathOf(COMMIT, "machine"), data, { recursive: true })
+  const [port] = await freePorts(1)
+  const seats = await openMachine({
+    name: "seats",
+    version: 2,
+    command: Schema.standardSchemaV1(Schema.Struct({ guest: Schema.String, seat: Schema.String })),
+    part: Schema.standardSchemaV1(Schema.Tuple(Schema.String, Schema.Object)),
+    initial: {} as Record<string, object>,
+    apply: (all, { guest, seat }, { index, now, version }) => {
+      if (guest === "") throw new Error("no guest")
+      const holder = all[seat] ?? { guest, index, now, version }
+      return [{ ...all, [seat]: holder }, holder]
+    },
+    snapshot: (all) => Object.entries(all),
+    restore: (parts) => Object.fromEntries(parts)
+  }, { ...OPTIONS, id: "n1", peers: `n1=127.0.0.1:${port}`, data })
+  try {
+    same(
+      await seats.read((all) => all),
+      JSON.parse(readFileSync(pathOf(COMMIT, "machine-expected"), "utf8"))
+    )
+    assert.include(await seats.submit({ guest: "new", seat: "3a" }), { guest: "new", version: 2 })
+  } finally {
+    await seats.close()
+  }
 })

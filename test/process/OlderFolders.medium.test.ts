@@ -1,4 +1,4 @@
-/** The data folders and backups of the releases before the last one (LastRelease.test.ts). */
+/** The data folders and backups of the releases without `cached`, up to 0.3.0. */
 import { afterEach, describe, it } from "@effect/vitest"
 import { restore } from "./Backups.js"
 import { cleanUp } from "./Cluster.js"

@@ -13,6 +13,7 @@ import { eventually } from "./Eventually.js"
 import * as ReleasedProgram from "./ReleasedProgram.js"
 import { Refusal } from "./RespClient.js"
 import { Load } from "./RollingLoad.js"
+import { testUpgradeFrom } from "./UpgradeWithClients.js"
 
 const A_WHILE = 30
 
@@ -196,3 +197,5 @@ describe("a rolling upgrade from a08cf7f7", () => {
     assert.deepStrictEqual(others, [first, first])
   }, LIMIT_MILLIS)
 })
+
+testUpgradeFrom("0b98ee61")

@@ -14,7 +14,8 @@ it.each([
   ["6a32a0df/effect3", ["effect", "@effect/cluster", "@effect/experimental", "@effect/platform"]],
   ["6a32a0df/effect4", ["effect-4"]],
   ["0b98ee61/effect3", ["effect"]],
-  ["0b98ee61/effect4", ["effect-4"]]
+  ["0b98ee61/effect4", ["effect-4"]],
+  ["96e9922a", ["effect-4"]]
 ])("the application %s compiles and runs", async (name, packages) => {
   const ports = await freePorts(2)
   withApplication(["@types/node", ...packages], (folder) => {

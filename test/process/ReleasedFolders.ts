@@ -2,11 +2,13 @@
  * Data folders of released versions (test/folders, one cluster for each commit that
  * docs/upgrades.md lists under "Releases"). This version must open them and find all data.
  */
-import { assert } from "@effect/vitest"
-import { cpSync } from "node:fs"
+import { assert, describe, it } from "@effect/vitest"
+import { cpSync, readFileSync } from "node:fs"
 import { join } from "node:path"
+import { restore } from "./Backups.js"
 import { Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { Program } from "./Program.js"
 import type { Reply } from "./RespClient.js"
 
 /** The data that each node must return. */
@@ -29,4 +31,36 @@ export const assertHolds = async (node: Node, held: Held): Promise<void> => {
   const replies = await client.sendAll(held.map(([request]) => request.split(" ")))
   const found: Held = held.map(([request], at) => [request, replies[at]!])
   assert.deepStrictEqual(found, held, node.id)
+}
+
+/** For a release with a backup and digests. `assertCached` asks through the typed API. */
+export const testDataOf = (
+  commit: string,
+  held: Held,
+  assertCached: (node: Node) => Promise<void>
+): void => {
+  describe(`the data of ${commit}`, () => {
+    it("is whole in its folders, and raises no alarm", async () => {
+      const cluster = await clusterOf(commit)
+      await cluster.complete()
+      for (const node of cluster.nodes) await assertHolds(node, held)
+      await assertCached(cluster.nodes[0]!)
+      await cluster.compare()
+    })
+
+    it("is whole in its backup", async () => {
+      const node = await restore(pathOf(commit, "backup"))
+      await assertHolds(node, held)
+      await assertCached(node)
+    })
+
+    it("has the same digests, which nodes of both versions compare during an upgrade", async () => {
+      const { nodes } = await clusterOf(commit)
+      for (const { folder } of nodes.slice(0, 2)) {
+        const program = new Program(["wal", "keys", "--data", folder])
+        await program.ended
+        assert.strictEqual(program.output, readFileSync(pathOf(commit, "digests"), "utf8"))
+      }
+    })
+  })
 }
