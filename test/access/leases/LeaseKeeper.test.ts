@@ -181,6 +181,47 @@ describe("the leases of a process", () => {
     }
   })
 
+  it("set the timer for their end, and are then released", () => {
+    const { clock, one, store } = make()
+    one.keeper.take(wanted)
+    one.apply()
+    assert.include(one.wakes, OWN_MILLIS)
+    for (clock.millis of [OWN_MILLIS - 1, OWN_MILLIS]) one.keeper.tick()
+    assert.strictEqual(one.wakes.at(-1), OWN_MILLIS)
+    one.apply()
+    clock.millis += TTL_MILLIS
+    one.keeper.tick()
+    assert.deepStrictEqual([store.leases.isEmpty, one.sent], [true, []])
+  })
+
+  it("need no renewal soon after a request, a renewal, or a release that has succeeded", () => {
+    const { clock, one } = make()
+    const sentAt = (millis: number): number => {
+      clock.millis = millis
+      one.keeper.tick()
+      return one.sent.length
+    }
+    clock.millis = 10_000
+    const [first] = [one.keeper.take(wanted), one.keeper.take({ ...wanted, name: "lb" })]
+    assert.deepStrictEqual([13_000, 14_000, 17_000].map(sentAt), [2, 3, 3])
+    one.keeper.drop(first)
+    assert.strictEqual(one.wakes.at(-1), 17_000)
+    one.keeper.tick()
+    one.apply()
+    assert.strictEqual(sentAt(20_000), 0)
+  })
+
+  it("are kept if only the answer to their request is lost", () => {
+    const { one, store } = make()
+    one.keeper.take(wanted)
+    one.apply()
+    const lease = one.keeper.take({ ...wanted, name: "lb" })
+    const { answer, command } = one.sent.pop()!
+    Machine.apply(store, command, 100, NEWEST)
+    answer({ _tag: "UnknownOutcome" })
+    assert.deepStrictEqual([tokenOf(lease), one.sent], [2, []])
+  })
+
   it("are each named once in the log if many are released at once", () => {
     const { one } = make()
     const leases = [1, 2, 3, 4].map((at) => one.keeper.take({ ...wanted, name: `l${at}` }))

@@ -19,8 +19,7 @@ export const run = async (data: string, peers: string): Promise<void> => {
   const definition = { ...sum, command: standard, part: standard }
   const options = { id: "n1", peers, data, requestTimeout: 60_000, log: () => {} }
   for (
-    const open of [() => openMemoryMachine(definition), () =>
-      openMachine(definition, options)]
+    const open of [() => openMemoryMachine(definition), () => openMachine(definition, options)]
   ) {
     const machine = await open()
     assert.equal(await machine.submit(2, { timeout: "1m" }) satisfies number, 2)

@@ -10,6 +10,7 @@ const MAX_AGE = 100
 /** A near cache whose node answers when the test says so. The value of a key is one byte. */
 const make = () => {
   let millis = 0
+  const wall = { aheadMillis: 0 }
   const stored: Record<string, { byte: number; expiresAtMillis?: number }> = {
     a: { byte: 1 },
     b: { byte: 2 },
@@ -18,7 +19,7 @@ const make = () => {
   const unanswered: Array<() => ReadonlyArray<string>> = []
   const cache = new NearCache({ maxAge: MAX_AGE, maxBytes: Infinity }, {
     nowMillis: () => millis,
-    wallMillis: () => millis,
+    wallMillis: () => millis + wall.aheadMillis,
     afterIo: () => {},
     used: () => {},
     fetch: () => assert.fail("the node tracks keys"),
@@ -53,7 +54,7 @@ const make = () => {
   const pass = (more: number): void => void (millis += more)
   read(["a", "brief"])
   pass(2 * MAX_AGE)
-  return { cache, read, write, pass }
+  return { cache, read, write, pass, unanswered, wall }
 }
 
 describe("a near cache whose proof is too old", () => {
@@ -81,5 +82,32 @@ describe("a near cache whose proof is too old", () => {
   it("fetches all keys if the connection ends meanwhile", () => {
     const { cache, read } = make()
     equal(read(["a"], () => cache.lost()).requests, [[], ["a"]])
+  })
+})
+
+describe("a hit of a near cache", () => {
+  const QUERY: Fetch = { _tag: "Fetch", keys: ["a" as Key], purpose: "Lookup" }
+
+  it.each<[string, (made: ReturnType<typeof make>) => void]>([
+    ["its machine was suspended", ({ wall }) => wall.aheadMillis = MAX_AGE],
+    ["its proof is old, and the clock was set back", ({ pass, wall }) => {
+      pass(MAX_AGE)
+      wall.aheadMillis = -MAX_AGE
+    }],
+    ["its proof was slow to arrive", ({ pass, read }) => read(["a"], () => pass(MAX_AGE))],
+    ["all keys were invalidated", ({ cache }) => cache.invalidate(undefined)]
+  ])("is not given if %s", (_, spoil) => {
+    const made = make()
+    made.read(["a"])
+    spoil(made)
+    assert.isUndefined(made.cache.now(QUERY))
+  })
+
+  it("asks for one new proof when half of maxAge has passed", () => {
+    const { cache, pass, read, unanswered } = make()
+    read(["a"])
+    pass(MAX_AGE / 2)
+    for (let hits = 0; hits < 2; hits++) assert.isDefined(cache.now(QUERY))
+    assert.lengthOf(unanswered, 1)
   })
 })

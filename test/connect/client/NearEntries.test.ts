@@ -22,3 +22,12 @@ it("a value that is larger than the whole near cache replaces only its own key",
   entries.set(B, found(new Uint8Array(1_000)))
   assert.deepStrictEqual([A, B].filter((key) => entries.get(key)), [A])
 })
+
+it("a near cache keeps no key of another type, and has all its room again when it is cleared", () => {
+  const entries = new NearEntries(Infinity)
+  entries.set("hash" as Key, { value: "hash", revision: 1, expiresAtMillis: undefined })
+  entries.set("absent" as Key, undefined)
+  assert.strictEqual(entries.size, 1)
+  entries.clear()
+  assert.strictEqual(entries.sizeBytes, 0)
+})

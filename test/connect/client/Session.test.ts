@@ -1,13 +1,16 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { Feed } from "../../../src/access/Access.js"
 import { makeStore } from "../../../src/access/LocalStore.js"
+import type { ClientLimits } from "../../../src/connect/Limits.js"
 import * as Protocol from "../../../src/connect/Protocol.js"
 import type { Asked, Told, Welcome } from "../../../src/connect/Protocol.js"
 import * as ClientCommand from "../../../src/kv/clients/ClientCommand.js"
+import * as Outcome from "../../../src/kv/clients/Outcome.js"
 import * as Command from "../../../src/kv/Command.js"
 import type { Key } from "../../../src/kv/Key.js"
 import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
-import { PENDING_WRITES } from "../../../src/node/requests/Writes.js"
+import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
+import { PENDING_BYTES, PENDING_WRITES } from "../../../src/node/requests/Writes.js"
 import { Stage, TIMEOUT_MILLIS } from "./Stage.js"
 import type { Script } from "./Stage.js"
 
@@ -16,13 +19,16 @@ const same = assert.deepStrictEqual
 const upTo = (count: number): Array<string> => Array.from({ length: count }, (_, n) => `${n + 1}`)
 
 /** A client that has written once. */
-const registered = (): Stage => new Stage().increment().run()
+const registered = (limits?: ClientLimits): Stage =>
+  new Stage(undefined, 1, limits).increment().run()
 
 const working: Script = (_, usual) => usual()
 const down: Script = (_, __, visit) => visit.cut()
 const losesReplies: Script = (asked, usual) => asked._tag === "Submit" ? void usual() : usual()
 const leaderless: Script = (asked, usual) =>
   asked._tag === "Submit" ? undefined : { ...usual() as Welcome, hasLeader: false }
+
+const answering = (told: Told): Script => (asked, usual) => asked._tag === "Hello" ? usual() : told
 
 /** Only the node to which the client is connected follows `script`. */
 const spoil = (stage: Stage, script: Script): void => {
@@ -197,6 +203,56 @@ describe("the writes of a client", () => {
     same(read(stage.increment(2).run()).run().outcomes, ["Rejected", "Rejected", "Answered"])
   })
 
+  it("are refused while the table of clients is full, and register when it has room", () => {
+    const stage = new Stage()
+    stage.script = answering({ _tag: "Applied", at: 1, answer: EncodedReply.error("ERR full") })
+    stage.increment().run().script = working
+    same(stage.increment().run().outcomes, ["Refused", "1"])
+  })
+
+  it.each<[string, Told]>([
+    ["Rejected", Protocol.rejected("NOPERM")],
+    ["Rejected", { _tag: "Applied", at: 9, answer: Outcome.encode({ _tag: "Skipped" }) }],
+    ["UnknownOutcome", { _tag: "Applied", at: 9, answer: Outcome.encode({ _tag: "Forgotten" }) }]
+  ])("keep their row when one ends as %s (%#)", (outcome, told) => {
+    const stage = registered()
+    stage.script = (_, usual) => usual() && told
+    stage.increment().run().script = working
+    same([stage.increment().run().outcomes[1], stage.store.clients.size], [outcome, 1])
+  })
+
+  it("get a new row if theirs has lost a number that was settled", () => {
+    const stage = registered()
+    for (const row of stage.store.clients.rows) row.sequence = 0
+    same([stage.increment().run().outcomes, stage.store.clients.size], [upTo(2), 2])
+  })
+
+  it("keep their row while they follow each other within its idle time", () => {
+    const stage = registered()
+    for (const _ of upTo(3)) stage.run(40_000).increment()
+    same(stage.run().store.clients.size, 1)
+  })
+
+  it("are sent within a window of bytes, which opens with each answer", () => {
+    const stage = registered({ windowBytes: 1 })
+    spoil(stage, () => {})
+    assert.lengthOf(askedOf(stage.increment(3).run(), "Submit").slice(2), 1)
+    same(stage.run(TIMEOUT_MILLIS).outcomes, upTo(4))
+  })
+
+  it("are refused while too many bytes wait, and no longer", () => {
+    const stage = new Stage()
+    stage.script = down
+    const command = new Uint8Array(PENDING_BYTES / 16)
+    for (const _ of upTo(2)) {
+      let refused = 0
+      upTo(17).forEach(() => stage.session.write(command, () => refused++))
+      stage.run()
+      same(refused, 1)
+      stage.run(TIMEOUT_MILLIS)
+    }
+  })
+
   it("are bounded in number and in size", () => {
     const stage = new Stage()
     stage.script = down
@@ -207,6 +263,56 @@ describe("the writes of a client", () => {
 })
 
 describe("the reads of a client", () => {
+  it("are bounded, and are sent within a window that a new connection opens anew", () => {
+    const stage = registered({ pendingReads: 3, windowReads: 2 })
+    stage.script = () => {}
+    upTo(4).forEach(() => read(stage))
+    assert.lengthOf(askedOf(stage.run(), "Read"), 2)
+    stage.script = working
+    stage.visit.cut()
+    same(stage.run().outcomes, ["1", "Refused", "Answered", "Answered", "Answered"])
+  })
+
+  it.each(["Behind", "Overloaded", "Stopping"] as const)(
+    "fail once if all nodes say %s",
+    (reason) => {
+      const stage = registered()
+      stage.script = answering({ _tag: "Refused", reason })
+      const reasons: Array<unknown> = []
+      stage.session.read({ _tag: "Status" }, { mode: "stale" }, (outcome) =>
+        reasons.push(outcome._tag === "Refused" && outcome.reason))
+      stage.run(3 * TIMEOUT_MILLIS)
+      same(reasons, [reason])
+    }
+  )
+
+  it("name the highest index that was seen, although a later reply has a lower one", () => {
+    const stage = registered()
+    stage.index = 1
+    same(askedOf(read(read(stage).run()).run(), "Read").map(({ seen }) => seen), [2, 2])
+  })
+
+  it("wait until a node that is behind has caught up", () => {
+    const stage = registered()
+    stage.index = 1
+    stage.visit.cut()
+    const reads = askedOf(read(stage).run(), "Read").map(({ mode, seen }) => [mode, seen])
+    same(reads, [["linearizable", 0], ["stale", 2]])
+  })
+
+  it("ask an older node for tags only once", () => {
+    const stage = registered()
+    stage.script = (asked, usual) =>
+      asked._tag === "Read" && asked.withTags ? Protocol.rejected("ERR") : usual()
+    for (const _ of upTo(2)) {
+      stage.session.read({ _tag: "Fetch", keys: [], purpose: "Use", withTags: true }, {
+        mode: "stale"
+      }, () => {})
+      stage.run()
+    }
+    same(askedOf(stage, "Read").map(({ withTags }) => withTags === true), [true, false, false])
+  })
+
   it("need no row", () => {
     const stage = read(new Stage()).run()
     same([stage.outcomes, stage.store.clients.size], [["Answered"], 0])
@@ -273,6 +379,87 @@ describe("the connection of a client", () => {
     same(stage.run(1).connected, [{ reason: "NoAnswer", message: "a is down" }])
   })
 
+  it.each<[string, Script]>([
+    ["is silent", () => {}],
+    ["has no leader", leaderless],
+    ["rejects it", () => Protocol.rejected("ERR")]
+  ])("leaves a node that %s, although no request waits", (_, script) => {
+    const stage = registered()
+    spoil(stage, script)
+    assert.isFalse(stage.run(2 * TIMEOUT_MILLIS).visits[0]!.isOpen)
+  })
+
+  it("waits for an election at its node, and notices its end soon", () => {
+    const stage = registered({ idleHelloMillis: 2_000 })
+    stage.script = leaderless
+    while (stage.session.hasLeader() && stage.nowMillis < TIMEOUT_MILLIS) stage.run(1)
+    stage.increment().run(700).script = working
+    same([stage.run(50).outcomes, stage.visits.length], [upTo(2), 1])
+  })
+
+  it("sends one ping at a time", () => {
+    const stage = registered()
+    stage.script = () => {}
+    stage.visit.asked.length = 0
+    assert.lengthOf(askedOf(read(stage).run(1_000), "Hello"), 1)
+  })
+
+  it("sends nothing more to a node that stops, and waits only briefly for its replies", () => {
+    const stage = registered()
+    spoil(stage, () => {})
+    read(stage).visit.tell(Protocol.NOTICE, { _tag: "Leaving" })
+    assert.lengthOf(askedOf(read(stage.run()).run(), "Read"), 1)
+    same(stage.run(400).outcomes, ["1", "Answered", "Answered"])
+  })
+
+  it("stays with a node that always has a request, but answers each", () => {
+    const stage = registered()
+    stage.script = (asked, usual) => asked._tag === "Read" ? undefined : usual()
+    for (const _ of upTo(50)) {
+      const { id } = askedOf(read(stage).run(100), "Read").at(-1)!
+      stage.visit.tell(id, Protocol.rejected("ERR"))
+    }
+    assert.lengthOf(stage.visits, 1)
+  })
+
+  it("begins with short pauses again after a node has worked", () => {
+    const stage = new Stage(["a"])
+    stage.script = down
+    stage.run(10_000).script = working
+    stage.run(10_000).script = down
+    stage.visits.length = 0
+    assert.lengthOf(read(stage).run().visits, 1)
+    assert.isAbove(stage.run(200).visits.length, 2)
+  })
+
+  it("learns of members that have joined later", () => {
+    const stage = new Stage(["a"]).run()
+    stage.members = ["a", "b"]
+    spoil(stage.run(2 * TIMEOUT_MILLIS), down)
+    same(read(stage).run(TIMEOUT_MILLIS).outcomes, ["Answered"])
+  })
+
+  it("succeeds, and says so once, if only some nodes refuse it", () => {
+    const stage = new Stage()
+    stage.script = (_, usual) => stage.visits.length < 3 ? Protocol.rejected("ERR") : usual()
+    same(stage.run(2 * TIMEOUT_MILLIS).connected, [undefined])
+  })
+
+  it.each<[string, Script]>([
+    ["is silent", () => {}],
+    ["has another history", (_, usual) => ({ ...usual() as Welcome, history: "other" })]
+  ])("tries a first node that %s only now and then, and leaves no probe open", (_, script) => {
+    const stage = registered({ returnMillis: 2_000 })
+    assert.lengthOf(stage.run(10_000).visits, 1)
+    spoil(stage, script)
+    stage.visit.cut()
+    assert.lengthOf(stage.run(2_000).visits, 2)
+    assert.isTrue(stage.run(10_000).visits[1]!.isOpen)
+    assert.isAtMost(stage.visits.length, 2 + 6)
+    stage.session.close(() => {})
+    assert.isFalse(stage.run(100).visits.some(({ isOpen }) => isOpen))
+  })
+
   it("outlasts a pause of its own process", () => {
     const stage = registered()
     stage.script = () => {}
@@ -284,8 +471,8 @@ describe("the connection of a client", () => {
 describe("the leases of a client", () => {
   const TTL_MILLIS = 2_000
   const renewal: Command.Command = { _tag: "RenewLeases", process: 1, released: [] }
-  const holding = (): Stage => {
-    const stage = new Stage()
+  const holding = (limits?: ClientLimits): Stage => {
+    const stage = new Stage(undefined, 1, limits)
     stage.session.watchLeases(1, {
       changed: () => {},
       listed: (tokens) => void stage.outcomes.push(`has ${tokens.size}`)
@@ -303,31 +490,26 @@ describe("the leases of a client", () => {
     assert.lengthOf(stage.run(TTL_MILLIS / 2).outcomes, 2)
   })
 
-  const large: Command.Command = {
-    _tag: "Call",
-    words: Command.words("SET", "k", new Uint8Array(1 << 20))
-  }
-
   const sentBy = (stage: Stage) =>
     askedOf(stage, "Submit").slice(2).map(({ command }) =>
       Command.decode((ClientCommand.decode(command) as ClientCommand.Once).command)?._tag
     )
 
-  it.each<[string, (stage: Stage) => void]>([
-    ["short writes that fill the queue", (stage) => stage.increment(PENDING_WRITES)],
-    ["long writes", (stage) => upTo(8).forEach(() => stage.write(large))]
-  ])("are renewed at once behind %s", (_, burst) => {
-    const stage = holding()
-    stage.script = () => {}
-    burst(stage)
-    stage.write(renewal)
-    same(sentBy(stage.run()).at(-1), "RenewLeases")
-  })
+  it.each([{ pendingWrites: 5 }, { windowWrites: 3 }, { windowBytes: 1 }])(
+    "are renewed at once behind writes that exceed %o",
+    (limits) => {
+      const stage = holding(limits)
+      stage.script = () => {}
+      stage.increment(10)
+      stage.write(renewal)
+      same(sentBy(stage.run()).at(-1), "RenewLeases")
+    }
+  )
 
   it("are released only after all earlier writes", () => {
-    const stage = holding().increment(1_100)
+    const stage = holding({ windowWrites: 3 }).increment(10)
     stage.write({ ...renewal, released: [1] })
-    same(sentBy(stage.run()).indexOf("RenewLeases"), 1_100)
+    same(sentBy(stage.run()).indexOf("RenewLeases"), 10)
   })
 
   it("do not delay the deadline of a write that their renewal has passed", () => {
@@ -346,6 +528,28 @@ describe("the leases of a client", () => {
     stage.visit.cut()
     stage.run().write(renewal)
     same(stage.run(TIMEOUT_MILLIS).outcomes, ["Refused"])
+  })
+
+  it("are listed after a reconnect, although no write waits", () => {
+    const stage = holding()
+    stage.visit.cut()
+    same(stage.run().outcomes, ["has 1"])
+  })
+
+  it("keep their row beyond its idle time if their TTL is longer", () => {
+    const stage = holding()
+    const wanted = { name: "long", ttlMillis: 600_000, permits: 1, mode: "Wait" } as const
+    stage.write({ _tag: "TakeLease", process: 1, node: "client-1", number: 2, ...wanted })
+    stage.run().nowMillis += 200_000
+    stage.write(renewal)
+    assert.notInclude(stage.run().outcomes, "has 0")
+  })
+
+  it("are watched anew in a new row", () => {
+    const stage = holding()
+    stage.store.clients.clear()
+    stage.increment().run()
+    same([askedOf(stage, "Cancel").length, askedOf(stage, "WatchLeases").length], [1, 2])
   })
 
   it("are listed after a reconnect, before any renewal is sent", () => {
@@ -382,6 +586,46 @@ describe("the streams of a client", () => {
     stage.visit.cut()
     return askedOf(stage.run(1_000), "Follow")[0]?.start
   }
+
+  /** Opens a feed and a subscription, and returns the end of the latter. */
+  const openBoth = ({ outcomes, session }: Stage) => {
+    session.follow("" as Key, { _tag: "Now" }, ({ _tag }) => outcomes.push(_tag))
+    return session.subscribe(new Uint8Array(1), {
+      begun: (rejected) => outcomes.push(rejected?._tag ?? "begun"),
+      message: () => {},
+      lost: () => outcomes.push("lost")
+    })
+  }
+
+  it.each<[string, Script, Array<string>]>([
+    ["are rejected", answering(Protocol.rejected("NOPERM")), ["Rejected", "Rejected"]],
+    ["do not begin in time", down, ["Refused", "begun", "lost"]]
+  ])("end for good if they %s", (_, script, outcomes) => {
+    const stage = new Stage()
+    openBoth(stage)
+    stage.run().script = script
+    openBoth(stage)
+    stage.run(TIMEOUT_MILLIS).script = working
+    stage.visit.cut()
+    same(stage.run(TIMEOUT_MILLIS).outcomes.slice(2), outcomes)
+  })
+
+  it("are cancelled at the node, and are not opened at the next one", () => {
+    const stage = registered()
+    openBoth(stage)()
+    assert.lengthOf(askedOf(stage.run(), "Cancel"), 1)
+    stage.visit.cut()
+    assert.isEmpty(askedOf(stage.run(), "Subscribe"))
+  })
+
+  it("fail if the client closes before they have begun, or has closed", () => {
+    const stage = new Stage()
+    stage.script = down
+    openBoth(stage)
+    stage.session.close(() => openBoth(stage))
+    same(stage.run().outcomes.join(), "Refused,begun,lost,Refused,begun,lost")
+    assert.lengthOf(stage.connected, 1)
+  })
 
   it("go on after the last `Synced`, or with all keys if a listing was cut short", () => {
     const stage = new Stage()

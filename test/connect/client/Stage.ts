@@ -6,6 +6,7 @@ import type { WriteOutcome } from "../../../src/access/Access.js"
 import { makeStore } from "../../../src/access/LocalStore.js"
 import * as NodeAccess from "../../../src/access/NodeAccess.js"
 import { Session } from "../../../src/connect/client/Session.js"
+import type { ClientLimits } from "../../../src/connect/Limits.js"
 import * as Protocol from "../../../src/connect/Protocol.js"
 import type { Asked, Told } from "../../../src/connect/Protocol.js"
 import * as Command from "../../../src/kv/Command.js"
@@ -52,11 +53,12 @@ export class Stage {
   #wakeAtMillis = 0
   readonly #tasks: Array<() => void> = []
 
-  constructor(addresses = ["a", "b", "c"], seed = 1) {
+  constructor(addresses = ["a", "b", "c"], seed = 1, limits?: ClientLimits) {
     this.members = addresses
     this.session = new Session({
       network: { addresses, open: (address, handlers) => this.#open(address, handlers) },
       timeoutMillis: TIMEOUT_MILLIS,
+      limits,
       idleMillis: 60_000,
       name: "client-1",
       secret: () => `secret ${this.index}`.padEnd(16),

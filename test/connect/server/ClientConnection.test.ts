@@ -1,13 +1,16 @@
 import { describe, expect, it } from "@effect/vitest"
 import * as LocalStore from "../../../src/access/LocalStore.js"
+import type { ServerLimits } from "../../../src/connect/Limits.js"
 import * as Protocol from "../../../src/connect/Protocol.js"
 import type { Asked } from "../../../src/connect/Protocol.js"
 import { ClientConnection, UNANSWERED_LIMIT } from "../../../src/connect/server/ClientConnection.js"
 import type { Source } from "../../../src/connect/server/ClientConnection.js"
+import { trackersOf } from "../../../src/connect/server/Invalidations.js"
 import { OPEN_LIMIT } from "../../../src/connect/server/Pushes.js"
 import { QUEUE_LIMIT_BYTES, ROOM_BYTES } from "../../../src/connect/server/ReplyQueue.js"
 import * as Permissions from "../../../src/kv/acl/Permissions.js"
 import * as Command from "../../../src/kv/Command.js"
+import * as Key from "../../../src/kv/Key.js"
 import * as Levels from "../../../src/kv/Levels.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
@@ -17,6 +20,8 @@ import { FakeNode } from "../../redis/FakeNode.js"
 
 const SUBSCRIBE: Asked = { _tag: "Subscribe", channel: Buffer.from("news") }
 
+const TRACK: Asked = { _tag: "Track", keys: [keyOf("a"), keyOf("b")], purpose: "Lookup" }
+
 const OPENED: ReadonlyArray<Asked> = [
   SUBSCRIBE,
   { _tag: "WatchLeases", process: 1, seen: 0 },
@@ -24,7 +29,7 @@ const OPENED: ReadonlyArray<Asked> = [
 ]
 
 /** A connection to a node that grants reads when `grant` is called. */
-const connected = (features: Partial<Features> = {}) => {
+const connected = (features: Partial<Features> = {}, limits?: ServerLimits) => {
   const store = LocalStore.makeStore()
   const status = new FakeNode().status()
   const modes: Array<string | undefined> = []
@@ -50,6 +55,7 @@ const connected = (features: Partial<Features> = {}) => {
   }
   let rights = Permissions.ALL
   const connection = new ClientConnection(node, store, {
+    limits,
     onReply: () => {},
     addresses: () => [],
     rights: () => rights,
@@ -58,6 +64,7 @@ const connected = (features: Partial<Features> = {}) => {
   let lastId = 0
   return {
     connection,
+    node,
     modes,
     named,
     setTime: (millis: number) => void (nowMillis = millis),
@@ -256,6 +263,66 @@ describe("a node's connection with a client", () => {
     expect([store.listeners.size, modes.length, take()]).toEqual([0, reads, []])
   })
 
+  it.each([...OPENED, TRACK, commandOf("GET a")])("passes on the refusal of a $_tag", (asked) => {
+    const { connection, node, send, take } = connected()
+    const refused = { _tag: "Refused", reason: "NoLeader" } as const
+    Object.assign(node, { read: (answer: (outcome: unknown) => void) => answer(refused) })
+    send(asked)
+    expect([take(), connection.memoryBytes]).toEqual([[refused], 0])
+  })
+
+  it.each(OPENED)("keeps nothing of a $_tag that is replaced or cancelled early", (asked) => {
+    const { connection, grant, send, store, take } = connected()
+    for (const each of [asked, asked, { _tag: "Cancel" } as const]) send(each, 1)
+    expect(connection.isIdle).toBe(false)
+    grant()
+    expect([take(), store.listeners.size, connection.memoryBytes]).toEqual([[], 0, 0])
+  })
+
+  it.each<Asked>([
+    commandOf("SET a 1"),
+    commandOf("GET"),
+    { _tag: "Subscribe", channel: new Uint8Array(Key.LIMIT_BYTES + 1) },
+    { _tag: "Follow", prefix: "a".repeat(Key.LIMIT_BYTES + 1) as Key.Key, start: { _tag: "Now" } },
+    fetchOf(...Array<string>(33).fill("long"))
+  ])("rejects a $_tag that is no read, or is too long (%#)", (asked) => {
+    const { apply, grant, send, take } = connected()
+    apply("SET", "long", new Uint8Array(Protocol.REPLY_LIMIT_BYTES / 32))
+    send(asked)
+    grant()
+    expect(take().map(({ _tag }) => _tag)).toEqual(["Rejected"])
+  })
+
+  it("ends what its user may not have any more, and does not open it again", () => {
+    const { connection, grant, revoke, send, take } = connected()
+    for (const asked of [TRACK, ...OPENED]) send(asked)
+    grant()
+    take()
+    revoke()
+    connection.authorize()
+    for (const asked of OPENED) send(asked)
+    expect(take().map(({ _tag }) => _tag)).toEqual(["Invalidated", ...Array(4).fill("Rejected")])
+  })
+
+  it("says once that the node stops, and refuses further requests", () => {
+    const { connection, send, take } = connected()
+    connection.leave()
+    connection.leave()
+    send(TRACK)
+    expect(connection.isIdle).toBe(false)
+    expect(take()).toEqual([{ _tag: "Leaving" }, { _tag: "Refused", reason: "Stopping" }])
+  })
+
+  it("takes no request and gives no reply once it is muted", () => {
+    const { connection, grant, modes, send, store, take } = connected()
+    const { size } = store.observers
+    send(TRACK)
+    connection.mute()
+    send(TRACK)
+    grant()
+    expect([modes.length, take(), store.observers.size]).toEqual([1, [], size])
+  })
+
   it("does not throw for damaged requests", () => {
     const { apply, connection, grant, take } = connected()
     apply("SET", "a", "1")
@@ -278,5 +345,59 @@ describe("a node's connection with a client", () => {
     expect([...tags]).toEqual(
       expect.arrayContaining(["Rejected", "Result", "Replied", "Following"])
     )
+  })
+})
+
+describe("the keys that a node tracks for a near cache", () => {
+  const tracking = (limits?: ServerLimits) => {
+    const made = connected({}, limits)
+    for (const asked of [TRACK, SUBSCRIBE]) made.send(asked)
+    made.grant()
+    made.take()
+    return made
+  }
+
+  const invalidated = (keys?: Array<string>) => ({ _tag: "Invalidated", keys })
+
+  it("are named once each, within a limit for each entry", () => {
+    const [apart, together] = [tracking({ namesBytes: 3 }), tracking({ namesBytes: 3 })]
+    for (const key of ["a", "b", "a"]) apart.apply("SET", key, "1")
+    expect(apart.take()).toEqual([invalidated(["a"]), invalidated(["b"])])
+    together.apply("MSET", "a", "1", "b", "1")
+    expect(together.take()).toEqual([invalidated()])
+  })
+
+  it("are all invalidated, once, if replies are not taken", () => {
+    const { apply, take } = tracking({ queueBytes: 1 })
+    apply("PUBLISH", "news", "1")
+    for (const key of ["a", "b"]) apply("SET", key, "1")
+    expect(take().slice(1)).toEqual([invalidated()])
+  })
+
+  it("are invalidated before a message of the same entry is sent", () => {
+    const { apply, take } = tracking()
+    apply("EVAL", "redis.call('publish', 'news', 1) redis.call('set', 'a', 1)", "0")
+    apply("PUBLISH", "news", "2")
+    expect(take().map(({ _tag }) => _tag)).toEqual(["Invalidated", "Message", "Message"])
+  })
+
+  it("are invalidated when they leave a full table, or by a flush", () => {
+    const { apply, grant, send, store, take } = connected()
+    const { table } = trackersOf(store)
+    table.keysLimit = 1
+    send(TRACK)
+    grant()
+    apply("FLUSHALL")
+    expect([take().slice(1), table.bytes]).toEqual([[
+      invalidated([expect.any(String)]),
+      invalidated()
+    ], 0])
+  })
+
+  it("cost nothing once the last client has left", () => {
+    const { connection, store } = tracking()
+    connection.close()
+    const trackers = trackersOf(store)
+    expect([store.observers.has(trackers), trackers.table.size]).toEqual([false, 0])
   })
 })
