@@ -75,7 +75,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   const notices = new NoticeOracle(world)
   const compaction = new CompactionOracle(world, replica)
   const backlog = new BacklogOracle(world, replica.machine.trials)
-  const queues = new QueueOracle(world, replica.machine.trials)
+  const queues = new QueueOracle(world, replica.machine)
   const ports = Layer.effect(Network, Effect.map(Network, (each) => notices.watch(each))).pipe(
     Layer.provide(network.layer(number)),
     Layer.provideMerge(Layer.provide(watched, storage))

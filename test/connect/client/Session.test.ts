@@ -279,8 +279,11 @@ describe("the reads of a client", () => {
       const stage = registered()
       stage.script = answering({ _tag: "Refused", reason })
       const reasons: Array<unknown> = []
-      stage.session.read({ _tag: "Status" }, { mode: "stale" }, (outcome) =>
-        reasons.push(outcome._tag === "Refused" && outcome.reason))
+      stage.session.read(
+        { _tag: "Status" },
+        { mode: "stale" },
+        (outcome) => reasons.push(outcome._tag === "Refused" && outcome.reason)
+      )
       stage.run(3 * TIMEOUT_MILLIS)
       same(reasons, [reason])
     }

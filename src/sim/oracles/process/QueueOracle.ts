@@ -12,7 +12,7 @@ const OWN_READS = 1
 
 interface Open {
   readonly bytes: number
-  /** A verdict may exceed the bounds. */
+  /** A verdict or an urgent write may exceed the bounds. */
   readonly isSpared: boolean
   /** The number of `Tick` events before it. */
   readonly ticks: number
@@ -26,6 +26,7 @@ const isOverloaded = (outcome: ReadOutcome | WriteOutcome): boolean =>
 export class QueueOracle implements StepOracle {
   readonly #world: World
   readonly #trials: Machine["trials"]
+  readonly #urgency: Machine["urgency"]
   readonly #most: Readonly<Record<"pendingReads" | "pendingWrites" | "queueBytes", number>>
   readonly #reads = new Set<Open>()
   readonly #writes = new Set<Open>()
@@ -33,10 +34,11 @@ export class QueueOracle implements StepOracle {
   #unknown: Array<Open> = []
   #ticks = 0
 
-  constructor(world: World, trials: Machine["trials"]) {
+  constructor(world: World, { trials, urgency }: Machine) {
     const none = { pendingReads: Infinity, pendingWrites: Infinity, queueBytes: Infinity }
     this.#world = world
     this.#trials = trials
+    this.#urgency = urgency
     this.#most = { ...none, ...world.scenario.bounds }
   }
 
@@ -45,11 +47,15 @@ export class QueueOracle implements StepOracle {
     return {
       ...node,
       write: (command, answer, before) => {
-        const isSpared = this.#trials?.isVerdict(command) === true
+        const isSpared = this.#trials?.isVerdict(command) === true ||
+          this.#urgency?.isUrgent(command) === true
+        const calledMicros = this.#world.nowMicros
         const open = { bytes: command.length, isSpared, ticks: this.#ticks }
         this.#writes.add(open)
         node.write(command, (outcome) => {
-          if (isOverloaded(outcome)) this.#checkRefusal(node, "write", this.#mayRefuseWrite(node))
+          if (isOverloaded(outcome) && !this.#wasHeldBack(calledMicros)) {
+            this.#checkRefusal(node, "write", this.#mayRefuseWrite(node))
+          }
           if (outcome._tag === "UnknownOutcome") this.#unknown.push(open)
           if (outcome._tag === "Done") this.#unknown = []
           this.#writes.delete(open)
@@ -68,6 +74,13 @@ export class QueueOracle implements StepOracle {
         node.read(answered, mode, keys)
       }
     }
+  }
+
+  /** While urgent writes are expected, others may wait until their deadline, by a fast clock. */
+  #wasHeldBack(calledMicros: number): boolean {
+    const { nowMicros, scenario } = this.#world
+    return this.#urgency?.isExpected() === true &&
+      nowMicros - calledMicros > 1_000 * scenario.requestTimeoutMillis / 2
   }
 
   /** Timed reads are writes without bytes, so only the node can count its writes. */
