@@ -23,6 +23,7 @@ import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.js"
 import { Node } from "../../src/node/Node.js"
 import type {
   MembershipOutcome,
+  ReadMode,
   ReadOutcome,
   SnapshotOutcome,
   TransferOutcome,
@@ -76,6 +77,7 @@ export const make = (
     const members = Object.fromEntries(ids.map((id) => [id, ""]))
     const disks = new Map(ids.map((id) => [id, MemoryDisk.make()]))
     const gates = new Map(ids.map((id) => [id, Effect.unsafeMakeLatch(true)]))
+    const readGate = Effect.unsafeMakeLatch(true)
     const random = Random.make(seed)
     const running = new Map<string, Running>()
     const fork = yield* FiberSet.makeRuntime()
@@ -88,7 +90,7 @@ export const make = (
         const disk = Layer.flatMap(MemoryDisk.layer(disks.get(id)!), (services) => {
           const memory = Context.get(services, Disk)
           const { whenOpen } = gates.get(id)!
-          return DiskLayer.make({ ...memory, sync: (file) => whenOpen(memory.sync(file)) })
+          return DiskLayer.make({ ...memory, sync: (file) => whenOpen(memory.sync(file)), readPart: (...part) => readGate.whenOpen(memory.readPart(...part)) })
         })
         const founding = ids.includes(id) ? members : {}
         const folder = { clusterId: "0123456789abcdef", nodeId: id, members: founding }
@@ -144,6 +146,8 @@ export const make = (
       disks,
       /** While it is closed, syncs of the node's disk do not complete. */
       gate: (id: string) => gates.get(id)!,
+      /** While it is closed, no node can read a snapshot. */
+      readGate,
       ids,
       start,
       stop,
@@ -162,15 +166,15 @@ export const make = (
         Effect.async<TransferOutcome>((resume) =>
           node(id).transfer(to, (outcome) => resume(Effect.succeed(outcome)))
         ),
-      /** The result of a linearizable read of `key` on this node, or the reason for its refusal. */
-      read: (id: string, key: string) =>
+      /** The result of a read of `key` on this node, or the reason for its refusal. */
+      read: (id: string, key: string, mode?: ReadMode) =>
         Effect.async<string | undefined>((resume) =>
           node(id).read((outcome: ReadOutcome) => {
             if (outcome._tag !== "Readable") return resume(Effect.succeed(outcome.reason))
             const stored = store(id).get(Key.fromBytes(new TextEncoder().encode(key)))
             const value = stored?.value as Uint8Array | undefined
             resume(Effect.succeed(value && new TextDecoder().decode(value)))
-          })
+          }, mode)
         ),
       store,
       digest: (id: string) => StoreDigest.digest(store(id)),

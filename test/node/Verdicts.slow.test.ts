@@ -76,6 +76,30 @@ describe("a long script", () => {
       })
   )
 
+  test(
+    "is not sent in a snapshot until the log with its verdict is synced",
+    (cluster, [leader, one]) =>
+      Effect.gen(function*() {
+        cluster.hub.cut(leader, one)
+        const script = call("eval", "for _ = 1, 7e5 do end return redis.call('incr', 'a')", "0")
+        yield* Effect.fork(cluster.write(leader, script))
+        yield* onTrial(cluster, [leader])
+        const gate = cluster.gate(leader)
+        // The next sync after the snapshot's own is that of the log.
+        cluster.disks.get(leader)!.fault = (operation) =>
+          void (operation === "rename" && gate.unsafeClose())
+        yield* Effect.gen(function*() {
+          yield* elapse(cluster.snapshot(leader))
+          cluster.hub.heal()
+          yield* TestClock.adjust(2 * NodeProgram.defaults.heartbeatMillis)
+          expect(cluster.meters(one).snapshotsReceived).toBe(0)
+          expect(cluster.state(leader).progress[one]?.mode).toBe("Snapshot")
+        }).pipe(Effect.ensuring(gate.open))
+        yield* expectAll(cluster, "1")
+      }),
+    { ...States.defaultLimits, trailingEntries: 0 }
+  )
+
   test("is kept by the next leader", (cluster, [leader, one, other]) =>
     Effect.gen(function*() {
       const script = yield* begin(cluster, one, LONG)

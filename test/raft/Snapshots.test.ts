@@ -239,6 +239,11 @@ describe("a snapshot", () => {
     ])
   })
 
+  it("is taken again at the same index to repair its file", () => {
+    const repair: Event = { _tag: "WantSnapshot", ref: 1, isRepair: true }
+    equal(actionsOf(due()[0], taken(snapshot(1, 3)), repair), [take(1, 3)])
+  })
+
   it("sets the commit index and the applied index of a node that starts", () => {
     const recovered = {
       hardState: { term: 3, vote: undefined },
@@ -351,7 +356,8 @@ describe("a leader that has compacted entries that a follower needs", () => {
   })
 
   it("starts over with a newer snapshot once that is durable", () => {
-    const [due] = grown(streaming()[0], 5, 6, 7, 8, 9, 10)
+    const [sending] = run(streaming()[0], receive("n3", progress(snapshot(1, 4), 0, 4, 1)))
+    const [due] = grown(sending, 5, 6, 7, 8, 9, 10)
     const newer = snapshot(1, 10, 20)
     const actions = actionsOf(due, taken(newer))
     equal(actions.filter(({ _tag }) => _tag === "SendChunk"), [sendChunk(0, 4, newer)])
@@ -502,6 +508,11 @@ describe("a follower that receives a snapshot", () => {
     ])
     equal(actionsOf(durable, receive("n2", append(1, id(1, 9), commands(10, 1), 10))).length, 1)
     equal(run(durable, applied(9))[0].applied, 9)
+  })
+
+  it("keeps it when an older snapshot of its own becomes durable", () => {
+    const [installed] = run(due()[0], receive("n2", chunk(of, 0, 10)), received(of))
+    equal(run(installed, taken(snapshot(1, 3)))[0].snapshots.latest, of)
   })
 
   it("ignores pending writes of the old log when they become durable", () => {

@@ -149,6 +149,15 @@ describe("the waiters of a node", () => {
       expect([kinds(), outcomes]).toEqual([["write", "write"], ["Overloaded"]])
     }))
 
+  it.scoped("end if the outcome of their pop is unknown", () =>
+    Effect.gen(function*() {
+      const { add, apply, node, outcomes } = yield* setUp
+      apply("ZADD k 1 a")
+      add("BZPOPMIN k 0")
+      node.calls[0]!.answer({ _tag: "UnknownOutcome" })
+      expect(outcomes).toEqual(["UnknownOutcome"])
+    }))
+
   it.scoped("get no further pop once they have given up during one", () =>
     Effect.gen(function*() {
       const { add, apply, node, outcomes } = yield* setUp

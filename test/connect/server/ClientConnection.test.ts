@@ -87,6 +87,15 @@ const connected = (features: Partial<Features> = {}, limits?: ServerLimits) => {
   }
 }
 
+it("a snapshot invalidates all keys of a near cache", () => {
+  const { grant, send, store, take } = connected()
+  send({ _tag: "Track", keys: [keyOf("a")], purpose: "Lookup" })
+  grant()
+  take()
+  store.reports.loaded()
+  expect(take()).toEqual([{ _tag: "Invalidated" }])
+})
+
 describe("the tags that a node reads with a value", () => {
   const [A, B] = ["raftcache:tag:a", "raftcache:tag:b"]
   const TAGGED = { ...fetchOf("p:1"), mode: "local", withTags: true } as const

@@ -49,6 +49,20 @@ describe("a script", () => {
     expect(replica.send("EXISTS", "a")).toBe(0)
   })
 
+  it("that is stopped restores the bytes that it has edited in place", () => {
+    const replica = impatient()
+    replica.send("SETRANGE", "s", "100000", "a")
+    replica.eval(`redis.call('setrange', 's', 100000, 'b') ${ENDLESS}`)
+    expect(replica.send("GETRANGE", "s", "-1", "-1")).toBe("a")
+  })
+
+  it("that is stopped restores a long list", () => {
+    const replica = impatient()
+    replica.send("RPUSH", "l", ...Array.from({ length: 500 }, () => "item"))
+    replica.eval(`redis.call('lset', 'l', 0, 'other') ${ENDLESS}`)
+    expect(replica.send("LINDEX", "l", "0")).toBe("item")
+  })
+
   it("cannot catch its stop", () => {
     expect(impatient().eval("while true do pcall(function() while true do end end) end"))
       .toMatch(KILLED)

@@ -3,10 +3,12 @@ import { describe, expect, it } from "vitest"
 import * as Submission from "../../../src/kv/clients/Submission.js"
 import * as Command from "../../../src/kv/Command.js"
 import type { Key } from "../../../src/kv/Key.js"
+import * as Layout from "../../../src/kv/memory/Layout.js"
 import { MALFORMED, NOT_UNDERSTOOD } from "../../../src/kv/replies/ErrorTexts.js"
 import { ChangeHistory } from "../../../src/kv/store/ChangeHistory.js"
 import * as Eviction from "../../../src/kv/store/Eviction.js"
 import * as MemoryPolicy from "../../../src/kv/store/MemoryPolicy.js"
+import { Store } from "../../../src/kv/store/Store.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
 import * as StoreSnapshot from "../../../src/kv/store/StoreSnapshot.js"
 import { ScriptReplica } from "../scripts/ScriptReplica.js"
@@ -86,6 +88,19 @@ describe("a database", () => {
     expect(digest(loaded.store)).toBe(before)
   })
 
+  it("keeps track of the TTLs of keys and fields whose records are moved", () => {
+    const replica = new Replica(new Store(undefined, Layout.small))
+    const keys = Array.from({ length: 500 }, (_, at) => at)
+    for (const key of keys) {
+      replica.in(0, `HSETEX ${key} PXAT 5 FIELDS 1 f v`)
+      replica.in(0, `PEXPIREAT ${key} 9`)
+    }
+    for (const key of keys) if (key % 4 > 0) replica.in(0, `DEL ${key}`)
+    replica.store.ownKeys.check()
+    replica.apply({ _tag: "Time", millis: 5 })
+    expect(replica.in(0, "DBSIZE")).toBe(0)
+  })
+
   it("loses its expired keys, however many another one has", () => {
     const replica = new Replica()
     for (let key = 0; key < 1_500; key++) replica.in(0, `SET ${key} v PXAT 5`)
@@ -153,6 +168,14 @@ describe("SWAPDB", () => {
 })
 
 describe("a script", () => {
+  it("is not in a snapshot that began before it was loaded", () => {
+    const replica = filled()
+    const before = [...StoreSnapshot.snapshot(replica.store, 7)]
+    const parts = StoreSnapshot.snapshot(replica.store, 7)
+    replica.send("SCRIPT", "LOAD", "return 1")
+    expect([...parts]).toEqual(before)
+  })
+
   it("selects a database only for itself", () => {
     const replica = filled()
     const script = "redis.call('select', 2) return redis.call('get', 'k')"

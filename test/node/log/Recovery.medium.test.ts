@@ -133,6 +133,16 @@ describe("recovery", () => {
     assert.deepStrictEqual(state(disk), recovered)
   })
 
+  it("drops what a failed sync has left only in the page cache", () => {
+    const disk = written(calls.slice(0, 3))
+    open(disk, ({ persist }) => {
+      MemoryDisk.failNext(disk, "sync", "Failed")
+      persist(calls[3]!)
+    })
+    MemoryDisk.failSync(disk, segments(disk).at(-1)!)
+    assert.deepStrictEqual(state(disk), stateAfter(calls.slice(0, 3).flat()))
+  })
+
   it("makes the truncation of a torn write durable before the next write", () => {
     const disk = written(calls.slice(0, 3))
     const [file] = segments(disk)

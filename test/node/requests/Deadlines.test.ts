@@ -1,5 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, TestClock } from "effect"
+import { Deadlines } from "../../../src/node/requests/Deadlines.js"
+import { follower } from "../../raft/Fixtures.js"
 import * as TestCluster from "../TestCluster.js"
 
 type Cluster = Effect.Effect.Success<ReturnType<typeof TestCluster.make>>
@@ -29,4 +31,16 @@ describe("if its peers fall silent, and all its other timers are long, a node", 
         }
       }))
   }
+})
+
+it("timeouts stay suspended only while the search for a verdict keeps up", () => {
+  const timeoutTicks = 8
+  const confirmedReads = [{ ref: 1, index: 2 }]
+  const state = { ...follower({ log: [1, 1], commit: 2 }), now: timeoutTicks, confirmedReads }
+  const isSuspended = (searched: number) => {
+    const deadlines = new Deadlines({ isBusy: true, needsVerdict: true, searched }, timeoutTicks)
+    deadlines.advance(state, 1, { step: () => {}, send: () => {}, newRef: () => 2 })
+    return deadlines.isSuspended(state)
+  }
+  assert.deepStrictEqual([1, 2].map(isSuspended), [false, true])
 })

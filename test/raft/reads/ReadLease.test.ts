@@ -12,6 +12,7 @@ import {
   append,
   change,
   commands,
+  elected,
   follower,
   heartbeat,
   heartbeatResponse,
@@ -174,6 +175,16 @@ describe("a leader", () => {
       send("n3", grant(40, { ticks: 5 }))
     ])
     assert.isFalse(grants(unleased))
+  })
+
+  it("grants none before its first commit", () => {
+    const fresh = after(elected({ bootstrap }), introduced("n2"), introduced("n3"), tick(2))
+    assert.isFalse(grants(after(fresh, receive("n2", heartbeatResponse(1, fresh.round, 0)))))
+  })
+
+  it("that has stepped down answers no read from its lease", () => {
+    const deposed = after(leased, receive("n2", heartbeatResponse(2, 0, 0)))
+    equal([ReadLease.horizon(leased), ReadLease.horizon(deposed)], [1, undefined])
   })
 
   it("grants none to a learner", () => {
