@@ -35,3 +35,4 @@ jobs:
         with:
           name: replays
           path: test/mutants/replays
+          if-no-files-found: ignore

@@ -1,5 +1,5 @@
 /**
- * The documentation's tables of commands, metrics, limits and options match the code.
+ * The documentation's tables of commands, metrics, limits, options and mutants match the code.
  * `npm run docs` writes them into the pages instead of checking them.
  */
 import { expect, it } from "@effect/vitest"
@@ -9,6 +9,7 @@ import { join } from "node:path"
 import * as FlagsTable from "./FlagsTable.js"
 import * as LimitsTable from "./LimitsTable.js"
 import * as MetricsTable from "./MetricsTable.js"
+import * as MutantsTable from "./MutantsTable.js"
 import * as RedisTable from "./RedisTable.js"
 import * as SettingsTable from "./SettingsTable.js"
 import * as SharesTable from "./SharesTable.js"
@@ -23,6 +24,7 @@ const pages: Readonly<Record<string, Readonly<Record<string, Effect.Effect<strin
     missing: Effect.sync(RedisTable.missing)
   },
   "monitoring": { metrics: Effect.sync(MetricsTable.metrics) },
+  "mutants": { counts: Effect.sync(MutantsTable.counts) },
   "limits": { limits: Effect.sync(LimitsTable.limits), shares: Effect.sync(SharesTable.shares) },
   "configuration": { flags: Effect.sync(FlagsTable.flags), settings: SettingsTable.settings }
 }

@@ -56,7 +56,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "node/requests/Transfers.ts",
     find: "now < this.#resignAt",
-    replace: "now >= 0"
+    replace: "now >= 0",
+    test: {
+      file: "node/requests/Transfers.test.ts",
+      name: "starts one transfer when it must resign"
+    }
   },
   {
     id: "Z18",
@@ -80,7 +84,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/snapshots/LogCompaction.ts",
     find: "latest.id.index && !isRepair",
-    replace: "latest.id.index"
+    replace: "latest.id.index",
+    test: {
+      file: "raft/Snapshots.test.ts",
+      name: "is taken again at the same index to repair its file"
+    }
   },
   {
     id: "Z21",
@@ -105,5 +113,17 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "raft/snapshots/SnapshotHold.ts",
     find: "logBytesSince >= endBytes(hold) || ",
     replace: ""
+  },
+  {
+    id: "Z22",
+    title: "An overruled clock counts again when a peer has been down for a while",
+    source: "analysis",
+    file: "node/checks/ClusterClock.ts",
+    find: "if (agreedMillis !== undefined) {",
+    replace: "this.#agreedOffsetMillis = undefined\n      if (agreedMillis !== undefined) {",
+    test: {
+      file: "node/checks/ClusterClock.test.ts",
+      name: "stays so without a majority, wherever it jumps next"
+    }
   }
 ]

@@ -34,7 +34,11 @@ export const mutants: ReadonlyArray<Mutant> = [
   }`,
     replace: `    row.epoch = epoch
     row.last = 0
-  }`
+  }`,
+    test: {
+      file: "base/Session.test.ts",
+      name: "starts again with a higher epoch, and then ignores lower ones"
+    }
   },
   {
     id: "X04",
@@ -176,7 +180,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     for (const write of this.#sent.values()) this.#abandon(write)
 `,
     replace: `    this.#waiting = []
-`
+`,
+    test: {
+      file: "node/requests/Writes.test.ts",
+      name: "are all answered when the node stops: refused if unsent, else unknown"
+    }
   },
   {
     id: "X24",
@@ -222,5 +230,17 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/requests/SequenceMap.ts",
     find: "    if (this.#tail - this.#head === this.#items.length) this.#grow()\n",
     replace: ""
+  },
+  {
+    id: "X16",
+    title: "Forwarded writes are proposed again in every turn",
+    source: "analysis",
+    file: "node/requests/ForwardedProposals.ts",
+    find: "    this.#waiting = []\n",
+    replace: "",
+    test: {
+      file: "node/requests/ForwardedProposals.test.ts",
+      name: "a forwarded proposal is taken once"
+    }
   }
 ]

@@ -79,7 +79,11 @@ export const mutants: ReadonlyArray<Mutant> = [
         this.#fork(Effect.mapError(written, this.#fail)).addObserver(done)
         return
       }
-`
+`,
+    test: {
+      file: "node/log/WriteAheadLog.medium.test.ts",
+      name: "always fails after one sync has failed"
+    }
   },
   {
     id: "D11",
@@ -241,5 +245,17 @@ export const mutants: ReadonlyArray<Mutant> = [
       })
       const persisting = Effect.zipRight(begun, this.#append(writes))
 `
+  },
+  {
+    id: "D40",
+    title: "A start reads the last segment from the page cache",
+    source: "analysis",
+    file: "node/log/Recovery.ts",
+    find: "(sequence === sequences.at(-1) ? readBack : read)(file)",
+    replace: "read(file)",
+    test: {
+      file: "node/log/Recovery.medium.test.ts",
+      name: "drops what a failed sync has left only in the page cache"
+    }
   }
 ]

@@ -33,27 +33,42 @@ export const mutants: ReadonlyArray<Mutant> = [
     "  FixedIntegers.writeInteger(lastToken, head, TOKEN_AT)\n",
     ""
   ),
-  own(
-    "A04",
-    "A holder counts the whole TTL, without a margin for clock drift",
-    "access/leases/LeaseKeeper.ts",
-    "ttlMillis * 100 / (100 + clockDriftPercent)) - MARGIN_MILLIS",
-    "ttlMillis * 100 / (100 + 0 * clockDriftPercent))"
-  ),
-  own(
-    "A05",
-    "A holder counts from when it learns that a renewal has succeeded",
-    "access/leases/LeaseKeeper.ts",
-    "        this.#renewed(sentAtMillis)\n",
-    "        this.#renewed(nowMillis())\n"
-  ),
-  own(
-    "A06",
-    "The leader counts the TTL of leases by its wall clock",
-    "node/LeaderChores.ts",
-    "elected === undefined ? wallMillis : this.#leadingMillis",
-    "elected === undefined ? wallMillis : wallMillis"
-  ),
+  {
+    id: "A04",
+    title: "A holder counts the whole TTL, without a margin for clock drift",
+    source: "analysis",
+    file: "access/leases/LeaseKeeper.ts",
+    find: "ttlMillis * 100 / (100 + clockDriftPercent)) - MARGIN_MILLIS",
+    replace: "ttlMillis * 100 / (100 + 0 * clockDriftPercent))",
+    test: {
+      file: "access/leases/LeaseKeeper.test.ts",
+      name: "end before their TTL, counted from when the last successful renewal was sent"
+    }
+  },
+  {
+    id: "A05",
+    title: "A holder counts from when it learns that a renewal has succeeded",
+    source: "analysis",
+    file: "access/leases/LeaseKeeper.ts",
+    find: "        this.#renewed(sentAtMillis)\n",
+    replace: "        this.#renewed(nowMillis())\n",
+    test: {
+      file: "access/leases/LeaseKeeper.test.ts",
+      name: "end before their TTL, counted from when the last successful renewal was sent"
+    }
+  },
+  {
+    id: "A06",
+    title: "The leader counts the TTL of leases by its wall clock",
+    source: "analysis",
+    file: "node/LeaderChores.ts",
+    find: "elected === undefined ? wallMillis : this.#leadingMillis",
+    replace: "elected === undefined ? wallMillis : wallMillis",
+    test: {
+      file: "node/LeaderChores.test.ts",
+      name: "can count from the election, by the ticks of the node, and not by its wall clock"
+    }
+  },
   own(
     "A07",
     "A lease ends although it was renewed after the leader had proposed its end",

@@ -20,7 +20,7 @@ const quick = ["V01", "D12", "K01"]
 const SEEDS = 5
 
 /** A short run, which shows none of these bugs. */
-const OTHER_RUN = join(root, "test/mutants/replays/G34.json")
+const OTHER_RUN = join(root, "test/sim/report/replays/version-7.json")
 
 const named = (id: string): Mutant => mutants.find((mutant) => mutant.id === id)!
 
@@ -57,16 +57,14 @@ describe("a hunt", { timeout: TIMEOUT_MILLIS }, () => {
 
   it("saves the whole run if it cannot be shrunk", async () => {
     const find = "markSize(world)"
-    // The stale file passes, the next run violates an invariant, and all later ones throw.
+    // The first run violates an invariant, and all later ones throw.
     const replace = `globalThis.runs = (globalThis.runs ?? 0) + 1
-      if (globalThis.runs > 2) throw new Error("a smaller run")
-      if (decisions === undefined) world.violate("planted", "a bug")`
+      if (globalThis.runs > 1) throw new Error("a smaller run")
+      world.violate("planted", "a bug")`
     const mutant = { ...named("V01"), file: "sim/Simulation.ts", find, replace }
     const replays = temporaryFolder()
-    const file = replayFileOf(mutant, replays)
-    copyFileSync(OTHER_RUN, file)
-    expect(await hunted(mutant, { replays })).toMatchObject({ _tag: "Found", isSaved: true })
-    assert.include(readFileSync(file, "utf8"), `"oracle": "planted"`)
+    expect(await hunted(mutant, { replays, saves: true })).toMatchObject({ isSaved: true })
+    assert.include(readFileSync(replayFileOf(mutant, replays), "utf8"), `"oracle": "planted"`)
   })
 
   it("does not find an edit that changes nothing", async () => {

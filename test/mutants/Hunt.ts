@@ -3,7 +3,7 @@
  * an invariant. A seed means another run after almost any change of the program, so none is saved.
  * A replay file keeps its scenario, and is written again when its run no longer shows the bug.
  */
-import { existsSync, readFileSync, writeFileSync } from "node:fs"
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { replayFileOf } from "./Mutant.js"
 import type { Mutant } from "./Mutant.js"
 import { withSimulator } from "./Simulator.js"
@@ -47,14 +47,17 @@ export const hunt = (mutant: Mutant, options: Options): Promise<Outcome> =>
     const text = existsSync(file) ? readFileSync(file, "utf8") : undefined
     for (const run of runsOf(mutant, text, seeds)) {
       const finding = await mutated.run(run)
-      if (finding === undefined) continue
+      // A stale file is still a regression test.
+      if (finding === undefined && run._tag !== "Replay") continue
       const control = await original.run(run)
       if (control !== undefined) return { _tag: "OriginalFails", run, finding: control }
+      if (finding === undefined) continue
       const isSaved = run._tag !== "Replay" && (text !== undefined || saves)
       if (isSaved) {
         const small = await shrunk(mutated, run)
         const control = small && await original.run(small)
         if (small && control) return { _tag: "OriginalFails", run: small, finding: control }
+        mkdirSync(replays, { recursive: true })
         writeFileSync(file, (small ?? finding).text)
       }
       return { _tag: "Found", run, finding, isSaved }

@@ -119,7 +119,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/reads/ReadLease.ts",
     find: "return isHeld(state, ticks) ?",
-    replace: "return isHeld(state, ticks) || state.now + ticks < state.lease.until ?"
+    replace: "return isHeld(state, ticks) || state.now + ticks < state.lease.until ?",
+    test: {
+      file: "raft/reads/ReadLease.test.ts",
+      name: "that has stepped down answers no read from its lease"
+    }
   },
   {
     id: "L16",

@@ -203,5 +203,6 @@ export const summarize = (
       "A harmful mutant is never retired: name a test that fails with it (docs/mutants.md)."
     )
   }
-  return found.length > 0 && failed.length === 0 && (noSearch || lost.length === 0) ? 0 : 1
+  const isIdle = chosen > 0 && found.length === 0
+  return !isIdle && failed.length === 0 && (noSearch || lost.length === 0) ? 0 : 1
 }

@@ -47,7 +47,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "raft/election/Quorum.ts",
     find: `  const results = [voteResultOf(voters, votes), voteResultOf(outgoing, votes)]`,
     replace: `  const all = [...new Set([...voters, ...outgoing])]
-  const results = [voteResultOf(all, votes)]`
+  const results = [voteResultOf(all, votes)]`,
+    test: {
+      file: "raft/election/Quorum.test.ts",
+      name: "of n1, n2, n3 and n3, n4, n5 after {\"n3\":true,\"n4\":true,\"n5\":true}"
+    }
   },
   {
     id: "M05",
@@ -218,5 +222,29 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "raft/election/Quorum.ts",
     find: "  for (const voter of voters) {\n",
     replace: "  for (const voter of Object.keys(votes)) {\n"
+  },
+  {
+    id: "M14",
+    title: "A node that returns with an empty disk is accepted under its old id",
+    source: "analysis",
+    file: "node/log/KnownPeers.ts",
+    find: "known.standing === \"Left\" ? \"New\"",
+    replace: "true ? \"New\"",
+    test: {
+      file: "node/log/KnownPeers.test.ts",
+      name: "accepts only the first incarnation of a peer that it has met"
+    }
+  },
+  {
+    id: "M24",
+    title: "A node forgets at its restart which data folders its peers have",
+    source: "analysis",
+    file: "node/log/KnownPeers.ts",
+    find: "new PeersFile(disk, yield* load(disk))",
+    replace: "new PeersFile(disk, noPeers)",
+    test: {
+      file: "node/log/KnownPeers.test.ts",
+      name: "still knows its peers after a power failure"
+    }
   }
 ]

@@ -43,7 +43,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/reads/ReadLease.ts",
     find: " && verifiedTo >= readLease.commit",
-    replace: " && verifiedTo >= 0"
+    replace: " && verifiedTo >= 0",
+    test: {
+      file: "raft/reads/ReadLease.test.ts",
+      name: "uses the lease only when it has what the leader had committed"
+    }
   },
   {
     id: "F06",
@@ -67,7 +71,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/replication/StepDown.ts",
     find: ", ReadGrants.endAt(next))",
-    replace: ", 0)"
+    replace: ", 0)",
+    test: {
+      file: "raft/reads/ReadLease.test.ts",
+      name: "that has stepped down votes only when its grants have ended"
+    }
   },
   {
     id: "F09",
@@ -99,7 +107,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/membership/MembershipChange.ts",
     find: "  LeaderLease.interrupt(next)\n",
-    replace: ""
+    replace: "",
+    test: {
+      file: "raft/reads/ReadLease.test.ts",
+      name: "leaves a joint configuration only when all leases have ended, its own included"
+    }
   },
   {
     id: "F13",
@@ -139,7 +151,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/reads/ReadGrants.ts",
     find: "if (!isBarred && !lags(next, from)) grant",
-    replace: "if (!isBarred) grant"
+    replace: "if (!isBarred) grant",
+    test: {
+      file: "raft/reads/ReadLease.test.ts",
+      name: "grants none to a follower that lacks what a majority had a heartbeat ago"
+    }
   },
   {
     id: "F19",
@@ -148,5 +164,143 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "raft/Raft.ts",
     find: "  Replication.advanceCommit(current)\n  LeadershipTransfer.grantEnded",
     replace: "  LeadershipTransfer.grantEnded"
+  },
+  {
+    id: "F17",
+    title: "An eviction touches no key",
+    source: "analysis",
+    file: "kv/Footprint.ts",
+    find: "command.evicted.map(({ key }) => key)",
+    replace: "[]",
+    test: { file: "kv/Footprint.test.ts", name: "of an eviction has its keys" }
+  },
+  {
+    id: "F20",
+    title: "A new term ends a promise",
+    source: "analysis",
+    file: "raft/replication/StepDown.ts",
+    find: "    next.vote = undefined\n",
+    replace: "    next.vote = undefined\n    next.boundUntil = 0\n",
+    test: {
+      file: "raft/election/Vacancy.test.ts",
+      name: "waits as usual if it has promised, and entered a later term"
+    }
+  },
+  {
+    id: "F21",
+    title: "A holder that was paused still trusts its lease",
+    source: "analysis",
+    file: "raft/Raft.ts",
+    find: "  if (event.heldUp) ReadLease.end(next)\n",
+    replace: "",
+    test: {
+      file: "raft/reads/ReadLease.test.ts",
+      name: "has no lease after a pause, even if the grant arrives again"
+    }
+  },
+  {
+    id: "F22",
+    title: "A leader grants leases before its first commit",
+    source: "analysis",
+    file: "raft/reads/ReadGrants.ts",
+    find: "!LeaderLease.isHeld(next)",
+    replace: "now >= next.lease.until",
+    test: { file: "raft/reads/ReadLease.test.ts", name: "grants none before its first commit" }
+  },
+  {
+    id: "F23",
+    title: "A holder that has given its lease back accepts a late grant",
+    source: "analysis",
+    file: "raft/reads/ReadLease.ts",
+    find: "  if (askedAt < readLease.validFrom) return\n",
+    replace: "",
+    test: {
+      file: "raft/reads/ReadLease.test.ts",
+      name: "has no lease after a recall, even if the grant arrives again"
+    }
+  },
+  {
+    id: "F24",
+    title: "A late return ends a later grant",
+    source: "analysis",
+    file: "raft/reads/ReadGrants.ts",
+    find: " && askedAt <= message.askedAt",
+    replace: "",
+    test: {
+      file: "raft/reads/ReadLease.test.ts",
+      name: "commits without a holder that has given back its latest request"
+    }
+  },
+  {
+    id: "F25",
+    title: "A restarted node accepts a grant of its previous process",
+    source: "analysis",
+    file: "raft/reads/ReadLease.ts",
+    find: "process !== (config.process ?? 0) || ",
+    replace: "",
+    test: {
+      file: "raft/reads/ReadLease.test.ts",
+      name: "ignores a grant for a request that this process has not made"
+    }
+  },
+  {
+    id: "F26",
+    title: "A change of voters completes before the grants have ended",
+    source: "analysis",
+    file: "raft/membership/MembershipChange.ts",
+    find: "  if (ReadGrants.exist(next)) return\n",
+    replace: "",
+    test: {
+      file: "raft/reads/ReadLease.test.ts",
+      name: "leaves a joint configuration only when all leases have ended, its own included"
+    }
+  },
+  {
+    id: "F27",
+    title: "A node that may lack entries asks for a lease",
+    source: "analysis",
+    file: "raft/reads/ReadLease.ts",
+    find: "  if (next.rejoining !== undefined) return\n",
+    replace: "",
+    test: {
+      file: "raft/reads/ReadLease.test.ts",
+      name: "does not ask below the feature level, or while it may lack entries"
+    }
+  },
+  {
+    id: "F28",
+    title: "A node asks for a lease below the feature level of read leases",
+    source: "analysis",
+    file: "raft/reads/ReadLease.ts",
+    find: "< FeatureLevel.READ_LEASES",
+    replace: "< 0",
+    test: {
+      file: "raft/reads/ReadLease.test.ts",
+      name: "does not ask below the feature level, or while it may lack entries"
+    }
+  },
+  {
+    id: "F29",
+    title: "An entry whose keys are not known touches no key",
+    source: "analysis",
+    file: "node/requests/UnappliedKeys.ts",
+    find: "      this.#allTouchedAt = index\n",
+    replace: "",
+    test: {
+      file: "node/requests/UnappliedKeys.test.ts",
+      name: "no key is free before an entry whose keys are not known"
+    }
+  },
+  {
+    id: "F30",
+    title: "A holder remembers the keys of entries that a new leader has replaced",
+    source: "analysis",
+    file: "node/requests/UnappliedKeys.ts",
+    find: " || !Logs.has(log, this.#examined)",
+    replace: "",
+    test: {
+      file: "node/requests/UnappliedKeys.test.ts",
+      name: "entries that another leader has replaced are examined again"
+    }
   }
 ]

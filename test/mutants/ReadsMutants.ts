@@ -143,7 +143,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "node/ApplySteps.ts",
     find: "      reads.hold()\n",
-    replace: ""
+    replace: "",
+    test: { file: "node/ApplySteps.test.ts", name: "an entry holds reads until its last step" }
   },
   {
     id: "Q23",
@@ -160,5 +161,19 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/requests/Pipeline.ts",
     find: "      for (let at = from; at < end; at++) {",
     replace: "      for (let at = from; at <= end + 1; at++) {"
+  },
+  {
+    id: "Y09",
+    title: "A read is served while the snapshot that it must show is being loaded",
+    source: "analysis",
+    file: "raft/reads/ReadIndex.ts",
+    find:
+      "if (index <= next.applied) Steps.reply(step, ref, { _tag: \"Readable\", index })\n  else",
+    replace:
+      "if (index <= next.applying) Steps.reply(step, ref, { _tag: \"Readable\", index })\n  else",
+    test: {
+      file: "raft/reads/ReadIndex.test.ts",
+      name: "waits until all entries that were committed at its arrival are applied"
+    }
   }
 ]

@@ -26,7 +26,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/election/Quorum.ts",
     find: `granted >= needed || granted + conditional === voters.length`,
-    replace: `granted + conditional >= needed`
+    replace: `granted + conditional >= needed`,
+    test: {
+      file: "raft/election/Quorum.test.ts",
+      name: "is Pending among [\"n1\",\"n2\",\"n3\"] after {\"n1\":true,\"n2\":\"Conditional\"}"
+    }
   },
   {
     id: "P05",
@@ -60,7 +64,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "node/log/LogWriter.ts",
     find: `{ isLater, isBehind: !this.#isSynced() }`,
-    replace: `{ isLater, isBehind: false }`
+    replace: `{ isLater, isBehind: false }`,
+    test: {
+      file: "node/log/SyncedLater.test.ts",
+      name: "opens after any power cut, with the first entries and all that were synced"
+    }
   },
   {
     id: "P09",

@@ -12,7 +12,11 @@ const reads: ReadonlyArray<Mutant> = [
     find: "    this.#grant(this.#take(ref))\n",
     replace: "    const reads = [...this.#take(ref), ...this.#waiting]\n" +
       "    this.#waiting = []\n" +
-      "    this.#grant(reads)\n"
+      "    this.#grant(reads)\n",
+    test: {
+      file: "node/requests/Reads.test.ts",
+      name: "that wait at the same time are confirmed and answered together"
+    }
   },
   {
     id: "Y41",

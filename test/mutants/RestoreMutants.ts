@@ -18,7 +18,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "node/log/KnownPeers.ts",
     find: `  if (lineage === undefined) return { admission: admitted }`,
-    replace: `  if (lineage === undefined || known.lineage) return { admission: admitted }`
+    replace: `  if (lineage === undefined || known.lineage) return { admission: admitted }`,
+    test: {
+      file: "node/log/KnownPeers.test.ts",
+      name: "is refused if it runs on an old copy with fewer starts"
+    }
   },
   {
     id: "B03",
@@ -26,7 +30,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "node/log/KnownPeers.ts",
     find: `    return Effect.catchAll(this.#save(next), ({ message }) => {`,
-    replace: `    return Effect.catchAll(Effect.fail({ message: "" }), ({ message }) => {`
+    replace: `    return Effect.catchAll(Effect.fail({ message: "" }), ({ message }) => {`,
+    test: {
+      file: "node/log/KnownPeers.test.ts",
+      name: "is refused if it runs on an old copy with as many starts"
+    }
   },
   {
     id: "B04",
@@ -42,7 +50,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/replication/Replication.ts",
     find: `  if (LostEntries.areProven(next, from, progress, rejection)) {`,
-    replace: `  if (LostEntries.areProven(next, from, progress, rejection) && index < 0) {`
+    replace: `  if (LostEntries.areProven(next, from, progress, rejection) && index < 0) {`,
+    test: {
+      file: "raft/replication/LostEntries.test.ts",
+      name: "reports a follower that rejects an entry after it has acknowledged it"
+    }
   },
   {
     id: "B06",
@@ -58,7 +70,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "node/log/KnownPeers.ts",
     find: `{ ...known, lineage: undefined, wentBack: true }`,
-    replace: `{ ...known, wentBack: true }`
+    replace: `{ ...known, wentBack: true }`,
+    test: {
+      file: "node/log/KnownPeers.test.ts",
+      name: "is refused, like all later ones, once it has lacked entries that it acknowledged"
+    }
   },
   {
     id: "B08",

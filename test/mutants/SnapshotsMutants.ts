@@ -32,7 +32,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "camunda/camunda#6092, etcd-io/etcd#1763",
     file: "raft/snapshots/InstallSnapshot.ts",
     find: "id.index <= next.commit || Log.has(next.log, id)",
-    replace: "id.index <= next.commit"
+    replace: "id.index <= next.commit",
+    test: {
+      file: "raft/Snapshots.test.ts",
+      name: "accepts a snapshot that its log already covers without receiving it"
+    }
   },
   {
     id: "S04",
@@ -210,5 +214,74 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "raft/snapshots/LogCompaction.ts",
     find: "    if (state.now - answeredAt >= state.config.electionTimeoutTicks) return false\n",
     replace: ""
+  },
+  {
+    id: "S40",
+    title: "WATCH misses a key that existed only in the entries that a snapshot has replaced",
+    source: "analysis",
+    file: "redis/server/Serving.ts",
+    find: "      server.watches.skipped()\n",
+    replace: "",
+    test: {
+      file: "redis/server/Snapshots.test.ts",
+      name: "aborts a transaction that watches an absent key, which may have existed"
+    }
+  },
+  {
+    id: "S35",
+    title: "A snapshot that could not be written is never tried again",
+    source: "analysis",
+    file: "raft/snapshots/LogCompaction.ts",
+    find: "retryAt: retryAfter(next, failures)",
+    replace: "retryAt: Infinity",
+    test: {
+      file: "raft/Snapshots.test.ts",
+      name: "is retried after a failure, with a growing delay"
+    }
+  },
+  {
+    id: "S36",
+    title: "A log that starts again after a snapshot keeps old entries that reach further",
+    source: "analysis",
+    file: "node/log/Recovery.ts",
+    find: "log.entries.restartAfter(base.index)",
+    replace: "if (log.entries.lastIndex <= base.index) log.entries.restartAfter(base.index)",
+    test: {
+      file: "node/log/SnapshotFiles.medium.test.ts",
+      name: "of another node replaces the whole log"
+    }
+  },
+  {
+    id: "S37",
+    title: "A snapshot transfer that starts again keeps its queued chunks",
+    source: "analysis",
+    file: "node/SnapshotWorker.ts",
+    find: "waiting.offset >= chunk.offset",
+    replace: "false",
+    test: {
+      file: "node/SnapshotWorker.test.ts",
+      name: "drops a follower's queued chunks when the leader goes back to an earlier one"
+    }
+  },
+  {
+    id: "S38",
+    title: "A leader stops postponing its snapshot while the log is smaller than the last one",
+    source: "analysis",
+    file: "raft/snapshots/LogCompaction.ts",
+    find: "state.snapshots.bytesSince >= state.snapshots.latest.sizeBytes",
+    replace: "true",
+    test: {
+      file: "raft/Snapshots.test.ts",
+      name: "postpones it further while the log is smaller than the snapshot that it sends"
+    }
+  },
+  {
+    id: "S39",
+    title: "A snapshot has only the first two trees of a value",
+    source: "analysis",
+    file: "kv/values/TreeType.ts",
+    find: "value.trees.entries()",
+    replace: "value.trees.slice(0, 2).entries()",
+    test: { file: "kv/values/TreeType.test.ts", name: "is loaded from its parts in a snapshot: 1" }
   }
 ]

@@ -43,7 +43,11 @@ const snapshots: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/snapshots/LogCompaction.ts",
     find: "snapshot.id.index >= latest.id.index",
-    replace: "snapshot.id.index !== latest.id.index"
+    replace: "snapshot.id.index !== latest.id.index",
+    test: {
+      file: "raft/Snapshots.test.ts",
+      name: "keeps it when an older snapshot of its own becomes durable"
+    }
   },
   {
     id: "Y34",
@@ -51,7 +55,11 @@ const snapshots: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/snapshots/SnapshotSending.ts",
     find: "if (progress?.stream === undefined) continue",
-    replace: "if (progress?.stream === undefined || progress.stream.next > 0) continue"
+    replace: "if (progress?.stream === undefined || progress.stream.next > 0) continue",
+    test: {
+      file: "raft/Snapshots.test.ts",
+      name: "starts over with a newer snapshot once that is durable"
+    }
   },
   {
     id: "Y35",

@@ -72,13 +72,15 @@ export const mutants: ReadonlyArray<Mutant> = [
     "store.put(key, word, context.index, due)",
     "store.put(key, word, store.keys.size + 1, due)"
   ),
-  own(
-    "K09",
-    "The time in the log can go backwards",
-    "kv/store/Store.ts",
-    "this.timeMillis = Math.max(this.timeMillis, millis)",
-    "this.timeMillis = millis"
-  ),
+  {
+    id: "K09",
+    title: "The time in the log can go backwards",
+    source: "analysis",
+    file: "kv/store/Store.ts",
+    find: "this.timeMillis = Math.max(this.timeMillis, millis)",
+    replace: "this.timeMillis = millis",
+    test: { file: "kv/store/Store.test.ts", name: "is taken from the log, and never goes back" }
+  },
   own(
     "K10",
     "A transaction ignores changes of its watched keys",
@@ -350,13 +352,18 @@ export const mutants: ReadonlyArray<Mutant> = [
     " && !this.#views.shows(before)",
     ""
   ),
-  own(
-    "K48",
-    "The expiration index still points to the old place of a record that was moved",
-    "kv/store/Keys.ts",
-    "    if (record.hasTtl) this.#expiryQueue.moved(record.queuePlace, moved.ref)\n",
-    ""
-  ),
+  {
+    id: "K48",
+    title: "The expiration index still points to the old place of a record that was moved",
+    source: "analysis",
+    file: "kv/store/Keys.ts",
+    find: "    if (record.hasTtl) this.#expiryQueue.moved(record.queuePlace, moved.ref)\n",
+    replace: "",
+    test: {
+      file: "kv/store/Database.test.ts",
+      name: "keeps track of the TTLs of keys and fields whose records are moved"
+    }
+  },
   own(
     "K49",
     "The memory of a deleted long value is not freed",
@@ -420,13 +427,18 @@ export const mutants: ReadonlyArray<Mutant> = [
     "      if (isPast) hash.delete(field)\n      else hash.set",
     "      hash.set"
   ),
-  own(
-    "K58",
-    "The queue of expiring fields still points to the old place of a record that was moved",
-    "kv/store/Keys.ts",
-    "    if (record.hasItemTtls) this.#itemQueue.moved(record.itemQueuePlace, moved.ref)\n",
-    ""
-  ),
+  {
+    id: "K58",
+    title: "The queue of expiring fields still points to the old place of a record that was moved",
+    source: "analysis",
+    file: "kv/store/Keys.ts",
+    find: "    if (record.hasItemTtls) this.#itemQueue.moved(record.itemQueuePlace, moved.ref)\n",
+    replace: "",
+    test: {
+      file: "kv/store/Database.test.ts",
+      name: "keeps track of the TTLs of keys and fields whose records are moved"
+    }
+  },
   own(
     "K59",
     "A snapshot gives up the old value of a key before it has read the key",
@@ -462,27 +474,39 @@ export const mutants: ReadonlyArray<Mutant> = [
     "index, next.expiresAtMillis)",
     "index, undefined)"
   ),
-  own(
-    "K64",
-    "A short write may store any amount beyond the memory limit",
-    "kv/commands/EntryBudget.ts",
-    "isMuch && !Growth.fits(store, growthBytes)",
-    "false"
-  ),
-  own(
-    "K65",
-    "A transaction that would store too much is executed in part",
-    "kv/Transaction.ts",
-    "store.endUndo(error === undefined)",
-    "store.endUndo(true)"
-  ),
-  own(
-    "K66",
-    "What a write stores is limited before all members do so",
-    "kv/commands/Growth.ts",
-    "featureLevel >= Levels.LIMITED_GROWTH && ",
-    ""
-  ),
+  {
+    id: "K64",
+    title: "A short write may store any amount beyond the memory limit",
+    source: "analysis",
+    file: "kv/commands/EntryBudget.ts",
+    find: "isMuch && !Growth.fits(store, growthBytes)",
+    replace: "false",
+    test: {
+      file: "kv/commands/Growth.medium.test.ts",
+      name: "is refused, but not at a lower level: copy k y"
+    }
+  },
+  {
+    id: "K65",
+    title: "A transaction that would store too much is executed in part",
+    source: "analysis",
+    file: "kv/Transaction.ts",
+    find: "store.endUndo(error === undefined)",
+    replace: "store.endUndo(true)",
+    test: { file: "kv/commands/Growth.medium.test.ts", name: "discards its whole transaction" }
+  },
+  {
+    id: "K66",
+    title: "What a write stores is limited before all members do so",
+    source: "analysis",
+    file: "kv/commands/Growth.ts",
+    find: "featureLevel >= Levels.LIMITED_GROWTH && ",
+    replace: "",
+    test: {
+      file: "kv/commands/Growth.medium.test.ts",
+      name: "is refused, but not at a lower level: copy k y"
+    }
+  },
   own(
     "K67",
     "A transaction goes on after a write that costs too much",
@@ -496,5 +520,17 @@ export const mutants: ReadonlyArray<Mutant> = [
     "kv/Transaction.ts",
     "if (featureLevel < Levels.WHOLE_TRANSACTIONS) {",
     "if (false) {"
-  )
+  ),
+  {
+    id: "K69",
+    title: "Keys that expire in the same millisecond are ordered by their place in memory",
+    source: "analysis",
+    file: "kv/store/Keys.ts",
+    find: "this.#at(one).compare(this.#at(other).name) < 0",
+    replace: "one < other",
+    test: {
+      file: "kv/store/Keys.slow.test.ts",
+      name: "are ordered by their expiry, and then by their names"
+    }
+  }
 ]

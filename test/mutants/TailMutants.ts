@@ -74,5 +74,47 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/Verdicts.ts",
     find: "if (entry === undefined) return this.#searched + 1",
     replace: "if (entry === undefined) return ++this.#searched"
+  },
+  {
+    id: "Z25",
+    title: "A node that is far behind takes no entries, although it needs a verdict",
+    source: "analysis",
+    file: "node/ApplySteps.ts",
+    find: "applied >= log.unloaded || this.needsVerdict",
+    replace: "applied >= log.unloaded",
+    test: {
+      file: "node/ApplySteps.test.ts",
+      name: "lets a node that is far behind take more entries"
+    }
+  },
+  {
+    id: "D30",
+    title: "An entry that was read back is used although it has been replaced",
+    source: "analysis",
+    file: "raft/LogTail.ts",
+    find: "entry?.term === log.termAt(index) ? entry : undefined",
+    replace: "entry",
+    test: { file: "raft/LogTail.test.ts", name: "discards what a truncation has overtaken" }
+  },
+  {
+    id: "D33",
+    title: "An unreadable entry causes no snapshot",
+    source: "analysis",
+    file: "raft/snapshots/LogCompaction.ts",
+    find: "=> snapshots.unreadable > log.base.index",
+    replace: "=> false",
+    test: { file: "raft/LogTail.test.ts", name: "sends it a new snapshot if they cannot be read" }
+  },
+  {
+    id: "D39",
+    title: "Reads are served while a snapshot is restored",
+    source: "analysis",
+    file: "node/Loop.ts",
+    find: "        this.#parts.applying.abandon()\n",
+    replace: "",
+    test: {
+      file: "node/ApplySteps.test.ts",
+      name: "a stale read waits while its node loads a snapshot"
+    }
   }
 ]

@@ -62,13 +62,15 @@ export const mutants: ReadonlyArray<Mutant> = [
     "this.#askForTime(ref)\n",
     "this.#step({ _tag: \"Read\", ref, mode: \"linearizable\" })\n"
   ),
-  own(
-    "Z08",
-    "A read shows hash fields that have expired by its node's clock",
-    "kv/store/Overdue.ts",
-    " || Expiry.hasExpiredFields(record, nowMillis)",
-    ""
-  ),
+  {
+    id: "Z08",
+    title: "A read shows hash fields that have expired by its node's clock",
+    source: "analysis",
+    file: "kv/store/Overdue.ts",
+    find: " || Expiry.hasExpiredFields(record, nowMillis)",
+    replace: "",
+    test: { file: "redis/server/OverdueKeys.test.ts", name: "is hidden from HGET as a stale read" }
+  },
   own(
     "Z09",
     "A part of each tick is counted again in the next turn",
@@ -82,5 +84,29 @@ export const mutants: ReadonlyArray<Mutant> = [
     "kv/commands/OverdueKeys.ts",
     "if (!namesAllKeys(positions, words) || indexes.length > WORDS_AT_ONCE) return meetAll(store)",
     "if (!namesAllKeys(positions, words) || indexes.length > WORDS_AT_ONCE) return"
-  )
+  ),
+  {
+    id: "Z26",
+    title: "A time that the Raft core has refused counts as proposed",
+    source: "analysis",
+    file: "node/LeaderChores.ts",
+    find: "      if (isRefused) state.proposedAtMillis = -Infinity\n",
+    replace: "",
+    test: {
+      file: "node/LeaderChores.test.ts",
+      name: "is repeated in the same millisecond after a refusal, and in a new term"
+    }
+  },
+  {
+    id: "Z27",
+    title: "A long stale read shows expired keys",
+    source: "analysis",
+    file: "kv/store/Store.ts",
+    find: "    frozen.overdue.nowMillis = this.overdue.nowMillis\n",
+    replace: "",
+    test: {
+      file: "redis/server/OverdueKeys.test.ts",
+      name: "is hidden from a long EXISTS as a stale read"
+    }
+  }
 ]

@@ -64,7 +64,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     this.#drainUntil`,
     replace:
       `    if (role !== "Candidate" || Configurations.isAlone(configuration, config.id)) return
-    this.#drainUntil`
+    this.#drainUntil`,
+    test: {
+      file: "node/requests/Transfers.test.ts",
+      name: "starts one transfer when it must drain"
+    }
   },
   {
     id: "T09",

@@ -19,20 +19,29 @@ export const mutants: ReadonlyArray<Mutant> = [
     "areKept ? undo.commit() : undo.rollBack()",
     "undo.commit()"
   ),
-  own(
-    "J02",
-    "A script changes a collection in place, so it is not saved",
-    "kv/store/Store.ts",
-    "beginUndo(): Undo {\n    this.generation++\n",
-    "beginUndo(): Undo {\n"
-  ),
-  own(
-    "J03",
-    "The bytes that a script overwrites are not saved",
-    "kv/store/Database.ts",
-    "    this.shared.undo?.saveBytes(this.ownKeys, key, value, spans)\n",
-    ""
-  ),
+  {
+    id: "J02",
+    title: "A script changes a collection in place, so it is not saved",
+    source: "analysis",
+    application: "types",
+    file: "kv/store/Store.ts",
+    find: "beginUndo(): Undo {\n    this.generation++\n",
+    replace: "beginUndo(): Undo {\n",
+    test: { file: "kv/scripts/Trial.medium.test.ts", name: "that is stopped restores a long list" }
+  },
+  {
+    id: "J03",
+    title: "The bytes that a script overwrites are not saved",
+    source: "analysis",
+    application: "types",
+    file: "kv/store/Database.ts",
+    find: "    this.shared.undo?.saveBytes(this.ownKeys, key, value, spans)\n",
+    replace: "",
+    test: {
+      file: "kv/scripts/Trial.medium.test.ts",
+      name: "that is stopped restores the bytes that it has edited in place"
+    }
+  },
   own(
     "J04",
     "The FLUSHALL of a stopped script stays",
@@ -75,13 +84,19 @@ export const mutants: ReadonlyArray<Mutant> = [
     "sha === this.sha && (",
     "("
   ),
-  own(
-    "J10",
-    "A verdict decides all scripts of its entry",
-    "kv/scripts/Trial.ts",
-    " && ordinal === this.ordinal",
-    ""
-  ),
+  {
+    id: "J10",
+    title: "A verdict decides all scripts of its entry",
+    source: "analysis",
+    application: "types",
+    file: "kv/scripts/Trial.ts",
+    find: " && ordinal === this.ordinal",
+    replace: "",
+    test: {
+      file: "kv/scripts/Trial.medium.test.ts",
+      name: "has an outcome by that of a later script of its entry"
+    }
+  },
   own(
     "J11",
     "SCRIPT KILL ends no script",
@@ -117,13 +132,19 @@ export const mutants: ReadonlyArray<Mutant> = [
     "  verdict({ log }: State): Uint8Array | undefined {\n",
     "  verdict({ log, term }: State): Uint8Array | undefined {\n    if (log.at(this.#tried.index)?.term !== term) return undefined\n"
   ),
-  own(
-    "J16",
-    "A replica waits for a verdict that a snapshot has replaced",
-    "node/ApplySteps.ts",
-    "!trial.isDecided && log.base.index >= trial.index",
-    "log.base.index < 0"
-  ),
+  {
+    id: "J16",
+    title: "A replica waits for a verdict that a snapshot has replaced",
+    source: "analysis",
+    application: "types",
+    file: "node/ApplySteps.ts",
+    find: "!trial.isDecided && log.base.index >= trial.index",
+    replace: "log.base.index < 0",
+    test: {
+      file: "node/ApplySteps.test.ts",
+      name: "is abandoned for a snapshot, and reads wait until that is loaded"
+    }
+  },
   {
     ...own(
       "J17",
@@ -133,5 +154,53 @@ export const mutants: ReadonlyArray<Mutant> = [
       "this.#provenAt >= 0"
     ),
     application: "clients"
+  },
+  {
+    id: "J18",
+    title: "A snapshot reads the table of scripts when its parts are written, not when it begins",
+    source: "analysis",
+    file: "kv/store/StoreSnapshot.ts",
+    find: "self.scripts.parts()",
+    replace: "(function*() { yield* self.scripts.parts() })()",
+    test: {
+      file: "kv/store/Database.test.ts",
+      name: "is not in a snapshot that began before it was loaded"
+    }
+  },
+  {
+    id: "J19",
+    title: "Reads see a script that was abandoned for a snapshot",
+    source: "analysis",
+    file: "node/ApplySteps.ts",
+    find: "this.#parts.reads.hold()",
+    replace: "this.#parts.reads.release()",
+    test: {
+      file: "node/ApplySteps.test.ts",
+      name: "is abandoned for a snapshot, and reads wait until that is loaded"
+    }
+  },
+  {
+    id: "J20",
+    title: "A snapshot is sent before the verdict of a script in it is synced",
+    source: "analysis",
+    file: "node/Loop.ts",
+    find: "this.#mayLoseVerdict(input.message.snapshot)",
+    replace: "false",
+    test: {
+      file: "node/Verdicts.slow.test.ts",
+      name: "is not sent in a snapshot until the log with its verdict is synced"
+    }
+  },
+  {
+    id: "J21",
+    title: "A node states the subscribers of a script below their feature level",
+    source: "analysis",
+    file: "redis/acl/ScriptSettings.ts",
+    find: "features.level() < Levels.SUBSCRIBER_COUNTS || ",
+    replace: "",
+    test: {
+      file: "redis/state/Audiences.test.ts",
+      name: "enter the log only from their feature level on"
+    }
   }
 ]

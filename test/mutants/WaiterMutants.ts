@@ -72,5 +72,65 @@ export const mutants: ReadonlyArray<Mutant> = [
     "The newest waiter is served first",
     "for (const waiter of waiters) {",
     "for (const waiter of [...waiters].reverse()) {"
-  )
+  ),
+  {
+    id: "W40",
+    title: "A snapshot that replaces the store wakes no waiter",
+    source: "analysis",
+    file: "access/waiters/Waiters.ts",
+    find: "      this.#lines.allChanged()\n",
+    replace: "",
+    test: {
+      file: "access/waiters/Waiters.test.ts",
+      name: "are woken by a snapshot that brings an item"
+    }
+  },
+  {
+    id: "W41",
+    title: "A waiter whose pop has an unknown outcome waits on",
+    source: "analysis",
+    file: "access/waiters/Waiters.ts",
+    find: "!== \"Done\") return outcome",
+    replace: "!== \"Done\") return outcome._tag === \"UnknownOutcome\" ? undefined : outcome",
+    test: {
+      file: "access/waiters/Waiters.test.ts",
+      name: "end if the outcome of their pop is unknown"
+    }
+  },
+  {
+    id: "W42",
+    title: "The item that was meant for a waiter that has ended is offered to no other",
+    source: "analysis",
+    file: "access/waiters/Waiters.ts",
+    find: "this.#examineAgain(waiter)\n    if (this.size === 0)",
+    replace: "if (this.size === 0)",
+    test: {
+      file: "access/waiters/Waiters.test.ts",
+      name: "are offered an item whose pop for an older one was refused"
+    }
+  },
+  {
+    id: "W43",
+    title: "A client that leaves while its pop finds nothing keeps waiting",
+    source: "analysis",
+    file: "access/waiters/Waiters.ts",
+    find: "    else waiter.ending = ending\n",
+    replace: "",
+    test: {
+      file: "access/waiters/Waiters.test.ts",
+      name: "get no further pop once they have given up during one"
+    }
+  },
+  {
+    id: "W44",
+    title: "A node without a leader keeps its waiters",
+    source: "analysis",
+    file: "access/waiters/Waiters.ts",
+    find: "outcome.reason !== \"Overloaded\"",
+    replace: "false",
+    test: {
+      file: "access/waiters/Waiters.test.ts",
+      name: "share one check for a leader, and end if it is refused"
+    }
+  }
 ]

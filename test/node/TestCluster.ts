@@ -90,7 +90,11 @@ export const make = (
         const disk = Layer.flatMap(MemoryDisk.layer(disks.get(id)!), (services) => {
           const memory = Context.get(services, Disk)
           const { whenOpen } = gates.get(id)!
-          return DiskLayer.make({ ...memory, sync: (file) => whenOpen(memory.sync(file)), readPart: (...part) => readGate.whenOpen(memory.readPart(...part)) })
+          return DiskLayer.make({
+            ...memory,
+            sync: (file) => whenOpen(memory.sync(file)),
+            readPart: (...part) => readGate.whenOpen(memory.readPart(...part))
+          })
         })
         const founding = ids.includes(id) ? members : {}
         const folder = { clusterId: "0123456789abcdef", nodeId: id, members: founding }

@@ -52,29 +52,10 @@ const bundled = async (bug?: Mutant): Promise<typeof Searching> => {
 const byId = (id: string): Mutant =>
   defined(mutants.find((mutant) => mutant.id === id), `there is no mutant ${id}`)
 
-/** The simulator does not find these two (test/mutants/not-found.md). */
-const pausedHolder: Mutant = {
-  id: "of a paused holder",
-  title: "A holder that was paused still trusts its lease",
-  source: "analysis",
-  file: "raft/Raft.ts",
-  find: "  if (event.heldUp) ReadLease.end(next)\n",
-  replace: ""
-}
-
-const forgottenPromise: Mutant = {
-  id: "of a forgotten promise",
-  title: "A new term ends a promise",
-  source: "analysis",
-  file: "raft/replication/StepDown.ts",
-  find: "    next.vote = undefined\n",
-  replace: "    next.vote = undefined\n    next.boundUntil = 0\n"
-}
-
 /** A mutant, the scenario and the departures that it takes to find it, and what goes wrong. */
 const bugs: ReadonlyArray<readonly [Mutant, keyof typeof scenarios, number, string]> = [
-  [pausedHolder, "writes with a read lease", 1, "a node with a lease has every committed entry"],
-  [forgottenPromise, "refused followers learn of a later term during a lease", 1, "during a lease"],
+  [byId("F21"), "writes with a read lease", 1, "a node with a lease has every committed entry"],
+  [byId("F20"), "refused followers learn of a later term during a lease", 1, "during a lease"],
   [byId("M08"), "a third voter joins", 1, "no write is committed after the faults"],
   [byId("L05"), "a transfer", 1, "during a lease"],
   [byId("W11"), "one of five reads while the leader waives", 1, "a read is recent"],

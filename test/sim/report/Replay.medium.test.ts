@@ -130,6 +130,12 @@ describe("a replay file", () => {
     assert.strictEqual(written, text)
   })
 
+  it.each([4, 5, 6, 7, 8, 9, 10])("of version %i can still be read and run", (version) => {
+    const text = readFileSync(new URL(`replays/version-${version}.json`, import.meta.url), "utf8")
+    const { decisions, scenario } = decoded(text)
+    assert.isUndefined(Simulation.run(scenario, { decisions }).violation?.message)
+  })
+
   it("has one line per fault and request, with readable bytes as text", () => {
     const lines = Replay.encode(report()).split("\n")
     assert.include(
