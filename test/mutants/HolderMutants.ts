@@ -50,8 +50,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A holder counts from when it learns that a renewal has succeeded",
     source: "analysis",
     file: "access/leases/LeaseKeeper.ts",
-    find: "        this.#renewed(sentAtMillis)\n",
-    replace: "        this.#renewed(nowMillis())\n",
+    find: "Math.max(this.#renewedAtMillis, sentAtMillis)",
+    replace: "this.#parts.nowMillis()",
     test: {
       file: "access/leases/LeaseKeeper.test.ts",
       name: "end before their TTL, counted from when the last successful renewal was sent"

@@ -1,6 +1,6 @@
 /**
  * Slips: bugs that a maintainer could introduce by mistake, written without knowledge of the
- * simulator. Those that it does not find are left out (not-found.md).
+ * simulator. Those that are harmless are left out (not-found.md).
  */
 import type { Mutant } from "./Mutant.js"
 import { mutants as requests } from "./RequestSlipMutants.js"
