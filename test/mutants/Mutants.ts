@@ -30,6 +30,7 @@ import { mutants as time } from "./TimeMutants.js"
 import { mutants as transfers } from "./TransferMutants.js"
 import { mutants as trials } from "./TrialMutants.js"
 import { mutants as types } from "./TypesMutants.js"
+import { mutants as urgency } from "./UrgencyMutants.js"
 import { mutants as votes } from "./VotesMutants.js"
 import { mutants as waiters } from "./WaiterMutants.js"
 
@@ -64,5 +65,6 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...types,
   ...databases,
   ...waiters,
+  ...urgency,
   ...regressions
 ].sort((one, other) => (one.id < other.id ? -1 : 1))

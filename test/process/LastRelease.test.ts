@@ -18,12 +18,12 @@ const COMMIT = "96e9922a"
 
 const held: Held = [
   ["DBSIZE", 190],
-  ["GET last", "write"],
+  ["MGET s:caught s:edited l:caught l:edited last", ["2", "2", "1", "1", "write"]],
   ...["s", "l"].flatMap((part): Held => [
-    [`MGET ${part}:text ${part}:copied1 ${part}:caught ${part}:edited`, ["kept", "kept", "2", "2"]],
+    [`MGET ${part}:text ${part}:copied1`, ["kept", "kept"]],
     [`LRANGE ${part}:list 0 -1`, ["a", "b"]],
     [`LRANGE ${part}:sorted1 0 -1`, ["a"]],
-    [`SMEMBERS ${part}:diff2`, ["a"]],
+    [`SMEMBERS ${part}:diff1`, ["a"]],
     [`HGETALL ${part}:hash`, ["f", "v"]]
   ]),
   ["PEXPIRETIME sess:bob", 4_070_995_235_487]

@@ -498,10 +498,10 @@ describe("the leases of a client", () => {
       Command.decode((ClientCommand.decode(command) as ClientCommand.Once).command)?._tag
     )
 
-  it.each([{ pendingWrites: 5 }, { windowWrites: 3 }, { windowBytes: 1 }])(
-    "are renewed at once behind writes that exceed %o",
-    (limits) => {
-      const stage = holding(limits)
+  it.each(["pendingWrites", "windowWrites", "windowBytes"])(
+    "are renewed at once behind writes that exceed %s",
+    (limit) => {
+      const stage = holding({ [limit]: 3 })
       stage.script = () => {}
       stage.increment(10)
       stage.write(renewal)

@@ -43,6 +43,13 @@ const OF_THE_LEADER: ReadonlyArray<Command.Command> = [
 ]
 
 describe("a submission", () => {
+  it("may not leave database 0, nor fill a key with a value that its tags make too long", () => {
+    expect(decode(write({ _tag: "Call", words: words("set a 1"), database: 1 }))).toBe(MALFORMED)
+    const [key, value] = ["a" as Key.Key, new Uint8Array(Command.VALUE_LIMIT_BYTES)]
+    const fill = decode(write({ _tag: "Fill", key, token: 1, ttlMillis: 1, tags: [key], value }))
+    expect(typeof fill).toBe("string")
+  })
+
   it("may register, give up a number, and close", () => {
     const { LEAST_IDLE_MILLIS, MOST_IDLE_MILLIS } = ClientCommand
     const close = { _tag: "CloseClient", ...CLIENT } as const
