@@ -68,9 +68,9 @@ const assertCached = async ({ redisPort }: Node): Promise<void> => {
   try {
     for (const part of ["s:", "l:"]) {
       // Row 1 was refreshed, row 4 is invalid, and row 9 was not found.
-      same(await find(`${part}row:`, [1, 2, 4, 8, 9], tagged), [
+      same(await find(`${part}row:`, [1, 7, 4, 8, 9], tagged), [
         rowOf(1, 1),
-        rowOf(2, 0),
+        rowOf(7, 0),
         MISS,
         null,
         undefined

@@ -23,6 +23,9 @@ import type { Access, Failure, LeaseWatcher, WriteOutcome } from "../Access.js"
 /** How many times a lease is renewed during its TTL. */
 const RENEWALS = 3
 
+/** The part of its TTL from which the request for a lease counts as slow. */
+const SLOW_REQUEST_SHARE = 1 / (2 * RENEWALS)
+
 /** A further renewal would come too late, and only lengthen a slow cluster's queue. */
 export const UNANSWERED_RENEWALS = RENEWALS - 1
 
@@ -333,7 +336,11 @@ export class LeaseKeeper {
       if (listed !== undefined && listed.index >= outcome.index && this.#own.has(number)) {
         this.#changed(own, listed.token)
       }
-      return this.#renewed(sentAtMillis)
+      this.#renewed(sentAtMillis)
+      // A slow request has used up much of the TTL. So renew before the holder begins its work.
+      const now = this.#parts.nowMillis()
+      if (now >= this.#sentAtMillis + SLOW_REQUEST_SHARE * own.ttlMillis) this.#renew(now)
+      return
     }
     this.#forget(own)
     own.listener.refused(

@@ -158,6 +158,14 @@ describe("the leases of a process", () => {
     }
   })
 
+  it("are renewed at once, by one entry, if their requests were slow", () => {
+    const { clock, one } = make()
+    for (const name of ["la", "lb"]) one.keeper.take({ ...wanted, name })
+    clock.millis = TTL_MILLIS / 5
+    one.apply()
+    assert.deepStrictEqual(one.apply(), ["RenewLeases"])
+  })
+
   it("are renewed in time while the releases of others wait", () => {
     const { clock, one } = make()
     const [, second, third] = ["la", "lb", "lc"].map((name) => one.keeper.take({ ...wanted, name }))
@@ -203,7 +211,9 @@ describe("the leases of a process", () => {
     }
     clock.millis = 10_000
     const [first] = [one.keeper.take(wanted), one.keeper.take({ ...wanted, name: "lb" })]
-    assert.deepStrictEqual([13_000, 14_000, 17_000].map(sentAt), [2, 3, 3])
+    assert.strictEqual(sentAt(10_000), 2)
+    one.apply()
+    assert.deepStrictEqual([13_000, 14_000, 17_000].map(sentAt), [0, 1, 1])
     one.keeper.drop(first)
     assert.strictEqual(one.wakes.at(-1), 17_000)
     one.keeper.tick()
