@@ -86,7 +86,7 @@ const assertCached = async ({ redisPort }: Node): Promise<void> => {
     same(await find("shared:", ["across", "after"]), ["cy", "cy"])
     same(await find("tagged:", [100, 101], tagged), [100, 101])
     await cache.invalidateTags(["s:absent"])
-    same(await find("s:row:", [8, 9], tagged), [null, MISS])
+    same(await find("s:row:", [7, 8, 9], tagged), [rowOf(7, 0), MISS, MISS])
     assert.deepInclude(await new SessionStore(cache).get("ann"), { user: "Änn", cart: [1, 2] })
     const keyv = Object.assign(new KeyvStore(cache), { namespace: "größe:1" })
     same(await keyv.get("größe:1:b:c"), `{"value":[1],"expires":4102444800000}`)
