@@ -483,6 +483,8 @@ export class Loop {
     const items = own.length === 0 ? commands : own.concat(commands)
     // Append the chores only with the first command: alone, they could take its room at every try.
     if (items.length > 0) this.#step({ _tag: "Propose", items, together: own.length + 1 })
+    // If the log had the whole batch already, no write to the disk will cause the next turn.
+    if (commands.length === 0 && writes.hasUnsent) this.#parts.offer({ _tag: "Wake" })
   }
 
   /** Goes before other commands and by itself, so that it gets the first room in a full log. */

@@ -143,7 +143,7 @@ export const consider = (step: Step): void => {
   const configuration = EffectiveConfiguration.asOf(next, next.applied)
   if (configuration.voters.length === 0) return refuse(step)
   const id = EntryId.make(term, next.applied)
-  change(next, { taking: { id, bytesSince } })
+  change(next, { taking: { id, bytesSince, logBytesSince: next.snapshots.logBytesSince ?? 0 } })
   step.actions.push({ _tag: "TakeSnapshot", id, configuration })
 }
 
@@ -187,7 +187,7 @@ export const taken = (step: Step, { snapshot }: SnapshotTaken): void => {
   change(next, { taking: undefined, failures: 0 })
   // Keep `latest` if it is newer: a snapshot from a leader may have been installed in the meantime.
   if (snapshot.id.index >= latest.id.index) {
-    const logBytesSince = Log.rangeBytes(next.log, snapshot.id.index + 1, next.applied)
+    const logBytesSince = (next.snapshots.logBytesSince ?? 0) - (taking.logBytesSince ?? 0)
     change(next, { latest: snapshot, bytesSince: bytesSince - taking.bytesSince, logBytesSince })
     compact(step)
     SnapshotSending.supersede(step)

@@ -44,8 +44,12 @@ export interface Snapshotting {
   readonly logBytesSince?: number
   /** The same, but entries that took long count by their work (`WORK_PER_BYTE`). */
   readonly bytesSince: number
-  /** The snapshot that is being taken, and `bytesSince` at the time it was started. */
-  readonly taking: { readonly id: EntryId; readonly bytesSince: number } | undefined
+  /** The snapshot that is being taken, and those two counts at the time it was started. */
+  readonly taking: {
+    readonly id: EntryId
+    readonly bytesSince: number
+    readonly logBytesSince?: number
+  } | undefined
   /** Whether a snapshot was requested on this node, or must be retried after a failure. */
   readonly isWanted: boolean
   /** Whether that snapshot replaces damaged files (`WantSnapshot.isRepair`). */

@@ -45,8 +45,8 @@ export class CompactionOracle implements StepOracle {
   /** Of the applied entries after the latest snapshot. */
   #logBytes = 0
   #workBytes = 0
-  /** Undefined unless a snapshot is being taken: the work that it covers. */
-  #takingWorkBytes: number | undefined
+  /** The same, of the snapshot that is being taken. */
+  #taking: { readonly logBytes: number; readonly workBytes: number } | undefined
   /** Whether an operator or a damaged file has asked for a snapshot. */
   #isRequested = false
   #unreadable: Index = 0
@@ -89,7 +89,7 @@ export class CompactionOracle implements StepOracle {
     this.#record(stepped)
     this.#holds = this.#holds.filter((hold) => this.#isOwed(hold, after))
     if (actions.some(({ _tag }) => _tag === "TakeSnapshot")) {
-      this.#takingWorkBytes = this.#workBytes
+      this.#taking = { logBytes: this.#logBytes, workBytes: this.#workBytes }
       this.#checkNotEarly(after)
     }
     const mayBegin = event._tag === "Tick" || event._tag === "SnapshotTaken" ||
@@ -99,7 +99,9 @@ export class CompactionOracle implements StepOracle {
 
   #record({ after, after: { applied, log, snapshots: { latest } }, before, event }: Stepped): void {
     if (latest !== before.snapshots.latest) {
-      this.#logBytes = Log.rangeBytes(before.log, latest.id.index + 1, applied)
+      const taken = event._tag === "SnapshotTaken" ? this.#taking : undefined
+      this.#logBytes -= taken?.logBytes ?? this.#logBytes
+      this.#workBytes -= taken?.workBytes ?? this.#workBytes
     }
     if (event._tag === "Applied") {
       const first = Math.max(before.applied, log.base.index) + 1
@@ -111,12 +113,11 @@ export class CompactionOracle implements StepOracle {
     } else if (event._tag === "EntriesNotRead") {
       this.#unreadable = log.last
     } else if (event._tag === "SnapshotTaken") {
-      this.#workBytes -= this.#takingWorkBytes ?? 0
-      this.#takingWorkBytes = undefined
+      this.#taking = undefined
       this.#isRequested = false
       this.#failures = 0
     } else if (event._tag === "SnapshotNotTaken") {
-      this.#takingWorkBytes = undefined
+      this.#taking = undefined
       this.#retryAt = after.now + after.config.electionTimeoutTicks * 2 ** this.#failures++
     }
   }
@@ -157,7 +158,7 @@ export class CompactionOracle implements StepOracle {
 
   #checkNotLate(state: State): void {
     const { applied, config, now, snapshots: { latest } } = state
-    if (this.#takingWorkBytes !== undefined || now < this.#retryAt || !this.#isDue(state)) return
+    if (this.#taking !== undefined || now < this.#retryAt || !this.#isDue(state)) return
     const logBytes = this.#logBytesAfter(this.#peakBytes, this.#peakBytes)
     if (this.#lastHold !== undefined && this.#lasts({ ...this.#lastHold, logBytes }, state)) {
       return this.#world.marks.hit("snapshot held back after a flush")
