@@ -96,7 +96,8 @@ const leaseUsers = (all: ReadonlyArray<LeaseUser>): string =>
 
 /** Describes a scenario in several lines, without a line break at the end. */
 export const describe = (self: Scenario): string => {
-  const limits = Object.entries(self.limits).map(([name, value]) => `${name} ${count(value)}`)
+  const limits = Object.entries({ ...self.limits, ...self.bounds })
+    .map(([name, value]) => `${name} ${count(value)}`)
   return [
     `seed ${self.seed}${self.application === undefined ? "" : ` of ${self.application}`}: ` +
     plural(self.nodes, "node") +
@@ -111,6 +112,9 @@ export const describe = (self: Scenario): string => {
     `  network    ${network(self.network)}`,
     `  disk       ${disk(self.disk)}`,
     `  clocks     ${self.clocks.map(clock).join(", ")}`,
+    ...self.applyMicros === undefined
+      ? []
+      : [`  applying   by node, an entry takes ${self.applyMicros.map(micros).join(", ")}`],
     `  requests   ${operations(self.operations)}`,
     `  leases     ${leaseUsers(self.leaseUsers ?? [])}`,
     ...self.queueUsers === undefined
