@@ -125,7 +125,10 @@ const changeReadMode = ({ dice, followers, leader, send }: Probe): void => {
 
 /** A transfer is under way at the fault, or has just ended. Its target may hear of it late. */
 const transferred = ({ dice, fault, followers, leader, send }: Probe): void => {
-  const [to, at] = [dice.oneOf(followers), -dice.oneOf([1, 2, 4, 40, 400]) / 2_000]
+  const [to, at] = [
+    followers[dice.below(followers.length)]!,
+    -dice.oneOf([1, 2, 4, 40, 400]) / 2_000
+  ]
   if (dice.chance(400)) {
     fault(at, dice.between(1, 30) / 100, { _tag: "Clog", links: [[leader, to]] })
   }
@@ -138,7 +141,10 @@ const transferred = ({ dice, fault, followers, leader, send }: Probe): void => {
  * so early that it is free to vote. Until the fault, its messages to the leader may be lost.
  */
 const powerCut = ({ dice, fault, followers, leader, send }: Probe): void => {
-  const [node, at] = [dice.oneOf(followers), dice.oneOf([-1.3, -1.3, -0.02, 0.005])]
+  const [node, at] = [
+    followers[dice.below(followers.length)]!,
+    dice.oneOf([-1.3, -1.3, -0.02, 0.005])
+  ]
   send("write", leader, at - 0.05, 0.03, 2)
   fault(at, 0.01, { _tag: "Crash", node, while: at > 0 ? dice.oneOf(["any", "synced"]) : "any" })
   if (at < 0 && dice.chance(700)) fault(at, -at, { _tag: "Cut", links: [[node, leader]] })

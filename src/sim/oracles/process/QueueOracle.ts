@@ -94,7 +94,7 @@ export class QueueOracle implements StepOracle {
     this.#world.violate("bounded", `${node.status().id} refuses a ${what} for which it has room`)
   }
 
-  check({ before, event }: Stepped): void {
+  check({ before: { config }, event }: Stepped): void {
     if (event._tag !== "Tick") return
     // The turn that refuses a request may begin with a tick.
     const isKept = ({ isSpared, ticks }: Open): boolean => !isSpared && ticks < this.#ticks
@@ -107,7 +107,7 @@ export class QueueOracle implements StepOracle {
     }
     this.#world.violate(
       "bounded",
-      `${before.config.id} keeps ${reads.length} reads, and ${writes.length} writes of ${bytes} bytes`
+      `${config.id} keeps ${reads.length} reads, and ${writes.length} writes of ${bytes} bytes`
     )
   }
 }
