@@ -122,6 +122,21 @@ describe("a leader with a follower that is behind", () => {
     expect(actionsOf(reading, got("n3", commands(2, 1, 1, 1, 1)))).toEqual([sent])
   })
 
+  it("takes no snapshot for an unreadable entry that none could cover", () => {
+    expect(actionsOf(reading, { _tag: "EntriesNotRead", reader: "n3", from: 6 }))
+      .toEqual([asks("n3", 2)])
+  })
+
+  it("drops unreadable entries that its snapshot covers already", () => {
+    const snapshot = { ...Snapshots.none, id: id(1, 5), sizeBytes: 10 }
+    const [state] = run(reading, { _tag: "WantSnapshot", ref: 9 }, {
+      _tag: "SnapshotTaken",
+      snapshot
+    })
+    expect(actionsOf(state, { _tag: "EntriesNotRead", reader: "n3", from: 2 })[0])
+      .toMatchObject({ _tag: "Compact", upTo: id(1, 5) })
+  })
+
   it("sends it a new snapshot if they cannot be read", () => {
     const [taking, actions] = run(reading, { _tag: "EntriesNotRead", reader: "n3", from: 2 })
     expect(actions).toMatchObject([{ _tag: "TakeSnapshot", id: id(1, 5) }])

@@ -9,6 +9,7 @@ import * as Entries from "../../src/raft/Entry.js"
 import type { Index } from "../../src/raft/EntryId.js"
 import type { Event, SnapshotHold } from "../../src/raft/Event.js"
 import type { Message } from "../../src/raft/Message.js"
+import * as Raft from "../../src/raft/Raft.js"
 import type { Snapshot } from "../../src/raft/snapshots/Snapshot.js"
 import * as Snapshots from "../../src/raft/snapshots/Snapshot.js"
 import * as SnapshotSending from "../../src/raft/snapshots/SnapshotSending.js"
@@ -158,6 +159,23 @@ describe("a hold of snapshots", () => {
   it("causes a snapshot at its end only if it says so", () => {
     equal(actionsOf(held({}, [1])[0], tick(3)), [])
     equal(actionsOf(held({ isWantedAfter: true }, [1])[0], tick(3)), [take(1, 1)])
+    for (const [first, second] of [[true, false], [false, true]] as const) {
+      const [state] = more(held({ isWantedAfter: first }, [1])[0], { isWantedAfter: second })
+      equal(actionsOf(state, tick(3)), [take(1, 2)])
+    }
+  })
+
+  it("postpones the retry of a failed snapshot, unless that is a repair", () => {
+    const failed = (request: Event) =>
+      run(
+        held({ ticks: 12 }, [1])[0],
+        request,
+        { _tag: "SnapshotNotTaken", id: id(1, 1) },
+        tick(10)
+      )
+    const [state, actions] = failed(want(7))
+    equal([actions, Raft.ticksUntilDue(state), actionsOf(state, tick(2))], [[], 5, [take(1, 1)]])
+    equal(failed({ _tag: "WantSnapshot", ref: 7, isRepair: true })[1], [take(1, 1)])
   })
 
   it("ends with a snapshot that was requested", () => {
@@ -244,6 +262,20 @@ describe("a snapshot", () => {
     equal(actionsOf(due()[0], taken(snapshot(1, 3)), repair), [take(1, 3)])
   })
 
+  it("leaves no more than `trailingBytes` in the log, and nothing after a repair", () => {
+    const baseAfter = (entries: number, isRepair?: true) => {
+      const trailingBytes = entries * Entries.sizeBytes(command(1, 1))
+      const state = follower({
+        log: [1, 1, 1],
+        commit: 3,
+        limits: { ...States.defaultLimits, trailingBytes }
+      })
+      return run(state, { _tag: "WantSnapshot", ref: 1, isRepair }, taken(snapshot(1, 3)))[0].log
+        .base
+    }
+    equal([baseAfter(1), baseAfter(2), baseAfter(2, true)], [id(1, 2), id(1, 1), id(1, 3)])
+  })
+
   it("sets the commit index and the applied index of a node that starts", () => {
     const recovered = {
       hardState: { term: 3, vote: undefined },
@@ -313,6 +345,23 @@ describe("a leader that has compacted entries that a follower needs", () => {
     }
     equal(neededAfter(progress(of, 0, 4, 1)), [4])
     equal(neededAfter(accepted(1, 4)), [])
+  })
+
+  it("ignores what concerns another snapshot", () => {
+    const [flowing] = run(streaming()[0], receive("n3", progress(snapshot(1, 4), 0, 4, 1)))
+    const [older, larger] = [snapshot(1, 3), snapshot(1, 4, 99)]
+    const events: Array<Event> = [
+      receive("n3", progress(older, 4, 8, 1)),
+      receive("n3", progress(larger, 4, 50, 1)),
+      { _tag: "ChunkNotSent", to: "n3", snapshot: larger }
+    ]
+    for (const event of events) equal(run(flowing, event)[0].progress, flowing.progress)
+    assert.isFalse(SnapshotSending.isNeeded(flowing, "n3", { offset: 4, snapshot: older }))
+  })
+
+  it("probes at once after a lost connection", () => {
+    const alive = receive("n3", heartbeatResponse(1, 0, 0))
+    equal(actionsOf(streaming()[0], unreachable("n3"), alive), [sendChunk(0, 4)])
   })
 
   it("continues at the follower's position", () => {
@@ -435,8 +484,8 @@ describe("a leader with a follower that is catching up", () => {
   })
 
   it("takes one at once if the shell requests it", () => {
-    const [state] = grown(run(streaming()[0], ...answered(0))[0], 5)
-    equal(actionsOf(state, want(1)), [take(1, 5)])
+    const [state] = grown(run(streaming()[0], ...answered(0))[0], 5, 6, 7)
+    equal(actionsOf(state, want(1)), [take(1, 7)])
   })
 })
 
@@ -581,5 +630,22 @@ describe("two snapshots", () => {
     assert.isTrue(Snapshots.equals(snapshot(1, 2), snapshot(1, 2)))
     assert.isFalse(Snapshots.equals(snapshot(1, 2), snapshot(1, 2, 10, 8)))
     assert.isFalse(Snapshots.equals(snapshot(1, 2), snapshot(2, 2)))
+  })
+})
+
+describe("a follower whose disk reports late", () => {
+  const [older, newer] = [snapshot(1, 8), snapshot(1, 9)]
+  const [state] = run(behind(), receive("n2", chunk(newer, 0)))
+
+  it.each(["SnapshotReceived", "SnapshotNotReceived"] as const)(
+    "ignores %s of another snapshot",
+    (_tag) => {
+      equal(run(state, { _tag, snapshot: older })[0].snapshots, state.snapshots)
+    }
+  )
+
+  it("does not answer a round of the old term to a new leader", () => {
+    const [later] = run(state, receive("n3", heartbeat(2, 1)), persisted(state.seq + 1))
+    equal(actionsOf(later, stored(newer, 0, 4)), [])
   })
 })

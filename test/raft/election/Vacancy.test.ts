@@ -93,6 +93,12 @@ describe("a follower whose leader refuses a connection", () => {
     const refusals = ["n4", "n5"].map((voter) => receive(voter, preVoteResponse(1, 2, false)))
     const events = [receive("n3", preVoteResponse(1, 2)), ...refusals, tick(2)]
     equal(asked(campaigning({ voters: FIVE }), ...events), ["n2", "n4", "n5"])
+    equal(asked(campaigning(), tick(1)), [])
+  })
+
+  it("does not campaign if it is no voter, or its disk hangs", () => {
+    equal(asked(unbound({ voters: ["n2", "n3"] }), refused("n2")), [])
+    equal(asked({ ...unbound(), writes: [{ seq: 1, last: 0, since: 0 }] }, refused("n2")), [])
   })
 
   it("begins an ordinary pre-vote no later than after a closed connection", () => {
@@ -121,6 +127,22 @@ describe("a survivor that campaigns early", () => {
     const [lost] = run(candidate, persisted(candidate.seq), receive("n3", voteResponse(2, false)))
     equal(lost.role, "Follower")
     equal(asked(lost, tick(2)), ["n2", "n3"])
+  })
+
+  it("has no rank after it has given way, or after an election timeout", () => {
+    assert.isTrue(grants(run(campaigning(), receive("n3", preVoteRequest(1, id(1, 3))))[0], "n3"))
+    assert.isTrue(grants(run(campaigning(), tick(10))[0], "n3"))
+  })
+
+  it("asks for no more pre-votes as a candidate, and gives way to none", () => {
+    const [candidate] = run(campaigning(), receive("n3", preVoteResponse(1, 2)))
+    equal(asked(candidate, tick(2)), [])
+    equal(asked(candidate, receive("n3", preVoteRequest(2, LAST))), [])
+    equal(run(candidate, receive("n3", preVoteRequest(2, id(1, 3))))[0].role, "Candidate")
+  })
+
+  it("does not count the leader as refusing if that has granted its pre-vote", () => {
+    equal(run(campaigning(), receive("n2", preVoteResponse(1, 2)))[0].votes, {})
   })
 
   it("leaves the term to a candidate that has entered it first", () => {

@@ -117,6 +117,10 @@ describe("a follower", () => {
     assert.isFalse(ReadLease.isHeld(after(late, tick(2))))
   })
 
+  it("keeps its lease if a shorter grant arrives late", () => {
+    assert.isTrue(ReadLease.isHeld(after(holder, receive("n2", grant(0, { ticks: 1 })), tick(2))))
+  })
+
   it("uses the lease only when it has what the leader had committed", () => {
     const behind = after(asking, receive("n2", grant(0, { commit: 2 })))
     assert.isFalse(ReadLease.isHeld(behind))
@@ -226,6 +230,14 @@ describe("a leader", () => {
     const caughtUp = after(beats(written(granting), 5), receive("n3", accepted(1, 2)))
     assert.isFalse(grants(beats(caughtUp, 49)))
     assert.isTrue(grants(beats(caughtUp, 50)))
+  })
+
+  it("counts that time anew while the holder lags, and bars none that has only stopped asking", () => {
+    const events = [receive("n3", request(45)), receive("n3", accepted(1, 2))]
+    const grantsAfter = (order: Array<Event>) =>
+      grants(beats(after(beats(written(granting), 10), ...order), 49))
+    equal([events, events.toReversed()].map(grantsAfter), [false, true])
+    assert.isTrue(grants(beats(granting, 5)))
   })
 
   it("that has stepped down votes only when its grants have ended", () => {

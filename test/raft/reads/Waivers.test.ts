@@ -60,6 +60,12 @@ describe("a leader", () => {
     equal(waivers(after(idle(situation), 20), tick(2)), [false, false])
   })
 
+  it("keeps its lease if it is the only voter, because nobody could replace it", () => {
+    const [alone] = run(leader(asking), tick(2))
+    const configuration = { ...alone.configuration, voters: ["n1"] }
+    assert.isTrue(LeaderLease.isHeld(after({ ...alone, configuration }, 5)))
+  })
+
   it("repeats the waiver in every message of its round", () => {
     equal(waivers(idle(), { _tag: "WantLeaderLease" }, propose(1)), [true, true])
   })

@@ -1,16 +1,17 @@
 import { assert, describe, it } from "@effect/vitest"
+import * as Configurations from "../../../src/raft/Configuration.js"
 import * as State from "../../../src/raft/State.js"
 import { ReadOracle } from "../../../src/sim/oracles/ReadOracle.js"
 import * as Scenarios from "../Scenarios.js"
 
 const boot = State.boot({
   id: "n1",
-  bootstrap: { voters: { n1: "" } },
+  bootstrap: Configurations.bootstrap(["n1"]),
   electionTimeoutTicks: 10,
   heartbeatTicks: 2,
   seed: 1,
   limits: State.defaultLimits
-} as never, State.nothing)
+}, State.nothing)
 
 /** A leader of term 1 with a lease that does not end. */
 const leading: State.State = {
