@@ -1,6 +1,8 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Clock, Effect, Logger, LogLevel } from "effect"
-import { ApplySteps } from "../../src/node/ApplySteps.js"
+import { ApplySteps, WORK_BYTES_PER_MICRO } from "../../src/node/ApplySteps.js"
+import type { Parts } from "../../src/node/ApplySteps.js"
+import { DIVERGED } from "../../src/node/requests/Refusal.js"
 import type { Event } from "../../src/raft/Event.js"
 import type { State } from "../../src/raft/State.js"
 import { defaultLimits } from "../../src/raft/State.js"
@@ -9,22 +11,23 @@ import * as TestCluster from "./TestCluster.js"
 import { elapse } from "./TestCluster.js"
 
 /** After the first of the two steps of entry 1. */
-const begun = (trial?: { index: 1; isDecided: boolean }) => {
+const begun = (trial?: { index: 1; isDecided: boolean }, changes: Partial<Parts> = {}) => {
   const reads = {
     areHeld: false,
     hold: () => void (reads.areHeld = true),
     release: () => void (reads.areHeld = false)
   }
   const steps = new ApplySteps({
-    applier: { applied: 0, apply: () => [undefined].values() } as never,
+    applier: { applied: 0, isWithinEntry: true, apply: () => [undefined].values() } as never,
     trials: { current: () => trial } as never,
     takeHold: () => undefined,
-    cursor: () => undefined,
+    cursor: (log, index) => log.at(index),
     pace: { isBehind: () => false },
     reads,
     clock: Clock.make(),
     offer: () => {},
-    rest: (work) => work()
+    rest: (work) => work(),
+    ...changes
   })
   steps.begin([])
   return { reads, steps }
@@ -37,6 +40,35 @@ it("an entry holds reads until its last step", () => {
   expect(reads.areHeld).toBe(false)
 })
 
+const clockAt = (millis: () => number) =>
+  Object.assign(Clock.make(), { unsafeCurrentTimeNanos: () => BigInt(1e6 * millis()) })
+
+it("each batch reports the time of its own steps as work", () => {
+  let millis = 0
+  const micros: Array<number> = []
+  const { steps } = begun(undefined, {
+    clock: clockAt(() => millis++),
+    offer: (input) => "workBytes" in input && micros.push(input.workBytes / WORK_BYTES_PER_MICRO)
+  })
+  steps.step()
+  steps.begin([])
+  steps.step()
+  expect(micros).toEqual([2_000, 2_000])
+})
+
+it.each([[199, true, false], [200, true, true], [1, false, true]])(
+  "entries have waited %i ms for a snapshot that is still behind: %s. They begin: %s",
+  (waitedMillis, isBehind, begins) => {
+    let millis = 1_000
+    const pace = { isBehind: () => true }
+    const { steps } = begun(undefined, { clock: clockAt(() => millis), pace })
+    millis += waitedMillis
+    pace.isBehind = () => isBehind
+    steps.step()
+    expect(steps.isApplying).toBe(begins)
+  }
+)
+
 describe("a script without a verdict", () => {
   const state = follower({ log: [1, 1, 1], limits: { ...defaultLimits, snapshotBytes: 1 } })
 
@@ -46,9 +78,26 @@ describe("a script without a verdict", () => {
     const core = { step: (event: Event) => events.push(event), send: () => {}, newRef: () => 1 }
     steps.follow({ ...state, log: state.log.compact(1) }, core)
     expect(events).toEqual([{ _tag: "Applied", index: 0, abandonsRest: true }])
-    expect(reads.areHeld).toBe(true)
+    steps.step()
+    expect([reads.areHeld, steps.isApplying]).toEqual([true, true])
     steps.applied()
-    expect(reads.areHeld).toBe(false)
+    expect([reads.areHeld, steps.isApplying]).toEqual([false, false])
+  })
+
+  it("shows that its node has diverged, if the leader has applied it without one", () => {
+    const { reads, steps } = begun({ index: 1, isDecided: false }, { clock: clockAt(() => 0) })
+    const hasDiverged = (applied: number, leaderCommit: number, commit: number) => {
+      steps.leaderPassed({ applied, commit: leaderCommit })
+      steps.follow({ ...state, commit }, undefined as never)
+      return steps.hasDiverged
+    }
+    expect([hasDiverged(0, 1, 1), hasDiverged(1, 3, 2), hasDiverged(9, 9, 3)])
+      .toEqual([false, false, true])
+    steps.step()
+    expect([reads.areHeld, steps.isBusy, steps.needsVerdict, steps.describe()])
+      .toEqual([true, false, false, DIVERGED.busy])
+    steps.abandon()
+    expect(steps.hasDiverged).toBe(false)
   })
 
   it("lets a node that is far behind take more entries", () => {

@@ -11,7 +11,7 @@ import { Storage } from "../../src/service/Storage.js"
 const ephemeral = Effect.runSync(Effect.provide(Storage, EphemeralStorage.layer("n1")))
 
 /** Begins a backup on a node that has applied entry 20. The test answers the node's requests. */
-const begin = () => {
+const begin = (areSound = true) => {
   const requests: Array<Request> = []
   const held: Array<number> = []
   const outcomes: Array<BackupOutcome["_tag"]> = []
@@ -21,7 +21,7 @@ const begin = () => {
     submit: (request) => void requests.push(request),
     applied: () => 20,
     latestSnapshot: () => latest,
-    checkFiles: Effect.succeed(true),
+    checkFiles: Effect.succeed(areSound),
     fork: Effect.runSync
   })!(({ _tag }) => outcomes.push(_tag))
   const read = requests.shift()
@@ -43,6 +43,13 @@ describe("a backup", () => {
     assert.deepStrictEqual([held, outcomes], [[], []])
     snapshotTaken(20)
     assert.deepStrictEqual([held, outcomes], [[20], ["Backup"]])
+  })
+
+  it("fails if a damaged file could not be replaced", () => {
+    const { held, outcomes, read, snapshotTaken } = begin(false)
+    read.answer({ _tag: "Readable", nowMillis: 1 })
+    snapshotTaken(20)
+    assert.deepStrictEqual([held, outcomes], [[], ["SnapshotNotTaken"]])
   })
 
   it("is refused without a leader", () => {

@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { CorePort } from "../../src/node/CorePort.js"
 import type { MembershipOutcome } from "../../src/node/Node.js"
-import { Memberships } from "../../src/node/requests/Memberships.js"
+import { Memberships, PENDING_CHANGES } from "../../src/node/requests/Memberships.js"
 import type { Configuration } from "../../src/raft/Configuration.js"
 import * as Configurations from "../../src/raft/Configuration.js"
 import type { Event } from "../../src/raft/Event.js"
@@ -252,4 +252,12 @@ describe("a leader that receives a membership change", () => {
       bench.self.decided(7, { _tag: "MembershipChanged", index: 5 }, leader, bench.core)
     )
   })
+})
+
+it("a node refuses changes of members beyond its limit", () => {
+  const { self, told } = new Bench()
+  for (let ref = 0; ref <= PENDING_CHANGES; ref++) {
+    self.add(ref, { add: [n4], remove: [], expected: 0 }, (each) => told.push(each), DEADLINE)
+  }
+  assert.deepStrictEqual(told, [{ _tag: "Refused", reason: "Overloaded" }])
 })

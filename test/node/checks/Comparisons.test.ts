@@ -100,6 +100,19 @@ describe("a comparison", () => {
     expect(isDueAfter(2 * INTERVAL_MILLIS)).toBe(false)
   })
 
+  it("is forgotten, and due again, when a snapshot replaces the state", () => {
+    const { compare, comparisons, isDueAfter } = make()
+    compare({})
+    comparisons.abandon()
+    expect([comparisons.standing().finding, isDueAfter(SETTLE_MILLIS)]).toEqual([undefined, true])
+  })
+
+  it("is not needed for the alarm of a node that knows that it differs", () => {
+    const { comparisons } = make()
+    comparisons.confess()
+    expect(comparisons.isOutvoted).toBe(true)
+  })
+
   it("that a member asks for is begun once, and not during another one", () => {
     const { compare, comparisons, isDueAfter } = make()
     const ask = (

@@ -44,3 +44,12 @@ it("timeouts stay suspended only while the search for a verdict keeps up", () =>
   }
   assert.deepStrictEqual([1, 2].map(isSuspended), [false, true])
 })
+
+it("a long entry suspends no timeouts on a node that has no leader, or whose disk hangs", () => {
+  const deadlines = new Deadlines({ isBusy: true, needsVerdict: false, searched: 0 }, 8)
+  const changes = [{}, { leader: undefined }, { writes: [{ seq: 1, last: 1, since: 0 }] }]
+  const suspended = changes.map((each) =>
+    deadlines.isSuspended({ ...follower(), now: 99, ...each })
+  )
+  assert.deepStrictEqual(suspended, [true, false, false])
+})

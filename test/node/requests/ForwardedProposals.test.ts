@@ -6,3 +6,11 @@ it("a forwarded proposal is taken once", () => {
   forwarded.add("n2", [proposal])
   expect([forwarded.takeAll(), forwarded.takeAll()]).toEqual([[{ from: "n2", proposal }], []])
 })
+
+it("forwarded proposals are refused beyond the limit, until the queue is emptied", () => {
+  const forwarded = new ForwardedProposals(4)
+  const add = (bytes: number) => forwarded.add("n2", [new Uint8Array(bytes)])
+  expect([9, 1].map(add)).toEqual([true, false])
+  forwarded.takeAll()
+  expect([2, 2, 1].map(add)).toEqual([true, true, false])
+})

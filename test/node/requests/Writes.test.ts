@@ -139,6 +139,26 @@ describe("the writes of a node", () => {
     assert.strictEqual(writes.pending, 1)
   })
 
+  it("free their bytes when they time out unsent, or a snapshot covers them", () => {
+    const { add, take, writes } = make({ queueBytes: 2 })
+    add("a")
+    take()
+    add("b", 1)
+    writes.expire(1)
+    writes.covered(1)
+    add("cd")
+    assert.deepStrictEqual(take(), ["2:cd"])
+  })
+
+  it.each([[{ queueBytes: 3 }, 6], [{ bounds: { pendingWrites: 3 } }, 67]])(
+    "exceed %o only by a few verdicts",
+    (parts, pending) => {
+      const { add, writes } = make({ ...parts, trials: { isVerdict: () => true } })
+      for (let i = 0; i < 100; i++) add("v")
+      assert.strictEqual(writes.pending, pending)
+    }
+  )
+
   it("are refused beyond the limit of pending writes", () => {
     const { add, answers } = make()
     for (let i = 0; i < Writes.PENDING_WRITES; i++) add("a")

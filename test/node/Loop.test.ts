@@ -1,0 +1,177 @@
+/**
+ * Single turns of a node, with its real core and queues. A timeout or a retry makes up for most of
+ * these rules, so a whole cluster hardly shows that one is missing.
+ */
+import { describe, expect, it, vi } from "@effect/vitest"
+import * as Session from "../../src/base/Session.js"
+import type { Input } from "../../src/node/Input.js"
+import { LeaderChores } from "../../src/node/LeaderChores.js"
+import { Loop } from "../../src/node/Loop.js"
+import { ForwardedProposals } from "../../src/node/requests/ForwardedProposals.js"
+import { Memberships } from "../../src/node/requests/Memberships.js"
+import { OwnProposals } from "../../src/node/requests/OwnProposals.js"
+import { Reads } from "../../src/node/requests/Reads.js"
+import { DIVERGED } from "../../src/node/requests/Refusal.js"
+import { Transfers } from "../../src/node/requests/Transfers.js"
+import { Writes } from "../../src/node/requests/Writes.js"
+import * as FeatureLevel from "../../src/raft/FeatureLevel.js"
+import * as Raft from "../../src/raft/Raft.js"
+import { defaultLimits } from "../../src/raft/State.js"
+import type { State } from "../../src/raft/State.js"
+import * as PeerMessage from "../../src/wire/PeerMessage.js"
+import * as Proposal from "../../src/wire/Proposal.js"
+import { follower, heartbeat, leader, members, readIndexRefused } from "../raft/Fixtures.js"
+
+const session = { client: "00112233445566aa", epoch: 1 }
+const command = Uint8Array.of(1)
+const bootstrap = members(0, ["n1", "n2", "n3"], { featureLevel: FeatureLevel.NEWEST })
+
+const spies = <Name extends string>(...names: Array<Name>) =>
+  Object.fromEntries(names.map((name) => [name, vi.fn<() => void>()])) as Record<Name, () => void>
+
+/** Each batch has one write, and one forwarded write fills the queue. */
+const make = (state: State, ahead = Session.make()) => {
+  const sent: Array<string> = []
+  const add = (to: string, message: PeerMessage.PeerMessage) =>
+    sent.push(`${to} ${"reason" in message ? message.reason : message._tag}`)
+  const parts = {
+    ...spies("persist", "offer"),
+    applier: { lookAhead: () => ahead },
+    applying: { ...spies("step", "follow", "verdict", "isOverwhelmed"), hasDiverged: false },
+    writes: new Writes(session, { bounds: { batchBytes: 1 } }),
+    reads: new Reads(() => 0),
+    forwarded: new ForwardedProposals(1),
+    proposed: new OwnProposals(session.client),
+    transfers: new Transfers(),
+    memberships: new Memberships(25),
+    peers: spies("turn"),
+    ownAddress: spies("turn"),
+    featureLevels: spies("turn", "lost"),
+    outbox: { add, flush: () => {} },
+    chores: new LeaderChores([], () => 0),
+    checkups: spies("turn", "hasten"),
+    comparisons: { isOutvoted: false },
+    step: Raft.step,
+    snapshots: spies("take"),
+    reader: spies("cursor"),
+    firstRef: 1,
+    requestTimeoutTicks: 100
+  }
+  const loop = new Loop(state, parts as never)
+  /** Returns the messages that it has sent. */
+  const turn = (inputs: Array<Input>, ticks = 0, heldUp = false) => {
+    loop.turn(inputs, { ticks, heldUp })
+    return sent.splice(0)
+  }
+  return { ...parts, loop, turn }
+}
+
+const from = (peer: string, ...messages: Array<PeerMessage.PeerMessage>): Input => ({
+  _tag: "Payload",
+  from: peer,
+  payload: PeerMessage.encode(messages)
+})
+
+const forward = (...sequences: Array<number>): PeerMessage.PeerMessage => ({
+  _tag: "Forward",
+  proposals: sequences.map((sequence) => Proposal.encode({ ...session, sequence, command }))
+})
+
+const write = { _tag: "Write", command, answer: () => {} } as const
+const read = { _tag: "Read", mode: "linearizable", answer: () => {} } as const
+const refusal = { _tag: "ForwardRefused", reason: "Overloaded" } as const
+
+describe("a follower", () => {
+  const again = ["n2 Forward"]
+
+  it.each<[string, Input, Array<Array<string>>]>([
+    ["at once after a lost connection", { _tag: "Unreachable", peer: "n2" }, [again, []]],
+    ["at once in the leader's next term", from("n2", heartbeat(2, 1)), [again, []]],
+    ["a tick after a refusal", from("n2", refusal), [[], again]],
+    ["for no refusal of a former leader", from("n3", refusal), [[], []]]
+  ])("forwards a write again %s", (_, input, expected) => {
+    const { turn } = make(follower())
+    turn([write])
+    expect([turn([input]), turn([], 1)]).toEqual(expected)
+  })
+
+  it("asks again for a read a tick after a refusal", () => {
+    const { turn } = make(follower())
+    turn([read])
+    expect([turn([from("n2", readIndexRefused(1, 1))]), turn([], 1)])
+      .toEqual([[], ["n2 ReadIndexRequest"]])
+  })
+
+  it("gives its read lease back before it stops, and asks for no other", () => {
+    const { loop, turn } = make(follower({ bootstrap }))
+    loop.wantLease("local")
+    expect(turn([])).toEqual(["n2 ReadLeaseRequest"])
+    loop.wantLease("local")
+    expect(turn([{ _tag: "Drain" }])).toEqual(["n2 ReadLeaseReturned"])
+    expect(turn([from("n2", heartbeat(1, 1))], 2)).toEqual(["n2 HeartbeatResponse"])
+  })
+})
+
+describe("a node", () => {
+  const full = leader({ limits: { ...defaultLimits, uncommittedBytes: 1 } })
+
+  it.each([
+    ["it is no leader", follower(), [forward(1)], "NotLeader"],
+    ["its queue is full", leader(), [forward(1), forward(2)], "Overloaded"],
+    ["its log is full", full, [forward(1, 2)], "Overloaded"],
+    ["an earlier one is missing", leader(), [forward(2, 3)], "Gap"]
+  ])("refuses forwarded writes once if %s", (_, state, messages, reason) => {
+    const sent = make(state).turn([from("n3", ...messages)])
+    expect(sent.filter((each) => !each.endsWith("Append"))).toEqual([`n3 ${reason}`])
+  })
+
+  it("goes on at once after a batch that it has forwarded, or has in its log already", () => {
+    const ahead = Session.make()
+    Session.admit(ahead, { ...session, sequence: 1 })
+    for (const { offer, turn } of [make(follower()), make(leader(), ahead)]) {
+      turn([write, write])
+      expect(offer).toHaveBeenCalledWith({ _tag: "Wake" })
+    }
+  })
+
+  it("distrusts its lease and its peers' clocks after a pause", () => {
+    const { checkups, loop, turn } = make({ ...leader(), lease: { until: 99, afterRound: 0 } })
+    turn([], 1, true)
+    expect(loop.state.lease.until).toBe(0)
+    expect(checkups.hasten).toHaveBeenCalled()
+  })
+
+  it("hands its leadership over if the majority has other data", () => {
+    const { comparisons, turn } = make(leader())
+    comparisons.isOutvoted = true
+    expect(turn([])).toContain("n2 TimeoutNow")
+  })
+
+  it.each([write, read])("refuses a $_tag if it has diverged", (request) => {
+    const [{ applying, turn }, { answer }] = [make(follower()), spies("answer")]
+    applying.hasDiverged = true
+    expect(turn([{ ...request, answer }])).toEqual([])
+    expect(answer).toHaveBeenCalledWith(DIVERGED)
+  })
+
+  it("reports a peer once whose messages it cannot decode", () => {
+    const { loop, turn } = make(follower())
+    const input = { _tag: "Payload", from: "n3", payload: Uint8Array.of(255) } as const
+    turn([input, input])
+    expect(loop.takeObservations()).toEqual([{ _tag: "UndecodableMessage", from: "n3" }])
+  })
+
+  it("answers each request when it ends, also those that it has not looked at", () => {
+    const [{ loop, turn }, { answer }] = [make(follower({ log: [1], commit: 1 })), spies("answer")]
+    const requests: Array<Input> = [
+      { ...write, answer },
+      { ...read, answer },
+      { _tag: "Transfer", to: "n1", answer },
+      { _tag: "ChangeMembers", change: { add: [], remove: ["n3"], expected: 0 }, answer },
+      { _tag: "Snapshot", answer }
+    ]
+    turn(requests)
+    loop.close(requests)
+    expect(answer).toHaveBeenCalledTimes(2 * requests.length)
+  })
+})

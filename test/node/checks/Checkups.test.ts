@@ -1,0 +1,44 @@
+import { describe, expect, it, vi } from "@effect/vitest"
+import { Clock } from "effect"
+import { Checkups } from "../../../src/node/checks/Checkups.js"
+import type { State } from "../../../src/raft/State.js"
+import { elected, follower, leader } from "../../raft/Fixtures.js"
+
+/** After its first checkup, which has the id 7. */
+const checked = (state: State, hasDiverged = false) => {
+  const [heard, confess, leaderPassed] = [1, 2, 3].map(() => vi.fn<() => void>())
+  const sent: Array<object> = []
+  const core = { step: () => {}, send: (_: string, it: object) => sent.push(it), newRef: () => 7 }
+  const checkups = new Checkups({
+    clock: Clock.make(),
+    time: { heard },
+    comparisons: { confess, heard: () => {}, standing: () => ({}) },
+    applying: { hasDiverged, leaderPassed },
+    featureLevels: { peersWith: () => ["n2"] }
+  } as never)
+  checkups.turn(state, core)
+  const receive = (from: string, it: object) => checkups.receive(from, it as never, state, core)
+  return { confess, heard, leaderPassed, receive, sent }
+}
+
+describe("a checkup", () => {
+  it("tells the progress only of a leader that has committed an entry of its term", () => {
+    const { leaderPassed, receive } = checked(follower())
+    for (const state of [follower({ log: [1], commit: 1 }), elected(), leader()]) {
+      receive("n2", checked(state).sent[0]!)
+    }
+    expect(leaderPassed!.mock.calls).toEqual([[{ applied: 1, commit: 1 }]])
+  })
+
+  it("takes the clocks only of members that answer this very checkup", () => {
+    const { heard, receive } = checked(follower())
+    for (const [from, id] of [["n9", 7], ["n2", 6], ["n3", 7]] as const) {
+      receive(from, { _tag: "ClockReading", id, millis: 1 })
+    }
+    expect(heard!.mock.calls.map((call) => call.at(0))).toEqual(["n3"])
+  })
+
+  it.each([false, true])("raises the alarm if the node has diverged: %s", (hasDiverged) => {
+    expect(checked(follower(), hasDiverged).confess).toHaveBeenCalledTimes(Number(hasDiverged))
+  })
+})
