@@ -167,8 +167,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Writes wait forever on a node without a leader",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: "(queue[0]?.deadlineAt ?? Infinity) <= now",
-    replace: "(queue[0]?.deadlineAt ?? Infinity) <= -now"
+    find: "(queue.first?.deadlineAt ?? Infinity) <= now",
+    replace: "(queue.first?.deadlineAt ?? Infinity) <= -now"
   },
   {
     id: "X23",

@@ -2,6 +2,7 @@
  * Writes the claims and fills of a loading cache. Those of one turn are one entry of the log, or
  * one each if the cluster is too old for that.
  */
+import { Queue } from "../../base/Queue.js"
 import * as Command from "../../kv/Command.js"
 import { BATCH_LIMIT, BATCHED_TAGS_LIMIT } from "../../kv/leases/LeaseCommand.js"
 import type { Batched } from "../../kv/leases/LeaseCommand.js"
@@ -10,7 +11,6 @@ import * as Levels from "../../kv/Levels.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import type { WriteOutcome } from "../Access.js"
 import type { Cluster } from "./Ports.js"
-import { Queue } from "./Queue.js"
 
 /** A batch takes no further command once it has this size. */
 const BATCH_BYTES = 512 * 1024

@@ -3,8 +3,8 @@
  * a turn collects leaves as one request. A burst is spread over turns of the event loop: done at
  * once, it would block the process for seconds, which would lose its claims and its node.
  */
+import { Queue } from "../../base/Queue.js"
 import type { AfterIo } from "../../node/requests/ReadSlices.js"
-import { Queue } from "./Queue.js"
 
 /** In one turn, each of the two queues gets this time, and at most so many tasks. */
 const TURN_MILLIS = 3

@@ -12,6 +12,7 @@
  * from then on is resent without its command: the session cannot skip a sequence number.
  */
 import * as MemoryShares from "../../base/MemoryShares.js"
+import { Queue } from "../../base/Queue.js"
 import { defaultLimits } from "../../raft/Limits.js"
 import type { Limits } from "../../raft/Limits.js"
 import type { Urgency } from "../../service/StateMachine.js"
@@ -87,8 +88,8 @@ export interface Parts {
 
 export class Writes {
   readonly #session: SessionId
-  #waiting: Array<Waiting> = []
-  readonly #urgent: Array<Waiting> = []
+  readonly #waiting = new Queue<Waiting>()
+  readonly #urgent = new Queue<Waiting>()
   /**
    * The writes that have a sequence number, by that number: contiguous from `#first` up to, but not
    * including, `#nextSequence`.
@@ -123,13 +124,13 @@ export class Writes {
   }
 
   get pending(): number {
-    return this.#urgent.length + this.#waiting.length + this.#sent.size
+    return this.#urgent.size + this.#waiting.size + this.#sent.size
   }
 
   /** Whether a write can be sent now, for the first time or again. */
   get hasUnsent(): boolean {
-    return this.#cursor < this.#nextSequence || this.#urgent.length > 0 ||
-      (this.#waiting.length > 0 && !this.#isWindowFull())
+    return this.#cursor < this.#nextSequence || this.#urgent.size > 0 ||
+      (this.#waiting.size > 0 && !this.#isWindowFull())
   }
 
   #isWindowFull(): boolean {
@@ -153,7 +154,7 @@ export class Writes {
     }
     this.#bytes += bytes
     const queue = isUrgent ? this.#urgent : this.#waiting
-    queue.push({ command, bytes, answer, before, deadlineAt })
+    queue.add({ command, bytes, answer, before, deadlineAt })
   }
 
   /**
@@ -176,8 +177,8 @@ export class Writes {
 
   /** Assigns the next sequence number to the oldest urgent write, or else the oldest of all. */
   #number(): void {
-    const isUrgent = this.#urgent.length > 0
-    const write = this.#urgent.shift() ?? this.#waiting.shift()
+    const isUrgent = this.#urgent.size > 0
+    const write = (isUrgent ? this.#urgent : this.#waiting).take()
     if (write === undefined) return
     const { answer, before, bytes, command, deadlineAt } = write
     const sequence = this.#nextSequence++
@@ -247,7 +248,7 @@ export class Writes {
   expire(now: number, hasLeader = false): void {
     const reason = hasLeader && this.#isWindowFull() ? "Overloaded" : "NoLeader"
     for (const queue of [this.#urgent, this.#waiting]) {
-      while ((queue[0]?.deadlineAt ?? Infinity) <= now) this.#refuse(queue.shift(), reason)
+      while ((queue.first?.deadlineAt ?? Infinity) <= now) this.#refuse(queue.take(), reason)
     }
     for (const write of this.#sent.values()) {
       if (write.deadlineAt <= now) this.#abandon(write)
@@ -261,9 +262,9 @@ export class Writes {
    * is unknown.
    */
   close(): void {
-    for (const write of this.#urgent.splice(0)) this.#refuse(write, "Stopping")
-    for (const write of this.#waiting) this.#refuse(write, "Stopping")
-    this.#waiting = []
+    for (const queue of [this.#urgent, this.#waiting]) {
+      while (!queue.isEmpty) this.#refuse(queue.take(), "Stopping")
+    }
     for (const write of this.#sent.values()) this.#abandon(write)
   }
 

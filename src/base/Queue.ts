@@ -3,8 +3,16 @@ export class Queue<A> {
   #taken: Array<A> = []
   #added: Array<A> = []
 
+  get size(): number {
+    return this.#taken.length + this.#added.length
+  }
+
   get isEmpty(): boolean {
-    return this.#taken.length + this.#added.length === 0
+    return this.size === 0
+  }
+
+  get first(): A | undefined {
+    return this.#taken.at(-1) ?? this.#added[0]
   }
 
   add(item: A): void {
