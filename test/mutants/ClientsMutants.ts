@@ -175,11 +175,12 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A node that shuts down does not answer its pending writes",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: `    for (const write of this.#waiting) this.#refuse(write, "Stopping")
-    this.#waiting = []
+    find: `      while (!queue.isEmpty) this.#refuse(queue.take(), "Stopping")
+    }
     for (const write of this.#sent.values()) this.#abandon(write)
 `,
-    replace: `    this.#waiting = []
+    replace: `      while (!queue.isEmpty) queue.take()
+    }
 `,
     test: {
       file: "node/requests/Writes.test.ts",

@@ -126,6 +126,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "connect/client/Reads.ts",
     find: "    this.#inFlight = 0\n",
     replace: "",
-    application: "clients"
+    test: {
+      file: "connect/client/Session.test.ts",
+      name: "are bounded, and are sent within a window that a new connection opens anew"
+    }
   }
 ]

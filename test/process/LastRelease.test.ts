@@ -3,7 +3,7 @@
  * Keyv, and transactions that were undone. The keys `s:` were written before a snapshot, which n2
  * lacks, and `l:` after it. n3 was killed. `machine` is a folder of `openMachine`.
  */
-import { afterEach, assert, it } from "@effect/vitest"
+import { afterEach, assert, expect, it } from "@effect/vitest"
 import { Schema } from "effect"
 import { cpSync, readFileSync } from "node:fs"
 import { KeyvStore } from "../../src/frameworks/Keyv.js"
@@ -87,7 +87,7 @@ const assertCached = async ({ redisPort }: Node): Promise<void> => {
     same(await find("tagged:", [100, 101], tagged), [100, 101])
     await cache.invalidateTags(["s:absent"])
     same(await find("s:row:", [7, 8, 9], tagged), [rowOf(7, 0), MISS, MISS])
-    assert.deepInclude(await new SessionStore(cache).get("ann"), { user: "Änn", cart: [1, 2] })
+    expect(await new SessionStore(cache).get("ann")).toMatchObject({ user: "Änn", cart: [1, 2] })
     const keyv = Object.assign(new KeyvStore(cache), { namespace: "größe:1" })
     same(await keyv.get("größe:1:b:c"), `{"value":[1],"expires":4102444800000}`)
   } finally {
