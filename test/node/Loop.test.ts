@@ -26,8 +26,8 @@ const session = { client: "00112233445566aa", epoch: 1 }
 const command = Uint8Array.of(1)
 const bootstrap = members(0, ["n1", "n2", "n3"], { featureLevel: FeatureLevel.NEWEST })
 
-const spies = <Name extends string>(...names: Array<Name>) =>
-  Object.fromEntries(names.map((name) => [name, vi.fn<() => void>()])) as Record<Name, () => void>
+const spies = <Name extends string>(...names: Array<Name>): Record<Name, () => void> =>
+  Object.fromEntries(names.map((name) => [name, vi.fn<() => void>()])) as never
 
 /** Each batch has one write, and one forwarded write fills the queue. */
 const make = (state: State, ahead = Session.make()) => {
