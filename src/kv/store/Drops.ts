@@ -3,6 +3,12 @@
 /** A drop is large if it frees this much, and at least half of the store's peak size. */
 export const LARGE_BYTES = 64 << 20
 
+interface Drop {
+  readonly fromBytes: number
+  readonly toBytes: number
+  readonly isLarge: boolean
+}
+
 export class Drops {
   /** The number of large drops so far. */
   largeCount = 0
@@ -17,12 +23,7 @@ export class Drops {
   }
 
   /** Implements `StateMachine.takeDrop`. A flush is a drop at any size. */
-  take(
-    usedBytes: number
-  ):
-    | { readonly fromBytes: number; readonly toBytes: number; readonly isLarge: boolean }
-    | undefined
-  {
+  take(usedBytes: number): Drop | undefined {
     const fromBytes = this.#peakBytes
     const isLarge = fromBytes - usedBytes >= Math.max(usedBytes, LARGE_BYTES)
     if (!isLarge && !this.isFlushed) return undefined
