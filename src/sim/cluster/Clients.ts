@@ -274,9 +274,11 @@ export class Clients {
     const { attempts, node } = call
     const { isAwake, isPaused, pauses } = host
     const trialsSeen = host.replica?.trialsSeen
-    // A read may have to ask again, for the leader's time, and a pipeline waits for it.
-    const requests = call.request.kind === "write" && call.pipeline === undefined ? 1 : 2
-    const millis = requests * AnswerTime.limitMillis(this.#world.scenario, host)
+    // A read may have to ask again, for the leader's time, and a pipeline waits for it. A node that
+    // lacks a verdict stops its deadlines for one more timeout (node/requests/Deadlines.ts).
+    const isPlain = call.request.kind === "write" && call.pipeline === undefined &&
+      host.replica?.machine.trials?.current() === undefined
+    const millis = (isPlain ? 1 : 2) * AnswerTime.limitMillis(this.#world.scenario, host)
     this.#world.timeline.after(1_000 * millis, NO_NODE, "deadline", () => {
       const isWaiting = this.#waiting.get(node)!.has(call) && call.attempts === attempts
       if (!isWaiting || isPaused || !isAwake || host.pauses !== pauses) return
