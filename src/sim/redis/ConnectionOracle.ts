@@ -136,12 +136,12 @@ export class ConnectionOracle {
   }
 
   /** A subscription may get earlier messages if it begins without the word of a leader. */
-  #subscribed({ sent }: Call, { at }: Answer): void {
+  #subscribed({ hasMetFullQueue, sent }: Call, { at }: Answer): void {
     this.#isSubscribed = true
     const { requestTimeoutMillis } = this.#parts.world.scenario
     const isLate = at.micros - sent.micros > 1_000 * requestTimeoutMillis / 2
     const { habits, hasMetStop } = this.#transcript
-    const isConfirmed = !isLate && !hasMetStop && habits.reads !== "stale"
+    const isConfirmed = !isLate && !hasMetStop && !hasMetFullQueue && habits.reads !== "stale"
     this.#pushes.subscribed(isConfirmed ? sent.committed : 0, at.committed)
   }
 

@@ -92,7 +92,8 @@ export class RedisClients {
     Effect.gen(this, function*() {
       if (store === undefined || this.#world.scenario.redisClients === undefined) return
       const listener = new SimListener()
-      const services = Context.make(Node, { ...node, write: this.#watchWrites(node) }).pipe(
+      const read = this.#watchReads(number, node)
+      const services = Context.make(Node, { ...node, read, write: this.#watchWrites(node) }).pipe(
         Context.add(LocalStore, store),
         Context.add(Endpoints, ENDPOINTS),
         Context.add(EventLoop, SimEventLoop.make(this.#world, this.#hosts[number]!, this.#dice)),
@@ -130,6 +131,20 @@ export class RedisClients {
 
   #note(node: number, what: "hasMetSnapshot" | "hasMetStop"): void {
     for (const [{ transcript }, at] of this.#connected) if (at === node) transcript[what] = true
+  }
+
+  /** oracles/process/QueueOracle.ts checks that the queue is really full. */
+  #watchReads(number: number, node: Node["Type"]): Node["Type"]["read"] {
+    return (answer, ...rest) =>
+      node.read((outcome) => {
+        if (outcome._tag !== "Refused" || outcome.reason !== "Overloaded") return answer(outcome)
+        for (const [{ transcript }, at] of this.#connected) {
+          for (const call of transcript.calls) {
+            if (at === number && call.answer === undefined) call.hasMetFullQueue = true
+          }
+        }
+        answer(outcome)
+      }, ...rest)
   }
 
   /** A client that has left must not take an item, nor have its later requests executed. */

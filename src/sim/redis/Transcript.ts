@@ -20,6 +20,8 @@ export interface Call {
   readonly request: Request
   readonly sent: Moment
   answer?: Answer
+  /** Whether the node has had no room for a read while the call was open. */
+  hasMetFullQueue?: true
 }
 
 export interface Transcript {
