@@ -155,8 +155,10 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
       Dice.make(seed, "memory"),
       SwarmMembers.tune(Dice.make(seed, "members"), drawn)
     )
-  const mayFlush = application === cache || application === types
-  const varied = SwarmAudits.tune(Dice.make(seed, "audits"), vary(scenario, isLeaseTest, mayFlush))
+  const varied = SwarmAudits.tune(
+    Dice.make(seed, "audits"),
+    vary(scenario, isLeaseTest, application)
+  )
   const complete = SwarmFailovers.allow(
     failovers,
     hasOutsiders ? withOutsiders(application, varied) : varied
@@ -165,7 +167,7 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
 }
 
 /** Adds what runs of every kind may have. A lease test gets only what does not disturb it. */
-const vary = (scenario: Scenario, isLeaseTest: boolean, mayFlush: boolean): Scenario => {
+const vary = (scenario: Scenario, isLeaseTest: boolean, application: Application): Scenario => {
   const { seed } = scenario
   const bounded = withDriftBound(scenario)
   const started = isLeaseTest
@@ -180,7 +182,7 @@ const vary = (scenario: Scenario, isLeaseTest: boolean, mayFlush: boolean): Scen
   if (isLeaseTest) return synced
   const queued = withQueueUsers(Dice.make(seed, "queue users"), synced)
   const tailed = SwarmTails.tune(Dice.make(seed, "tails"), queued)
-  return SwarmBounds.tune(Dice.make(seed, "bounds"), tailed, mayFlush)
+  return SwarmBounds.tune(Dice.make(seed, "bounds"), tailed, application)
 }
 
 const withDriftBound = (scenario: Scenario): Scenario => ({

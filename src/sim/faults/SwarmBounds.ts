@@ -3,7 +3,8 @@
  * production: their queues are full, they fall behind with applying, and holds of snapshots end.
  */
 import * as Command from "../../kv/Command.js"
-import type { Request } from "../Application.js"
+import type { Application, Request } from "../Application.js"
+import { byName } from "../Applications.js"
 import type { Dice } from "../engine/Dice.js"
 import type { Scenario } from "./Scenario.js"
 import { range } from "./SwarmFamily.js"
@@ -17,16 +18,21 @@ const QUEUE_LEAST_BYTES = 32_000
 
 const FLUSH: Request = { kind: "write", bytes: Command.encodeCall(Command.words("flushall")) }
 
-export const tune = (dice: Dice, scenario: Scenario, mayFlush: boolean): Scenario => {
-  const queued = dice.chance(SMALL_QUEUES_PER_MILLE) ? withSmallQueues(dice, scenario) : scenario
+export const tune = (dice: Dice, scenario: Scenario, application: Application): Scenario => {
+  // The machine of a user may have commands of any size, and outside clients rely on their keys.
+  const isCache = Object.values(byName).includes(application)
+  const mayFlush = application === byName.cache || application === byName.types
+  const queued = dice.chance(SMALL_QUEUES_PER_MILLE)
+    ? withSmallQueues(dice, scenario, isCache)
+    : scenario
   const slowed = dice.chance(SLOW_NODES_PER_MILLE) ? withSlowNodes(dice, queued) : queued
   return mayFlush && dice.chance(FLUSHES_PER_MILLE) ? withFlushes(dice, slowed) : slowed
 }
 
-const withSmallQueues = (dice: Dice, scenario: Scenario): Scenario => ({
+const withSmallQueues = (dice: Dice, scenario: Scenario, isCache: boolean): Scenario => ({
   ...scenario,
   bounds: {
-    queueBytes: dice.oneOf([1, 4]) * QUEUE_LEAST_BYTES,
+    ...isCache && { queueBytes: dice.oneOf([1, 4]) * QUEUE_LEAST_BYTES },
     pendingWrites: dice.oneOf([4, 12, 1_000]),
     batchBytes: dice.oneOf([1, 300, 5_000]),
     pendingReads: dice.oneOf([4, 12, 1_000]),
