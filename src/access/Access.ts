@@ -179,6 +179,8 @@ export interface LeaseWatcher {
    * before any later write is answered, or a renewal could revive a lease that has ended.
    */
   readonly listed: (tokens: ReadonlyMap<number, number>, index: Index) => void
+  /** Whether the process has any to renew, so that its own node should keep the way free. */
+  readonly isRenewing?: () => boolean
 }
 
 export interface Access {

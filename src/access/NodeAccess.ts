@@ -162,6 +162,7 @@ const watchLeases = (store: Store): Access["watchLeases"] => (process, watcher) 
     leased: ({ number, process: { id }, token }, isOver) => {
       if (id === process) watcher.changed(number, token, isOver)
     },
+    isRenewing: watcher.isRenewing,
     skipped: () => watcher.listed(tokensOf(store, process), store.history?.lastIndex ?? 0)
   })
 

@@ -107,7 +107,12 @@ export const trials = (store: Store) => ({
 /** The renewals of leases, as a node needs them (service/StateMachine.ts). */
 export const urgency = (store: Store) => ({
   isUrgent,
-  isExpected: (): boolean => !store.leases.isEmpty && store.trials.current === undefined
+  isExpected: (): boolean => {
+    for (const listener of store.listeners) {
+      if (listener.isRenewing?.() === true && store.trials.current === undefined) return true
+    }
+    return false
+  }
 })
 
 /** How nodes compare their stores (service/StateMachine.ts). */

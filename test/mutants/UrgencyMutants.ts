@@ -116,7 +116,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "",
     test: {
       file: "access/leases/Urgency.test.ts",
-      name: "a node expects renewals while there are leases, unless a script waits for its verdict"
+      name: "a node expects renewals from its own request to its close, but not during a trial"
     }
   },
   {

@@ -169,6 +169,7 @@ export class LeaseKeeper {
 
   /** Learns when leases are granted or end. Must be given to `Access.watchLeases`. */
   readonly watcher: LeaseWatcher = {
+    isRenewing: () => this.#own.size + this.#releasing.size > 0,
     changed: (number, token, isOver) => {
       const own = this.#own.get(number)
       if (own !== undefined) this.#changed(own, isOver ? undefined : token)

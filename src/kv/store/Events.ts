@@ -39,6 +39,8 @@ export interface Listener {
   readonly published: (message: Message) => void
   readonly notified: (kind: Class, event: string, key: Key, database: number) => void
   readonly leased?: OnChange
+  /** Whether the listener has leases that it renews by writes of this node. */
+  readonly isRenewing?: (() => boolean) | undefined
   /**
    * Called when a snapshot has replaced the store. The events of the log entries that the snapshot
    * includes are lost.

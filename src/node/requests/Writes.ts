@@ -35,13 +35,13 @@ const BATCH_BYTES = 8 << 20
 const SPARE_WRITES = 64
 
 /**
- * A leader replicates `Limits.inflightBytes` in a round trip, and a follower's write takes two. So
- * a window of that much keeps the link busy.
+ * A leader replicates `Limits.inflightBytes` in a round trip, and a follower's write takes two and
+ * the time of the disks. So a window of this much keeps the link busy.
  */
-const WINDOW_ROUND_TRIPS = 2
+const WINDOW_ROUND_TRIPS = 3
 
 /** What a write counts in the window besides its command: many short ones take long, too. */
-const ENTRY_BYTES = 256
+const ENTRY_BYTES = 384
 
 export type Answer = (outcome: WriteOutcome) => void
 
@@ -134,7 +134,9 @@ export class Writes {
   }
 
   #isWindowFull(): boolean {
-    return this.#sentBytes + ENTRY_BYTES * this.#sent.size > this.#windowBytes &&
+    // Each round trip takes at least one entry, however large.
+    return this.#sent.size >= WINDOW_ROUND_TRIPS &&
+      this.#sentBytes + ENTRY_BYTES * this.#sent.size > this.#windowBytes &&
       this.#urgency?.isExpected() === true
   }
 

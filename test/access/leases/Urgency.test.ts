@@ -1,6 +1,8 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Logger, LogLevel } from "effect"
+import * as LeaseKeeper from "../../../src/access/leases/LeaseKeeper.js"
 import { makeStore } from "../../../src/access/LocalStore.js"
+import * as NodeAccess from "../../../src/access/NodeAccess.js"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
 import * as Command from "../../../src/kv/Command.js"
 import * as Machine from "../../../src/kv/Machine.js"
@@ -22,12 +24,19 @@ it.live("a node applies a renewal before earlier writes, and a release after the
     assert.deepStrictEqual(applied, ["renewal", "write", "release"])
   }).pipe(Effect.provide(RaftCache.layerMemory), Logger.withMinimumLogLevel(LogLevel.None)))
 
-it("a node expects renewals while there are leases, unless a script waits for its verdict", () => {
-  const store = makeStore()
-  const { isExpected } = Machine.urgency(store)
-  assert.isFalse(isExpected())
-  store.leases.loadProcess(1, "n1", 1)
-  assert.isTrue(isExpected())
-  store.trials.current = {} as never
-  assert.isFalse(isExpected())
-})
+it.scoped("a node expects renewals from its own request to its close, but not during a trial", () =>
+  Effect.gen(function*() {
+    const store = makeStore()
+    const { isExpected } = Machine.urgency(store)
+    const access = { ...NodeAccess.make({} as never, store), name: () => "n1", write: () => {} }
+    const keeper = yield* LeaseKeeper.make(access, store, yield* Effect.clock)
+    store.leases.loadProcess(1, "n2", 1)
+    assert.isFalse(isExpected())
+    keeper.take({ name: "own", ttlMillis: 1_000, permits: 1, mode: "Wait" })
+    assert.isTrue(isExpected())
+    store.trials.current = {} as never
+    assert.isFalse(isExpected())
+    store.trials.current = undefined
+    keeper.close()
+    assert.isFalse(isExpected())
+  }))

@@ -189,27 +189,37 @@ describe("the writes of a node", () => {
 })
 
 describe("an urgent write of a node", () => {
-  /** Its queue is full, and its window has room for one write. "!" is urgent. */
+  /** Its queue is full, and its window has room for three writes. "!" is urgent. */
   const behindBurst = (isExpected = true) => {
     const isUrgent = (command: Uint8Array): boolean => command[0] === bytes("!")[0]
     const urgency = { isUrgent, isExpected: () => isExpected }
-    const made = make({ urgency, queueBytes: 3, limits: { inflightBytes: 0 } })
-    for (const text of ["a", "b", "c"]) made.add(text)
+    const made = make({ urgency, queueBytes: 4, limits: { inflightBytes: 0 } })
+    for (const text of ["a", "b", "c", "d"]) made.add(text)
     return made
   }
 
   it("passes a full queue, of which only a window was sent", () => {
     const { add, take, writes } = behindBurst()
-    assert.deepStrictEqual(take(), ["1:a"])
+    assert.deepStrictEqual(take(), ["1:a", "2:b", "3:c"])
     add("!")
-    assert.deepStrictEqual(take(), ["2:!"])
+    assert.deepStrictEqual(take(), ["4:!"])
     writes.applied(1, 1, bytes("ok"))
     writes.covered(2)
-    assert.deepStrictEqual(take(), ["3:b"])
+    assert.deepStrictEqual(take(), ["5:d"])
+  })
+
+  it("leaves the whole window to later writes when earlier ones are done", () => {
+    const urgency = { isUrgent: () => false, isExpected: () => true }
+    const { add, take, writes } = make({ urgency, limits: { inflightBytes: 1_000 } })
+    for (const length of [9_000, 9_000, 1, 1, 1, 1]) add("v".repeat(length))
+    take()
+    writes.applied(1, 1, bytes("ok"))
+    writes.covered(2)
+    assert.lengthOf(take(), 3)
   })
 
   it("holds nothing back unless it is expected", () => {
-    assert.deepStrictEqual(behindBurst(false).take(), ["1:a", "2:b", "3:c"])
+    assert.deepStrictEqual(behindBurst(false).take(), ["1:a", "2:b", "3:c", "4:d"])
   })
 
   it("does not delay the deadlines of those that it has passed", () => {
@@ -217,7 +227,7 @@ describe("an urgent write of a node", () => {
     add("!", 200)
     take()
     writes.expire(100)
-    assert.deepStrictEqual(answers.map(([text]) => text), ["a", "b", "c"])
+    assert.deepStrictEqual(answers.map(([text]) => text), ["a", "b", "c", "d"])
   })
 
   it.each<[string, (writes: Writes.Writes) => void]>([
@@ -229,7 +239,7 @@ describe("an urgent write of a node", () => {
     take()
     add("!")
     end(writes)
-    const refused = ["!", "b", "c"].map((text) => [text, { _tag: "Refused", reason }])
-    assert.deepStrictEqual<unknown>(answers.slice(0, 3), refused)
+    const refused = ["!", "d"].map((text) => [text, { _tag: "Refused", reason }])
+    assert.deepStrictEqual<unknown>(answers.slice(0, 2), refused)
   })
 })
