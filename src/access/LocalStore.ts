@@ -60,7 +60,7 @@ export const layer = (
           describe: (command) => CommandText.describe(command),
           snapshot: (_, featureLevel) => StoreSnapshot.snapshot(store, featureLevel),
           memory: () => store,
-          takeDrop: () => store.drops.take(store.usedBytes),
+          takeDrop: () => Machine.takeDrop(store),
           footprint: Footprint.of,
           indexBumped: (index) => Machine.indexBumped(store, index),
           restore: (index) => StoreSnapshot.restore(store, index),

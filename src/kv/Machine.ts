@@ -21,6 +21,7 @@ import type { Trial } from "./scripts/Trial.js"
 import * as Eviction from "./store/Eviction.js"
 import * as ReplicaDigest from "./store/ReplicaDigest.js"
 import type { Store } from "./store/Store.js"
+import * as Size from "./values/Size.js"
 
 const makeTools = (): Pick<Entry, "costs" | "writer"> => ({
   writer: new ReplyEncoder(),
@@ -114,6 +115,16 @@ export const urgency = (store: Store) => ({
     return false
   }
 })
+
+/** Implements `StateMachine.takeDrop`. The parts are the databases. */
+export const takeDrop = (store: Store) => {
+  const drop = store.drops.take(store.usedBytes)
+  if (drop === undefined) return undefined
+  const account = Size.accountAt(store.featureLevel)
+  const keptBytes = Array.from({ length: Command.DATABASES }, () => 0)
+  for (const { keys, number } of store.databases) keptBytes[number] = keys.sizeIn(account)
+  return { ...drop, keptBytes }
+}
 
 /** How nodes compare their stores (service/StateMachine.ts). */
 export const comparable = (store: Store) => ({

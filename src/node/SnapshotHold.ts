@@ -18,7 +18,7 @@ const LOG_SHARE = { ofData: 3, ofSnapshotBytes: 2 }
 
 /**
  * After a drop, applications may write so many times what it has removed. That much is reserved for
- * the data that remains, so that the FLUSHDB of a small database takes nothing from a FLUSHALL.
+ * each part that remains, so that the FLUSHDB of one database takes nothing from the others.
  */
 const WRITES_PER_DATA = 2
 
@@ -30,13 +30,13 @@ const REPLAY_HOLDS = 2
 
 /** A node whose log is all in memory has nothing to recover from, and does not wait. */
 export const after = (
-  { fromBytes, isLarge, toBytes }: Drop,
+  { fromBytes, isLarge, keptBytes }: Drop,
   limits: Limits,
   millis: number = HOLD_MILLIS
 ): SnapshotHold => ({
   ticks: limits.tailBytes === undefined ? 0 : Ticker.toTicks(millis),
   logBytes: LOG_SHARE.ofData * fromBytes + LOG_SHARE.ofSnapshotBytes * limits.snapshotBytes,
-  reservedBytes: WRITES_PER_DATA * Math.min(fromBytes, toBytes),
+  reservedBytes: keptBytes.map((bytes) => WRITES_PER_DATA * bytes),
   workBytes: REPLAY_HOLDS * millis * 1_000 * WORK_BYTES_PER_MICRO,
   isWantedAfter: isLarge
 })

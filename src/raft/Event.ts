@@ -181,8 +181,8 @@ export interface SnapshotHold {
   readonly ticks: number
   /** The size of the entries after the latest snapshot. */
   readonly logBytes: number
-  /** The part of `logBytes` that only a later hold may use. Default 0. */
-  readonly reservedBytes?: number
+  /** Shares of `logBytes` that only a later hold may use, by lowering them. Default none. */
+  readonly reservedBytes?: ReadonlyArray<number>
   /** The work of applying those entries, as in `Applied.workBytes`. Default no limit. */
   readonly workBytes?: number
   /** Whether to take a snapshot then, even if none is due. */

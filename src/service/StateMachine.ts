@@ -124,9 +124,10 @@ export interface Footprint {
 
 /** A sudden loss of state, which may be an operator's mistake (node/SnapshotHold.ts). */
 export interface Drop {
-  /** The size of the state before it, and after it. */
+  /** The size of the state before it. */
   readonly fromBytes: number
-  readonly toBytes: number
+  /** The size after it of each part that can be dropped by itself, always in the same order. */
+  readonly keptBytes: ReadonlyArray<number>
   /** Whether so much is gone that a snapshot is worth the disk that it frees. */
   readonly isLarge: boolean
 }

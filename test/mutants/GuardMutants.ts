@@ -75,11 +75,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A small flush uses up the log that a FLUSHALL needs",
     source: "raftcache 96e9922a",
     file: "node/SnapshotHold.ts",
-    find: "Math.min(fromBytes, toBytes)",
+    find: "WRITES_PER_DATA * bytes",
     replace: "0",
     test: {
       file: "node/LogGrowth.medium.test.ts",
-      name: "a flush that leaves the keys does not use up the log that a FLUSHALL needs"
+      name: "the flush of a database does not use up the log that another one needs"
     }
   },
   {

@@ -61,12 +61,13 @@ describe("after a FLUSHALL of 30 KB, a node", () => {
     }))
 })
 
-it.scoped("a flush that leaves the keys does not use up the log that a FLUSHALL needs", () =>
+it.scoped("the flush of a database does not use up the log that another one needs", () =>
   Effect.gen(function*() {
     const cluster = yield* TestCluster.make(["n1"], 3, limits)
     yield* fill(cluster, "n1", 30)
     yield* elapse(cluster.snapshot("n1"))
-    for (const _ of [1, 2]) yield* elapse(cluster.write("n1", call("swapdb", "0", "1")))
+    const other = call("eval", "redis.call('select', 1) return redis.call('flushdb')", "0")
+    expect(TestCluster.told(yield* elapse(cluster.write("n1", other)))).not.toBe("Error")
     yield* fill(cluster, "n1", 90, 30)
     yield* elapse(cluster.write("n1", call("flushall")))
     const { appliedIndex } = cluster.status("n1")

@@ -145,9 +145,9 @@ describe("a hold of snapshots", () => {
 
   it("leaves its reserve to a later one, and is not shortened by one", () => {
     const whole = { logBytes: 9 * ENTRY_BYTES }
-    const modest = { ...whole, reservedBytes: 3 * ENTRY_BYTES }
+    const modest = { ...whole, reservedBytes: [0, 3 * ENTRY_BYTES] }
     equal(endOf(more(held(modest)[0], modest)), 6)
-    equal(endOf(more(held(modest)[0], { logBytes: 1 })), 9)
+    equal(endOf(more(held(modest)[0], { logBytes: 1, reservedBytes: [3 * ENTRY_BYTES, 0] })), 9)
     equal(endOf(more(held(whole)[0], modest)), 9)
   })
 

@@ -3,12 +3,6 @@
 /** A drop is large if it frees this much, and at least half of the store's peak size. */
 export const LARGE_BYTES = 64 << 20
 
-interface Drop {
-  readonly fromBytes: number
-  readonly toBytes: number
-  readonly isLarge: boolean
-}
-
 export class Drops {
   /** The number of large drops so far. */
   largeCount = 0
@@ -22,8 +16,8 @@ export class Drops {
     this.#peakBytes = Math.max(this.#peakBytes, usedBytes)
   }
 
-  /** Implements `StateMachine.takeDrop`. A flush is a drop at any size. */
-  take(usedBytes: number): Drop | undefined {
+  /** The drop since the last call, if any. A flush is a drop at any size. */
+  take(usedBytes: number): { readonly fromBytes: number; readonly isLarge: boolean } | undefined {
     const fromBytes = this.#peakBytes
     const isLarge = fromBytes - usedBytes >= Math.max(usedBytes, LARGE_BYTES)
     if (!isLarge && !this.isFlushed) return undefined
@@ -32,6 +26,6 @@ export class Drops {
       this.largeCount++
       this.#peakBytes = usedBytes
     }
-    return { fromBytes, toBytes: usedBytes, isLarge }
+    return { fromBytes, isLarge }
   }
 }

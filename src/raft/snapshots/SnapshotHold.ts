@@ -5,19 +5,18 @@ import { WORK_PER_BYTE } from "./SnapshotState.js"
 import type { Hold, Snapshotting } from "./SnapshotState.js"
 
 /** The size of the log at which the hold ends. */
-const endBytes = ({ logBytes, reservedBytes = 0 }: Hold): number => logBytes - reservedBytes
+const endBytes = ({ logBytes, reservedBytes = [] }: Hold): number =>
+  reservedBytes.reduce((rest, bytes) => rest - bytes, logBytes)
 
-/** A hold that begins during another one extends it, and may use its reserve. */
+/** A hold that begins during another one extends it, and never shortens it. */
 export const begin = (next: Draft, { ticks, ...limits }: SnapshotHold): void => {
   const own: Hold = { ...limits, index: next.applied, until: next.now + ticks }
   const { hold: earlier = own } = next.snapshots
-  const logBytes = Math.max(own.logBytes, earlier.logBytes)
-  const { reservedBytes = 0 } = own
-  const isShorter = logBytes - reservedBytes < endBytes(earlier)
+  const { reservedBytes = [] } = earlier
   const hold: Hold = {
     ...own,
-    logBytes,
-    reservedBytes: isShorter ? logBytes - endBytes(earlier) : reservedBytes,
+    logBytes: Math.max(own.logBytes, earlier.logBytes),
+    reservedBytes: reservedBytes.map((bytes, at) => Math.min(bytes, own.reservedBytes?.[at] ?? 0)),
     isWantedAfter: own.isWantedAfter || earlier.isWantedAfter
   }
   next.snapshots = { ...next.snapshots, hold }

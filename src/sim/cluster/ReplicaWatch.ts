@@ -4,6 +4,7 @@
  */
 import type { StepsTo } from "../../base/Steps.js"
 import type { Key } from "../../kv/Key.js"
+import { takeDrop } from "../../kv/Machine.js"
 import type { Comparable, StateMachine, Trial, Trials } from "../../service/StateMachine.js"
 import { choresOf, eventsOf } from "../Application.js"
 import type { Machine } from "../Application.js"
@@ -121,7 +122,7 @@ export const make = (
       }
     },
     ...(machine.adopt === undefined ? {} : { adopt: machine.adopt }),
-    ...store && { memory: () => store, takeDrop: () => store.drops.take(store.usedBytes) },
+    ...store && { memory: () => store, takeDrop: () => takeDrop(store) },
     ...(machine.footprint === undefined ? {} : { footprint: machine.footprint }),
     ...(machine.trials === undefined
       ? {}

@@ -126,7 +126,7 @@ export class CompactionOracle implements StepOracle {
     const fromBytes = this.#flushedBytes
     if (fromBytes === undefined) return
     this.#flushedBytes = undefined
-    const lostBytes = Math.max(0, fromBytes - this.#replica.machine.store!.usedBytes)
+    const lostBytes = fromBytes - this.#replica.machine.store!.usedBytes
     const logBytes = this.#logBytesAfter(fromBytes, lostBytes)
     this.#lastHold = { index: applied, until: now + Ticker.toTicks(this.#holdMillis), logBytes }
     this.#holds = [...this.#holds, this.#lastHold]
