@@ -89,6 +89,8 @@ const calmScenario = (seed: number, nodes: number): Scenario => {
     starts: [],
     memory: [],
     leaseUsers: [],
+    bounds: {},
+    applyMicros: [],
     schedule: { _tag: "Fifo" },
     granularityMicros: 1,
     windowMicros: 0,

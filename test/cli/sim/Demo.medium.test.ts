@@ -28,7 +28,7 @@ const whole = (term: number) => [
   /mget color visits: \["green", "3"\], answered by n1, n2, n3\n/,
   /all nodes have the same log; by [\d,]+ ms, all had applied its \d+ entries/,
   /6 of 6 requests are done; .* with no elections\n/,
-  /These invariants held after each of \d+ events: one-leader-per-term/,
+  /These invariants held after each of [\d,]+ events: one-leader-per-term/,
   /n1 .* state ([0-9a-f]{16})\nn2 .* state \1\nn3 .* state \1\n/
 ]
 
