@@ -54,6 +54,7 @@ class Stage {
       id: nodeId(node),
       status: "Running",
       isPaused: false,
+      isAwake: true,
       pauses: 0,
       clock: new SimClock(this.world.timeline, node, { skewMillis: 0, driftPartsPerMillion: 0 }),
       replica: this.replica,
@@ -401,8 +402,8 @@ describe("the oracle recent-read", () => {
 })
 
 describe("the oracle answered-in-time", () => {
-  /** Two request timeouts and two election timeouts. */
-  const DEADLINE_MILLIS = 4_600
+  /** A request timeout, a tenth of it and two ticks. A read has twice as long. */
+  const DEADLINE_MILLIS = 2_221
 
   const violated = (
     act: (stage: Stage) => unknown,
@@ -413,7 +414,8 @@ describe("the oracle answered-in-time", () => {
     stage.hosts[0]!.isPaused = isPaused
     stage.schedule(operation).advance(1_000)
     act(stage)
-    return stage.advance(DEADLINE_MILLIS + 1).world.violation?.oracle
+    return stage.advance((operation.request.kind === "read" ? 2 : 1) * DEADLINE_MILLIS + 1).world
+      .violation?.oracle
   }
 
   it("reports a request that waits too long on a running node", () => {

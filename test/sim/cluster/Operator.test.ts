@@ -5,8 +5,8 @@ import { Operator } from "../../../src/sim/cluster/Operator.js"
 import type { Oracles } from "../../../src/sim/oracles/Oracles.js"
 import * as Scenarios from "../Scenarios.js"
 
-/** Two request timeouts and four election timeouts. */
-const DEADLINE_MILLIS = 5_200
+/** A request timeout, a tenth of it and two ticks. */
+const DEADLINE_MILLIS = 2_221
 
 /** Sends a transfer request to a node, and returns the violation after the deadline. */
 const violationAfter = (
@@ -20,7 +20,8 @@ const violationAfter = (
       answer = answered
     }
   }
-  const host = { id: "n1", status: "Running", isPaused: false, pauses: 0, node, ...changes }
+  const running = { status: "Running", isAwake: true, isPaused: false, pauses: 0 }
+  const host = { id: "n1", ...running, clock: { drift: 0 }, node, ...changes }
   const oracles = { hasLed: (id: string) => id === "n2" }
   const operator = new Operator(world, oracles as unknown as Oracles)
   operator.transfer(host as unknown as Host, "n2")

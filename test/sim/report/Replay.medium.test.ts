@@ -152,8 +152,8 @@ describe("a replay file", () => {
     assert.match(refusal("[]"), /This is not a replay file/)
     assert.match(refusal(`{"format":"something else","version":1}`), /format/)
     assert.match(
-      refusal(edited(`"version": 1`, `"version": 11`)),
-      /has version 11 of the format, and this program reads versions 1 to 10/
+      refusal(edited(`"version": 1`, `"version": 12`)),
+      /has version 12 of the format, and this program reads versions 1 to 11/
     )
     assert.match(refusal(edited(`"decisions": ""`, `"decisions": "?"`)), /decisions: not base 64/)
     assert.match(
