@@ -177,7 +177,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     find:
       `  next.writes = next.writes.map((write) => write.last < from ? write : { ...write, last: from - 1 })
 `,
-    replace: ""
+    replace: "",
+    test: {
+      file: "raft/Durability.test.ts",
+      name: "that completes late does not make entries durable that have been replaced meanwhile"
+    }
   },
   {
     id: "D21",

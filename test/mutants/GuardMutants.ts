@@ -133,5 +133,17 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "raft/snapshots/LogCompaction.ts",
     find: "bytesSince: bytesSince + bytes",
     replace: "bytesSince"
+  },
+  {
+    id: "Z75",
+    title: "A leader stops proposing after a batch that its log had already",
+    source: "raftcache 96e9922a",
+    file: "node/Loop.ts",
+    find: "commands.length === 0 && writes.hasUnsent",
+    replace: "false",
+    test: {
+      file: "node/Loop.test.ts",
+      name: "goes on at once after a batch that it has forwarded, or has in its log already"
+    }
   }
 ]

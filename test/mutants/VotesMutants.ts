@@ -164,7 +164,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     return StepDown.stepDown(step, term, "own disk stalled")
   }
 `,
-    replace: ""
+    replace: "",
+    test: {
+      file: "raft/election/Election.test.ts",
+      name: "when its own disk has stalled for three election timeouts"
+    }
   },
   {
     id: "V29",
