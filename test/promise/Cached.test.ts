@@ -2,7 +2,7 @@
 import { Effect, FiberId } from "effect"
 import { AsyncLocalStorage } from "node:async_hooks"
 import * as V8 from "node:v8"
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest"
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest"
 import { TURN_TASKS } from "../../src/access/loading/Turns.js"
 import { json, openMemory } from "../../src/promise/index.js"
 import type {
@@ -316,12 +316,15 @@ describe("a burst of misses", () => {
   it("takes one entry for its claims and one for its fills, and no fibers of its own", async () => {
     const { get, getMany } = make({ load: async (id) => id, tags: (_, id) => ["a", `${id}`] })
     await get(-1)
+    // A busy machine would spread the burst over several time slices.
+    const clock = vi.spyOn(process.hrtime, "bigint").mockReturnValue(process.hrtime.bigint())
+    onTestFinished(() => clock.mockRestore())
     const [entriesBefore, fibersBefore] = [await entries(), fibers()]
     await Promise.all(ids.map((id) => get(id)))
     await cache.invalidateTags(["a"])
     expect(await getMany(ids)).toEqual(ids)
     expect(fibers() - fibersBefore).toBeLessThan(ids.length / 2)
-    expect(await entries() - entriesBefore).toBeLessThanOrEqual(2 + 1 + 2 + 2)
+    expect(await entries() - entriesBefore).toBe(2 + 1 + 2)
   })
 
   it("is stored whole, and a hit does not wait for it", async () => {
