@@ -1,0 +1,31 @@
+import { expect, it } from "@effect/vitest"
+import type { Event } from "../../../../src/raft/Event.js"
+import * as Raft from "../../../../src/raft/Raft.js"
+import { AbdicationOracle } from "../../../../src/sim/oracles/process/AbdicationOracle.js"
+import * as StepOracle from "../../../../src/sim/oracles/process/StepOracle.js"
+import {
+  heartbeatResponse,
+  leader,
+  persisted,
+  propose,
+  receive,
+  tick
+} from "../../../raft/Fixtures.js"
+import * as Scenarios from "../../Scenarios.js"
+
+/** A core that forgets what it waits for, and so never steps down. */
+const forgetful: typeof Raft.step = (state, event) =>
+  Raft.step({ ...state, rounds: [], writes: [] }, event)
+
+it.each<[string, Array<Event>, string | undefined]>([
+  ["long for its disk", [propose(1), tick(43)], "abdication"],
+  ["briefly for its disk", [propose(1), tick(40)], undefined],
+  ["no more for its disk", [propose(1), persisted(leader().seq + 1), tick(43)], undefined],
+  ["long for a majority", [tick(2), tick(23)], "abdication"],
+  ["no more for one", [tick(2), receive("n2", heartbeatResponse(1, 1, 1)), tick(23)], undefined]
+])("the oracle judges a leader that waits %s", (_, events, violated) => {
+  const world = Scenarios.world()
+  const step = StepOracle.watch([new AbdicationOracle(world)], forgetful)
+  events.reduce((state, event) => step(state, event)[0], leader())
+  expect(world.violation?.oracle).toBe(violated)
+})
