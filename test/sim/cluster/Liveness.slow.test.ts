@@ -87,7 +87,7 @@ describe("the healthy majority", () => {
     for (const [at, { marks, trace }] of five.entries()) {
       const isMarked = marks["healthy majority converged without the other nodes"] === 1
       const lostOne = Scenarios.events(trace, "Process")
-        .some(({ why }) => why === "loses power, while the cluster is idle")
+        .some(({ why }) => why === "goes down, while the cluster is idle")
       if (majorities[at]!.length < 5) assert.isTrue(isMarked)
       else assert.strictEqual(isMarked, lostOne)
     }

@@ -84,7 +84,8 @@ describe("a seed that is run twice", () => {
       ...counting,
       machine: () => ({ ...counting.machine(), apply: () => Latin1.encode(String(++answers)) })
     }
-    const alone = scenario({ seed: 9, nodes: 1, faults: [] })
+    // Without random choices the node is not restarted, which would end both runs alike.
+    const alone = scenario({ schedule: { _tag: "Fifo" }, nodes: 1, faults: [] })
     const { divergence } = Determinism.runTwice(alone, { application: remembering })
     const [first, second] = divergence!.split("\n").filter((line) => / run, then:/.test(line))
     assert.match(first!, /Answered at \d+ us .*"operation":1,.*"text":"\d+"/)
