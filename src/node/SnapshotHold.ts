@@ -3,18 +3,13 @@
  * drop, `recover --before` can take it back.
  */
 import type { SnapshotHold } from "../raft/Event.js"
+import { LOG_SHARE } from "../raft/Limits.js"
 import type { Limits } from "../raft/Limits.js"
 import type { Drop } from "../service/StateMachine.js"
 import { WORK_BYTES_PER_MICRO } from "./ApplySteps.js"
 import * as Ticker from "./Ticker.js"
 
 export const HOLD_MILLIS = 10 * 60_000
-
-/**
- * The sizing rule gives a node five times its data and four times `snapshotBytes` of disk. The log
- * may take this much of both. The rest is for two snapshots, and the entries before the older one.
- */
-const LOG_SHARE = { ofData: 3, ofSnapshotBytes: 2 }
 
 /**
  * After a drop, applications may write so many times what it has removed. That much is reserved for

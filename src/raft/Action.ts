@@ -53,7 +53,8 @@ export interface InstallSnapshot {
 
 /**
  * Record durably that the node starts from `snapshot` after a restart. Then delete older snapshots,
- * and the log entries up to `upTo` inclusive, which `snapshot` covers.
+ * and the log entries up to `upTo` inclusive, which `snapshot` covers. See also
+ * `Limits.retentionFactor`.
  */
 export interface Compact {
   readonly _tag: "Compact"
@@ -134,6 +135,8 @@ export interface ReadEntries {
   /** The follower that needs the entries, or this node. */
   readonly reader: NodeId
   readonly from: Index
+  /** How much a follower can use at once, if `Limits.windowsBytes` is set. */
+  readonly wantedBytes?: number
 }
 
 /** The command is committed at `index` and applied on this node. */

@@ -51,6 +51,23 @@ export interface Limits {
    */
   readonly inflightChunkBytes: number
   /**
+   * If this is set, the three limits on what is in flight grow with the rate at which a follower
+   * acknowledges (replication/Window.ts), up to so many bytes for all followers together.
+   */
+  readonly windowsBytes?: number
+  /**
+   * If this is set, a leader keeps the entries and older snapshots that its followers still need
+   * (snapshots/Retention.ts). With the rest of the log, they may take so many times the latest
+   * snapshot, plus twice `snapshotBytes`. The shell must not delete the snapshots in
+   * `State.snapshots.retained`.
+   */
+  readonly retentionFactor?: number
+  /**
+   * While heartbeat rounds take a tick or more, reads begin up to so many rounds in a tick, without
+   * waiting for earlier ones (reads/ReadIndex.ts). By default they always wait.
+   */
+  readonly roundsPerTick?: number
+  /**
    * The greatest clock drift between members that leader leases tolerate (LeaderLease.ts): while
    * the clock of one member counts 100 ticks, no other clock counts more than 100 plus this number.
    * At least 0.
@@ -66,6 +83,15 @@ export interface Limits {
 
 /** What a node sets `Limits.leaseIdleTimeouts` to: nine seconds with the default timeout. */
 export const LEASE_IDLE_TIMEOUTS = 30
+
+/** What a node sets `Limits.roundsPerTick` to: at most 400 rounds a second overlap others. */
+export const ROUNDS_PER_TICK = 4
+
+/**
+ * The sizing rule gives a node five times its data and four times `snapshotBytes` of disk. The log
+ * may take this much of both. The rest is for two snapshots, and the entries before the older one.
+ */
+export const LOG_SHARE = { ofData: 3, ofSnapshotBytes: 2 } as const
 
 /** The default limits. */
 export const defaultLimits: Limits = {

@@ -11,7 +11,11 @@ import * as Entries from "./Entry.js"
 import type { Index } from "./EntryId.js"
 import type { EntriesNotRead, EntriesRead, NodeId } from "./Event.js"
 import * as Log from "./Log.js"
+import * as Window from "./replication/Window.js"
 import type { Draft, Step } from "./Step.js"
+
+/** One read for a follower takes this part of the largest window that it can have. */
+const READ_FRACTION = 1 / 4
 
 /** By reader. */
 export type ReadBack = Readonly<Record<NodeId, ReadonlyArray<Entry> | "Reading">>
@@ -60,7 +64,10 @@ const hold = (next: Draft, reader: NodeId, held: ReadBack[NodeId]): void => {
 const request = ({ actions, next }: Step, reader: NodeId, from: Index): void => {
   const isWanted = from <= next.log.unloaded && from > next.snapshots.unreadable
   hold(next, reader, isWanted ? "Reading" : [])
-  if (isWanted) actions.push({ _tag: "ReadEntries", reader, from })
+  if (!isWanted) return
+  const isFollower = Object.hasOwn(next.progress, reader)
+  const wantedBytes = isFollower ? READ_FRACTION * Window.shareBytes(next) : 0
+  actions.push({ _tag: "ReadEntries", reader, from, ...wantedBytes > 0 && { wantedBytes } })
 }
 
 export const read = (next: Draft, { entries, reader }: EntriesRead): void =>

@@ -87,7 +87,8 @@ export const ticksUntilDue = (state: State): number => {
       heartbeatDueAt,
       Durability.leaderStalledAt(state),
       HeartbeatRounds.quorumLostAt(state),
-      ReadGrants.expireAt(state)
+      ReadGrants.expireAt(state),
+      ReadIndex.overlapAt(state)
     )
     : Math.min(electionDueAt, Vacancy.askAt(state), ReadIndex.expireAt(state))
   const alsoDue = Math.min(LeadershipTransfer.expireAt(state), LogCompaction.retryAt(state))
@@ -168,6 +169,7 @@ const tick = (current: Step, event: Tick): void => {
   Election.tick(current, event.count)
   if (next.role === "Leader") ReadGrants.sample(next, Replication.heldByMajority(next))
   if (ReadGrants.expire(next)) grantEnded(current)
+  if (ReadIndex.overlapAt(next) <= next.now) ReadIndex.confirm(current)
   LeadershipTransfer.expire(current)
   LogCompaction.consider(current)
 }

@@ -25,6 +25,7 @@ import * as Grants from "./reads/ReadGrants.js"
 import type { ReadLease } from "./reads/ReadLease.js"
 import * as ReadLeases from "./reads/ReadLease.js"
 import type { Progress } from "./replication/Progress.js"
+import * as Retention from "./snapshots/Retention.js"
 import type { Snapshot } from "./snapshots/Snapshot.js"
 import * as Snapshots from "./snapshots/Snapshot.js"
 import * as SnapshotStates from "./snapshots/SnapshotState.js"
@@ -294,6 +295,8 @@ export interface State {
   readonly round: number
   /** Heartbeat rounds that a majority has not answered yet, oldest first. */
   readonly rounds: ReadonlyArray<SentRound>
+  /** Whether the last round that a majority has answered was slow (`Limits.roundsPerTick`). */
+  readonly mayOverlapRounds: boolean
   readonly reads: ReadonlyArray<PendingRead>
   readonly lease: Lease
   /** Whether the messages of the last round carry a waiver (reads/LeaderLease.ts). */
@@ -408,6 +411,7 @@ export const boot = (config: Config, recovered: Recovered): State => {
     heartbeatDueAt: 0,
     round: 0,
     rounds: [],
+    mayOverlapRounds: false,
     reads: [],
     lease: LeaderLease.none,
     isWaiving: false,
@@ -415,7 +419,7 @@ export const boot = (config: Config, recovered: Recovered): State => {
     catchingUp: undefined,
     parting: {},
     transfer: undefined,
-    snapshots: SnapshotStates.begin(latest),
+    snapshots: SnapshotStates.begin(latest, Retention.recovered(config.limits, log, latest)),
     forwardedReads: [],
     confirmedReads: [],
     readLease: ReadLeases.none,

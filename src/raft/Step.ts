@@ -78,6 +78,7 @@ const copy = (state: State): Draft => ({
   heartbeatDueAt: state.heartbeatDueAt,
   round: state.round,
   rounds: state.rounds,
+  mayOverlapRounds: state.mayOverlapRounds,
   reads: state.reads,
   snapshots: state.snapshots,
   lease: state.lease,

@@ -79,6 +79,8 @@ export const confirm = (next: Draft): void => {
   const answered = next.rounds.findLast(({ round }) => round <= upTo)
   if (answered === undefined) return
   LeaderLease.extend(next, answered)
+  next.mayOverlapRounds = next.config.limits.roundsPerTick !== undefined &&
+    next.now > answered.sentAt
   next.rounds = next.rounds.filter(({ round }) => round > upTo)
 }
 

@@ -3,7 +3,7 @@
  * index and waits until a majority has answered a heartbeat round that began after the read
  * arrived. This proves that it was still the leader. Then any node that has applied that index may
  * serve the read. One round confirms all reads that arrived before it began. Later reads wait for
- * the next round.
+ * the next round, which begins before this one has ended if rounds are slow.
  *
  * A follower's request needs no round if that follower and the leader are a majority: both were in
  * the leader's term after the read began, so no later leader had been elected by then.
@@ -58,16 +58,24 @@ const enqueue = (step: Step, origin: ReadOrigin): void => {
   confirm(step)
 }
 
+/** When a round may begin beside those under way, in ticks. Infinity if no read needs one. */
+export const overlapAt = (
+  { config, mayOverlapRounds, now, reads, round, rounds }: State
+): number => {
+  if (!mayOverlapRounds || (reads.at(-1)?.round ?? 0) <= round) return Infinity
+  return rounds.at(-config.limits.roundsPerTick!)?.sentAt === now ? now + 1 : now
+}
+
 /**
- * Serves the reads that a heartbeat round has confirmed. Begins a new round if reads remain and all
- * of them arrived after the latest round began.
+ * Serves the reads that a heartbeat round has confirmed. Begins a new round for those that arrived
+ * after the latest one began, if no other reads remain or rounds may overlap.
  */
 export const confirm = (step: Step): void => {
   const { next } = step
   if (next.reads.length === 0) return
   settle(step)
   const noneUnderWay = next.reads.every(({ round }) => round > next.round)
-  if (next.reads.length > 0 && noneUnderWay) {
+  if (next.reads.length > 0 && noneUnderWay || overlapAt(next) <= next.now) {
     HeartbeatRounds.begin(step)
     settle(step)
   }

@@ -9,6 +9,8 @@
  */
 import type { Index } from "../EntryId.js"
 import type { Snapshot } from "../snapshots/Snapshot.js"
+import type { Intake } from "./Window.js"
+import { NO_INTAKE } from "./Window.js"
 
 export interface InflightAppend {
   readonly last: Index
@@ -61,6 +63,7 @@ export interface Progress {
   /** In `Replicate`: the appends that were sent and not yet accepted, oldest first. */
   readonly inflight: ReadonlyArray<InflightAppend>
   readonly inflightBytes: number
+  readonly intake: Intake
   /** The highest commit index sent to the follower. */
   readonly commitSent: Index
   /**
@@ -86,6 +89,7 @@ export const unknown = (next: Index): Progress => ({
   paused: false,
   inflight: [],
   inflightBytes: 0,
+  intake: NO_INTAKE,
   commitSent: 0,
   awaited: 0,
   round: 0,
@@ -105,6 +109,7 @@ export const copy = (self: Progress): { -readonly [Key in keyof Progress]: Progr
   paused: self.paused,
   inflight: self.inflight,
   inflightBytes: self.inflightBytes,
+  intake: self.intake,
   commitSent: self.commitSent,
   awaited: self.awaited,
   round: self.round,

@@ -21,13 +21,10 @@ import * as Steps from "../Step.js"
 import * as LostEntries from "./LostEntries.js"
 import type { Progress } from "./Progress.js"
 import * as Progresses from "./Progress.js"
-
-const windowIsOpen = (next: Draft, { inflight, inflightBytes }: Progress): boolean =>
-  inflight.length < next.config.limits.inflightAppends &&
-  inflightBytes < next.config.limits.inflightBytes
+import * as Window from "./Window.js"
 
 const canSend = (next: Draft, progress: Progress): boolean =>
-  progress.mode === "Replicate" && progress.next <= next.log.last && windowIsOpen(next, progress)
+  progress.mode === "Replicate" && progress.next <= next.log.last && Window.isOpen(next, progress)
 
 /** Returns `progress` itself if the entries must first be read from the disk. */
 const sendEntries = (step: Step, peer: NodeId, progress: Progress): Progress => {
@@ -183,13 +180,12 @@ export const accepted = (step: Step, from: NodeId, { match }: AppendAccepted): v
   if (progress === undefined || match > next.log.last) return
   // Continue with the snapshot if the next entry that the follower needs has been compacted.
   const isStreaming = progress.mode === "Snapshot" && match < next.log.base.index
-  setProgress(
-    next,
-    from,
-    isStreaming
-      ? Progresses.continueStream(progress, match)
-      : Progresses.accepted(progress, match)
+  const updated = Progresses.copy(
+    isStreaming ? Progresses.continueStream(progress, match) : Progresses.accepted(progress, match)
   )
+  const bytes = progress.inflightBytes - updated.inflightBytes
+  updated.intake = Window.acknowledged(next, progress.intake, bytes)
+  setProgress(next, from, updated)
   advanceCommit(step)
   replicateTo(step, from)
 }

@@ -160,7 +160,13 @@ const install = (step: Step, snapshot: Snapshot): void => {
   ]
   next.commit = snapshot.id.index
   next.verifiedTo = snapshot.id.index
-  next.snapshots = { ...next.snapshots, latest: snapshot, bytesSince: 0, logBytesSince: 0 }
+  next.snapshots = {
+    ...next.snapshots,
+    latest: snapshot,
+    bytesSince: 0,
+    logBytesSince: 0,
+    retained: undefined
+  }
   step.actions.push({ _tag: "InstallSnapshot", seq: next.seq, snapshot })
   Steps.observe(step, { _tag: "Installed", snapshot: snapshot.id.index })
 }

@@ -4,9 +4,8 @@
  * durable, the log is compacted. Some entries before the snapshot stay, so that followers that are
  * slightly behind do not need a whole snapshot.
  *
- * A leader postpones its snapshot while a follower that was far behind catches up. Otherwise the
- * entries that this follower needs next would be compacted, and it would need one snapshot after
- * another.
+ * A leader postpones its snapshot while a follower that was far behind catches up. If it takes one
+ * all the same, it may keep what that follower needs (Retention.ts).
  */
 import * as EntryId from "../EntryId.js"
 import type { EntryId as Id, Index } from "../EntryId.js"
@@ -17,6 +16,7 @@ import * as EffectiveConfiguration from "../membership/EffectiveConfiguration.js
 import type { Snapshotting, State } from "../State.js"
 import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
+import * as Retention from "./Retention.js"
 import * as SnapshotHold from "./SnapshotHold.js"
 import * as SnapshotSending from "./SnapshotSending.js"
 import { WORK_PER_BYTE } from "./SnapshotState.js"
@@ -136,6 +136,7 @@ export const consider = (step: Step): void => {
   SnapshotHold.expire(next)
   const { bytesSince, isRepair, latest, retryAt, taking, unreadable } = next.snapshots
   if (hasUnreadable(next) && unreadable <= latest.id.index) compact(step)
+  if (Retention.isOutdated(next)) compact(step)
   if (taking !== undefined || next.applying !== next.applied || !isDue(next)) return
   if (next.applied === latest.id.index && !isRepair) return settle(step, latest.id.index)
   const term = Log.termAt(next.log, next.applied)
@@ -190,7 +191,6 @@ export const taken = (step: Step, { snapshot }: SnapshotTaken): void => {
     const logBytesSince = (next.snapshots.logBytesSince ?? 0) - (taking.logBytesSince ?? 0)
     change(next, { latest: snapshot, bytesSince: bytesSince - taking.bytesSince, logBytesSince })
     compact(step)
-    SnapshotSending.supersede(step)
   }
   settle(step, next.snapshots.latest.id.index)
   consider(step)
@@ -214,7 +214,11 @@ export const notTaken = (step: Step, { id }: SnapshotNotTaken): void => {
 const compact = (step: Step): void => {
   const { next } = step
   const { latest } = next.snapshots
-  next.log = next.log.compact(trailingFrom(next, latest.id.index))
+  const isDamaged = hasUnreadable(next) || next.snapshots.isRepair
+  const retained = isDamaged ? undefined : Retention.choose(next)
+  const covered = isDamaged ? latest.id.index : trailingFrom(next, latest.id.index)
+  change(next, { retained })
+  next.log = next.log.compact(Math.min(covered, retained?.after ?? Infinity))
   LogTail.compacted(next)
   EffectiveConfiguration.compacted(next)
   next.seq += 1
@@ -222,11 +226,11 @@ const compact = (step: Step): void => {
   const upTo = next.log.base
   step.actions.push({ _tag: "Compact", seq: next.seq, snapshot: latest, upTo })
   Steps.observe(step, { _tag: "Compacted", upTo: upTo.index, snapshot: latest.id.index })
+  SnapshotSending.supersede(step)
 }
 
 /** Index of the last entry to remove. The entries between it and the snapshot stay in the log. */
 const trailingFrom = (next: Draft, index: Index): Index => {
-  if (hasUnreadable(next) || next.snapshots.isRepair) return index
   const { config: { limits }, log } = next
   let upTo = index
   let bytes = 0

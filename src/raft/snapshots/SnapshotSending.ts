@@ -5,8 +5,8 @@
  * sends them.
  *
  * A transfer begins with a single chunk. The reply tells where to continue, because the follower
- * may already hold a part of the snapshot. While the leader takes its next snapshot, it sends
- * nothing of the current one, which is about to be replaced.
+ * may already hold a part of the snapshot. While the leader takes its next snapshot, it begins no
+ * transfer of the current one, which is about to be replaced.
  */
 import * as EntryId from "../EntryId.js"
 import type { ChunkNotSent, NodeId } from "../Event.js"
@@ -14,6 +14,7 @@ import type { SnapshotChunk, SnapshotProgress } from "../Message.js"
 import * as LeaderLease from "../reads/LeaderLease.js"
 import type { Progress, Stream } from "../replication/Progress.js"
 import * as Progresses from "../replication/Progress.js"
+import * as Window from "../replication/Window.js"
 import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
 import * as Snapshots from "./Snapshot.js"
@@ -28,11 +29,11 @@ export const begin = (step: Step, peer: NodeId, progress: Progress): Progress =>
   return send(step, peer, Progresses.stream(progress, latest, next.now))
 }
 
-/** Sends chunks until `inflightChunkBytes` are in flight. A probe sends only one chunk. */
+/** Sends chunks until the window is full. A probe sends only one chunk. */
 export const send = (step: Step, peer: NodeId, progress: Progress): Progress => {
   if (progress.stream === undefined) return progress
   let stream: Stream = progress.stream
-  while (canSendChunk(step.next, stream)) {
+  while (canSendChunk(step.next, progress, stream)) {
     const { next: offset, snapshot }: Stream = stream
     const { config: { limits }, round, term } = step.next
     const lengthBytes = Math.min(limits.chunkBytes, snapshot.sizeBytes - offset)
@@ -45,12 +46,14 @@ export const send = (step: Step, peer: NodeId, progress: Progress): Progress => 
   return stream === progress.stream ? progress : { ...progress, stream }
 }
 
-const canSendChunk = (next: Draft, stream: Stream): boolean => {
-  if (next.snapshots.taking !== undefined) return false
+const canSendChunk = (next: Draft, progress: Progress, stream: Stream): boolean => {
+  const { inflightChunkBytes, retentionFactor } = next.config.limits
+  const mayBeRetained = retentionFactor !== undefined && stream.acknowledged > 0
+  if (next.snapshots.taking !== undefined && !mayBeRetained) return false
   if (stream.next >= stream.snapshot.sizeBytes) return false
   if (stream.isProbing) return !stream.isAwaiting
   const inflightBytes = stream.next - stream.acknowledged
-  return inflightBytes === 0 || inflightBytes < next.config.limits.inflightChunkBytes
+  return inflightBytes === 0 || inflightBytes < Window.sizeBytes(next, progress, inflightChunkBytes)
 }
 
 const proceed = (step: Step, peer: NodeId, progress: Progress, stream: Stream): void => {
@@ -88,7 +91,11 @@ export const answered = (step: Step, from: NodeId, answer: SnapshotProgress): vo
     return
   }
   const acknowledged = Math.max(stream.isProbing ? 0 : stream.acknowledged, receivedBytes)
-  proceed(step, from, progress, {
+  // A probe may find a part that has arrived long ago, which says nothing about the rate.
+  const limitBytes = next.config.limits.inflightChunkBytes
+  const bytes = Math.min(Math.max(0, acknowledged - stream.acknowledged), limitBytes)
+  const intake = Window.acknowledged(next, progress.intake, bytes)
+  proceed(step, from, { ...progress, intake }, {
     ...stream,
     acknowledged,
     next: stream.isProbing ? acknowledged : Math.max(stream.next, acknowledged),
@@ -140,25 +147,29 @@ export const unreachable = (step: Step, peer: NodeId, progress: Progress): void 
   Steps.setProgress(next, peer, { ...progress, stream: probing })
 }
 
-/** Called when a new snapshot is durable. Restarts all transfers with that snapshot. */
+/** Restarts the transfers of older snapshots with the latest one, unless those are retained. */
 export const supersede = (step: Step): void => {
-  const { next } = step
+  const { next, next: { snapshots: { latest, retained } } } = step
   for (const peer of Steps.followers(next)) {
     const progress = next.progress[peer]
-    if (progress?.stream === undefined) continue
-    Steps.setProgress(next, peer, begin(step, peer, progress))
+    const sent = progress?.stream?.snapshot
+    if (sent === undefined || sent === latest || retained?.snapshots.includes(sent)) continue
+    Steps.setProgress(next, peer, begin(step, peer, progress!))
   }
 }
 
 /**
- * Called when a chunk could not be read. If its snapshot was replaced, the newer one is already
- * being sent. Otherwise the leader retries after an election timeout.
+ * Called when a chunk could not be read. The leader retries after an election timeout. Only the
+ * latest snapshot is ever repaired, so it gives up an older one.
  */
 export const notSent = (step: Step, { snapshot, to }: ChunkNotSent): void => {
   const { next } = step
   const progress = next.progress[to]
   if (progress?.stream === undefined || !Snapshots.equals(progress.stream.snapshot, snapshot)) {
     return
+  }
+  if (progress.stream.snapshot !== next.snapshots.latest) {
+    return Steps.setProgress(next, to, begin(step, to, progress))
   }
   const probing = probe(progress.stream, progress.stream.acknowledged, next.now)
   const waiting: Stream = { ...probing, isAwaiting: true }

@@ -4,6 +4,7 @@
  */
 import type { EntryId, Index, Term } from "../EntryId.js"
 import type { Ref, SnapshotHold } from "../Event.js"
+import type { Retained } from "./Retention.js"
 import type { Snapshot } from "./Snapshot.js"
 
 /**
@@ -55,6 +56,7 @@ export interface Snapshotting {
   /** Whether that snapshot replaces damaged files (`WantSnapshot.isRepair`). */
   readonly isRepair?: boolean
   readonly hold?: Hold | undefined
+  readonly retained?: Retained | undefined
   /** The last applied entry that could not be read from the disk; 0 if there is none. */
   readonly unreadable: Index
   readonly waiting: ReadonlyArray<Ref>
@@ -71,8 +73,9 @@ export interface Snapshotting {
 }
 
 /** The state of a node that starts from `latest`. */
-export const begin = (latest: Snapshot): Snapshotting => ({
+export const begin = (latest: Snapshot, retained: Retained | undefined): Snapshotting => ({
   latest,
+  retained,
   logBytesSince: 0,
   bytesSince: 0,
   taking: undefined,

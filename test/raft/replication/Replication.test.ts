@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { Index } from "../../../src/raft/EntryId.js"
 import * as Raft from "../../../src/raft/Raft.js"
+import { NO_INTAKE } from "../../../src/raft/replication/Window.js"
 import type { State } from "../../../src/raft/State.js"
 import {
   accepted,
@@ -51,6 +52,7 @@ describe("a new leader", () => {
       paused: true,
       inflight: [],
       inflightBytes: 0,
+      intake: NO_INTAKE,
       commitSent: 0,
       awaited: 0,
       round: 0,

@@ -113,6 +113,16 @@ export const scenarios = {
     window: [25, 25],
     requests: reading("n3", [25, 27], asking({ 25: change(1, { remove: ["n3"] }) }))
   },
+  "rounds of reads overlap while the leader is replaced": {
+    voters: THREE,
+    waives: true,
+    slowTicks: [24, 26, 27],
+    window: [26, 28],
+    requests: (now) => [
+      ...[26, 28].includes(now) ? [1, 2].map((at) => ["n1", read(now + at)] as const) : [],
+      ...now === 27 ? [["n2", refused("n1")], ["n3", refused("n1")]] as const : []
+    ]
+  },
   "a lease read ends a waiver": {
     voters: THREE,
     waives: true,

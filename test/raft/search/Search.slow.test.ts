@@ -24,6 +24,7 @@ const SHORT: ReadonlyArray<string> = [
   "writes with a read lease",
   "a transfer with a read lease",
   "a follower reads while the leader waives",
+  "rounds of reads overlap while the leader is replaced",
   "a lease read ends a waiver"
 ] satisfies ReadonlyArray<keyof typeof scenarios>
 
@@ -61,6 +62,7 @@ const bugs: ReadonlyArray<readonly [Mutant, keyof typeof scenarios, number, stri
   [byId("W11"), "one of five reads while the leader waives", 1, "a read is recent"],
   [byId("W16"), "a lease read ends a waiver", 1, "no majority is free to vote during a lease"],
   [byId("W20"), "a waiver follows a lease", 1, "no majority is free to vote during a lease"],
+  [byId("CU01"), "rounds of reads overlap while the leader is replaced", 1, "a read is recent"],
   [byId("Z70"), "the leader leaves a single voter", 2, "during a lease"],
   [byId("L14"), "writes", 2, "no majority is free to vote during a lease"]
 ]

@@ -26,6 +26,8 @@ export interface Scenario {
   readonly window: readonly [first: number, last: number]
   /** Whether leaders waive, and connections may be refused. */
   readonly waives?: true
+  /** In these ticks, messages to n1 take two ticks. Its rounds of reads then overlap. */
+  readonly slowTicks?: ReadonlyArray<number>
   /** What the nodes are asked to do in a tick. */
   readonly requests: (now: number) => ReadonlyArray<readonly [NodeId, Event]>
 }
@@ -77,7 +79,7 @@ export class Search {
   }
 
   #first(): World {
-    const { spares = [], voters, waives } = this.#scenario
+    const { slowTicks, spares = [], voters, waives } = this.#scenario
     const ids = [...voters, ...spares]
     const first = { ...Configurations.bootstrap(voters), featureLevel: FeatureLevel.NEWEST }
     const machines = ids.map((id) =>
@@ -88,14 +90,19 @@ export class Search {
           electionTimeoutTicks: ELECTION_TICKS,
           heartbeatTicks: 2,
           seed: SEED,
-          limits: { ...States.defaultLimits, ...waives && { leaseIdleTimeouts: 1 } }
+          limits: {
+            ...States.defaultLimits,
+            ...waives && { leaseIdleTimeouts: 1 },
+            ...slowTicks && { roundsPerTick: 2 }
+          }
         },
         States.nothing,
         ids
       )
     )
     const history = { leaders: [], committed: [], reads: {} }
-    return { now: 0, machines, queue: [], late: [], faults: [], history, story: [] }
+    const faults = slowTicks?.map(Worlds.slowTick) ?? []
+    return { now: 0, machines, queue: [], late: [], faults, history, story: [] }
   }
 
   /** Follows the orderly schedule from this world on. */

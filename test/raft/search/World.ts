@@ -104,6 +104,13 @@ export const hungDisk = (id: NodeId): Fault => ({
   fate: ({ event, to }) => to === id && event._tag === "Persisted" ? "Waits" : undefined
 })
 
+export const slowTick = (at: number): Fault => ({
+  name: `messages to n1 are slow in tick ${at}`,
+  until: at + 2,
+  fate: ({ event, to }, now) =>
+    now === at && to === "n1" && event._tag === "Receive" ? "Waits" : undefined
+})
+
 /** All departures at the next input. Faults last until tick `end`, except a pause. */
 export function* departures(all: Machines, world: World, end: number): Generator<World> {
   const { faults, machines, now, queue, story } = world

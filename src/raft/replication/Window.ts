@@ -1,0 +1,65 @@
+/**
+ * How much a leader may have in flight to one follower, of its log or of a snapshot. A window must
+ * hold what the link carries in a round trip. But a heartbeat waits behind all of it, so it grows
+ * only to what the follower acknowledges in a third of an election timeout.
+ */
+import type { State } from "../State.js"
+import type { Progress } from "./Progress.js"
+
+/** A window holds this part of what was acknowledged in a period. */
+const PERIOD_FRACTION = 1 / 3
+
+/** A period is an election timeout, up to this length. Reads wait behind a window, too. */
+const PERIOD_LIMIT_TICKS = 90
+
+/** A follower that has answered nothing for so many election timeouts counts as gone. */
+const PATIENCE_TIMEOUTS = 10
+
+/** What a follower has acknowledged to this leader. */
+export interface Intake {
+  readonly totalBytes: number
+  /** The tick of the last acknowledgement. */
+  readonly at: number
+  /** In the period of `at`, and in the period before it. */
+  readonly bytes: number
+  readonly earlierBytes: number
+}
+
+export const NO_INTAKE: Intake = { totalBytes: 0, at: -Infinity, bytes: 0, earlierBytes: 0 }
+
+/** Returns `intake` as of now, with `bytes` more. Nothing is counted while windows are fixed. */
+export const acknowledged = ({ config, now }: State, intake: Intake, bytes: number): Intake => {
+  if (config.limits.windowsBytes === undefined) return intake
+  const ticks = Math.min(config.electionTimeoutTicks, PERIOD_LIMIT_TICKS)
+  const periods = Math.floor(now / ticks) - Math.floor(intake.at / ticks)
+  return {
+    totalBytes: intake.totalBytes + bytes,
+    at: now,
+    bytes: periods === 0 ? intake.bytes + bytes : bytes,
+    earlierBytes: periods === 0 ? intake.earlierBytes : periods === 1 ? intake.bytes : 0
+  }
+}
+
+/** The size up to which the window of each follower may grow. */
+export const shareBytes = ({ config, progress }: State): number =>
+  (config.limits.windowsBytes ?? 0) / Object.keys(progress).length
+
+/** The size of a window that begins at `leastBytes`. */
+export const sizeBytes = (state: State, { intake }: Progress, leastBytes: number): number => {
+  const { bytes, earlierBytes } = acknowledged(state, intake, 0)
+  const earnedBytes = PERIOD_FRACTION * Math.max(bytes, earlierBytes)
+  if (earnedBytes <= leastBytes) return leastBytes
+  return Math.max(leastBytes, Math.min(earnedBytes, shareBytes(state)))
+}
+
+/** Whether another append may be sent. The limit on their number grows with the window. */
+export const isOpen = (state: State, progress: Progress): boolean => {
+  const { inflightAppends, inflightBytes } = state.config.limits
+  const windowBytes = sizeBytes(state, progress, inflightBytes)
+  const growth = windowBytes > inflightBytes ? windowBytes / inflightBytes : 1
+  return progress.inflightBytes < windowBytes && progress.inflight.length < growth * inflightAppends
+}
+
+/** Whether the follower is still there. On a slow link, heartbeats reach it only rarely. */
+export const isAnswered = ({ config, now }: State, { answeredAt, intake }: Progress): boolean =>
+  now - Math.max(answeredAt, intake.at) < PATIENCE_TIMEOUTS * config.electionTimeoutTicks
