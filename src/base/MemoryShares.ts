@@ -18,6 +18,8 @@ const QUEUE_LEAST_BYTES = 16 * MIB
 const QUEUE_MOST_BYTES = 64 * MIB
 
 const LOG_MOST_BYTES = 16 * MIB
+const WINDOWS_MOST_BYTES = 32 * MIB
+const SNAPSHOT_BUFFER_MOST_BYTES = 4 * MIB
 const MESSAGES_MOST_BYTES = 16 * MIB
 
 export interface Shares extends Sizes {
@@ -30,6 +32,10 @@ export interface Shares extends Sizes {
    * mostly hold the same writes.
    */
   readonly queueBytes: number
+  /** What is in flight to all followers (raft/replication/Window.ts). It fits into one queue. */
+  readonly windowsBytes: number
+  /** Each of the two buffers of a snapshot that is being written (node/log/WriteBehind.ts). */
+  readonly snapshotBufferBytes: number
   /** All connections together, when memory is short (redis/state/ClientMemory.ts). */
   readonly clientsBytes: number
   /** The reply of one entry, beyond the size of the keys (kv/Entry.ts). */
@@ -58,6 +64,8 @@ export const of = ({ heapBytes, machineBytes }: Sizes): Shares => {
     keysBytes: Math.max(byRuleBytes, part(KEYS_LEAST_FRACTION)),
     logBytes: Math.min(LOG_MOST_BYTES, part(1 / 64)),
     queueBytes: Math.min(QUEUE_MOST_BYTES, Math.max(QUEUE_LEAST_BYTES, part(1 / 16))),
+    windowsBytes: Math.min(WINDOWS_MOST_BYTES, part(1 / 64, 1 / 16)),
+    snapshotBufferBytes: Math.min(SNAPSHOT_BUFFER_MOST_BYTES, Math.ceil(machineBytes / 256)),
     clientsBytes: part(1 / 8, 1 / 4),
     replyBytes: part(1 / 8, 1),
     viewsBytes: part(1 / 8, 1 / 3),

@@ -35,13 +35,15 @@ export interface World {
  * from the cluster that the node joins.
  */
 const storageOf = (
-  { join, machine, options: { data }, peers, self }: NodeOptions.Valid,
+  { join, machine, machineMemoryBytes, options: { data }, peers, self }: NodeOptions.Valid,
   world: World
 ): Layer.Layer<Storage, StorageError | RedisClientError> =>
   Layer.unwrapEffect(Effect.gen(function*() {
     // The application may change its working directory while this node waits for the cluster.
     const path = Path.resolve(data)
-    const open = world.storage ?? ((folder) => NodeDisk.layerStorage(path, folder, DiskThread.make))
+    const { snapshotBufferBytes } = HeapLimit.shares(machineMemoryBytes)
+    const open = world.storage ??
+      ((folder) => NodeDisk.layerStorage(path, { ...folder, snapshotBufferBytes }, DiskThread.make))
     const members = Members.addressesOf(peers)
     if (join === undefined) {
       return open({ clusterId: NodeOptions.clusterIdOf(peers, machine), nodeId: self.id, members })

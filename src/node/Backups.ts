@@ -8,6 +8,7 @@ import type { Index } from "../raft/EntryId.js"
 import type { Snapshot } from "../raft/snapshots/Snapshot.js"
 import type { Storage } from "../service/Storage.js"
 import * as BackupHead from "../wire/BackupHead.js"
+import * as Scrubber from "./checks/Scrubber.js"
 import type { Request } from "./Input.js"
 import type { Backup, BackupOutcome } from "./Node.js"
 
@@ -16,8 +17,7 @@ export interface Parts {
   readonly submit: (request: Request) => void
   readonly applied: () => Index
   readonly latestSnapshot: () => Snapshot
-  /** See `Scrubber.checkNow`. */
-  readonly checkFiles: Effect.Effect<boolean>
+  readonly checkFiles: Scrubber.Scrubber["checkNow"]
   readonly fork: (effect: Effect.Effect<void>) => void
 }
 
@@ -27,6 +27,7 @@ export const make = (
 ): ((answer: (outcome: BackupOutcome) => void) => void) | undefined => {
   const { applied, latestSnapshot, storage: { holdSnapshot }, submit } = parts
   return holdSnapshot && ((answer) => {
+    const before = latestSnapshot()
     // A request is also answered by a snapshot that had begun before it. Then ask again.
     const snapshotUpTo = (index: Index, takenAtMillis: number): void =>
       submit({
@@ -34,7 +35,9 @@ export const make = (
         answer: (outcome) => {
           if (outcome._tag !== "SnapshotTaken") return answer(outcome)
           if (outcome.index < index) return snapshotUpTo(index, takenAtMillis)
-          parts.fork(Effect.map(parts.checkFiles, (areSound) => {
+          // A file that was just written has not rotted, and is verified while it is read.
+          const checked = latestSnapshot() === before ? Scrubber.ALL_PARTS : ["log" as const]
+          parts.fork(Effect.map(parts.checkFiles(checked), (areSound) => {
             if (!areSound) return answer({ _tag: "SnapshotNotTaken" })
             const snapshot = latestSnapshot()
             answer(backupOf(snapshot, takenAtMillis, holdSnapshot(snapshot), parts))

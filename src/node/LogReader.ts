@@ -28,6 +28,7 @@ export interface LogReader {
 
 interface Job {
   readonly from: Index
+  readonly wantedBytes?: number | undefined
   /** Gets no entries after a failure. */
   readonly done: (entries?: ReadonlyArray<Entry>) => void
 }
@@ -40,9 +41,10 @@ export const make = (
   offer: (input: Input) => void
 ): Effect.Effect<LogReader> =>
   Effect.map(Mailbox.make<Job>(), (jobs) => ({
-    read: ({ from, reader }) =>
+    read: ({ from, reader, wantedBytes }) =>
       void jobs.unsafeOffer({
         from,
+        wantedBytes,
         done: (entries) =>
           offer(
             entries === undefined
@@ -52,9 +54,11 @@ export const make = (
       }),
     cursor: () => makeCursor((job) => jobs.unsafeOffer(job), () => offer({ _tag: "Wake" })),
     run: (isNeeded) =>
-      Effect.forever(Effect.flatMap(Effect.orDie(jobs.take), ({ done, from }) =>
-        readEntries(from).pipe(
-          Effect.catchAll((error) => isNeeded(from) ? fatal(error, from) : warn(error)),
+      Effect.forever(Effect.flatMap(Effect.orDie(jobs.take), ({ done, from, wantedBytes }) =>
+        readEntries(from, wantedBytes).pipe(
+          Effect.catchAll((error) =>
+            isNeeded(from) ? fatal(error, from) : warn(error)
+          ),
           Effect.map(done)
         )))
   }))

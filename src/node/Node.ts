@@ -19,6 +19,7 @@ import type { NodeId } from "../raft/Event.js"
 import type { Role, State } from "../raft/State.js"
 import type { StorageError } from "../service/Storage.js"
 import type { Comparison } from "../wire/CheckupMessage.js"
+import type { SlowFollower } from "./checks/SlowFollowers.js"
 import type { BlockingMember } from "./FeatureLevels.js"
 import type { Meters } from "./Meters.js"
 import type { Change } from "./requests/Memberships.js"
@@ -239,6 +240,8 @@ export interface Status {
   /** Whether this node has counted a script otherwise than the leader, and refuses requests. */
   readonly hasDiverged?: boolean
   readonly comparing?: Comparing
+  /** The members that cannot catch up. Only the leader knows them. */
+  readonly slowFollowers?: ReadonlyArray<SlowFollower>
   /** The time by which this node expires keys, in milliseconds since 1970. */
   readonly nowMillis?: number
   /** By how much its own clock is ahead of that: 0, unless a majority of the voters contradicts. */

@@ -31,6 +31,7 @@ import { Checkups } from "./checks/Checkups.js"
 import { Comparisons } from "./checks/Comparisons.js"
 import type { Mode as ComparisonMode } from "./checks/Comparisons.js"
 import * as Scrubber from "./checks/Scrubber.js"
+import { SlowFollowers } from "./checks/SlowFollowers.js"
 import { FeatureLevels } from "./FeatureLevels.js"
 import * as Inbox from "./Inbox.js"
 import type { Input, Request } from "./Input.js"
@@ -106,11 +107,8 @@ export const STOP_GRACE_MILLIS = 2_000
 /** Request ids (`Ref` in raft/Event.ts) for each start of the node, so that none is used again. */
 const REFS_PER_START = 2 ** 32
 
-const statusOf = (
-  { applier, applying, comparisons, featureLevels, loop, snapshots: worker, time, writes }: Shell,
-  clusterId: string,
-  { localReads }: DirectReads
-): Status => {
+const statusOf = (shell: Shell, clusterId: string, { localReads }: DirectReads): Status => {
+  const { applier, applying, comparisons, featureLevels, loop, time, writes } = shell
   const { commit, config, leader, log, role, snapshots, term } = loop.state
   const membership = MemberStatus.make(loop.state)
   return {
@@ -123,7 +121,7 @@ const statusOf = (
     commitIndex: commit,
     appliedIndex: applier.applied,
     snapshotIndex: snapshots.latest.id.index,
-    snapshotAtMillis: worker.latestAtMillis(),
+    snapshotAtMillis: shell.snapshots.latestAtMillis(),
     members: membership.members.map((member) => member.id),
     membership,
     connected: featureLevels.connected(loop.state),
@@ -135,6 +133,7 @@ const statusOf = (
     ...loop.longEntry,
     hasDiverged: applying.hasDiverged,
     comparing: comparisons.status,
+    slowFollowers: shell.slowFollowers.found(),
     nowMillis: time.nowMillis(),
     clockErrorMillis: time.errorMillis(),
     pending: loop.pending,
@@ -146,6 +145,7 @@ const statusOf = (
 /** State that the fibers of one node share. */
 interface Shell extends Replica.Replica {
   readonly comparisons: Comparisons
+  readonly slowFollowers: SlowFollowers
   readonly loop: Loop.Loop
   readonly inbox: Inbox.Inbox
   readonly ticker: Ticker.Ticker
@@ -175,6 +175,8 @@ const turn =
     // arrived.
     loop.turn(inputs, ticker.elapsed(due, loop.state.config.heartbeatTicks))
     ticker.arm(loop.ticksUntilDue)
+    self.snapshots.release(loop.state)
+    self.slowFollowers.turn(loop.state)
     for (const { _tag } of inputs) {
       if (_tag === "ChunkNotSent") scrubber?.suspect("snapshot")
       else if (_tag === "EntriesNotRead") scrubber?.suspect("log")
@@ -312,6 +314,7 @@ const makeShell = (
       featureLevels,
       meters,
       clock,
+      slowFollowers: new SlowFollowers(),
       log: new NodeLog.NodeLog(),
       writer,
       fork: Runtime.runFork(yield* Effect.runtime<never>()),
@@ -435,7 +438,7 @@ export const make = (
         submit,
         applied: () => shell.applier.applied,
         latestSnapshot: () => shell.loop.state.snapshots.latest,
-        checkFiles: scrubber?.checkNow ?? Effect.succeed(true),
+        checkFiles: scrubber?.checkNow ?? (() => Effect.succeed(true)),
         fork: shell.fork
       }),
       changeMembers: (change, answer) => submit({ _tag: "ChangeMembers", change, answer }),

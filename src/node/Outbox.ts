@@ -1,6 +1,6 @@
 /**
  * Collects the messages that a node produces for one batch of inputs (Loop.ts), and then sends each
- * peer a single payload, unless they carry long commands.
+ * peer a single payload, unless they are long.
  */
 import type { Pieces } from "../base/bytes/Pieces.js"
 import type { NodeId } from "../raft/Event.js"

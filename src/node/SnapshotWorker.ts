@@ -8,19 +8,19 @@ import { Clock, Effect, Mailbox } from "effect"
 import type { RestoreSnapshot, SendChunk, StoreChunk, TakeSnapshot } from "../raft/Action.js"
 import type {
   Applied,
-  ChunkNotSent,
   ChunkStored,
-  NodeId,
   SnapshotNotReceived,
   SnapshotNotTaken,
   SnapshotReceived,
   SnapshotTaken
 } from "../raft/Event.js"
-import type { SnapshotChunk } from "../raft/Message.js"
 import type { Snapshot } from "../raft/snapshots/Snapshot.js"
 import * as Snapshots from "../raft/snapshots/Snapshot.js"
+import type { State } from "../raft/State.js"
 import type { Storage, StorageError } from "../service/Storage.js"
 import type { Applier, SnapshotParts } from "./Applier.js"
+import { ChunkReader } from "./ChunkReader.js"
+import type { ChunkResult } from "./ChunkReader.js"
 import type { SnapshotPace } from "./SnapshotPace.js"
 
 type Job = SendChunk | StoreChunk | RestoreSnapshot
@@ -35,8 +35,7 @@ export type WorkerResult =
   | ChunkStored
   | SnapshotReceived
   | SnapshotNotReceived
-  | ChunkNotSent
-  | { readonly _tag: "ChunkRead"; readonly to: NodeId; readonly message: SnapshotChunk }
+  | ChunkResult
   | Applied
 
 interface TakeJob extends TakeSnapshot {
@@ -49,6 +48,8 @@ export interface SnapshotWorker {
   readonly take: (action: TakeSnapshot) => void
   /** Queues a job. Jobs run one at a time, in order. */
   readonly offer: (job: Job) => void
+  /** See `ChunkReader.release`. */
+  readonly release: (state: State) => void
   /** When the latest snapshot became durable, in milliseconds since 1970. Undefined if none has. */
   readonly latestAtMillis: () => number | undefined
   /** Runs the jobs. Never succeeds. Fails if a snapshot cannot be restored. */
@@ -70,7 +71,7 @@ export const make = (
       notTaking.unsafeOpen()
       offer(result)
     }
-    const unsent = new Set<SendChunk>()
+    const chunks = new ChunkReader(storage, offer)
     let latestAtMillis: number | undefined
     const recordTime = Effect.map(
       Clock.currentTimeMillis,
@@ -92,35 +93,22 @@ export const make = (
         takeJobs.unsafeOffer({ ...action, parts })
       },
       offer: (job) => {
-        if (job._tag === "SendChunk") addChunk(unsent, job)
+        if (job._tag === "SendChunk") chunks.add(job)
         jobs.unsafeOffer(job)
       },
+      release: (state) => chunks.release(state),
       latestAtMillis: () => latestAtMillis,
       run: Effect.raceFirst(
         forever(takeJobs, (job) => take(storage, job, recordTime, taken)),
         forever(jobs, (job) => {
           if (job._tag === "StoreChunk") return store(job)
-          if (job._tag === "SendChunk") {
-            return unsent.delete(job) ? read(storage, job, offer) : Effect.void
-          }
+          if (job._tag === "SendChunk") return chunks.read(job)
           // A snapshot that is being taken would keep the old state in memory.
           return Effect.flatMap(notTaking.await, () => restore(storage, applier, job, offer))
         })
       )
     }
   })
-
-/**
- * Adds a chunk to those that wait to be read and sent. If the core has gone back to an earlier
- * offset, it will request the later chunks again, so the waiting ones are removed. Otherwise each
- * such restart would add a whole window of chunks, perhaps faster than the disk can read them.
- */
-const addChunk = (unsent: Set<SendChunk>, chunk: SendChunk): void => {
-  for (const waiting of unsent) {
-    if (waiting.to === chunk.to && waiting.offset >= chunk.offset) unsent.delete(waiting)
-  }
-  unsent.add(chunk)
-}
 
 const take = (
   { snapshots }: Storage["Type"],
@@ -152,24 +140,6 @@ const restore = (
     offer({ _tag: "Applied", index: snapshot.id.index })
   })
 }
-
-const read = (
-  { snapshots }: Storage["Type"],
-  { lengthBytes, offset, snapshot, to, ...rest }: SendChunk,
-  offer: (result: WorkerResult) => void
-): Effect.Effect<void> =>
-  snapshots.read(snapshot, offset, lengthBytes).pipe(
-    Effect.map((bytes) =>
-      offer({
-        _tag: "ChunkRead",
-        to,
-        message: { ...rest, _tag: "SnapshotChunk", snapshot, offset, bytes }
-      })
-    ),
-    // The node then checks the file (checks/Scrubber.ts). The core requests the chunk again, unless
-    // a newer snapshot has replaced this one.
-    Effect.catchAll(() => Effect.sync(() => offer({ _tag: "ChunkNotSent", to, snapshot })))
-  )
 
 /**
  * Stores the chunks that a leader sends. After a failure, the queued chunks of the same snapshot

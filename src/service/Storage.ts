@@ -114,11 +114,15 @@ export interface Snapshots {
    * cut.
    */
   readonly finish: (snapshot: Snapshot) => Effect.Effect<void, StorageError>
-  /** Fails at the last chunk if all were read in order, and their checksum is wrong. */
+  /**
+   * Fails at the last chunk if all were read in order, and their checksum is wrong. One read may
+   * cover several chunks of `chunkBytes`, and a later one may go back to any of them.
+   */
   readonly read: (
     snapshot: Snapshot,
     offset: number,
-    lengthBytes: number
+    lengthBytes: number,
+    chunkBytes?: number
   ) => Effect.Effect<Uint8Array, StorageError>
   /**
    * Calls `addSlice` for each part that was saved, after its checksum was verified. The part is
@@ -226,8 +230,12 @@ export class Storage extends Context.Tag("raftcache/Storage")<Storage, {
   /**
    * Reads consecutive entries that `persist` has written, from the index `from` on. Returns none if
    * the log no longer has that index. A failure does not affect later reads or writes.
+   * `wantedBytes` asks for more than the storage would choose.
    */
-  readonly readEntries: (from: Index) => Effect.Effect<ReadonlyArray<Entry>, StorageError>
+  readonly readEntries: (
+    from: Index,
+    wantedBytes?: number
+  ) => Effect.Effect<ReadonlyArray<Entry>, StorageError>
   /** How long each sync of the log took. Absent if the storage has no disk. */
   readonly syncDurations?: Histogram
   readonly snapshots: Snapshots

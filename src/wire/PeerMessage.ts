@@ -82,19 +82,25 @@ export const encode = (messages: ReadonlyArray<PeerMessage>): Uint8Array => {
   return writer.written()
 }
 
-const hasLongCommand = (message: PeerMessage): boolean =>
-  message._tag === "Append"
+/** A payload is delivered when all of it has arrived, so longer messages are not joined. */
+export const JOINED_LIMIT_BYTES = 256 * 1024
+
+const hasLongBytes = (message: PeerMessage): boolean => {
+  if (message._tag === "SnapshotChunk") return message.bytes.length >= LONG_BYTES
+  return message._tag === "Append"
     ? message.entries.some((entry) => entry.kind === "Command" && entry.bytes.length >= LONG_BYTES)
     : message._tag === "Forward" && message.proposals.some(({ length }) => length >= LONG_BYTES)
+}
 
 /**
- * Like `encode`, but long commands are not copied. If there are any, each message is a payload of
- * its own: the receiver need not copy a value that fills its payload (`Slab.own`).
+ * Like `encode`, but long commands and chunks are not copied. If there are any, each message is a
+ * payload of its own: the receiver need not copy a value that fills its payload (`Slab.own`).
  */
 export const payloadsOf = (messages: ReadonlyArray<PeerMessage>): ReadonlyArray<Pieces> => {
-  if (!messages.some(hasLongCommand)) return [encode(messages)]
+  const areShort = messages.length === 1 || capacityBytes(messages) <= JOINED_LIMIT_BYTES
+  if (areShort && !messages.some(hasLongBytes)) return [encode(messages)]
   return messages.map((message) => {
-    if (!hasLongCommand(message)) return encode([message])
+    if (!hasLongBytes(message)) return encode([message])
     const writer = new Bytes.SharingWriter(payloads.take(2 * MESSAGE_BYTES_MAX))
     writeMessage(writer, message)
     return writer.pieces()

@@ -13,6 +13,8 @@ const holders: Readonly<Record<Share, readonly [string, string]>> = {
   keysBytes: ["keys", "keys are evicted, or writes are refused with `-OOM`"],
   queueBytes: ["each queue of writes", "writes are refused with `-TRYAGAIN`, or wait"],
   logBytes: ["latest entries of the log", "older ones are read from the disk"],
+  windowsBytes: ["bytes on their way to all followers", "the leader waits; each may have 1 MiB"],
+  snapshotBufferBytes: ["each of two buffers of a snapshot", "the snapshot waits for the disk"],
   clientsBytes: ["all connections together", "the largest may be closed"],
   replyBytes: ["one reply, beyond the size of the keys", "it is [dropped](#large-replies)"],
   viewsBytes: ["views of long reads that wait", "further ones are refused"],

@@ -11,17 +11,18 @@ import { Storage } from "../../src/service/Storage.js"
 const ephemeral = Effect.runSync(Effect.provide(Storage, EphemeralStorage.layer("n1")))
 
 /** Begins a backup on a node that has applied entry 20. The test answers the node's requests. */
-const begin = (areSound = true) => {
+const begin = (areSound = true, latestIndex = 0) => {
   const requests: Array<Request> = []
   const held: Array<number> = []
   const outcomes: Array<BackupOutcome["_tag"]> = []
-  let latest = Snapshots.none
+  const checked: Array<string> = []
+  let latest = { ...Snapshots.none, id: EntryIds.make(1, latestIndex) }
   Backups.make({
     storage: { ...ephemeral, holdSnapshot: ({ id }) => (held.push(id.index), () => {}) },
     submit: (request) => void requests.push(request),
     applied: () => 20,
     latestSnapshot: () => latest,
-    checkFiles: Effect.succeed(areSound),
+    checkFiles: (parts) => (checked.push(...parts), Effect.succeed(areSound)),
     fork: Effect.runSync
   })!(({ _tag }) => outcomes.push(_tag))
   const read = requests.shift()
@@ -29,10 +30,10 @@ const begin = (areSound = true) => {
   const snapshotTaken = (index: number): void => {
     const request = requests.shift()
     assert(request?._tag === "Snapshot")
-    latest = { ...latest, id: EntryIds.make(1, index) }
+    if (index > latest.id.index) latest = { ...latest, id: EntryIds.make(1, index) }
     request.answer({ _tag: "SnapshotTaken", index })
   }
-  return { read, requests, snapshotTaken, held, outcomes }
+  return { read, requests, snapshotTaken, held, outcomes, checked }
 }
 
 describe("a backup", () => {
@@ -51,6 +52,16 @@ describe("a backup", () => {
     snapshotTaken(20)
     assert.deepStrictEqual([held, outcomes], [[], ["SnapshotNotTaken"]])
   })
+
+  it.each([[19, ["log"]], [20, ["snapshot", "log"]]])(
+    "checks its snapshot only if that is old: with one up to %i it checks %j",
+    (index, expected) => {
+      const { checked, read, snapshotTaken } = begin(true, index)
+      read.answer({ _tag: "Readable", nowMillis: 1 })
+      snapshotTaken(20)
+      assert.deepStrictEqual(checked, expected)
+    }
+  )
 
   it("is refused without a leader", () => {
     const { outcomes, read, requests } = begin()

@@ -27,6 +27,6 @@ describe("the snapshot worker", () => {
       for (const offset of [10, 20]) request("n2", offset)
       yield* Effect.forkScoped(worker.run)
       const chunks = yield* Effect.replicateEffect(Queue.take(sent), 4)
-      assert.deepStrictEqual(chunks, ["n2 0", "n3 20", "n2 10", "n2 20"])
+      assert.deepStrictEqual(chunks, ["n2 0", "n2 10", "n2 20", "n3 20"])
     }))
 })

@@ -85,3 +85,10 @@ describe("a long value", () => {
     expect(proposals.map((each) => Proposal.decode(each)!.sequence)).toEqual([1, 2])
   })
 })
+
+describe("messages of short values", () => {
+  it("share a payload, unless a slow link would take long to deliver it", () => {
+    const message = append(set("x".repeat(3_000)))
+    expect([10, 100].map((count) => sent(Array(count).fill(message)).length)).toEqual([1, 100])
+  })
+})

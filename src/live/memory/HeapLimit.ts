@@ -13,7 +13,7 @@ import { resourceLimits } from "node:worker_threads"
 import { LocalStore } from "../../access/LocalStore.js"
 import * as MemoryShares from "../../base/MemoryShares.js"
 import * as Layout from "../../kv/memory/Layout.js"
-import { LEASE_IDLE_TIMEOUTS } from "../../raft/Limits.js"
+import { LEASE_IDLE_TIMEOUTS, LOG_SHARE, ROUNDS_PER_TICK } from "../../raft/Limits.js"
 import { defaultLimits } from "../../raft/State.js"
 import type { Limits } from "../../raft/State.js"
 import * as Measurements from "../Measurements.js"
@@ -83,11 +83,18 @@ export const oldGenerationBytes = (
  * The limits of the Raft core for these shares. A node without a disk cannot unload entries. It
  * compacts them instead, which costs it nothing.
  */
-export const limits = ({ logBytes, queueBytes }: MemoryShares.Shares, hasDisk = true): Limits => ({
+export const limits = (
+  { logBytes, queueBytes, windowsBytes }: MemoryShares.Shares,
+  hasDisk = true
+): Limits => ({
   ...defaultLimits,
   leaseIdleTimeouts: LEASE_IDLE_TIMEOUTS,
+  roundsPerTick: ROUNDS_PER_TICK,
+  windowsBytes,
   uncommittedBytes: queueBytes,
-  ...(hasDisk ? { tailBytes: logBytes } : { snapshotBytes: logBytes, trailingBytes: 0 })
+  ...(hasDisk
+    ? { tailBytes: logBytes, retentionFactor: LOG_SHARE.ofData }
+    : { snapshotBytes: logBytes, trailingBytes: 0 })
 })
 
 /** Maximum size of the keys on the heap if all other data takes `othersBytes`. */

@@ -16,7 +16,9 @@ export const INTERVAL_MILLIS = 86_400_000
 /** How often a repair looks at the progress of the node. */
 const POLL_MILLIS = 20
 
-export type Part = "snapshot" | "log"
+export const ALL_PARTS = ["snapshot", "log"] as const
+
+export type Part = (typeof ALL_PARTS)[number]
 
 export interface Parts {
   readonly fileChecks: FileChecks
@@ -28,8 +30,8 @@ export interface Parts {
 export interface Scrubber {
   /** Checks and repairs a part in the background, because a read of it has failed. */
   readonly suspect: (part: Part) => void
-  /** Checks and repairs all files. Returns false if a repair has failed. */
-  readonly checkNow: Effect.Effect<boolean>
+  /** Checks and repairs these parts. Returns false if a repair has failed. */
+  readonly checkNow: (checked: ReadonlyArray<Part>) => Effect.Effect<boolean>
 }
 
 type Work = Effect.Effect<void, never, Scope.Scope>
@@ -96,20 +98,17 @@ export const make = (
     const fork = yield* FiberSet.makeRuntime<Scope.Scope>()
     // A repair of the log waits for commits, and those may wait for a sound snapshot.
     const locks = { snapshot: yield* Effect.makeSemaphore(1), log: yield* Effect.makeSemaphore(1) }
-    const all = (check: (part: Part) => Work): Work =>
-      Effect.zipRight(check("snapshot"), check("log"))
-    fork(
-      Effect.forever(Effect.delay(all((part) => scrub(parts, part, "thorough")), intervalMillis))
-    )
+    const thorough = Effect.forEach(ALL_PARTS, (part) => scrub(parts, part, "thorough"))
+    const quick = (part: Part): Work => locks[part].withPermits(1)(scrub(parts, part, "quick"))
+    fork(Effect.forever(Effect.delay(thorough, intervalMillis)))
     return {
       suspect: (part) =>
         void fork(locks[part].withPermitsIfAvailable(1)(scrub(parts, part, "quick"))),
       // In a fiber of the scope, so that it ends with the node.
-      checkNow: Effect.map(
-        Effect.suspend(() =>
-          fork(all((part) => locks[part].withPermits(1)(scrub(parts, part, "quick")))).await
-        ),
-        (exit) => Exit.isSuccess(exit) && !parts.state().snapshots.isRepair
-      )
+      checkNow: (checked) =>
+        Effect.map(
+          Effect.suspend(() => fork(Effect.forEach(checked, quick)).await),
+          (exit) => Exit.isSuccess(exit) && !parts.state().snapshots.isRepair
+        )
     }
   })

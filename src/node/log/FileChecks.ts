@@ -10,8 +10,8 @@ import type { Segment } from "./Segment.js"
 import * as SnapshotFiles from "./SnapshotFiles.js"
 import * as StorageFailure from "./StorageFailure.js"
 
-/** So much is read at a time, unless a frame is longer. */
-const READ_BYTES = 1 << 20
+/** So much is read at a time, unless a frame is longer. A backup waits for a quick check. */
+const READ_BYTES: Readonly<Record<CheckMode, number>> = { quick: 4 << 20, thorough: 1 << 20 }
 
 /** A thorough check reads at most 10 MB a second. */
 const BYTES_PER_MILLI = 10_000
@@ -29,7 +29,8 @@ const firstDamage = (
     let rest = new Uint8Array(0)
     const read = (at: number, leastBytes: number): Effect.Effect<void, DiskError> =>
       Effect.gen(function*() {
-        const buffer = new Uint8Array(Math.min(Math.max(leastBytes, READ_BYTES), sizeBytes - at))
+        const wantedBytes = Math.max(leastBytes, READ_BYTES[mode])
+        const buffer = new Uint8Array(Math.min(wantedBytes, sizeBytes - at))
         yield* mode === "quick"
           ? Background.yieldNow
           : Effect.sleep(buffer.length / BYTES_PER_MILLI)

@@ -1,5 +1,5 @@
 /** Finds entries in the segments of the log, and reads them back (`Storage.readEntries`). */
-import { Effect } from "effect"
+import { Array as Arrays, Effect } from "effect"
 import type { Entry } from "../../raft/Entry.js"
 import type { Index } from "../../raft/EntryId.js"
 import * as Outline from "../../raft/Outline.js"
@@ -23,6 +23,8 @@ interface Extent extends Pick<Segment, "file" | "salt"> {
   readonly offset: number
   end: number
 }
+
+type Reading = Effect.Effect<ReadonlyArray<Entry>, StorageError>
 
 export class LogIndex {
   readonly #extentBytes: number
@@ -62,21 +64,38 @@ export class LogIndex {
     }
   }
 
-  read(disk: Disk["Type"], from: Index): Effect.Effect<ReadonlyArray<Entry>, StorageError> {
+  /** Reads the extents at the same time, because on a busy node each wait takes a whole turn. */
+  read(disk: Disk["Type"], from: Index, wantedBytes: number = 0): Reading {
     return Effect.suspend(() => {
-      const found = from > this.#base ? Outline.find(this.#extents, from) : undefined
-      if (found === undefined) return Effect.succeed([])
-      const extent = { ...found, first: from }
-      const bytes = new Uint8Array(extent.end - extent.offset)
-      return disk.readPart(extent.file, extent.offset, bytes).pipe(
-        Effect.mapError(({ cause }) =>
-          StorageFailure.unreadable(disk.location, extent.file, "Failed", cause)
-        ),
-        Effect.flatMap((count) => entriesIn(disk, extent, bytes.subarray(0, count))),
-        // A compaction may have removed the file meanwhile.
-        Effect.catchIf(() => from <= this.#base, () => Effect.succeed([]))
+      const [first, ...more] = this.#extentsFrom(from, wantedBytes)
+      if (first === undefined) return Effect.succeed([])
+      // A compaction may have removed the file meanwhile.
+      const needed = Effect.catchIf(
+        readExtent(disk, first),
+        () => from <= this.#base,
+        () => Effect.succeed([])
+      )
+      if (more.length === 0) return needed
+      // A later extent that fails is reported by the read that begins with it.
+      const ahead = more.map((extent) => Effect.orElseSucceed(readExtent(disk, extent), () => []))
+      return Effect.map(
+        Effect.all([needed, ...ahead], { concurrency: "unbounded" }),
+        (all) => Arrays.takeWhile(all, ({ length }) => length > 0).flat()
       )
     })
+  }
+
+  /** Returns copies, because the last extent grows. */
+  #extentsFrom(from: Index, wantedBytes: number): ReadonlyArray<Extent> {
+    const extents: Array<Extent> = []
+    for (let [first, bytes] = [from, 0]; first > this.#base && bytes <= wantedBytes;) {
+      const found = Outline.find(this.#extents, first)
+      if (found === undefined) break
+      extents.push({ ...found, first })
+      bytes += found.end - found.offset
+      first = found.last + 1
+    }
+    return extents
   }
 
   #truncate(from: Index): void {
@@ -86,11 +105,21 @@ export class LogIndex {
   }
 }
 
+const readExtent = (disk: Disk["Type"], extent: Extent): Reading => {
+  const bytes = new Uint8Array(extent.end - extent.offset)
+  return disk.readPart(extent.file, extent.offset, bytes).pipe(
+    Effect.mapError(({ cause }) =>
+      StorageFailure.unreadable(disk.location, extent.file, "Failed", cause)
+    ),
+    Effect.flatMap((count) => entriesIn(disk, extent, bytes.subarray(0, count)))
+  )
+}
+
 const entriesIn = (
   { location }: Disk["Type"],
   { end, file, first, last, offset, salt }: Extent,
   bytes: Uint8Array
-): Effect.Effect<ReadonlyArray<Entry>, StorageError> => {
+): Reading => {
   const entries: Array<Entry> = []
   for (let at = offset; at < end;) {
     const rest = bytes.subarray(at - offset)

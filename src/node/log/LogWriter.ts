@@ -60,7 +60,7 @@ export class LogWriter {
   /** The latest fiber that removes files that are no longer needed. It may have ended. */
   #removal: Fiber.Fiber<void, unknown> = Fiber.void
   #isRemoving = false
-  /** The snapshots that backups read. Replaced on each change, so that a removal notices it. */
+  /** The snapshots that are being sent. Replaced on each change, so that a removal notices it. */
   #held: ReadonlyArray<Snapshot> = []
   /** The snapshots that the log has begun with since the last removal. */
   #replaced: Array<Snapshot> = []

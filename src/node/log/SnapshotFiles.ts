@@ -23,6 +23,7 @@ import * as SnapshotRecord from "../../wire/SnapshotRecord.js"
 import * as Background from "../Background.js"
 import * as LongFrame from "./LongFrame.js"
 import * as StorageFailure from "./StorageFailure.js"
+import * as WriteBehind from "./WriteBehind.js"
 
 /**
  * Approximate size of a block. The parts of a snapshot are collected into blocks, and each block is
@@ -36,17 +37,14 @@ export const BLOCK_BYTES = 256 * 1024
  */
 const SLICE_BYTES = 64 * 1024
 
-/**
- * A snapshot file is synced each time this many bytes were written. The limit is low because syncs
- * of the log have to wait during such a sync, and a leader whose disk takes too long steps down.
- */
-const UNSYNCED_LIMIT_BYTES = 2 * 1024 * 1024
+/** By default, so many blocks are written at once. */
+const BUFFER_BLOCKS = 16
 
 /** Size of one read, which covers many blocks. */
 const READ_BYTES = 4 * 1024 * 1024
 
-/** So many reads are remembered for their checksums: more than all transfers have in flight. */
-const REMEMBERED_READS = 1_024
+/** So many chunks are remembered for their checksums: more than all transfers have in flight. */
+const REMEMBERED_CHUNKS = 1_024
 
 const TAKEN_PARTIAL = "taken.partial"
 const RECEIVED_PARTIAL = "received.partial"
@@ -100,15 +98,17 @@ const removeIf = (
 export const make = (
   disk: Disk["Type"],
   clusterId: string,
-  blockBytes: number
+  blockBytes: number,
+  bufferBytes: number = BUFFER_BLOCKS * blockBytes
 ): Snapshots => {
+  const sizes = { blockBytes, bufferBytes }
   const failure = StorageFailure.ofSnapshot(disk.location)
 
   const clean = (partial: string) => Effect.ignore(removeIfPresent(disk, partial))
 
   return {
     save: (id, configuration, parts) =>
-      writeSnapshot(disk, { clusterId, id, configuration }, blockBytes, parts[Symbol.iterator]())
+      writeSnapshot(disk, { clusterId, id, configuration }, sizes, parts[Symbol.iterator]())
         .pipe(
           // A state machine throws this error if it cannot make a part.
           Effect.catchAllDefect((thrown) =>
@@ -124,7 +124,7 @@ export const make = (
 }
 
 const makeReader = (disk: Disk["Type"]): Snapshots["read"] => {
-  /** For each snapshot: the checksums from its start up to the ends of the latest reads. */
+  /** For each snapshot: the checksums from its start up to the ends of the latest chunks. */
   const checksums = new WeakMap<Snapshot, Map<number, number>>()
   const isSound = (snapshot: Snapshot, offset: number, bytes: Uint8Array): boolean => {
     const known = checksums.get(snapshot) ?? new Map<number, number>()
@@ -132,18 +132,21 @@ const makeReader = (disk: Disk["Type"]): Snapshots["read"] => {
     if (before === undefined) return true
     const [end, checksum] = [offset + bytes.length, crc32(bytes, before)]
     checksums.set(snapshot, known.set(end, checksum))
-    if (known.size > REMEMBERED_READS) known.delete(known.keys().next().value!)
+    if (known.size > REMEMBERED_CHUNKS) known.delete(known.keys().next().value!)
     return end < snapshot.sizeBytes || checksum === snapshot.checksum
   }
-  return (snapshot, offset, lengthBytes) =>
+  return (snapshot, offset, lengthBytes, chunkBytes = lengthBytes) =>
     Effect.gen(function*() {
       const bytes = new Uint8Array(lengthBytes)
       const count = yield* disk.readPart(fileOf(snapshot), offset, bytes).pipe(
         Effect.mapError(StorageFailure.ofSnapshot(disk.location))
       )
       if (count < lengthBytes) return yield* corrupt(disk, snapshot, "the file is too short")
-      if (isSound(snapshot, offset, bytes)) return bytes
-      return yield* corrupt(disk, snapshot, "the checksum of the file is wrong")
+      for (let at = 0; at < lengthBytes; at += chunkBytes) {
+        if (isSound(snapshot, offset + at, bytes.subarray(at, at + chunkBytes))) continue
+        return yield* corrupt(disk, snapshot, "the checksum of the file is wrong")
+      }
+      return bytes
     })
 }
 
@@ -151,35 +154,21 @@ const makeReader = (disk: Disk["Type"]): Snapshots["read"] => {
 const writeSnapshot = (
   disk: Disk["Type"],
   { clusterId, configuration, id }: SnapshotRecord.Head,
-  blockBytes: number,
+  { blockBytes, bufferBytes }: Readonly<Record<"blockBytes" | "bufferBytes", number>>,
   parts: Iterator<Part>
 ): Effect.Effect<Snapshot, DiskError | StorageError> =>
   Effect.gen(function*() {
     yield* removeIfPresent(disk, TAKEN_PARTIAL)
     const salt = SnapshotRecord.salt(clusterId, id)
     const writer = new Bytes.Writer(2 * blockBytes)
-    let [sizeBytes, checksum, unsyncedBytes] = [0, 0, 0]
-    const append = (bytes: Uint8Array) =>
-      Effect.suspend(() => {
-        unsyncedBytes += bytes.length
-        return disk.append(TAKEN_PARTIAL, bytes)
-      })
+    let [sizeBytes, checksum] = [0, 0]
+    const { append, end } = yield* WriteBehind.make(disk, TAKEN_PARTIAL, bufferBytes)
     const seal = Effect.suspend(() => {
       LogFrame.seal(writer, salt, sizeBytes)
       const frame = writer.written()
       checksum = Checksum.combine(checksum, LogFrame.checksumOf(frame), frame.length)
       sizeBytes += frame.length
       return append(frame)
-    })
-    /**
-     * Yields to other fibers. If enough was written since the last sync, it first syncs the file,
-     * and then waits for as long as the sync took, so that the log can use the disk.
-     */
-    const pause = Effect.suspend(() => {
-      if (unsyncedBytes < UNSYNCED_LIMIT_BYTES) return Background.yieldNow
-      unsyncedBytes = 0
-      const syncing = Effect.timed(disk.sync(TAKEN_PARTIAL))
-      return Effect.flatMap(syncing, ([took]) => Effect.delay(Background.yieldNow, took))
     })
     LogFrame.begin(writer)
     SnapshotRecord.encodeHead(writer, { clusterId, id, configuration })
@@ -192,17 +181,18 @@ const writeSnapshot = (
         if (next !== "More" || writer.length >= blockBytes) break
         yield* Background.yieldNow
       }
-      if (writer.length > LogFrame.HEADER_BYTES) yield* Effect.zipRight(seal, pause)
+      if (writer.length > LogFrame.HEADER_BYTES) yield* Effect.zipRight(seal, Background.yieldNow)
       if (typeof next === "string") continue
       const long = yield* LongFrame.make(disk.location, next, salt, sizeBytes)
-      for (const piece of long.pieces()) yield* Effect.zipRight(append(piece), pause)
+      for (const piece of long.pieces()) yield* Effect.zipRight(append(piece), Background.yieldNow)
       checksum = Checksum.combine(checksum, long.checksum, long.lengthBytes)
       sizeBytes += long.lengthBytes
     }
     const snapshot: Snapshot = { id, configuration, sizeBytes, checksum }
+    yield* end
     yield* publish(disk, TAKEN_PARTIAL, snapshot)
     return snapshot
-  })
+  }).pipe(Effect.scoped)
 
 /** How `fill` ended: at the given length, at the last part, or at a part too long for a block. */
 type Next = "More" | "End" | LongPart
@@ -268,7 +258,7 @@ const makeReceiver = (
       yield* disk.append(RECEIVED_PARTIAL, bytes)
       sizeBytes += bytes.length
       checksum = crc32(bytes, checksum)
-      if (sizeBytes - syncedBytes < UNSYNCED_LIMIT_BYTES) return
+      if (sizeBytes - syncedBytes < WriteBehind.UNSYNCED_LIMIT_BYTES) return
       yield* disk.sync(RECEIVED_PARTIAL)
       syncedBytes = sizeBytes
     })

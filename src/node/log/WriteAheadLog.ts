@@ -28,6 +28,8 @@ export interface Options extends DataFolder.Options {
   readonly segmentLimitBytes?: number
   /** Default `SnapshotFiles.BLOCK_BYTES`. */
   readonly snapshotBlockBytes?: number
+  /** How much of a snapshot is written at once (WriteBehind.ts). */
+  readonly snapshotBufferBytes?: number
   /** About how much of the log is read back at a time. Default `LogIndex.EXTENT_BYTES`. */
   readonly readBytes?: number
 }
@@ -83,9 +85,9 @@ const make = (
         log = { entries: [], memory: [] }
       },
       persist: (writes, done) => writer.persist(writes, done),
-      readEntries: (from) => index.read(disk, from),
+      readEntries: (from, wantedBytes) => index.read(disk, from, wantedBytes),
       syncDurations: writer.syncDurations,
-      snapshots: SnapshotFiles.make(disk, clusterId, blockBytes),
+      snapshots: SnapshotFiles.make(disk, clusterId, blockBytes, options.snapshotBufferBytes),
       holdSnapshot: (latest) => writer.hold(latest),
       fileChecks: FileChecks.make(disk, clusterId, writer),
       knownPeers: yield* KnownPeers.make(nodeId),

@@ -35,8 +35,8 @@ const BATCH_BYTES = 8 << 20
 const SPARE_WRITES = 64
 
 /**
- * A leader replicates `Limits.inflightBytes` in a round trip, and a follower's write takes two and
- * the time of the disks. So a window of this much keeps the link busy.
+ * A leader replicates `Limits.inflightBytes` in a round trip on any link, and a follower's write
+ * takes two and the time of the disks. So a window of this much keeps up that rate.
  */
 const WINDOW_ROUND_TRIPS = 3
 

@@ -96,6 +96,19 @@ describe("a snapshot", () => {
       assert.deepStrictEqual(Either.getOrThrow(parts), partsOf(7))
     }))
 
+  it.effect("is checked by a transfer that goes back into a read of several chunks", () =>
+    Effect.gen(function*() {
+      const disk = MemoryDisk.make()
+      const outcome = yield* using(disk, (storage) =>
+        Effect.gen(function*() {
+          const saved = yield* save(storage, 1, 7)
+          const cut = { ...saved, sizeBytes: saved.sizeBytes - 1 }
+          yield* storage.snapshots.read(cut, 0, 100, 50)
+          yield* storage.snapshots.read(cut, 50, cut.sizeBytes - 50, 50)
+        }))
+      assert.include(Either.isLeft(outcome) ? outcome.left.message : "", "checksum of the file")
+    }))
+
   it.effect("can contain parts that are too long for memory, between others", () =>
     Effect.gen(function*() {
       const [first, second, third] = partsOf(7).slice(-3)

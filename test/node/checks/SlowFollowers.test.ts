@@ -1,0 +1,63 @@
+import { assert, describe, it } from "@effect/vitest"
+import { SlowFollowers } from "../../../src/node/checks/SlowFollowers.js"
+
+const WRITTEN = 100
+
+interface Second {
+  /** The bytes that the follower takes. */
+  readonly takes: number
+  readonly stream?: object
+  readonly hasAll?: true
+  readonly isSilent?: true
+  readonly taking?: object
+}
+
+/** The rate with which the follower is reported after these phases of five seconds, if it is. */
+const reported = (...phases: ReadonlyArray<Second>): number | undefined => {
+  const followers = new SlowFollowers()
+  let totalBytes = 0
+  const seconds = [phases[0]!, ...phases.flatMap((each) => Array<Second>(5).fill(each))]
+  for (const [commit, { hasAll, isSilent, stream, takes, taking }] of seconds.entries()) {
+    const now = 100 * (commit + 1)
+    const intake = { totalBytes: totalBytes += takes, at: 0 }
+    followers.turn({
+      now,
+      commit,
+      config: { electionTimeoutTicks: 30 },
+      log: { last: commit, unloaded: 0, sizeAt: () => WRITTEN },
+      snapshots: { taking },
+      progress: {
+        n2: { next: hasAll ? commit + 1 : 0, answeredAt: isSilent ? 0 : now, intake, stream }
+      }
+    } as never)
+  }
+  return followers.found()[0]?.taken
+}
+
+const transfer = (acknowledged = 1) => ({ snapshot: {}, acknowledged })
+
+describe("a follower that is behind", () => {
+  const slow = { takes: 50 }
+
+  it("is reported when it has lost ground for ten seconds", () => {
+    assert.deepStrictEqual([reported(slow), reported(slow, slow)], [undefined, 50])
+  })
+
+  it("is not reported while it gains ground, unless its transfer had to begin again", () => {
+    const gaining = { takes: 150, stream: transfer() }
+    assert.isUndefined(reported(gaining, gaining))
+    assert.strictEqual(reported(gaining, { ...gaining, stream: transfer() }), 150)
+    assert.isUndefined(reported(gaining, { takes: 300, stream: transfer() }))
+  })
+
+  it("is not blamed for the time in which the leader writes its snapshot", () => {
+    const waiting = { takes: 0, stream: transfer(0), taking: {} }
+    assert.isUndefined(reported(waiting, waiting))
+    assert.isUndefined(reported(waiting, { takes: 150, stream: transfer() }))
+  })
+
+  it("is no longer reported when it has caught up, or is down", () => {
+    assert.isUndefined(reported(slow, slow, { ...slow, hasAll: true }, { ...slow, hasAll: true }))
+    assert.isUndefined(reported(slow, slow, { takes: 0, isSilent: true }))
+  })
+})
