@@ -1,5 +1,5 @@
 /** Fetches a backup from a running node (`RAFT BACKUP`), piece by piece. */
-import { Effect } from "effect"
+import { Effect, Fiber } from "effect"
 import * as RedisClient from "../../live/RedisClient.js"
 import { CommandError } from "../CommandError.js"
 import * as ProgressBar from "../ProgressBar.js"
@@ -8,7 +8,7 @@ import * as Target from "../Target.js"
 /** Time limit for the node to write its snapshot. */
 const SNAPSHOT_LIMIT_MILLIS = 30 * 60_000
 
-/** Returns an effect that fetches the next piece, or undefined after the last. */
+/** Returns an effect that gives the next piece, or undefined after the last. It fetches ahead. */
 export const open = (address: RedisClient.Address) =>
   Effect.gen(function*() {
     const { ask } = yield* RedisClient.open(address)
@@ -18,12 +18,19 @@ export const open = (address: RedisClient.Address) =>
     progress.show("the node writes a snapshot")
     const taken = Effect.ensuring(ask(["RAFT", "BACKUP"], SNAPSHOT_LIMIT_MILLIS), progress.erase)
     const sizeBytes = Number(yield* taken)
+    const scope = yield* Effect.scope
     let offset = 0
-    return Effect.gen(function*() {
+    const fetch = Effect.gen(function*() {
       if (offset >= sizeBytes) return undefined
       const piece = Buffer.from(String(yield* ask(["RAFT", "BACKUP", String(offset)])), "latin1")
       offset += piece.length
       return piece.length === 0 ? undefined : piece
+    }).pipe(Effect.interruptible, Effect.forkIn(scope))
+    let fetching = yield* fetch
+    return Effect.gen(function*() {
+      const piece = yield* Fiber.join(fetching)
+      if (piece !== undefined) fetching = yield* fetch
+      return piece
     }).pipe(Effect.mapError(explain))
   }).pipe(Effect.mapError(explain))
 

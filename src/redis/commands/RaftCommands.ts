@@ -147,7 +147,7 @@ const continueBackup: Task["begin"] = (words, client, { downloads }, done) => {
   const text = quotable(words[2]!, QUOTED_CHARACTERS)
   const offset = /^\d+$/.test(text) ? Number(text) : Infinity
   if (offset >= backup.sizeBytes) return done((out) => out.error(backupErrors.Offset))
-  backup.read(offset, downloads!.pieceBytes, (piece) => {
+  backup.read(offset, downloads!.pieceBytes(client.id, offset), (piece) => {
     if (piece === undefined || offset + piece.length === backup.sizeBytes) downloads?.end(client.id)
     done((out) => piece === undefined ? out.error(backupErrors.Unreadable) : out.bulk(piece))
   })

@@ -83,7 +83,7 @@ export const make = (options: Options): Effect.Effect<Server, ListenError, Needs
       features: node.features,
       transfer: node.transfer,
       snapshot: node.snapshot,
-      downloads: node.backup && new Downloads(node.backup, loop.after),
+      downloads: node.backup && new Downloads(node.backup, loop),
       changeMembers: node.changeMembers,
       ...settingsOf(options),
       port: () => port,

@@ -9,29 +9,44 @@ import type { Client } from "./ConnectedClient.js"
 /** A backup is released if its client asks for no piece for this long. */
 export const IDLE_LIMIT_MILLIS = 60_000
 
-/** Maximum size of the piece of a backup in one reply, and of one piece for each download. */
-const PIECE_BYTES = 1024 * 1024
-const ALL_PIECES_BYTES = 8 * PIECE_BYTES
+/** The size of the first pieces of a backup, of the longest, and of one for each download. */
+const PIECE_LEAST_BYTES = 1024 * 1024
+const PIECE_MOST_BYTES = 4 * PIECE_LEAST_BYTES
+const ALL_PIECES_BYTES = 8 * PIECE_LEAST_BYTES
+
+/** A piece grows to what its client fetches in this time, because a reply has a time limit. */
+const PIECE_MILLIS = 400
 
 interface Download {
   readonly backup: Backup
   cancelTimeout: Cancel
+  /** The last request for a piece. */
+  asked?: { readonly offset: number; readonly atMillis: number }
 }
+
+type Timers = Pick<EventLoop["Type"], "after" | "monotonicMillis">
 
 type TakeBackup = NonNullable<Node["Type"]["backup"]>
 
 export class Downloads {
   readonly #byClient = new Map<Client["id"], Download>()
   readonly #take: TakeBackup
-  readonly #after: EventLoop["Type"]["after"]
+  readonly #timers: Timers
 
-  constructor(take: TakeBackup, after: EventLoop["Type"]["after"]) {
+  constructor(take: TakeBackup, timers: Timers) {
     this.#take = take
-    this.#after = after
+    this.#timers = timers
   }
 
-  get pieceBytes(): number {
-    return Math.min(PIECE_BYTES, Math.ceil(ALL_PIECES_BYTES / this.#byClient.size))
+  /** Records that a client asks for the piece of its backup at `offset`, and returns its size. */
+  pieceBytes(client: Client["id"], offset: number): number {
+    const download = this.#byClient.get(client)!
+    const now = { offset, atMillis: this.#timers.monotonicMillis() }
+    const { asked = now } = download
+    download.asked = now
+    const bytesPerMilli = (offset - asked.offset) / Math.max(1, now.atMillis - asked.atMillis)
+    const bytes = Math.max(PIECE_LEAST_BYTES, PIECE_MILLIS * bytesPerMilli)
+    return Math.ceil(Math.min(bytes, PIECE_MOST_BYTES, ALL_PIECES_BYTES / this.#byClient.size))
   }
 
   /** Takes a backup for the client, in place of one that it may have. */
@@ -66,6 +81,6 @@ export class Downloads {
   }
 
   #timeout(client: Client["id"]): Cancel {
-    return this.#after(IDLE_LIMIT_MILLIS, () => this.end(client))
+    return this.#timers.after(IDLE_LIMIT_MILLIS, () => this.end(client))
   }
 }

@@ -4,7 +4,7 @@ import { Downloads, IDLE_LIMIT_MILLIS } from "../../../src/redis/state/Downloads
 const make = () => {
   const timers = new Set<{ leftMillis: number; readonly work: () => void }>()
   const released: Array<number> = []
-  let taken = 0
+  let [taken, nowMillis] = [0, 0]
   const downloads = new Downloads((answer) => {
     const number = ++taken
     answer({
@@ -13,10 +13,13 @@ const make = () => {
       read: () => {},
       release: () => released.push(number)
     })
-  }, (leftMillis, work) => {
-    const timer = { leftMillis, work }
-    timers.add(timer)
-    return () => void timers.delete(timer)
+  }, {
+    monotonicMillis: () => nowMillis,
+    after: (leftMillis, work) => {
+      const timer = { leftMillis, work }
+      timers.add(timer)
+      return () => void timers.delete(timer)
+    }
   })
   return {
     released,
@@ -24,6 +27,7 @@ const make = () => {
     begin: (id: number, isClosed = false) =>
       downloads.begin({ id, isClosed: () => isClosed }, () => {}),
     elapse: (millis: number): void => {
+      nowMillis += millis
       for (const timer of timers) if ((timer.leftMillis -= millis) <= 0) timer.work()
     }
   }
@@ -41,12 +45,20 @@ describe("the backup of a client", () => {
     assert.deepStrictEqual([downloads.use(1), released], [undefined, [1]])
   })
 
+  it.each([[2.5, 1], [100, 4]])("that fetches %d MB/s has pieces of %i MiB", (rate, mib) => {
+    const { begin, downloads, elapse } = make()
+    begin(1)
+    const firstBytes = downloads.pieceBytes(1, 0)
+    elapse(firstBytes / rate / 1_000)
+    assert.strictEqual(downloads.pieceBytes(1, firstBytes), mib * 1024 * 1024)
+  })
+
   it("has shorter pieces while many clients download", () => {
     const { begin, downloads } = make()
     begin(1)
-    assert.strictEqual(downloads.pieceBytes, 1024 * 1024)
+    assert.strictEqual(downloads.pieceBytes(1, 0), 1024 * 1024)
     for (let id = 2; id <= 64; id++) begin(id)
-    assert.strictEqual(downloads.pieceBytes, 128 * 1024)
+    assert.strictEqual(downloads.pieceBytes(1, 0), 128 * 1024)
   })
 
   it("is released when the client begins another one", () => {
