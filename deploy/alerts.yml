@@ -31,6 +31,19 @@ groups:
           summary: "{{ $labels.member }} lacks {{ $value }} entries of the leader's log"
           runbook: docs/monitoring.md#a-node-is-slow
 
+      - alert: RaftcacheMemberCannotCatchUp
+        # The average bridges the moments in which the member gains ground.
+        expr: avg_over_time(raftcache_slow_member_taken_bytes_per_second[1m])
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.member }} cannot catch up: it takes {{ humanize $value }}B/s, and clients write
+            {{ with printf "avg_over_time(raftcache_slow_member_written_bytes_per_second{instance=%q,member=%q}[1m])" $labels.instance $labels.member | query }}{{ first . | value | humanize }}B/s{{ end }}.
+            Give it a faster link, disk or processor, or write less
+          runbook: docs/monitoring.md#a-node-cannot-catch-up
+
       - alert: RaftcacheFrequentElections
         expr: round(increase(raftcache_leader_changes_total[15m])) > 5
         labels:

@@ -4,6 +4,7 @@ import { LocalStore } from "../access/LocalStore.js"
 import type { Store } from "../kv/store/Store.js"
 import { TOLERANCE_MILLIS } from "../node/checks/ClusterClock.js"
 import * as ComparisonRules from "../node/checks/ComparisonRules.js"
+import * as SlowFollowers from "../node/checks/SlowFollowers.js"
 import { Node } from "../node/Node.js"
 import type { Status } from "../node/Node.js"
 import { VERSION } from "./Version.js"
@@ -53,10 +54,15 @@ const alarms: ReadonlyArray<Alarm> = [{
   level: LogLevel.Error,
   find: ({ busy, hasDiverged = false }) => hasDiverged && `requests fail, because ${busy}`,
   ended: "applies the log again"
+}, {
+  level: LogLevel.Warning,
+  find: ({ slowFollowers = [] }) =>
+    slowFollowers.length > 0 && slowFollowers.map(SlowFollowers.describe).join(". "),
+  ended: "no longer has a follower that is too slow for the writes"
 }]
 
 /** Numbers change all the time, so they do not make a message new. */
-const gistOf = (message: string): string => message.replace(/\d+ s /, "")
+const gistOf = (message: string): string => message.replace(/\d+ s |[\d.]+ MB\/s/g, "")
 
 /**
  * For an application that ignores `stopped`. A process that ends with the node reports it itself.

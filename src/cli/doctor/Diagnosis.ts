@@ -141,6 +141,8 @@ const problems: Readonly<Record<string, Check>> = {
   clients: ({ down, members }) =>
     members.filter((member) => member.failure !== undefined && !down.includes(member))
       .map(({ failure, id }) => `${id} cannot be asked, although it is connected: ${failure}`),
+  "catch-up": ({ examined }) =>
+    examined.flatMap(({ report }) => MetricChecks.slowMembers(report.info)),
   follows: ofEach(({ id, report }, { leader }) =>
     leader !== undefined && report.info["leader_id"] !== leader &&
     `${id} does not follow the leader ${leader}. Check its connections`

@@ -3,6 +3,7 @@
  * Each returns a message if it finds something. A field that an older version lacks finds nothing.
  */
 import { describeLogAhead } from "../../live/Alarms.js"
+import * as SlowFollowers from "../../node/checks/SlowFollowers.js"
 
 export type Info = Readonly<Record<string, string>>
 
@@ -36,6 +37,16 @@ const slow = (field: string, what: string, advice: string): MetricCheck => (id, 
 
 const counted = (field: string, what: string): MetricCheck => (id, info) =>
   Number(info[field]) > 0 && `${what} since ${id} started: ${info[field]}`
+
+/** Returns a message for each member that a leader has found too slow. */
+export const slowMembers = (info: Info): ReadonlyArray<string> =>
+  Object.entries(info).filter(([name]) => name.startsWith("slow_member_")).map(([name, field]) =>
+    SlowFollowers.describe({
+      id: name.slice("slow_member_".length),
+      taken: partOf(field, "taken"),
+      written: partOf(field, "written")
+    })
+  )
 
 /** About the present. */
 export const problems: Readonly<Record<string, MetricCheck>> = {

@@ -1,9 +1,10 @@
 /** The metrics of the checks of a node (node/checks). */
 import type { Store } from "../../kv/store/Store.js"
 import { isAlarm } from "../../node/checks/ComparisonRules.js"
+import type { SlowFollower } from "../../node/checks/SlowFollowers.js"
 import type { Status } from "../../node/Node.js"
 import { logAheadMillis } from "../Alarms.js"
-import { gauge, text } from "./Metric.js"
+import { gauge, group, text } from "./Metric.js"
 import type { Row } from "./Metric.js"
 
 interface Source {
@@ -18,6 +19,9 @@ const resultOf = ({ status: { comparing } }: Source): string => {
 
 const ids = (role: "members" | "outvoted" | "suspects", help: string): Row<Source> =>
   text(`comparison_${role}`, help, ({ status }) => status.comparing?.last?.[role].join(",") ?? "")
+
+const slowFollowers = ({ status }: Source): ReadonlyArray<readonly [string, SlowFollower]> =>
+  status.slowFollowers?.map((each) => [each.id, each]) ?? []
 
 export const rows: ReadonlyArray<Row<Source>> = [
   gauge(
@@ -64,5 +68,19 @@ export const rows: ReadonlyArray<Row<Source>> = [
     "comparison_running",
     "The members that are at work on a comparison.",
     ({ status }) => status.comparing?.digesting.join(",") ?? ""
-  )
+  ),
+  group<Source, SlowFollower>("slow_member_", "member", slowFollowers, [
+    gauge(
+      "taken",
+      "slow_member_taken_bytes_per_second",
+      "Bytes a second that a member takes. Only the leader has it, if the member cannot catch up.",
+      ({ taken }) => taken
+    ),
+    gauge(
+      "written",
+      "slow_member_written_bytes_per_second",
+      "Bytes a second that clients write meanwhile.",
+      ({ written }) => written
+    )
+  ])
 ]

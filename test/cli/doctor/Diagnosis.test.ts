@@ -141,6 +141,14 @@ describe("with a leader, the diagnosis", () => {
     assert.isEmpty(findingsOf(member("n1", { ...bad, ...mended })))
   })
 
+  it("names a member that cannot catch up before its failed read, with both rates", () => {
+    const leader = member("n1", { slow_member_n2: "taken=2460000,written=31000000" })
+    assert.include(
+      Diagnosis.of([leader, member("n2", {}, { readFailure: "it is behind" })]).summary,
+      "n2 cannot catch up: it takes 2.5 MB/s, and clients write 31 MB/s"
+    )
+  })
+
   it("has the limits of the alert rules", () => {
     const rules = readFileSync(new URL("../../../deploy/alerts.yml", import.meta.url), "utf8")
     const { DISK_FREE_SHARE, ELECTIONS, LAG_ENTRIES, MEMORY_SHARE, SLOW_MILLIS } = MetricChecks

@@ -40,7 +40,19 @@ tests:
       - { series: 'raftcache_memory_max_effective_bytes{instance="sick"}', values: 100x30 }
       - { series: 'raftcache_evicted_keys_total{instance="sick"}', values: 0x30 }
       - { series: 'raftcache_tls_certificate_expiry_timestamp_seconds{instance="sick"}', values: 1123200x30 }
+      - { series: 'raftcache_slow_member_taken_bytes_per_second{instance="sick",member="n2"}', values: 2500000x30 }
+      - { series: 'raftcache_slow_member_written_bytes_per_second{instance="sick",member="n2"}', values: 9000000x30 }
+    alert_rule_test:
+      - alertname: RaftcacheMemberCannotCatchUp
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { instance: sick, member: n2, severity: warning }
+            exp_annotations:
+              summary: >-
+                n2 cannot catch up: it takes 2.5MB/s, and clients write 9MB/s.
+                Give it a faster link, disk or processor, or write less
+              runbook: docs/monitoring.md#a-node-cannot-catch-up
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 20m
-        exp_samples: [{ labels: '{instance="sick"}', value: 10 }]
+        exp_samples: [{ labels: '{instance="sick"}', value: 11 }]
