@@ -1,6 +1,7 @@
 /**
  * All bugs that the simulator or a named test must find.
  */
+import { mutants as catchUp } from "./CatchUpMutants.js"
 import { mutants as changes } from "./ChangesMutants.js"
 import { mutants as checks } from "./CheckMutants.js"
 import { mutants as clients } from "./ClientsMutants.js"
@@ -66,5 +67,6 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...databases,
   ...waiters,
   ...urgency,
+  ...catchUp,
   ...regressions
 ].sort((one, other) => (one.id < other.id ? -1 : 1))

@@ -155,8 +155,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Entries are compacted that the snapshot does not cover",
     source: "analysis",
     file: "raft/snapshots/LogCompaction.ts",
-    find: "trailingFrom(next, latest.id.index))",
-    replace: "trailingFrom(next, next.log.last))"
+    find: "trailingFrom(next, latest.id.index)",
+    replace: "trailingFrom(next, next.log.last)"
   },
   {
     id: "S25",
@@ -255,7 +255,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "S37",
     title: "A snapshot transfer that starts again keeps its queued chunks",
     source: "analysis",
-    file: "node/SnapshotWorker.ts",
+    file: "node/ChunkReader.ts",
     find: "waiting.offset >= chunk.offset",
     replace: "false",
     test: {

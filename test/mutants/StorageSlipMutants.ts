@@ -54,8 +54,8 @@ const snapshots: ReadonlyArray<Mutant> = [
     title: "A newer snapshot does not replace one in transfer, whose file is then removed",
     source: "analysis",
     file: "raft/snapshots/SnapshotSending.ts",
-    find: "if (progress?.stream === undefined) continue",
-    replace: "if (progress?.stream === undefined || progress.stream.next > 0) continue",
+    find: "sent === latest",
+    replace: "sent === latest || progress.stream.next > 0",
     test: {
       file: "raft/Snapshots.test.ts",
       name: "starts over with a newer snapshot once that is durable"

@@ -21,6 +21,7 @@ import type { SimNetwork } from "../network/SimNetwork.js"
 import type { Oracles } from "../oracles/Oracles.js"
 import { AbdicationOracle } from "../oracles/process/AbdicationOracle.js"
 import { BacklogOracle } from "../oracles/process/BacklogOracle.js"
+import { CatchUpOracle } from "../oracles/process/CatchUpOracle.js"
 import { CompactionOracle } from "../oracles/process/CompactionOracle.js"
 import { NoticeOracle } from "../oracles/process/NoticeOracle.js"
 import { QueueOracle } from "../oracles/process/QueueOracle.js"
@@ -89,6 +90,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     TailOracle.make(world),
     new RetryOracle(world, backlog),
     new AbdicationOracle(world),
+    new CatchUpOracle(world),
     notices,
     compaction,
     backlog,

@@ -27,6 +27,7 @@ import type {
 } from "./Scenario.js"
 import * as SwarmAudits from "./SwarmAudits.js"
 import * as SwarmBounds from "./SwarmBounds.js"
+import * as SwarmCatchUp from "./SwarmCatchUp.js"
 import * as SwarmElections from "./SwarmElections.js"
 import * as SwarmFailovers from "./SwarmFailovers.js"
 import * as SwarmFaults from "./SwarmFaults.js"
@@ -182,7 +183,8 @@ const vary = (scenario: Scenario, isLeaseTest: boolean, application: Application
   if (isLeaseTest) return synced
   const queued = withQueueUsers(Dice.make(seed, "queue users"), synced)
   const tailed = SwarmTails.tune(Dice.make(seed, "tails"), queued)
-  return SwarmBounds.tune(Dice.make(seed, "bounds"), tailed, application)
+  const served = SwarmCatchUp.tune(Dice.make(seed, "catch-up"), tailed)
+  return SwarmBounds.tune(Dice.make(seed, "bounds"), served, application)
 }
 
 const withDriftBound = (scenario: Scenario): Scenario => ({

@@ -38,7 +38,8 @@ export const FORMAT = "raftcache replay"
  * - 8: processes that support feature level 7, Redis clients, and the fault `Strand`;
  * - 9: processes that support feature level 8, and logs of which only the tail is in memory;
  * - 10: processes that support feature level 9, waivers, and refused connections;
- * - 11: lower bounds than in production, and nodes that apply slowly.
+ * - 11: lower bounds than in production, nodes that apply slowly, windows that grow, retention for
+ *   followers, and rounds that overlap.
  *
  * A file has the lowest version that covers its contents. A release rejects files with a newer
  * version than it supports, because it would ignore the additions.
@@ -49,6 +50,9 @@ const versionOf = (scenario: Scenario): number => {
   const { application, disk, faults, limits, network, operations, sync } = scenario
   const { leaseUsers = [], starts = [] } = scenario
   if (scenario.bounds !== undefined || scenario.applyMicros !== undefined) return 11
+  if ((limits.windowsBytes ?? limits.retentionFactor ?? limits.roundsPerTick) !== undefined) {
+    return 11
+  }
   if (starts.flat().some(({ featureLevel }) => featureLevel > 8)) return 10
   if (limits.leaseIdleTimeouts !== undefined || network.refusal !== undefined) return 10
   if (limits.tailBytes !== undefined || disk.logReads !== undefined) return 9

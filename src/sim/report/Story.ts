@@ -205,6 +205,8 @@ export const invariants: Readonly<Record<string, string>> = {
     "events are processed in finite time, and messages are not exchanged for ever without progress",
   "tail-is-bounded": "a node unloads old durable entries, and replaces unreadable ones",
   "log-is-bounded": "a log is kept after a flush, but is bounded then, and if its node is slow",
+  "catch-up":
+    "a leader keeps what a follower needs while it has room, and bounds what is in flight",
   "log-matching": "two logs that share an entry share everything before it",
   "log-order": "commands are applied at growing indexes",
   "holders-delay-briefly":

@@ -1,0 +1,110 @@
+/**
+ * Checks how a leader serves its followers (docs/adr/0014-catching-up.md): no window is larger than
+ * its follower has earned, and what a follower needs is kept exactly while the disk has room.
+ */
+import type { Index } from "../../../raft/EntryId.js"
+import type { NodeId } from "../../../raft/Event.js"
+import * as Log from "../../../raft/Log.js"
+import type { Progress } from "../../../raft/replication/Progress.js"
+import type { State } from "../../../raft/State.js"
+import type { World } from "../../engine/World.js"
+import type { StepOracle, Stepped } from "./StepOracle.js"
+
+interface Receipt {
+  readonly peer: NodeId
+  readonly at: number
+  readonly bytes: number
+}
+
+/** What this step has acknowledged. */
+const receivedBytes = (before: Progress, { match, stream }: Progress): number =>
+  before.inflight.reduce((sum, { bytes, last }) => sum + (last <= match ? bytes : 0), 0) +
+  Math.max(0, (stream?.acknowledged ?? 0) - (before.stream?.acknowledged ?? 0))
+
+/** The index after which a follower needs the log. */
+const positionOf = ({ log }: State, { match, stream }: Progress): Index =>
+  stream?.snapshot.id.index ?? Math.max(match, log.base.index)
+
+/**
+ * The room that remains on the disk of `state`, with the transfers of `owner` and its log after
+ * `index`. NaN if entries may have left the memory, because their sizes are then estimates.
+ */
+const roomBytes = (state: State, owner: State, index: Index): number => {
+  const { applied, config: { limits }, snapshots: { latest } } = state
+  if (limits.retentionFactor === undefined || limits.tailBytes !== undefined) return NaN
+  const sent = new Set(
+    Object.values(owner.progress).map(({ stream }) => stream?.snapshot ?? latest)
+  )
+  sent.delete(latest)
+  return limits.retentionFactor * latest.sizeBytes + 2 * limits.snapshotBytes -
+    [...sent].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) -
+    Log.rangeBytes(owner.log, index + 1, applied)
+}
+
+export class CatchUpOracle implements StepOracle {
+  readonly #world: World
+  #receipts: Array<Receipt> = []
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  check(stepped: Stepped): void {
+    const { after, before, event } = stepped
+    if (event._tag === "Tick") {
+      const since = after.now - 2 * after.config.electionTimeoutTicks
+      this.#receipts = this.#receipts.filter(({ at }) => at > since)
+    }
+    const hasUnconfirmed = after.reads.some(({ round }) => round <= before.round)
+    if (event._tag === "Read" && after.round > before.round && hasUnconfirmed) {
+      this.#world.marks.hit("rounds of reads overlapped")
+    }
+    for (const peer in after.progress) {
+      const [was, is] = [before.progress[peer], after.progress[peer]!]
+      if (was === undefined) continue
+      if (was !== is) this.#checkWindow(after, peer, was, is)
+      if (before.snapshots !== after.snapshots) this.#checkRetention(stepped, peer, was, is)
+    }
+  }
+
+  #checkWindow({ config, now, progress }: State, peer: NodeId, was: Progress, is: Progress): void {
+    const { chunkBytes, inflightBytes, inflightChunkBytes, windowsBytes = 0 } = config.limits
+    const bytes = receivedBytes(was, is)
+    if (bytes > 0) this.#receipts.push({ peer, at: now, bytes })
+    if ((is.stream ?? is).next <= (was.stream ?? was).next) return
+    // The last message may exceed the window.
+    const [flightBytes, leastBytes] = is.stream === undefined
+      ? [is.inflightBytes - (is.inflight.at(-1)?.bytes ?? 0), inflightBytes]
+      : [is.stream.next - is.stream.acknowledged - chunkBytes, inflightChunkBytes]
+    if (flightBytes < leastBytes) return
+    this.#world.marks.hit("window grew")
+    const receipts = this.#receipts.filter((each) => each.peer === peer)
+    const earnedBytes = receipts.reduce((sum, each) => sum + each.bytes, 0) / 3
+    const shareBytes = windowsBytes / Object.keys(progress).length
+    if (flightBytes <= Math.min(earnedBytes, shareBytes)) return
+    this.#world.violate(
+      "catch-up",
+      `${config.id} has ${flightBytes} bytes in flight to ${peer}, which has earned ` +
+        `${Math.floor(earnedBytes)} and has a share of ${Math.floor(shareBytes)}`
+    )
+  }
+
+  #checkRetention({ after, before }: Stepped, peer: NodeId, was: Progress, is: Progress): void {
+    const { config: { electionTimeoutTicks, id }, log, now, snapshots } = after
+    if (is.stream !== undefined && is.stream.snapshot !== snapshots.latest) {
+      this.#world.marks.hit("transfer outlived a newer snapshot")
+      if (roomBytes(after, after, positionOf(after, is)) < 0) {
+        this.#world.violate("catch-up", `${id} keeps more for ${peer} than its disk allows`)
+      }
+    }
+    const isGivenUp = was.stream === undefined
+      ? was.next > before.log.base.index && was.next <= log.base.index
+      : was.stream.acknowledged > 0 && is.stream?.snapshot !== was.stream.snapshot
+    const isDamaged = before.snapshots.isRepair === true || snapshots.isRepair === true ||
+      snapshots.unreadable > before.log.base.index
+    if (!isGivenUp || isDamaged || now - was.answeredAt > electionTimeoutTicks) return
+    if (roomBytes(after, before, positionOf(before, was)) >= 0) {
+      this.#world.violate("catch-up", `${id} makes ${peer} begin again, although its disk has room`)
+    }
+  }
+}
