@@ -37,6 +37,7 @@ const FILES = new Map([
   ["size", "size.mjs"],
   ["snapshot", "snapshot.mjs"],
   ["threads", "threads.mjs"],
+  ["transfers", "transfers.mjs"],
   ["values", "values.mjs"],
   ["worst", "worst.mjs"]
 ])

@@ -3,55 +3,11 @@
  * between zones they are nearly all that a call costs. Here every link, between nodes and to
  * clients, is slow, and a result is the median latency divided by that of one round trip.
  */
-import { once } from "node:events"
-import * as Net from "node:net"
-import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { connect } from "raftcache/promise"
-import * as Processes from "./Processes.mjs"
+import { delayed, IDS, local, startNodes, TRIP_MILLIS } from "./Distance.mjs"
 import * as Raftcache from "./Raftcache.mjs"
 import { median, row } from "./Table.mjs"
-
-const TRIP_MILLIS = 40
-const IDS = ["n1", "n2", "n3"]
-
-const local = (port) => `127.0.0.1:${port}`
-
-const pass = (from, into) =>
-  from.setNoDelay()
-    .on("error", () => {})
-    .on("data", (bytes) => setTimeout(() => into.write(bytes), TRIP_MILLIS / 2))
-    .on("close", () => setTimeout(() => into.destroy(), TRIP_MILLIS / 2))
-
-/** Returns a port that leads to `port` over a slow link. */
-const delayed = async (port) => {
-  const server = Net.createServer((near) => {
-    const far = Net.connect(port, "127.0.0.1")
-    pass(near, far)
-    pass(far, near)
-  })
-  await once(server.listen(0, "127.0.0.1").unref(), "listening")
-  return server.address().port
-}
-
-/** The logs are not synced at each write, so that the disk adds nothing. */
-const startNodes = async (folder) => {
-  const ports = await Processes.freePorts(2 * IDS.length)
-  const far = await Promise.all(ports.map(delayed))
-  const nodes = IDS.map((id, at) => {
-    const flags = Processes.flags({
-      peers: IDS.map((each, other) => `${each}=${local(far[other])}`).join(","),
-      bind: local(ports[at]),
-      announce: local(far[IDS.length + at]),
-      "election-timeout": 3_000,
-      sync: "everysec"
-    })
-    return new Processes.Node(id, ports[IDS.length + at], join(folder, id), flags)
-  })
-  await Promise.all(nodes.map((node) => node.start()))
-  await Promise.all(nodes.map((node) => node.raised()))
-  return nodes
-}
 
 /** Each gets a number that no other call has had. In a pair, the first is not timed. */
 const callsOf = (plain, cache) => {
@@ -111,7 +67,8 @@ const countAt = async ({ redisPort }, calls) => {
 
 /** Makes each kind of call `calls` times at the leader and at a follower. */
 export const bench = async (folder, { calls, print }) => {
-  const nodes = await startNodes(folder)
+  // The logs are not synced at each write, so that the disk adds nothing.
+  const nodes = await startNodes(folder, "everysec")
   const leaderId = await Raftcache.ask(nodes[0].redisPort, "leader_id")
   const leader = await countAt(nodes.find(({ id }) => id === leaderId), calls)
   const follower = await countAt(nodes.find(({ id }) => id !== leaderId), calls)
