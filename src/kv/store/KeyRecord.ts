@@ -54,6 +54,9 @@ const WORD_BYTES = 4
 
 const IS_LITTLE_ENDIAN = new Uint8Array(new Uint32Array([1]).buffer)[0] === 1
 
+/** Up to this length, a loop over words is faster than making a view for `Uint8Array.set`. */
+const LOOPED_BYTES = 384
+
 /** Size of the buffers into which short values are copied when they are read. */
 const VALUES_PIECE_BYTES = 16 * 1024
 
@@ -327,8 +330,7 @@ export class KeyRecord {
 
   /**
    * Like `write`, for a string. `view` contains the name, which begins at `from`, then the value,
-   * which ends before `to`. Both are copied word by word. For short strings, this is faster than
-   * `Uint8Array.set`.
+   * which ends before `to`.
    */
   writeString(
     place: number,
@@ -339,6 +341,10 @@ export class KeyRecord {
     state: State
   ): void {
     this.#writeHead(place, nameBytes, to - from - nameBytes, STRING, state)
+    if (to - from > LOOPED_BYTES) {
+      const bytes = new Uint8Array(view.buffer, view.byteOffset + from, to - from)
+      return this.#bytes.set(bytes, this.#nameAt())
+    }
     const words = this.#words
     let word = this.#nameAt() / WORD_BYTES
     let at = from
