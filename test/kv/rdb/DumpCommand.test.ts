@@ -31,6 +31,17 @@ describe("the checksum of RDB", () => {
       "cad9b8c414d9c6e9"
     )
   })
+
+  it("is the same for a range as for its single bytes, wherever it begins and ends", () => {
+    const bytes = Uint8Array.from({ length: 300 }, (_, at) => 167 * at).subarray(3)
+    for (let from = 0; from < 8; from++) {
+      const single = new Crc64()
+      for (let to = from + 1; to <= bytes.length; to++) {
+        const expected = hexOf(single.add(bytes, to - 1, to).bytes())
+        assert.strictEqual(hexOf(new Crc64().add(bytes, from, to).bytes()), expected)
+      }
+    }
+  })
 })
 
 describe("DUMP", () => {
