@@ -12,8 +12,8 @@ import { nameOf } from "./Copier.js"
 import * as Piece from "./Piece.js"
 import * as StreamEnd from "./StreamEnd.js"
 
-/** A batch is full at this size of its commands. */
-const BATCH_BYTES = 256 * 1024
+/** A batch is full at this size of its commands. Each batch waits for a round trip and a commit. */
+const BATCH_BYTES = 1024 * 1024
 
 export interface Batch {
   readonly database: number
@@ -39,7 +39,13 @@ interface Current {
   group: string
 }
 
-const textOf = (bytes: Uint8Array): string => Latin1.decode(bytes, 0, bytes.length)
+/** Up to this length, making a `Buffer` costs more than its native decoding saves. */
+const SHORT_BYTES = 64
+
+const textOf = (bytes: Uint8Array): string =>
+  bytes.length <= SHORT_BYTES
+    ? Latin1.decode(bytes, 0, bytes.length)
+    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1")
 
 /** Of a name that is too long, it keeps enough to tell that. */
 const keyOf = (bytes: Uint8Array): string => textOf(bytes.subarray(0, Key.LIMIT_BYTES + 1))
