@@ -1,5 +1,5 @@
 /** Writes keys to one database of the cluster, and keeps account of those that it cannot copy. */
-import { Array as Arrays, Effect, Schedule } from "effect"
+import { Effect, Schedule } from "effect"
 import * as Key from "../../kv/Key.js"
 import type { Command } from "../../live/RedisClient.js"
 import * as ErrorReason from "../../wire/ErrorReason.js"
@@ -10,6 +10,7 @@ import type { ImportReport } from "./ImportReport.js"
 import * as Piece from "./Piece.js"
 import type { Server } from "./Server.js"
 import * as Source from "./Source.js"
+import * as Writes from "./Writes.js"
 import { WrittenKeys } from "./WrittenKeys.js"
 
 /** A key that the source lacks counts as expired if its copy has less time left than this. */
@@ -18,10 +19,13 @@ const CLOCK_SKEW_MILLIS = 2_000
 export const isTransient = (error: CommandError | string): boolean =>
   typeof error === "string" && ErrorReason.isTransient(ErrorReason.of(error))
 
-/** A command that the user may not send would be refused for every key. */
-const isOfOneKey = ({ message }: ErrorReply): boolean => {
+/**
+ * Whether the other keys can still be written. A command that the user may not send would be
+ * refused for every key, but `SET` can take the place of `MSET`.
+ */
+const isTolerable = (command: Command, { message }: ErrorReply): boolean => {
   const reason = ErrorReason.of(message)
-  return reason !== "Forbidden" && ErrorReason.isOfRequest(reason)
+  return reason === "Forbidden" ? Writes.isJoined(command) : ErrorReason.isOfRequest(reason)
 }
 
 export const toError = (error: CommandError | string): CommandError =>
@@ -74,7 +78,11 @@ export interface Parts extends Pick<ImportReport, "omit" | "warn"> {
   /** The number of that database. */
   readonly database: number
   readonly hasHyperLogLogs: boolean
+  /** A proxy splits an `MSET` again, and hides why a part of it was refused. */
+  readonly isProxy: boolean
 }
+
+type Answered = readonly [piece: Piece.Piece, replies: ReadonlyArray<Value>]
 
 export class Copier {
   /** How often a key was written or deleted, unless it has only expired. */
@@ -84,9 +92,12 @@ export class Copier {
   readonly #refused = new Map<string, string>()
   readonly #differences = new Map<string, Difference>()
   #written = new WrittenKeys()
+  /** Ends with the first refusal of an `MSET`, so that later batches are not sent twice. */
+  #isJoining: boolean
 
   constructor(parts: Parts) {
     this.#parts = parts
+    this.#isJoining = !parts.isProxy
   }
 
   /** Makes these keys what they are at the source. Deletes only keys that it has written. */
@@ -183,10 +194,13 @@ export class Copier {
   }
 
   /** Returns the replies to each piece. Fails with an error reply that is not about one key. */
-  #send(pieces: ReadonlyArray<Piece.Piece>) {
+  #send(
+    pieces: ReadonlyArray<Piece.Piece>
+  ): Effect.Effect<ReadonlyArray<Answered>, CommandError | string> {
     return Effect.gen(this, function*() {
-      const commands = pieces.map(Piece.toCommands)
-      const replies = yield* Effect.tapError(this.#ask(commands.flat()), (error) =>
+      const writes = this.#isJoining ? Writes.joined(pieces) : Writes.separate(pieces)
+      const commands = writes.flatMap((write) => write.commands)
+      const replies = yield* Effect.tapError(this.#ask(commands), (error) =>
         // This write shows when the cluster is back. Its key is copied again anyway.
         isTransient(error)
           ? Effect.retry(this.#ask([["DEL", pieces[0]!.key]]), {
@@ -194,14 +208,26 @@ export class Copier {
             while: isTransient
           }).pipe(Effect.mapError(toError))
           : Effect.void)
+      const answered: Array<Answered> = []
+      const again: Array<Piece.Piece> = []
       let at = 0
-      return Arrays.zip(pieces, commands.map(({ length }) => replies.slice(at, at += length)))
+      for (const write of writes) {
+        const own = replies.slice(at, at += write.commands.length)
+        // The refusal of an `MSET` does not say which of its keys the cluster would take.
+        if (Writes.isJoined(write.commands[0]) && own.some(isError)) again.push(...write.pieces)
+        else for (const piece of write.pieces) answered.push([piece, own])
+      }
+      if (again.length === 0) return answered
+      this.#isJoining = false
+      return answered.concat(yield* this.#send(again))
     })
   }
 
   #ask(commands: ReadonlyArray<Command>) {
     return Effect.flatMap(this.#parts.cluster.send(commands), (replies) => {
-      const refusal = replies.filter(isError).find((error) => !isOfOneKey(error))
+      const refusal = replies.find((reply, at): reply is ErrorReply =>
+        isError(reply) && !isTolerable(commands[at]!, reply)
+      )
       return refusal === undefined ? Effect.succeed(replies) : Effect.fail(refusal.message)
     })
   }

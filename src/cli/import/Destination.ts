@@ -22,6 +22,7 @@ export interface Destination extends Pick<ImportReport, "omit" | "warn"> {
   readonly cluster: Server.Server
   /** The servers that have the keys: `cluster` itself, or those behind it. */
   readonly holders: ReadonlyArray<Server.Server>
+  readonly isProxy: boolean
   /** Whether it has lists, sets, sorted sets and streams. */
   readonly hasDataTypes: boolean
   readonly hasHyperLogLogs: boolean
@@ -44,7 +45,8 @@ export const open = (
       : yield* Ring.open(addresses.at, holders)
     const hasDataTypes = yield* Effect.every(holders, (each) => Server.has(each, "LLEN"))
     const hasHyperLogLogs = yield* Effect.every(holders, (each) => Server.has(each, "PFCOUNT"))
-    return { cluster, holders, hasDataTypes, hasHyperLogLogs, omit, warn }
+    const isProxy = addresses.ring !== undefined
+    return { cluster, holders, isProxy, hasDataTypes, hasHyperLogLogs, omit, warn }
   })
 
 export const copierOf = (self: Destination, database: number): Copier =>
@@ -74,14 +76,14 @@ export const leftOut = (database: number, keys: number, why: string | undefined)
 
 /** Loads a library of functions, in place of one of the same name. */
 export const loadLibrary = (
-  { cluster, holders, omit }: Destination,
+  { cluster, isProxy, omit }: Destination,
   code: string
 ): Effect.Effect<void, CommandError> =>
   Effect.gen(function*() {
     const loading = cluster.send([["FUNCTION", "LOAD", "REPLACE", code]])
-    const why = holders.includes(cluster)
-      ? yield* refusalTo(Effect.map(loading, ([reply]) => reply))
-      : "the proxy cannot call functions"
+    const why = isProxy
+      ? "the proxy cannot call functions"
+      : yield* refusalTo(Effect.map(loading, ([reply]) => reply))
     const [, name = ""] = /name=(\S*)/i.exec(code) ?? []
     if (why !== undefined) omit(`the library of functions ${quote(name)}: ${why}`)
   })
