@@ -70,7 +70,7 @@ const convert = (address: RedisClient.Address, path: string, handle: FileHandle)
   Effect.gen(function*() {
     const writer = new FileWriter()
     const flush = OutputFile.attempt(path, () => writeAll(handle, writer.take()))
-    // The next piece is fetched only when what came before is written, so nothing piles up.
+    // The next piece is taken only when what came before is written, so nothing piles up.
     const next = Effect.zipRight(flush, yield* Download.open(address))
     let isFirst = true
     const { head } = yield* BackupFile.verify(BackupSource.ofPieces("of the node", next, "once"), {

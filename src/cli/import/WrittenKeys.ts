@@ -2,7 +2,7 @@
  * The keys that an import has written, and so may delete again. It keeps 64 bits of a hash of each
  * name, in a table with linear probing: a `Set` takes several times the memory, and ends at 2^24.
  */
-import { createHash } from "node:crypto"
+import * as Crypto from "node:crypto"
 
 const FIRST_SLOTS = 1024
 
@@ -11,8 +11,11 @@ const FULL = 0.75
 
 const EMPTY = 0n
 
+/** 64 bits, in hexadecimal. A digest as text is made faster than one in a buffer. */
+const HASH_DIGITS = 16
+
 const hashOf = (key: string): bigint =>
-  createHash("sha256").update(key, "latin1").digest().readBigUInt64LE() || 1n
+  BigInt(`0x${Crypto.hash("sha256", key).slice(0, HASH_DIGITS)}`) || 1n
 
 export class WrittenKeys {
   #slots = new BigUint64Array(FIRST_SLOTS)
