@@ -102,7 +102,13 @@ describe("the text for Prometheus", () => {
       for (const line of ["SET a x", "INCR a", "GET", "CLIENT ID"]) yield* ask(...line.split(" "))
       const text = yield* RaftCache.metrics
       expect(metrics.filter((metric) => !text.includes(`# TYPE raftcache_${metric} `)))
-        .toEqual(["disk_free_bytes", "disk_size_bytes", "tls_certificate_expiry_timestamp_seconds"])
+        .toEqual([
+          "disk_free_bytes",
+          "disk_size_bytes",
+          "slow_member_taken_bytes_per_second",
+          "slow_member_written_bytes_per_second",
+          "tls_certificate_expiry_timestamp_seconds"
+        ])
       expect(promtool(["check", "metrics"], text)).toEqual({ status: 0, output: "" })
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 })
