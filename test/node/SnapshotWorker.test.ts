@@ -22,7 +22,7 @@ describe("the snapshot worker", () => {
           offset,
           lengthBytes: 10
         })
-      for (const offset of [0, 10, 20]) request("n2", offset)
+      for (const offset of [0, 10, 20, 30]) request("n2", offset)
       request("n3", 20)
       for (const offset of [10, 20]) request("n2", offset)
       yield* Effect.forkScoped(worker.run)
