@@ -17,6 +17,9 @@ const ALL_PIECES_BYTES = 8 * PIECE_LEAST_BYTES
 /** A piece grows to what its client fetches in this time, because a reply has a time limit. */
 const PIECE_MILLIS = 400
 
+/** Buffers make the first pieces quick for any client, so pieces grow only from this offset on. */
+const GROWING_FROM_BYTES = 8 * PIECE_LEAST_BYTES
+
 interface Download {
   readonly backup: Backup
   cancelTimeout: Cancel
@@ -43,7 +46,7 @@ export class Downloads {
     const download = this.#byClient.get(client)!
     const now = { offset, atMillis: this.#timers.monotonicMillis() }
     const { asked = now } = download
-    download.asked = now
+    if (offset >= GROWING_FROM_BYTES) download.asked = now
     const bytesPerMilli = (offset - asked.offset) / Math.max(1, now.atMillis - asked.atMillis)
     const bytes = Math.max(PIECE_LEAST_BYTES, PIECE_MILLIS * bytesPerMilli)
     return Math.ceil(Math.min(bytes, PIECE_MOST_BYTES, ALL_PIECES_BYTES / this.#byClient.size))

@@ -1,6 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Downloads, IDLE_LIMIT_MILLIS } from "../../../src/redis/state/Downloads.js"
 
+const MIB = 1024 * 1024
+
 const make = () => {
   const timers = new Set<{ leftMillis: number; readonly work: () => void }>()
   const released: Array<number> = []
@@ -45,12 +47,14 @@ describe("the backup of a client", () => {
     assert.deepStrictEqual([downloads.use(1), released], [undefined, [1]])
   })
 
-  it.each([[2.5, 1], [100, 4]])("that fetches %d MB/s has pieces of %i MiB", (rate, mib) => {
+  it.each([[2.5, 1], [100, 4]])("that fetches %d MB/s later has pieces of %i MiB", (rate, mib) => {
     const { begin, downloads, elapse } = make()
     begin(1)
-    const firstBytes = downloads.pieceBytes(1, 0)
-    elapse(firstBytes / rate / 1_000)
-    assert.strictEqual(downloads.pieceBytes(1, firstBytes), mib * 1024 * 1024)
+    const pieces = Array.from({ length: 10 }, (_, at) => {
+      elapse(MIB / rate / 1_000)
+      return downloads.pieceBytes(1, at * MIB) / MIB
+    })
+    assert.deepStrictEqual(pieces, [...Array(9).fill(1), mib])
   })
 
   it("has shorter pieces while many clients download", () => {
