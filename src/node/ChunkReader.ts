@@ -11,7 +11,7 @@ import type { State } from "../raft/State.js"
 import type { Storage } from "../service/Storage.js"
 
 /** The most that one read takes. Its checksums are computed without a pause. */
-export const RUN_BYTES = 4 * 1024 * 1024
+const RUN_BYTES = 4 * 1024 * 1024
 
 export type ChunkResult =
   | ChunkNotSent

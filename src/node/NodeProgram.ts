@@ -240,7 +240,7 @@ const makeChecks = (
   comparable: Comparable | undefined,
   booted: State,
   state: () => State
-): { checkups: Checkups; comparisons: Comparisons } => {
+): { checkups: Checkups; comparisons: Comparisons; slowFollowers: SlowFollowers } => {
   const comparisons = new Comparisons(booted, {
     ...parts,
     mode: options.comparisons ?? "passive",
@@ -255,7 +255,11 @@ const makeChecks = (
   })
   const checkups: Checkups = new Checkups({ ...parts, comparisons })
   parts.applier.onCompare = (index) => comparisons.begin(index)
-  return { checkups, comparisons }
+  const slowFollowers = new SlowFollowers({
+    monotonicMillis: () => Ticker.monotonicMillis(parts.clock),
+    connected: (now) => parts.featureLevels.connected(now)
+  })
+  return { checkups, comparisons, slowFollowers }
 }
 
 const makeShell = (
@@ -314,7 +318,6 @@ const makeShell = (
       featureLevels,
       meters,
       clock,
-      slowFollowers: new SlowFollowers(),
       log: new NodeLog.NodeLog(),
       writer,
       fork: Runtime.runFork(yield* Effect.runtime<never>()),

@@ -83,7 +83,7 @@ export const encode = (messages: ReadonlyArray<PeerMessage>): Uint8Array => {
 }
 
 /** A payload is delivered when all of it has arrived, so longer messages are not joined. */
-export const JOINED_LIMIT_BYTES = 256 * 1024
+const JOINED_LIMIT_BYTES = 256 * 1024
 
 const hasLongBytes = (message: PeerMessage): boolean => {
   if (message._tag === "SnapshotChunk") return message.bytes.length >= LONG_BYTES

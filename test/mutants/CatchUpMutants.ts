@@ -19,8 +19,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A window grows beyond what its follower has acknowledged",
     source: "analysis",
     file: "raft/replication/Window.ts",
-    find: "PERIOD_FRACTION * Math.max",
-    replace: "10 * Math.max"
+    find: "Math.max(bytes, earlierBytes)",
+    replace: "30 * Math.max(bytes, earlierBytes)"
   },
   {
     id: "CU03",
@@ -116,5 +116,17 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/log/WriteBehind.ts",
     find: "buffer = spare",
     replace: "buffer = full"
+  },
+  {
+    id: "CU13",
+    title: "Heartbeats that a majority needs wait for an election timeout behind a window",
+    source: "analysis",
+    file: "raft/replication/Window.ts",
+    find: " && hasPromptMajority(state)",
+    replace: "",
+    test: {
+      file: "raft/CatchUp.test.ts",
+      name: "is three times as large for one that is behind, while a majority answers without it"
+    }
   }
 ]

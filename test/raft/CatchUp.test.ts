@@ -67,6 +67,15 @@ describe("the window of a follower", () => {
     equal(burst(write(leading(growing), 15), "n3"), 2)
   })
 
+  it("is three times as large for one that is behind, while a majority answers without it", () => {
+    const sizeAt = (state: State) => {
+      const intake = Window.acknowledged(state, Window.NO_INTAKE, 300)
+      return Window.sizeBytes(state, { ...state.progress["n3"]!, intake }, 0)
+    }
+    const state = wait(write(leading(growing), 5), 2)
+    equal([sizeAt(state), sizeAt(after(state, tick(10)))], [300, 100])
+  })
+
   it("shares its limit with the others", () => equal(burst(write(leading(growing), 60)), 10))
 
   it("shrinks again when the rate falls", () => {
@@ -167,7 +176,7 @@ describe("a newer snapshot", () => {
   })
 
   it("leaves them through a pause of the follower, but not for one that is gone", () => {
-    equal([kept(wait(outlived(), 99)), kept(wait(outlived(), 100))], [[5, 5], [8, 8]])
+    equal([kept(wait(outlived(), 999)), kept(wait(outlived(), 1_000))], [[5, 5], [8, 8]])
   })
 
   it("is sent if the follower has lost its part of the older one", () => {

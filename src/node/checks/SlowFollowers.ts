@@ -6,13 +6,15 @@ import type { Progress } from "../../raft/replication/Progress.js"
 import * as Window from "../../raft/replication/Window.js"
 import type { Snapshot } from "../../raft/snapshots/Snapshot.js"
 import type { State } from "../../raft/State.js"
-import * as Ticker from "../Ticker.js"
 
 /** A follower is judged after each such period in which it was behind for half of the time. */
-export const PERIOD_MILLIS = 10_000
+const PERIOD_MILLIS = 10_000
 
 /** Below this part of the writes, a follower loses ground by more than chance. */
 const LOSING_RATIO = 0.9
+
+/** One that is a whole period behind must gain ground. */
+const GAINING_RATIO = 1.1
 
 /** A follower that takes so many times the writes catches up within the bound of the disk. */
 const SUFFICIENT_RATIO = 2
@@ -30,13 +32,14 @@ export interface SlowFollower extends Rates {
 }
 
 interface Period {
-  readonly since: number
-  /** `Intake.totalBytes` at that time. */
+  /** The commit index and `Intake.totalBytes` at its beginning. */
+  readonly commit: Index
   readonly intakeBytes: number
   writtenBytes: number
-  behindTicks: number
+  millis: number
+  behindMillis: number
   /** The time in which the leader had nothing to send, because it was writing the snapshot. */
-  unservedTicks: number
+  unservedMillis: number
 }
 
 interface Watch {
@@ -53,64 +56,80 @@ export const describe = ({ id, taken, written }: SlowFollower): string =>
   `${id} cannot catch up: it takes ${megabytes(taken)}, and clients write ${megabytes(written)}. ` +
   "It needs twice the rate of the writes. Give it a faster link, disk or processor, or write less"
 
-const beginPeriod = (since: number, { intake }: Progress): Period => (
-  { since, intakeBytes: intake.totalBytes, writtenBytes: 0, behindTicks: 0, unservedTicks: 0 }
-)
+const neededRatio = ({ match }: Progress, { hasBegunAgain = false, period }: Watch): number => {
+  if (hasBegunAgain) return SUFFICIENT_RATIO
+  return match < period.commit ? GAINING_RATIO : LOSING_RATIO
+}
 
-/** Whether committed entries have not even been sent. */
-const isBehind = ({ commit }: State, { next, stream }: Progress): boolean =>
-  stream !== undefined || next <= commit
+/** Returns the verdict on the period that has ended. */
+const judge = (progress: Progress, watch: Watch): Rates | undefined => {
+  const { intakeBytes, millis, unservedMillis, writtenBytes } = watch.period
+  if (2 * unservedMillis > millis) return watch.verdict
+  const takenBytes = progress.intake.totalBytes - intakeBytes
+  const taken = Math.round(1_000 * takenBytes / (millis - unservedMillis))
+  const written = Math.round(1_000 * writtenBytes / millis)
+  return taken < neededRatio(progress, watch) * written ? { taken, written } : undefined
+}
 
-/** Returns the verdict on the period that ends now. */
-const judge = (state: State, progress: Progress, watch: Watch): Rates | undefined => {
-  const { hasBegunAgain = false, period, verdict } = watch
-  const ticks = state.now - period.since
-  if (2 * period.unservedTicks > ticks) return verdict
-  const rate = (bytes: number, within: number): number =>
-    Math.round(bytes * Ticker.toTicks(1_000) / within)
-  const taken = rate(progress.intake.totalBytes - period.intakeBytes, ticks - period.unservedTicks)
-  const written = rate(period.writtenBytes, ticks)
-  const isSlow = taken < (hasBegunAgain ? SUFFICIENT_RATIO : LOSING_RATIO) * written
-  return isSlow ? { taken, written } : undefined
+const beginPeriod = ({ commit }: State, { intake }: Progress): Period => ({
+  commit,
+  intakeBytes: intake.totalBytes,
+  writtenBytes: 0,
+  millis: 0,
+  behindMillis: 0,
+  unservedMillis: 0
+})
+
+export interface Parts {
+  /** The ticks of a busy node count less time than has passed. */
+  readonly monotonicMillis: () => number
+  readonly connected: (state: State) => ReadonlyArray<NodeId>
 }
 
 export class SlowFollowers {
+  readonly #parts: Parts
   readonly #watches = new Map<NodeId, Watch>()
-  #now = 0
-  #commit: Index = 0
+  #last = { now: 0, commit: 0, atMillis: 0 }
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
 
   found(): ReadonlyArray<SlowFollower> {
     return [...this.#watches].flatMap(([id, { verdict }]) => verdict ? { id, ...verdict } : [])
   }
 
   turn(state: State): void {
-    const { commit, now, progress } = state
-    if (now === this.#now) return
+    const { commit, now, progress, role } = state
+    if (role !== "Leader") return this.#watches.clear()
+    if (now === this.#last.now) return
+    const atMillis = this.#parts.monotonicMillis()
+    const followers = this.#parts.connected(state).filter((id) => Object.hasOwn(progress, id))
     for (const [id, watch] of this.#watches) {
-      const isThere = Object.hasOwn(progress, id) && Window.isAnswered(state, progress[id]!)
-      if (!isThere || !this.#follow(state, progress[id]!, watch)) this.#watches.delete(id)
+      const goesOn = followers.includes(id) && this.#follow(state, progress[id]!, watch, atMillis)
+      if (!goesOn) this.#watches.delete(id)
     }
-    for (const [id, each] of Object.entries(progress)) {
-      if (this.#watches.has(id) || !isBehind(state, each)) continue
-      this.#watches.set(id, { period: beginPeriod(now, each) })
+    for (const id of followers) {
+      if (this.#watches.has(id) || !Window.isBehind(state, progress[id]!)) continue
+      this.#watches.set(id, { period: beginPeriod(state, progress[id]!) })
     }
-    this.#now = now
-    this.#commit = commit
+    this.#last = { now, commit, atMillis }
   }
 
   /** Returns false if the follower has caught up. */
-  #follow(state: State, progress: Progress, watch: Watch): boolean {
-    const { commit, log, now, snapshots: { taking } } = state
-    const [{ period }, { stream }, ticks] = [watch, progress, now - this.#now]
-    period.writtenBytes += Log.rangeBytes(log, this.#commit + 1, commit)
-    if (isBehind(state, progress)) period.behindTicks += ticks
-    if (stream?.acknowledged === 0 && taking !== undefined) period.unservedTicks += ticks
+  #follow(state: State, progress: Progress, watch: Watch, atMillis: number): boolean {
+    const { commit, log, snapshots: { taking } } = state
+    const [{ period }, { stream }, millis] = [watch, progress, atMillis - this.#last.atMillis]
+    period.writtenBytes += Log.rangeBytes(log, this.#last.commit + 1, commit)
+    period.millis += millis
+    if (Window.isBehind(state, progress)) period.behindMillis += millis
+    if (stream?.acknowledged === 0 && taking !== undefined) period.unservedMillis += millis
     if (stream !== undefined && stream.acknowledged > 0) {
       watch.hasBegunAgain = stream.snapshot !== (watch.snapshot ??= stream.snapshot)
     }
-    if (now - period.since < Ticker.toTicks(PERIOD_MILLIS)) return true
-    watch.verdict = judge(state, progress, watch)
-    watch.period = beginPeriod(now, progress)
-    return 2 * period.behindTicks >= now - period.since
+    if (period.millis < PERIOD_MILLIS) return true
+    watch.verdict = judge(progress, watch)
+    watch.period = beginPeriod(state, progress)
+    return 2 * period.behindMillis >= period.millis
   }
 }

@@ -2,7 +2,11 @@
  * How much a leader may have in flight to one follower, of its log or of a snapshot. A window must
  * hold what the link carries in a round trip. But a heartbeat waits behind all of it, so it grows
  * only to what the follower acknowledges in a third of an election timeout.
+ *
+ * A follower that catches up while a majority does without it may have three times as much. Nothing
+ * waits for its heartbeats, and the turns of a busy leader make its round trips long.
  */
+import * as Quorum from "../election/Quorum.js"
 import type { State } from "../State.js"
 import type { Progress } from "./Progress.js"
 
@@ -11,9 +15,6 @@ const PERIOD_FRACTION = 1 / 3
 
 /** A period is an election timeout, up to this length. Reads wait behind a window, too. */
 const PERIOD_LIMIT_TICKS = 90
-
-/** A follower that has answered nothing for so many election timeouts counts as gone. */
-const PATIENCE_TIMEOUTS = 10
 
 /** What a follower has acknowledged to this leader. */
 export interface Intake {
@@ -44,11 +45,25 @@ export const acknowledged = ({ config, now }: State, intake: Intake, bytes: numb
 export const shareBytes = ({ config, progress }: State): number =>
   (config.limits.windowsBytes ?? 0) / Object.keys(progress).length
 
+/** Whether committed entries have not even been sent to the follower. */
+export const isBehind = ({ commit }: State, { next, stream }: Progress): boolean =>
+  stream !== undefined || next <= commit
+
+const hasPromptMajority = (state: State): boolean => {
+  const { config: { electionTimeoutTicks, id }, configuration, now, progress } = state
+  const prompt = Object.keys(progress).filter((peer) =>
+    !isBehind(state, progress[peer]!) && now - progress[peer]!.answeredAt < electionTimeoutTicks
+  )
+  return Quorum.isMajority(configuration, [id, ...prompt])
+}
+
 /** The size of a window that begins at `leastBytes`. */
-export const sizeBytes = (state: State, { intake }: Progress, leastBytes: number): number => {
-  const { bytes, earlierBytes } = acknowledged(state, intake, 0)
-  const earnedBytes = PERIOD_FRACTION * Math.max(bytes, earlierBytes)
-  if (earnedBytes <= leastBytes) return leastBytes
+export const sizeBytes = (state: State, progress: Progress, leastBytes: number): number => {
+  const { bytes, earlierBytes } = acknowledged(state, progress.intake, 0)
+  const periodBytes = Math.max(bytes, earlierBytes)
+  if (periodBytes <= leastBytes) return leastBytes
+  const isSpare = isBehind(state, progress) && hasPromptMajority(state)
+  const earnedBytes = isSpare ? periodBytes : PERIOD_FRACTION * periodBytes
   return Math.max(leastBytes, Math.min(earnedBytes, shareBytes(state)))
 }
 
@@ -59,7 +74,3 @@ export const isOpen = (state: State, progress: Progress): boolean => {
   const growth = windowBytes > inflightBytes ? windowBytes / inflightBytes : 1
   return progress.inflightBytes < windowBytes && progress.inflight.length < growth * inflightAppends
 }
-
-/** Whether the follower is still there. On a slow link, heartbeats reach it only rarely. */
-export const isAnswered = ({ config, now }: State, { answeredAt, intake }: Progress): boolean =>
-  now - Math.max(answeredAt, intake.at) < PATIENCE_TIMEOUTS * config.electionTimeoutTicks

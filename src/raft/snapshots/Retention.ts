@@ -8,9 +8,14 @@ import { LOG_SHARE } from "../Limits.js"
 import type { Limits } from "../Limits.js"
 import * as Log from "../Log.js"
 import type { Progress } from "../replication/Progress.js"
-import * as Window from "../replication/Window.js"
 import type { State } from "../State.js"
 import type { Snapshot } from "./Snapshot.js"
+
+/**
+ * A follower counts as gone when it has answered nothing for so many election timeouts. One long
+ * entry can take many on a slow link. A follower that is probed has usually lost its connection.
+ */
+const PATIENCE_TIMEOUTS = { Probe: 10, Replicate: 100, Snapshot: 100 } as const
 
 export interface Retained {
   /** The entries after this index stay in the log. */
@@ -35,11 +40,14 @@ const neededAfter = ({ log }: State, { match, next, stream }: Progress): Index =
   return next > log.base.index ? Math.max(match, log.base.index) : Infinity
 }
 
+const isPresent = ({ config, now }: State, { answeredAt, intake, mode }: Progress): boolean =>
+  now - Math.max(answeredAt, intake.at) < PATIENCE_TIMEOUTS[mode] * config.electionTimeoutTicks
+
 /** The followers that need something older than the latest snapshot, the farthest behind first. */
 const laggards = (state: State): Array<Progress> =>
   Object.values(state.progress)
     .filter((each) => neededAfter(state, each) < state.snapshots.latest.id.index)
-    .filter((each) => Window.isAnswered(state, each))
+    .filter((each) => isPresent(state, each))
     .sort((one, other) => neededAfter(state, one) - neededAfter(state, other))
 
 const snapshotsOf = (followers: ReadonlyArray<Progress>): ReadonlyArray<Snapshot> =>

@@ -8,26 +8,33 @@ interface Second {
   readonly takes: number
   readonly stream?: object
   readonly hasAll?: true
-  readonly isSilent?: true
+  readonly isDown?: true
+  readonly secondsBehind?: number
   readonly taking?: object
 }
 
 /** The rate with which the follower is reported after these phases of five seconds, if it is. */
 const reported = (...phases: ReadonlyArray<Second>): number | undefined => {
-  const followers = new SlowFollowers()
-  let totalBytes = 0
+  let [totalBytes, millis, connected] = [0, 0, ["n2"]]
+  const followers = new SlowFollowers({
+    monotonicMillis: () => millis += 1_000,
+    connected: () => connected
+  })
   const seconds = [phases[0]!, ...phases.flatMap((each) => Array<Second>(5).fill(each))]
-  for (const [commit, { hasAll, isSilent, stream, takes, taking }] of seconds.entries()) {
-    const now = 100 * (commit + 1)
+  for (
+    const [commit, { hasAll, isDown, secondsBehind = 1, stream, takes, taking }] of seconds
+      .entries()
+  ) {
+    connected = isDown ? [] : ["n2"]
     const intake = { totalBytes: totalBytes += takes, at: 0 }
     followers.turn({
-      now,
+      now: commit + 1,
       commit,
-      config: { electionTimeoutTicks: 30 },
+      role: "Leader",
       log: { last: commit, unloaded: 0, sizeAt: () => WRITTEN },
       snapshots: { taking },
       progress: {
-        n2: { next: hasAll ? commit + 1 : 0, answeredAt: isSilent ? 0 : now, intake, stream }
+        n2: { next: hasAll ? commit + 1 : 0, match: commit - secondsBehind, intake, stream }
       }
     } as never)
   }
@@ -50,6 +57,11 @@ describe("a follower that is behind", () => {
     assert.isUndefined(reported(gaining, { takes: 300, stream: transfer() }))
   })
 
+  it("is reported if it only keeps its distance, and that is over ten seconds", () => {
+    const [near, far] = [{ takes: WRITTEN }, { takes: WRITTEN, secondsBehind: 11 }]
+    assert.deepStrictEqual([reported(near, near), reported(far, far)], [undefined, WRITTEN])
+  })
+
   it("is not blamed for the time in which the leader writes its snapshot", () => {
     const waiting = { takes: 0, stream: transfer(0), taking: {} }
     assert.isUndefined(reported(waiting, waiting))
@@ -58,6 +70,6 @@ describe("a follower that is behind", () => {
 
   it("is no longer reported when it has caught up, or is down", () => {
     assert.isUndefined(reported(slow, slow, { ...slow, hasAll: true }, { ...slow, hasAll: true }))
-    assert.isUndefined(reported(slow, slow, { takes: 0, isSilent: true }))
+    assert.isUndefined(reported(slow, slow, { takes: 0, isDown: true }))
   })
 })

@@ -67,7 +67,8 @@ export class CatchUpOracle implements StepOracle {
     }
   }
 
-  #checkWindow({ config, now, progress }: State, peer: NodeId, was: Progress, is: Progress): void {
+  #checkWindow(state: State, peer: NodeId, was: Progress, is: Progress): void {
+    const { commit, config, now, progress } = state
     const { chunkBytes, inflightBytes, inflightChunkBytes, windowsBytes = 0 } = config.limits
     const bytes = receivedBytes(was, is)
     if (bytes > 0) this.#receipts.push({ peer, at: now, bytes })
@@ -79,7 +80,8 @@ export class CatchUpOracle implements StepOracle {
     if (flightBytes < leastBytes) return
     this.#world.marks.hit("window grew")
     const receipts = this.#receipts.filter((each) => each.peer === peer)
-    const earnedBytes = receipts.reduce((sum, each) => sum + each.bytes, 0) / 3
+    const isBehind = is.stream !== undefined || was.next <= commit
+    const earnedBytes = receipts.reduce((sum, each) => sum + each.bytes, 0) / (isBehind ? 1 : 3)
     const shareBytes = windowsBytes / Object.keys(progress).length
     if (flightBytes <= Math.min(earnedBytes, shareBytes)) return
     this.#world.violate(
