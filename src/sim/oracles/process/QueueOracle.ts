@@ -33,6 +33,8 @@ export class QueueOracle implements StepOracle {
   /** Writes with an unknown outcome may keep their room until a later one is applied. */
   #unknown: Array<Open> = []
   #ticks = 0
+  /** As of the last tick. The first write that it expires may be the last request for a lease. */
+  #expectsUrgent = false
 
   constructor(world: World, { trials, urgency }: Machine) {
     const none = { pendingReads: Infinity, pendingWrites: Infinity, queueBytes: Infinity }
@@ -79,7 +81,7 @@ export class QueueOracle implements StepOracle {
   /** While urgent writes are expected, others may wait until their deadline, by a fast clock. */
   #wasHeldBack(calledMicros: number): boolean {
     const { nowMicros, scenario } = this.#world
-    return this.#urgency?.isExpected() === true &&
+    return this.#expectsUrgent &&
       nowMicros - calledMicros > 1_000 * scenario.requestTimeoutMillis / 2
   }
 
@@ -96,6 +98,7 @@ export class QueueOracle implements StepOracle {
 
   check({ before: { config }, event }: Stepped): void {
     if (event._tag !== "Tick") return
+    this.#expectsUrgent = this.#urgency?.isExpected() === true
     // The turn that refuses a request may begin with a tick.
     const isKept = ({ isSpared, ticks }: Open): boolean => !isSpared && ticks < this.#ticks
     const [reads, writes] = [[...this.#reads].filter(isKept), [...this.#writes].filter(isKept)]
