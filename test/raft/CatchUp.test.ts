@@ -179,6 +179,12 @@ describe("a newer snapshot", () => {
     equal([kept(wait(outlived(), 999)), kept(wait(outlived(), 1_000))], [[5, 5], [8, 8]])
   })
 
+  it("leaves nothing for a follower that is down, unless that was catching up", () => {
+    const behind = write(answers(wait(leading({ ...retaining, snapshotBytes: 1e6 }), 2), "n3"), 4)
+    equal(snapshot(after(behind, unreachable("n3"))).log.base.index, 5)
+    equal(wait(after(snapshot(behind), unreachable("n3")), 1).log.base.index, 1)
+  })
+
   it("is sent if the follower has lost its part of the older one", () => {
     equal(kept(wait(after(outlived(), stored(outlived(), 4, 0)), 1)), [8, 8])
   })

@@ -57,6 +57,7 @@ export const answered = (next: Draft, from: NodeId, round: number): void => {
   const updated = Progresses.copy(progress)
   updated.round = round
   updated.answeredAt = next.now
+  updated.isLost = false
   Steps.setProgress(next, from, updated)
   confirm(next)
 }

@@ -76,6 +76,8 @@ export interface Progress {
   readonly round: number
   /** When the follower answered `round`, in ticks; -Infinity before the first answer. */
   readonly answeredAt: number
+  /** Whether the connection was lost in `Replicate`, and no round has been answered since. */
+  readonly isLost: boolean
   readonly mark: Mark | undefined
   /** The snapshot that is being sent. Set only in `Snapshot` mode. */
   readonly stream: Stream | undefined
@@ -94,6 +96,7 @@ export const unknown = (next: Index): Progress => ({
   awaited: 0,
   round: 0,
   answeredAt: -Infinity,
+  isLost: false,
   mark: undefined,
   stream: undefined
 })
@@ -114,6 +117,7 @@ export const copy = (self: Progress): { -readonly [Key in keyof Progress]: Progr
   awaited: self.awaited,
   round: self.round,
   answeredAt: self.answeredAt,
+  isLost: self.isLost,
   mark: self.mark,
   stream: self.stream
 })

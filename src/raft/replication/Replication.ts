@@ -261,5 +261,5 @@ export const unreachable = (step: Step, peer: NodeId): void => {
   const progress = next.progress[peer]
   if (progress?.mode === "Snapshot") return SnapshotSending.unreachable(step, peer, progress)
   if (progress?.mode !== "Replicate") return
-  setProgress(next, peer, Progresses.probe(progress, progress.match + 1))
+  setProgress(next, peer, { ...Progresses.probe(progress, progress.match + 1), isLost: true })
 }

@@ -13,9 +13,9 @@ import type { Snapshot } from "./Snapshot.js"
 
 /**
  * A follower counts as gone when it has answered nothing for so many election timeouts. One long
- * entry can take many on a slow link. A follower that is probed has usually lost its connection.
+ * entry can take many on a slow link.
  */
-const PATIENCE_TIMEOUTS = { Probe: 10, Replicate: 100, Snapshot: 100 } as const
+const PATIENCE_TIMEOUTS = 100
 
 export interface Retained {
   /** The entries after this index stay in the log. */
@@ -40,8 +40,13 @@ const neededAfter = ({ log }: State, { match, next, stream }: Progress): Index =
   return next > log.base.index ? Math.max(match, log.base.index) : Infinity
 }
 
-const isPresent = ({ config, now }: State, { answeredAt, intake, mode }: Progress): boolean =>
-  now - Math.max(answeredAt, intake.at) < PATIENCE_TIMEOUTS[mode] * config.electionTimeoutTicks
+/** A node that is down is no reason to begin retaining, but a lost connection does not end it. */
+const isPresent = (
+  { config, now, snapshots }: State,
+  { answeredAt, intake, isLost }: Progress
+): boolean =>
+  (!isLost || snapshots.retained !== undefined) &&
+  now - Math.max(answeredAt, intake.at) < PATIENCE_TIMEOUTS * config.electionTimeoutTicks
 
 /** The followers that need something older than the latest snapshot, the farthest behind first. */
 const laggards = (state: State): Array<Progress> =>

@@ -43,6 +43,8 @@ const roomBytes = (state: State, owner: State, index: Index): number => {
 
 export class CatchUpOracle implements StepOracle {
   readonly #world: World
+  /** By follower: the tick at which its connection was last lost. */
+  readonly #lostAt = new Map<NodeId, number>()
   #receipts: Array<Receipt> = []
 
   constructor(world: World) {
@@ -51,6 +53,7 @@ export class CatchUpOracle implements StepOracle {
 
   check(stepped: Stepped): void {
     const { after, before, event } = stepped
+    if (event._tag === "PeerUnreachable") this.#lostAt.set(event.peer, after.now)
     if (event._tag === "Tick") {
       const since = after.now - 2 * after.config.electionTimeoutTicks
       this.#receipts = this.#receipts.filter(({ at }) => at > since)
@@ -104,7 +107,9 @@ export class CatchUpOracle implements StepOracle {
       : was.stream.acknowledged > 0 && is.stream?.snapshot !== was.stream.snapshot
     const isDamaged = before.snapshots.isRepair === true || snapshots.isRepair === true ||
       snapshots.unreadable > before.log.base.index
-    if (!isGivenUp || isDamaged || now - was.answeredAt > electionTimeoutTicks) return
+    const isDown = now - was.answeredAt > electionTimeoutTicks ||
+      was.answeredAt <= (this.#lostAt.get(peer) ?? -Infinity)
+    if (!isGivenUp || isDamaged || isDown) return
     if (roomBytes(after, before, positionOf(before, was)) >= 0) {
       this.#world.violate("catch-up", `${id} makes ${peer} begin again, although its disk has room`)
     }
