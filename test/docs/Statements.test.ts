@@ -16,6 +16,7 @@ const FOREIGN_FLAGS = [
   "legacy-peer-deps",
   "env",
   "max-old-space-size",
+  "max-semi-space-size",
   "later",
   "shared",
   "namespace",
