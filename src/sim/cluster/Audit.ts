@@ -76,7 +76,9 @@ export class Audit {
     marks.hit("replicas compared")
   }
 
-  *#differ(odd: Host): Course {
+  *#differ(victim: Host): Course {
+    // The only voter is a majority by itself, so its data count as right.
+    const odd = [victim, ...this.#members].find((host) => !this.#isMajority([host]))!
     const { oracles, world } = this.#parts
     const isOutvoted = this.#isMajority(this.#members.filter((host) => host !== odd))
     oracles.mayDiffer = true
