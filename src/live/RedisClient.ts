@@ -71,6 +71,11 @@ const noAnswer = (
 
 const WRONG_PORT = "Use the node's Redis port (--redis), not its peer port"
 
+/** Why a connection is closed before any reply. A container's published port is such a proxy. */
+const BEHIND_PROXY = "A proxy does that while its node is down. Check that the node runs"
+
+const CHECK_PORT = "If it does, check that this is its Redis port (--redis)"
+
 const CHECK_CERTIFICATE = "If it asks clients for a certificate, check --tls-cert"
 
 /** A server without TLS takes the handshake for the beginning of a request, and waits for more. */
@@ -192,6 +197,8 @@ export interface Options {
   readonly takePush?: ((value: RespValue.Value) => boolean) | undefined
   /** Called after each piece of bytes that has arrived. */
   readonly onBytes?: (() => void) | undefined
+  /** Whether the address has served this client before, so that its port and scheme are right. */
+  readonly hasServed?: boolean
 }
 
 type Reply = Exclude<RespValue.Value, RespValue.ErrorReply>
@@ -218,7 +225,7 @@ export interface Connection {
 const sender = (
   address: Address,
   socket: Transport.Socket,
-  { onBytes, stringLimitBytes, takePush }: Options
+  { hasServed = false, onBytes, stringLimitBytes, takePush }: Options
 ): Omit<Connection, "ask"> => {
   const failed = Deferred.unsafeMake<never, RedisClientError>(FiberId.none)
   const replies: Array<RespValue.Value> = []
@@ -249,7 +256,9 @@ const sender = (
     failed: (why, code) => fail(hasReplied ? lost(why) : failureOf(address, why, code)),
     closed: () => {
       const why = "the server closed the connection"
-      const advice = socket.isEncrypted ? CHECK_CERTIFICATE : WRONG_PORT
+      // A certificate that was accepted before may have expired since.
+      const doubts = socket.isEncrypted ? [CHECK_CERTIFICATE] : hasServed ? [] : [CHECK_PORT]
+      const advice = [BEHIND_PROXY, ...doubts].join(". ")
       fail(hasReplied ? lost(why) : noAnswer(address, why, advice))
     }
   })
@@ -269,7 +278,8 @@ const sender = (
       duration: limitMillis,
       onTimeout: () => {
         const why = `waited ${limitMillis / 1000} s`
-        return fail(hasReplied ? lost(why) : noAnswer(address, why, address.tls && CHECK_TLS))
+        const advice = hasServed ? undefined : address.tls && CHECK_TLS
+        return fail(hasReplied ? lost(why) : noAnswer(address, why, advice))
       }
     }))
   return { send, post: (parts) => socket.writeAll(parts), failed: Deferred.await(failed) }

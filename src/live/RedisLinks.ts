@@ -97,12 +97,20 @@ const repliesOf = ([batch]: ReadonlyArray<RespValue.Value>) => {
 
 type Fork = (effect: Effect.Effect<void>) => void
 
+/** What the links of one client share. */
+interface Client {
+  readonly name: string | undefined
+  readonly fork: Fork
+  /** The addresses at which a link has been established. */
+  readonly served: Set<string>
+}
+
 const open = (
   address: RedisClient.Address,
-  name: string | undefined,
   handlers: LinkHandlers,
-  fork: Fork
+  { fork, name, served }: Client
 ): Link => {
+  const at = Members.formatAddress(address)
   const out = new Writer()
   let connection: RedisClient.Connection | undefined
   let queued: Array<Uint8Array> = []
@@ -124,7 +132,7 @@ const open = (
   const fail = (failure: Failure): void => {
     if (isClosed) return
     close()
-    handlers.closed(failureOf(Members.formatAddress(address), failure))
+    handlers.closed(failureOf(at, failure))
   }
   const takePush = (value: RespValue.Value): boolean => {
     if (connection === undefined) return false
@@ -142,11 +150,13 @@ const open = (
     hasDelivered = false
   }
   const run = Effect.gen(function*() {
+    const hasServed = served.has(at)
     // Requests wait for the login. After a wrong password they would run as the user "default".
-    const opened = yield* RedisClient.open(address, { takePush, onBytes })
+    const opened = yield* RedisClient.open(address, { takePush, onBytes, hasServed })
     // Unlike CLIENT SETNAME, this needs no permission.
     if (name !== undefined) yield* opened.ask(["HELLO", "2", "SETNAME", name])
     yield* opened.ask(COMMAND)
+    served.add(at)
     connection = opened
     flush()
     return yield* opened.failed
@@ -214,12 +224,13 @@ export const make = (options: Options): Effect.Effect<ClientNetwork["Type"], str
     const given = new Map(all.map((address) => [Members.formatAddress(address), address]))
     const run = yield* FiberSet.makeRuntime<never, void, never>()
     const fork: Fork = (effect) => run(Effect.withClock(effect, CLOCK), { immediate: false })
+    const client: Client = { name: options.name, fork, served: new Set() }
     return {
       addresses: [...given.keys()],
       open: (at, handlers) => {
         const named = Either.getOrElse(Members.parseAddress(at), () => all[0]!)
         const address = given.get(at) ?? { ...all[0]!, host: named.host, port: named.port }
-        return open(address, options.name, handlers, fork)
+        return open(address, handlers, client)
       }
     }
   })

@@ -11,17 +11,19 @@ import { temporaryFolder } from "./TemporaryFolder.js"
 const failureOf = (options: RedisLinks.Options) =>
   Effect.flatMap(linkTo(options), ({ closed }) => Effect.promise(() => closed))
 
-/** A server that answers everything with one error. */
-const answering = (error: string) =>
+const serving = (onRequest: (socket: Net.Socket) => void) =>
   Effect.acquireRelease(
     Effect.async<Net.Server>((resume) => {
       const server = Net.createServer((socket) =>
-        socket.on("error", () => {}).on("data", () => socket.write(`-${error}\r\n`))
+        socket.on("error", () => {}).on("data", () => onRequest(socket))
       )
       server.listen(0, "127.0.0.1", () => resume(Effect.succeed(server)))
     }),
     (server) => Effect.sync(() => server.close())
   ).pipe(Effect.map((server) => `127.0.0.1:${(server.address() as Net.AddressInfo).port}`))
+
+/** A server that answers everything with one error. */
+const answering = (error: string) => serving((socket) => socket.write(`-${error}\r\n`))
 
 describe("the option at", () => {
   it.scoped.each(
@@ -63,6 +65,23 @@ describe("a link that cannot be used", () => {
     Effect.gen(function*() {
       expect(yield* failureOf({ at: yield* answering(error) }))
         .toEqual({ reason, message: expect.stringMatching(why) })
+    }))
+
+  it.scopedLive("doubts the port of a proxy that closes it, until it was served there", () =>
+    Effect.gen(function*() {
+      const replies = ["", "+OK\r\n", ""]
+      const at = yield* serving((socket) => socket.end(replies.shift()!))
+      const links = yield* RedisLinks.make({ at })
+      const failure = Effect.async<string>((resume) =>
+        void links.open(at, {
+          received: () => {},
+          progressed: () => {},
+          closed: ({ message }) => resume(Effect.succeed(message))
+        })
+      )
+      expect(yield* failure).toMatch(/A proxy does that.*check that this is its Redis port/)
+      expect(yield* failure).toMatch(/The connection was lost/)
+      expect(yield* failure).toMatch(/A proxy does that.*Check that the node runs$/)
     }))
 
   it.scopedLive("says what is wrong with the user", () =>
