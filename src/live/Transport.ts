@@ -83,7 +83,8 @@ export type ListenOptions =
   & { readonly tls?: ListenTls | undefined }
 
 export interface Listener {
-  /** The port that was bound. */
+  /** The IP address and the port that were bound. */
+  readonly address: string
   readonly port: number
   /**
    * Replaces the certificates, and all other options of their kind, for new connections. Throws if
@@ -116,7 +117,7 @@ export const listen = (
     server.listen({ host, port, exclusive }, () => {
       server.off("error", failed).on("error", notAccepted)
       resume(Effect.succeed({
-        port: (server.address() as Net.AddressInfo).port,
+        ...server.address() as Net.AddressInfo,
         setSecureContext: acceptor.setSecureContext,
         close: (closed) => {
           server.close(closed)

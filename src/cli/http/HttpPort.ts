@@ -7,9 +7,11 @@ import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Data, Effect } from "effect"
 import type { Scope } from "effect"
 import * as Http from "node:http"
+import type { AddressInfo } from "node:net"
 import type { LocalStore } from "../../access/LocalStore.js"
 import * as Monitor from "../../live/metrics/Monitor.js"
 import { codeOf } from "../../live/SystemError.js"
+import * as HostName from "../../live/tcp/HostName.js"
 import * as Members from "../../node/Members.js"
 import { Node } from "../../node/Node.js"
 import type { Endpoint } from "../../service/Endpoints.js"
@@ -45,8 +47,9 @@ const listen = (server: Http.Server, address: Endpoint) =>
       // The listener stays: a later error is that of one connection that was not accepted.
       server.on("error", (cause) => resume(Effect.fail(cannotListen(address, cause))))
       server.listen(address, () => {
-        const { port } = server.address() as { readonly port: number }
-        resume(Effect.succeed({ ...address, port }))
+        const bound = server.address() as AddressInfo
+        const warning = HostName.warnOfLoopback(address.host, bound, "--http")
+        resume(Effect.as(warning, { ...address, port: bound.port }))
       })
     }),
     () => Effect.sync(() => server.close().closeAllConnections())

@@ -7,6 +7,7 @@
 import { Deferred, Effect, Either, FiberId } from "effect"
 import Dns from "node:dns"
 import { isIP } from "node:net"
+import type { AddressInfo } from "node:net"
 
 /** The IP addresses of a host. Never empty. */
 export type Found = ReadonlyArray<Dns.LookupAddress>
@@ -25,6 +26,23 @@ export const isValid = (host: string): boolean => !isName(host) || /^[\p{L}\p{N}
 /** Whether only this machine can reach a port of `host`, as far as its spelling shows. */
 export const isLoopback = (host: string): boolean =>
   host === "localhost" || host === "::1" || /^127(\.\d+){3}$/.test(host)
+
+/**
+ * Warns if a port that was opened for the name `host` has got the loopback address `bound`. Debian
+ * and Ubuntu give a machine's own name 127.0.1.1. `flag` sets the address of that port.
+ */
+export const warnOfLoopback = (
+  host: string,
+  bound: Pick<AddressInfo, "address" | "port">,
+  flag: string
+): Effect.Effect<void> =>
+  isName(host) && !/(^|\.)localhost\.?$/i.test(host) && isLoopback(bound.address)
+    ? Effect.logWarning(
+      `other machines cannot reach ${host}:${bound.port}, because on this one ${host} is the ` +
+        `loopback address ${bound.address}. Correct the name in /etc/hosts, or say where to ` +
+        `listen: ${flag} 0.0.0.0:${bound.port}`
+    )
+    : Effect.void
 
 /** Asks the resolver as `Net.connect` does. The left side of the result is an error message. */
 const ask = (host: string, done: (result: Either.Either<Found, string>) => void): void => {

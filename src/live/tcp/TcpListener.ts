@@ -111,7 +111,7 @@ export const serve = (options: Options): Effect.Effect<Listener, NetworkError, S
       Effect.mapError((cause) => toNetworkError(host, port, cause)),
       Effect.acquireRelease((listener) => Effect.sync(() => listener.close()))
     )
-    yield* awaitOwnName(options, listening)
+    yield* HostName.warnOfLoopback(host, yield* awaitOwnName(options, listening), "--bind")
     const answer: Listener["answer"] = (peer, payload) => {
       const own = inbound.established.get(peer)
       if (own === undefined) return false

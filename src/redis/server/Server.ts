@@ -130,6 +130,7 @@ const listen =
       (error) => acceptor.warning("accept", notAccepted(error))
     ).pipe(
       Effect.mapError((cause) => new ListenError({ cause })),
+      Effect.tap((bound) => HostName.warnOfLoopback(host, bound, "--redis")),
       Effect.tap((bound) => tls && Effect.forkScoped(Effect.interruptible(tls.follow(bound))))
     )
 
