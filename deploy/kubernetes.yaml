@@ -95,8 +95,8 @@ spec:
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
-            # Variables, so that the commands of `kubectl exec` have them, too. The data is in a
-            # subfolder, because a node refuses a folder with other files, such as lost+found.
+            # Variables, so that the commands of `kubectl exec` have them, too. Keep the subfolder:
+            # the pods of all releases have their data in it.
             - { name: RAFTCACHE_DATA, value: /data/node }
             - { name: RAFTCACHE_REQUIREPASS_FILE, value: /etc/raftcache/password }
           envFrom:

@@ -1,4 +1,4 @@
-/** The Dockerfile and the systemd unit of deploy/. */
+/** The Dockerfile and the systemd unit of deploy/. test/guest runs them under Docker and systemd. */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
@@ -61,6 +61,10 @@ describe("the systemd unit", () => {
     assert.deepStrictEqual(ran, { code: 0, output: "" })
   })
 
+  it("has no specifier for which an older systemd would drop a line", () => {
+    assert.notMatch(unit, /%[^n]/)
+  })
+
   it("starts a node without arguments, with the credentials that it loads", async () => {
     const [state, credentials] = [temporaryFolder(), temporaryFolder()]
     const secret = "0123456789abcdef".repeat(4)
@@ -69,7 +73,8 @@ describe("the systemd unit", () => {
     }
     const [peer, redis] = await freePorts(2)
     const environment = {
-      ...variablesOf(unit.replaceAll("%S", state).replaceAll("%d", credentials), "Environment="),
+      ...variablesOf(unit.replaceAll("/run/credentials/%n", credentials), "Environment="),
+      RAFTCACHE_DATA: state,
       RAFTCACHE_ID: "n1",
       RAFTCACHE_PEERS: `n1=127.0.0.1:${peer}`,
       RAFTCACHE_REDIS: `127.0.0.1:${redis}`
