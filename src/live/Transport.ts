@@ -18,7 +18,7 @@ import * as Tls from "node:tls"
 import type { Handlers, Socket as Port } from "../service/Socket.js"
 import * as Runtime from "./Runtime.js"
 import * as SystemTime from "./SystemTime.js"
-import type { Found } from "./tcp/HostName.js"
+import type { Bound, Found } from "./tcp/HostName.js"
 import * as TlsAcceptor from "./tcp/TlsAcceptor.js"
 
 /** Size of the shared buffer: as much as an ordinary socket reads at once. */
@@ -82,10 +82,7 @@ export type ListenOptions =
   & Pick<Net.ServerOpts, "allowHalfOpen" | "keepAlive" | "keepAliveInitialDelay">
   & { readonly tls?: ListenTls | undefined }
 
-export interface Listener {
-  /** The IP address and the port that were bound. */
-  readonly address: string
-  readonly port: number
+export interface Listener extends Bound {
   /**
    * Replaces the certificates, and all other options of their kind, for new connections. Throws if
    * OpenSSL refuses them. The old ones then stay in force.
@@ -117,7 +114,7 @@ export const listen = (
     server.listen({ host, port, exclusive }, () => {
       server.off("error", failed).on("error", notAccepted)
       resume(Effect.succeed({
-        ...server.address() as Net.AddressInfo,
+        ...server.address() as Bound,
         setSecureContext: acceptor.setSecureContext,
         close: (closed) => {
           server.close(closed)

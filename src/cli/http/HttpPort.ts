@@ -7,7 +7,6 @@ import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Data, Effect } from "effect"
 import type { Scope } from "effect"
 import * as Http from "node:http"
-import type { AddressInfo } from "node:net"
 import type { LocalStore } from "../../access/LocalStore.js"
 import * as Monitor from "../../live/metrics/Monitor.js"
 import { codeOf } from "../../live/SystemError.js"
@@ -47,7 +46,7 @@ const listen = (server: Http.Server, address: Endpoint) =>
       // The listener stays: a later error is that of one connection that was not accepted.
       server.on("error", (cause) => resume(Effect.fail(cannotListen(address, cause))))
       server.listen(address, () => {
-        const bound = server.address() as AddressInfo
+        const bound = server.address() as HostName.Bound
         const warning = HostName.warnOfLoopback(address.host, bound, "--http")
         resume(Effect.as(warning, { ...address, port: bound.port }))
       })

@@ -7,10 +7,15 @@
 import { Deferred, Effect, Either, FiberId } from "effect"
 import Dns from "node:dns"
 import { isIP } from "node:net"
-import type { AddressInfo } from "node:net"
 
 /** The IP addresses of a host. Never empty. */
 export type Found = ReadonlyArray<Dns.LookupAddress>
+
+/** The IP address and the port on which a server listens. */
+export interface Bound {
+  readonly address: string
+  readonly port: number
+}
 
 /** How long an attempt to connect waits for a look-up if it has no earlier result to use. */
 export const FIRST_WAIT_MILLIS = 2000
@@ -33,7 +38,7 @@ export const isLoopback = (host: string): boolean =>
  */
 export const warnOfLoopback = (
   host: string,
-  bound: Pick<AddressInfo, "address" | "port">,
+  bound: Bound,
   flag: string
 ): Effect.Effect<void> =>
   isName(host) && !/(^|\.)localhost\.?$/i.test(host) && isLoopback(bound.address)
