@@ -6,6 +6,11 @@ exec </dev/null
 # Makes it a failure if a test cannot build the release that it upgrades from.
 export CI=true
 
+install_packages() {
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@"
+}
+
 # Redis' and etcd's own tools talk to the cluster in some tests, and Chromium opens pages.
 install_programs() {
   local -A package_of=(
@@ -24,9 +29,7 @@ install_programs() {
     echo "Some tests will be skipped or fail. As root, this script installs: ${missing[*]}" >&2
     return
   fi
-  export DEBIAN_FRONTEND=noninteractive
-  apt-get update -qq
-  apt-get install -y -qq --no-install-recommends "${missing[@]}"
+  install_packages "${missing[@]}"
   # The packages start their servers on the very ports that a cluster uses by default.
   for service in redis-server etcd prometheus; do
     service "$service" stop >/dev/null 2>&1 || true
