@@ -9,6 +9,7 @@ import * as Path from "node:path"
 import { isVerdict } from "../kv/scripts/Trial.js"
 import * as FolderReader from "../live/FolderReader.js"
 import * as NodeDisk from "../live/NodeDisk.js"
+import * as ShellCommand from "../live/ShellCommand.js"
 import * as TcpProbe from "../live/tcp/TcpProbe.js"
 import * as JoinCommand from "../node/JoinCommand.js"
 import * as DataFolder from "../node/log/DataFolder.js"
@@ -200,11 +201,13 @@ export const nextSteps = (
   [
     `Created the cluster ${clusterId} in ${location}, with ${self.id} as its only member. ` +
     "Members of the old cluster cannot connect to it.",
-    `Start it: raftcache --id ${self.id} --peers ${self.id}=${self.address} --data ` +
-    location,
+    `Start it: ${startCommand(location, self)}`,
     `Then add new nodes: ${JoinCommand.joinAs("NEW")}`,
     ""
   ].join("\n")
+
+const startCommand = (location: string, { address, id }: NewMember): string =>
+  ShellCommand.of(["raftcache", "--id", id, "--peers", `${id}=${address}`, "--data", location])
 
 const print = (text: string) => Effect.sync(() => void process.stdout.write(text))
 

@@ -4,6 +4,7 @@
  */
 import { isAbsolute, relative } from "node:path"
 import { fileURLToPath } from "node:url"
+import * as ShellCommand from "../live/ShellCommand.js"
 import type { TraceEvent } from "../sim/engine/Trace.js"
 import { COLUMNS_LIMIT } from "../sim/report/Story.js"
 import * as StoryEvents from "../sim/report/StoryEvents.js"
@@ -20,7 +21,7 @@ const TEST_FILE = /\.(test|spec)\.[cm]?[jt]sx?:/
 export const currentFile = (): string | undefined => {
   const callers = captureCallers()()
   const line = callers.find((each) => TEST_FILE.test(each)) ?? programLine(callers)
-  const [, place] = /\(?((?:file:\/\/|\/|[A-Z]:\\).*?):\d+:\d+\)?$/.exec(line) ?? []
+  const [, place] = /\(?((?:file:\/\/|\/|[A-Za-z]:[\\/]).*?):\d+:\d+\)?$/.exec(line) ?? []
   if (place === undefined) return undefined
   const path = relative(process.cwd(), place.startsWith("file:") ? fileURLToPath(place) : place)
   return path.startsWith("..") || isAbsolute(path) ? undefined : path
@@ -40,18 +41,19 @@ export interface Replay {
 
 /** The commands of test runners, by an environment variable that each sets. */
 const RUNNERS = [
-  ["JEST_WORKER_ID", "npx jest"],
-  ["NODE_TEST_CONTEXT", "node --test"],
-  ["VITEST", "npx vitest run"]
+  ["JEST_WORKER_ID", ["npx", "jest"]],
+  ["NODE_TEST_CONTEXT", ["node", "--test"]],
+  ["VITEST", ["npx", "vitest", "run"]]
 ] as const
 
 /** The seed, and the command that repeats the test. */
 export const replayLines = ({ file, isFixed, seed }: Replay): string => {
-  const setting = isFixed ? "" : `${SEED_VARIABLE}=${seed} `
   const runner = RUNNERS.find(([variable]) => process.env[variable] !== undefined)
-  return runner === undefined || file === undefined
-    ? `Seed ${seed}.${isFixed ? "" : ` To repeat it, set ${SEED_VARIABLE}=${seed}.`}`
-    : `Seed ${seed}. To repeat it:\n  ${setting}${runner[1]} ${file}`
+  if (runner === undefined || file === undefined) {
+    return `Seed ${seed}.${isFixed ? "" : ` To repeat it, set ${SEED_VARIABLE}=${seed}.`}`
+  }
+  const command = ShellCommand.of([...runner[1], file], isFixed ? undefined : [SEED_VARIABLE, seed])
+  return `Seed ${seed}. To repeat it:\n  ${command}`
 }
 
 export const eventLine = ({ atMicros, text }: { atMicros: number; text: string }): string => {

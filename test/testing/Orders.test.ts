@@ -19,8 +19,9 @@ it("a lost order is found and reported as the documentation says", async () => {
   })
   const message = await ClusterTest.run({ seeds: 20 }, test).then(
     () => assert.fail("no order was lost"),
-    (error: Error) => error.message.replace("testing/Orders", "orders")
+    (error: Error) => error.message.replaceAll("testing/Orders", "orders")
   )
   const [head = ""] = message.split("\n\n  ")
-  assert.include(page, head)
+  // The page leaves out the lines for the other shells of Windows.
+  assert.include(page, head.replace(/in PowerShell:.*in Git Bash:\s+/s, ""))
 })

@@ -3,6 +3,7 @@
  * invariant. A failed seed is reported with the command that repeats it.
  */
 import { Clock, Effect, Either, Exit } from "effect"
+import * as ShellCommand from "../../live/ShellCommand.js"
 import { UsageError } from "../Flags.js"
 import type { Replay } from "./SimEngine.js"
 import * as SimFindings from "./SimFindings.js"
@@ -70,7 +71,9 @@ const load = (environment: Environment, file: string): Effect.Effect<Replay, Usa
 }
 
 const commandOf = ({ options, settings }: Session, seed: number): string => {
-  if (options.job._tag === "Replay") return `raftcache sim --replay ${options.job.file}`
+  if (options.job._tag === "Replay") {
+    return ShellCommand.of(["raftcache", "sim", "--replay", options.job.file])
+  }
   const nodes = settings.nodes === undefined ? "" : ` --nodes ${settings.nodes}`
   const named = settings.application === undefined ? "" : ` --application ${settings.application}`
   return `raftcache sim --seed ${seed}${named}${nodes}${settings.twice ? " --twice" : ""}`

@@ -187,6 +187,13 @@ describe("raftcache sim", () => {
       assert.match(output, /^1 seed, 1 failed/m)
     }))
 
+  it.effect("quotes the name of a replay file for the shell", () =>
+    Effect.gen(function*() {
+      const files = { "bad(1).json": `{"seed":4,"nodes":1,"oracle":"one"}` }
+      const { error } = yield* simulate("--replay bad(1).json", { failing: { 4: "one" } }, files)
+      assert.match(error!.message, /--replay ["']bad\(1\).json["']$/)
+    }))
+
   it.effect("replays a recorded run", () =>
     Effect.gen(function*() {
       const files = { "bad.json": `{"seed":4,"nodes":1,"oracle":"one"}` }
