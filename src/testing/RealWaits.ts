@@ -25,7 +25,14 @@ export const mayBeAwaited = (type: string): boolean => /REQUEST$|^ZLIB|^MESSAGEP
 /** The longest delay of a timer of Node.js. `Effect.never` keeps a process alive with it. */
 export const NEVER_MILLIS = 2 ** 31 - 1
 
-const OWN_FOLDER = fileURLToPath(new URL("..", import.meta.url))
+const OWN_URL = new URL("..", import.meta.url)
+const OWN_PATH = fileURLToPath(OWN_URL)
+
+/**
+ * A stack trace has URLs for ES modules, paths for CommonJS, and paths with slashes under vitest.
+ * They differ on Windows, and if the name of a folder has a space.
+ */
+const OWN_FOLDER = [OWN_URL.href, OWN_PATH, OWN_PATH.replaceAll("\\", "/")]
 
 /** Maximum number of lines of a stack trace that are searched for a line of the program. */
 const TRACE_LINES = 50
@@ -47,7 +54,8 @@ export const captureCallers = (
       .filter((line) => /:\d+:\d+\)?$/.test(line) && !/[ (]node:/.test(line))
 }
 
-export const isOfRaftcache = (line: string): boolean => line.includes(OWN_FOLDER)
+export const isOfRaftcache = (line: string): boolean =>
+  OWN_FOLDER.some((spelling) => line.includes(spelling))
 
 /** The first line of the program or test, or else that of a library. */
 export const programLine = (callers: ReadonlyArray<string>): string => {
