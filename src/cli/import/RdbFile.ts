@@ -25,11 +25,17 @@ export interface RdbFile {
 /** Without this, a text is a mistyped address. It may have a password, which no error may show. */
 const PATH = /^[^:@=]*$|^\.|^\/(?!\/)|^(?!.*:\/\/).*\.rdb(\.gz)?$/s
 
+/** Begins with a drive, as `C:\dump` and `C:/dump` do, or with a backslash, as a share does. */
+const WINDOWS_PATH = /^[a-z]:[\\/][^:]*$|^\\/i
+
+const isPath = (text: string): boolean =>
+  text !== "" && (PATH.test(text) || WINDOWS_PATH.test(text))
+
 /** Reads the value of `--from`: an address if it is one, or else the path of a file. */
 export const parseSource = (text: string): Either.Either<RedisUrl.RedisUrl | string, string> =>
   Either.orElse(
     RedisUrl.parse(text),
-    (why) => text !== "" && PATH.test(text) ? Either.right(text) : Either.left(why)
+    (why) => isPath(text) ? Either.right(text) : Either.left(why)
   )
 
 /** All reads use one handle, because Redis replaces its file with each save. */

@@ -13,7 +13,24 @@ describe("the source of an import", () => {
     (text) => assert.strictEqual(Either.getOrThrow(parseSource(text)), text)
   )
 
-  it.each(["redis://u:secret@a:x.rdb", "u:secret@a:1", "//u:secret@a:1", "password=secret"])(
+  it.each([
+    "C:\\dump",
+    "c:/dump",
+    "D:\\6379",
+    "C:\\Users\\ann@work\\My Files\\day=1",
+    "\\\\?\\C:\\dump",
+    "\\\\server@SSL\\share\\dump"
+  ])("is the file %s of Windows", (text) => {
+    assert.strictEqual(Either.getOrThrow(parseSource(text)), text)
+  })
+
+  it.each([
+    "u:/secret@a:1",
+    "redis://u:secret@a:x.rdb",
+    "u:secret@a:1",
+    "//u:secret@a:1",
+    "password=secret"
+  ])(
     "is refused as %s, without showing the password",
     (text) => assert.notInclude(Either.getOrThrow(Either.flip(parseSource(text))), "secret")
   )
