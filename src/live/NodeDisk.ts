@@ -16,6 +16,7 @@ import * as WriteAheadLog from "../node/log/WriteAheadLog.js"
 import { Disk } from "../service/Disk.js"
 import type { DiskError } from "../service/Disk.js"
 import type { Storage, StorageError } from "../service/Storage.js"
+import * as BusyFile from "./BusyFile.js"
 import * as DirectRead from "./DirectRead.js"
 import * as DiskThread from "./DiskThread.js"
 import * as FolderLock from "./FolderLock.js"
@@ -104,12 +105,12 @@ const make = (
       rename: (from, to) =>
         Effect.zipRight(
           Effect.zipRight(release(from), release(to)),
-          attempt<void>("rename", from, (done) => FileSystem.rename(pathOf(from), pathOf(to), done))
+          attempt<void>("rename", from, (done) => BusyFile.rename(pathOf(from), pathOf(to), done))
         ),
       remove: (file) =>
         Effect.zipRight(
           release(file),
-          attempt<void>("remove", file, (done) => FileSystem.unlink(pathOf(file), done))
+          attempt<void>("remove", file, (done) => BusyFile.remove(pathOf(file), done))
         ),
       syncDirectory
     })

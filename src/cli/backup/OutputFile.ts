@@ -4,6 +4,8 @@ import type { Scope } from "effect"
 import { randomUUID } from "node:crypto"
 import * as FileSystem from "node:fs/promises"
 import * as Path from "node:path"
+import { promisify } from "node:util"
+import * as BusyFile from "../../live/BusyFile.js"
 import * as StorageFailure from "../../node/log/StorageFailure.js"
 import { CommandError } from "../CommandError.js"
 import * as BackupSource from "./BackupSource.js"
@@ -31,7 +33,7 @@ export const replace = <A>(
     const handle = yield* opened(path, () => FileSystem.open(partial, "wx+", FILE_MODE))
     const result = yield* write(handle)
     yield* attempt(path, () => handle.sync())
-    yield* attempt(path, () => FileSystem.rename(partial, path))
+    yield* attempt(path, () => promisify(BusyFile.rename)(partial, path))
     // Windows cannot sync a folder.
     if (process.platform === "win32") return result
     const folder = yield* opened(path, () => FileSystem.open(Path.dirname(path)))
