@@ -55,7 +55,21 @@ export interface DevCluster {
   readonly status: (member: Member) => Effect.Effect<Status | undefined>
 }
 
-const isFree = (port: number): Effect.Effect<boolean> =>
+/**
+ * macOS and Windows let a process listen on 127.0.0.1 while another listens on all addresses with
+ * the same port, as Redis does. The new one then takes its clients. Only connecting shows this.
+ */
+const isServed = (port: number): Effect.Effect<boolean> => Transport.isServed({ host: HOST, port })
+
+const portTaken = (port: number): RedisServer.RedisServerError =>
+  new RedisServer.RedisServerError({
+    reason: "AddressInUse",
+    message:
+      `port ${port} of ${HOST} is taken by another process. Stop it, or choose another --port`,
+    cause: undefined
+  })
+
+const canListen = (port: number): Effect.Effect<boolean> =>
   Transport.listen({ host: HOST, port }, (socket) => socket.destroy(), () => {}).pipe(
     Effect.flatMap(({ close }) => Effect.async<void>((resume) => close(() => resume(Effect.void)))),
     Effect.isSuccess
@@ -70,7 +84,8 @@ const freePorts = (
   Effect.gen(function*() {
     const ports: Array<number> = []
     for (let port = first; ports.length < count && port < first + PORTS_TRIED; port++) {
-      if (!taken.includes(port) && (yield* isFree(port))) ports.push(port)
+      if (taken.includes(port) || (yield* isServed(port))) continue
+      if (yield* canListen(port)) ports.push(port)
     }
     return ports
   })
@@ -106,6 +121,7 @@ export const make = (options: Options): Effect.Effect<DevCluster, never, Scope.S
     const start = (member: Member) =>
       Effect.gen(function*() {
         if (member.running !== undefined) return
+        if (yield* isServed(member.redisPort)) return yield* portTaken(member.redisPort)
         const scope = yield* Scope.make()
         const services = yield* Layer.buildWithScope(layerOf(member), scope).pipe(
           Effect.onError((cause) => Scope.close(scope, Exit.failCause(cause)))

@@ -71,6 +71,23 @@ export const connect = ({ host, port }: Address, found: Found, tls?: ConnectTls)
   return new Socket(stream.setNoDelay())
 }
 
+/** Limits the wait for a connection to a port, which a firewall may drop instead of refusing it. */
+const PROBE_MILLIS = 500
+
+/** Whether a server on this machine accepts a connection. Sends it nothing. */
+export const isServed = (address: Address): Effect.Effect<boolean> =>
+  Effect.acquireUseRelease(
+    Effect.sync(() => new Net.Socket().setTimeout(PROBE_MILLIS)),
+    (socket) =>
+      Effect.async<boolean>((resume) => {
+        for (const event of ["connect", "error", "timeout"]) {
+          socket.on(event, () => resume(Effect.succeed(event === "connect")))
+        }
+        socket.connect(address)
+      }),
+    (socket) => Effect.sync(() => socket.destroy())
+  )
+
 export interface ListenTls extends TlsAcceptor.Options {
   /** Gets the connections that do not begin with TLS, to serve or to refuse them. */
   readonly clear: (socket: Socket) => void

@@ -5,6 +5,7 @@ import { EventEmitter, once } from "node:events"
 import * as Net from "node:net"
 import type { Refusal } from "../../src/live/tcp/TlsAcceptor.js"
 import * as Transport from "../../src/live/Transport.js"
+import { freePorts } from "../process/Cluster.js"
 
 const host = "127.0.0.1"
 
@@ -56,6 +57,12 @@ it("connections that read at the same time each receive their own bytes", async 
     return read(socket).all
   }))
   expect(echoes).toEqual(names.map(text))
+})
+
+it("a port is served only if a server listens on it", async () => {
+  const isServed = (port: number) => Effect.runPromise(Transport.isServed({ host, port }))
+  const [free] = await freePorts(1)
+  expect([await isServed(await listen(echo)), await isServed(free!)]).toEqual([true, false])
 })
 
 it("a paused connection delivers nothing until it is resumed", async () => {

@@ -72,7 +72,17 @@ const firstPort = PORTS_FROM + PORTS_PER_WORKER * Number(worker ?? 0)
 /** Scripts share a range, so two that start together must not begin at the same port. */
 let taken = worker === undefined ? randomInt(PORTS_PER_WORKER) : 0
 
-const isFree = (port: number): Promise<boolean> =>
+/** On macOS and Windows, listening succeeds beside a server that listens on all addresses. */
+const isServed = (port: number): Promise<boolean> =>
+  new Promise((resolve) => {
+    const socket = Net.connect(port, "127.0.0.1", () => {
+      socket.destroy()
+      resolve(true)
+    })
+    socket.on("error", () => resolve(false))
+  })
+
+const canListen = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
     const server = Net.createServer()
     server.once("error", () => resolve(false))
@@ -85,7 +95,7 @@ export const freePorts = async (count: number): Promise<ReadonlyArray<number>> =
   for (let tried = 0; ports.length < count; tried++) {
     if (tried === PORTS_PER_WORKER) throw new Error(`no ${count} ports are free at ${firstPort}`)
     const port = firstPort + taken++ % PORTS_PER_WORKER
-    if (port !== BLOCKED_PORT && await isFree(port)) ports.push(port)
+    if (port !== BLOCKED_PORT && await canListen(port) && !await isServed(port)) ports.push(port)
   }
   return ports
 }
