@@ -1,5 +1,11 @@
-/** Makes certificates for tests with the program `openssl`, so that no key is committed. */
+/**
+ * Makes certificates for tests with the program `openssl`, so that no key is committed. On macOS
+ * that is LibreSSL, which copies no extensions from a request, chooses no serial number, and has
+ * other defaults for curves, digests and authorities. So all of these are given.
+ */
 import { execFileSync } from "node:child_process"
+import { generateKeyPairSync, randomInt } from "node:crypto"
+import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
 import { isInstalled } from "../Installed.js"
 
@@ -23,7 +29,9 @@ export interface Authority {
   readonly issue: (name: string, subject?: Subject) => Pair
 }
 
-const NEW_KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
+const newKey = (): string | Buffer =>
+  generateKeyPairSync("ec", { namedCurve: "prime256v1" }).privateKey
+    .export({ type: "pkcs8", format: "pem" })
 
 const openssl = (words: ReadonlyArray<string>, input?: Buffer): Buffer =>
   execFileSync("openssl", words, { input, stdio: "pipe" })
@@ -34,20 +42,33 @@ export const authority = (folder: string, title = "ca"): Authority => {
     certFile: Path.join(folder, `${name}.crt`),
     keyFile: Path.join(folder, `${name}.key`)
   })
-  const request = (name: string) =>
-    ["req", ...NEW_KEY, "-subj", `/CN=${name}`, "-keyout", pairOf(name).keyFile] as const
+  const make = (name: string, days: number, extension: string, signer: Array<string>): Pair => {
+    const { certFile, keyFile } = pairOf(name)
+    const extensionFile = Path.join(folder, `${name}.ext`)
+    writeFileSync(keyFile, newKey(), { mode: 0o600 })
+    writeFileSync(extensionFile, `${extension}\n`)
+    const fields = ["-days", String(days), "-set_serial", String(randomInt(1, 2 ** 47))]
+    openssl(
+      [
+        "x509",
+        "-req",
+        "-sha256",
+        ...signer,
+        ...fields,
+        "-extfile",
+        extensionFile,
+        "-out",
+        certFile
+      ],
+      openssl(["req", "-new", "-sha256", "-subj", `/CN=${name}`, "-key", keyFile])
+    )
+    return { certFile, keyFile }
+  }
   const own = pairOf(title)
-  openssl([...request(title), "-x509", "-days", "3650", "-out", own.certFile])
+  make(title, 3650, "basicConstraints=critical,CA:TRUE", ["-signkey", own.keyFile])
   return {
     caFile: own.certFile,
-    issue: (name, { days = 30, names = "IP:127.0.0.1,DNS:localhost" } = {}) => {
-      const pair = pairOf(name)
-      const signer = ["-CA", own.certFile, "-CAkey", own.keyFile, "-copy_extensions", "copy"]
-      openssl(
-        ["x509", "-req", ...signer, "-days", String(days), "-out", pair.certFile],
-        openssl([...request(name), "-addext", `subjectAltName=${names}`])
-      )
-      return pair
-    }
+    issue: (name, { days = 30, names = "IP:127.0.0.1,DNS:localhost" } = {}) =>
+      make(name, days, `subjectAltName=${names}`, ["-CA", own.certFile, "-CAkey", own.keyFile])
   }
 }

@@ -9,6 +9,9 @@ import { relay } from "./Relay.js"
 
 afterEach(cleanUp)
 
+/** macOS has only one address for loopback. There, only the ports are translated. */
+const INNER_HOST = process.platform === "darwin" ? "127.0.0.1" : "127.0.0.2"
+
 describe("a node behind address translation", () => {
   it("listens on the address of --bind, and is a member with the address of --peers", async () => {
     const ids = ["n1", "n2", "n3"]
@@ -16,11 +19,11 @@ describe("a node behind address translation", () => {
     const peers = ids.map((id, at) => `${id}=127.0.0.1:${ports[at]}`).join(",")
     const folder = temporaryFolder()
     const nodes = ids.map((id, at) => {
-      const bind = ["--peers", peers, "--bind", `127.0.0.2:${ports[6 + at]}`]
+      const bind = ["--peers", peers, "--bind", `${INNER_HOST}:${ports[6 + at]}`]
       return new Node(id, ports[3 + at]!, join(folder, id), bind)
     })
     await Promise.all(
-      ids.map((_, at) => relay(ports[at]!, { host: "127.0.0.2", port: ports[6 + at]! }))
+      ids.map((_, at) => relay(ports[at]!, { host: INNER_HOST, port: ports[6 + at]! }))
     )
     await Promise.all(nodes.map((node) => node.start()))
     const clients = await Promise.all(nodes.map((node) => node.connect()))
