@@ -36,3 +36,24 @@ jobs:
           name: replays
           path: test/mutants/replays
           if-no-files-found: ignore
+
+  # The lines of the README, on the systems that users have.
+  quick:
+    name: npm test on ${{ matrix.os }} with Node.js ${{ matrix.node }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: macos-latest, node: 22 }
+          - { os: windows-latest, node: 22 }
+          - { os: ubuntu-latest, node: "lts/*" }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: ${{ matrix.node }}
+          check-latest: true
+      - run: npm ci
+      - run: npm test
