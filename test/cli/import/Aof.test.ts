@@ -6,6 +6,7 @@ import * as Path from "node:path"
 import { gzipSync } from "node:zlib"
 import * as Aof from "../../../src/cli/import/Aof.js"
 import { temporaryFolder } from "../../live/TemporaryFolder.js"
+import { skip } from "../../process/Tool.js"
 
 const BASE = "a.aof.2.base.rdb"
 const INCR = "a.aof.2.incr.aof"
@@ -50,15 +51,22 @@ describe("the base of an AOF", () => {
       assert.strictEqual(yield* verdictOn(folder, BASE, true), verdict)
     }))
 
-  it.scoped("is known by its name, by its contents, and through a link", () =>
+  it.scoped("is known by its name and by its contents", () =>
     Effect.gen(function*() {
       const folder = yield* folderWith({ [BASE]: "REDIS", "copy": "REDIS", [INCR]: COMMAND })
-      const elsewhere = yield* temporaryFolder
-      symlinkSync(Path.join(folder, BASE), Path.join(elsewhere, "link"))
       assert.strictEqual(yield* verdictOn(folder, BASE, false), "refused")
       assert.strictEqual(yield* verdictOn(folder, "copy", true), "refused")
-      assert.strictEqual(yield* verdictOn(elsewhere, "link", true), "refused")
     }))
+
+  it.scoped("is known through a link", (context) => {
+    if (process.platform === "win32") skip(context, "a symbolic link needs a privilege on Windows")
+    return Effect.gen(function*() {
+      const folder = yield* folderWith({ [BASE]: "REDIS", [INCR]: COMMAND })
+      const elsewhere = yield* temporaryFolder
+      symlinkSync(Path.join(folder, BASE), Path.join(elsewhere, "link"))
+      assert.strictEqual(yield* verdictOn(elsewhere, "link", true), "refused")
+    })
+  })
 })
 
 it.scoped.each([COMMAND, "#TS:17000", "file a.ao"])(

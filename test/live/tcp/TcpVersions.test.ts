@@ -50,9 +50,11 @@ describe("two nodes of different versions", () => {
         n2.send("n1", Uint8Array.of(2))
         assert.deepStrictEqual(yield* Queue.take(n2.received), ["n1", Uint8Array.of(1)])
         assert.deepStrictEqual(yield* Queue.take(n1.received), ["n2", Uint8Array.of(2)])
-        for (const peer of ["n1", "n2"]) {
-          yield* said(lines, `connected to ${peer}, speaking protocol ${version}`)
-        }
+        // Either node may connect first.
+        assert.sameMembers(
+          yield* Effect.replicateEffect(said(lines, "speaking protocol"), 2),
+          ["n1", "n2"].map((peer) => `connected to ${peer}, speaking protocol ${version}`)
+        )
       })
   )
 
