@@ -6,7 +6,7 @@
  *   in dist/bundle, and so is the simulator, next to the script of its threads: SimPool.ts looks
  *   for that beside itself.
  * - dist/bundle has the library, too: for applications that have `effect`, and as CommonJS for all
- *   others.
+ *   others. The licences of the packages in all bundles are there as well.
  * - dist/types has the declarations that the library's users need.
  * - The other folders have every module by itself, with source maps. They are for benchmarks and
  *   profilers, and are not part of the package.
@@ -15,7 +15,7 @@
  * its source, and nobody ever meets half of a dist/. Without `--force`, it does nothing if
  * dist/ was built from the same sources.
  */
-import { build, buildSync } from "esbuild"
+import * as esbuild from "esbuild"
 import { spawnSync } from "node:child_process"
 import {
   chmodSync,
@@ -29,6 +29,7 @@ import {
 import { join } from "node:path"
 import { keepOnly } from "./declarations.mjs"
 import { fingerprintOf } from "./fingerprint.mjs"
+import { noticesOf } from "./notices.mjs"
 import { pageBundle } from "./page.mjs"
 
 const root = join(import.meta.dirname, "..")
@@ -38,6 +39,16 @@ const aside = `${dist}.partial-${process.pid}`
 const previous = `${dist}.previous-${process.pid}`
 
 const FINGERPRINT = "fingerprint"
+const NOTICES = "bundle/THIRD-PARTY-NOTICES.txt"
+
+/** The files of all bundles, relative to `aside`. */
+const inputs = []
+
+const build = async (options) => {
+  const { metafile } = await esbuild.build({ ...options, metafile: true })
+  // `metafile.inputs` also has the files that were read and then left out.
+  for (const output of Object.values(metafile.outputs)) inputs.push(...Object.keys(output.inputs))
+}
 
 const compile = (name) => {
   const tsc = join(root, "node_modules/typescript/bin/tsc")
@@ -52,7 +63,7 @@ const compile = (name) => {
 /** Only the declarations of this module are compiled from its source. */
 const writePageBundle = () => {
   const module = join(aside, "sim/report/PageBundle.js")
-  writeFileSync(module, pageBundle())
+  writeFileSync(module, pageBundle((input) => inputs.push(`../${input}`)))
   rmSync(`${module}.map`)
 }
 
@@ -199,7 +210,7 @@ const bundle = async () => {
   // It describes the main.js that the bundle replaces.
   rmSync(join(aside, "main.js.map"))
   writeFileSync(EMPTY, "")
-  buildSync({
+  await build({
     ...modules,
     ...withEffect,
     splitting: true,
@@ -286,6 +297,7 @@ const buildAll = async (fingerprint) => {
     if (compile("tsconfig.build.json") && await buildEffect4()) {
       writePageBundle()
       await bundle()
+      writeFileSync(join(aside, NOTICES), noticesOf(aside, inputs))
       declarations()
       writeFileSync(join(aside, FINGERPRINT), fingerprint)
       swap()

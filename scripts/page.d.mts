@@ -1,1 +1,1 @@
-export declare const pageBundle: () => string
+export declare const pageBundle: (onInput?: (input: string) => void) => string

@@ -9,13 +9,17 @@ import { join } from "node:path"
 const root = join(import.meta.dirname, "..")
 const folder = "src/sim/report/page"
 
-/** Returns the JavaScript of the module that src/sim/report/PageBundle.ts declares. */
-export const pageBundle = () => {
-  const { outputFiles: [script, style] } = buildSync({
+/**
+ * Returns the JavaScript of the module that src/sim/report/PageBundle.ts declares. `onInput` gets
+ * each bundled file, relative to the project.
+ */
+export const pageBundle = (onInput = () => {}) => {
+  const { metafile, outputFiles: [script, style] } = buildSync({
     absWorkingDir: root,
     entryPoints: [`${folder}/Main.ts`, `${folder}/page.css`],
     outdir: folder,
     write: false,
+    metafile: true,
     bundle: true,
     minifySyntax: true,
     minifyWhitespace: true,
@@ -25,6 +29,7 @@ export const pageBundle = () => {
     charset: "utf8",
     logLevel: "warning"
   })
+  for (const input of Object.keys(metafile.inputs)) onInput(input)
   const values = {
     script: script.text,
     style: style.text,

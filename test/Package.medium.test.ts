@@ -21,6 +21,8 @@ const run = async (command: string, ...parameters: ReadonlyArray<string>): Promi
 /** Maximum size of the installed package. */
 const LIMIT_BYTES = 12_000_000
 
+const NOTICES = "dist/bundle/THIRD-PARTY-NOTICES.txt"
+
 /** What `npm pack` would pack. It does not build, because other tests may use the existing build. */
 const packed = run("npm", "pack", "--dry-run", "--json", "--ignore-scripts").then((printed) => {
   const [{ files, unpackedSize }] = JSON.parse(printed)
@@ -45,7 +47,7 @@ describe("the package (built by npm run build)", () => {
       /^(dist\/(main|bundle\/[^/]+)\.c?js|dist\/types\/.+\.(d\.ts|json)|(docs|deploy)\/.+)$/
     assert.deepStrictEqual(
       paths.filter((path) => !kinds.test(path)).sort(),
-      ["CHANGELOG.md", "LICENSE", "README.md", "package.json"]
+      ["CHANGELOG.md", "LICENSE", "README.md", NOTICES, "package.json"]
     )
     assert.isAtMost(unpackedSize, LIMIT_BYTES)
   })
@@ -61,6 +63,28 @@ describe("the package (built by npm run build)", () => {
       paths.some((path) => path === target || path.startsWith(`${target}/`))
     assert.isNotEmpty(targets)
     assert.deepStrictEqual(targets.filter((target) => !isPacked(target)), [])
+  })
+
+  it.each([
+    "@effect/platform",
+    "@effect/platform-node",
+    "devalue",
+    "effect",
+    "find-my-way-ts",
+    "multipasta"
+  ])("has the licence of %s, which is bundled", (name) => {
+    const read = (file: string) => readFileSync(`${root}node_modules/${name}/${file}`, "utf8")
+    assert.include(
+      readFileSync(`${root}${NOTICES}`, "utf8"),
+      `\n${name} ${JSON.parse(read("package.json")).version}\n\n${read("LICENSE").trim()}`
+    )
+  })
+
+  it("names the types of every entry point for a TypeScript that ignores `exports`", () => {
+    const inner = entrances.filter((name) => name !== ".")
+      .map((name) => [name.slice("./".length), [manifest.exports[name].types]])
+    assert.deepStrictEqual(manifest.typesVersions, { "*": Object.fromEntries(inner) })
+    assert.deepStrictEqual({ types: manifest.types, default: manifest.main }, manifest.exports["."])
   })
 
   it("needs no other package, and works beside Effect 3 and 4", () => {

@@ -4,6 +4,7 @@
  * Each installation begins with an empty folder. A package that is packed here is installed beside
  * Effect 3, Effect 4 and neither, where npm must not print a warning, and also runs on Bun and on
  * Deno. The examples of the manual are installed from Git, by the lines above them.
+ * publint, @arethetypeswrong/cli and TypeScript 5 check how other tools resolve the package.
  * `--short` only installs the archive without Effect, for which npm fetches nothing.
  */
 import assert from "node:assert/strict"
@@ -153,6 +154,32 @@ const checkDefaults = async (parent, source) => {
   console.log("the archive, beside the newest effect and @effect/platform-node: resolved")
 }
 
+const CHECKERS = [
+  "@arethetypeswrong/cli@0.18.5",
+  "@types/node@20.19.25",
+  "publint@0.3.25",
+  "typescript@5.9.3"
+]
+
+const checkTypes = async (parent, archive) => {
+  const cwd = mkdtempSync(join(parent, "types-"))
+  writeFileSync(join(cwd, "package.json"), "{}")
+  await npm(cwd, "install", archive, ...CHECKERS)
+  const run = (name, ...words) => execute(join(cwd, "node_modules/.bin", name), words, { cwd })
+  const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
+  const commonJs = Object.keys(exports).filter((name) => exports[name].default?.endsWith(".cjs"))
+  await run("publint", "run", archive, "--strict")
+  const attw = (...words) => run("attw", archive, "--no-definitely-typed", ...words)
+  await attw("--entrypoints", ...commonJs)
+  // The others are ES modules on purpose (docs/adr/0021-package.md).
+  await attw("--exclude-entrypoints", ...commonJs, "--ignore-rules", "cjs-resolves-to-esm")
+  const lines = commonJs.map((name, at) => `export * as part${at} from "raftcache${name.slice(1)}"`)
+  writeFileSync(join(cwd, "app.ts"), lines.join("\n"))
+  // Without `moduleResolution`, this ignores the `exports` of a package.
+  await run("tsc", "--noEmit", "--strict", "--module", "commonjs", "--target", "es2022", "app.ts")
+  console.log("the archive: passes publint and attw, and has types for TypeScript 5 with CommonJS")
+}
+
 /** How to run the examples, by the file that their first line names. */
 const RUNNERS = {
   "app.mjs": runMember,
@@ -229,6 +256,7 @@ try {
   await check(parent, archive, undefined)
   if (!short) {
     for (const effect of Object.keys(programs)) await check(parent, archive, effect)
+    await checkTypes(parent, archive)
     await checkDefaults(parent, archive)
     await checkManual(parent)
     await checkRuntimes(parent, archive)

@@ -1,0 +1,1 @@
+export declare const noticesOf: (base: string, inputs: ReadonlyArray<string>) => string
