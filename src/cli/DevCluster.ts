@@ -10,6 +10,7 @@ import * as WriteAheadLog from "../node/log/WriteAheadLog.js"
 import * as Members from "../node/Members.js"
 import type { Status } from "../node/Node.js"
 import * as RedisServer from "../redis/server/Server.js"
+import { Storage } from "../service/Storage.js"
 import * as MemoryDisk from "../sim/disk/MemoryDisk.js"
 import * as Logs from "./Logs.js"
 
@@ -157,10 +158,12 @@ export const make = (options: Options): Effect.Effect<DevCluster, never, Scope.S
 
 /**
  * Keeps a node's data on a simulated disk in memory. The disk outlives the node, so a restarted
- * node finds its data.
+ * node finds its data. Its syncs reach no real disk, so WAITAOF must not count them.
  */
 const inMemory = (disk: MemoryDisk.MemoryDisk) => (folder: WriteAheadLog.Options) =>
-  Layer.provide(WriteAheadLog.layer(folder), MemoryDisk.layer(disk))
+  Layer.provide(WriteAheadLog.layer(folder), MemoryDisk.layer(disk)).pipe(
+    Layer.project(Storage, Storage, (storage) => ({ ...storage, watchSync: undefined }))
+  )
 
 export const redisUrl = ({ redisPort }: Member): string =>
   `redis://${Members.formatAddress({ host: HOST, port: redisPort })}`

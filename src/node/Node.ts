@@ -23,6 +23,7 @@ import type { SlowFollower } from "./checks/SlowFollowers.js"
 import type { BlockingMember } from "./FeatureLevels.js"
 import type { Meters } from "./Meters.js"
 import type { Change } from "./requests/Memberships.js"
+import type { SyncedCopies } from "./SyncedCopies.js"
 
 /**
  * The request was refused and had no effect. `NoLeader`: no leader was known before the deadline.
@@ -325,6 +326,8 @@ export class Node extends Context.Tag("raftcache/Node")<Node, {
    * `snapshot` returns.
    */
   readonly snapshot: (answer: (outcome: SnapshotOutcome) => void) => void
+  /** @internal Absent if the node has no disk. */
+  readonly syncedCopies?: (() => SyncedCopies) | undefined
   /**
    * Takes a backup with every write that was acknowledged anywhere in the cluster before this call.
    * Calls `answer` exactly once, never before `backup` returns. Absent if the node stores nothing.

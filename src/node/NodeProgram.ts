@@ -55,6 +55,7 @@ import { OwnProposals } from "./requests/OwnProposals.js"
 import type { AfterIo } from "./requests/ReadSlices.js"
 import { Transfers } from "./requests/Transfers.js"
 import { UnappliedKeys } from "./requests/UnappliedKeys.js"
+import * as SyncedCopies from "./SyncedCopies.js"
 import * as Ticker from "./Ticker.js"
 
 export interface Options {
@@ -454,6 +455,7 @@ export const make = (
       historyId: () => storage.recovered.identity.clusterId + shell.applier.firstClient,
       status: () => statusOf(shell, storage.recovered.identity.clusterId, direct),
       clockErrorMillis: () => shell.time.errorMillis(),
+      syncedCopies: SyncedCopies.make(storage, () => shell.loop.state),
       meters,
       state: () => shell.loop.state,
       stopped: Deferred.await(stopped)

@@ -236,6 +236,11 @@ export class Storage extends Context.Tag("raftcache/Storage")<Storage, {
     from: Index,
     wantedBytes?: number
   ) => Effect.Effect<ReadonlyArray<Entry>, StorageError>
+  /**
+   * Returns a function that says whether all writes that were done before this call have been
+   * synced. Absent if the storage has no disk.
+   */
+  readonly watchSync?: (() => () => boolean) | undefined
   /** How long each sync of the log took. Absent if the storage has no disk. */
   readonly syncDurations?: Histogram
   readonly snapshots: Snapshots

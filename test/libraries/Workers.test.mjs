@@ -1,4 +1,7 @@
-/** Workers in Python, with the settings of their quick starts, through a restart of their node. */
+/**
+ * Workers in Python, with the settings of their quick starts, through a restart of their node, and
+ * the client library that they share.
+ */
 import { afterAll, assert, it } from "vitest"
 import { cleanUp, Cluster } from "../process/Cluster.js"
 import { until } from "./Failover.mjs"
@@ -37,4 +40,12 @@ it.each(Object.keys(WORKERS))("an idle worker of %s outlives a restart", async (
     await worker.signal("SIGTERM")
     await cluster.stop()
   }
+})
+
+it("redis-py caches a value until another node changes it", async () => {
+  const cluster = await Cluster.start()
+  await cluster.agreed()
+  const urls = cluster.nodes.map(({ redisPort }) => `redis://127.0.0.1:${redisPort}`)
+  const client = start("python", ["client_cache.py", ...urls])
+  assert.strictEqual((await client.ended).code, 0, client.output)
 })

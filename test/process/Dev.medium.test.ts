@@ -68,6 +68,7 @@ describe("raftcache dev", () => {
     assert.notStrictEqual(port, WANTED_PORT)
     const client = await RespClient.connect(port!)
     assert.strictEqual(await client.send("SET", "key", "value"), "OK")
+    assert.deepStrictEqual(await client.send("WAITAOF", "0", "0", "0"), [0, 0])
     assert.deepStrictEqual(await program.signal("SIGINT"), { code: 0, signal: null })
     assert.isFalse(existsSync(join(workingFolder, "data")))
     occupier.close()

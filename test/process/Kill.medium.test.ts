@@ -3,6 +3,7 @@
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { cleanUp, Cluster } from "./Cluster.js"
+import { eventually } from "./Eventually.js"
 import { Load } from "./Load.js"
 
 /** Acknowledged writes between two kills. Enough to know that the cluster works. */
@@ -65,5 +66,22 @@ describe("a cluster that syncs its logs once a second", () => {
     await load.more(A_WHILE)
     await load.stop()
     await load.verify()
+  })
+})
+
+describe("WAITAOF at any node", () => {
+  it.each([
+    ["always", [1, 1], shared],
+    ["everysec", [1, 0], syncingLater]
+  ])("in the mode %s replies %j", async (mode, expected, start) => {
+    for (const node of (await start()).nodes) {
+      const client = await node.connect()
+      // A new cluster begins in the mode `always`.
+      await eventually(async () =>
+        String(await client.send("INFO", "raft")).includes(`log_sync:${mode}`) || undefined
+      )
+      assert.strictEqual(await client.send("SET", "synced", "1"), "OK")
+      assert.deepStrictEqual(await client.send("WAITAOF", "1", "1", "0"), expected)
+    }
   })
 })

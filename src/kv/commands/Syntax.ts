@@ -41,7 +41,7 @@ const TYPES: Readonly<Record<string, string>> = {
 const INTEGERS = new Set(
   ("client-id count cursor decrement destination-db end increment index len milliseconds " +
     "numfields numkeys numreplicas offset protover revision seconds slot start timeout " +
-    "frequency ttl").split(" ")
+    "frequency ttl maxage numlocal").split(" ")
 )
 
 /**

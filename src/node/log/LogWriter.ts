@@ -126,6 +126,14 @@ export class LogWriter {
     return Math.max(lastIndex, ...segments.map(({ beforeIndex }) => beforeIndex))
   }
 
+  /** See `Storage.watchSync`. */
+  watchSync(): () => boolean {
+    const { sequence, sizeBytes } = this.#lastSegment()
+    return () =>
+      this.#failure === undefined &&
+      (this.#lastSegment().sequence > sequence || this.#syncedBytes >= sizeBytes)
+  }
+
   /** Writes to the log; see `Storage.persist`. */
   persist(writes: ReadonlyArray<Write>, done: (exit: Exit.Exit<void, StorageError>) => void): void {
     if (this.#failure !== undefined) return done(Exit.fail(this.#failure))

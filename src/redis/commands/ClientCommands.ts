@@ -137,6 +137,13 @@ const ofUser = (word: Uint8Array, { users }: Server): Filter | string => {
     : `ERR No such user '${quotable(word, QUOTED_CHARACTERS)}'`
 }
 
+const olderThan = (word: Uint8Array, { loop }: Server): Filter | string => {
+  const seconds = Integer.parse(word)
+  if (seconds === undefined) return "ERR maxage is not an integer or out of range"
+  if (seconds < 1) return "ERR maxage should be greater than 0"
+  return (client) => (loop.nowMillis() - client.connectedAtMillis) / 1000 >= seconds
+}
+
 const clientsOf = (server: Server): ReadonlyArray<Client> =>
   Array.from(server.connections, ({ client }) => client)
 
@@ -177,6 +184,7 @@ const readKillFilter = (
   if (matches(name, "id")) return withId(value)
   if (matches(name, "type")) return ofType(value)
   if (matches(name, "user")) return ofUser(value, server)
+  if (matches(name, "maxage")) return olderThan(value, server)
   if (matches(name, "addr")) return (client) => client.address() === text
   if (matches(name, "laddr")) return (client) => client.localAddress() === text
   return SYNTAX_ERROR
@@ -262,7 +270,7 @@ const ADMIN = { flags: ["admin", ...FLAGS] } as const
 const TIPS = ["nondeterministic_output"] as const
 const ON_OFF = "<ON | OFF>"
 const KILL = "<ip:port | [ID client-id] [TYPE <NORMAL | MASTER | SLAVE | REPLICA | PUBSUB>] " +
-  "[USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME yes/no]>"
+  "[USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME yes/no] [MAXAGE maxage]>"
 const LIST = "[TYPE <NORMAL | MASTER | REPLICA | PUBSUB>] [ID client-id [client-id ...]]"
 
 const subcommands: ReadonlyArray<RedisCommand> = [

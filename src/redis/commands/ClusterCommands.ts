@@ -58,6 +58,10 @@ const shards: Run = (_words, out, client, server) => {
   for (const [at, member] of members.entries()) writeShardNode(member, at === 0, server, out)
 }
 
+/** The same at all members, and different from their ids, because no member has an empty name. */
+const shardId: Run = (_words, out, _client, { status }) =>
+  out.text(MemberRoles.nameOf(status(), ""))
+
 const writeShardNode = (
   { endpoint, id }: ReachableNode,
   isMaster: boolean,
@@ -227,6 +231,7 @@ const subcommands: ReadonlyArray<RedisCommand> = [
     (_words, out, _client, { status }) => out.text(MemberRoles.nameOf(status(), status().id)),
     "Returns the id of this node."
   ),
+  local("cluster|myshardid", "", 2, "7.2.0", shardId, "Returns the id of the only shard.", UNSURE),
   local("cluster|nodes", "", 2, "3.0.0", nodes, "Returns information about each member.", UNSURE),
   local("cluster|shards", "", 2, "7.0.0", shards, "Returns the only shard and its nodes.", UNSURE),
   local(

@@ -59,6 +59,7 @@ export interface Server {
   readonly features: Features
   readonly transfer: Node["Type"]["transfer"]
   readonly snapshot: Node["Type"]["snapshot"]
+  readonly syncedCopies?: Node["Type"]["syncedCopies"]
   /** Absent if the node cannot take backups. */
   readonly downloads?: Downloads | undefined
   readonly changeMembers: Node["Type"]["changeMembers"]

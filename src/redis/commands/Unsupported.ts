@@ -1,5 +1,5 @@
 /**
- * The commands of Redis 7.0 that this server does not support, grouped by the missing feature. The
+ * The commands of Redis 7.4 that this server does not support, grouped by the missing feature. The
  * error says what is missing, so that users do not look for a typing mistake. The page
  * docs/redis-commands.md has the same list.
  */

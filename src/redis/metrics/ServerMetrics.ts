@@ -11,8 +11,12 @@ import { seesCluster } from "../state/ConnectedClient.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 import type { Calls } from "./CommandStats.js"
 
-/** The version of Redis whose commands, messages and replies this server follows. */
-export const REDIS_VERSION = "7.0.15"
+/**
+ * The version of Redis whose commands this server has. Libraries choose their features by it:
+ * redis-py refuses client-side caching below 7.4. Replies that have changed since 7.0 keep their
+ * older form (docs/redis-commands.md), and scripts have their own version (RedisLibrary.ts).
+ */
+export const REDIS_VERSION = "7.4.0"
 
 export interface Source {
   readonly server: Server
@@ -240,7 +244,7 @@ const commands = ({ server }: Source) => server.stats.commands
 
 export const table: Table<Source> = {
   Server: [
-    text("redis_version", "The version of Redis that the server follows.", () => REDIS_VERSION),
+    text("redis_version", "The version of Redis whose commands it has.", () => REDIS_VERSION),
     text("redis_mode", "Always `standalone`.", () => "standalone"),
     text(
       "run_id",

@@ -83,6 +83,7 @@ export const make = (options: Options): Effect.Effect<Server, ListenError, Needs
       features: node.features,
       transfer: node.transfer,
       snapshot: node.snapshot,
+      syncedCopies: node.syncedCopies,
       downloads: node.backup && new Downloads(node.backup, loop),
       changeMembers: node.changeMembers,
       ...settingsOf(options),

@@ -124,6 +124,34 @@ describe("a log that is synced once a second", () => {
       assert.deepInclude(yield* recover(disk), { last: 3 })
     }))
 
+  it.effect.each([
+    "a sync",
+    "a failed sync",
+    "a new segment"
+  ])(
+    "tells a watcher whether the earlier writes are synced after %s",
+    (what) =>
+      Effect.suspend(() => {
+        const disk = MemoryDisk.make()
+        return open(disk, (storage) =>
+          Effect.gen(function*() {
+            yield* storage.persist([agreed])
+            const wasSynced = storage.watchSync!()
+            assert.isTrue(wasSynced())
+            yield* storage.persist([later([2, 700])])
+            const isSynced = storage.watchSync!()
+            assert.isFalse(isSynced())
+            if (what.includes("failed")) MemoryDisk.failNext(disk, "sync", "Failed")
+            if (what.includes("segment")) storage.fileChecks!.retireLog()
+            else yield* TestClock.adjust("1 second")
+            yield* Effect.ignore(storage.persist([later([3, 10])]))
+            assert.strictEqual(isSynced(), !what.includes("failed"))
+            // After a failure, a sync that was under way may report success without having written.
+            assert.strictEqual(wasSynced(), isSynced())
+          }))
+      })
+  )
+
   it.effect("opens after any power cut, with the first entries and all that were synced", () =>
     Effect.gen(function*() {
       const disk = yield* after(

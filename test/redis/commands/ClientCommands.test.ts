@@ -1,7 +1,9 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { vi } from "vitest"
 import * as Command from "../../../src/kv/Command.js"
 import * as Machine from "../../../src/kv/Machine.js"
+import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
 import { serve } from "../FakeServer.js"
 import type { RawClient } from "../RawClient.js"
 import { request } from "../RawClient.js"
@@ -64,6 +66,21 @@ describe("CLIENT", () => {
       expect(yield* ask(one, "CLIENT", "KILL", "TYPE", "normal", "USER", "default")).toBe(":1\r\n")
       yield* ended(other)
       expect(yield* ask(one, "PING")).toBe("+PONG\r\n")
+    }))
+
+  it.scopedLive("KILL with MAXAGE closes the connections of at least that many seconds", () =>
+    Effect.gen(function*() {
+      const now = vi.spyOn(EventLoopLive.service, "nowMillis").mockReturnValue(0)
+      yield* Effect.addFinalizer(() => Effect.sync(() => now.mockRestore()))
+      const [one, other] = yield* two
+      const kill = (age: string) => ask(one, "CLIENT", "KILL", "MAXAGE", age)
+      expect(yield* kill("0")).toBe("-ERR maxage should be greater than 0\r\n")
+      expect(yield* kill("x")).toBe("-ERR maxage is not an integer or out of range\r\n")
+      now.mockReturnValue(1_999)
+      expect(yield* kill("2")).toBe(":0\r\n")
+      now.mockReturnValue(2_000)
+      expect(yield* kill("2")).toBe(":1\r\n")
+      yield* ended(other)
     }))
 
   it.scopedLive("KILL with SKIPME no replies before it closes its own connection", () =>

@@ -92,6 +92,12 @@ describe("CLUSTER", () => {
       expect(yield* ask("CLUSTER", "MYID")).toBe(n1)
     }))
 
+  it.scopedLive("MYSHARDID depends only on the cluster", () =>
+    Effect.gen(function*() {
+      const { ask } = yield* cluster
+      expect(yield* ask("CLUSTER", "MYSHARDID")).toBe(nameOf(""))
+    }))
+
   it.scopedLive("INFO reports that all slots are served", () =>
     Effect.gen(function*() {
       const { ask } = yield* cluster

@@ -8,7 +8,6 @@ import type { DataCommand } from "../../../src/kv/commands/DataCommand.js"
 import * as Syntax from "../../../src/kv/commands/Syntax.js"
 import type { Argument } from "../../../src/kv/commands/Syntax.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
-import { REDIS_VERSION } from "../../../src/redis/metrics/ServerMetrics.js"
 import * as Expiry from "./ExpiryTimes.js"
 import * as GeoWords from "./GeoWords.js"
 import {
@@ -33,6 +32,7 @@ import {
 import type { Family, Phrase, Vocabulary } from "./Grammar.js"
 import * as HyperLogLogWords from "./HyperLogLogWords.js"
 import * as ListWords from "./ListWords.js"
+import { COMPARED_VERSION } from "./RedisPair.js"
 import * as RestoreWords from "./RestoreWords.js"
 import * as ScriptWords from "./ScriptWords.js"
 import * as SetWords from "./SetWords.js"
@@ -180,7 +180,7 @@ const numberOf = (version: string): number =>
 
 /** A command from before Redis 1.0 is one of raftcache's own. */
 const shared = CommandTable.all.filter(({ since }) =>
-  numberOf(since) >= numberOf("1.0.0") && numberOf(since) <= numberOf(REDIS_VERSION)
+  numberOf(since) >= numberOf("1.0.0") && numberOf(since) <= numberOf(COMPARED_VERSION)
 )
 
 /** The commands of some groups. */

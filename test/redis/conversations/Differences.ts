@@ -103,10 +103,11 @@ const sameCommands = (ours: Reply.Reply, theirs: Reply.Reply): boolean => {
   })
 }
 
-const CLIENT_NUMBER = /(\$2\r\nid\r\n:)\d+/
+/** What differs between the servers in the reply to HELLO. */
+export const ID_OR_VERSION = /(?<=\nid\r\n:)\d+|(?<=\nversion\r\n)\$\d+\r\n[\d.]+/g
 
-const sameButNumber: Difference["isSame"] = (ours, theirs) =>
-  ours.raw.replace(CLIENT_NUMBER, "$1") === theirs.raw.replace(CLIENT_NUMBER, "$1")
+const sameGreeting: Difference["isSame"] = (ours, theirs) =>
+  ours.raw.replace(ID_OR_VERSION, "") === theirs.raw.replace(ID_OR_VERSION, "")
 
 /** Compares the numbers that `pattern` finds as times, and all else exactly. */
 const sameButTimes = (pattern: RegExp): Difference["isSame"] => (ours, theirs) => {
@@ -294,8 +295,8 @@ export const all: ReadonlyArray<Difference> = [
   },
   {
     names: ["hello"],
-    why: "each server has its own client ids",
-    isSame: sameButNumber
+    why: "each server has its own client ids and its own version",
+    isSame: sameGreeting
   },
   {
     names: ["client|id"],

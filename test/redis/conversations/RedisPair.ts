@@ -1,5 +1,5 @@
 /**
- * Two servers that should give the same replies: a Redis of the version that this server reports,
+ * Two servers that should give the same replies: the Redis whose replies this server follows,
  * and a cluster of one node with its Redis server, as in production but without a disk. Both listen
  * only on this machine, and neither stores anything.
  */
@@ -11,7 +11,6 @@ import type * as Net from "node:net"
 import { join } from "node:path"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
 import * as Command from "../../../src/kv/Command.js"
-import { REDIS_VERSION } from "../../../src/redis/metrics/ServerMetrics.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
 import * as Installed from "../../Installed.js"
 import { temporaryFolder } from "../../live/TemporaryFolder.js"
@@ -31,7 +30,10 @@ export interface RedisPair extends Pair {
 /** Which of the two. */
 export type Side = keyof Pair
 
-export const isInstalled = Installed.isInstalled(`redis-server ${REDIS_VERSION}`)
+/** Older than the version that this server reports (docs/redis-commands.md). */
+export const COMPARED_VERSION = "7.0.15"
+
+export const isInstalled = Installed.isInstalled(`redis-server ${COMPARED_VERSION}`)
 
 /** Configures Redis like this server: one database, nothing on disk, and the same value limit. */
 const SETTINGS = [

@@ -13,6 +13,7 @@ import * as EncodingSettings from "../../../src/redis/state/EncodingSettings.js"
 import * as Resp from "../../../src/wire/Resp.js"
 import { Dice } from "../../raft/Dice.js"
 import * as RespStreams from "../../wire/RespStreams.js"
+import { ID_OR_VERSION } from "../conversations/Differences.js"
 import * as RedisPair from "../conversations/RedisPair.js"
 import { RawClient, request } from "../RawClient.js"
 
@@ -335,8 +336,7 @@ const STREAMS = 500
  */
 const LONG_ARGUMENT = /\$\d{7}/
 
-/** Hides the client ids, which differ between the servers. */
-const masked = (replies: string): string => replies.replace(/(\$2\r\nid\r\n:)\d+/g, "$1?")
+const masked = (replies: string): string => replies.replace(ID_OR_VERSION, "?")
 
 const conversation = (words: ReadonlyArray<Words>, protocol: string): string =>
   [["FLUSHALL"], ["HELLO", protocol], ...words, ["QUIT"]].map((one) => request(...one)).join("")

@@ -5,6 +5,7 @@
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, FastCheck as fc, Scope } from "effect"
 import type * as Net from "node:net"
+import { ID_OR_VERSION } from "../conversations/Differences.js"
 import * as RedisPair from "../conversations/RedisPair.js"
 import { RawClient, request } from "../RawClient.js"
 
@@ -45,10 +46,8 @@ const hold = async (
   return heard
 }
 
-const CLIENT_NUMBER = /(\$2\r\nid\r\n:)\d+/g
-
 const withoutNumbers = (heard: ReadonlyArray<string>): ReadonlyArray<string> =>
-  heard.map((each) => each.replace(CLIENT_NUMBER, "$1"))
+  heard.map((each) => each.replace(ID_OR_VERSION, ""))
 
 /** "1: SUBSCRIBE a; PING" is sent by the second client. */
 const turn = (text: string): Turn => ({

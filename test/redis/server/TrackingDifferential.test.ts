@@ -5,6 +5,7 @@
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import type * as Net from "node:net"
+import { ID_OR_VERSION } from "../conversations/Differences.js"
 import * as RedisPair from "../conversations/RedisPair.js"
 import * as Reply from "../conversations/Reply.js"
 import { RawClient, request } from "../RawClient.js"
@@ -231,7 +232,7 @@ const PING = request("PING", "round trip")
 const PONGS = ["$10\r\nround trip\r\n", "*2\r\n$4\r\npong\r\n$10\r\nround trip\r\n"]
 
 /** Client ids, which differ between the servers. */
-const NUMBER = /((?:redirect|\nid|tracking-redir-broken)\r\n:)\d+/g
+const NUMBER = /((?:redirect|tracking-redir-broken)\r\n:)\d+/g
 
 const hold = async (where: Net.NetConnectOpts, turns: ReadonlyArray<Turn>) => {
   const clients: Array<RawClient> = []
@@ -291,7 +292,8 @@ describe.skipIf(!RedisPair.isInstalled)("client tracking, compared with Redis", 
 
   it.each(conversations)("behaves in the same way for %s", async (_, turns) => {
     const [ours, theirs] = [await hold(pair.ours, turns), await hold(pair.theirs, turns)]
-    const masked = (said: ReadonlyArray<string>) => said.map((text) => text.replace(NUMBER, "$1?"))
+    const masked = (said: ReadonlyArray<string>) =>
+      said.map((text) => text.replace(ID_OR_VERSION, "").replace(NUMBER, "$1?"))
     assert.deepStrictEqual(masked(ours), masked(theirs))
   })
 })

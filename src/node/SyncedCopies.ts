@@ -1,0 +1,32 @@
+/** Which disks are certain to have synced all writes that this node has acknowledged so far. */
+import * as Configurations from "../raft/Configuration.js"
+import * as EffectiveConfiguration from "../raft/membership/EffectiveConfiguration.js"
+import type { State } from "../raft/State.js"
+import type { Storage } from "../service/Storage.js"
+
+export interface SyncedCopies {
+  /** Becomes true with the next sync of this node's log, whatever is written meanwhile. */
+  readonly isSyncedHere: () => boolean
+  /** A lower bound for the number of other members. */
+  readonly others: number
+}
+
+type Committed = EffectiveConfiguration.Known & Pick<State, "commit">
+
+/** Returns undefined if the storage has no disk. */
+export const make = (
+  { watchSync }: Pick<Storage["Type"], "watchSync">,
+  state: () => Committed
+): (() => SyncedCopies) | undefined =>
+  watchSync && (() => ({ isSyncedHere: watchSync(), others: othersOf(state()) }))
+
+/**
+ * In the mode `always`, a majority has synced the log up to the commit index, and this node may be
+ * one of them. A configuration that is not committed proves nothing: its mode or its voters may be
+ * new. Outgoing voters do not count, because the leader may already commit without them.
+ */
+const othersOf = (state: Committed): number => {
+  const committed = EffectiveConfiguration.asOf(state, state.commit)
+  if (Configurations.syncMode(committed) !== "always") return 0
+  return Math.floor(committed.voters.length / 2)
+}
