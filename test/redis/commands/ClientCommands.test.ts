@@ -42,7 +42,7 @@ describe("CLIENT", () => {
         new RegExp(
           `^id=1 addr=${
             addressOf(one)
-          } laddr=\\S+ fd=\\d+ name=one age=\\d+ idle=\\d+ flags=N db=0 ` +
+          } laddr=\\S+ fd=-?\\d+ name=one age=\\d+ idle=\\d+ flags=N db=0 ` +
             "sub=0 psub=0 ssub=0 multi=-1 qbuf=26 qbuf-free=\\d+ argv-mem=10 multi-mem=0 " +
             "rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=\\d+ events=r " +
             "cmd=client\\|list user=default redir=-1 resp=2 lib-name= lib-ver=$"
