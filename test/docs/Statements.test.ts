@@ -14,7 +14,8 @@ const guides = ["README.md", ...filesIn("docs", ".md")].filter((page) => !FOR_DE
 /** Flags of other programs and of the benchmarks, which guides name without their program. */
 const FOREIGN_FLAGS = [
   "legacy-peer-deps",
-  "env",
+  "publish",
+  "restart",
   "max-old-space-size",
   "max-semi-space-size",
   "later",
