@@ -8,7 +8,12 @@ import * as Transport from "../../src/live/Transport.js"
 /** Listening always succeeds. Connecting leads to the event in `events`, or else to an error. */
 const clusterWith = (events: Record<number, "connect" | "timeout">, redisPort?: number) => {
   vi.spyOn(Transport, "listen").mockImplementation(({ port }) =>
-    Effect.succeed({ port, setSecureContext: () => {}, close: (closed) => closed?.() })
+    Effect.succeed({
+      port,
+      address: "127.0.0.1",
+      setSecureContext: () => {},
+      close: (closed) => closed?.()
+    })
   )
   vi.spyOn(Net.Socket.prototype, "connect").mockImplementation(
     function(this: Net.Socket, options: unknown) {
