@@ -11,7 +11,7 @@ import { eventually } from "../process/Eventually.js"
 import { Program } from "../process/Program.js"
 
 /** Emulation is some tens of times slower than the machine, which may be busy. */
-const PATIENCE_SECONDS = 300
+const PATIENCE_SECONDS = 600
 
 /** qcow2 loses what the guest has not flushed, as the cache of a real disk does. */
 const DISKS = ["b.qcow2", "c.qcow2"]
@@ -40,8 +40,13 @@ export class Guest {
       ..."-accel tcg -cpu Nehalem -m 3072 -nic none -nodefaults -display none".split(" "),
       ..."-serial stdio -serial unix:shell,server=on,wait=off -serial file:reports".split(" "),
       ...drives.flatMap((drive) => ["-drive", `file=${drive},if=virtio`]),
-      ...["-no-reboot", "-kernel", `${image}/vmlinuz`, "-initrd", `${image}/initrd`],
-      ...["-append", `${KERNEL} init=${init}`]
+      "-no-reboot",
+      "-kernel",
+      `${image}/vmlinuz`,
+      "-initrd",
+      `${image}/initrd`,
+      "-append",
+      `${KERNEL} init=${init}`
     ], { command: "qemu-system-x86_64", workingFolder: this.#folder })
     await this.#qemu.said(/GUEST-IS-UP/)
   }

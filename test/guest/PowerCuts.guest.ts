@@ -2,7 +2,7 @@
  * Clusters of one node, so that no peer can hide a loss (files/writer.mjs). A cut drops the guest's
  * page cache and what its disks have not flushed, but tears no sector.
  */
-import { afterAll, expect, it } from "vitest"
+import { afterAll, assert, expect, it } from "vitest"
 import { Guest } from "./Guest.js"
 
 const FOLDERS = ["/ext4/always", "/ext4/everysec", "/xfs/always", "/xfs/everysec"]
@@ -38,8 +38,8 @@ it("after four power cuts, nodes start unaided, with all writes that they have s
       const found = reports[0]!.found!
       const lost = Math.max(0, (acknowledged.get(folder) ?? 0) - found.length)
       const where = `${folder} after cut ${cuts}`
-      expect(found, where).toEqual(found.map((_, at) => at + 1))
-      if (folder.endsWith("always")) expect(lost, where).toBe(0)
+      assert.deepStrictEqual(found, found.map((_, at) => at + 1), where)
+      if (folder.endsWith("always")) assert.strictEqual(lost, 0, where)
       else lostUnsynced += lost
       acknowledged.set(folder, reports.at(-1)!.acknowledged!)
     }

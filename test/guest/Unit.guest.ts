@@ -19,7 +19,7 @@ const [START, STOP] = ["systemctl start raftcache", "systemctl stop raftcache"]
 const ALONE = "n1=127.0.0.1:7101"
 
 const [settings, install] = blocksOf("With systemd") as [string, string]
-const [moveAway] = blocksOf("Move the data away") as [string]
+const [moveAway, moveBack] = blocksOf("Move the data away") as [string, string]
 
 const write = (file: string, text: string) => `cat > ${file} <<'END'\n${text}\nEND`
 
@@ -50,7 +50,7 @@ afterEach(async ({ task }) => {
 afterAll(() => guest.remove())
 
 describe("the unit", () => {
-  const [restore, recover, begin] = blocksOf("Restore or recover") as [string, string, string]
+  const [restore = "", recover = "", alone = "", begin = ""] = blocksOf("Restore or recover")
 
   beforeAll(boot)
 
@@ -65,7 +65,7 @@ describe("the unit", () => {
   })
 
   it("recovers from a lost majority", async () => {
-    await guest.run(stopByHand(2), moveAway, recover, begin, `rm -r ${DATA}.old`)
+    await guest.run(stopByHand(2), moveAway, recover, write(ENV, alone), begin)
     expect(await ask("get greeting")).toBe("hello")
   })
 
@@ -79,7 +79,8 @@ describe("the unit", () => {
     await guest.run(
       "mkfs.ext4 -qF -L raftcache /dev/vdb",
       moveAway,
-      ...blocksOf("A disk of its own")
+      ...blocksOf("A disk of its own"),
+      moveBack
     )
     expect(await ask("get greeting")).toBe("hello")
     expect(await guest.run(`findmnt -no SOURCE ${DATA}`)).toBe("/dev/vdb")
@@ -89,7 +90,7 @@ describe("the unit", () => {
   it("restores a backup onto that disk", async () => {
     await guest.run("raftcache backup cache.backup --password-file /etc/raftcache/password")
     await ask("set greeting later")
-    await guest.run(moveAway, `(cd ${DATA}; mklost+found)`, restore, begin, `rm -r ${DATA}.old`)
+    await guest.run(moveAway, `(cd ${DATA}; mklost+found)`, restore, begin)
     expect(await ask("get greeting")).toBe("hello")
   })
 
@@ -180,5 +181,6 @@ describe("the unit, in place of that of 0.5.0", () => {
     await guest.run(STOP, `sed -i /^LoadCredential/d ${UNIT}; systemctl daemon-reload`, START)
     await guest.until("systemctl is-failed raftcache")
     await logs("requirepass-file: the file cannot be read")
+    expect(await show("ExecMainStatus")).toBe("ExecMainStatus=2")
   })
 })
