@@ -40,8 +40,7 @@ const ask = (request: string) => guest.until(`${CLI} ${request}`)
 
 const show = (properties: string) => guest.run(`systemctl show -p ${properties} raftcache`)
 
-const logs = (text: string, times = 1) =>
-  guest.until(`(($(journalctl -o cat -u raftcache | grep -c '${text}') >= ${times}))`)
+const logs = (text: string) => guest.until(`journalctl -u raftcache | grep '${text}'`)
 
 afterEach(async ({ task }) => {
   if (task.result?.state !== "fail") return
@@ -130,7 +129,6 @@ describe("the unit", () => {
 describe("the unit, in place of that of 0.5.0", () => {
   const HARDENING =
     "NoNewPrivileges,PrivateTmp,ProtectHome,ProtectSystem,RemoveIPC,RestrictSUIDSGID"
-  const REFUSAL = `its data may still be in ${PRIVATE}`
 
   beforeAll(boot)
 
@@ -145,9 +143,8 @@ describe("the unit, in place of that of 0.5.0", () => {
   })
 
   it("starts no empty node if the link to the data is gone", async () => {
-    await guest.run(STOP, `mv ${DATA} ${PRIVATE}`, `${START} --no-block`)
-    await logs(REFUSAL, 2)
-    expect(await guest.run(`ls ${DATA}`)).toBe("")
+    await guest.run(STOP, `mv ${DATA} ${PRIVATE}`)
+    await expect(guest.run(START)).rejects.toThrow(/Assertion failed/)
     await guest.run(...blocksOf("Replace the systemd unit", "upgrades"))
     expect(await ask("get greeting")).toBe("hello")
   })
@@ -155,14 +152,12 @@ describe("the unit, in place of that of 0.5.0", () => {
   it("starts no empty node if the data is on a mounted disk", async () => {
     await guest.run(
       STOP,
-      `mkfs.ext4 -qF /dev/vdc; mkdir ${PRIVATE}; mount /dev/vdc ${PRIVATE}`,
-      `mv ${DATA}/* ${PRIVATE}; rmdir ${DATA}; ln -s private/raftcache ${DATA}`,
-      "journalctl --rotate --vacuum-files 1",
-      `${START} --no-block`
+      `mkfs.ext4 -qF -L raftcache /dev/vdb; mkdir ${PRIVATE}; mount /dev/vdb ${PRIVATE}`,
+      `mv ${DATA}/* ${PRIVATE}; rmdir ${DATA}; ln -s private/raftcache ${DATA}`
     )
-    await logs(REFUSAL, 2)
-    expect(await guest.run(`ls ${DATA}`)).toBe("")
-    await guest.run(`umount ${PRIVATE}; mount /dev/vdc ${DATA}; rmdir ${PRIVATE}`)
+    await expect(guest.run(START)).rejects.toThrow(/Assertion failed/)
+    await guest.run(`umount ${PRIVATE}; rmdir ${PRIVATE}; rm ${DATA}`)
+    await guest.run(...blocksOf("A disk of its own"), START)
     expect(await ask("get greeting")).toBe("hello")
   })
 

@@ -65,6 +65,10 @@ describe("the systemd unit", () => {
     assert.notMatch(unit, /%[^n]/)
   })
 
+  it("has no command before the start, which systemd 247 cannot run beside credentials", () => {
+    assert.notMatch(unit, /^Exec(StartPre|Condition)=/m)
+  })
+
   it("starts a node without arguments, with the credentials that it loads", async () => {
     const [state, credentials] = [temporaryFolder(), temporaryFolder()]
     const secret = "0123456789abcdef".repeat(4)
