@@ -53,7 +53,7 @@ describe("the image", () => {
 
   it("refuses a second node on the volume", async () => {
     await expect(guest.run(`${ON_VOLUME} --id n1 --peers n1=127.0.0.1:7101`))
-      .rejects.toThrow(/another process|is held/)
+      .rejects.toThrow(/in use by another running node/)
   })
 
   it("stops with exit code 0, and verifies its data", async () => {
