@@ -137,8 +137,8 @@ const TRANSACTION = 8
 const TIME = 9
 const MEMORY = 10
 /**
- * ScriptSettings, and the call or transaction that has them. 11 to 15, 23 and 26 are the commands
- * for leases, 17 to 20 those for clients, 24 and 25 those of OperatorCommand.ts.
+ * ScriptSettings, and the call or transaction that has them. 11 to 15, 23, 26 and 27 are the
+ * commands for leases, 17 to 20 those for clients, 24 and 25 those of OperatorCommand.ts.
  */
 const WITH_SETTINGS = 16
 const VERDICT = 21

@@ -83,6 +83,7 @@ const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps
     case "EndClaims":
     case "Fill":
     case "Batch":
+    case "YieldClaims":
       return entry.featureLevel < LEASE_LEVELS[command._tag]
         ? writer.error(NOT_UNDERSTOOD)
         : applyLease(entry, command)
@@ -116,7 +117,8 @@ const LEASE_LEVELS: Readonly<Record<LeaseCommand["_tag"], number>> = {
   Guarded: Levels.LEASES,
   EndClaims: Levels.CLAIMS_END_BY_PREFIX,
   Fill: Levels.TAGS,
-  Batch: Levels.BATCHES
+  Batch: Levels.BATCHES,
+  YieldClaims: Levels.OVERLAPPING_CLAIMS
 }
 
 const applyLease = (entry: Entry, command: LeaseCommand): Steps.Steps | void => {
@@ -135,6 +137,9 @@ const applyLease = (entry: Entry, command: LeaseCommand): Steps.Steps | void => 
       return writer.integer(leases.end(command.overdue))
     case "EndClaims":
       leases.endClaims(command.prefix)
+      return writer.simple("OK")
+    case "YieldClaims":
+      leases.yield(command)
       return writer.simple("OK")
     case "Guarded":
       return leases.isHeld(command.name, command.token)

@@ -45,6 +45,7 @@ export const of = (bytes: Uint8Array): Footprint | undefined => {
     case "RenewLeases":
     case "EndLeases":
     case "EndClaims":
+    case "YieldClaims":
     case "OpenClient":
     case "CloseClient":
     case "EndClients":

@@ -119,3 +119,6 @@ export const MEASURED_RESULTS = 9
 
 /** From this level on, one entry can have many claims and fills (leases/LeaseCommand.ts). */
 export const BATCHES = 9
+
+/** From this level on, claims can be yielded, and a fill ends no later one (leases/Leases.ts). */
+export const OVERLAPPING_CLAIMS = 10

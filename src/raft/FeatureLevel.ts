@@ -32,6 +32,8 @@
  * - 9: a transaction that exceeds a limit is undone whole (kv/Transaction.ts). A result is refused
  *   for its own size, not for that of its sources. A leader may waive the promise of its followers
  *   (reads/LeaderLease.ts).
+ * - 10: the holder of a claim can yield it, and a fill leaves younger claims alone
+ *   (kv/leases/Leases.ts).
  */
 export const FIRST = 1
 
@@ -62,5 +64,8 @@ export const CHECKS = 8
 /** From this level on, a leader's messages may carry a waiver. */
 export const WAIVERS = 9
 
+/** From this level on, snapshots have format 8, with yielded claims. */
+export const SNAPSHOT_FORMAT_8 = 10
+
 /** The highest level that this version supports. */
-export const NEWEST = 9
+export const NEWEST = 10

@@ -19,13 +19,14 @@ import * as LogFrame from "./LogFrame.js"
 /**
  * Format versions of the file. Version 2 is the oldest. Version 3 is written if the configuration
  * has a feature level above 1, version 4 if it has a sync mode, version 5 at feature level 6,
- * version 6 at level 7, and version 7 from level 8 on. A release rejects files with a version that
- * it does not support.
+ * version 6 at level 7, version 7 at levels 8 and 9, and version 8 from level 10 on. A release
+ * rejects files with a version that it does not support.
  */
 export const FORMAT_VERSION_MIN = 2
-export const FORMAT_VERSION_MAX = 7
+export const FORMAT_VERSION_MAX = 8
 
 const formatOf = ({ featureLevel, sync }: Configuration): number => {
+  if (featureLevel !== undefined && featureLevel >= FeatureLevel.SNAPSHOT_FORMAT_8) return 8
   if (featureLevel !== undefined && featureLevel >= FeatureLevel.SNAPSHOT_FORMAT_7) return 7
   if (featureLevel !== undefined && featureLevel >= FeatureLevel.SNAPSHOT_FORMAT_6) return 6
   if (featureLevel !== undefined && featureLevel >= FeatureLevel.SNAPSHOT_FORMAT_5) return 5

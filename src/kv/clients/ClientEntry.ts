@@ -88,13 +88,13 @@ const once = <E extends Entry>(entry: E, write: Once, applyInner: ApplyInner<E>)
   return steps === undefined ? conclude(entry, row, command) : finish(steps, entry, row, command)
 }
 
-/** Lets a client take and renew only its own leases. */
+/** Lets a client take, renew and yield only its own leases. */
 const ownedBy = (
   { id }: Row,
   command: Command.Command | undefined
 ): Command.Command | undefined => {
   const owned = <C extends Command.Command | Batched>(each: C): C =>
-    each._tag === "TakeLease" || each._tag === "RenewLeases" ? { ...each, process: id } : each
+    "process" in each ? { ...each, process: id } : each
   return command?._tag === "Batch"
     ? { ...command, commands: command.commands.map(owned) }
     : command && owned(command)

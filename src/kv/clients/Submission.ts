@@ -132,6 +132,8 @@ const ofWrite = (bytes: Uint8Array): Contents | string => {
       return ofClaims(write.commands)
     case "RenewLeases":
       return { ...NOTHING, leases: [write] }
+    case "YieldClaims":
+      return NOTHING
     case "EndClaims":
       return isName(write.prefix) ? { ...NOTHING, leases: [write] } : MALFORMED
     default:

@@ -4,6 +4,7 @@ import type { Key } from "../Key.js"
 import type { Fill } from "../leases/LeaseCommand.js"
 import { claimOf } from "../leases/Leases.js"
 import * as Tags from "../leases/Tags.js"
+import * as Levels from "../Levels.js"
 import type { Store } from "../store/Store.js"
 
 /**
@@ -33,11 +34,12 @@ const keep = (store: Store, tag: Key, ttlMillis: number): Uint8Array => {
 }
 
 /** Stores the value, followed by the stamps of its tags. */
-export const fill = (store: Store, { key, tags, ttlMillis, value }: Fill): void => {
+export const fill = (store: Store, { key, tags, token, ttlMillis, value }: Fill): void => {
   const stamped = new Uint8Array(value.length + tags.length * Tags.STAMP_BYTES)
   stamped.set(value)
   for (const [at, tag] of tags.entries()) {
     stamped.set(keep(store, tag, ttlMillis), value.length + at * Tags.STAMP_BYTES)
   }
-  set(store, key, stamped, ttlMillis)
+  const youngestEnded = store.featureLevel < Levels.OVERLAPPING_CLAIMS ? Infinity : token
+  store.leases.writeUnder(youngestEnded, () => set(store, key, stamped, ttlMillis))
 }

@@ -37,6 +37,17 @@ export interface RenewLeases {
   readonly released: ReadonlyArray<number>
 }
 
+/**
+ * Lets others take claims that a process holds, beside it. It can still store its values. Needs
+ * feature level `Levels.OVERLAPPING_CLAIMS`.
+ */
+export interface YieldClaims {
+  readonly _tag: "YieldClaims"
+  readonly process: number
+  /** The numbers of its requests. */
+  readonly numbers: ReadonlyArray<number>
+}
+
 /** A process that has not renewed its leases in time. */
 export interface Overdue {
   readonly process: number
@@ -121,7 +132,15 @@ export interface Batch {
 export const BATCH_LIMIT = 1_000
 export const BATCHED_TAGS_LIMIT = 100
 
-export type LeaseCommand = TakeLease | RenewLeases | EndLeases | EndClaims | Guarded | Fill | Batch
+export type LeaseCommand =
+  | TakeLease
+  | RenewLeases
+  | EndLeases
+  | EndClaims
+  | Guarded
+  | Fill
+  | Batch
+  | YieldClaims
 
 const RENEW = 12
 const GUARDED = 14
@@ -161,7 +180,8 @@ const kinds = Layout.kinds<LeaseCommand>({
   Guarded: [GUARDED, { name: text, token: number, command: bytes }],
   EndClaims: [15, { prefix: text }],
   Fill: [FILL, fill(TAGS_LIMIT)],
-  Batch: [BATCH, { commands: list(batched, BATCH_LIMIT) }]
+  Batch: [BATCH, { commands: list(batched, BATCH_LIMIT) }],
+  YieldClaims: [27, { process: number, numbers: list(number, BATCH_LIMIT) }]
 })
 
 export const { encode } = kinds

@@ -20,6 +20,8 @@ export class LeaseRequest {
   readonly permits: number
   /** The fencing token; 0 while the request waits. */
   token = 0
+  /** Whether it holds the lease without using a permit. */
+  isYielded = false
   /** The requests before and after this one in the queue, while it waits. */
   before: LeaseRequest | undefined
   after: LeaseRequest | undefined
@@ -45,6 +47,7 @@ export class LeaseQueue {
   readonly holders = new Map<number, LeaseRequest>()
   #first: LeaseRequest | undefined
   #last: LeaseRequest | undefined
+  #usedPermits = 0
 
   get isEmpty(): boolean {
     return this.holders.size === 0 && this.#first === undefined
@@ -52,13 +55,13 @@ export class LeaseQueue {
 
   /** Whether a new request would be granted at once. */
   isFree(permits: number): boolean {
-    return this.#first === undefined && this.holders.size < permits
+    return this.#first === undefined && this.#usedPermits < permits
   }
 
   /** The first waiting request, if the lease can be granted to it; otherwise undefined. */
   get next(): LeaseRequest | undefined {
     const first = this.#first
-    return first !== undefined && this.holders.size < first.permits ? first : undefined
+    return first !== undefined && this.#usedPermits < first.permits ? first : undefined
   }
 
   *waiting(): Generator<LeaseRequest, undefined> {
@@ -76,6 +79,7 @@ export class LeaseQueue {
   remove(request: LeaseRequest): void {
     if (request.token > 0) {
       this.holders.delete(request.token)
+      if (!request.isYielded) this.#usedPermits--
       return
     }
     const { after, before } = request
@@ -90,5 +94,11 @@ export class LeaseQueue {
     this.remove(request)
     request.token = token
     this.holders.set(token, request)
+    this.#usedPermits++
+  }
+
+  yield(holder: LeaseRequest): void {
+    if (!holder.isYielded) this.#usedPermits--
+    holder.isYielded = true
   }
 }

@@ -3,7 +3,7 @@
  * that uses leases, then one part for each request for a lease, then the deleted tags, if any.
  */
 import * as Fields from "../../base/bytes/Fields.js"
-import { DELETED_TAGS, LEASE, PROCESS } from "../values/SnapshotKind.js"
+import { DELETED_TAGS, LEASE, PROCESS, YIELDED_CLAIM } from "../values/SnapshotKind.js"
 import type { Leases, Row } from "./Leases.js"
 
 export const encode = (row: Row): Uint8Array => {
@@ -13,7 +13,8 @@ export const encode = (row: Row): Uint8Array => {
     return Fields.encode(PROCESS, [id, node, renewal])
   }
   const { request: { name, number, permits, process: { id }, ttlMillis }, token } = row
-  return Fields.encode(LEASE, [id, number, ttlMillis, permits, token, name])
+  const kind = row.isYielded ? YIELDED_CLAIM : LEASE
+  return Fields.encode(kind, [id, number, ttlMillis, permits, token, name])
 }
 
 /**
@@ -21,7 +22,8 @@ export const encode = (row: Row): Uint8Array => {
  */
 export const load = (leases: Leases, bytes: Uint8Array, from: number, to: number): boolean => {
   const kind = bytes[from]
-  if (kind !== PROCESS && kind !== LEASE && kind !== DELETED_TAGS) return false
+  const isYielded = kind === YIELDED_CLAIM
+  if (kind !== PROCESS && kind !== LEASE && !isYielded && kind !== DELETED_TAGS) return false
   const reader = new Fields.Reader(bytes, from, to)
   if (kind === DELETED_TAGS) {
     leases.deletedTags.load(reader)
@@ -34,6 +36,6 @@ export const load = (leases: Leases, bytes: Uint8Array, from: number, to: number
   }
   const [number, ttlMillis, permits] = [reader.number(), reader.number(), reader.number()]
   const token = reader.number()
-  leases.loadRequest({ process, number, ttlMillis, permits, name: reader.text() }, token)
+  leases.loadRequest({ process, number, ttlMillis, permits, name: reader.text() }, token, isYielded)
   return true
 }

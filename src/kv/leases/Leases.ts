@@ -9,9 +9,10 @@
  *
  * A claim is a lease on a key, held by the process that computes the key's value. FLUSHALL,
  * `EndClaims` and each write or deletion of the key end the claim, even if the key does not exist.
+ * A slow holder can yield its claim: it keeps it, but nobody waits for it any more.
  */
 import type { Key } from "../Key.js"
-import type { Overdue, RenewLeases, TakeLease } from "./LeaseCommand.js"
+import type { Overdue, RenewLeases, TakeLease, YieldClaims } from "./LeaseCommand.js"
 import { LeaseQueue, LeaseRequest } from "./LeaseQueue.js"
 import type { LeaseProcess } from "./LeaseQueue.js"
 import { DeletedTags } from "./Tags.js"
@@ -47,7 +48,12 @@ export type OnChange = (request: LeaseRequest, isOver: boolean) => void
 /** A part of a snapshot (LeaseSnapshot.ts). */
 export type Row =
   | { readonly _tag: "Process"; readonly process: LeaseProcess; readonly renewal: number }
-  | { readonly _tag: "Request"; readonly request: LeaseRequest; readonly token: number }
+  | {
+    readonly _tag: "Request"
+    readonly request: LeaseRequest
+    readonly token: number
+    readonly isYielded: boolean
+  }
   | { readonly _tag: "DeletedTags"; readonly part: Uint8Array }
 
 export class Leases {
@@ -63,6 +69,8 @@ export class Leases {
   readonly #queues = new Map<string, LeaseQueue>()
   #claims = 0
   #usedBytes = 0
+  /** A write ends no claim whose token is higher than this. */
+  #writersToken = Infinity
 
   constructor(limitBytes: number) {
     this.#limitBytes = limitBytes
@@ -155,12 +163,23 @@ export class Leases {
     return count
   }
 
-  /** Ends the lease `token`, if it is held, and grants the lease to all requests that wait. */
+  /** Ignores the numbers of all but held claims. */
+  yield({ numbers, process }: YieldClaims): void {
+    for (const number of numbers) {
+      const request = this.find(process, number)
+      if (!request?.token || !request.name.startsWith(CLAIM)) continue
+      this.#queues.get(request.name)!.yield(request)
+      this.#grantFree(request.name)
+    }
+  }
+
+  /** Ends the lease `token`, if it is held, and grants the lease to all who wait for it. */
   share(name: string, token: number): void {
     const queue = this.#queues.get(name)
     const held = queue?.holders.get(token)
     if (queue === undefined || held === undefined) return
     this.#remove(held)
+    if (held.isYielded) return
     for (const request of Array.from(queue.waiting())) this.#grant(queue, request)
   }
 
@@ -179,6 +198,13 @@ export class Leases {
   /** Called when a key is written. Ends the lease on it (its claim) and any waiting requests. */
   written(key: Key): void {
     if (this.#claims > 0) this.#clear(claimOf(key))
+  }
+
+  /** Calls `write` for the claim `token`. Younger claims stay, because their values are newer. */
+  writeUnder(token: number, write: () => void): void {
+    this.#writersToken = token
+    write()
+    this.#writersToken = Infinity
   }
 
   /** Called when the key of a tag is deleted, even if it does not exist. Undefined for any tag. */
@@ -206,7 +232,12 @@ export class Leases {
     for (const queue of this.#queues.values()) {
       for (const requests of [queue.holders.values(), queue.waiting()]) {
         for (const request of requests) {
-          rows.push({ _tag: "Request", request, token: request.token })
+          rows.push({
+            _tag: "Request",
+            request,
+            token: request.token,
+            isYielded: request.isYielded
+          })
         }
       }
     }
@@ -220,12 +251,17 @@ export class Leases {
   }
 
   /** Restores a request from a snapshot. Call `loadProcess` for the request's process first. */
-  loadRequest(wanted: Omit<TakeLease, "_tag" | "node" | "mode">, token: number): void {
+  loadRequest(
+    wanted: Omit<TakeLease, "_tag" | "node" | "mode">,
+    token: number,
+    isYielded = false
+  ): void {
     const { name, number, permits, process, ttlMillis } = wanted
     const owner = this.#processes.get(process)!
     const request = new LeaseRequest(name, owner, number, ttlMillis, permits)
     const queue = this.#add(request)
     if (token > 0) queue.grant(request, token)
+    if (isYielded) queue.yield(request)
   }
 
   #begin(id: number, node: string): LeaseProcess {
@@ -279,17 +315,19 @@ export class Leases {
    */
   #end(requests: ReadonlyArray<LeaseRequest>): void {
     for (const request of requests) this.#remove(request)
-    for (const { name } of requests) {
-      const queue = this.#queues.get(name)
-      for (let next = queue?.next; next !== undefined; next = queue?.next) {
-        this.#grant(queue!, next)
-      }
-    }
+    for (const { name } of requests) this.#grantFree(name)
+  }
+
+  #grantFree(name: string): void {
+    const queue = this.#queues.get(name)
+    for (let next = queue?.next; next !== undefined; next = queue?.next) this.#grant(queue!, next)
   }
 
   #clear(name: string): void {
     const queue = this.#queues.get(name)
     if (queue === undefined) return
-    for (const request of [...queue.holders.values(), ...queue.waiting()]) this.#remove(request)
+    for (const request of [...queue.holders.values(), ...queue.waiting()]) {
+      if (request.token <= this.#writersToken) this.#remove(request)
+    }
   }
 }

@@ -27,6 +27,8 @@ export const LIBRARY = 12
 export const ORDERED_HASH = 13
 /** The tags that were deleted while claims were held (leases/Tags.ts). */
 export const DELETED_TAGS = 14
+/** In place of `LEASE`, for a claim whose holder has yielded it. */
+export const YIELDED_CLAIM = 15
 
 /** The bits that a type may add to the kind of its part, with a meaning of its own. */
 export const FLAGS = 64 | 128

@@ -186,6 +186,8 @@ const describe = ({ bytes }: Request): string => {
       return `end leases of ${command.overdue.length} processes`
     case "EndClaims":
       return `end claims of ${command.prefix}*`
+    case "YieldClaims":
+      return `yield claims ${command.numbers.join(" ")}`
     case "Fill":
       return `fill ${command.key} for claim ${command.token}, tags ${command.tags.join(" ")}`
     case "Batch":

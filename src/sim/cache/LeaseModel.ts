@@ -3,7 +3,13 @@
  * (kv/leases/Leases.ts). All requests for leases are in one list, in the order in which they
  * entered the log.
  */
-import type { Batch, Fill, LeaseCommand, TakeLease } from "../../kv/leases/LeaseCommand.js"
+import type {
+  Batch,
+  Fill,
+  LeaseCommand,
+  TakeLease,
+  YieldClaims
+} from "../../kv/leases/LeaseCommand.js"
 import { REQUEST_BYTES } from "../../kv/leases/Leases.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 
@@ -99,7 +105,7 @@ const take = (self: Leases, { mode, ...wanted }: TakeLease, index: number, limit
  */
 export const apply = (
   self: Leases,
-  command: Exclude<LeaseCommand, Batch | Fill>,
+  command: Exclude<LeaseCommand, Batch | Fill | YieldClaims>,
   index: number,
   limit: number,
   inner: (command: Uint8Array) => Uint8Array

@@ -39,7 +39,7 @@ export const FORMAT = "raftcache replay"
  * - 9: processes that support feature level 8, and logs of which only the tail is in memory;
  * - 10: processes that support feature level 9, waivers, and refused connections;
  * - 11: lower bounds than in production, nodes that apply slowly, windows that grow, retention for
- *   followers, and rounds that overlap.
+ *   followers, rounds that overlap, and processes that support feature level 10.
  *
  * A file has the lowest version that covers its contents. A release rejects files with a newer
  * version than it supports, because it would ignore the additions.
@@ -53,6 +53,7 @@ const versionOf = (scenario: Scenario): number => {
   if ((limits.windowsBytes ?? limits.retentionFactor ?? limits.roundsPerTick) !== undefined) {
     return 11
   }
+  if (starts.flat().some(({ featureLevel }) => featureLevel > 9)) return 11
   if (starts.flat().some(({ featureLevel }) => featureLevel > 8)) return 10
   if (limits.leaseIdleTimeouts !== undefined || network.refusal !== undefined) return 10
   if (limits.tailBytes !== undefined || disk.logReads !== undefined) return 9

@@ -4,6 +4,7 @@ import * as Footprint from "../../../src/kv/Footprint.js"
 import type { Key } from "../../../src/kv/Key.js"
 import * as LeaseCommand from "../../../src/kv/leases/LeaseCommand.js"
 import type { Batched } from "../../../src/kv/leases/LeaseCommand.js"
+import * as LeaseSnapshot from "../../../src/kv/leases/LeaseSnapshot.js"
 import { PREFIX } from "../../../src/kv/leases/Tags.js"
 import * as Levels from "../../../src/kv/Levels.js"
 import { LEASE_LOST, NOT_UNDERSTOOD } from "../../../src/kv/replies/ErrorTexts.js"
@@ -87,5 +88,48 @@ describe("a batch", () => {
     replica.featureLevel = level
     expect(replica.apply(batch(claim("a"), ...more))).toBe(NOT_UNDERSTOOD)
     expect(replica.store.leases.isEmpty).toBe(true)
+  })
+})
+
+describe("overlapping claims", () => {
+  const setUp = (level = Levels.OVERLAPPING_CLAIMS) => {
+    const replica = new ScriptReplica()
+    replica.featureLevel = level
+    const numbers = [lastNumber + 1, lastNumber + 1, lastNumber + 3, 0]
+    replica.apply(batch(claim("a"), claim("a"), claim("a")))
+    const reply = replica.apply({ _tag: "YieldClaims", process: 1, numbers })
+    const holders = () => replica.store.leases.holders("ka").map(({ token }) => token)
+    return { replica, reply, holders }
+  }
+
+  it("a yielded claim admits the next process, and no more when it is shared", () => {
+    const { holders, replica } = setUp()
+    expect(holders()).toEqual([1, 2])
+    replica.apply(batch({ _tag: "ShareClaim", key: "a" as Key, token: 1 }))
+    expect(holders()).toEqual([2])
+  })
+
+  it("a snapshot keeps which claims are yielded", () => {
+    const { leases } = setUp().replica.store
+    const copy = new ScriptReplica().store.leases
+    for (const part of leases.rows().map(LeaseSnapshot.encode)) {
+      LeaseSnapshot.load(copy, part, 0, part.length)
+    }
+    expect(copy.rows()).toEqual(leases.rows())
+  })
+
+  it.each([[1, [2]], [2, []]])("the fill of claim %d leaves the claims %j", (token, left) => {
+    const { holders, replica } = setUp()
+    expect(replica.apply(batch(fill("a", token)))).toEqual(["OK"])
+    expect([holders(), replica.store.leases.counts.waiting]).toEqual([left, 0])
+    replica.send("DEL", "a")
+    expect(holders()).toEqual([])
+  })
+
+  it("below their level, nothing is yielded, and a fill ends all claims", () => {
+    const { holders, replica, reply } = setUp(Levels.OVERLAPPING_CLAIMS - 1)
+    expect([reply, holders()]).toEqual([NOT_UNDERSTOOD, [1]])
+    replica.apply(batch({ _tag: "ShareClaim", key: "a" as Key, token: 1 }, fill("a", 2)))
+    expect(holders()).toEqual([])
   })
 })
