@@ -436,14 +436,20 @@ describe("the imports of src", () => {
     assert.deepStrictEqual(importCycles(sources), [])
   })
 
-  it.each(["kv", "redis"])("form no cycle in %s, not even through types", (layer) => {
-    const output = source("redis/Output.ts", `import type { Reply } from "./Reply.js"`)
-    const reply = source("redis/Reply.ts", `export type {\n  Output\n} from "./Output.js"`)
-    assert.deepStrictEqual(importCycles([output, reply], ALL_IMPORTS), [[output.path, reply.path]])
-    const files = sources.filter(({ floor }) => floor === layer)
-    assert.isNotEmpty(files)
-    assert.deepStrictEqual(importCycles(files, ALL_IMPORTS), [])
-  })
+  it.each(["kv", "redis", "access/loading"])(
+    "form no cycle in %s, not even through types",
+    (layer) => {
+      const output = source("redis/Output.ts", `import type { Reply } from "./Reply.js"`)
+      const reply = source("redis/Reply.ts", `export type {\n  Output\n} from "./Output.js"`)
+      assert.deepStrictEqual(importCycles([output, reply], ALL_IMPORTS), [[
+        output.path,
+        reply.path
+      ]])
+      const files = sources.filter(({ path }) => path.startsWith(`${layer}/`))
+      assert.isNotEmpty(files)
+      assert.deepStrictEqual(importCycles(files, ALL_IMPORTS), [])
+    }
+  )
 })
 
 describe("every script of test/bench", () => {

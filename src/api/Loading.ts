@@ -1,9 +1,9 @@
 /** What the loading caches (`cached`) of all entrances share: their options and their metrics. */
 
 /** Converts values to text or to bytes, and back. `decode` throws if it cannot. */
-export type Codec<A> =
-  | { readonly encode: (value: A) => string; readonly decode: (text: string) => A }
-  | { readonly encode: (value: A) => Uint8Array; readonly decode: (bytes: Uint8Array) => A }
+export type Codec<A, Decoded = A> =
+  | { readonly encode: (value: A) => string; readonly decode: (text: string) => Decoded }
+  | { readonly encode: (value: A) => Uint8Array; readonly decode: (bytes: Uint8Array) => Decoded }
 
 /** A string, a number, or an object with a `toString` of its own, such as the id of a database. */
 export type KeyPart = string | number | bigint | object
@@ -39,7 +39,7 @@ export interface Options<D, Schema, Id, A, Found = Exclude<A, undefined>> {
   /** Stores values as JSON, as a collection does. One that does not fit is loaded anew. */
   readonly schema?: Schema | undefined
   /** Without this and `schema`, plain data with dates, bigints, maps, sets and bytes is stored. */
-  readonly codec?: Codec<Found> | undefined
+  readonly codec?: Codec<Found, Found | undefined> | undefined
   /** The classes whose instances may be in plain data, by the names under which they are stored. */
   readonly types?: Readonly<Record<string, Type>> | undefined
   /** What `get` does while the cluster is down or full. Default `load`: it asks the source. */

@@ -1,7 +1,7 @@
 /** Warns of the errors of `cached` and `getOrSet` that no caller sees, at a bounded rate. */
 import { Cause, Clock, Effect, Predicate } from "effect"
 import { inspect } from "node:util"
-import type { Mishap } from "../access/loading/Ports.js"
+import type { Mishap } from "../access/loading/Mishap.js"
 import { INTERVAL_MILLIS } from "../live/Warnings.js"
 
 /** A warning shows so many characters of a key, and of an error. */
@@ -11,6 +11,7 @@ const WHAT: Readonly<Record<Mishap, string>> = {
   Unavailable: "is taken from its source, without the cache",
   Undecodable: "cannot be decoded, and is taken from its source",
   NotStored: "is returned, but not stored",
+  Altered: "will not come back from the cache as it was loaded",
   NotRefreshed: "could not be refreshed, and the old one stays in use",
   NotLoaded: "could not be loaded, after its callers had gone",
   NotInvalidated: "may not have been invalidated"

@@ -13,6 +13,7 @@
 import { Deferred, Duration, Effect, FiberHandle, FiberId, Random } from "effect"
 import type { Clock, Scope } from "effect"
 import * as Command from "../../kv/Command.js"
+import { BATCH_LIMIT } from "../../kv/leases/LeaseCommand.js"
 import type { LeaseCommand, Mode, TakeLease } from "../../kv/leases/LeaseCommand.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import type { Store } from "../../kv/store/Store.js"
@@ -155,6 +156,8 @@ export class LeaseKeeper {
    * they expired, the next holder would miss the writes behind which the release waits.
    */
   readonly #releasing = new Map<number, number>()
+  /** Numbers of claims that are yet to be yielded. */
+  readonly #yielding: Array<number> = []
   #unansweredRenewals = 0
   #isClosed = false
   #lastNumber = 0
@@ -277,6 +280,12 @@ export class LeaseKeeper {
     this.#parts.wakeAt(this.#parts.nowMillis())
   }
 
+  /** Keeps a claim, but lets the next process take it, too. An older cluster refuses that. */
+  yield({ number }: Request): void {
+    this.#yielding.push(number)
+    this.#parts.wakeAt(this.#parts.nowMillis())
+  }
+
   /** Ends all requests and leases, and refuses further requests, because the node stops. */
   close(): void {
     this.#isClosed = true
@@ -307,6 +316,7 @@ export class LeaseKeeper {
       shortestMillis = Math.min(shortestMillis, ttlMillis)
     }
     if (this.#released.length > 0) this.#sendReleases()
+    for (let left = this.#yielding.length; left > 0; left -= BATCH_LIMIT) this.#sendYields()
     if (shortestMillis === Infinity) return
     if (now >= this.#sentAtMillis + shortestMillis / RENEWALS) this.#renew(now)
     wakeAt(Math.min(endsAtMillis, this.#sentAtMillis + shortestMillis / RENEWALS))
@@ -401,6 +411,15 @@ export class LeaseKeeper {
         wakeAt(nowMillis() + RETRY_MILLIS)
       }
       done(reply === "Nil")
+    })
+  }
+
+  /** Without an answer of the cluster, they are sent again with the next renewal. */
+  #sendYields(): void {
+    const numbers = this.#yielding.splice(0, BATCH_LIMIT).filter((each) => this.#own.has(each))
+    if (numbers.length === 0) return
+    this.#write({ _tag: "YieldClaims", process: this.#parts.process, numbers }, ({ _tag }) => {
+      if (_tag !== "Done" && _tag !== "Rejected") this.#yielding.push(...numbers)
     })
   }
 

@@ -41,9 +41,8 @@ const sizeOf = ({ command }: Write): number => {
     command.value.length
 }
 
-const fitsBatch = (write: Write): boolean =>
-  write.command._tag !== "Fill" ||
-  (write.command.tags.length <= BATCHED_TAGS_LIMIT && sizeOf(write) <= BATCH_BYTES)
+const fitsBatch = ({ command }: Write): boolean =>
+  command._tag !== "Fill" || command.tags.length <= BATCHED_TAGS_LIMIT
 
 /** The form that every cluster with leases knows, unless the value has tags. */
 const encodeAlone = (command: Exclude<Batched, { _tag: "ShareClaim" }>): Uint8Array => {
@@ -100,8 +99,9 @@ export class Batches {
       if (write === undefined) continue
       count++
       bytes += sizeOf(write)
-      if (mayBatch && fitsBatch(write)) batch.push(write)
-      else this.#sendAlone(write)
+      if (!mayBatch || !fitsBatch(write)) this.#sendAlone(write)
+      else if (sizeOf(write) > BATCH_BYTES) this.#sendBatch([write])
+      else batch.push(write)
     }
     if (batch.length > 0) this.#sendBatch(batch)
     this.#isDue = false

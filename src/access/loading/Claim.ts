@@ -3,6 +3,7 @@ import * as Command from "../../kv/Command.js"
 import type { Key } from "../../kv/Key.js"
 import type { Fill, Mode } from "../../kv/leases/LeaseCommand.js"
 import { claimOf } from "../../kv/leases/Leases.js"
+import * as Levels from "../../kv/Levels.js"
 import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import { tagOf } from "../../kv/replies/ErrorTexts.js"
 import type { Failure, WriteOutcome } from "../Access.js"
@@ -41,7 +42,25 @@ const writtenOf = (outcome: WriteOutcome, isFill: boolean): Event | Failure => {
   return { _tag: "Rejected", message: tagOf(message) === "NotUnderstood" ? TOO_OLD : message }
 }
 
+/** Deletes the key, and ends its claims. With a `token`, only if that claim is still held. */
+export const remove = (cluster: Cluster, key: Key, token: number | undefined, tell: Tell): void => {
+  const command = Command.encodeCall(Command.words("del", key))
+  const name = claimOf(key)
+  cluster.write(
+    token === undefined ? command : Command.encode({ _tag: "Guarded", name, token, command }),
+    (outcome) => tell(writtenOf(outcome, false))
+  )
+}
+
+export interface Asking {
+  readonly key: Key
+  readonly mode: Mode
+  /** The number of the latest caller (Lines.ts). */
+  readonly arrival: number
+}
+
 export class Claim {
+  readonly arrival: number
   readonly #cluster: Cluster
   readonly #batches: Batches
   readonly #key: Key
@@ -52,7 +71,8 @@ export class Claim {
   #isAnswered = false
   #isReleased = false
 
-  constructor(cluster: Cluster, batches: Batches, key: Key, mode: Mode, tell: Tell) {
+  constructor(cluster: Cluster, batches: Batches, { arrival, key, mode }: Asking, tell: Tell) {
+    this.arrival = arrival
     this.#cluster = cluster
     this.#batches = batches
     this.#key = key
@@ -67,13 +87,9 @@ export class Claim {
     this.#batches.addEnding(() => this.#isReleased ? undefined : { command, answer })
   }
 
-  /** Deletes the key's value, if the claim is still held. */
-  remove(token: number): void {
-    const command = Command.encodeCall(Command.words("del", this.#key))
-    this.#cluster.write(
-      Command.encode({ _tag: "Guarded", name: claimOf(this.#key), token, command }),
-      (outcome) => this.#tell(writtenOf(outcome, false))
-    )
+  yield(): void {
+    const { leases, level } = this.#cluster
+    if (level() >= Levels.OVERLAPPING_CLAIMS) leases.yield(this.#asked!)
   }
 
   release(): void {

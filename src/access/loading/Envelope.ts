@@ -23,6 +23,8 @@ export interface Packed extends Contents {
   /** For how long the value is fresh, and then stale. Either may be infinite. */
   readonly freshMillis: number
   readonly staleMillis: number
+  /** Why the value will not come back as it was, if that is so. */
+  readonly flaw?: string | undefined
 }
 
 export interface Head extends Omit<Contents, "payload"> {
@@ -31,9 +33,11 @@ export interface Head extends Omit<Contents, "payload"> {
   readonly staleMillis: number
   /** That of the cache that has stored the value. Version 0.4.0 stores none, and ignores it. */
   readonly prefix: string | undefined
+  /** That of the claim under which it was loaded. It is 0 for values of 0.5.0 and before. */
+  readonly token: number
 }
 
-export interface Envelope extends Contents {
+export interface Envelope extends Contents, Pick<Head, "token"> {
   readonly freshUntilMillis: number
   readonly bytes: Uint8Array
 }
@@ -43,7 +47,8 @@ type Line = [
   format: string,
   staleMillis: number,
   tags: Array<string> | null,
-  prefix?: string
+  prefix?: string,
+  token?: number
 ]
 
 const NEWLINE = 0x0a
@@ -59,7 +64,7 @@ export const fill = (prefix: Key, key: Key, token: number, packed: Packed): Fill
   const { format, freshMillis, payload, staleMillis, tags = [] } = packed
   const ttlMillis = Math.min(freshMillis + staleMillis, longestMillis(tags))
   const names = packed.tags?.map((tag) => tag.slice(PREFIX.length)) ?? null
-  const head: Line = [1, format, Math.max(0, ttlMillis - freshMillis), names, prefix]
+  const head: Line = [1, format, Math.max(0, ttlMillis - freshMillis), names, prefix, token]
   const line = `${JSON.stringify(head)}\n`
   const length = line.length + payload.length
   const sizeBytes = tags.reduce((sum, tag) => sum + tag.length + STAMP_BYTES, length)
@@ -74,12 +79,12 @@ export const headIn = (bytes: Uint8Array): Head | undefined => {
   if (START.some((byte, at) => byte !== bytes[at])) return undefined
   try {
     const lengthBytes = bytes.indexOf(NEWLINE) + 1
-    const [, format, staleMillis, names, prefix]: Line = JSON.parse(
+    const [, format, staleMillis, names, prefix, token = 0]: Line = JSON.parse(
       Latin1.decode(bytes, 0, lengthBytes)
     )
     const tags = names === null ? undefined : names.map((name) => PREFIX + name as Key)
     const isValid = typeof staleMillis === "number" && !tags?.some((tag) => WIDE.test(tag))
-    return isValid ? { format, staleMillis, tags, prefix, lengthBytes } : undefined
+    return isValid ? { format, staleMillis, tags, prefix, token, lengthBytes } : undefined
   } catch {
     return undefined
   }
@@ -93,9 +98,9 @@ export const belongsTo = (head: Head | undefined, prefix: Key): head is Head =>
   head !== undefined && (head.prefix ?? prefix) === prefix
 
 export const open = (head: Head, bytes: Uint8Array, expiresAtMillis = Infinity): Envelope => {
-  const { format, lengthBytes, staleMillis, tags } = head
+  const { format, lengthBytes, staleMillis, tags, token } = head
   const payload = bytes.subarray(lengthBytes, bytes.length - STAMP_BYTES * (tags?.length ?? 0))
-  return { format, payload, tags, freshUntilMillis: expiresAtMillis - staleMillis, bytes }
+  return { format, payload, tags, token, freshUntilMillis: expiresAtMillis - staleMillis, bytes }
 }
 
 /** Whether no tag was invalidated. `found` has the keys of the tags, not read before the value. */

@@ -11,14 +11,18 @@
  *           |                    +---granted----+
  *         found                  v
  *           |                 Loading --has a claim--> Storing
- *           v                    |                        |
- *         Ended <----------------+------------------------+
+ *           v                    |                        |  ^
+ *         Ended <----------------+------------------------+  | to remove
+ *           ^                    | a refresh is not stored   | an older value
+ *           |                    v                           |
+ *           +---------------- Checking ----------------------+
  * ```
  *
  * A flight begins with the result of its caller's lookup, as if it had looked itself. If the
  * cluster fails it at any step, it loads without a claim, and stores nothing.
  */
-import type { Mishap, Trouble } from "./Ports.js"
+import type { Mishap } from "./Mishap.js"
+import type { Trouble } from "./Ports.js"
 
 /**
  * A `Miss` has no value. A `Revalidation` replaces a stale one in the background. A `Refresh`
@@ -26,7 +30,14 @@ import type { Mishap, Trouble } from "./Ports.js"
  */
 export type Purpose = "Miss" | "Revalidation" | "Refresh"
 
-export type Phase = "Looking" | "Claiming" | "Waiting" | "Loading" | "Storing" | "Ended"
+export type Phase =
+  | "Looking"
+  | "Claiming"
+  | "Waiting"
+  | "Loading"
+  | "Storing"
+  | "Checking"
+  | "Ended"
 
 /**
  * A flight waits for so many loads of other processes, and then loads beside them. With one, each
@@ -46,6 +57,13 @@ export interface State {
   readonly waitsLeft: number
   /** Whether the claim was lost by the time, and not by a write of the key. */
   readonly isLate: boolean
+  /** Whether later callers should not wait for its load: it is slow, or will not be stored. */
+  readonly hasLapsed: boolean
+  /**
+   * A refresh leaves no value behind whose claim had a lower token than this, because its load may
+   * have begun before the refresh. It is 0 for other flights, and if the cluster has failed.
+   */
+  readonly leastToken: number
 }
 
 export type Event =
@@ -66,9 +84,15 @@ export type Event =
   | { readonly _tag: "Failed"; readonly trouble: Trouble; readonly isFatal: boolean }
   /** The flight is to leave the cluster alone. The reason has been reported. */
   | { readonly _tag: "Bypassed" }
+  /** The load has lasted `maxWait`. */
+  | { readonly _tag: "Overdue" }
+  /** The id does not give the key any more, just before the load or after it. */
+  | { readonly _tag: "IdChanged" }
   | { readonly _tag: "Loaded"; readonly isStorable: boolean }
   | { readonly _tag: "LoadFailed" }
   | { readonly _tag: "Written"; readonly isStored: boolean }
+  /** The look of `Checking` has its answer: the token of the value, unless the key has none. */
+  | { readonly _tag: "Checked"; readonly token: number | undefined }
   /** Nobody has a use for the result any more. */
   | { readonly _tag: "Abandoned" }
 
@@ -77,12 +101,15 @@ export type Action =
   | { readonly _tag: "Claim"; readonly mode: State["mode"] }
   | { readonly _tag: "Wait" }
   | { readonly _tag: "Load" }
-  /** `Remove` deletes the old value, because the new one is not to be stored. */
-  | { readonly _tag: "Store" | "Remove"; readonly token: number }
+  | { readonly _tag: "Store"; readonly token: number }
+  /** Deletes the old value, because the new one is not stored: with `token`, under that claim. */
+  | { readonly _tag: "Remove"; readonly token?: number }
   /** Both end the claim. `Release` passes it to one process that waits, `Share` to all. */
   | { readonly _tag: "Release" | "Share" }
-  /** The result will not be stored, so later callers are not to wait for it. */
-  | { readonly _tag: "Lapse" }
+  /** Later callers are not to wait for the load: `Lapse` in this process, `Yield` in others. */
+  | { readonly _tag: "Lapse" | "Yield" }
+  /** The result goes only to the caller that has begun the flight. */
+  | { readonly _tag: "Isolate" }
   /** Gives callers the value that was found, or was stored, or was only loaded. */
   | { readonly _tag: "Serve"; readonly value: "Found" | "Stored" | "Loaded" }
   /** Fails the callers: without `trouble`, as the load has failed. */
@@ -93,8 +120,13 @@ export type Action =
 
 export type Step = readonly [State, ReadonlyArray<Action>]
 
+export const BYPASSED: Event = { _tag: "Bypassed" }
+
 const LATE = "this process did not reach the cluster for seconds during the load. Check whether " +
   "its event loop was blocked"
+
+const ID_CHANGED = "its id has changed since the call, and does not give this key any more. Pass " +
+  "a copy of an id that you change later, and do not edit the id in the load"
 
 const [RELEASE, SHARE, PAUSE] = [{ _tag: "Release" }, { _tag: "Share" }, { _tag: "Pause" }] as const
 
@@ -105,7 +137,9 @@ export const initial = (purpose: Purpose, mayWait: boolean): State => ({
   claim: "None",
   mode: "Wait",
   waitsLeft: mayWait ? WAITS : 0,
-  isLate: false
+  isLate: false,
+  hasLapsed: false,
+  leastToken: 0
 })
 
 const stay = (state: State): Step => [state, []]
@@ -126,14 +160,19 @@ const bypass = (state: State, ...actions: ReadonlyArray<Action>): Step =>
     ? end(state, RELEASE, ...actions, PAUSE)
     : [{ ...state, phase: "Loading", claim: "None" }, [RELEASE, ...actions, { _tag: "Load" }]]
 
+const mustWin = (state: State, leastToken: number): State =>
+  state.purpose === "Refresh" ? { ...state, leastToken } : state
+
 /** The key needs a load, and has not been written since the claim was asked for, if it was. */
 const proceed = (state: State): Step => {
   const { claim, waitsLeft } = state
-  if (typeof claim === "number") return [{ ...state, phase: "Loading" }, [{ _tag: "Load" }]]
+  if (typeof claim === "number") {
+    return [{ ...mustWin(state, claim), phase: "Loading" }, [{ _tag: "Load" }]]
+  }
   if (claim === "Asked" && (waitsLeft > 0 || state.mode === "Beside")) {
     return [{ ...state, phase: "Waiting" }, [{ _tag: "Wait" }]]
   }
-  if (state.mode === "Beside") return bypass(state)
+  if (state.mode === "Beside") return bypass(mustWin(state, Infinity))
   const mode = waitsLeft > 0 ? "Wait" : "Beside"
   return [{ ...state, phase: "Claiming", claim: "Asked", mode }, [RELEASE, { _tag: "Claim", mode }]]
 }
@@ -184,15 +223,42 @@ const notStored = (state: State, ...actions: ReadonlyArray<Action>): Step => {
   return end(state, SHARE, ...actions, ...late, { _tag: "Serve", value: "Loaded" })
 }
 
+/** The value could have been stored, but a write or an invalidation has come first. */
+const overtaken = (state: State): Step =>
+  state.leastToken === 0 ? notStored(state) : [{ ...state, phase: "Checking" }, [{ _tag: "Look" }]]
+
+const remove = (state: State, action: Action): Step => [
+  { ...state, phase: "Storing", leastToken: 0 },
+  [action]
+]
+
+const lapse = (state: State, ...actions: ReadonlyArray<Action>): Step => [
+  { ...state, hasLapsed: true },
+  [...actions, { _tag: "Lapse" }]
+]
+
+const idChanged = (state: State): Step => {
+  const error = new Error(ID_CHANGED)
+  if (state.purpose === "Revalidation") {
+    return end(state, RELEASE, PAUSE, { _tag: "Report", mishap: "NotRefreshed", error })
+  }
+  const report: Action = { _tag: "Report", mishap: "NotStored", error }
+  return [{ ...state, claim: "None", leastToken: 0 }, [SHARE, report, { _tag: "Isolate" }]]
+}
+
 const loading = (state: State, event: Event): Step => {
   const { claim: token, purpose } = state
   switch (event._tag) {
     case "Lost":
-      return [{ ...state, claim: "None", isLate: event.isLate }, [{ _tag: "Lapse" }]]
+      return lapse({ ...state, claim: "None", isLate: event.isLate })
+    case "Overdue":
+      return typeof token === "number" ? lapse(state, { _tag: "Yield" }) : lapse(state)
+    case "IdChanged":
+      return idChanged(state)
     case "Loaded":
-      return typeof token === "number" && (event.isStorable || purpose !== "Miss")
-        ? [{ ...state, phase: "Storing" }, [{ _tag: event.isStorable ? "Store" : "Remove", token }]]
-        : notStored(state)
+      if (typeof token !== "number") return (event.isStorable ? overtaken : notStored)(state)
+      if (event.isStorable) return [{ ...state, phase: "Storing" }, [{ _tag: "Store", token }]]
+      return purpose === "Miss" ? notStored(state) : remove(state, { _tag: "Remove", token })
     case "LoadFailed":
       return end(state, SHARE, ...paused(state), { _tag: "Fail" })
     case "Abandoned":
@@ -203,14 +269,24 @@ const loading = (state: State, event: Event): Step => {
 }
 
 /** The write itself ends the claim. */
-const storing = (state: State, event: Event): Step => {
+const afterLoad = (state: State, event: Event): Step => {
   switch (event._tag) {
     case "Lost":
-      return stay({ ...state, isLate: event.isLate })
+      return stay({ ...state, claim: "None", isLate: event.isLate })
+    case "Checked": {
+      if (state.phase !== "Checking") return stay(state)
+      // Older loads cannot be stored after a younger one, or after the write that ended the claim.
+      const isSettled = event.token === undefined
+        ? state.claim === "None" && !state.isLate
+        : event.token > state.leastToken
+      return isSettled ? notStored(state) : remove(state, { _tag: "Remove" })
+    }
+    case "Bypassed":
+      return notStored(state)
     case "Written":
       return event.isStored
         ? end(state, RELEASE, { _tag: "Serve", value: "Stored" })
-        : notStored(state)
+        : overtaken(state)
     case "Failed": {
       const { trouble } = event
       return isFatal(state, event)
@@ -231,7 +307,8 @@ export const step = (state: State, event: Event): Step => {
     case "Loading":
       return loading(state, event)
     case "Storing":
-      return storing(state, event)
+    case "Checking":
+      return afterLoad(state, event)
     case "Ended":
       return stay(state)
     default:

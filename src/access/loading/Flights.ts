@@ -7,10 +7,12 @@ import { failureOf } from "../../api/Tracing.js"
 import type { Key } from "../../kv/Key.js"
 import type { Failure } from "../Access.js"
 import { Batches } from "./Batches.js"
-import { Claim } from "./Claim.js"
+import { Claim, remove } from "./Claim.js"
+import type { Tell } from "./Claim.js"
 import { attempt, copyOf } from "./Copies.js"
 import * as Envelope from "./Envelope.js"
 import * as Machine from "./Flight.js"
+import { BYPASSED } from "./Flight.js"
 import type { Action, Event, Purpose } from "./Flight.js"
 import * as Lines from "./Lines.js"
 import { Flight, report } from "./Lines.js"
@@ -20,6 +22,7 @@ import type { Lookups, Sighting } from "./Lookups.js"
 import { DOWN, LATE } from "./Outages.js"
 import { Pauses } from "./Pauses.js"
 import type { Cluster, Definition, Trouble } from "./Ports.js"
+import { Revalidations } from "./Revalidations.js"
 
 /** So many loads of one key may wait for each other, because each asks for that key again. */
 const NESTING_LIMIT = 16
@@ -38,9 +41,8 @@ export class Flights {
   readonly #lookups: Lookups
   readonly #batches: Batches
   readonly #pauses: Pauses
+  readonly #revalidations: Revalidations
   readonly #lines = new Map<Key, Line>()
-  /** Whether the last value could not be stored. It is then no use to wait for other processes. */
-  #isRefused = false
 
   constructor(cluster: Cluster, definition: Definition, lookups: Lookups) {
     this.#cluster = cluster
@@ -48,25 +50,23 @@ export class Flights {
     this.#lookups = lookups
     this.#batches = new Batches(cluster)
     this.#pauses = new Pauses(cluster.dateMillis, definition.retryAfterMillis)
+    this.#revalidations = new Revalidations(definition.loadsMany)
     this.loads = new Loads(cluster, definition, {
       arrivals: () => this.arrivals,
       step: (flight, event) => this.#step(flight, event),
-      lapse: (flight) => this.#lapse(flight),
+      checkId: (flight) => this.#checkId(flight),
       loaded: (flight, value) => this.#loaded(flight, value)
     })
   }
 
   /** Lets a caller wait for a key. `looked` is as in `Waiter`. */
   join(caller: Caller, key: Key, id: unknown, looked: Event | undefined): void {
-    const waiter: Waiter = { caller, line: this.#lineOf(key), id, looked }
-    waiter.line.waiters.add(waiter)
-    caller.waiters.add(waiter)
-    this.#provide(waiter)
+    this.#provide(Lines.enter({ caller, line: this.#lineOf(key), id, looked }))
   }
 
   /** Replaces a stale value in the background, unless that is being done or has just failed. */
   revalidate(caller: Caller, key: Key, id: unknown, revision: number): void {
-    if (this.#pauses.has(key)) return
+    if (this.#pauses.has(key) || !this.#revalidations.admits(caller)) return
     const looked: Event = { _tag: "Looked", value: "Stale", revision }
     const waiter = { caller, line: this.#lineOf(key), id, looked }
     if (!Lines.hasFlight(waiter)) this.#begin(waiter, "Revalidation")
@@ -95,7 +95,7 @@ export class Flights {
     let line = this.#lines.get(key)
     if (line !== undefined) return line
     if (this.#lines.size === 0) this.#cluster.closers.add(this.#close)
-    this.#lines.set(key, line = { key, waiters: new Set(), flights: new Set() })
+    this.#lines.set(key, line = Lines.emptyLine(key))
     return line
   }
 
@@ -125,23 +125,65 @@ export class Flights {
   }
 
   /**
-   * A flight does not queue for a claim that a lapsed one may hold. Nor does it within a load of
-   * the same cache, because the holder may be a batch that waits for this load.
+   * A flight does not queue for a claim that a lapsed one holds, because an older cluster cannot
+   * yield it. Nor does it if the holder may wait for this caller, as any batch of its cache may.
    */
+  #mayWait({ caller: { dependents }, line }: Waiter): boolean {
+    const { loadsMany, prefix } = this.#definition
+    if (loadsMany && [...dependents].some((load) => load.prefix === prefix)) return false
+    return ![...line.flights].some(({ load, state }) =>
+      state.claim !== "None" && (state.hasLapsed || (load !== undefined && dependents.has(load)))
+    )
+  }
+
   #begin(waiter: Waiter, purpose: Purpose): void {
-    const { caller, line, looked } = waiter
-    const mayWait = !this.#isRefused && ![...line.flights].some(({ hasLapsed }) => hasLapsed) &&
-      ![...caller.dependents].some(({ prefix }) => prefix === this.#definition.prefix)
-    const flight = new Flight(waiter, Machine.initial(purpose, mayWait))
+    const { line, looked } = waiter
+    const flight = new Flight(waiter, Machine.initial(purpose, this.#mayWait(waiter)))
+    this.#revalidations.count(flight, 1)
     line.flights.add(flight)
     this.loads.moved(flight)
     if (looked === undefined) this.#carryOut(flight, { _tag: "Look" })
     else this.#post(flight, looked)
   }
 
-  #lapse(flight: Flight): void {
-    flight.hasLapsed = true
-    for (const waiter of flight.line.waiters) this.#provide(waiter)
+  #provideAll(line: Line): void {
+    for (const waiter of line.waiters) this.#provide(waiter)
+  }
+
+  #givesKey({ call }: Caller, id: unknown, key: Key): boolean {
+    const answer = call.enter(() => attempt(() => this.#definition.givesKey(id, key)))
+    return Either.isRight(answer) && answer.right
+  }
+
+  #checkId(flight: Flight): boolean {
+    const { id, line, owner } = flight
+    const isShared = this.#lines.get(line.key) === line
+    if (isShared && !this.#givesKey(owner, id, line.key)) this.#step(flight, { _tag: "IdChanged" })
+    return flight.state.phase === "Loading"
+  }
+
+  /**
+   * Moves the flight and its owner to a line that nobody else enters. Other callers that could end
+   * alike load alone, too, or each would wait for all before it: those whose ids have changed, and
+   * all but one if the load may have done it.
+   */
+  #isolate(flight: Flight): void {
+    const { line, line: { key }, owner } = flight
+    line.flights.delete(flight)
+    flight.line = Lines.emptyLine(key)
+    flight.line.flights.add(flight)
+    for (const waiter of Lines.take(line, (caller) => caller === owner)) {
+      Lines.enter({ ...waiter, line: flight.line })
+    }
+    const [next] = line.waiters
+    const isAlike = (caller: Caller, id: unknown): boolean =>
+      !this.#givesKey(caller, id, key) ||
+      (flight.load !== undefined && caller !== next!.caller && !caller.call.isRefresh)
+    for (const waiter of Lines.take(line, isAlike)) {
+      this.#provide(Lines.enter({ ...waiter, line: Lines.emptyLine(key), looked: BYPASSED }))
+    }
+    this.#provideAll(line)
+    this.#review([line, flight.line])
   }
 
   #post(flight: Flight, event: Event): void {
@@ -154,13 +196,13 @@ export class Flights {
     flight.state = state
     if (state.phase !== phase) flight.unwatch?.(event)
     if (state.phase === "Loading" || state.phase === "Ended") flight.unwait?.()
-    if (phase === "Storing" && state.phase === "Ended") this.#isRefused = event._tag === "Failed"
     for (const action of actions) this.#carryOut(flight, action)
     if (state.phase === phase) return
     if (state.phase === "Ended") line.flights.delete(flight)
     this.loads.moved(flight)
     if (state.phase !== "Ended") return
-    this.#lapse(flight)
+    this.#revalidations.count(flight, -1)
+    this.#provideAll(line)
     this.#review([line])
   }
 
@@ -197,14 +239,21 @@ export class Flights {
           () =>
             claim!.fill(Envelope.fill(this.#definition.prefix, key, action.token, flight.packed!))
         )
-      case "Remove":
-        return this.#request(flight, "DEL", () => claim!.remove(action.token))
+      case "Remove": {
+        const tell: Tell = (news) => this.#post(flight, this.#eventOf(news))
+        return this.#request(flight, "DEL", () => remove(this.#cluster, key, action.token, tell))
+      }
       case "Release":
       case "Share":
         flight.claim = undefined
         return action._tag === "Share" ? claim?.share() : claim?.release()
+      case "Yield":
+        this.#revalidations.overdue(flight)
+        return claim!.yield()
+      case "Isolate":
+        return this.#isolate(flight)
       case "Lapse":
-        this.#lapse(flight)
+        this.#provideAll(flight.line)
         return flight.load && this.loads.review(flight.load)
       case "Serve":
         return this.#serve(flight, action.value)
@@ -250,29 +299,32 @@ export class Flights {
     return { _tag: "Failed", trouble, isFatal }
   }
 
+  #eventOf(news: Event | Failure): Event {
+    const isFailure = news._tag === "Refused" || news._tag === "Rejected"
+    return isFailure ? this.#failed(this.#cluster.troubleOf(news)) : news
+  }
+
   #claim(flight: Flight, mode: "Wait" | "Beside"): void {
-    const { troubleOf, turns } = this.#cluster
-    const claim = new Claim(
-      this.#cluster,
-      this.#batches,
-      flight.line.key,
-      mode,
-      (news) =>
-        turns.later(() => {
-          if (flight.claim !== claim) return
-          const isFailure = news._tag === "Refused" || news._tag === "Rejected"
-          this.#step(flight, isFailure ? this.#failed(troubleOf(news)) : news)
-        })
-    )
-    flight.claim = claim
+    const tell: Tell = (news) =>
+      this.#cluster.turns.later(() => {
+        if (flight.claim === claim) this.#step(flight, this.#eventOf(news))
+      })
+    const asking = { key: flight.line.key, mode, arrival: this.arrivals }
+    const claim = flight.claim = new Claim(this.#cluster, this.#batches, asking, tell)
   }
 
   #looked(flight: Flight, seen: Sighting): void {
-    if (flight.state.phase !== "Looking") return
+    const { phase } = flight.state
+    if (phase !== "Looking" && phase !== "Checking") return
     if (seen._tag === "Failed") return this.#post(flight, this.#failed(seen.trouble))
     if (seen._tag === "Taken") {
       report(flight, "NotStored", Cause.fail(seen.error))
-      return this.#post(flight, { _tag: "Bypassed" })
+      return this.#post(flight, BYPASSED)
+    }
+    if (phase === "Checking") {
+      // A miss of this process may be a hit of another, so only a missing key has no token.
+      const token = seen._tag === "Hit" ? seen.envelope.token : seen.revision > 0 ? 0 : undefined
+      return this.#post(flight, { _tag: "Checked", token })
     }
     const { call } = flight.owner
     flight.copy = seen._tag === "Miss" || seen.revision === call.outdated
@@ -287,6 +339,7 @@ export class Flights {
   }
 
   #loaded(flight: Flight, value: unknown): void {
+    if (!this.#checkId(flight)) return
     const { copy, pack } = this.#definition
     const made = flight.owner.call.enter(() =>
       Either.flatMap(
@@ -294,11 +347,10 @@ export class Flights {
         (packed) => copyOf(this.#definition, packed)
       )
     )
-    flight.copy = Either.getOrElse(made, () => () => copy(value))
-    if (Either.isLeft(made)) {
-      this.#isRefused = true
-      report(flight, "NotStored", Cause.fail(made.left))
-    }
+    const flaw = flight.packed?.flaw
+    flight.copy = Either.isRight(made) && flaw === undefined ? made.right : () => copy(value)
+    if (Either.isLeft(made)) report(flight, "NotStored", Cause.fail(made.left))
+    else if (flaw !== undefined) report(flight, "Altered", Cause.fail(new Error(flaw)))
     const isStorable = Either.isRight(made) && flight.packed!.freshMillis > 0
     this.#step(flight, { _tag: "Loaded", isStorable })
   }

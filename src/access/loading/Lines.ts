@@ -11,8 +11,9 @@ import type { Claim } from "./Claim.js"
 import type { Copy } from "./Copies.js"
 import type { Packed } from "./Envelope.js"
 import type { Event, State } from "./Flight.js"
-import type { Load } from "./Loads.js"
-import type { Call, Mishap } from "./Ports.js"
+import type { Load } from "./Load.js"
+import type { Mishap } from "./Mishap.js"
+import type { Call } from "./Ports.js"
 
 export interface Caller {
   readonly call: Call
@@ -20,7 +21,7 @@ export interface Caller {
   /** Whether some of its keys are still being looked up. */
   readonly isLookingUp: boolean
   /** The loads that wait for this caller, and so cannot end before it. */
-  readonly dependents: ReadonlySet<Load>
+  readonly dependents: ReadonlySet<Load<Flight>>
   readonly waiters: Set<Waiter>
   readonly served: (key: Key, copy: Copy) => void
   readonly failed: (cause: Cause.Cause<unknown>) => void
@@ -41,19 +42,17 @@ export interface Line {
 }
 
 export class Flight {
-  readonly line: Line
+  line: Line
   readonly id: unknown
   /** The caller that has begun it, and may have gone. */
   readonly owner: Caller
   state: State
   claim: Claim | undefined
-  load: Load | undefined
+  load: Load<Flight> | undefined
   /** The last arrival before its load began. */
   began = Infinity
   /** The last arrival and `Unsent.deliveries` before its last look, or its fill, was sent. */
   asked = { arrival: 0, deliveries: 0 }
-  /** Whether later callers should not wait for it: it is slow, or will not be stored. */
-  hasLapsed = false
   /** Its value, or why its load has failed. */
   copy: Copy | undefined
   packed: Packed | undefined
@@ -70,13 +69,23 @@ export class Flight {
   }
 }
 
+export const emptyLine = (key: Key): Line => ({ key, waiters: new Set(), flights: new Set() })
+
+export const enter = (waiter: Waiter): Waiter => {
+  waiter.line.waiters.add(waiter)
+  waiter.caller.waiters.add(waiter)
+  return waiter
+}
+
+const isRefreshed = ({ arrival }: Caller, { began, state }: Flight): boolean =>
+  state.purpose === "Refresh" && arrival <= began
+
 /** Whether the caller should wait for this flight, and not begin another. */
 export const waitsFor = (caller: Caller, flight: Flight): boolean => {
   if (flight.load !== undefined && caller.dependents.has(flight.load)) return false
-  const isEarly = caller.arrival <= flight.began
   return caller.call.isRefresh
-    ? isEarly && flight.state.purpose === "Refresh"
-    : isEarly || !flight.hasLapsed
+    ? isRefreshed(caller, flight)
+    : caller.arrival <= flight.began || !flight.state.hasLapsed
 }
 
 export const hasCallers = (flight: Flight): boolean => {
@@ -93,12 +102,14 @@ export const hasFlight = ({ caller, line }: Pick<Waiter, "caller" | "line">): bo
 export const takeServed = (flight: Flight, arrival: number): ReadonlyArray<Waiter> =>
   take(
     flight.line,
-    ({ arrival: own, call }) =>
-      call.isRefresh ? flight.load !== undefined && own <= flight.began : own <= arrival
+    (caller) => caller.call.isRefresh ? isRefreshed(caller, flight) : caller.arrival <= arrival
   )
 
-export const take = (line: Line, isTaken: (caller: Caller) => boolean): ReadonlyArray<Waiter> => {
-  const taken = [...line.waiters].filter(({ caller }) => isTaken(caller))
+export const take = (
+  line: Line,
+  isTaken: (caller: Caller, id: unknown) => boolean
+): ReadonlyArray<Waiter> => {
+  const taken = [...line.waiters].filter(({ caller, id }) => isTaken(caller, id))
   for (const waiter of taken) {
     line.waiters.delete(waiter)
     waiter.caller.waiters.delete(waiter)

@@ -10,15 +10,17 @@ import type { ReadMode } from "../../node/Node.js"
 import type { Cancel, Failure } from "../Access.js"
 import { attempt, copyOf } from "./Copies.js"
 import type { Copy } from "./Copies.js"
+import { BYPASSED } from "./Flight.js"
 import type { Event } from "./Flight.js"
 import { Flights } from "./Flights.js"
-import type { Caller, Waiter } from "./Lines.js"
+import type { Caller, Flight, Waiter } from "./Lines.js"
+import type { Load } from "./Load.js"
 import { dependentsOf } from "./Loads.js"
-import type { Load } from "./Loads.js"
 import { Lookups } from "./Lookups.js"
 import type { Sighting } from "./Lookups.js"
+import type { Mishap } from "./Mishap.js"
 import { LATE } from "./Outages.js"
-import type { Call, Cluster, Definition, Mishap, Values } from "./Ports.js"
+import type { Call, Cluster, Definition, Values } from "./Ports.js"
 
 /** More keys are handled in parts of this size, one after the other. */
 export const BATCH_KEYS = 1_000
@@ -27,9 +29,7 @@ export type Wanted = readonly [key: Key, id: unknown]
 
 const STOPPING: Failure = { _tag: "Refused", reason: "Stopping" }
 
-const BYPASSED: Event = { _tag: "Bypassed" }
-
-const NO_LOADS: ReadonlySet<Load> = new Set()
+const NO_LOADS: ReadonlySet<Load<Flight>> = new Set()
 
 interface Parts {
   readonly cluster: Cluster
@@ -160,7 +160,7 @@ class Part implements Caller {
     const { cluster, flights } = this.#parts
     this.#unjoined++
     cluster.turns.later(() => {
-      const parent = this.call.parent as Load | undefined
+      const parent = this.call.parent as Load<Flight> | undefined
       if (parent !== undefined && this.dependents === NO_LOADS) {
         this.dependents = dependentsOf(parent)
       }

@@ -3,12 +3,12 @@
  * decides what becomes of a load whose callers have gone.
  */
 import { Cause, Exit } from "effect"
-import type * as Loading from "../../api/Loading.js"
 import type { Cancel } from "../Access.js"
 import type { Event } from "./Flight.js"
 import { hasCallers, report, waitsFor } from "./Lines.js"
 import type { Caller, Flight } from "./Lines.js"
-import { SLOW_REFRESH } from "./Ports.js"
+import { Load } from "./Load.js"
+import { SLOW_REFRESH } from "./Mishap.js"
 import type { Cluster, Definition, Values } from "./Ports.js"
 
 /**
@@ -18,39 +18,13 @@ import type { Cluster, Definition, Values } from "./Ports.js"
 export const OVERDUE_KEYS = 1_000
 export const OVERDUE_MILLIS = 10 * 60 * 1_000
 
-export class Load implements Loading.Load {
-  readonly prefix: string
-  readonly flights: ReadonlyArray<Flight>
-  /** `Kept`: it is overdue and has no callers, but may still be stored. */
-  state: "Running" | "Overdue" | "Kept" | "Abandoned" | "Ended" = "Running"
-  abort: (() => void) | undefined
-  cancelAlarm: Cancel | undefined
-  readonly #review: (load: Load) => void
-
-  constructor(prefix: string, flights: ReadonlyArray<Flight>, review: (load: Load) => void) {
-    this.prefix = prefix
-    this.flights = flights
-    this.#review = review
-  }
-
-  get isOver(): boolean {
-    return this.state === "Abandoned" || this.state === "Ended"
-  }
-
-  abortWith(abort: () => void): void {
-    if (this.state === "Abandoned") return abort()
-    this.abort = abort
-    this.#review(this)
-  }
-}
-
 /** The load, and those that wait for it because they have asked a loading cache themselves. */
-export const dependentsOf = (load: Load): ReadonlySet<Load> => {
+export const dependentsOf = (load: Load<Flight>): ReadonlySet<Load<Flight>> => {
   const found = new Set(load.isOver ? [] : [load])
   for (const { flights } of found) {
     for (const flight of flights) {
       for (const { caller } of flight.line.waiters) {
-        const parent = caller.call.parent as Load | undefined
+        const parent = caller.call.parent as Load<Flight> | undefined
         if (parent?.isOver === false && waitsFor(caller, flight)) found.add(parent)
       }
     }
@@ -62,7 +36,8 @@ export const dependentsOf = (load: Load): ReadonlySet<Load> => {
 export interface Parts {
   readonly arrivals: () => number
   readonly step: (flight: Flight, event: Event) => void
-  readonly lapse: (flight: Flight) => void
+  /** Tells the flight if its id has changed. Returns whether it still wants a result. */
+  readonly checkId: (flight: Flight) => boolean
   readonly loaded: (flight: Flight, value: unknown) => void
 }
 
@@ -129,7 +104,7 @@ export class Loads {
    * Abandons a load that nobody waits for, unless its result is still of use. That of a load that
    * can be aborted is not: it may be the abort, caught by the application.
    */
-  readonly review = (load: Load): void => {
+  readonly review = (load: Load<Flight>): void => {
     const { flights } = load
     if (load.isOver || (load.state !== "Kept" && flights.some(hasCallers))) return
     const isOfUse = flights.some(({ state }) => typeof state.claim === "number") &&
@@ -145,18 +120,18 @@ export class Loads {
     load.cancelAlarm = this.#after(OVERDUE_MILLIS, () => this.abandon(load))
   }
 
-  abandon(load: Load): void {
+  abandon(load: Load<Flight>): void {
+    const { abort, flights } = load
     if (!this.#end(load, "Abandoned")) return
-    for (const flight of load.flights) this.#parts.step(flight, { _tag: "Abandoned" })
-    load.abort?.()
+    for (const flight of flights) this.#parts.step(flight, { _tag: "Abandoned" })
+    abort?.()
   }
 
   /** Returns false if it has ended before. */
-  #end(load: Load, state: "Abandoned" | "Ended"): boolean {
+  #end(load: Load<Flight>, state: "Abandoned" | "Ended"): boolean {
     if (load.isOver) return false
     if (load.state === "Kept") this.#keptKeys -= load.flights.length
-    load.state = state
-    load.cancelAlarm?.()
+    load.end(state)
     return true
   }
 
@@ -164,14 +139,17 @@ export class Loads {
     return this.#cluster.alarms.after(millis, () => this.#cluster.turns.later(work))
   }
 
-  #begin(flights: ReadonlyArray<Flight>): void {
+  #begin(ready: ReadonlyArray<Flight>): void {
+    const flights = ready.filter(this.#parts.checkId)
     if (flights.length === 0) return
     const { maxWaitMillis, meter, prefix } = this.#definition
     const { call } = flights[0]!.owner
     const load = new Load(prefix, flights, this.review)
     for (const flight of flights) {
       flight.load = load
-      flight.began = this.#parts.arrivals()
+      // A refresh wins by the order of the claims, so it must have been called before its own.
+      const claim = flight.state.purpose === "Refresh" ? flight.claim : undefined
+      flight.began = claim?.arrival ?? this.#parts.arrivals()
     }
     load.cancelAlarm = this.#after(maxWaitMillis, () => this.#overdue(load))
     meter("loads", 1)
@@ -179,7 +157,9 @@ export class Loads {
     const answer = (values: Values): void => {
       if (!this.#end(load, "Ended")) return
       meter("loadSeconds", Number(this.#cluster.nowNanos() - beganAtNanos) / 1e9)
-      if (Exit.isFailure(values)) return this.#cluster.turns.later(() => this.#fail(load, values))
+      if (Exit.isFailure(values)) {
+        return this.#cluster.turns.later(() => this.#fail(flights, values))
+      }
       for (const [at, flight] of flights.entries()) {
         this.#cluster.turns.later(() => this.#parts.loaded(flight, values.value[at]))
       }
@@ -187,18 +167,18 @@ export class Loads {
     call.enter(() => call.load(flights.map(({ id }) => id), load, answer))
   }
 
-  #overdue(load: Load): void {
+  #overdue(load: Load<Flight>): void {
     if (load.isOver) return
     load.state = "Overdue"
     const [first] = load.flights as [Flight]
     if (isRevalidation(first)) report(first, "NotRefreshed", Cause.fail(new Error(SLOW_REFRESH)))
-    for (const flight of load.flights) this.#parts.lapse(flight)
-    this.review(load)
+    for (const flight of load.flights) this.#parts.step(flight, { _tag: "Overdue" })
   }
 
-  #fail({ flights }: Load, { cause }: Exit.Failure<unknown, unknown>): void {
+  #fail(flights: ReadonlyArray<Flight>, { cause }: Exit.Failure<unknown, unknown>): void {
     this.#definition.meter("loadErrors", 1)
     const [first] = flights as [Flight]
+    for (const flight of flights) this.#parts.checkId(flight)
     if (!flights.some(hasCallers)) {
       report(first, isRevalidation(first) ? "NotRefreshed" : "NotLoaded", cause)
     }

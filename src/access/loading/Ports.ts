@@ -1,5 +1,5 @@
 /** What a loading cache (Loader.ts) needs of the cluster, and of the application. */
-import type { Cause, Either, Exit } from "effect"
+import type { Either, Exit } from "effect"
 import type { Load, Meter } from "../../api/Loading.js"
 import type { Observer } from "../../api/Tracing.js"
 import type { Key } from "../../kv/Key.js"
@@ -8,6 +8,7 @@ import type { Access, Failure, Fetch, Fetched } from "../Access.js"
 import type { LeaseKeeper } from "../leases/LeaseKeeper.js"
 import type { Alarms } from "./Alarms.js"
 import type { Contents, Packed } from "./Envelope.js"
+import type { Report } from "./Mishap.js"
 import type { Process } from "./Process.js"
 
 /** The error of a request. `Invalid` does not pass by itself, as for a lack of permissions. */
@@ -39,25 +40,12 @@ export interface Cluster
   readonly claimMillis: number
 }
 
-/** A kind of error that no caller sees. */
-export type Mishap =
-  | "Unavailable"
-  | "Undecodable"
-  | "NotStored"
-  | "NotLoaded"
-  | "NotRefreshed"
-  | "NotInvalidated"
-
-export type Report = (mishap: Mishap, key: Key, cause: Cause.Cause<unknown>) => void
-
-export const SLOW_REFRESH = "the source has not answered within maxWait. Give its requests a " +
-  "timeout, or raise maxWait"
-
 /** Ids and values mean nothing to a loader, so they have no types here. */
 export interface Definition {
   /** The beginning of all its keys. */
   readonly prefix: Key
-  /** These two may throw. */
+  /** These three may throw. An id that is an object may have changed since it gave its key. */
+  readonly givesKey: (id: unknown, key: Key) => boolean
   readonly pack: (value: unknown, id: unknown) => Packed
   readonly unpack: (contents: Contents) => unknown
   /** Copies a value that cannot be packed, as far as that is possible. */

@@ -4,7 +4,7 @@
  */
 import { Cause, Effect, Either } from "effect"
 import type { Key } from "../../kv/Key.js"
-import type { Report } from "./Ports.js"
+import type { Report } from "./Mishap.js"
 
 /** What the unsent invalidations may take in memory. Each counts as its name and `ENTRY_BYTES`. */
 export const UNSENT_BYTES = 32 * 1024 * 1024

@@ -1,25 +1,27 @@
 /** How the values of a loading cache become bytes: by its schema, by its codec, or by devalue. */
 import * as Devalue from "devalue"
 import { Either, identity } from "effect"
-import type { Contents } from "../../access/loading/Envelope.js"
+import { inspect } from "node:util"
+import type { Packed } from "../../access/loading/Envelope.js"
 import type { Codec, Type } from "../../api/Loading.js"
 import * as Arguments from "../Arguments.js"
 import { typeOf } from "../CallOptions.js"
 import type { SchemaOf } from "../Collection.js"
 import * as CollectionCodec from "../CollectionCodec.js"
 import { textOf } from "../KeyRequests.js"
+import { flawOf } from "./Flaws.js"
 
-type Encoded = Pick<Contents, "format" | "payload">
+type Encoded = Pick<Packed, "flaw" | "format" | "payload">
 
 /** Both functions may throw. */
 export interface Format<A> {
   readonly encode: (value: A) => Encoded
-  readonly decode: (encoded: Encoded) => A
+  readonly decode: (encoded: Encoded) => A | undefined
 }
 
 const NOT_FOUND: Encoded = { format: "none", payload: new Uint8Array() }
 
-const ofCodec = <A>(name: string, codec: Codec<A>): Format<A> => {
+const ofCodec = <A>(name: string, codec: Codec<A, A | undefined>): Format<A> => {
   const binary = `${name}/bytes`
   return {
     encode: (value) => {
@@ -32,7 +34,7 @@ const ofCodec = <A>(name: string, codec: Codec<A>): Format<A> => {
       if (format === name) return codec.decode(textOf({ value: payload }) as never)
       // A copy, because the bytes may be the replica's own.
       if (format === binary) return codec.decode(Buffer.from(payload) as never)
-      if (format === NOT_FOUND.format) return undefined as A
+      if (format === NOT_FOUND.format) return undefined
       throw new Error("it was stored with other options `schema` and `codec`")
     }
   }
@@ -51,7 +53,7 @@ const revivers = {
 }
 
 /** An instance is stored in a list, because devalue takes a falsy result for "not this type". */
-const ofTypes = <A>(types: Readonly<Record<string, Type>>): Codec<A> => {
+const ofTypes = <A>(types: Readonly<Record<string, Type>>): Format<A> => {
   const all = Object.entries(types)
   const reducing = Object.fromEntries(all.map(([name, type]) => [
     `$${name}`,
@@ -60,17 +62,41 @@ const ofTypes = <A>(types: Readonly<Record<string, Type>>): Codec<A> => {
   const reviving = Object.fromEntries(
     all.map(([name, type]) => [`$${name}`, ([encoded]: [never]) => type.decode(encoded)])
   )
+  let flaw: string | undefined
+  // It reduces nothing, and sees each part that the application's classes have left.
+  const examine = (value: unknown): void => void (flaw ??= flawOf(value))
   // The application's classes come first: one may extend `Uint8Array`.
-  const [allReducers, allRevivers] = [{ ...reducing, ...reducers }, { ...reviving, ...revivers }]
-  return {
+  const allReducers = { ...reducing, examine, ...reducers }
+  const allRevivers = { ...reviving, ...revivers }
+  const { decode, encode } = ofCodec<A>("devalue", {
     encode: (value) => stringify(value, allReducers),
     decode: (text: string) => Devalue.parse(text, allRevivers)
+  })
+  return {
+    decode,
+    encode: (value) => {
+      flaw = undefined
+      const { format, payload } = encode(value)
+      return { format, payload, flaw }
+    }
+  }
+}
+
+const { shapeOf } = Devalue.defaultStringifyOperations
+
+/** A row of Prisma's `$extends` says how it is to be printed, which is no part of its data. */
+const operations = {
+  shapeOf: (value: Record<symbol, unknown>): ReturnType<typeof shapeOf> => {
+    const shape = shapeOf(value)
+    if (shape.kind !== "symbol-keys") return shape
+    const { [inspect.custom]: _, ...data } = value
+    return shapeOf(Object.setPrototypeOf(data, Object.getPrototypeOf(value)))
   }
 }
 
 const stringify = (value: unknown, all: Parameters<typeof Devalue.stringify>[1]): string => {
   try {
-    const text = Devalue.stringify(value, all)
+    const text = Devalue.stringify(value, all, { operations })
     // UTF-8 cannot store half of a surrogate pair, but an escape of JSON can.
     return text.replace(/\p{Surrogate}/gu, (half) => JSON.stringify(half).slice(1, -1))
   } catch (cause) {
@@ -82,13 +108,13 @@ const stringify = (value: unknown, all: Parameters<typeof Devalue.stringify>[1])
 
 export interface Options<A> {
   readonly schema?: SchemaOf<A> | undefined
-  readonly codec?: Codec<A> | undefined
+  readonly codec?: Codec<A, A | undefined> | undefined
   readonly types?: Readonly<Record<string, Type>> | undefined
 }
 
 export const of = <A>({ codec, schema, types = {} }: Options<A>): Format<A> => {
   if (codec !== undefined) return ofCodec("codec", codec)
-  if (schema === undefined) return ofCodec("devalue", ofTypes<A>(types))
+  if (schema === undefined) return ofTypes(types)
   const { decode, encode } = CollectionCodec.make(schema, { prefix: "" })
   return ofCodec<A>("json", {
     encode: (value) => Arguments.orThrow(encode(value)).text,

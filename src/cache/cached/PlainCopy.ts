@@ -10,6 +10,15 @@ const isPlain = (value: unknown): value is object => {
 
 /** Its plain objects and arrays are new. Instances stay as they are, with their contents. */
 export const of = (value: unknown): unknown => {
+  try {
+    return deepCopyOf(value)
+  } catch {
+    // A field that throws must fail only a caller that reads it.
+    return value
+  }
+}
+
+const deepCopyOf = (value: unknown): unknown => {
   const copies = new Map<object, object>()
   const copyOf = (part: unknown): unknown => {
     if (!isPlain(part)) return part
@@ -22,8 +31,10 @@ export const of = (value: unknown): unknown => {
   // The loop also visits what it adds, so no depth overflows the stack.
   for (const [original, copy] of copies) {
     for (const name of Reflect.ownKeys(original)) {
-      const property = Object.getOwnPropertyDescriptor(original, name)!
-      if ("value" in property) property.value = copyOf(property.value)
+      const property = Object.getOwnPropertyDescriptor(original, name)
+      if (property === undefined) continue
+      // A proxy, such as a row of Prisma, may compute a field only when it is read.
+      if ("value" in property) property.value = copyOf(Reflect.get(original, name))
       Object.defineProperty(copy, name, property)
     }
   }

@@ -126,10 +126,11 @@ const packingOf = <Id, A>(
   return {
     pack: (value, id) => {
       const fresh = typeof ttl === "function" ? ttl(value as A, id as Id) : ttl
-      const { format, payload } = encode(value as Found)
+      const { flaw, format, payload } = encode(value as Found)
       return {
         format,
         payload,
+        flaw,
         tags: hasTags ? tagKeys(tagsOf(value as A, id as Id)) : undefined,
         freshMillis: Arguments.orThrow(Arguments.millis("ttl", fresh)),
         staleMillis
@@ -153,11 +154,15 @@ export const check = <Id, A>(given: Given<Id, A>): Checked<Settings> =>
     if (typeof ttl !== "function") yield* Arguments.millis("ttl", ttl)
     const label = yield* Arguments.text("the prefix", given.prefix)
     const nameOf = Names.of(key)
+    const keyOf: Settings["keyOf"] = (id) =>
+      Either.flatMap(nameOf(id), (name) => Arguments.key(label + name))
     return {
       ...packingOf(given, yield* Arguments.millis("staleFor", given.staleFor ?? 0)),
       label,
       prefix: yield* Arguments.key(label),
-      keyOf: (id) => Either.flatMap(nameOf(id), (name) => Arguments.key(label + name)),
+      keyOf,
+      givesKey: (id, stored) =>
+        (key === undefined && !Predicate.isObject(id)) || Either.getOrNull(keyOf(id)) === stored,
       match: matchBy(key === undefined ? (id) => Either.right(String(id)) : nameOf),
       copy: PlainCopy.of,
       onError: given.onError,

@@ -1,7 +1,8 @@
 /**
  * Checks the promise of `cached`: a `get` that begins after an invalidation has returned gets no
  * value whose load began before that invalidation. In its own process, that also holds for an
- * invalidation that has failed.
+ * invalidation that has failed. A refresh counts as an invalidation of its key, if its value can be
+ * stored and no error was reported.
  */
 import type { Invalidation } from "../../access/loading/Unsent.js"
 import type { Key } from "../../kv/Key.js"
@@ -13,6 +14,8 @@ export interface Loaded {
   readonly version: number
   readonly key: Key
   readonly tags: ReadonlyArray<Key>
+  /** With 0, it is not to be stored. */
+  readonly freshMillis: number
   /** Whether the load has caught its abort, and has returned this in place of a value. */
   readonly isAborted?: true
 }
@@ -37,7 +40,7 @@ const concerns = (invalidation: Invalidation, { key, tags }: Loaded): boolean =>
   invalidation.keys.some((each) => each === key || tags.includes(each))
 
 const describe = ({ failedIn, invalidation, version }: Ended): string =>
-  `the invalidation ${version} of ${
+  `the invalidation or refresh ${version} of ${
     invalidation._tag === "Keys" ? invalidation.keys : "all keys"
   } ` +
   `${failedIn === undefined ? "was acknowledged" : "had failed there"} before it asked`
@@ -56,6 +59,12 @@ export class LoadOracle {
     const version = ++this.version
     return (failedIn) =>
       void this.#ended.push({ invalidation, version, failedIn, micros: this.#world.nowMicros })
+  }
+
+  /** `version` is that of the moment at which the refresh was asked for. */
+  refreshed(key: Key, version: number): void {
+    const invalidation: Invalidation = { _tag: "Keys", keys: [key] }
+    this.#ended.push({ invalidation, version, failedIn: undefined, micros: this.#world.nowMicros })
   }
 
   /** Call the result with each value. */

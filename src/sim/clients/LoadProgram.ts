@@ -73,11 +73,12 @@ const requestsOf = ({ dice, host }: Parts): Pick<Cluster, "level" | "read" | "re
 
 const definitionOf = (dice: Dice): Definition => ({
   prefix: PREFIX,
+  givesKey: (id, key) => id === key,
   pack: (value) => ({
     format: "json",
     payload: Latin1.encode(JSON.stringify(value)),
     tags: (value as Loaded).tags,
-    freshMillis: dice.oneOf([0, 200, 2_000, 2_000]),
+    freshMillis: (value as Loaded).freshMillis,
     staleMillis: dice.oneOf([0, 1_000])
   }),
   unpack: ({ payload }) => JSON.parse(Latin1.decode(payload, 0, payload.length)),
@@ -133,6 +134,8 @@ export class LoadProgram {
   readonly #loader: Loader
   readonly #send: Send
   readonly #fork: (work: Effect.Effect<void>) => void
+  /** How many errors were reported in this process. */
+  #mishaps = 0
 
   private constructor(
     parts: Parts,
@@ -203,15 +206,20 @@ export class LoadProgram {
       parent: undefined,
       enter: (work) => work(),
       load: this.#load,
-      report: () => {},
+      report: () => this.#mishaps++,
       observer: undefined
     }
     return Effect.async((resume) => {
       this.#probe()
       const check = oracle.asked(this.#asker(), isRefresh)
+      const [version, mishaps] = [oracle.version, this.#mishaps]
       const cancel = this.#loader.get(keys.map((key) => [key, key]), call, (exit) => {
-        const values = Exit.isSuccess(exit) ? exit.value : []
-        for (const [at, value] of values.entries()) check(keys[at]!, value as Loaded)
+        const values = Exit.isSuccess(exit) ? exit.value as Array<Loaded> : []
+        for (const [at, value] of values.entries()) {
+          check(keys[at]!, value)
+          const hasWon = isRefresh && value.freshMillis > 0 && this.#mishaps === mishaps
+          if (hasWon) oracle.refreshed(value.key, version)
+        }
         resume(Effect.void)
       })
       return cancel && Effect.sync(cancel)
@@ -222,7 +230,12 @@ export class LoadProgram {
     const { dice, oracle: { version } } = this.#parts
     this.#probe()
     let values = (ids as Array<Key>).map((key): Loaded => (
-      { key, version, tags: TAGS.filter(() => dice.chance(500)) }
+      {
+        key,
+        version,
+        tags: TAGS.filter(() => dice.chance(500)),
+        freshMillis: dice.oneOf([0, 200, 2_000, 2_000])
+      }
     ))
     if (dice.chance(500)) {
       load.abortWith(() => values = values.map((each) => ({ ...each, isAborted: true })))

@@ -21,6 +21,11 @@ const EVENTS = {
   down: { _tag: "Failed", trouble, isFatal: false },
   fatal: { _tag: "Failed", trouble, isFatal: true },
   bypassed: { _tag: "Bypassed" },
+  overdue: { _tag: "Overdue" },
+  "id changed": { _tag: "IdChanged" },
+  absent: { _tag: "Checked", token: undefined },
+  older: { _tag: "Checked", token: 6 },
+  younger: { _tag: "Checked", token: 8 },
   loaded: { _tag: "Loaded", isStorable: true },
   unstorable: { _tag: "Loaded", isStorable: false },
   threw: { _tag: "LoadFailed" },
@@ -63,6 +68,13 @@ describe("a miss", () => {
       "missing, changed, lost, missing",
       "Release, Claim Wait"
     ],
+    ["yields its claim after maxWait", `${CLAIMED}, overdue`, "Yield, Lapse"],
+    ["and still stores", `${CLAIMED}, overdue, loaded`, "Store"],
+    [
+      "goes on alone if its id changes",
+      `${CLAIMED}, id changed`,
+      "Share, Report NotStored, Isolate"
+    ],
     ["lapses if it loses its claim", `${CLAIMED}, lost`, "Lapse"],
     ["then stores nothing", `${CLAIMED}, lost, loaded`, "Share, Serve Loaded"],
     [
@@ -101,8 +113,18 @@ describe("a revalidation", () => {
   ])("%s", (_, events, actions) => expect(after(events, "Revalidation")).toBe(actions))
 })
 
-it("a refresh loads although the value is fresh", () => {
-  expect(after("fresh, granted, unchanged", "Refresh")).toBe("Load")
+describe("a refresh", () => {
+  const SERVED = "Share, Serve Loaded"
+  it.each([
+    ["loads although the value is fresh", "fresh, granted, unchanged", "Load"],
+    ["looks at the key if its claim was lost", `${CLAIMED}, lost, loaded`, "Look"],
+    ["removes an older value", `${CLAIMED}, lost, loaded, older`, "Remove"],
+    ["and only then returns", `${CLAIMED}, lost, loaded, older, refused`, SERVED],
+    ["leaves a younger one", `${CLAIMED}, lost, loaded, younger`, SERVED],
+    ["leaves the loads after an invalidation", `${CLAIMED}, lost, loaded, absent`, SERVED],
+    ["ends older loads if a tag has refused it", `${CLAIMED}, loaded, refused, absent`, "Remove"],
+    ["leaves the old value in an outage", "down, loaded", SERVED]
+  ])("%s", (_, events, actions) => expect(after(events, "Refresh")).toBe(actions))
 })
 
 it("in any order of events, a flight loads once, writes only under its claim, and ends that", () => {
@@ -118,9 +140,12 @@ it("in any order of events, a flight loads once, writes only under its claim, an
       if (event._tag === "Granted" && state.claim !== "Asked") continue
       if (event._tag === "Granted" || event._tag === "Lost") isHeld = event._tag === "Granted"
       const [next, actions] = step(state, event)
-      for (const { _tag } of actions) {
-        if (_tag === "Release") isHeld = false
-        expect(!/Store|Remove/.test(_tag) || (isHeld && done.includes("Load"))).toBe(true)
+      for (const { _tag, ...more } of actions) {
+        if (_tag === "Release" || _tag === "Share") isHeld = false
+        const isCheck = state.purpose === "Refresh" && state.phase === "Checking" &&
+          !("token" in more)
+        expect(!/Store|Remove|Yield/.test(_tag) || isCheck || (isHeld && done.includes("Load")))
+          .toBe(true)
         done.push(_tag)
       }
       state = next

@@ -80,7 +80,7 @@ describe("the fills of a loading cache", () => {
   it.each([
     [2 * BATCH_LIMIT + 1, 1, 1, [[BATCH_LIMIT, BATCH_LIMIT], [1]]],
     [9, 300_000, 1, [[2, 2, 2, 2], [1]]],
-    [1, 600_000, 1, [[0], []]],
+    [2, 600_000, 1, [[1, 1], []]],
     [1, 1, BATCHED_TAGS_LIMIT + 1, [[0], []]]
   ])("leave in bounded batches and windows: %i of %i bytes", (count, bytes, tags, rounds) => {
     const { fill, round } = make()

@@ -1,0 +1,17 @@
+/** The errors that no caller sees. */
+import type { Cause } from "effect"
+import type { Key } from "../../kv/Key.js"
+
+export type Mishap =
+  | "Unavailable"
+  | "Undecodable"
+  | "NotStored"
+  | "Altered"
+  | "NotLoaded"
+  | "NotRefreshed"
+  | "NotInvalidated"
+
+export type Report = (mishap: Mishap, key: Key, cause: Cause.Cause<unknown>) => void
+
+export const SLOW_REFRESH = "the source has not answered within maxWait. Give its requests a " +
+  "timeout, or raise maxWait"

@@ -1,0 +1,42 @@
+/** Finds what devalue stores without complaint, but does not bring back as it was. */
+import * as Arguments from "../Arguments.js"
+import { typeOf } from "../CallOptions.js"
+
+const ADVICE = "Load plain data, or name its class in the option types"
+
+/** Indexes come first among the keys. */
+const besideItems = (list: object): string | undefined => {
+  const last = Object.keys(list).at(-1)
+  return last === undefined || /^\d+$/.test(last) ? undefined : last
+}
+
+const hiddenIn = (value: object): string | undefined => {
+  const names = Object.getOwnPropertyNames(value)
+  if (names.length === Object.keys(value).length) return undefined
+  return names.find((name) => !Object.prototype.propertyIsEnumerable.call(value, name))
+}
+
+const lostProperty = (value: object, type: string): string | undefined => {
+  if (type === "Object") return hiddenIn(value)
+  // To list the keys of bytes would take far longer than to store them.
+  return ArrayBuffer.isView(value) ? undefined : besideItems(value)
+}
+
+/** A class may be of another realm, as under Jest, or be the `Date` of fake timers. */
+const isSubclass = (value: object, type: string): boolean =>
+  type !== "Object" && !Buffer.isBuffer(value) &&
+  value.constructor !== Reflect.get(globalThis, type) &&
+  value.constructor?.name !== type.split(".").at(-1)
+
+/** Looks at the value itself, and not at its parts. */
+export const flawOf = (value: unknown): string | undefined => {
+  if (typeof value !== "object" || value === null) return undefined
+  const type = typeOf(value)
+  if (isSubclass(value, type)) {
+    const name = Arguments.show(value.constructor?.name)
+    return `an instance of ${name} in it is stored as a plain ${type}. ${ADVICE}`
+  }
+  const name = lostProperty(value, type)
+  return name &&
+    `one ${type} in it is stored without its property ${Arguments.show(name)}. ${ADVICE}`
+}

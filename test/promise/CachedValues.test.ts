@@ -1,0 +1,104 @@
+/** A caller of `cached` gets what the load has returned, and the cache retains no load. */
+import { inspect } from "node:util"
+import { runInNewContext } from "node:vm"
+import { afterEach, beforeEach, expect, it, vi } from "vitest"
+import * as PseudoRandom from "../../src/kv/PseudoRandom.js"
+import * as AsyncContext from "../../src/live/AsyncContext.js"
+import { openMemory } from "../../src/promise/index.js"
+import type { OpenCache } from "../../src/promise/index.js"
+import { aliveAfterCollection } from "../Garbage.js"
+
+let cache: OpenCache
+
+beforeEach(async () => void (cache = await openMemory()))
+afterEach(() => cache.close())
+
+/** Stands in for a row of Prisma's `$extends`, whose descriptors lack the computed values. */
+const extended = (compute: () => unknown) =>
+  new Proxy({ id: 1, field: undefined, [inspect.custom]: () => "row" }, {
+    get: (row, name) => name === "field" ? compute() : Reflect.get(row, name)
+  })
+
+class Zoned extends Date {}
+class Rows extends Array {}
+class Bits extends Uint8Array {}
+
+/** Parts of a value: whether it is stored with them, and what `onError` hears. */
+const PARTS: ReadonlyArray<readonly [part: unknown, isStored: boolean, error?: RegExp]> = [
+  [true, true],
+  [[new Date(5), Buffer.of(1), new Set([/a/]), Float64Array.of(1), new URL("a:b")], true],
+  [new Zoned(5), true, /Zoned.* as a plain Date/],
+  [Rows.of(1), true, /Rows.* as a plain Array/],
+  [Bits.of(1), true, /Bits.* as a plain Uint8Array/],
+  [Object.assign([1], { count: 1 }), true, /without its property "count"/],
+  [Object.assign(new Map(), { total: 1 }), true, /without its property "total"/],
+  [Object.defineProperty({}, "hidden", { value: 1 }), true, /without its property "hidden"/],
+  [{ [Symbol.for("mark")]: 1 }, false, /symbolic keys/],
+  [Math.abs, false, /a function/]
+]
+
+const WRAPPERS: ReadonlyArray<readonly [(part: unknown) => unknown, (whole: never) => unknown]> = [
+  [(part) => [part], ([part]: [unknown]) => part],
+  [(field) => ({ field }), ({ field }) => field],
+  [(part) => new Map([[1, part]]), (map: Map<number, unknown>) => map.get(1)],
+  [(part) => extended(() => part), ({ field }) => field]
+]
+
+it("a value comes back as it was at any depth, or that is reported", async () => {
+  const draw = PseudoRandom.from(1)
+  for (let id = 0; id < 10 * PARTS.length; id++) {
+    const [part, isStored, error] = PARTS[id % PARTS.length]!
+    const path = Array.from({ length: draw(4) }, () => WRAPPERS[draw(WRAPPERS.length)]!)
+    const partOf = (value: unknown) => path.reduce((whole, [, open]) => open(whole as never), value)
+    const load = () => path.reduceRight((inner, [wrap]) => wrap(inner), part)
+    const errors: Array<string> = []
+    const onError = (each: unknown) => errors.push(`${each}`)
+    const { get } = cache.cached({ prefix: "p:", ttl: "1h", load, onError })
+    expect(partOf(await get(id))).toStrictEqual(part)
+    expect(errors).toEqual(error ? [expect.stringMatching(error)] : [])
+    expect(await cache.get(`p:${id}`) !== undefined).toBe(isStored)
+    if (error === undefined) expect(partOf(await get(id))).toStrictEqual(part)
+  }
+})
+
+it("nothing is reported of a class that types names, or of one of another realm", async () => {
+  const types = { Zoned: { class: Zoned, encode: Number, decode: (at: number) => new Zoned(at) } }
+  const load = () => [new Zoned(5), runInNewContext("[new Date(5), new Map()]")]
+  const onError = vi.fn<() => void>()
+  await cache.cached({ prefix: "p:", ttl: "1h", load, types, onError }).get(1)
+  expect(onError).not.toHaveBeenCalled()
+})
+
+it("a computed field that throws fails no caller that leaves it alone", async () => {
+  const load = () => extended(() => expect.unreachable())
+  const { id } = await cache.cached({ prefix: "p:", ttl: "1h", load, onError: () => {} }).get(1)
+  expect(id).toBe(1)
+})
+
+it("a codec may decode to undefined", async () => {
+  const { get } = cache.cached({
+    prefix: "p:",
+    ttl: "1h",
+    load: (id: number): string | undefined => ["", "a"][id],
+    codec: { encode: String, decode: (text: string): string | undefined => text || undefined }
+  })
+  expect([await get(0), await get(1)]).toEqual([undefined, "a"])
+})
+
+it("a load that schedules its own refresh retains no predecessor", async () => {
+  let inLastLoad = AsyncContext.current()
+  let first: WeakRef<object> | undefined
+  const { get, refresh } = cache.cached({
+    prefix: "p:",
+    ttl: "1h",
+    key: String,
+    load: (id: [string]) => {
+      if (id[0] === "hung") return new Promise(() => {})
+      first ??= new WeakRef(id)
+      return void (inLastLoad = AsyncContext.current())
+    }
+  })
+  get(["hung"]).catch(() => {})
+  for (let round = 0; round < 5; round++) await inLastLoad(() => refresh(["rates"]))
+  expect(await aliveAfterCollection(first!)).toBeUndefined()
+})
