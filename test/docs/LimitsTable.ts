@@ -1,6 +1,7 @@
 /** The table of docs/limits.md, generated from the constants that it describes. */
 import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
 import { OVERDUE_KEYS, OVERDUE_MILLIS } from "../../src/access/loading/Loads.js"
+import * as Revalidations from "../../src/access/loading/Revalidations.js"
 import { UNSENT_BYTES } from "../../src/access/loading/Unsent.js"
 import * as TrackingTable from "../../src/access/TrackingTable.js"
 import * as Waiters from "../../src/access/waiters/Waiters.js"
@@ -250,6 +251,12 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "invalidations that a process repeats",
       `${bytes(UNSENT_BYTES)}, about 200,000 keys`,
       "further ones that fail are reported, and not repeated"
+    ],
+    [
+      "refreshes of stale values, in one cache of a process",
+      `${Revalidations.REVALIDATION_LOADS} loads with ${number(Revalidations.REVALIDATION_KEYS)} ` +
+      `keys, or ${Revalidations.SPARE_LOADS} beside those that have outlasted \`maxWait\``,
+      "the stale value is only returned"
     ],
     [
       "loads without callers that outlast `maxWait`",

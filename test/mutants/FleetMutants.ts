@@ -183,7 +183,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "E38",
     "The callers that a load cannot serve get no other",
     "access/loading/Flights.ts",
-    "    this.#lapse(flight)\n    this.#review([line])\n",
+    "    this.#provideAll(line)\n    this.#review([line])\n",
     "    this.#review([line])\n"
   ),
   own(
@@ -218,8 +218,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "E44",
     "A refresh takes the result of a load that began before it",
     "access/loading/Lines.ts",
-    "call.isRefresh ? flight.load !== undefined && own <= flight.began : own <= arrival",
-    "own <= arrival"
+    "caller.call.isRefresh ? isRefreshed(caller, flight) : caller.arrival <= arrival",
+    "caller.arrival <= arrival"
   ),
   own(
     "E45",

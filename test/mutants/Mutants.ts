@@ -13,6 +13,7 @@ import { mutants as fleet } from "./FleetMutants.js"
 import { mutants as guards } from "./GuardMutants.js"
 import { mutants as holders } from "./HolderMutants.js"
 import { mutants as leases } from "./LeaseMutants.js"
+import { mutants as loading } from "./LoadingMutants.js"
 import { mutants as membership } from "./MembershipMutants.js"
 import type { Mutant } from "./Mutant.js"
 import { mutants as quorums } from "./QuorumMutants.js"
@@ -51,6 +52,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...holders,
   ...clients,
   ...fleet,
+  ...loading,
   ...redis,
   ...quorums,
   ...changes,

@@ -1,0 +1,113 @@
+/** Bugs that break the rules of `cached`. FleetMutants.ts has those that break its promise. */
+import type { Mutant } from "./Mutant.js"
+
+export const mutants: ReadonlyArray<Mutant> = [
+  {
+    id: "LD01",
+    title: "A load that hangs keeps other processes waiting",
+    source: "analysis",
+    file: "access/loading/Flight.ts",
+    find: "lapse(state, { _tag: \"Yield\" })",
+    replace: "lapse(state)",
+    test: {
+      file: "cache/LoadingRules.medium.test.ts",
+      name: "loads that are older than maxWait hold up no later caller"
+    }
+  },
+  {
+    id: "LD02",
+    title: "A slow load gives up its claim",
+    source: "analysis",
+    file: "access/loading/Claim.ts",
+    find: "leases.yield(",
+    replace: "leases.drop(",
+    test: { file: "cache/LoadingRules.medium.test.ts", name: "a load that is only slow is stored" }
+  },
+  {
+    id: "LD03",
+    title: "A miss loads beside other processes",
+    source: "analysis",
+    file: "access/loading/Flight.ts",
+    find: "mayWait ? WAITS : 0",
+    replace: "0",
+    test: {
+      file: "cache/LoadingRules.medium.test.ts",
+      name: "a key is loaded once, however the loads of others have ended"
+    }
+  },
+  {
+    id: "LD04",
+    title: "Each stale hit begins a load",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: " || !this.#revalidations.admits(caller)",
+    replace: "",
+    test: {
+      file: "cache/LoadingRules.medium.test.ts",
+      name: "refreshes in the background are bounded, and go on beside hung ones"
+    }
+  },
+  {
+    id: "LD05",
+    title: "An id is not checked after its load",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "    if (!this.#checkId(flight)) return\n",
+    replace: "",
+    test: { file: "cache/LoadingRules.medium.test.ts", name: "whenever callers change theirs" }
+  },
+  {
+    id: "LD06",
+    title: "A refresh that is not stored leaves the older value",
+    source: "analysis",
+    file: "access/loading/Flight.ts",
+    find: "state.leastToken === 0 ?",
+    replace: "true ?",
+    test: { file: "cache/LoadingRules.medium.test.ts", name: "no later get has an older value" }
+  },
+  {
+    id: "LD07",
+    title: "The fill of an older load ends the claim of a refresh",
+    source: "analysis",
+    file: "kv/commands/Filling.ts",
+    find: "? Infinity : token",
+    replace: "? Infinity : Infinity",
+    test: {
+      file: "cache/LoadingRules.medium.test.ts",
+      name: "of two that overlap, the later one stays stored"
+    }
+  },
+  {
+    id: "LD08",
+    title: "A copy takes its fields from their descriptors",
+    source: "analysis",
+    file: "cache/cached/PlainCopy.ts",
+    find: "Reflect.get(original, name)",
+    replace: "property.value",
+    test: {
+      file: "promise/CachedValues.test.ts",
+      name: "a value comes back as it was at any depth, or that is reported"
+    }
+  },
+  {
+    id: "LD09",
+    title: "A load that has ended keeps its callers",
+    source: "analysis",
+    file: "access/loading/Load.ts",
+    find: "    this.flights = []\n",
+    replace: "",
+    test: {
+      file: "promise/CachedValues.test.ts",
+      name: "a load that schedules its own refresh retains no predecessor"
+    }
+  },
+  {
+    id: "LD10",
+    title: "A snapshot forgets that a claim is yielded",
+    source: "analysis",
+    file: "kv/leases/Leases.ts",
+    find: "    if (isYielded) queue.yield(request)\n",
+    replace: "",
+    test: { file: "kv/leases/Batch.test.ts", name: "a snapshot keeps which claims are yielded" }
+  }
+]
