@@ -4,6 +4,7 @@
  */
 import { Clock, Effect, FiberHandle, Layer } from "effect"
 import { LocalStore } from "../access/LocalStore.js"
+import * as TestClocks from "../api/TestClocks.js"
 import * as Machine from "../kv/Machine.js"
 import * as Endpoints from "../live/Endpoints.js"
 import * as SystemTime from "../live/SystemTime.js"
@@ -26,14 +27,14 @@ export const ports = Layer.mergeAll(
 /** Makes a clock that takes the date from `nowMillis`, and uses the timers of the application. */
 export const clockOf = (nowMillis: () => number): Clock.Clock => {
   const running = Clock.make()
-  return {
+  return TestClocks.reading<Clock.Clock>(nowMillis, {
     [Clock.ClockTypeId]: Clock.ClockTypeId,
     currentTimeMillis: Effect.sync(nowMillis),
     unsafeCurrentTimeMillis: nowMillis,
     currentTimeNanos: running.currentTimeNanos,
     unsafeCurrentTimeNanos: () => running.unsafeCurrentTimeNanos(),
     sleep: (duration) => running.sleep(duration)
-  }
+  })
 }
 
 /**

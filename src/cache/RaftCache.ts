@@ -11,7 +11,9 @@ import type { Clock, ConfigError } from "effect"
 import * as Path from "node:path"
 import * as LocalStore from "../access/LocalStore.js"
 import type { Connection } from "../api/Connection.js"
+import * as TestClocks from "../api/TestClocks.js"
 import * as Alarms from "../live/Alarms.js"
+import * as EagerScheduler from "../live/EagerScheduler.js"
 import * as ImmediateScheduler from "../live/ImmediateScheduler.js"
 import * as Isolation from "../live/Isolation.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
@@ -100,7 +102,8 @@ const assemble = <E>(
   folder: string | undefined,
   makeNode: typeof MemoryNode.make = NodeProgram.make,
   watch: typeof LeaderWatch.layer = LeaderWatch.layer,
-  clock: Effect.Effect<Clock.Clock> = Effect.clock
+  clock: Effect.Effect<Clock.Clock> = Effect.clock,
+  { nextTurn, scheduler }: typeof EagerScheduler = ImmediateScheduler
 ): Layer.Layer<Services, E | NetworkError | StorageError> => {
   const shares = HeapLimit.shares(options.machineMemoryBytes)
   const node = Layer.scoped(
@@ -110,16 +113,16 @@ const assemble = <E>(
         limits: HeapLimit.limits(shares, folder !== undefined),
         queueBytes: shares.queueBytes,
         alarm: TimerAlarm.alarm,
-        afterIo: ImmediateScheduler.nextTurn,
+        afterIo: nextTurn,
         ...options
       }),
-      ImmediateScheduler.scheduler
+      scheduler
     )
   )
   const endpoints = Layer.effect(Endpoints, Endpoints)
   const { electionTimeoutMillis, heartbeatMillis } = options
   return Layer.mergeAll(
-    NodeService.layer({ ...options, afterIo: ImmediateScheduler.nextTurn }, clock),
+    NodeService.layer({ ...options, afterIo: nextTurn }, clock),
     HeapLimit.layer,
     watch(electionTimeoutMillis)
   ).pipe(
@@ -232,9 +235,9 @@ export const launch = <A, E, R>(
 
 /**
  * A single node without network or disk, for tests and experiments. It keeps its data in memory
- * only. Under `TestClock` it answers at once, and keys expire by that clock.
+ * only. Under `TestClock` it answers before that clock moves, and keys expire by it.
  */
-export const layerMemory: Layer.Layer<Services> = Layer.suspend(() =>
+export const layerMemory: Layer.Layer<Services> = Effect.map(Effect.clock, (clock) =>
   // Leave out `LeaderWatch`, which checks several times a second whether there is a leader. A test
   // that advances its clock by an hour would run an hour's worth of checks.
   Layer.orDie(assemble(
@@ -243,6 +246,6 @@ export const layerMemory: Layer.Layer<Services> = Layer.suspend(() =>
     undefined,
     MemoryNode.make,
     () => Layer.empty,
-    MemoryNode.clock
-  ))
-).pipe(Isolation.exceptClock)
+    MemoryNode.clock,
+    TestClocks.isOne(clock) ? EagerScheduler : ImmediateScheduler
+  ))).pipe(Layer.unwrapEffect, Isolation.exceptClock)

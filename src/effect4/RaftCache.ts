@@ -6,6 +6,7 @@ import { Clock, Config, Duration, Effect, Layer, Option, Redacted } from "effect
 import type { Scope } from "effect-4"
 import type { Connection } from "../api/Connection.js"
 import type { CommandOptions } from "../api/Options.js"
+import * as TestClocks from "../api/TestClocks.js"
 import * as Promised from "../promise/index.js"
 import type * as CacheError from "./CacheError.js"
 import type {
@@ -312,15 +313,19 @@ export const layerClient = (
   )
 
 /**
- * A single node without network or disk, for tests. Under `TestClock` it answers at once, and keys
- * expire by that clock.
+ * A single node without network or disk, for tests. Under `TestClock` it answers before that clock
+ * moves, and keys expire by it.
  */
 export const layerMemory: Layer.Layer<RaftCache> = Layer.effect(
   RaftCache,
   Effect.flatMap(
     Clock.Clock,
     (clock) =>
-      scoped<never>(() => Promised.openMemory({ now: () => clock.currentTimeMillisUnsafe() }))
+      scoped<never>(() =>
+        Promised.openMemory({
+          now: TestClocks.reading(clock, () => clock.currentTimeMillisUnsafe())
+        })
+      )
   )
 )
 

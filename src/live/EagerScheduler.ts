@@ -1,0 +1,21 @@
+/**
+ * In place of ImmediateScheduler.ts, for a node under a `TestClock`. That clock lets a few turns of
+ * the event loop pass, and then moves. So the node works in microtasks, and answers before that.
+ */
+import { Scheduler } from "effect"
+import * as AsyncContext from "./AsyncContext.js"
+import * as ImmediateScheduler from "./ImmediateScheduler.js"
+import * as SystemTime from "./SystemTime.js"
+
+/** After so many microtasks, timers get their turn, for which a loop of requests may be waiting. */
+const MICROTASKS_LIMIT = 2_048
+
+let microtasks = 0
+
+export const nextTurn = (work: () => void): void => {
+  if (microtasks++ === 0) ImmediateScheduler.nextTurn(() => microtasks = 0)
+  if (microtasks > MICROTASKS_LIMIT) ImmediateScheduler.nextTurn(work)
+  else AsyncContext.detached(() => SystemTime.soon(work))
+}
+
+export const scheduler: Scheduler.Scheduler = Scheduler.make(nextTurn)
