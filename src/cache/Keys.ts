@@ -67,5 +67,10 @@ export const deletePrefix = (prefix: string): Effect.Effect<number, WriteError, 
   Effect.gen(function*() {
     if (prefix === "") return yield* new Invalid({ message: "the prefix is empty" })
     const checked = yield* Arguments.key(prefix)
-    return yield* PrefixKeys.remove(yield* Requests.ofService, checked)
+    const requests = yield* Requests.ofService
+    return yield* Effect.acquireUseRelease(
+      Effect.sync(() => requests.ownWrites.deleting(checked)),
+      () => PrefixKeys.remove(requests, checked),
+      (end) => Effect.sync(end)
+    )
   })

@@ -44,8 +44,10 @@ export const run = <A, E>(
   const { finish, query } = checked.right
   return Effect.withFiberRuntime((fiber) => {
     const named = mode.right ?? Requests.optionsOf(fiber).reads
-    const fetched = readNow(query, named)
-    return fetched === undefined ? Effect.flatMap(lookUp(query, named), finish) : finish(fetched)
+    const fetched = readNow(query, named, true)
+    return fetched === undefined
+      ? Effect.flatMap(lookUp(query, named, true), finish)
+      : finish(fetched)
   })
 }
 

@@ -18,9 +18,11 @@ import type {
 } from "../access/Access.js"
 import * as LeaseKeeper from "../access/leases/LeaseKeeper.js"
 import { SharedComputations } from "../access/leases/SharedComputations.js"
+import type { Alarms } from "../access/loading/Alarms.js"
 import * as Invalidating from "../access/loading/Invalidating.js"
 import * as LoadingProcess from "../access/loading/Process.js"
 import * as NodeAccess from "../access/NodeAccess.js"
+import { OwnWrites } from "../access/OwnWrites.js"
 import type * as Options from "../api/Options.js"
 import type { NearCache } from "../connect/client/NearCache.js"
 import * as Command from "../kv/Command.js"
@@ -131,10 +133,21 @@ interface Sending extends Pick<Backend, "level"> {
 export interface Requests extends Backend, Loading, Sending {
   /** Waits like `read` for any request that changes nothing. It gets the mode of the read. */
   readonly ask: <A>(request: Asking<A>, reads?: ReadMode) => Effect.Effect<A, ReadError>
-  /** Like `read`, for the application's own reads of keys, which a near cache may keep. */
-  readonly lookUp: (query: Fetch, reads: ReadMode | undefined) => Effect.Effect<Fetched, ReadError>
+  /**
+   * Like `read`, for the application's own reads of keys, which a near cache may keep. With
+   * `isOrdered`, it comes after `ownWrites`.
+   */
+  readonly lookUp: (
+    query: Fetch,
+    reads: ReadMode | undefined,
+    isOrdered?: boolean
+  ) => Effect.Effect<Fetched, ReadError>
   /** A direct read. Returns undefined if `lookUp` is needed, which it may always do. */
-  readonly readNow: (query: Fetch, reads: ReadMode | undefined) => Fetched | undefined
+  readonly readNow: (
+    query: Fetch,
+    reads: ReadMode | undefined,
+    isOrdered?: boolean
+  ) => Fetched | undefined
   /**
    * Like `lookUp`, without a fiber or a trace. `answer` runs in the node's turn and context, so it
    * must not throw or call the application.
@@ -142,13 +155,16 @@ export interface Requests extends Backend, Loading, Sending {
   readonly readThen: (
     query: Fetch,
     reads: ReadMode | undefined,
-    answer: (result: Either.Either<Fetched, ReadError>) => void
+    answer: (result: Either.Either<Fetched, ReadError>) => void,
+    isOrdered?: boolean
   ) => void
   /** Like `write`, without a fiber or a trace. `answer` runs as that of `readThen` does. */
   readonly writeThen: (
     command: Uint8Array,
     answer: (result: Either.Either<Applied, WriteError>) => void
   ) => void
+  /** Has those of `write` and `writeThen`. */
+  readonly ownWrites: OwnWrites
   /** The layer's `reads`. */
   readonly reads: ReadMode
   /** The layer's `requestTimeout`. */
@@ -220,12 +236,13 @@ export const replicate = <A>(
   applied: (outcome: Written) => Effect.Effect<A, WriteError>
 ): Effect.Effect<A, WriteError> =>
   tooLong(command) ?? Effect.flatMap(CurrentOptions, (options) => {
-    let withdraw: Withdraw | void
-    const request = Effect.async<A, WriteError>((resume) => {
-      const answer = (outcome: WriteOutcome): void =>
-        resume(Either.match(doneOf(outcome), { onLeft: Effect.fail, onRight: applied }))
-      withdraw = write(command, AsyncContext.bind(answer))
-    })
+    let result: Effect.Effect<A, WriteError> | undefined
+    let resume = (early: Effect.Effect<A, WriteError>): void => void (result = early)
+    const answer = (outcome: WriteOutcome): void =>
+      resume(Either.match(doneOf(outcome), { onLeft: Effect.fail, onRight: applied }))
+    // Not in the fiber that a timeout forks, or the next calls of the program would overtake it.
+    const withdraw = write(command, AsyncContext.bind(answer))
+    const request = Effect.async<A, WriteError>((own) => result ? own(result) : void (resume = own))
     return within(request, options, () => {
       const refusal = withdraw?.()
       return refusal ? CacheError.unavailable(refusal) : new UnknownOutcome({ message: LATE })
@@ -239,10 +256,10 @@ const decoded = (written: Written): Either.Either<Applied, WriteError> => {
     : Either.right({ answer, index: written.index, revision: written.revision })
 }
 
-const writeThen = (access: Access): Requests["writeThen"] => (command, answer) => {
+const writeThen = (write: Access["write"]): Requests["writeThen"] => (command, answer) => {
   const refusal = tooLong(command)
   if (refusal !== undefined) return answer(Either.left(refusal))
-  access.write(command, (outcome) => answer(Either.flatMap(doneOf(outcome), decoded)))
+  write(command, (outcome) => answer(Either.flatMap(doneOf(outcome), decoded)))
 }
 
 const resultOf = <A>(outcome: Outcome<A>): Either.Either<A, ReadError> =>
@@ -274,13 +291,14 @@ export const ask =
 
 const sendingOf = (
   { access, level }: Pick<Backend, "access" | "level">,
-  asked: Requests["ask"]
+  asked: Requests["ask"],
+  write: Access["write"]
 ): Sending => ({
   level,
   write: (command, watched) =>
     Traces.traced(
       () => Traces.nameOfWrite(command),
-      replicate((bytes, answer) => access.write(bytes, answer, watched), command, decoded)
+      replicate((bytes, answer) => write(bytes, answer, watched), command, decoded)
     ),
   read: <Q extends Query>(query: Q, given?: ReadMode, isCurrent?: boolean) =>
     Traces.traced(
@@ -291,6 +309,39 @@ const sendingOf = (
       )
     )
 })
+
+const fetchingOf = (
+  { access, local, near }: Backend,
+  asked: Requests["ask"],
+  ownWrites: OwnWrites,
+  reads: ReadMode
+): Pick<Requests, "lookUp" | "readNow" | "readThen"> => {
+  type Named = ReadMode | undefined
+  const fetch = (query: Fetch, named: Named, answer: Answer<Fetched>, isOrdered = false): void => {
+    const mode = named ?? reads
+    if (isOrdered) ownWrites.read(query.keys, mode, (own) => fetch(query, named, own), answer)
+    else if (near === undefined || named !== undefined) access.read(query, { mode }, answer)
+    else near.read(query, answer)
+  }
+  return {
+    lookUp: (query, named, isOrdered) =>
+      Traces.traced(
+        () => Traces.nameOfQuery(query),
+        asked<Fetched>((_, answer) => fetch(query, named, answer, isOrdered))
+      ),
+    readNow: (query, named, isOrdered) => {
+      if (isOrdered && ownWrites.holdsBack(query.keys, named ?? reads)) return undefined
+      const fetched = local === undefined
+        ? named === undefined ? near?.now(query) : undefined
+        : NodeAccess.fetchNow(local.node, local.store, query, named ?? reads)
+      // Another purpose is that of a load, which knows only later whether it has a hit.
+      if (fetched !== undefined && query.purpose === "Lookup") Traces.direct(query)
+      return fetched
+    },
+    readThen: (query, named, answer, isOrdered) =>
+      fetch(query, named, (outcome) => answer(resultOf(outcome)), isOrdered)
+  }
+}
 
 const makeLoading = (
   backend: Backend,
@@ -323,16 +374,16 @@ export const make = (
   clock: Clock.Clock
 ): Effect.Effect<Requests, never, Scope.Scope> =>
   Effect.gen(function*() {
-    const { access, local, near } = backend
+    const { access, local } = backend
     const leases = yield* LeaseKeeper.make(access, local?.store, clock)
     const lifetime = yield* Lifetime.make(stopped)
     lifetime.onEnd(() => leases.close())
     const asked = ask(local?.node, reads)
-    const sending = sendingOf(backend, asked)
-    const fetch = (query: Fetch, named: ReadMode | undefined, answer: Answer<Fetched>): void =>
-      near === undefined || named !== undefined
-        ? access.read(query, { mode: named ?? reads }, answer)
-        : near.read(query, answer)
+    const ownWrites = new OwnWrites((work) => alarms.after(requestTimeoutMillis, work))
+    const write = ownWrites.through(access.write)
+    const sending = sendingOf(backend, asked, write)
+    const shared = yield* makeLoading(backend, sending, leases, clock, afterIo)
+    const alarms: Alarms = shared.loading.alarmsOn(clock)
     return {
       ...backend,
       ...sending,
@@ -346,30 +397,14 @@ export const make = (
                 late(local?.node)))
         ),
       ask: asked,
-      lookUp: (query, named) =>
-        Traces.traced(
-          () =>
-            Traces.nameOfQuery(query),
-          asked<Fetched>((_, answer) =>
-            fetch(query, named, answer)
-          )
-        ),
-      readNow: (query, named) => {
-        const fetched = local === undefined
-          ? named === undefined ? near?.now(query) : undefined
-          : NodeAccess.fetchNow(local.node, local.store, query, named ?? reads)
-        // Another purpose is that of a load, which knows only later whether it has a hit.
-        if (fetched !== undefined && query.purpose === "Lookup") Traces.direct(query)
-        return fetched
-      },
-      readThen: (query, named, answer) =>
-        fetch(query, named, (outcome) => answer(resultOf(outcome))),
-      writeThen: writeThen(access),
+      ...fetchingOf(backend, asked, ownWrites, reads),
+      writeThen: writeThen(write),
+      ownWrites,
       timeoutMillis: requestTimeoutMillis,
       repeating: yield* Effect.makeSemaphore(1),
       lifetime,
       leases,
-      ...yield* makeLoading(backend, sending, leases, clock, afterIo)
+      ...shared
     }
   })
 

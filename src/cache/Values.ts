@@ -143,7 +143,10 @@ export const ttl = (
     const checked = yield* Arguments.key(key)
     const mode = yield* Arguments.reads(reads)
     const requests = yield* Requests.ofService
-    const fetched = yield* requests.read({ _tag: "Fetch", keys: [checked], purpose: "Peek" }, mode)
+    // A read that names its mode passes a near cache.
+    const named = mode ?? (yield* Requests.currentOptions).reads ?? requests.reads
+    const query = { _tag: "Fetch", keys: [checked], purpose: "Peek" } as const
+    const fetched = yield* requests.lookUp(query, named, true)
     const nowMillis = Requests.nowOf(requests, fetched, yield* Effect.clock)
     return Option.map(
       Option.fromNullable(fetched.found[0]),

@@ -70,3 +70,22 @@ const ofCalls = (calls: Command.Calls): Footprint | undefined => {
   }
   return { keys }
 }
+
+/**
+ * The keys that a client's request or transaction writes, however many. A script counts for those
+ * that it declares. Undefined if one of its writes names none.
+ */
+export const named = (bytes: Uint8Array): ReadonlyArray<Key> | undefined => {
+  const entry = Command.decode(bytes)
+  if (entry?._tag === "Guarded") return named(entry.command)
+  if (entry?._tag !== "Call" && entry?._tag !== "Transaction") return []
+  const keys: Array<Key> = []
+  for (const words of entry._tag === "Call" ? [entry.words] : entry.calls) {
+    const command = CommandTable.find(words)
+    if (command?.kind !== "Write" || command.group === "pubsub") continue
+    const indexes = indexesOf(command, words)
+    if (indexes.length === 0) return undefined
+    for (const at of indexes) keys.push(keyAt(words, at))
+  }
+  return keys
+}

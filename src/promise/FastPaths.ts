@@ -60,7 +60,7 @@ export const read = <Keys, A, B>(
 ): Direct.WithSync<[keys: Keys, options?: ReadOptions], B> => {
   const now = (lookup: Lookup.Checked<A, Calls.Failure>, options: ReadOptions | undefined) => {
     if (options === undefined || Either.isLeft(lookup)) return undefined
-    const fetched = requests.readNow(lookup.right.query, options.reads)
+    const fetched = requests.readNow(lookup.right.query, options.reads, true)
     return fetched && lookup.right.finish(fetched)
   }
   const promised = async (keys: Keys, given?: ReadOptions): Promise<B> => {
@@ -72,7 +72,7 @@ export const read = <Keys, A, B>(
       return convert(await run(Lookup.run(requests, lookup), given, Forms.read))
     }
     const fetched = await new Promise<Either.Either<Fetched, Calls.Failure>>((resolve) =>
-      requests.readThen(lookup.right.query, options.reads, resolve)
+      requests.readThen(lookup.right.query, options.reads, resolve, true)
     )
     return convert(Calls.orThrow(lookup.right.finish(Calls.orThrow(fetched))))
   }

@@ -1,4 +1,4 @@
-/** Bugs that break the rules of `cached`. FleetMutants.ts has those that break its promise. */
+/** Bugs that break the rules of `cached`, or the order of a program's calls. */
 import type { Mutant } from "./Mutant.js"
 
 export const mutants: ReadonlyArray<Mutant> = [
@@ -109,5 +109,17 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "    if (isYielded) queue.yield(request)\n",
     replace: "",
     test: { file: "kv/leases/Batch.test.ts", name: "a snapshot keeps which claims are yielded" }
+  },
+  {
+    id: "LD11",
+    title: "The answer to a write lets reads pass the later writes of its key",
+    source: "analysis",
+    file: "access/OwnWrites.ts",
+    find: "if (this.#last.get(key) === write) ",
+    replace: "",
+    test: {
+      file: "access/OwnWrites.test.ts",
+      name: "a read waits for the earlier writes of its keys, and for no later one"
+    }
   }
 ]

@@ -3,7 +3,8 @@ import { Effect, Random } from "effect"
 import * as NodeAccess from "../../access/NodeAccess.js"
 import type { Steps } from "../../base/Steps.js"
 import type { Words } from "../../kv/Command.js"
-import { fits, quotable, wrongArity } from "../../kv/commands/DataCommand.js"
+import { fits, keyAt, quotable, wrongArity } from "../../kv/commands/DataCommand.js"
+import { indexesOf } from "../../kv/commands/KeyPositions.js"
 import * as LoggedRequest from "../../kv/commands/LoggedRequest.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import * as Levels from "../../kv/Levels.js"
@@ -47,22 +48,30 @@ export const send = (
   reads: ReadMode | undefined
 ): Effect.Effect<void, WriteError> =>
   Effect.gen(function*() {
-    const { access, ask, whenSupported } = requests
+    const { access, ask, ownWrites, whenSupported } = requests
     const command = CommandTable.find(words)
     if (command === undefined || !CommandTable.all.includes(command)) return yield* notOnData(words)
     if (!fits(command.arity, words)) return reply.error(wrongArity(command.name))
     yield* whenSupported(command.featureLevel ?? Levels.FIRST, shown(command.name))
     if (command.kind === "Read") {
       const draw = yield* Random.nextIntBetween(0, PLACES)
+      const keys = indexesOf(command, words).map((at) => keyAt(words, at))
       return yield* ask<void>(
-        (mode, answer) => access.readCommand({ words, mode, draw }, reply, answer),
+        (mode, answer) =>
+          ownWrites.read(keys, mode, (own) =>
+            access.readCommand({ words, mode, draw }, reply, own), answer),
         reads
       )
     }
     const encoded = LoggedRequest.encode(command, words)
-    if (typeof encoded === "string") return reply.error(encoded)
-    const { answer } = yield* Requests.replicate(access.write, encoded, Effect.succeed)
-    if (!EncodedReply.isList(answer)) return EncodedReply.writeTo(answer, reply)
+    if (typeof encoded === "string") {
+      return reply.error(encoded)
+    }
+    const write = ownWrites.through(access.write)
+    const { answer } = yield* Requests.replicate(write, encoded, Effect.succeed)
+    if (!EncodedReply.isList(answer)) {
+      return EncodedReply.writeTo(answer, reply)
+    }
     yield* finish(requests, new ReplyDecoder(answer).all(reply))
   })
 

@@ -1,0 +1,128 @@
+/**
+ * Lets a program read its own writes, also those that it has not waited for: a read of keys is held
+ * back until the earlier writes of those keys have their answers.
+ */
+import { Queue } from "../base/Queue.js"
+import * as Footprint from "../kv/Footprint.js"
+import type { Key } from "../kv/Key.js"
+import type { ReadMode } from "../node/Node.js"
+import type { Access, Answer, Cancel, Failure } from "./Access.js"
+
+const LATE: Failure = {
+  _tag: "Refused",
+  reason: "Behind",
+  message: "no answer within requestTimeout: the read has waited for this program's earlier " +
+    "writes of its keys. Check that the cluster is up, or begin fewer writes at once"
+}
+
+/** Stands for all keys, which a write such as FLUSHALL changes. */
+const ANY = Symbol("any key")
+
+interface Awaited {
+  /** The reads that go on when it has ended. */
+  readers?: Array<() => void>
+}
+
+interface Write extends Awaited {
+  readonly command: Uint8Array
+  /** They are decoded only if a read comes while the write is under way. */
+  keys?: ReadonlyArray<Key | typeof ANY>
+  isAnswered: boolean
+}
+
+export class OwnWrites {
+  /** A write ends after those before it, so a read needs to know only the last one of each key. */
+  readonly #writes = new Queue<Write>()
+  readonly #undecoded = new Queue<Write>()
+  readonly #last = new Map<Key | typeof ANY, Write>()
+  readonly #deletions = new Set<Awaited & { readonly prefix: Key }>()
+  readonly #afterTimeout: (work: () => void) => Cancel
+
+  constructor(afterTimeout: (work: () => void) => Cancel) {
+    this.#afterTimeout = afterTimeout
+  }
+
+  /** Makes the writes of `send` count. */
+  through(send: Access["write"]): Access["write"] {
+    return (command, answer, watched) => {
+      const write: Write = { command, isAnswered: false }
+      this.#writes.add(write)
+      this.#undecoded.add(write)
+      const withdraw = send(command, (outcome) => {
+        this.#answered(write)
+        answer(outcome)
+      }, watched)
+      return withdraw && (() => {
+        const refusal = withdraw()
+        if (refusal !== undefined) this.#answered(write)
+        return refusal
+      })
+    }
+  }
+
+  /** Counts as a write of all keys with this prefix, until the result is called. */
+  deleting(prefix: Key): () => void {
+    const deletion = { prefix, readers: [] as Array<() => void> }
+    this.#deletions.add(deletion)
+    return () => {
+      this.#deletions.delete(deletion)
+      for (const goOn of deletion.readers) goOn()
+    }
+  }
+
+  holdsBack(keys: ReadonlyArray<Key>, mode: ReadMode): boolean {
+    return this.#before(keys, mode) !== undefined
+  }
+
+  /** Calls `send` after the earlier writes of the keys. One timeout bounds both waits. */
+  read<A>(
+    keys: ReadonlyArray<Key>,
+    mode: ReadMode,
+    send: (answer: Answer<A>) => void,
+    answer: Answer<A>
+  ): void {
+    const earlier = this.#before(keys, mode)
+    if (earlier === undefined) return send(answer)
+    let left = earlier.size
+    let isOver = false
+    const end: Answer<A> = (outcome) => {
+      if (isOver) return
+      isOver = true
+      cancel()
+      answer(outcome)
+    }
+    const cancel = this.#afterTimeout(() => end(LATE))
+    const goOn = (): void => {
+      if (--left === 0 && !isOver) send(end)
+    }
+    for (const each of earlier) (each.readers ??= []).push(goOn)
+  }
+
+  /** Undefined if the read need not wait. */
+  #before(keys: ReadonlyArray<Key>, mode: ReadMode): ReadonlySet<Awaited> | undefined {
+    if (this.#writes.size + this.#deletions.size === 0 || mode === "stale") return undefined
+    for (let write = this.#undecoded.take(); write; write = this.#undecoded.take()) {
+      write.keys = Footprint.named(write.command) ?? [ANY]
+      for (const key of write.keys) this.#last.set(key, write)
+    }
+    let earlier: Set<Awaited> | undefined
+    const add = (each: Awaited | undefined): void =>
+      void (each && (earlier ??= new Set()).add(each))
+    if (keys.length > 0) add(this.#last.get(ANY))
+    for (const key of keys) add(this.#last.get(key))
+    for (const deletion of this.#deletions) {
+      if (keys.some((key) => key.startsWith(deletion.prefix))) add(deletion)
+    }
+    return earlier
+  }
+
+  #answered(answered: Write): void {
+    answered.isAnswered = true
+    while (this.#writes.first?.isAnswered === true) {
+      const write = this.#writes.take()!
+      if (write.keys === undefined) this.#undecoded.take()
+      for (const key of write.keys ?? []) if (this.#last.get(key) === write) this.#last.delete(key)
+      for (const goOn of write.readers ?? []) goOn()
+    }
+  }
+}
