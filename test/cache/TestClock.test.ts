@@ -1,5 +1,5 @@
 /** The usual test of something slow: fork it, adjust the clock, and join it. A failure hangs. */
-import { Effect, Fiber, Schema, TestClock, TestContext } from "effect"
+import { Effect, Fiber, Layer, Schema, TestClock, TestContext } from "effect"
 import { expect, it } from "vitest"
 import { RaftCache, StateMachine } from "../../src/index.js"
 
@@ -17,10 +17,8 @@ const load = () => Effect.delay(Effect.succeed("value"), "1 second")
 const write = RaftCache.setMany([["key", "1"]])
 
 const run = <A>(test: Effect.Effect<A, unknown, RaftCache.RaftCache>) =>
-  test.pipe(
-    Effect.provide(RaftCache.layerMemory),
-    Effect.provide(TestContext.TestContext),
-    Effect.runPromise
+  Effect.runPromise(
+    Effect.provide(test, Layer.provideMerge(RaftCache.layerMemory, TestContext.TestContext))
   )
 
 const twice = <R>(slow: (id: string) => Effect.Effect<string, unknown, R>) =>

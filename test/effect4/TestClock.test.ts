@@ -1,5 +1,5 @@
 /** The usual test of something slow: fork it, adjust the clock, and join it. A failure hangs. */
-import { Effect, Fiber, Schema } from "effect-4"
+import { Effect, Fiber, Layer, Schema } from "effect-4"
 import { TestClock } from "effect-4/testing"
 import { expect, it } from "vitest"
 import { RaftCache, StateMachine } from "../../src/effect4/index.js"
@@ -18,10 +18,8 @@ const load = () => Effect.delay(Effect.succeed("value"), "1 second")
 const write = RaftCache.setMany([["key", "1"]])
 
 const run = <A>(test: Effect.Effect<A, unknown, RaftCache.RaftCache>) =>
-  test.pipe(
-    Effect.provide(RaftCache.layerMemory),
-    Effect.provide(TestClock.layer()),
-    Effect.runPromise
+  Effect.runPromise(
+    Effect.provide(test, Layer.provideMerge(RaftCache.layerMemory, TestClock.layer()))
   )
 
 const twice = <R>(slow: (id: string) => Effect.Effect<string, unknown, R>) =>

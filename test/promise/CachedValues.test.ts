@@ -57,7 +57,8 @@ it("a value comes back as it was at any depth, or that is reported", async () =>
     expect(partOf(await get(id))).toStrictEqual(part)
     expect(errors).toEqual(error ? [expect.stringMatching(error)] : [])
     expect(await cache.get(`p:${id}`) !== undefined).toBe(isStored)
-    if (error === undefined) expect(partOf(await get(id))).toStrictEqual(part)
+    if (error !== undefined) continue
+    expect(partOf(await get(id))).toStrictEqual(part)
   }
 })
 
