@@ -10,6 +10,7 @@ import * as Endpoints from "../live/Endpoints.js"
 import * as SystemTime from "../live/SystemTime.js"
 import * as EphemeralStorage from "../node/log/EphemeralStorage.js"
 import * as NodeProgram from "../node/NodeProgram.js"
+import * as FeatureLevel from "../raft/FeatureLevel.js"
 import { Network } from "../service/Network.js"
 
 /** The storage, the network and the addresses of a node without peers. */
@@ -67,5 +68,8 @@ export const make = (settings: NodeProgram.Options) =>
       wakeLater(Effect.delay(wake, dueMillis - own.unsafeCurrentTimeMillis()))
     }
     store.observers.add({ touched: () => {}, cleared: () => {}, applied })
+    // A request would wait for the level on a real timer, and a test's clock would move meanwhile.
+    const turn = Effect.async<void>((resume) => node.read(() => resume(Effect.void)))
+    while (node.features.level() < FeatureLevel.NEWEST) yield* turn
     return node
   })

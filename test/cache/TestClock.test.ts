@@ -1,7 +1,9 @@
 /** The usual test of something slow: fork it, adjust the clock, and join it. A failure hangs. */
 import { Effect, Fiber, Layer, Schema, TestClock, TestContext } from "effect"
 import { expect, it } from "vitest"
+import * as Requests from "../../src/cache/Requests.js"
 import { RaftCache, StateMachine } from "../../src/index.js"
+import { NEWEST } from "../../src/raft/FeatureLevel.js"
 
 const Counter = StateMachine.make({
   name: "counter",
@@ -42,6 +44,11 @@ it("so is a state machine", () =>
       StateMachine.layerMemory(Counter)
     )
   ))
+
+it("the first request need not wait for a feature level, which would take real time", async () => {
+  const level = Effect.map(Requests.ofService, (requests) => requests.level())
+  expect(await Effect.runPromise(Effect.provide(level, RaftCache.layerMemory))).toBe(NEWEST)
+})
 
 it("a loop of requests lets the event loop turn", () =>
   run(Effect.raceFirst(Effect.forever(write), Effect.promise(() => new Promise(setImmediate)))))

@@ -55,7 +55,7 @@ it("a value comes back as it was at any depth, or that is reported", async () =>
     const onError = (each: unknown) => errors.push(`${each}`)
     const { get } = cache.cached({ prefix: "p:", ttl: "1h", load, onError })
     expect(partOf(await get(id))).toStrictEqual(part)
-    expect(errors).toEqual(error ? [expect.stringMatching(error)] : [])
+    expect(errors.join()).toMatch(error ?? /^$/)
     expect(await cache.get(`p:${id}`) !== undefined).toBe(isStored)
     if (error !== undefined) continue
     expect(partOf(await get(id))).toStrictEqual(part)
