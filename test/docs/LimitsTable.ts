@@ -1,6 +1,6 @@
 /** The table of docs/limits.md, generated from the constants that it describes. */
 import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
-import { OVERDUE_KEYS, OVERDUE_MILLIS } from "../../src/access/loading/Loads.js"
+import { OVERDUE_KEYS, OVERDUE_LOADS, OVERDUE_MILLIS } from "../../src/access/loading/Loads.js"
 import * as Revalidations from "../../src/access/loading/Revalidations.js"
 import { UNSENT_BYTES } from "../../src/access/loading/Unsent.js"
 import * as TrackingTable from "../../src/access/TrackingTable.js"
@@ -260,7 +260,8 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "loads without callers that outlast `maxWait`",
-      `${number(OVERDUE_KEYS)} keys of a cache, for ${OVERDUE_MILLIS / 60_000} minutes`,
+      `${number(OVERDUE_KEYS)} keys of a cache, ${OVERDUE_LOADS} loads of a key, for ` +
+      `${OVERDUE_MILLIS / 60_000} minutes`,
       "the signal is aborted, and the result is dropped"
     ]
   ],

@@ -52,7 +52,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "An id is not checked after its load",
     source: "analysis",
     file: "access/loading/Flights.ts",
-    find: "    if (!this.#checkId(flight)) return\n",
+    find: "    this.#checkIds([flight])\n",
     replace: "",
     test: { file: "cache/LoadingRules.medium.test.ts", name: "whenever callers change theirs" }
   },

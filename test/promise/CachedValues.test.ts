@@ -33,6 +33,7 @@ const PARTS: ReadonlyArray<readonly [part: unknown, isStored: boolean, error?: R
   [Object.assign([1], { count: 1 }), true, /without its property "count"/],
   [Object.assign(new Map(), { total: 1 }), true, /without its property "total"/],
   [Object.defineProperty({}, "hidden", { value: 1 }), true, /without its property "hidden"/],
+  [new Proxy({}, {}), true, /a proxy/],
   [{ [Symbol.for("mark")]: 1 }, false, /symbolic keys/],
   [Math.abs, false, /a function/]
 ]
@@ -68,6 +69,31 @@ it("nothing is reported of a class that types names, or of one of another realm"
   const onError = vi.fn<() => void>()
   await cache.cached({ prefix: "p:", ttl: "1h", load, types, onError }).get(1)
   expect(onError).not.toHaveBeenCalled()
+})
+
+it("callers share nothing of a value that is reported", async () => {
+  const load = () => ({ at: new Zoned(5), roles: new Set() })
+  const { get } = cache.cached({ prefix: "p:", ttl: "1h", load, onError: () => {} })
+  const [one, other] = await Promise.all([get(1), get(1)])
+  expect(one.roles).not.toBe(other.roles)
+})
+
+it.each([false, true])("an id that turns into another of its batch, copied: %s", async (isCopy) => {
+  const { getMany } = cache.cached({
+    prefix: "p:",
+    ttl: "1h",
+    key: ({ name }: { name: string }) => name,
+    onError: () => {},
+    loadMany: (ids) =>
+      new Map(ids.map((id) => {
+        const { name } = id
+        id.name = name.toLowerCase()
+        return [isCopy ? { ...id } : id, name]
+      }))
+  })
+  const [first] = await getMany([{ name: "a" }, { name: "A" }, { name: "b" }])
+  expect(isCopy || first === "a").toBe(true)
+  expect([await cache.keys.size(), await getMany([{ name: "a" }])]).toEqual([1, ["a"]])
 })
 
 it("a computed field that throws fails no caller that leaves it alone", async () => {

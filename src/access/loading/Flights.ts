@@ -54,7 +54,7 @@ export class Flights {
     this.loads = new Loads(cluster, definition, {
       arrivals: () => this.arrivals,
       step: (flight, event) => this.#step(flight, event),
-      checkId: (flight) => this.#checkId(flight),
+      checkIds: (flights) => this.#checkIds(flights),
       loaded: (flight, value) => this.#loaded(flight, value)
     })
   }
@@ -150,16 +150,23 @@ export class Flights {
     for (const waiter of line.waiters) this.#provide(waiter)
   }
 
-  #givesKey({ call }: Caller, id: unknown, key: Key): boolean {
-    const answer = call.enter(() => attempt(() => this.#definition.givesKey(id, key)))
-    return Either.isRight(answer) && answer.right
+  #keyNow({ call }: Caller, id: unknown, key: Key): Key | undefined {
+    return Either.getOrUndefined(call.enter(() => attempt(() => this.#definition.keyNow(id, key))))
   }
 
-  #checkId(flight: Flight): boolean {
-    const { id, line, owner } = flight
-    const isShared = this.#lines.get(line.key) === line
-    if (isShared && !this.#givesKey(owner, id, line.key)) this.#step(flight, { _tag: "IdChanged" })
-    return flight.state.phase === "Loading"
+  /** In a batch, the value of a changed id could also be taken for that of its new key. */
+  #checkIds(flights: ReadonlyArray<Flight>): void {
+    let doubtful: Set<Key | undefined> | undefined
+    for (const { id, line: { key }, owner } of flights) {
+      const now = this.#keyNow(owner, id, key)
+      if (now !== key) (doubtful ??= new Set()).add(key).add(now)
+    }
+    for (const flight of flights) {
+      const { line } = flight
+      if (doubtful?.has(line.key) && this.#lines.get(line.key) === line) {
+        this.#step(flight, { _tag: "IdChanged" })
+      }
+    }
   }
 
   /**
@@ -177,7 +184,7 @@ export class Flights {
     }
     const [next] = line.waiters
     const isAlike = (caller: Caller, id: unknown): boolean =>
-      !this.#givesKey(caller, id, key) ||
+      this.#keyNow(caller, id, key) !== key ||
       (flight.load !== undefined && caller !== next!.caller && !caller.call.isRefresh)
     for (const waiter of Lines.take(line, isAlike)) {
       this.#provide(Lines.enter({ ...waiter, line: Lines.emptyLine(key), looked: BYPASSED }))
@@ -339,16 +346,17 @@ export class Flights {
   }
 
   #loaded(flight: Flight, value: unknown): void {
-    if (!this.#checkId(flight)) return
+    this.#checkIds([flight])
+    if (flight.state.phase !== "Loading") return
     const { copy, pack } = this.#definition
     const made = flight.owner.call.enter(() =>
       Either.flatMap(
         attempt(() => flight.packed = pack(value, flight.id)),
-        (packed) => copyOf(this.#definition, packed)
+        (packed) => copyOf(this.#definition, packed, packed.flaw === undefined ? [] : [value])
       )
     )
     const flaw = flight.packed?.flaw
-    flight.copy = Either.isRight(made) && flaw === undefined ? made.right : () => copy(value)
+    flight.copy = Either.getOrElse(made, () => () => copy(value))
     if (Either.isLeft(made)) report(flight, "NotStored", Cause.fail(made.left))
     else if (flaw !== undefined) report(flight, "Altered", Cause.fail(new Error(flaw)))
     const isStorable = Either.isRight(made) && flight.packed!.freshMillis > 0

@@ -12,11 +12,20 @@ import { SLOW_REFRESH } from "./Mishap.js"
 import type { Cluster, Definition, Values } from "./Ports.js"
 
 /**
- * A load without callers that has lasted `maxWait` is kept only if it is the first such load of a
- * key, if the cache has less than so many keys in such loads, and for this long.
+ * A load without callers that has lasted `maxWait` is kept only if the cache has less than so many
+ * keys in such loads, and for this long.
  */
 export const OVERDUE_KEYS = 1_000
 export const OVERDUE_MILLIS = 10 * 60 * 1_000
+
+/**
+ * So many are kept for one key: the first, which may be very slow, and the latest, because the
+ * first may hang. One that can be aborted is kept only as the first, which spares the source.
+ */
+export const OVERDUE_LOADS = 8
+
+const keptFor = ({ line }: Flight): ReadonlyArray<Load<Flight>> =>
+  [...line.flights].flatMap(({ load }) => load?.state === "Kept" ? [load] : [])
 
 /** The load, and those that wait for it because they have asked a loading cache themselves. */
 export const dependentsOf = (load: Load<Flight>): ReadonlySet<Load<Flight>> => {
@@ -36,8 +45,8 @@ export const dependentsOf = (load: Load<Flight>): ReadonlySet<Load<Flight>> => {
 export interface Parts {
   readonly arrivals: () => number
   readonly step: (flight: Flight, event: Event) => void
-  /** Tells the flight if its id has changed. Returns whether it still wants a result. */
-  readonly checkId: (flight: Flight) => boolean
+  /** Tells the flights whose ids have changed. */
+  readonly checkIds: (flights: ReadonlyArray<Flight>) => void
   readonly loaded: (flight: Flight, value: unknown) => void
 }
 
@@ -111,13 +120,13 @@ export class Loads {
       (load.abort === undefined || isRevalidation(flights[0]!))
     if (!isOfUse) return this.abandon(load)
     if (load.state !== "Overdue") return
-    const isFirst = flights.some(({ line }) =>
-      ![...line.flights].some((other) => other.load?.state === "Kept")
-    )
-    if (!isFirst || this.#keptKeys >= OVERDUE_KEYS) return this.abandon(load)
+    const kept = flights.map(keptFor)
+    const isSpared = load.abort !== undefined && kept.every(({ length }) => length > 0)
+    if (isSpared || this.#keptKeys >= OVERDUE_KEYS) return this.abandon(load)
     load.state = "Kept"
     this.#keptKeys += flights.length
     load.cancelAlarm = this.#after(OVERDUE_MILLIS, () => this.abandon(load))
+    for (const others of kept) if (others.length >= OVERDUE_LOADS) this.abandon(others[1]!)
   }
 
   abandon(load: Load<Flight>): void {
@@ -140,7 +149,8 @@ export class Loads {
   }
 
   #begin(ready: ReadonlyArray<Flight>): void {
-    const flights = ready.filter(this.#parts.checkId)
+    this.#parts.checkIds(ready)
+    const flights = ready.filter(({ state }) => state.phase === "Loading")
     if (flights.length === 0) return
     const { maxWaitMillis, meter, prefix } = this.#definition
     const { call } = flights[0]!.owner
@@ -160,6 +170,7 @@ export class Loads {
       if (Exit.isFailure(values)) {
         return this.#cluster.turns.later(() => this.#fail(flights, values))
       }
+      if (flights.length > 1) this.#cluster.turns.later(() => this.#parts.checkIds(flights))
       for (const [at, flight] of flights.entries()) {
         this.#cluster.turns.later(() => this.#parts.loaded(flight, values.value[at]))
       }
@@ -178,7 +189,7 @@ export class Loads {
   #fail(flights: ReadonlyArray<Flight>, { cause }: Exit.Failure<unknown, unknown>): void {
     this.#definition.meter("loadErrors", 1)
     const [first] = flights as [Flight]
-    for (const flight of flights) this.#parts.checkId(flight)
+    this.#parts.checkIds(flights)
     if (!flights.some(hasCallers)) {
       report(first, isRevalidation(first) ? "NotRefreshed" : "NotLoaded", cause)
     }

@@ -44,8 +44,8 @@ export interface Cluster
 export interface Definition {
   /** The beginning of all its keys. */
   readonly prefix: Key
-  /** These three may throw. An id that is an object may have changed since it gave its key. */
-  readonly givesKey: (id: unknown, key: Key) => boolean
+  /** These three may throw. `keyNow` is the key of an id that gave `key`, and may have changed. */
+  readonly keyNow: (id: unknown, key: Key) => Key | undefined
   readonly pack: (value: unknown, id: unknown) => Packed
   readonly unpack: (contents: Contents) => unknown
   /** Copies a value that cannot be packed, as far as that is possible. */

@@ -1,11 +1,13 @@
 /** Finds what devalue stores without complaint, but does not bring back as it was. */
+import { inspect, types } from "node:util"
 import * as Arguments from "../Arguments.js"
 import { typeOf } from "../CallOptions.js"
 
 const ADVICE = "Load plain data, or name its class in the option types"
 
-/** Indexes come first among the keys. */
+/** Indexes come first among the keys. An array lists its values far quicker than those. */
 const besideItems = (list: object): string | undefined => {
+  if (Array.isArray(list) && Object.values(list).length === list.length) return undefined
   const last = Object.keys(list).at(-1)
   return last === undefined || /^\d+$/.test(last) ? undefined : last
 }
@@ -31,7 +33,11 @@ const isSubclass = (value: object, type: string): boolean =>
 /** Looks at the value itself, and not at its parts. */
 export const flawOf = (value: unknown): string | undefined => {
   if (typeof value !== "object" || value === null) return undefined
-  const type = typeOf(value)
+  // Those of Prisma, which have this key, list all their fields.
+  if (types.isProxy(value) && !(inspect.custom in value)) {
+    return "a proxy in it is stored with only the fields that it lists. Load plain data"
+  }
+  const type = value.constructor === Object ? "Object" : typeOf(value)
   if (isSubclass(value, type)) {
     const name = Arguments.show(value.constructor?.name)
     return `an instance of ${name} in it is stored as a plain ${type}. ${ADVICE}`

@@ -41,11 +41,9 @@ const ofCodec = <A>(name: string, codec: Codec<A, A | undefined>): Format<A> => 
 }
 
 /** devalue would return a `Buffer` as another class, and store all the memory behind a view. */
-const reducers = {
-  Bytes: (value: Uint8Array) =>
-    ArrayBuffer.isView(value) && typeOf(value) === "Uint8Array" &&
-    [Buffer.isBuffer(value), Buffer.from(value).toString("base64")]
-}
+const reduceBytes = (value: Uint8Array) =>
+  ArrayBuffer.isView(value) && typeOf(value) === "Uint8Array" &&
+  [Buffer.isBuffer(value), Buffer.from(value).toString("base64")]
 
 const revivers = {
   Bytes: ([isBuffer, text]: [boolean, string]): Uint8Array =>
@@ -63,10 +61,13 @@ const ofTypes = <A>(types: Readonly<Record<string, Type>>): Format<A> => {
     all.map(([name, type]) => [`$${name}`, ([encoded]: [never]) => type.decode(encoded)])
   )
   let flaw: string | undefined
-  // It reduces nothing, and sees each part that the application's classes have left.
-  const examine = (value: unknown): void => void (flaw ??= flawOf(value))
+  // The last reducer sees each part that the application's classes have left.
+  const Bytes = (value: Uint8Array) => {
+    flaw ??= flawOf(value)
+    return reduceBytes(value)
+  }
   // The application's classes come first: one may extend `Uint8Array`.
-  const allReducers = { ...reducing, examine, ...reducers }
+  const allReducers = { ...reducing, Bytes }
   const allRevivers = { ...reviving, ...revivers }
   const { decode, encode } = ofCodec<A>("devalue", {
     encode: (value) => stringify(value, allReducers),

@@ -64,15 +64,21 @@ const matchBy = (nameOf: Names.NameOf): Settings["match"] => (ids, found) => {
       `loadMany has returned ${CallOptions.kindOf(found)}. Return a Map by id`
     )
   }
+  const byId = found as Map<unknown, unknown>
   const byName = new Map<string, unknown>()
-  for (const [id, value] of found as Map<unknown, unknown>) {
+  for (const [id, value] of byId) {
     const name = nameOf(id)
     if (Either.isLeft(name)) {
       return Arguments.invalid(`${name.left.message}, in the Map of loadMany`)
     }
     byName.set(name.right, value)
   }
-  return Either.all(ids.map((id) => Either.map(nameOf(id), (name) => byName.get(name))))
+  // An id that has changed during the load may have the name of another.
+  return Either.all(
+    ids.map((id) =>
+      Either.map(nameOf(id), (name) => byId.has(id) ? byId.get(id) : byName.get(name))
+    )
+  )
 }
 
 const TYPES = "{ Decimal: { class: Decimal, encode: String, decode: (text) => new Decimal(text) } }"
@@ -161,8 +167,8 @@ export const check = <Id, A>(given: Given<Id, A>): Checked<Settings> =>
       label,
       prefix: yield* Arguments.key(label),
       keyOf,
-      givesKey: (id, stored) =>
-        (key === undefined && !Predicate.isObject(id)) || Either.getOrNull(keyOf(id)) === stored,
+      keyNow: (id, before) =>
+        key === undefined && !Predicate.isObject(id) ? before : Either.getOrUndefined(keyOf(id)),
       match: matchBy(key === undefined ? (id) => Either.right(String(id)) : nameOf),
       copy: PlainCopy.of,
       onError: given.onError,

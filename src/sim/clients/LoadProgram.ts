@@ -73,7 +73,7 @@ const requestsOf = ({ dice, host }: Parts): Pick<Cluster, "level" | "read" | "re
 
 const definitionOf = (dice: Dice): Definition => ({
   prefix: PREFIX,
-  givesKey: (id, key) => id === key,
+  keyNow: (id) => id as Key,
   pack: (value) => ({
     format: "json",
     payload: Latin1.encode(JSON.stringify(value)),
