@@ -5,6 +5,9 @@ import { typeOf } from "../CallOptions.js"
 
 const ADVICE = "Load plain data, or name its class in the option types"
 
+/** Most parts are of these classes, and `typeOf` would take longer than to store them. */
+const COMMON = new Map<unknown, string>([[Object, "Object"], [Array, "Array"], [Date, "Date"]])
+
 /** Indexes come first among the keys. An array lists its values far quicker than those. */
 const besideItems = (list: object): string | undefined => {
   if (Array.isArray(list) && Object.values(list).length === list.length) return undefined
@@ -37,8 +40,9 @@ export const flawOf = (value: unknown): string | undefined => {
   if (types.isProxy(value) && !(inspect.custom in value)) {
     return "a proxy in it is stored with only the fields that it lists. Load plain data"
   }
-  const type = value.constructor === Object ? "Object" : typeOf(value)
-  if (isSubclass(value, type)) {
+  const common = COMMON.get(value.constructor)
+  const type = common ?? typeOf(value)
+  if (common === undefined && isSubclass(value, type)) {
     const name = Arguments.show(value.constructor?.name)
     return `an instance of ${name} in it is stored as a plain ${type}. ${ADVICE}`
   }
