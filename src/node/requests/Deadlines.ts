@@ -23,8 +23,8 @@ export class Deadlines {
   readonly #applying: Applying
   readonly #timeoutTicks: number
   #suspendedTicks = 0
-  /** The latest read whose index this node has searched, and when that was found. */
-  #proof: Ref | undefined
+  /** The latest probes. An answer that was long on its way proves nothing about the time since. */
+  #probes: ReadonlyArray<{ readonly ref: Ref; readonly at: number }> = []
   #provenAt = 0
   #probedAt = 0
 
@@ -62,10 +62,12 @@ export class Deadlines {
 
   #probe({ confirmedReads, now }: State, core: CorePort): void {
     const proof = confirmedReads.findLast(({ index }) => index <= this.#applying.searched)?.ref
-    if (proof !== undefined && proof !== this.#proof) this.#provenAt = now
-    this.#proof = proof
+    const answered = this.#probes.findLast(({ ref }) => proof !== undefined && ref <= proof)
+    this.#provenAt = Math.max(this.#provenAt, answered?.at ?? 0)
     if (now < this.#probedAt + this.#timeoutTicks / PROBES_PER_TIMEOUT) return
     this.#probedAt = now
-    core.step({ _tag: "Read", ref: core.newRef(), mode: "linearizable" })
+    const ref = core.newRef()
+    this.#probes = [...this.#probes, { ref, at: now }].slice(-PROBES_PER_TIMEOUT)
+    core.step({ _tag: "Read", ref, mode: "linearizable" })
   }
 }

@@ -33,16 +33,22 @@ describe("if its peers fall silent, and all its other timers are long, a node", 
   }
 })
 
+/** With a timeout of 8 ticks, a probe is sent at tick 4, and answered at `now` with the index 2. */
+const isSuspended = (searched: number, now: number) => {
+  const deadlines = new Deadlines({ isBusy: true, needsVerdict: true, searched }, 8)
+  const core = { step: () => {}, send: () => {}, newRef: () => 1 }
+  const asking = { ...follower({ log: [1, 1], commit: 2 }), now: 4 }
+  const answered = { ...asking, now, confirmedReads: [{ ref: 1, index: 2 }] }
+  for (const state of [asking, answered]) deadlines.advance(state, 1, core)
+  return deadlines.isSuspended(answered)
+}
+
 it("timeouts stay suspended only while the search for a verdict keeps up", () => {
-  const timeoutTicks = 8
-  const confirmedReads = [{ ref: 1, index: 2 }]
-  const state = { ...follower({ log: [1, 1], commit: 2 }), now: timeoutTicks, confirmedReads }
-  const isSuspended = (searched: number) => {
-    const deadlines = new Deadlines({ isBusy: true, needsVerdict: true, searched }, timeoutTicks)
-    deadlines.advance(state, 1, { step: () => {}, send: () => {}, newRef: () => 2 })
-    return deadlines.isSuspended(state)
-  }
-  assert.deepStrictEqual([1, 2].map(isSuspended), [false, true])
+  assert.deepStrictEqual([isSuspended(1, 8), isSuspended(2, 8)], [false, true])
+})
+
+it("they stay so for one timeout from the probe, however late its answer comes", () => {
+  assert.deepStrictEqual([isSuspended(2, 11), isSuspended(2, 12)], [true, false])
 })
 
 it("a long entry suspends no timeouts on a node that has no leader, or whose disk hangs", () => {
