@@ -121,5 +121,17 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "access/OwnWrites.test.ts",
       name: "a read waits for the earlier writes of its keys, and for no later one"
     }
+  },
+  {
+    id: "LD12",
+    title: "No slow load is kept after one that hangs",
+    source: "analysis",
+    file: "access/loading/Loads.ts",
+    find: "load.abort !== undefined && kept",
+    replace: "kept",
+    test: {
+      file: "promise/SlowLoads.medium.test.ts",
+      name: "a slow load whose callers have gone is stored after others that hang"
+    }
   }
 ]
