@@ -133,5 +133,29 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "promise/SlowLoads.medium.test.ts",
       name: "a slow load whose callers have gone is stored after others that hang"
     }
+  },
+  {
+    id: "LD13",
+    title: "A claim that its process can never use keeps all others waiting",
+    source: "analysis",
+    file: "access/leases/LeaseKeeper.ts",
+    find: "sinceMillis + own.ttlMillis",
+    replace: "Infinity",
+    test: {
+      file: "access/leases/LeaseKeeper.test.ts",
+      name: "go to the next process if every renewal comes too late to use them"
+    }
+  },
+  {
+    id: "LD14",
+    title: "A yield that has failed is not repeated",
+    source: "analysis",
+    file: "access/leases/LeaseKeeper.ts",
+    find: "this.#yielding.push(...numbers)",
+    replace: "return",
+    test: {
+      file: "access/leases/LeaseKeeper.test.ts",
+      name: "are yielded again if the cluster has not answered"
+    }
   }
 ]

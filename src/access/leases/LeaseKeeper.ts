@@ -142,10 +142,10 @@ export class LeaseKeeper {
   /** Requests and leases that have not ended, by number. */
   readonly #own = new Map<number, Own>()
   /**
-   * Leases that were granted while this process was late with its renewals. Their callers get them
-   * after the next successful renewal.
+   * Leases that were granted while this process was late with its renewals, and when. Their callers
+   * get them after the next renewal that succeeds in time.
    */
-  readonly #withheld = new Set<Own>()
+  readonly #withheld = new Map<Own, number>()
   /**
    * Numbers of requests and leases that have ended on this node, and are yet to be released. A
    * number is in one command at a time, and returns here if that command fails.
@@ -376,8 +376,12 @@ export class LeaseKeeper {
   #hand(own: Own): void {
     const endsAtMillis = this.#endOf(own)
     if (this.#parts.nowMillis() >= endsAtMillis) {
-      this.#withheld.add(own)
-      return
+      const sinceMillis = this.#withheld.get(own) ?? this.#parts.nowMillis()
+      this.#withheld.set(own, sinceMillis)
+      if (this.#renewedAtMillis < sinceMillis + own.ttlMillis) return
+      // Renewals that always come too late for the caller would keep the lease from all others.
+      this.drop(own)
+      return this.#ended(own)
     }
     this.#withheld.delete(own)
     own.isHeld = true
@@ -426,7 +430,7 @@ export class LeaseKeeper {
   #renewed(sentAtMillis: number): void {
     this.#renewedAtMillis = Math.max(this.#renewedAtMillis, sentAtMillis)
     this.#sentAtMillis = Math.max(this.#sentAtMillis, sentAtMillis)
-    for (const own of this.#withheld) this.#hand(own)
+    for (const own of this.#withheld.keys()) this.#hand(own)
   }
 
   #ended(own: Own, refusal: Refusal = { _tag: "Ended" }): void {

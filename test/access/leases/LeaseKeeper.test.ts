@@ -75,6 +75,33 @@ describe("the leases of a process", () => {
     assert.deepStrictEqual(one.apply(), ["RenewLeases"])
   })
 
+  it("go to the next process if every renewal comes too late to use them", () => {
+    const { clock, one, other } = make()
+    const [slow, next] = [one.keeper.take(wanted), other.keeper.take(wanted)]
+    for (let round = 0; round < 6; round++) {
+      clock.millis += OWN_MILLIS
+      one.apply()
+      for (const { keeper } of [one, other]) keeper.tick()
+      other.apply()
+    }
+    assert.deepStrictEqual([tokenOf(slow), tokenOf(next)], [{ _tag: "Ended" }, 2])
+  })
+
+  it("are yielded again if the cluster has not answered", () => {
+    const { one, other } = make()
+    const [slow, next] = [one, other].map(({ keeper }) => keeper.take({ ...wanted, name: "ka" }))
+    for (const { apply } of [one, other]) apply()
+    one.keeper.yield(slow!)
+    one.keeper.tick()
+    one.sent.pop()!.answer({ _tag: "UnknownOutcome" })
+    one.keeper.tick()
+    assert.deepStrictEqual([one.apply(), isLost(slow!), tokenOf(next!)], [
+      ["YieldClaims"],
+      false,
+      2
+    ])
+  })
+
   it("end before their TTL, counted from when the last successful renewal was sent", () => {
     const { clock, one } = make()
     const lease = one.keeper.take(wanted)
