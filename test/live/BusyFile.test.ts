@@ -25,12 +25,14 @@ const refuse = (
   vi.spyOn(FileSystem, call).mockImplementation((...given: Array<unknown>) => {
     if (pauses.length >= count) return Reflect.apply(real, FileSystem, given)
     const done = given.at(-1) as FileSystem.NoParamCallback
+    // Only for this call: other timers of the worker are no pauses.
+    const after = vi.spyOn(SystemTime, "after").mockImplementation((millis, work) => {
+      pauses.push(millis)
+      SystemTime.afterIo(work)
+      return () => {}
+    })
     done(Object.assign(new Error(code), { code }))
-  })
-  vi.spyOn(SystemTime, "after").mockImplementation((millis, work) => {
-    pauses.push(millis)
-    SystemTime.afterIo(work)
-    return () => {}
+    after.mockRestore()
   })
   syncBuiltinESMExports()
   return pauses

@@ -155,8 +155,8 @@ describe("a client", () => {
     const server = net.createServer((socket) => socket.resume()).listen(0, "127.0.0.1")
     await once(server, "listening")
     const socket = net.connect((server.address() as net.AddressInfo).port, "127.0.0.1")
-    const cache = await openMemory()
     await once(socket, "connect")
+    const cache = await openMemory()
     try {
       expect(await failure(() => socket.write("PING\r\n"))).toMatch(/opened before.*Failures/)
       expect(await failure(() => cache.set("a", "1"))).toMatch(/opened before/)
