@@ -6,6 +6,8 @@ exec </dev/null
 # Makes it a failure if a test cannot build the release that it upgrades from.
 export CI=true
 
+REPEATED_LINES=60
+
 install_packages() {
   apt-get update -qq
   DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@"
@@ -55,26 +57,37 @@ simulate() {
 }
 
 # run_steps NAME[=ARGUMENT]...: runs the setup and then each step, also after one has failed. Prints
-# their times, and fails if a step did.
+# their times, and fails if a step did. The last lines of such a step are repeated at the end, which
+# may be all that is kept of the output.
 run_steps() {
-  local step began code line lines=() failed=0
+  local step began code line lines=() logs failed=()
+  logs=$(mktemp -d)
   for step in setup "$@"; do
     echo "=== $step"
     began=$SECONDS
+    exec 3> >(tee "$logs/$step")
     # Not in a condition, where bash would ignore `set -e`.
     (
       set -euo pipefail
       IFS="=" read -r name argument <<<"$step"
       "step_$name" ${argument:+"$argument"}
-    )
+    ) >&3 2>&3 3>&-
     code=$?
-    if ((code == 0)); then line=passed; else line=FAILED failed=1; fi
+    exec 3>&-
+    # Waits for tee, but not for a server that a step has left behind.
+    timeout 5 tail --pid=$! -s 0.05 -f /dev/null
+    if ((code == 0)); then line=passed; else line=FAILED failed+=("$step"); fi
     printf -v line '%-14s %5d s  %s' "$step" $((SECONDS - began)) "$line"
     echo "=== $line"
     lines+=("$line")
-    if [[ $step == setup ]] && ((failed)); then break; fi
+    if [[ $step == setup ]] && ((code != 0)); then break; fi
   done
+  for step in "${failed[@]}"; do
+    echo "=== the end of $step"
+    tail -n "$REPEATED_LINES" "$logs/$step"
+  done
+  rm -r "$logs"
   printf '%s\n' "" "${lines[@]}"
   printf '%-14s %5d s\n' total "$SECONDS"
-  return "$failed"
+  ((${#failed[@]} == 0))
 }
