@@ -47,8 +47,17 @@ export const clock: Effect.Effect<Clock.Clock> = Effect.map(
   (dated) => SystemTime.clockOf(() => dated.unsafeCurrentTimeMillis())
 )
 
+/** Returns when the node can serve every request. */
 export const run = (settings: NodeProgram.Options) =>
-  Effect.flatMap(clock, (own) => Effect.withClock(NodeProgram.make(settings), own))
+  Effect.gen(function*() {
+    const node = yield* Effect.withClock(NodeProgram.make(settings), yield* clock)
+    // Its election and its level take real time, in which a test's clock would move.
+    const turn = Effect.async<void>((resume) =>
+      node.read(() => SystemTime.afterIo(() => resume(Effect.void)))
+    )
+    while (node.features.level() < FeatureLevel.NEWEST) yield* turn
+    return node
+  })
 
 /**
  * Runs a node that wakes when a test moves its clock past the next expiry, so that `Keys.changes`
@@ -58,7 +67,7 @@ export const make = (settings: NodeProgram.Options) =>
   Effect.gen(function*() {
     const store = yield* LocalStore
     const own = yield* clock
-    const node = yield* Effect.withClock(NodeProgram.make(settings), own)
+    const node = yield* run(settings)
     const wakeLater = yield* FiberHandle.makeRuntime<never>()
     let dueMillis = Infinity
     const applied = (): void => {
@@ -68,8 +77,5 @@ export const make = (settings: NodeProgram.Options) =>
       wakeLater(Effect.delay(wake, dueMillis - own.unsafeCurrentTimeMillis()))
     }
     store.observers.add({ touched: () => {}, cleared: () => {}, applied })
-    // A request would wait for the level on a real timer, and a test's clock would move meanwhile.
-    const turn = Effect.async<void>((resume) => node.read(() => resume(Effect.void)))
-    while (node.features.level() < FeatureLevel.NEWEST) yield* turn
     return node
   })

@@ -50,5 +50,10 @@ it("the first request need not wait for a feature level, which would take real t
   expect(await Effect.runPromise(Effect.provide(level, RaftCache.layerMemory))).toBe(NEWEST)
 })
 
+it("nor for an election, in a state machine", async () => {
+  const status = Effect.provide(Counter.status, StateMachine.layerMemory(Counter))
+  expect((await Effect.runPromise(status)).leader).toBe("n1")
+})
+
 it("a loop of requests lets the event loop turn", () =>
   run(Effect.raceFirst(Effect.forever(write), Effect.promise(() => new Promise(setImmediate)))))
