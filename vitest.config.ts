@@ -18,7 +18,7 @@ const SLOW_TESTS = "test/**/*.slow.test.ts"
 const LIBRARY_TESTS = "test/libraries/*.test.mjs"
 const ENVOY_TESTS = "test/libraries/Envoy.test.mjs"
 const CLIENT_TESTS = [
-  "test/{adapters,entrances}/*.test.ts",
+  "test/{adapters/effect,entrances}/*.test.ts",
   "test/effect4/Calls.medium.test.ts",
   "test/promise/Lifetimes.slow.test.ts"
 ]

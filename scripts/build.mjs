@@ -206,6 +206,9 @@ const bundleForPromises = async () => {
 
 const OWN_URL = `var ownUrl=require("node:url").pathToFileURL(__filename).href;`
 
+/** These get their cache from the application, and so contain neither Effect nor a node. */
+const takesCache = (module) => /^adapters\/(?!effect\/)/.test(module)
+
 const bundle = async () => {
   // It describes the main.js that the bundle replaces.
   rmSync(join(aside, "main.js.map"))
@@ -222,16 +225,15 @@ const bundle = async () => {
     ...compact,
     splitting: true,
     entryPoints: entryPointsOf((module) =>
-      !/^(promise|simulate|effect4|frameworks)\//.test(module)
+      !/^(promise|simulate|effect4)\//.test(module) && !takesCache(module)
     ),
     external: ["@effect/*"],
     plugins: [needsEffect3]
   })
   await bundleForPromises()
-  // These get their cache from the application, and so contain neither Effect nor a node.
   await build({
     ...common,
-    entryPoints: entryPointsOf((module) => module.startsWith("frameworks/")),
+    entryPoints: entryPointsOf(takesCache),
     outExtension: { ".js": ".cjs" },
     format: "cjs",
     external: ["express-session", "next"],
@@ -281,9 +283,10 @@ const declarations = () => {
   const entries = Object.values(exported).flatMap(({ types }) => types ? [moduleOf(types)] : [])
   keepOnly(types, entries.filter((entry) => existsSync(join(types, `${entry}.d.ts`))))
   // The bundles for promises are CommonJS, and so must be all declarations that theirs import.
-  for (const folder of ["promise", "simulate", "frameworks", "api"]) {
+  for (const folder of ["promise", "simulate", "adapters", "api"]) {
     writeFileSync(join(types, folder, "package.json"), `{ "type": "commonjs" }\n`)
   }
+  writeFileSync(join(types, "adapters/effect/package.json"), `{ "type": "module" }\n`)
 }
 
 const swap = () => {

@@ -37,9 +37,12 @@ const blank = (quoted: string): string =>
     ? (quoted.match(/\$\{[^{}`]*\}|\n/g) ?? []).join(" ")
     : quoted.replace(/[^\n]/g, "")
 
+/** The adapters for Effect stand on other layers than those with promises. */
+const floorOf = (path: string): string => /^(adapters\/effect|[^/]+)\//.exec(path)?.[1] ?? ""
+
 const source = (path: string, text: string): Source => ({
   path,
-  floor: path.includes("/") ? path.slice(0, path.indexOf("/")) : "",
+  floor: floorOf(path),
   lines: text.split("\n"),
   code: text.replace(QUOTED, blank).split("\n")
 })
@@ -79,10 +82,10 @@ const below: Readonly<Record<string, ReadonlyArray<string>>> = {
   redis: [...CACHE_NODE, "live"],
   cache: [...CACHE_NODE, "live"],
   promise: [...CACHE_NODE, "live", "redis", "cache", "machine"],
-  frameworks: ["api", "promise"],
+  adapters: ["api", "promise"],
   effect4: ["api", "promise", "simulate"],
   sim: [...CACHE_NODE, "redis"],
-  adapters: ["live", "cache"],
+  "adapters/effect": ["live", "cache"],
   machine: [...CACHE_NODE, "live", "cache"],
   testing: [...CACHE_NODE, "live", "cache", "machine", "sim"],
   simulate: [...CACHE_NODE, "live", "redis", "cache", "promise", "sim", "testing"]
@@ -108,9 +111,9 @@ const packages: Readonly<Record<string, RegExp>> = {
   // The build bundles devalue.
   cache: /^(devalue|effect|node:.*)$/,
   promise: /^effect$/,
-  frameworks: /^node:.*$/,
+  adapters: /^node:.*$/,
   effect4: /^effect-4(\/persistence\/\w+)?$/,
-  adapters: /^(effect|node:crypto|@effect\/(cluster|experimental|platform)(\/\w+)?)$/,
+  "adapters/effect": /^(effect|node:crypto|@effect\/(cluster|experimental|platform)(\/\w+)?)$/,
   machine: /^effect$/,
   testing: /^(effect|node:.*)$/,
   simulate: /^(effect|node:.*)$/,
@@ -125,8 +128,7 @@ const importsGoDown: Rule = everyLine(({ lines }) => lines, (line, { floor, path
   const specifier = imported(line)
   const allowed = below[floor]
   if (specifier === undefined || !specifier.startsWith(".") || allowed === undefined) return
-  const target = posix.join(posix.dirname(path), specifier).split("/")
-  const targetFloor = target.length === 1 ? "the top" : target[0] ?? ""
+  const targetFloor = floorOf(posix.join(posix.dirname(path), specifier)) || "the top"
   if (targetFloor === floor || allowed.includes(targetFloor)) return
   return `${floor} must not import from ${targetFloor}`
 })
@@ -177,7 +179,7 @@ const OUTER_SERVER =
   /^redis\/(tls\/|\w+\/(Server|OpenFiles|PasswordHash|Users|UsersFile|MemoryCommands)\.ts)/
 
 const isWorldly = ({ floor, path }: Source): boolean =>
-  ["live", "promise", "frameworks", "effect4", "testing", "simulate", "cli"].includes(floor) ||
+  ["live", "promise", "adapters", "effect4", "testing", "simulate", "cli"].includes(floor) ||
   path === "main.ts" ||
   OUTER_SERVER.test(path)
 

@@ -1,6 +1,6 @@
 /**
  * The parts of a loading cache, for an adapter that judges its values itself, and whose framework
- * loads them (frameworks/next). Not for applications.
+ * loads them (adapters/next). Not for applications.
  */
 import type { Meter } from "./Loading.js"
 

@@ -1,4 +1,4 @@
-/** The cache as the `KeyValueStore` of Effect 4, as adapters/Platform.ts is that of Effect 3. */
+/** The cache as the `KeyValueStore` of Effect 4, like adapters/effect/Platform.ts for Effect 3. */
 import { Effect, Layer, Option, Result, Stream } from "effect-4"
 import type * as Upstream from "effect-4/persistence/KeyValueStore"
 import type { Value } from "../promise/index.js"

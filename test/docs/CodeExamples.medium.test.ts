@@ -4,15 +4,16 @@ import * as CodeExamples from "./CodeExamples.js"
 
 /** The folders of `src` with these exports. */
 const FOLDERS = [
-  "adapters",
+  "adapters/effect",
+  "adapters/keyv",
+  "adapters/next",
+  "adapters/session",
   "api",
   "cache",
   "cache/cached",
   "cache/commands",
   "effect4",
   "effect4/testing",
-  "frameworks",
-  "frameworks/next",
   "live",
   "machine",
   "node",

@@ -129,7 +129,7 @@ const importsOf = (code: string, modules: Modules): ReadonlyArray<string> =>
 
 const applicationOf = ({ at }: Example): ApplicationName => {
   const [folder] = at.split("/")
-  if (folder === "simulate" || folder === "frameworks") return "promise"
+  if (folder === "simulate" || /^adapters\/(?!effect)/.test(at)) return "promise"
   return folder === "promise" || folder === "effect4" ? folder : "effect"
 }
 

@@ -3,10 +3,10 @@
  * (docs/frameworks.md).
  */
 import { EventEmitter } from "node:events"
-import type { OpenCache } from "../promise/PromiseCache.js"
-import { entriesOf, partsOf, textsOf } from "./ManyKeys.js"
-import { cacheOf, checkOptions } from "./Opening.js"
-import type { Given } from "./Opening.js"
+import type { OpenCache } from "../../promise/PromiseCache.js"
+import { entriesOf, partsOf, textsOf } from "../ManyKeys.js"
+import { cacheOf, checkOptions } from "../Opening.js"
+import type { Given } from "../Opening.js"
 
 export interface KeyvStoreOptions {
   /** The beginning of all its keys. Default `keyv:`. */

@@ -1,6 +1,6 @@
 import { promisify } from "node:util"
 import { afterAll, beforeEach, expect, it } from "vitest"
-import { SessionStore } from "../../src/frameworks/Session.js"
+import { SessionStore } from "../../src/adapters/session/index.js"
 import { openMemory } from "../../src/promise/index.js"
 
 const MINUTE_MILLIS = 60_000

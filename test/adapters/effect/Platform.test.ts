@@ -4,9 +4,9 @@
 import { KeyValueStore } from "@effect/platform"
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Duration, Effect, Layer, Option, Schema } from "effect"
-import * as Platform from "../../src/adapters/Platform.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import { layerCache } from "../entrances/Connected.js"
+import * as Platform from "../../../src/adapters/effect/Platform.js"
+import * as RaftCache from "../../../src/cache/RaftCache.js"
+import { layerCache } from "../../entrances/Connected.js"
 
 const User = Schema.Struct({ name: Schema.String, since: Schema.DateFromString })
 

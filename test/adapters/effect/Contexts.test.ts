@@ -3,10 +3,10 @@ import { KeyValueStore } from "@effect/platform"
 import { describe, it } from "@effect/vitest"
 import { Effect, Layer, ManagedRuntime, Schema } from "effect"
 import { afterAll, beforeAll } from "vitest"
-import { layerPersistedQueueStore } from "../../src/adapters/Experimental.js"
-import { layerKeyValueStore } from "../../src/adapters/Platform.js"
-import { layerCache } from "../entrances/Connected.js"
-import { check } from "../entrances/Contexts.js"
+import { layerPersistedQueueStore } from "../../../src/adapters/effect/Experimental.js"
+import { layerKeyValueStore } from "../../../src/adapters/effect/Platform.js"
+import { layerCache } from "../../entrances/Connected.js"
+import { check } from "../../entrances/Contexts.js"
 
 const runtime = ManagedRuntime.make(
   Layer.merge(

@@ -5,11 +5,11 @@ import { EntityAddress, MessageStorage, ShardId, Snowflake } from "@effect/clust
 import type { Envelope, Reply } from "@effect/cluster"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schema, TestClock } from "effect"
-import * as MessageInbox from "../../src/adapters/MessageInbox.js"
-import { makeEncoded } from "../../src/adapters/MessageStore.js"
-import type { Request } from "../../src/adapters/StoredRequest.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import { layerCache } from "../entrances/Connected.js"
+import * as MessageInbox from "../../../src/adapters/effect/MessageInbox.js"
+import { makeEncoded } from "../../../src/adapters/effect/MessageStore.js"
+import type { Request } from "../../../src/adapters/effect/StoredRequest.js"
+import * as RaftCache from "../../../src/cache/RaftCache.js"
+import { layerCache } from "../../entrances/Connected.js"
 
 const address = { shardId: { group: "default", id: 1 }, entityType: "Mail", entityId: "a" }
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeEach, expect, it, vi } from "vitest"
+import * as Marks from "../../src/adapters/next/Marks.js"
+import { Store, type Wanted } from "../../src/adapters/next/Store.js"
 import { type Provider, shelf } from "../../src/api/Shelf.js"
-import * as Marks from "../../src/frameworks/next/Marks.js"
-import { Store, type Wanted } from "../../src/frameworks/next/Store.js"
 import { type OpenCache, openMemory } from "../../src/promise/index.js"
 
 const HOUR_MILLIS = 3_600_000

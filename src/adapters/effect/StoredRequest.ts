@@ -6,7 +6,7 @@
 import type { Envelope } from "@effect/cluster/Envelope"
 import type * as MessageStorage from "@effect/cluster/MessageStorage"
 import { Either, Option, Schema } from "effect"
-import * as RaftCache from "../cache/RaftCache.js"
+import * as RaftCache from "../../cache/RaftCache.js"
 import * as Names from "./Names.js"
 
 export type Message = Envelope.Encoded

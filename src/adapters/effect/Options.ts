@@ -4,7 +4,7 @@
  */
 import { Effect, Either, Predicate } from "effect"
 import type { Duration } from "effect"
-import * as Arguments from "../cache/Arguments.js"
+import * as Arguments from "../../cache/Arguments.js"
 
 type Options<Name extends string> =
   & { readonly prefix: string }

@@ -13,11 +13,11 @@ import {
 import { assert, describe, it } from "@effect/vitest"
 import { Activity, DurableClock, Workflow } from "@effect/workflow"
 import { Duration, Effect, Either, Layer, Option, Schedule, Schema, Stream } from "effect"
-import { layerMessageStorage } from "../../src/adapters/Cluster.js"
-import * as Keys from "../../src/cache/Keys.js"
-import * as MemoryNode from "../../src/cache/MemoryNode.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import { layerCache } from "../entrances/Connected.js"
+import { layerMessageStorage } from "../../../src/adapters/effect/Cluster.js"
+import * as Keys from "../../../src/cache/Keys.js"
+import * as MemoryNode from "../../../src/cache/MemoryNode.js"
+import * as RaftCache from "../../../src/cache/RaftCache.js"
+import { layerCache } from "../../entrances/Connected.js"
 
 const workflowOf = (name: string) =>
   Workflow.make({ name, payload: { id: Schema.String }, idempotencyKey: ({ id }) => id })

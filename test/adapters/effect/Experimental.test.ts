@@ -4,9 +4,9 @@
 import { PersistedCache, Persistence } from "@effect/experimental"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Layer, Option, PrimaryKey, Schema, TestClock } from "effect"
-import * as Experimental from "../../src/adapters/Experimental.js"
-import type * as RaftCache from "../../src/cache/RaftCache.js"
-import { layerCache } from "../entrances/Connected.js"
+import * as Experimental from "../../../src/adapters/effect/Experimental.js"
+import type * as RaftCache from "../../../src/cache/RaftCache.js"
+import { layerCache } from "../../entrances/Connected.js"
 
 const inCache = <A>(layer: Layer.Layer<A, never, RaftCache.RaftCache>) =>
   Layer.provide(layer, layerCache)

@@ -4,7 +4,7 @@
  * are due next week.
  */
 import { Effect } from "effect"
-import type * as RaftCache from "../cache/RaftCache.js"
+import type * as RaftCache from "../../cache/RaftCache.js"
 import * as Listing from "./Listing.js"
 import * as StoredRequest from "./StoredRequest.js"
 import type { Request, Unprocessed } from "./StoredRequest.js"

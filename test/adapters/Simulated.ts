@@ -4,14 +4,14 @@ import { readFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { join } from "node:path"
 import { afterAll, expect, it } from "vitest"
-import { Store } from "../../src/frameworks/next/Store.js"
-import { SessionStore } from "../../src/frameworks/Session.js"
+import { Store } from "../../src/adapters/next/Store.js"
+import { SessionStore } from "../../src/adapters/session/index.js"
 import { simulate } from "../../src/simulate/index.js"
 import type { Cluster } from "../../src/simulate/index.js"
 import { cleanUp, temporaryFolder } from "../process/Cluster.js"
 import * as Programs from "./Programs.js"
 
-const SOURCE = join(import.meta.dirname, "../../src/frameworks")
+const SOURCE = join(import.meta.dirname, "../../src/adapters")
 
 const SEED_MILLIS = 30_000
 
@@ -94,7 +94,12 @@ export const findPlantedBugs = (seeds: number): void => {
     ["a near cache delays a logout", `{ reads: "linearizable" }`, "{}", /is back|is lost/],
     ["a session that has ended is saved", `tx.get(key) || "null"`, `tx.get(key) || "{}"`, /is back/]
   ])("finds in the session store: %s", async (_, find, replace, message) => {
-    const { SessionStore: Made } = await planted("Session.ts", "Session.ts", find, replace)
+    const { SessionStore: Made } = await planted(
+      "session/index.ts",
+      "session/index.ts",
+      find,
+      replace
+    )
     await expect(run(seeds, (cluster) => Programs.sessions(Made, cluster))).rejects.toThrow(message)
   }, seeds * SEED_MILLIS)
 }

@@ -1,4 +1,4 @@
-/** What the adapters share: how they are given their cache, and their options. */
+/** How the adapters with promises are given their cache, and their options. */
 import type { OpenCache } from "../promise/PromiseCache.js"
 
 /** A cache of `connect`, `open` or `openMemory`. With a promise, a module need not wait for it. */

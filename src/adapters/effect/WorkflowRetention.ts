@@ -11,8 +11,8 @@
  * The names and payloads are those of `ClusterWorkflowEngine`.
  */
 import { Duration, Effect, Either, Option, Predicate, Schedule, Stream } from "effect"
-import * as Keys from "../cache/Keys.js"
-import * as RaftCache from "../cache/RaftCache.js"
+import * as Keys from "../../cache/Keys.js"
+import * as RaftCache from "../../cache/RaftCache.js"
 import * as StoredRequest from "./StoredRequest.js"
 import type { Request, Table } from "./StoredRequest.js"
 

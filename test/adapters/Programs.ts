@@ -3,9 +3,9 @@
  * copy with a planted bug can be passed.
  */
 import { assert } from "vitest"
-import { placeOf } from "../../src/frameworks/next/Marks.js"
-import type { Store } from "../../src/frameworks/next/Store.js"
-import type { SessionStore } from "../../src/frameworks/Session.js"
+import { placeOf } from "../../src/adapters/next/Marks.js"
+import type { Store } from "../../src/adapters/next/Store.js"
+import type { SessionStore } from "../../src/adapters/session/index.js"
 import { connect } from "../../src/promise/index.js"
 import type { Cluster } from "../../src/simulate/index.js"
 

@@ -1,11 +1,11 @@
 import { PersistedQueue } from "@effect/experimental"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Logger, Schema } from "effect"
-import * as Cluster from "../../src/adapters/Cluster.js"
-import * as Experimental from "../../src/adapters/Experimental.js"
-import * as Platform from "../../src/adapters/Platform.js"
-import type * as RaftCache from "../../src/cache/RaftCache.js"
-import { layerCache } from "../entrances/Connected.js"
+import * as Cluster from "../../../src/adapters/effect/Cluster.js"
+import * as Experimental from "../../../src/adapters/effect/Experimental.js"
+import * as Platform from "../../../src/adapters/effect/Platform.js"
+import type * as RaftCache from "../../../src/cache/RaftCache.js"
+import { layerCache } from "../../entrances/Connected.js"
 
 const warningsOf = <A, E>(program: Effect.Effect<A, E, RaftCache.RaftCache>) =>
   Effect.gen(function*() {

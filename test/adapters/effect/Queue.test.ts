@@ -4,12 +4,12 @@
 import { PersistedQueue } from "@effect/experimental"
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Exit, Fiber, Layer, Schema, Scope } from "effect"
-import { layerPersistedQueueStore } from "../../src/adapters/Experimental.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as Requests from "../../src/cache/Requests.js"
-import type { Key } from "../../src/kv/Key.js"
-import { endLeases } from "../cache/EndLeases.js"
-import { layerCache, onNode } from "../entrances/Connected.js"
+import { layerPersistedQueueStore } from "../../../src/adapters/effect/Experimental.js"
+import * as RaftCache from "../../../src/cache/RaftCache.js"
+import * as Requests from "../../../src/cache/Requests.js"
+import type { Key } from "../../../src/kv/Key.js"
+import { endLeases } from "../../cache/EndLeases.js"
+import { layerCache, onNode } from "../../entrances/Connected.js"
 
 const mails = PersistedQueue.make({ name: "mails", schema: Schema.String })
 

@@ -3,10 +3,10 @@
  * not scan all keys of the cache. To update the copy, it reads only the new changes.
  */
 import { Effect, Stream } from "effect"
-import * as CacheError from "../cache/CacheError.js"
-import type { Change } from "../cache/Keys.js"
-import type * as RaftCache from "../cache/RaftCache.js"
-import * as AsyncContext from "../live/AsyncContext.js"
+import * as CacheError from "../../cache/CacheError.js"
+import type { Change } from "../../cache/Keys.js"
+import type * as RaftCache from "../../cache/RaftCache.js"
+import * as AsyncContext from "../../live/AsyncContext.js"
 
 export type Request<A> = Effect.Effect<
   A,

@@ -3,7 +3,7 @@
  * length of ids, but the cache does on names, so a name that is too long ends in a hash.
  */
 import { createHash } from "node:crypto"
-import * as Lease from "../cache/Lease.js"
+import * as Lease from "../../cache/Lease.js"
 
 /** How many characters of a long name are kept, so that it still begins with its prefix. */
 const KEPT_CHARACTERS = 256

@@ -3,12 +3,12 @@
  * session that was loaded is saved by its changes, and only while it exists.
  */
 import { EventEmitter } from "node:events"
-import type { OpenCache } from "../promise/PromiseCache.js"
-import { entriesOf, partsOf } from "./ManyKeys.js"
-import { cacheOf, checkOptions } from "./Opening.js"
-import type { Given } from "./Opening.js"
-import { cookieOf, merge } from "./SessionChanges.js"
-import type { Fields } from "./SessionChanges.js"
+import type { OpenCache } from "../../promise/PromiseCache.js"
+import { entriesOf, partsOf } from "../ManyKeys.js"
+import { cacheOf, checkOptions } from "../Opening.js"
+import type { Given } from "../Opening.js"
+import { cookieOf, merge } from "./Changes.js"
+import type { Fields } from "./Changes.js"
 
 export interface SessionStoreOptions {
   /** The beginning of all its keys. Default `sess:`, as in connect-redis. */

@@ -5,13 +5,13 @@
 import { RateLimiter } from "@effect/experimental"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, FastCheck as fc, Layer, Option, TestClock } from "effect"
-import { layerRateLimiterStore } from "../../src/adapters/Experimental.js"
-import * as CacheService from "../../src/cache/CacheService.js"
-import * as Keys from "../../src/cache/Keys.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as Requests from "../../src/cache/Requests.js"
-import * as ClusterTest from "../../src/testing/ClusterTest.js"
-import { layerCache } from "../entrances/Connected.js"
+import { layerRateLimiterStore } from "../../../src/adapters/effect/Experimental.js"
+import * as CacheService from "../../../src/cache/CacheService.js"
+import * as Keys from "../../../src/cache/Keys.js"
+import * as RaftCache from "../../../src/cache/RaftCache.js"
+import * as Requests from "../../../src/cache/Requests.js"
+import * as ClusterTest from "../../../src/testing/ClusterTest.js"
+import { layerCache } from "../../entrances/Connected.js"
 
 /** The cache, as it appears to an adapter while the cluster is at this feature level. */
 const atLevel = (level: number) =>
