@@ -1,5 +1,6 @@
 /** Reads and writes more keys than fit into one request. */
 import type { OpenCache } from "../promise/PromiseCache.js"
+import { isInvalid } from "./Failures.js"
 
 /** One request has at most so many keys, and about so many characters of up to three bytes. */
 const PART_KEYS = 500
@@ -30,9 +31,10 @@ export const textsOf = async (
   options?: Parameters<OpenCache["getMany"]>[1]
 ): Promise<Array<string | undefined>> => {
   try {
+    if (keys.length === 1) return [await cache.get(keys[0]!, options)]
     return keys.length === 0 ? [] : await cache.getMany(keys, options)
   } catch (error) {
-    if (keys.length === 1 || Reflect.get(Object(error), "code") !== "Invalid") throw error
+    if (keys.length === 1 || !isInvalid(error)) throw error
     const half = keys.length >> 1
     const first = await textsOf(cache, keys.slice(0, half), options)
     return first.concat(await textsOf(cache, keys.slice(half), options))

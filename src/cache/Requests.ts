@@ -165,6 +165,8 @@ export interface Requests extends Backend, Loading, Sending {
   ) => void
   /** Has those of `write` and `writeThen`. */
   readonly ownWrites: OwnWrites
+  /** On the clock of the node or the client. */
+  readonly alarms: Alarms
   /** The layer's `reads`. */
   readonly reads: ReadMode
   /** The layer's `requestTimeout`. */
@@ -400,6 +402,7 @@ export const make = (
       ...fetchingOf(backend, asked, ownWrites, reads),
       writeThen: writeThen(write),
       ownWrites,
+      alarms,
       timeoutMillis: requestTimeoutMillis,
       repeating: yield* Effect.makeSemaphore(1),
       lifetime,

@@ -2,6 +2,7 @@
 import { Context, Duration, Effect, Option, Runtime } from "effect"
 import type { Layer } from "effect"
 import * as Shelf from "../api/Shelf.js"
+import type { Provider as ForStores } from "../api/Stores.js"
 import * as Forms from "../cache/CallOptions.js"
 import * as GetOrSet from "../cache/GetOrSet.js"
 import * as KeyRequests from "../cache/KeyRequests.js"
@@ -18,9 +19,10 @@ import type { Status } from "./Members.js"
 import * as Opening from "./Opening.js"
 import type { GetOrSetOptions, OpenCache } from "./PromiseCache.js"
 import * as Shelves from "./Shelves.js"
+import * as Stores from "./Stores.js"
 import * as Transactions from "./Transactions.js"
 
-type Requests = Omit<OpenCache, keyof Opening.Lifetime> & Shelf.Provider
+type Requests = Omit<OpenCache, keyof Opening.Lifetime> & Shelf.Provider & ForStores
 
 /** The runtime of each cache, by its method `status`, which a copy of the cache also has. */
 const runtimes = new WeakMap<object, Runtime.Runtime<Effects.RaftCache>>()
@@ -66,6 +68,7 @@ const requestsOf = (runtime: Runtime.Runtime<Effects.RaftCache>): Requests => {
     cached: Loaders.make(parts),
     invalidateTags: Loaders.invalidateTags(parts),
     [Shelf.shelf]: Shelves.make(parts),
+    ...Stores.make(parts),
     collection: Collections.make(calls, parts),
     command: (words, options) => run(Effects.command(words, options), options),
     keys: {

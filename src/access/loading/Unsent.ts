@@ -64,6 +64,10 @@ export class Unsent {
     this.#parts = parts
   }
 
+  get bytes(): number {
+    return this.#bytes
+  }
+
   /** Whether a value of the cache with this prefix is to be invalidated. */
   concerns(prefix: Key, key: Key, tags: ReadonlyArray<Key> = []): boolean {
     return this.#bytes > 0 &&
@@ -86,6 +90,11 @@ export class Unsent {
     if (this.#state !== "Idle") return
     this.#state = "Repeating"
     this.#parts.fork(this.#repeat)
+  }
+
+  /** Repeats the deletion of a key no longer, because a later write takes its place. */
+  withdraw(key: Key): void {
+    if (this.#keys.delete(key)) this.#bytes -= ENTRY_BYTES + key.length
   }
 
   close(): void {
