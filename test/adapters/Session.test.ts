@@ -1,5 +1,5 @@
 import { promisify } from "node:util"
-import { afterAll, beforeEach, expect, it } from "vitest"
+import { afterAll, beforeEach, expect, it, vi } from "vitest"
 import { SessionStore } from "../../src/adapters/session/index.js"
 import { openMemory } from "../../src/promise/index.js"
 
@@ -59,6 +59,55 @@ it("merges what concurrent requests have added, changed and deleted", async () =
   other.theme = "dark"
   await Promise.all([store.set("a", one), store.set("a", other)])
   expect(await store.get("a")).toEqual({ user: "ann", cart: [1, 2], theme: "dark" })
+})
+
+it("calls that nobody awaits take effect in their order", async () => {
+  await store.set("a", { step: 0 })
+  const session = await load("a")
+  const save = (step: number) => void store.set("a", Object.assign(session, { step }))
+  const seen = [load("a"), (save(1), load("a")), (save(0), load("a")), (save(2), load("a"))]
+  void store.destroy("a")
+  seen.push(load("a"), (save(3), load("a")))
+  expect(await Promise.all(seen)).toEqual([...[0, 1, 0, 2].map((step) => ({ step })), null, null])
+})
+
+it("a save is one request, also after a touch, and those that wait for it are one more", async () => {
+  const { command, getEntry } = cache
+  const spies = {
+    command: vi.fn<typeof command>(command),
+    getEntry: vi.fn<typeof getEntry>(getEntry)
+  }
+  const own = new SessionStore({ ...cache, ...spies } as typeof cache)
+  await own.set("a", {})
+  const all = await Promise.all(Array.from({ length: 100 }, () => own.get<object>("a")))
+  await store.touch("a", {})
+  await Promise.all(all.map((session, at) => own.set("a", Object.assign(session!, { [at]: 1 }))))
+  expect([spies.command.mock.calls.length, spies.getEntry.mock.calls.length]).toEqual([2, 0])
+  expect(Object.keys(await load("a"))).toHaveLength(100)
+})
+
+it("a save that is refused fails no other call, and the next save has its changes", async () => {
+  await store.set("a", {})
+  const [first, long, last] = [await load("a"), await load("a"), await load("a")]
+  const results = await Promise.allSettled([
+    store.set("a", Object.assign(first, { first: 1 })),
+    store.set("a", Object.assign(long, { kept: 1, text: "x".repeat(9e6) })),
+    store.set("a", Object.assign(last, { last: 1 }))
+  ])
+  expect(results.map(({ status }) => status)).toEqual(["fulfilled", "rejected", "fulfilled"])
+  await store.set("a", Object.assign(long, { text: "" }))
+  expect(await load("a")).toEqual({ first: 1, kept: 1, text: "", last: 1 })
+})
+
+it.each([
+  ["too long to be sent twice", JSON.stringify({ text: "x".repeat(5e6) })],
+  ["no UTF-8", Buffer.from(`{"text":"\xe4"}`, "latin1")]
+])("saves a session that is %s, and ends it with its cookie", async (_, stored) => {
+  await cache.set("sess:a", stored)
+  await store.set("a", Object.assign(await load("a"), { seen: true }))
+  expect((await load("a")).seen).toBe(true)
+  await store.set("a", Object.assign(await load("a"), { cookie: cookieFor(-1) }))
+  expect(await load("a")).toBeNull()
 })
 
 it("refuses what is no cache, and a wrong option", () => {

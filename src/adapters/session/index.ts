@@ -3,12 +3,17 @@
  * session that was loaded is saved by its changes, and only while it exists.
  */
 import { EventEmitter } from "node:events"
+import { stayRegistered } from "../../api/Stores.js"
+import type { Provider } from "../../api/Stores.js"
 import type { OpenCache } from "../../promise/PromiseCache.js"
 import { entriesOf, partsOf } from "../ManyKeys.js"
 import { cacheOf, checkOptions } from "../Opening.js"
 import type { Given } from "../Opening.js"
-import { cookieOf, merge } from "./Changes.js"
+import { Baseline, cookieOf, merge } from "./Changes.js"
 import type { Fields } from "./Changes.js"
+import { Contention } from "./Contention.js"
+import { Line } from "./Line.js"
+import type { Call, Written } from "./Line.js"
 
 export interface SessionStoreOptions {
   /** The beginning of all its keys. Default `sess:`, as in connect-redis. */
@@ -22,25 +27,7 @@ export type Callback<A = void> = (error: Error | null, result?: A) => void
 
 const DAY_MILLIS = 24 * 60 * 60 * 1_000
 
-/** A logout must count at once, also with a near cache. */
-const CURRENT = { reads: "linearizable" } as const
-
-/** A session as a request has loaded it, or last saved it. JSON leaves it out. */
-class Baseline {
-  readonly id: string
-  readonly #text: string
-
-  constructor(id: string, text: string) {
-    this.id = id
-    this.#text = text
-  }
-
-  fields(): Fields {
-    return JSON.parse(this.#text)
-  }
-
-  toJSON(): undefined {}
-}
+const DESTROY: Call = { _tag: "Replace", by: { text: "", ttl: 0 } }
 
 /** Fastify copies the fields of what was loaded into an object of its own, and so this one, too. */
 const BASELINE = "__raftcacheBaseline"
@@ -81,10 +68,12 @@ const answer = <A>(result: Promise<A>, callback: Callback<A> | undefined): Promi
  * ```
  */
 export class SessionStore extends EventEmitter {
-  readonly #cache: Promise<OpenCache>
+  readonly #cache: Promise<OpenCache & Provider>
   readonly #prefix: string
   readonly #ttlMillis: number
   readonly #baselines = new WeakMap<object, Baseline>()
+  readonly #lines = new Map<string, Line>()
+  #contention: Contention | undefined
 
   constructor(cache: Given, options: SessionStoreOptions = {}) {
     super()
@@ -92,14 +81,15 @@ export class SessionStore extends EventEmitter {
     this.#cache = cacheOf(cache)
     this.#prefix = options.prefix ?? "sess:"
     this.#ttlMillis = options.ttl ?? DAY_MILLIS
+    // A save races with the redirect of its request, also the first one on a quiet site.
+    this.#cache.then((opened) => opened[stayRegistered]?.(), () => {})
   }
 
   get<S = Fields>(id: string, callback?: Callback<S | null>): Promise<S | null> {
-    const loaded = this.#cache.then(async (cache) => {
-      const text = await cache.get(this.#prefix + id, CURRENT)
+    const loaded = this.#call(id, { _tag: "Get" }).then((text) => {
       if (!text) return null
       const data = JSON.parse(text)
-      this.#baselines.set(data, new Baseline(id, text))
+      this.#baselines.set(data, new Baseline(id, text, new Set()))
       return data as S
     })
     // Express has given the store this function, and tells of its own object by `createSession`.
@@ -130,14 +120,15 @@ export class SessionStore extends EventEmitter {
   }
 
   touch(id: string, session: object, callback?: Callback): Promise<void> {
-    return this.#run(
-      callback,
-      async (cache) => void await cache.expire(this.#prefix + id, this.#ttlOf(session as Fields))
-    )
+    const touch = async (): Promise<void> => {
+      const ttl = this.#ttlOf(session as Fields)
+      await this.#call(id, ttl > 0 ? { _tag: "Touch", ttl } : DESTROY)
+    }
+    return answer(touch(), callback)
   }
 
   destroy(id: string, callback?: Callback): Promise<void> {
-    return this.#run(callback, async (cache) => void await cache.delete(this.#prefix + id))
+    return answer(this.#call(id, DESTROY).then(() => {}), callback)
   }
 
   /** This and the next three look at every key of the cluster. Each session also has its `id`. */
@@ -192,8 +183,25 @@ export class SessionStore extends EventEmitter {
     express().regenerate.call(this, request, callback)
   }
 
+  async #call(id: string, call: Call): Promise<string | undefined> {
+    const [cache, key] = [await this.#cache, this.#prefix + id]
+    this.#contention ??= new Contention(cache.lease)
+    const line = this.#lines.get(key) ?? new Line(cache, this.#contention, key)
+    this.#lines.set(key, line)
+    try {
+      return await line.add(call)
+    } finally {
+      if (this.#lines.get(key)?.underWay.size === 0) this.#lines.delete(key)
+    }
+  }
+
+  /** For work on all sessions, which comes after the calls that are under way. */
   #run<A>(callback: Callback<A> | undefined, work: (cache: OpenCache) => Promise<A>): Promise<A> {
-    return answer(this.#cache.then(work), callback)
+    const result = this.#cache.then(async (cache) => {
+      await Promise.allSettled([...this.#lines.values()].flatMap(({ underWay }) => [...underWay]))
+      return await work(cache)
+    })
+    return answer(result, callback)
   }
 
   #ttlOf(fields: Fields): number {
@@ -207,24 +215,25 @@ export class SessionStore extends EventEmitter {
     const text = JSON.stringify(session)
     const saved: Fields = JSON.parse(text)
     const known = this.#baselines.get(session) ?? Reflect.get(session, BASELINE)
-    const loaded = known instanceof Baseline && known.id === id ? known.fields() : undefined
-    const [cache, key] = [await this.#cache, this.#prefix + id]
-    if (loaded === undefined && generation === undefined) {
-      await cache.set(key, text, { ttl: this.#ttlOf(saved) })
-    } else {
-      const isSaved = await cache.transaction((tx) => {
-        const stored: Fields | null = JSON.parse(tx.get(key) || "null")
-        if (stored === null) return false
-        const current = generationOf(id, stored)
-        if (generation !== undefined && current !== generation) return false
-        const isNew = loaded === undefined || generationOf(id, saved) !== current
-        const merged = isNew ? saved : merge(stored, loaded, saved)
-        tx.set(key, JSON.stringify(merged), { ttl: this.#ttlOf(merged) })
-        return true
-      })
-      if (!isSaved) return false
+    const before = known instanceof Baseline && known.id === id ? known : undefined
+    const changed = before?.changesIn(saved)
+    const after = new Baseline(id, text, changed)
+    this.#baselines.set(session, after)
+    const whole: Written = { text, ttl: this.#ttlOf(saved) }
+    const change = (found: string): Written | undefined => {
+      const stored: Fields = JSON.parse(found)
+      const current = generationOf(id, stored)
+      if (generation !== undefined && current !== generation) return undefined
+      if (changed === undefined || generationOf(id, saved) !== current) return whole
+      if (found === before!.text) return whole
+      const merged = merge(stored, changed, saved)
+      return { text: JSON.stringify(merged), ttl: this.#ttlOf(merged) }
     }
-    this.#baselines.set(session, new Baseline(id, text))
+    const call: Call = changed === undefined && generation === undefined
+      ? { _tag: "Replace", by: whole }
+      : { _tag: "Update", expected: before?.text, change }
+    if (await this.#call(id, call) === undefined) return false
+    after.confirm()
     return true
   }
 }

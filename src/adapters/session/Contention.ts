@@ -1,0 +1,66 @@
+/**
+ * Lets every store save a session that several of them write. One that is nearer to the cluster, or
+ * saves without a pause, would win every conflict. So a store that keeps losing takes a lease, and
+ * one that keeps winning looks for that. No promise depends on the lease.
+ */
+import type { Held, Lease } from "../../promise/PromiseCache.js"
+
+/** A write takes the lease after so many conflicts, and fails after so many. */
+const LOSSES = 3
+const LOSSES_LIMIT = 500
+
+/** After so many writes of one session, a store asks whether another holds its lease. */
+const WINS = 16
+
+/** The counts begin anew when there are so many. */
+const COUNTED_SESSIONS = 1_000
+
+/** The TTL of the lease, and the longest wait for it. */
+const LEASE_MILLIS = 2_000
+
+const CONFLICTS = "the session was not saved, because other processes changed it during every " +
+  "attempt. Keep what changes that often outside the session"
+
+export class Contention {
+  readonly #lease: Lease
+  /** By key: the writes since the last look for a holder, or that it has found one. */
+  readonly #wins = new Map<string, number | "Contested">()
+
+  constructor(lease: Lease) {
+    this.#lease = lease
+  }
+
+  /** Repeats `attempt` until it has a result. Only the first may do without a read. */
+  async win<A>(key: string, attempt: (mayGuess: boolean) => Promise<A | undefined>): Promise<A> {
+    const isContested = this.#wins.get(key) === "Contested" && this.#wins.delete(key)
+    let held: Held | undefined
+    try {
+      for (let losses = isContested ? LOSSES : 0; losses < LOSSES_LIMIT; losses++) {
+        if (losses >= LOSSES) held ??= await this.#acquire(key)
+        const result = await attempt(losses === 0)
+        if (result === undefined) continue
+        if (held === undefined) this.#count(key)
+        return result
+      }
+      throw Object.assign(new Error(CONFLICTS), { code: "Unavailable", reason: "Overloaded" })
+    } finally {
+      held?.release().catch(() => {})
+    }
+  }
+
+  /** If the cluster fails, the next attempt tells of that. */
+  #acquire(key: string): Promise<Held | undefined> {
+    const signal = AbortSignal.timeout(LEASE_MILLIS)
+    return this.#lease.acquire(key, { ttl: LEASE_MILLIS, signal }).catch(() => undefined)
+  }
+
+  #count(key: string): void {
+    const wins = this.#wins.get(key) ?? 0
+    if (wins === "Contested") return
+    if (this.#wins.size >= COUNTED_SESSIONS) this.#wins.clear()
+    this.#wins.set(key, (wins + 1) % WINS)
+    if (wins + 1 < WINS) return
+    const look = this.#lease.holders(key)
+    look.then(({ length }) => length > 0 && this.#wins.set(key, "Contested"), () => {})
+  }
+}
