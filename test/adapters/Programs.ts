@@ -1,8 +1,9 @@
 /**
- * Tests of the marks and of the session store under `simulate`. Each takes what it tests, so that a
+ * Tests of the marks and of the stores under `simulate`. Each takes what it tests, so that a
  * copy with a planted bug can be passed.
  */
 import { assert } from "vitest"
+import type { KeyvStore } from "../../src/adapters/keyv/index.js"
 import { placeOf } from "../../src/adapters/next/Marks.js"
 import type { Store } from "../../src/adapters/next/Store.js"
 import type { SessionStore } from "../../src/adapters/session/index.js"
@@ -92,8 +93,8 @@ export const marks = async (Made: typeof Store, cluster: Cluster): Promise<numbe
 }
 
 /**
- * Each acknowledged change of a field stays, and a session that was destroyed stays away. Returns
- * the number of changes.
+ * Each acknowledged change of a field stays, a session that was destroyed stays away, and calls that
+ * are not awaited keep their order. Returns the number of changes.
  */
 export const sessions = async (Made: typeof SessionStore, cluster: Cluster): Promise<number> => {
   const open = async () => new Made(await connect({ at: cluster.url, wait: false, near: {} }))
@@ -123,10 +124,36 @@ export const sessions = async (Made: typeof SessionStore, cluster: Cluster): Pro
     }
     if (!session) return
     await pause(300)
-    await store.set(own.id, { ...session, [name]: true }).then(
-      () => (own.fields.push(name), changes++),
-      () => {}
-    )
+    const read = () => store.get(own.id).catch(() => null)
+    const save = () =>
+      store.set(own.id, { ...session, [name]: true }).then(() => own.fields.push(name), () => 0)
+    const [before, isSaved, after] = await Promise.all([below(2) && read(), save(), read()])
+    assert.notProperty(before || {}, name, "a save has overtaken a read")
+    if (isSaved && after) assert.property(after, name, "a change is lost, or was overtaken")
+    if (isSaved) changes++
   })
   return changes
+}
+
+/**
+ * A read finds what its store was last asked to write, or nothing, also if that write has failed or
+ * is not awaited. Returns the hits.
+ */
+export const keyv = async (Made: typeof KeyvStore, cluster: Cluster): Promise<number> => {
+  let [names, hits] = [0, 0]
+  const open = async () => {
+    const cache = await connect({ at: cluster.url, wait: false, requestTimeout: 500, near: {} })
+    return { store: new Made(cache, { prefix: `${++names}:` }), last: new Map<string, string>() }
+  }
+  await repeating(cluster, open, ({ last, store }) =>
+    Promise.all([1, 2, 3].map(async () => {
+      await pause(10)
+      const [key, kind] = [TAGS[below(2)]!, below(6)]
+      if (kind === 0) return (last.delete(key), store.delete(key).catch(() => {}))
+      if (kind < 3) return store.set(key, last.set(key, `${++names}`).get(key)).catch(() => {})
+      const [expected, found] = [last.get(key), await store.get(key)]
+      assert.include([expected, undefined], found, "a read is out of order")
+      if (found !== undefined) hits++
+    })))
+  return hits
 }

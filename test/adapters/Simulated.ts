@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { join } from "node:path"
 import { afterAll, expect, it } from "vitest"
+import { KeyvStore } from "../../src/adapters/keyv/index.js"
 import { Store } from "../../src/adapters/next/Store.js"
 import { SessionStore } from "../../src/adapters/session/index.js"
 import { simulate } from "../../src/simulate/index.js"
@@ -64,6 +65,10 @@ export const passSeeds = (seeds: number): void => {
       seeds
     )
   }, seeds * SEED_MILLIS)
+
+  it(`the store for Keyv keeps its order in ${seeds} seeds with faults`, async () => {
+    expect(await run(seeds, (cluster) => Programs.keyv(KeyvStore, cluster))).toBeGreaterThan(seeds)
+  }, seeds * SEED_MILLIS)
 }
 
 export const findPlantedBugs = (seeds: number): void => {
@@ -90,16 +95,26 @@ export const findPlantedBugs = (seeds: number): void => {
   }, seeds * SEED_MILLIS)
 
   it.each([
-    ["a session is saved whole", "merge(stored, loaded, saved)", "saved", /change is lost/],
-    ["a near cache delays a logout", `{ reads: "linearizable" }`, "{}", /is back|is lost/],
-    ["a session that has ended is saved", `tx.get(key) || "null"`, `tx.get(key) || "{}"`, /is back/]
-  ])("finds in the session store: %s", async (_, find, replace, message) => {
+    ["a session is saved whole", "index", "merge(stored, changed, saved)", "saved", /is lost/],
+    ["a near cache delays a logout", "Line", `{ reads: "linearizable" }`, "{}", /is back|is lost/],
+    ["a save has no condition", "Line", `"IFEQ", value, `, "", /is back|is lost/]
+  ])("finds in the session store: %s", async (_, file, find, replace, message) => {
     const { SessionStore: Made } = await planted(
       "session/index.ts",
-      "session/index.ts",
+      `session/${file}.ts`,
       find,
       replace
     )
     await expect(run(seeds, (cluster) => Programs.sessions(Made, cluster))).rejects.toThrow(message)
+  }, seeds * SEED_MILLIS)
+
+  it("finds in the store for Keyv: a write does not wait for reads", async () => {
+    const { KeyvStore: Made } = await planted(
+      "keyv/index.ts",
+      "keyv/OrderedKeys.ts",
+      "earlier.add(read)",
+      "{}"
+    )
+    await expect(run(seeds, (cluster) => Programs.keyv(Made, cluster))).rejects.toThrow(/of order/)
   }, seeds * SEED_MILLIS)
 }

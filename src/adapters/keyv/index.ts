@@ -3,10 +3,10 @@
  * (docs/frameworks.md).
  */
 import { EventEmitter } from "node:events"
-import type { OpenCache } from "../../promise/PromiseCache.js"
-import { entriesOf, partsOf, textsOf } from "../ManyKeys.js"
 import { cacheOf, checkOptions } from "../Opening.js"
 import type { Given } from "../Opening.js"
+import { OrderedKeys } from "./OrderedKeys.js"
+import type { Entry } from "./OrderedKeys.js"
 
 export interface KeyvStoreOptions {
   /** The beginning of all its keys. Default `keyv:`. */
@@ -27,7 +27,11 @@ const textOf = (value: unknown): string => {
   return value
 }
 
-const lifeOf = (ttl = 0) => ({ ttl: ttl > 0 ? ttl : Infinity })
+/** A TTL from the environment is a text. The cache judges one that is no number, such as `"1h"`. */
+const lifeOf = (ttl: number | undefined): Entry[2] => {
+  const millis = Number(ttl || 0)
+  return { ttl: Number.isNaN(millis) ? ttl : millis > 0 ? millis : Infinity }
+}
 
 /**
  * Keyv 6 leaves the namespace to a store only if it has all of these methods, and each is `async`.
@@ -42,22 +46,24 @@ export class KeyvStore extends EventEmitter {
   namespace: string | undefined = undefined
   /** Keyv 5 offers its iterator only to the dialects that it knows. */
   readonly opts = { dialect: "redis", url: "" }
-  readonly #cache: Promise<OpenCache>
+  readonly #keys: Promise<OrderedKeys>
   readonly #prefix: string
 
   constructor(cache: Given, options: KeyvStoreOptions = {}) {
     super()
     checkOptions(options, { prefix: "string" })
-    this.#cache = cacheOf(cache)
     this.#prefix = options.prefix ?? "keyv:"
+    this.#keys = cacheOf(cache).then((opened) => new OrderedKeys(opened, this.#prefix))
+    // Each call rejects instead.
+    this.#keys.catch(() => {})
   }
 
   async get<Value = string>(key: string): Promise<Value | undefined> {
-    return await (await this.#cache).get(this.#start() + key) as Value | undefined
+    return (await this.getMany<Value>([key]))[0]
   }
 
   async getMany<Value = string>(keys: ReadonlyArray<string>): Promise<Array<Value | undefined>> {
-    return await textsOf(await this.#cache, this.#keysOf(keys)) as Array<Value | undefined>
+    return await (await this.#keys).get(this.#keysOf(keys)) as Array<Value | undefined>
   }
 
   async has(key: string): Promise<boolean> {
@@ -69,43 +75,33 @@ export class KeyvStore extends EventEmitter {
   }
 
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
-    await (await this.#cache).set(this.#start() + key, textOf(value), lifeOf(ttl))
+    await this.setMany([{ key, value, ttl }])
     return true
   }
 
   /** Keyv 5 declares no result, but passes this one on. */
   async setMany<Result = Array<boolean>>(entries: ReadonlyArray<KeyvEntry>): Promise<Result> {
-    const cache = await this.#cache
-    const all = entries.map(({ key, ttl, value }) =>
-      [this.#start() + key, textOf(value), lifeOf(ttl)] as const
-    )
-    for (const part of partsOf(all, ([key, text]) => key.length + text.length)) {
-      await cache.setMany(part)
-    }
+    const [keys, start] = [await this.#keys, this.#start()]
+    await keys.set(entries.map(({ key, ttl, value }) => [start + key, textOf(value), lifeOf(ttl)]))
     return entries.map(() => true) as Result
   }
 
   async delete(key: string): Promise<boolean> {
-    return await (await this.#cache).delete(this.#start() + key)
+    return await this.deleteMany([key])
   }
 
   /** Returns whether any of the keys existed. */
   async deleteMany(keys: ReadonlyArray<string>): Promise<boolean> {
-    const cache = await this.#cache
-    let deleted = 0
-    for (const part of partsOf(this.#keysOf(keys), ({ length }) => length)) {
-      deleted += await cache.deleteMany(part)
-    }
-    return deleted > 0
+    return await (await this.#keys).delete(this.#keysOf(keys))
   }
 
   /** Deletes the keys of its namespace. */
   async clear(): Promise<void> {
-    await (await this.#cache).keys.deletePrefix(this.#start())
+    await (await this.#keys).clear(this.#start())
   }
 
   async *iterator<Value = string>(): AsyncGenerator<[string, Awaited<Value>], void> {
-    yield* entriesOf(await this.#cache, this.#start()) as AsyncGenerator<[string, Awaited<Value>]>
+    yield* (await this.#keys).entries(this.#start()) as AsyncGenerator<[string, Awaited<Value>]>
   }
 
   /** The namespace has no colon of its own, so that none begins with another. */

@@ -1,0 +1,169 @@
+/**
+ * Carries out the calls of one store for each key in their order, also through an outage
+ * (docs/adr/0048-stores.md). The cache keeps the order of writes, but a write can overtake a read.
+ * So it waits for the reads before it.
+ */
+import { bypass } from "../../api/Stores.js"
+import type { Bypass, Provider } from "../../api/Stores.js"
+import type { OpenCache } from "../../promise/PromiseCache.js"
+import { isInvalid } from "../Failures.js"
+import { entriesOf, partsOf, textsOf } from "../ManyKeys.js"
+
+type Text = string | undefined
+
+export type Entry = readonly [key: string, text: string, life: { readonly ttl: number | undefined }]
+
+interface Write {
+  /** What it will leave, until it begins. A read that follows it so closely needs no request. */
+  texts: ReadonlyMap<string, Text> | undefined
+  readonly sent: Promise<void>
+  readonly succeeded: Promise<boolean>
+}
+
+/** For a cache of an older version, or a wrapper of one. */
+const NO_BYPASS: Bypass = {
+  read: (_key, request) => request(),
+  watch: (request) => request,
+  refusal: () => undefined,
+  unsent: { add: () => {}, delete: () => {}, has: () => false }
+}
+
+export class OrderedKeys {
+  readonly #cache: OpenCache
+  readonly #bypass: Bypass
+  /** The calls under way, by key: the last write, and the reads since. */
+  readonly #writes = new Map<string, Write>()
+  readonly #reads = new Map<string, Set<Promise<unknown>>>()
+  /** Stands for the last write of all other keys. */
+  #clearing: Write | undefined
+
+  constructor(cache: OpenCache & Provider, prefix: string) {
+    this.#cache = cache
+    this.#bypass = cache[bypass]?.(prefix) ?? NO_BYPASS
+  }
+
+  /** Finds nothing during an outage, or if a write before it fails. */
+  async get(keys: ReadonlyArray<string>): Promise<Array<Text>> {
+    if (keys.length === 0) return []
+    const asked: Array<string> = []
+    const earlier = new Set<Promise<boolean>>()
+    const found = new Map<string, Text>()
+    for (const key of keys) {
+      const { succeeded, texts } = this.#lastWriteOf(key) ?? {}
+      if (texts?.has(key)) found.set(key, texts.get(key))
+      else if (!this.#bypass.unsent.has(key)) asked.push(key)
+      if (succeeded !== undefined) earlier.add(succeeded)
+    }
+    const read = this.#bypass.read(keys[0]!, async () => {
+      if (earlier.size > 0 && (await Promise.all(earlier)).includes(false)) return undefined
+      const texts = await textsOf(this.#cache, asked)
+      for (const [at, key] of asked.entries()) found.set(key, texts[at])
+      return keys.map((key) => found.get(key))
+    })
+    for (const key of asked) this.#reads.set(key, (this.#reads.get(key) ?? new Set()).add(read))
+    try {
+      return await read ?? keys.map(() => undefined)
+    } finally {
+      for (const key of asked) {
+        const reads = this.#reads.get(key)
+        if (reads?.delete(read) && reads.size === 0) this.#reads.delete(key)
+      }
+    }
+  }
+
+  /** Fails at once during a long outage. */
+  async set(entries: ReadonlyArray<Entry>): Promise<void> {
+    const refusal = this.#bypass.refusal()
+    if (refusal !== undefined) {
+      this.#bypass.unsent.add(entries.map(([key]) => key))
+      throw refusal
+    }
+    await this.#write(
+      new Map(entries.map(([key, text]) => [key, text])),
+      partsOf(entries, ([key, text]) => key.length + text.length).map((part) => () =>
+        part.length === 1 ? this.#cache.set(...part[0]!) : this.#cache.setMany(part)
+      )
+    )
+  }
+
+  /** Returns whether any of the keys existed. */
+  async delete(keys: ReadonlyArray<string>): Promise<boolean> {
+    const counts = await this.#write(
+      new Map(keys.map((key) => [key, undefined])),
+      partsOf(keys, ({ length }) => length).map((part) => () => this.#cache.deleteMany(part))
+    )
+    return counts.some((count) => count > 0)
+  }
+
+  async clear(prefix: string): Promise<void> {
+    const earlier = this.#takeCallsOf([...this.#writes.keys(), ...this.#reads.keys(), prefix])
+    const [write, result] = this.#begin(earlier, [() => this.#cache.keys.deletePrefix(prefix)])
+    this.#writes.clear()
+    this.#clearing = write
+    await write.succeeded
+    if (this.#clearing === write) this.#clearing = undefined
+    await result
+  }
+
+  async *entries(prefix: string): AsyncGenerator<[string, string], void> {
+    await Promise.all([...this.#writes.values(), this.#clearing].map((each) => each?.succeeded))
+    for await (const entry of entriesOf(this.#cache, prefix)) {
+      if (!this.#bypass.unsent.has(prefix + entry[0])) yield entry
+    }
+  }
+
+  #lastWriteOf(key: string): Write | undefined {
+    return this.#writes.get(key) ?? this.#clearing
+  }
+
+  /** What the next write of these keys waits for. Later ones then need to wait only for that. */
+  #takeCallsOf(keys: ReadonlyArray<string>): Set<unknown> {
+    const earlier = new Set<unknown>()
+    for (const key of keys) {
+      earlier.add(this.#lastWriteOf(key)?.sent)
+      for (const read of this.#reads.get(key) ?? []) earlier.add(read)
+      this.#reads.delete(key)
+    }
+    return earlier
+  }
+
+  /** If the last write of a key fails, its old value is deleted. That must not hit a later one. */
+  async #write(
+    texts: ReadonlyMap<string, Text>,
+    requests: ReadonlyArray<() => Promise<number>>
+  ): Promise<Array<number>> {
+    const [keys, { unsent }] = [[...texts.keys()], this.#bypass]
+    const [write, result] = this.#begin(this.#takeCallsOf(keys), requests, texts)
+    for (const key of keys) this.#writes.set(key, write)
+    const owed = new Set(keys.filter(unsent.has))
+    owed.forEach(unsent.delete)
+    await write.succeeded
+    const last = keys.filter((key) => (this.#writes.get(key) ?? write) === write)
+    for (const key of last) this.#writes.delete(key)
+    return await result.catch((error: unknown) => {
+      unsent.add(isInvalid(error) ? last.filter((key) => owed.has(key)) : last)
+      throw error
+    })
+  }
+
+  /** Makes the requests one after the other, after the `earlier` calls. */
+  #begin(
+    earlier: Iterable<unknown>,
+    requests: ReadonlyArray<() => Promise<number>>,
+    texts?: Write["texts"]
+  ): [Write, Promise<Array<number>>] {
+    let letPass: () => void
+    const sent = new Promise<void>((resolve) => letPass = resolve)
+    const result = Promise.allSettled(earlier).then(async () => {
+      write.texts = undefined
+      const results: Array<number> = []
+      for (const request of requests) {
+        if (request === requests.at(-1)) letPass()
+        results.push(await this.#bypass.watch(request()))
+      }
+      return results
+    }).finally(() => letPass())
+    const write: Write = { texts, sent, succeeded: result.then(() => true, () => false) }
+    return [write, result]
+  }
+}

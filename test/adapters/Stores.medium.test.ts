@@ -1,0 +1,90 @@
+/** What the stores do in outages, pauses and conflicts, by simulated time. */
+import { expect, it } from "vitest"
+import { KeyvStore } from "../../src/adapters/keyv/index.js"
+import { SessionStore } from "../../src/adapters/session/index.js"
+import { connect, type OpenCache } from "../../src/promise/index.js"
+import { type Cluster, simulate } from "../../src/simulate/index.js"
+
+const run = (test: (cache: OpenCache, cluster: Cluster) => Promise<void>) =>
+  simulate({}, async (cluster) => test(await connect(cluster.url), cluster))
+
+/** The result or the code of the error, and the whole seconds that it took. */
+const timed = async (call: Promise<unknown>) => {
+  const began = Date.now()
+  return [await call.catch(({ code }) => code), Math.round((Date.now() - began) / 1_000)]
+}
+
+const all = (cluster: Cluster, act: "crash" | "restart") =>
+  Promise.all(cluster.nodes.map((node) => cluster[act](node)))
+
+it("in an outage, Keyv misses at once, and a set that fails ends the old value", () =>
+  run(async (cache, cluster) => {
+    const store = new KeyvStore(cache)
+    await store.setMany(["a", "b", "c", "d"].map((key) => ({ key, value: "old" })))
+    await all(cluster, "crash")
+    await cluster.sleep(3_000)
+    const first = timed(store.set("a", "new"))
+    expect(await timed(store.getMany(["a", "b"]))).toEqual([[undefined, undefined], 0])
+    expect(await first).toEqual(["Unavailable", 5])
+    expect(await timed(store.set("b", "new"))).toEqual(["Unavailable", 0])
+    expect(await timed(store.delete("c"))).toEqual(["Unavailable", 5])
+    await all(cluster, "restart")
+    await cluster.sleep(5_000)
+    const other = new KeyvStore(connect(cluster.url))
+    expect(await other.hasMany(["a", "b", "c", "d"])).toEqual([false, false, false, true])
+  }))
+
+it("the deletion after a failed set spares the next one", () =>
+  run(async (cache, cluster) => {
+    let sets = 0
+    const set: OpenCache["set"] = (...given) =>
+      sets++ < 2 ? Promise.reject(new Error("no answer")) : cache.set(...given)
+    const store = new KeyvStore({ ...cache, set })
+    // The second deletion waits for the first.
+    for (const key of ["first", "a"]) await store.set(key, "lost").catch(() => cluster.sleep(0))
+    await store.set("a", "kept")
+    await cluster.sleep(1_000)
+    expect(await store.get("a")).toBe("kept")
+  }))
+
+it("elections fail no write of Keyv, however far apart they are", () =>
+  run(async (cache, cluster) => {
+    const store = new KeyvStore(cache)
+    for (const _election of [1, 2]) {
+      const [leader, sets] = [await cluster.leader(), [] as Array<Promise<boolean>>]
+      await cluster.crash(leader)
+      while (sets.push(store.set("a", "1").catch(() => false)) < 60) await cluster.sleep(50)
+      expect(await Promise.all(sets)).not.toContain(false)
+      await cluster.restart(leader)
+      await cluster.sleep(10_000)
+    }
+  }))
+
+it("a save is one write, also the first one, and one after a pause", () =>
+  run(async (cache, cluster) => {
+    const store = new SessionStore(cache)
+    const index = async () => (await cache.ready(), (await cache.status()).commitIndex)
+    const entries = []
+    for (const millis of [2_000, 2_000, 70_000]) {
+      await cluster.sleep(millis)
+      const before = await index()
+      await store.set("a", {})
+      entries.push(await index() - before)
+    }
+    expect(new Set(entries).size).toBe(1)
+  }))
+
+it("a distant store saves a session that a near one saves without a pause", () =>
+  run(async (cache, cluster) => {
+    const own = await connect(cluster.url)
+    const command: OpenCache["command"] = (...given) =>
+      cluster.sleep(100).then(() => own.command(...given))
+    const [near, distant] = [new SessionStore(cache), new SessionStore({ ...own, command })]
+    const save = async (store: SessionStore, fields: object) =>
+      store.set("a", Object.assign((await store.get("a"))!, fields))
+    await near.set("a", {})
+    const saved = save(distant, { distant: true })
+    for (let count = 0; count < 300; count++) await save(near, { count })
+    expect(await near.get("a")).toEqual({ count: 299, distant: true })
+    await saved
+  }))
