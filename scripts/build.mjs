@@ -233,7 +233,7 @@ const bundle = async () => {
   await bundleForPromises()
   await build({
     ...common,
-    entryPoints: entryPointsOf(takesCache),
+    entryPoints: { ...entryPointsOf(takesCache), "bundle/edge": "adapters/next/Edge.js" },
     outExtension: { ".js": ".cjs" },
     format: "cjs",
     external: ["express-session", "next"],

@@ -1,0 +1,51 @@
+/**
+ * Stands in for `raftcache/next` and `raftcache/promise` in the edge runtime, which has no sockets.
+ * Next.js bundles the application's file into each middleware, so that file must load there.
+ */
+import type { IncrementalHandler, UseCacheHandler } from "./Internals.js"
+
+export { command } from "../../promise/Commands.js"
+export { json } from "../../promise/Json.js"
+export { RaftCacheError } from "../../promise/RaftCacheError.js"
+
+const NO_SOCKETS = "raftcache cannot reach its cluster from the edge runtime of Next.js. Use the " +
+  "Node.js runtime, which proxy.js has in place of middleware.js"
+
+const refuse = (): never => {
+  throw new Error(NO_SOCKETS)
+}
+
+/** Each of its methods throws, however deep. */
+const unusable: unknown = new Proxy(refuse, {
+  get: (_, name) => name === "then" ? undefined : unusable
+})
+
+const open = async (): Promise<unknown> => unusable
+
+export { open, open as connect, open as openMachine, open as openMemory, open as openMemoryMachine }
+
+class Empty implements IncrementalHandler {
+  async get(): Promise<null> {
+    return null
+  }
+
+  async set(): Promise<void> {}
+
+  async revalidateTag(tags: string | ReadonlyArray<string>): Promise<void> {
+    if (tags.length > 0) refuse()
+  }
+
+  resetRequestCache(): void {}
+}
+
+const useCache: UseCacheHandler = {
+  get: async () => undefined,
+  set: async () => {},
+  refreshTags: async () => {},
+  getExpiration: async () => Infinity,
+  // Next.js also tells the other handler, which may be that of the server.
+  updateTags: async () => {}
+}
+
+export const nextCache = (): unknown =>
+  Object.assign(Empty, useCache, { invalidate: async () => refuse() })
