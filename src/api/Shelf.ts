@@ -38,14 +38,19 @@ export interface Ticket {
   readonly release: () => void
 }
 
-/** With neither, another load has failed, or is still running. */
+/** With neither, another load has stored nothing, or is still running. */
 export interface Turn {
   readonly ticket?: Ticket
   /** The result of another load, which may not have been stored. */
   readonly payload?: Uint8Array
 }
 
+export type Mishap = "Unavailable" | "Undecodable" | "NotStored" | "NotRefreshed" | "NotInvalidated"
+
+/** An item that cannot be stored is newer than the value of its key, so that is discarded. */
 export interface Shelf {
+  /** Whether this process is no member of the cluster. */
+  readonly isClient: boolean
   /**
    * Reads the value `name` and other keys by one request. Resolves with undefined if the cluster
    * does not serve that, at once during an outage.
@@ -59,16 +64,14 @@ export interface Shelf {
    * others wait for its result, unless `mayWait` is false.
    */
   readonly contend: (name: string, revision: number, mayWait: boolean) => Promise<Turn>
-  /** Stores an item without a claim. Never rejects. */
-  readonly put: (name: string, item: Item) => Promise<void>
+  /** Stores an item without a claim, if its key still has `revision`. Never rejects. */
+  readonly put: (name: string, item: Item, revision?: number) => Promise<void>
+  /** Deletes a value, in an outage as `repeat` does. Never rejects. */
+  readonly discard: (name: string) => Promise<void>
   /** Deletes keys in the background, as a failed invalidation does, until the cluster has that. */
   readonly repeat: (keys: ReadonlyArray<string>) => void
   /** Tells `onError`, or warns, that a value is not used or not stored. */
-  readonly report: (
-    mishap: "Unavailable" | "Undecodable" | "NotStored",
-    name: string,
-    error: unknown
-  ) => void
+  readonly report: (mishap: Mishap, name: string, error: unknown) => void
   readonly meter: Meter
 }
 

@@ -3,7 +3,9 @@ import { Cause, Either, Exit } from "effect"
 import type { Fetch, Fetched } from "../access/Access.js"
 import * as Envelope from "../access/loading/Envelope.js"
 import type { Report } from "../access/loading/Mishap.js"
+import { DOWN } from "../access/loading/Outages.js"
 import type { Call, Trouble } from "../access/loading/Ports.js"
+import { UNSENT_BYTES } from "../access/loading/Unsent.js"
 import type * as Api from "../api/Shelf.js"
 import * as Latin1 from "../base/bytes/Latin1.js"
 import * as Arguments from "../cache/Arguments.js"
@@ -19,6 +21,9 @@ import { exposing } from "./Loaders.js"
 
 const FORMAT = "shelf"
 
+/** The values that are discarded in an outage leave the rest to the invalidations. */
+const DISCARDED_BYTES = UNSENT_BYTES / 4
+
 const TOO_LONG = `it has more than ${Command.VALUE_LIMIT_BYTES} bytes`
 
 const packedOf = (item: Api.Item): Envelope.Packed => ({ ...item, format: FORMAT, tags: undefined })
@@ -26,6 +31,7 @@ const packedOf = (item: Api.Item): Envelope.Packed => ({ ...item, format: FORMAT
 const keyOf = (name: string): Key => orThrow(Arguments.key(name))
 
 class Shelf implements Api.Shelf {
+  readonly isClient: boolean
   readonly meter: Api.Shelf["meter"]
   readonly #requests: Requests.Requests
   readonly #settings: Settings.Settings
@@ -37,6 +43,7 @@ class Shelf implements Api.Shelf {
   constructor({ clock, requests, run }: Parts, { maxWaitMillis, onError, prefix }: Api.Options) {
     const given = { prefix, maxWait: maxWaitMillis, onError: exposing(onError) }
     this.#requests = requests
+    this.isClient = requests.local === undefined
     this.#settings = {
       ...orThrow(Settings.check({ ...given, ttl: 0, load: () => {} })),
       pack: (item) => packedOf(item as Api.Item),
@@ -81,56 +88,59 @@ class Shelf implements Api.Shelf {
     new Promise((resolve) => {
       if (!mayWait && this.#claims.has(name)) return resolve({})
       this.#claims.set(name, 1 + (this.#claims.get(name) ?? 0))
-      let isAnswered = false
-      const answer = (turn: Api.Turn): void => {
-        isAnswered = true
-        resolve(turn)
-      }
-      let end: () => void
-      const ended = new Promise<void>((done) => end = done)
+      let [hasWaited, isRefused] = [false, false]
+      let end: (isRefused: boolean) => void
+      const ended = new Promise<boolean>((done) => end = done)
       const call: Call = {
         isRefresh: false,
         outdated: revision,
-        waits: mayWait ? undefined : () => answer({}),
+        waits: () => {
+          hasWaited = true
+          if (!mayWait) resolve({})
+        },
         reads: undefined,
         timeoutMillis: undefined,
         parent: undefined,
         enter: AsyncContext.detached,
-        // Nobody would use the ticket of a caller that has gone on.
+        // The load of another process has stored nothing, so all who wait go on side by side.
         load: (_ids, _load, loaded) =>
-          isAnswered
+          hasWaited
             ? loaded(Exit.fail("unused"))
-            : answer({ ticket: this.#ticketOf(name, revision, loaded, ended) }),
-        report: (mishap, ...rest) => mishap === "NotLoaded" || this.#report(mishap, ...rest),
+            : resolve({ ticket: this.#ticketOf(name, revision, loaded, ended) }),
+        report: (mishap, ...rest) => {
+          isRefused = true
+          if (mishap !== "NotLoaded") this.#report(mishap, ...rest)
+        },
         observer: undefined
       }
       this.#binding.get([name], call, (exit) => {
         const left = this.#claims.get(name)! - 1
         if (left === 0) this.#claims.delete(name)
         else this.#claims.set(name, left)
-        answer(Exit.isSuccess(exit) ? { payload: exit.value[0] as Uint8Array } : {})
-        end()
+        resolve(Exit.isSuccess(exit) ? { payload: exit.value[0] as Uint8Array } : {})
+        end(isRefused)
       })
     })
 
-  readonly put = (name: string, item: Api.Item, revision?: number): Promise<void> =>
-    new Promise((resolve) => {
-      const { loading: { outages }, writeThen } = this.#requests
-      const key = this.#keyOf(name)
-      const fill = Envelope.fill(this.#settings.prefix, key, 0, packedOf(item))
-      if (fill === undefined) this.#report("NotStored", key, Cause.fail(new Error(TOO_LONG)))
-      if (fill === undefined || item.freshMillis === 0 || outages.isDown) return resolve()
-      const words = Command.words("set", key, fill.value, "px", String(fill.ttlMillis))
-      const unwatch = outages.watch(() => resolve())
-      const command = revision === undefined
-        ? Command.encodeCall(words)
-        : Requests.ifRevision(key, revision, words)
-      writeThen(command, (result) => {
-        unwatch()
-        if (Either.isLeft(result)) this.#report("NotStored", key, Cause.fail(result.left))
-        resolve()
-      })
-    })
+  readonly put: Api.Shelf["put"] = async (name, item, revision) => {
+    if (item.freshMillis === 0) return revision ? await this.discard(name) : undefined
+    const key = this.#keyOf(name)
+    const fill = Envelope.fill(this.#settings.prefix, key, 0, packedOf(item))
+    const words = fill && Command.words("set", key, fill.value, "px", String(fill.ttlMillis))
+    const error = words === undefined ? new Error(TOO_LONG) : await this.#write(
+      revision === undefined ? Command.encodeCall(words) : Requests.ifRevision(key, revision, words)
+    )
+    if (error === undefined) return
+    // The lookups tell of an outage.
+    if (error !== DOWN) this.#report("NotStored", key, Cause.fail(error))
+    await this.discard(name)
+  }
+
+  readonly discard: Api.Shelf["discard"] = async (name) => {
+    const [key, { unsent }] = [this.#keyOf(name), this.#requests.loading]
+    if (await this.#write(Requests.call("del", key)) === undefined) return
+    if (unsent.bytes < DISCARDED_BYTES) unsent.add({ _tag: "Keys", keys: [key] }, this.#report)
+  }
 
   readonly repeat: Api.Shelf["repeat"] = (names) =>
     this.#requests.loading.unsent.add({ _tag: "Keys", keys: names.map(keyOf) }, this.#report)
@@ -142,20 +152,38 @@ class Shelf implements Api.Shelf {
     return orThrow(this.#settings.keyOf(name))
   }
 
+  /** Resolves with the error, if there is one: `DOWN` as soon as an outage shows. */
+  #write(command: Uint8Array): Promise<unknown> {
+    const { loading: { outages }, writeThen } = this.#requests
+    return new Promise((resolve) => {
+      if (outages.isDown) return resolve(DOWN)
+      const unwatch = outages.watch(() => resolve(DOWN))
+      writeThen(command, (result) => {
+        unwatch()
+        resolve(Either.isLeft(result) ? result.left : undefined)
+      })
+    })
+  }
+
+  /** `ended` tells whether the cluster has refused the claim or the value. */
   #ticketOf(
     name: string,
     revision: number,
     loaded: Parameters<Call["load"]>[2],
-    ended: Promise<void>
+    ended: Promise<boolean>
   ): Api.Ticket {
     let isOpen = true
-    const close = (values: Parameters<typeof loaded>[0]): Promise<void> => {
+    const close = (values: Parameters<typeof loaded>[0]): Promise<boolean> => {
       if (isOpen) loaded(values)
       isOpen = false
       return ended
     }
     return {
-      store: (item) => isOpen ? close(Exit.succeed([item])) : this.put(name, item, revision),
+      store: async (item) => {
+        if (!isOpen) return await this.put(name, item, revision)
+        const isLeftOut = await close(Exit.succeed([item])) || item.freshMillis === 0
+        if (isLeftOut && revision > 0) await this.discard(name)
+      },
       release: () => void close(Exit.fail("released"))
     }
   }

@@ -132,6 +132,33 @@ it("an invalidation also ends the values of cached with its tags", async () => {
   expect(await products.get(1)).toBe(2)
 })
 
+it("nobody waits for a value whose last computation has stored nothing", async ({ task }) => {
+  const other = new Store(cache, { prefix: `${task.id}:`, maxWaitMillis: HOUR_MILLIS })
+  const { ticket } = await store.lookUp("value", {})
+  const waiting = [store, store, other, other].map((each) => each.lookUp("value", {}))
+  await compute("meanwhile", [])
+  await compute("and more", [])
+  ticket!.release()
+  const found = [...await Promise.all(waiting), await store.lookUp("value", {})]
+  expect(found.filter((each) => each.ticket !== undefined)).toEqual([])
+  await compute("value", ["a"])
+  await store.tags.invalidate(["a"], 0)
+  expect((await store.lookUp("value", {})).ticket).toBeDefined()
+})
+
+it.each(["Always", "Never"] as const)(
+  "a value that is refused ends the stale one, with claims %s",
+  async (claims) => {
+    await compute("value", ["a"])
+    await store.tags.invalidate(["a"], HOUR_MILLIS)
+    const { ticket } = await store.lookUp("value", { claims })
+    const life = { beganMillis: store.births.now(), freshMillis: 1, usableMillis: HOUR_MILLIS }
+    const fields = { bytes: new Uint8Array(9e6) }
+    await store.save("value", { ...life, tags: [], about: {}, fields }, ticket)
+    expect([await stateOf("value"), errors.length]).toEqual(["gone", 1])
+  }
+)
+
 it("a value that cannot be decoded is a miss, is reported, and is replaced", async () => {
   const { ticket } = await store.lookUp("value", {})
   await ticket!.store({ payload: Buffer.from("[2]\n"), freshMillis: HOUR_MILLIS, staleMillis: 0 })

@@ -32,16 +32,18 @@ interface Shared extends Birth {
   readonly tags: ReadonlyArray<string>
 }
 
+/** The time as Next.js takes it. It forbids `Date.now` during a prerender. */
+export const wallMillis = (): number => performance.timeOrigin + performance.now()
+
 export class Births {
   readonly #readings: Array<Reading> = []
   readonly #shared: Array<Shared> = []
   #forgottenAtMillis = 0
   #lastMillis = 0
 
-  /** The time as Next.js takes it for the start of a computation. It never repeats. */
+  /** The time for the start of a computation. It never repeats. */
   now(): number {
-    const millis = performance.timeOrigin + performance.now()
-    return this.#lastMillis = Math.max(millis, this.#lastMillis + STEP_MILLIS)
+    return this.#lastMillis = Math.max(wallMillis(), this.#lastMillis + STEP_MILLIS)
   }
 
   read(moment: Moment): void {

@@ -4,13 +4,36 @@
  */
 import { linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import type { IncrementalClass } from "./Internals.js"
+import { wallMillis } from "./Births.js"
+import type { CacheControl, IncrementalClass } from "./Internals.js"
 
 export interface Build {
   /** Differs between builds, also if `generateBuildId` does not. */
   readonly name: string
   /** 0 if the build has run without this adapter. */
   readonly beganMillis: number
+  /** What the files of a page do not tell, by its key. */
+  readonly routeOf: (key: string) => Route
+}
+
+interface Route {
+  readonly cacheControl: CacheControl | undefined
+  /** Such a page of the Pages Router has no file. */
+  readonly isNotFound: boolean
+}
+
+/** A shell of a dynamic route has the last two. */
+interface Listed {
+  readonly initialRevalidateSeconds?: number | false
+  readonly initialExpireSeconds?: number
+  readonly fallbackRevalidate?: number | false
+  readonly fallbackExpire?: number
+}
+
+interface Manifest {
+  readonly routes?: Record<string, Listed>
+  readonly dynamicRoutes?: Record<string, Listed>
+  readonly notFoundRoutes?: ReadonlyArray<string>
 }
 
 /** Every deployment has this folder, also with `output: "standalone"`. */
@@ -27,11 +50,26 @@ const textIn = (path: string): string => {
   }
 }
 
+/** A key has its route before `/$/`, and one more `/index` if its path is `/` or begins so. */
+const pathOf = (key: string): string =>
+  key.replace(/^.*?\/\$(?=\/)/, "").replace(/^\/index(?=\/index\b|$)/, "") || "/"
+
+const routesIn = ({ dynamicRoutes, notFoundRoutes, routes }: Manifest): Build["routeOf"] => {
+  const [lives, notFound] = [new Map<string, CacheControl>(), new Set(notFoundRoutes)]
+  for (const [path, listed] of Object.entries({ ...dynamicRoutes, ...routes })) {
+    const revalidate = listed.initialRevalidateSeconds ?? listed.fallbackRevalidate
+    const expire = listed.initialExpireSeconds ?? listed.fallbackExpire
+    if (revalidate !== undefined) lives.set(path, { revalidate, expire })
+  }
+  return (key) => ({ cacheControl: lives.get(pathOf(key)), isNotFound: notFound.has(pathOf(key)) })
+}
+
 export const read = (serverDistDir: string): Build => {
   const beganMillis = Number(textIn(join(folderOf(serverDistDir), FILE)))
   return {
     name: `${textIn(join(serverDistDir, "../BUILD_ID")).trim()}:${beganMillis}`,
-    beganMillis
+    beganMillis,
+    routeOf: routesIn(JSON.parse(textIn(join(serverDistDir, "../prerender-manifest.json")) || "{}"))
   }
 }
 
@@ -48,7 +86,7 @@ const begin = (serverDistDir: string, nowMillis: number): number => {
   } finally {
     rmSync(own)
   }
-  return read(serverDistDir).beganMillis
+  return Number(textIn(file))
 }
 
 /**
@@ -56,7 +94,7 @@ const begin = (serverDistDir: string, nowMillis: number): number => {
  * that, so a page would be older than it says.
  */
 export const handlerOf = (FileSystemCache: IncrementalClass): IncrementalClass => {
-  const loadedMillis = Math.floor(performance.timeOrigin + performance.now())
+  const loadedMillis = Math.floor(wallMillis())
   let beganMillis: number | undefined
   return class extends FileSystemCache {
     constructor(context: ConstructorParameters<IncrementalClass>[0]) {

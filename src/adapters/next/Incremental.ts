@@ -1,8 +1,9 @@
 /** The option `cacheHandler` of Next.js: pages, `fetch`, `unstable_cache` and images. */
 import type { Ticket } from "../../api/Shelf.js"
+import { wallMillis } from "./Births.js"
 import * as Builds from "./Build.js"
 import type { Connection } from "./Connection.js"
-import type { Entry, Fields } from "./Entries.js"
+import type { Fields } from "./Entries.js"
 import type {
   CacheControl,
   Cached,
@@ -14,8 +15,10 @@ import type {
   Internals,
   SetContext
 } from "./Internals.js"
-import { afterData, afterPage } from "./Responses.js"
-import type { Found, Store } from "./Store.js"
+import { millisOf, Prerenders, tagsOf } from "./Prerenders.js"
+import type { Prerender } from "./Prerenders.js"
+import { afterData, afterPage, onResponse } from "./Responses.js"
+import type { Found, Store, Wanted } from "./Store.js"
 
 /** Pages differ between builds. Data and images do not. */
 const SHARED: Readonly<Record<string, string>> = { FETCH: "data", IMAGE: "image" }
@@ -23,33 +26,38 @@ const SHARED: Readonly<Record<string, string>> = { FETCH: "data", IMAGE: "image"
 /** The time of a page that Next.js must render now, although it knows that the page exists. */
 const EXPIRED = -1
 
+/** Stands for "not found" in such a page, which is never served. A render also sets `null`. */
+const NO_PAGE: Fields = {}
+
+const [NOT_FOUND, FAILED] = [404, 500]
+
+/** Any junk address makes a page that is not found, so it is kept for no longer. */
+export const NOT_FOUND_MILLIS = 60_000
+
+/** Next.js asks itself with this header for `res.revalidate`. */
+const ON_DEMAND = "x-prerender-revalidate"
+
 export const graceOf = (durations: Durations): number =>
   durations === undefined ? 0 : Math.max(0, Math.ceil(1_000 * (durations.expire ?? Infinity)))
 
-const millisOf = (seconds: unknown): number =>
-  typeof seconds === "number" ? 1_000 * seconds : Infinity
-
-const tagsOf = (page: Fields | null): Array<string> =>
-  Reflect.get(Object(page?.["headers"]), "x-next-cache-tags")?.split(",") ?? []
+const statusOf = (page: Fields | null): number => page ? Number(page["status"] ?? 200) : NOT_FOUND
 
 /**
- * The interface has no word for "stale". The holder of the ticket gets a time that says so, and all
- * others get one that does not.
+ * The interface has no word for "stale". Whoever is to replace the value gets a time that says so,
+ * and all others get one that does not. For a page, that is every caller: Next.js renders it once
+ * in each instance, and never for a prefetch.
  */
-const cachedOf = (
-  { entry, isStale, ticket }: Found,
-  context: GetContext,
-  nowMillis: number
-): Cached => {
+const cachedOf = ({ entry, isStale, ticket }: Found, context: GetContext): Cached => {
   const cached = { ...entry!.about, value: entry!.fields } as Cached
   if (!isStale || context.kind === "IMAGE") return cached
-  const own = context.kind === "FETCH"
+  const isData = context.kind === "FETCH"
+  const own = isData
     ? context.revalidate || cached.value?.["revalidate"]
     : cached.cacheControl?.revalidate
   const revalidate = typeof own === "number" && own > 0 ? own : 1
   return {
     ...cached,
-    lastModified: ticket === undefined ? nowMillis : nowMillis - 1_000 * revalidate - 1,
+    lastModified: wallMillis() - (isData && ticket === undefined ? 0 : 1_000 * revalidate + 1),
     cacheControl: { revalidate, expire: cached.cacheControl?.expire }
   }
 }
@@ -65,6 +73,13 @@ interface Asked {
   ticket: Ticket | undefined
 }
 
+/** The last lookup of a page. `built` is that of the build, unless a stored one was found. */
+interface Visit {
+  readonly found: Found
+  readonly built: Prerender | undefined
+  isRendered: boolean
+}
+
 const NO_NEXT = "the package next cannot be loaded from raftcache/next. Install both side by side"
 
 /** What the handlers of an instance share. */
@@ -72,6 +87,13 @@ interface Parts {
   readonly connection: Connection
   readonly internals: Internals
   readonly build: Builds.Build
+  readonly prerenders: Prerenders
+}
+
+const partsOf = (connection: Connection, internals: Internals, context: HandlerContext): Parts => {
+  const build = Builds.read(context.serverDistDir!)
+  connection.keep(build.name)
+  return { connection, internals, build, prerenders: new Prerenders(build, connection) }
 }
 
 /** Without `internals`, in a program that only invalidates, it cannot be constructed. */
@@ -83,10 +105,7 @@ export const classOf = (
   return class extends Incremental {
     constructor(context: HandlerContext) {
       if (internals === undefined) throw new Error(NO_NEXT)
-      super(
-        parts ??= { connection, internals, build: Builds.read(context.serverDistDir!) },
-        context
-      )
+      super(parts ??= partsOf(connection, internals, context), context)
     }
   }
 }
@@ -97,6 +116,7 @@ class Incremental implements IncrementalHandler {
   readonly #disk: IncrementalHandler
   readonly #headers: object | undefined
   readonly #asked = new Map<string, Asked>()
+  readonly #visits = new Map<string, Visit>()
   /** Nothing that the request computes has begun before this. Its first lookup moves it. */
   #beganMillis: number
   #hasLooked = false
@@ -109,24 +129,34 @@ class Incremental implements IncrementalHandler {
   }
 
   async get(key: string, context: GetContext): Promise<Cached | null> {
-    const store = await this.#parts.connection.storeSoon()
-    const found = store === undefined ? {} : await this.#lookUp(store, key, context)
-    if (found.entry !== undefined) return cachedOf(found, context, store!.births.now())
-    // Without its prerendered page, a route with `fallback: false` would be "not found".
-    const built = context.kind === "PAGES" ? await this.#disk.get(key, context) : null
-    return built && { ...built, lastModified: EXPIRED }
+    const { build, connection, internals } = this.#parts
+    const { kind, softTags = [], tags = [] } = context
+    const store = await connection.storeSoon()
+    if (!(kind in SHARED)) return await this.#getPage(store, key, context)
+    const needsFresh = kind === "FETCH" && internals.isCaching()
+    const found = store && await this.#lookUp(store, kind, key, {
+      tags: [...tags, ...softTags],
+      needsFresh,
+      // With older data, a page would go back behind that of the build.
+      sinceMillis: needsFresh ? Math.min(build.beganMillis, performance.timeOrigin) : 0,
+      claims: kind === "IMAGE" ? "Never" : "Always"
+    })
+    return found?.entry === undefined ? null : cachedOf(found, context)
   }
 
   async set(key: string, value: Fields | null, context: SetContext): Promise<void> {
-    const { store } = this.#parts.connection
-    if (store === undefined) return
     const kind = String(value?.["kind"])
     const name = this.#nameOf(kind, key)
+    const visit = this.#visits.get(name)
+    if (visit !== undefined && !await this.#accept(visit, value)) return
+    const { store } = this.#parts.connection
+    if (store === undefined) return
     const asked = this.#asked.get(name)
     const ticket = asked?.ticket
     if (asked !== undefined) asked.ticket = undefined
     const { cacheControl, fetchCache } = context
     const life: Partial<CacheControl> = fetchCache ? value! : cacheControl ?? {}
+    const longestMillis = statusOf(value) === NOT_FOUND ? NOT_FOUND_MILLIS : Infinity
     const nowMillis = store.births.now()
     await store.save(name, {
       // One handler serves all images, and no tag invalidates them.
@@ -134,8 +164,10 @@ class Incremental implements IncrementalHandler {
       tags: fetchCache ? context.tags ?? [] : tagsOf(value),
       about: { lastModified: nowMillis, cacheControl },
       fields: value,
-      freshMillis: millisOf(life.revalidate),
-      usableMillis: millisOf(life.expire)
+      freshMillis: Math.min(millisOf(life.revalidate), longestMillis),
+      usableMillis: Math.min(millisOf(life.expire), longestMillis),
+      // Of the renders in the background, the first counts: a later one may have begun earlier.
+      replaces: this.#isOnDemand() ? undefined : visit?.found.entry && visit.found.revision
     }, ticket)
   }
 
@@ -149,28 +181,68 @@ class Incremental implements IncrementalHandler {
     return `${SHARED[kind] ?? `page:${this.#parts.build.name}`}:${key}`
   }
 
-  /** A request that asks again must not wait for its own ticket: its work may have failed. */
-  async #lookUp(store: Store, key: string, context: GetContext): Promise<Found> {
-    const { kind, softTags = [], tags = [] } = context
-    const name = this.#nameOf(kind, key)
-    const seed = kind in SHARED ? undefined : () => this.#seed(key, context)
-    const hasTicket = this.#asked.get(name)?.ticket !== undefined
-    const claims = kind === "IMAGE" || hasTicket
-      ? "Never"
-      : isPeek(context, this.#headers)
-      ? "IfStale"
-      : "Always"
-    const needsFresh = kind === "FETCH" && this.#parts.internals.isCaching()
-    const found = await store.lookUp(name, {
-      tags: [...tags, ...softTags],
-      needsFresh,
-      seed,
-      claims
+  #isOnDemand(): boolean {
+    return ON_DEMAND in Object(this.#headers)
+  }
+
+  async #getPage(
+    store: Store | undefined,
+    key: string,
+    context: GetContext
+  ): Promise<Cached | null> {
+    const { build, connection, prerenders } = this.#parts
+    const [name, peeks] = [this.#nameOf(context.kind, key), isPeek(context, this.#headers)]
+    let read: Promise<Prerender | undefined> | undefined
+    const find = () => read ??= prerenders.find(this.#disk, key, context)
+    const spare = () => find().then((page) => page && prerenders.spare(page))
+    const found = await (store === undefined ? spare() : this.#lookUp(store, context.kind, key, {
+      seed: () => find().then((page) => page && prerenders.mayCount(page) ? page : undefined),
+      spare,
+      marked: (tag, atMillis) => atMillis > build.beganMillis && connection.invalidated.add(tag),
+      claims: peeks ? "Never" : "IfGone"
+    })) ?? {}
+    const built = await (this.#isOnDemand() ? find() : read)
+    const visit = { found, built, isRendered: false }
+    this.#visits.set(name, visit)
+    if (found.entry !== undefined) return cachedOf(found, context)
+    if (built === undefined || peeks) return null
+    onResponse(this.#headers, (status) => {
+      if (status >= FAILED && !visit.isRendered) prerenders.failed(built, name)
     })
+    // Without a page, the Pages Router would take the build's word that it is "not found".
+    if (context.kind !== "PAGES") return null
+    return { value: built.fields ?? NO_PAGE, lastModified: EXPIRED }
+  }
+
+  /** Returns whether the value is to be stored. It then replaces the page of the build. */
+  async #accept(visit: Visit, value: Fields | null): Promise<boolean> {
+    const [{ built, found }, { prerenders }] = [visit, this.#parts]
+    if (built === undefined) return true
+    // After a render has failed, Next.js sets what it was given.
+    const isRetained = value === (built.fields ?? NO_PAGE)
+    if (isRetained || (built.staticIn !== undefined && statusOf(value) >= FAILED)) return false
+    visit.isRendered = true
+    prerenders.rendered(built)
+    if (found.entry === built || this.#isOnDemand()) {
+      prerenders.replace(built)
+      await prerenders.tell()
+    } else if (found.revision === undefined && !(built.staticIn && statusOf(value) === NOT_FOUND)) {
+      // An outage must not end a page whose files only the build has.
+      prerenders.replace(built)
+    }
+    return true
+  }
+
+  /** A request that asks again must not wait for its own ticket: its work may have failed. */
+  async #lookUp(store: Store, kind: string, key: string, wanted: Wanted): Promise<Found> {
+    const name = this.#nameOf(kind, key)
+    const hasTicket = this.#asked.get(name)?.ticket !== undefined
+    const found = await store.lookUp(name, hasTicket ? { ...wanted, claims: "Never" } : wanted)
     const atMillis = store.births.now()
-    if (!this.#hasLooked && seed !== undefined) this.#beganMillis = atMillis
+    if (!this.#hasLooked && !(kind in SHARED)) this.#beganMillis = atMillis
     this.#hasLooked = true
-    const { entry, ticket } = found
+    const { entry, revision, ticket } = found
+    if (revision !== undefined) void this.#parts.prerenders.tell()
     if (kind === "IMAGE" || (entry !== undefined && ticket === undefined)) return found
     if (!this.#asked.has(name)) this.#asked.set(name, { atMillis, ticket: undefined })
     if (ticket === undefined) return found
@@ -180,13 +252,5 @@ class Incremental implements IncrementalHandler {
     if (kind === "FETCH") afterData(this.#parts.internals, ticket.release)
     else afterPage(this.#headers, ticket.release)
     return found
-  }
-
-  async #seed(key: string, context: GetContext): Promise<Entry | undefined> {
-    const built = await this.#disk.get(key, context)
-    if (built === null) return undefined
-    const { value, ...about } = built
-    const born = { epoch: undefined, time: this.#parts.build.beganMillis }
-    return { born, tags: tagsOf(value), about, fields: value }
   }
 }

@@ -70,6 +70,24 @@ for at = 3, #ARGV do
 end
 for at = #ARGV, #KEYS do redis.call('del', KEYS[at]) end`
 
+/**
+ * `SCRIPT` for a first deployment: it does nothing if any of its keys exists. The epoch ends with
+ * `founderOf`, and this appends the time.
+ */
+export const FIRST_SCRIPT = `
+for _, key in ipairs(KEYS) do if redis.call('get', key) then return end end
+local began = redis.call('time')
+ARGV[1] = ARGV[1] .. string.format('%.0f', began[1] * 1000 + math.floor(began[2] / 1000))
+${SCRIPT}`
+
+export const founderOf = (build: string): string => `B${placeOf(build).name}T`
+
+/** The beginning of the epoch, if that was the first deployment of this build. */
+export const deploymentOf = (build: string, { epoch }: Moment): Moment | undefined => {
+  const time = epoch?.split(founderOf(build))[1]
+  return time === undefined ? undefined : { epoch, time: Number(time) }
+}
+
 /** Undefined if the text is no clock. */
 export const momentOf = (text: string | undefined): Moment | undefined => {
   const [, epoch, time] = /^(\w+) (\d+)$/.exec(text ?? "") ?? []
@@ -80,12 +98,17 @@ export const momentOf = (text: string | undefined): Moment | undefined => {
 export const isShard = (text: string | undefined, { epoch }: Moment): text is string =>
   text?.startsWith(`${epoch} `) === true
 
-/** What one tag says of a value whose computation began at `born`. */
-export const judge = (shard: string, { name }: Place, born: Moment, nowMillis: number): Verdict => {
-  if (born.time < parseInt(shard.slice(shard.indexOf(" ")))) return "Gone"
+/** `HARD`, `SOFT` and `DEADLINE`, which are 0 if the tag has no mark. */
+export const markOf = (shard: string, { name }: Place): [number, number, number] => {
   const at = shard.indexOf(`|${name} `)
-  if (at < 0) return "Fresh"
-  const [, hard, soft, deadline] = shard.slice(at + 1).split(/[ |]/, 4).map(Number)
-  if (born.time >= soft!) return "Fresh"
-  return born.time < hard! || deadline! <= nowMillis ? "Gone" : "Stale"
+  const [, hard, soft, deadline] = at < 0 ? [] : shard.slice(at + 1).split(/[ |]/, 4).map(Number)
+  return [hard ?? 0, soft ?? 0, deadline ?? 0]
+}
+
+/** What one tag says of a value whose computation began at `born`. */
+export const judge = (shard: string, place: Place, born: Moment, nowMillis: number): Verdict => {
+  if (born.time < parseInt(shard.slice(shard.indexOf(" ")))) return "Gone"
+  const [hard, soft, deadline] = markOf(shard, place)
+  if (born.time >= soft) return "Fresh"
+  return born.time < hard || deadline <= nowMillis ? "Gone" : "Stale"
 }

@@ -3,6 +3,7 @@
  * `fetch` has failed, and other instances should not go on waiting for it.
  */
 import { subscribe } from "node:diagnostics_channel"
+import type { IncomingMessage, ServerResponse } from "node:http"
 import type { Internals } from "./Internals.js"
 
 /** Next.js may store a value a moment after the response. */
@@ -10,22 +11,28 @@ const GRACE_MILLIS = 100
 
 const soon = (work: () => void): void => void setTimeout(work, GRACE_MILLIS).unref()
 
+type Listener = (status: number) => void
+
 /** By the headers of a request, which are all that the handler of a page knows of it. */
-const listeners = new WeakMap<object, Array<() => void>>()
+const listeners = new WeakMap<object, Array<Listener>>()
 
 let isSubscribed = false
 
 const finished = (message: unknown): void => {
-  listeners.get((message as { request: { headers: object } }).request.headers)?.forEach(soon)
+  const { request, response } = message as { request: IncomingMessage; response: ServerResponse }
+  for (const listener of listeners.get(request.headers) ?? []) listener(response.statusCode)
 }
 
-/** `work` is never called if the request is aborted, or is not one of `node:http`. */
-export const afterPage = (headers: object | undefined, work: () => void): void => {
+/** `listener` is never called if the request is aborted, or is not one of `node:http`. */
+export const onResponse = (headers: object | undefined, listener: Listener): void => {
   if (headers === undefined) return
   if (!isSubscribed) subscribe("http.server.response.finish", finished)
   isSubscribed = true
-  if (listeners.get(headers)?.push(work) === undefined) listeners.set(headers, [work])
+  if (listeners.get(headers)?.push(listener) === undefined) listeners.set(headers, [listener])
 }
+
+export const afterPage = (headers: object | undefined, work: () => void): void =>
+  onResponse(headers, () => soon(work))
 
 /** The handler of data may have a copy of the headers, but is called within the render. */
 export const afterData = ({ after }: Internals, work: () => void): void => {

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto"
 import * as Shelves from "../../api/Shelf.js"
 import type { Looked, Shelf, Ticket } from "../../api/Shelf.js"
 import type { OpenCache } from "../../promise/PromiseCache.js"
-import { Births } from "./Births.js"
+import { Births, wallMillis } from "./Births.js"
 import * as Entries from "./Entries.js"
 import type { Entry } from "./Entries.js"
 import * as Marks from "./Marks.js"
@@ -24,19 +24,35 @@ const NAME_CHARACTERS = 200
 /** Nothing is stored for longer, so that the values of old builds end. */
 export const LONGEST_MILLIS = 30 * 24 * 60 * 60 * 1_000
 
+/** After a computation has stored nothing, nobody waits for that value until such a pause. */
+const UNSTORED_MILLIS = 10_000
+
+export interface Seed extends Entry {
+  /** The build of a page without a lifetime and tags of its own. */
+  readonly staticIn?: string | undefined
+}
+
 export interface Wanted {
   /** Further tags by which the value is gone for this reader, such as those of its path. */
   readonly tags?: ReadonlyArray<string> | undefined
   /** Whether a stale value counts as gone, because it would enter something that is cached. */
   readonly needsFresh?: boolean | undefined
   /** Finds what counts if nothing is stored, such as a page of the build. */
-  readonly seed?: (() => Promise<Entry | undefined>) | undefined
-  /** When the lookup asks for a ticket. Only with `Always`, the default, it waits for others. */
-  readonly claims?: "Always" | "IfStale" | "Never" | undefined
+  readonly seed?: (() => Promise<Seed | undefined>) | undefined
+  /** Is asked before a value that is gone is claimed. What it finds ends the lookup. */
+  readonly spare?: (() => Promise<Found | undefined>) | undefined
+  /** A value counts as gone if it was stored before this time. */
+  readonly sinceMillis?: number | undefined
+  /** Is told when each tag was last invalidated: 0 if it has no mark. */
+  readonly marked?: ((tag: string, atMillis: number) => void) | undefined
+  /** When the lookup asks for a ticket, by default `Always`. It waits only if the value is gone. */
+  readonly claims?: "Always" | "IfGone" | "Never" | undefined
 }
 
-/** A stale entry without a ticket is being replaced by another caller. */
+/** With `Always`, a stale entry without a ticket is being replaced by another caller. */
 export interface Found {
+  /** That of the value's key. Undefined if the cluster was out of reach. */
+  readonly revision?: number | undefined
   readonly entry?: Entry | undefined
   readonly isStale?: boolean | undefined
   /** It is released after `maxWait`, because Next.js does not tell of a computation that fails. */
@@ -49,11 +65,13 @@ export interface Computed extends Omit<Entry, "born"> {
   readonly freshMillis: number
   /** Including the time for which it is fresh. */
   readonly usableMillis: number
+  /** Without a ticket, it is stored only if its key still has this revision. */
+  readonly replaces?: number | undefined
 }
 
 /** One look. `verdict` is undefined if it must be repeated. */
 interface Judged {
-  readonly verdict?: Marks.Verdict
+  readonly verdict?: Marks.Verdict | "Unavailable"
   readonly entry?: Entry | undefined
   readonly revision: number
 }
@@ -66,60 +84,80 @@ const shortened = (name: string): string =>
 export class Store {
   readonly births = new Births()
   readonly tags: Tags
-  readonly #shelf: Shelf
+  readonly shelf: Shelf
   readonly #maxWaitMillis: number
   readonly #tagsByName = new Map<string, ReadonlyArray<string>>()
+  /** When each value was last wanted whose last computation has stored nothing. */
+  readonly #unstored = new Map<string, number>()
 
-  constructor(cache: OpenCache & Shelves.Provider, options: Shelves.Options) {
+  constructor(
+    cache: OpenCache & Shelves.Provider,
+    options: Shelves.Options,
+    repeat?: Shelf["repeat"]
+  ) {
     const make = cache[Shelves.shelf]
     if (make === undefined) throw new TypeError("the cache is of an older version of raftcache")
-    this.#shelf = make(options)
+    this.shelf = make(options)
     this.#maxWaitMillis = options.maxWaitMillis
-    this.tags = new Tags(cache, this.#shelf, options.prefix)
+    this.tags = new Tags(cache, repeat ?? this.shelf.repeat, options.prefix)
   }
 
-  /** Never rejects for the cluster. Without it, nothing is found. */
+  /** Never rejects for the cluster. Without it, only a spare is found. */
   async lookUp(given: string, wanted: Wanted): Promise<Found> {
     const name = shortened(given)
+    const { claims = "Always", needsFresh, spare } = wanted
     let { seed } = wanted
     for (let looks = 0; looks < LOOKS; looks++) {
       const judged = await this.#look(name, wanted, seed)
       if (judged === undefined) break
       const { entry, revision, verdict } = judged
       if (verdict === undefined) continue
-      const isStale = verdict === "Stale" && wanted.needsFresh !== true
-      if (isStale || verdict === "Fresh") this.#shelf.meter(isStale ? "staleHits" : "hits", 1)
-      if (verdict === "Fresh") return { entry }
-      const found = isStale ? { entry, isStale } : {}
-      if (wanted.claims === "Never" || (wanted.claims === "IfStale" && !isStale)) return found
-      const { payload, ticket } = await this.#shelf.contend(name, revision, !isStale)
-      if (ticket !== undefined) return { ...found, ticket: this.#limited(ticket) }
-      if (payload !== undefined) seed = async () => this.#decode(name, payload)
-      else if (isStale) return found
+      const isStale = verdict === "Stale" && needsFresh !== true
+      if (isStale || verdict === "Fresh") {
+        this.shelf.meter(isStale ? "staleHits" : "hits", 1)
+        this.#unstored.delete(name)
+        if (!isStale || claims !== "Always") return { entry, isStale, revision }
+      } else {
+        const spared = await spare?.()
+        if (spared || verdict === "Unavailable" || claims === "Never" || this.#isUnstored(name)) {
+          return { ...spared, revision }
+        }
+      }
+      const found = isStale ? { entry, isStale, revision } : { revision }
+      const { payload, ticket } = await this.shelf.contend(name, revision, !isStale)
+      if (ticket !== undefined) return { ...found, ticket: this.#limited(name, ticket) }
+      if (payload === undefined) {
+        if (!isStale) this.#noteUnstored(name)
+        return found
+      }
+      seed = async () => this.#decode(name, payload)
     }
-    return {}
+    return await spare?.() ?? {}
   }
 
-  /** Never rejects. A value is left out if this process does not know how old it is. */
+  /**
+   * Never rejects. A value is left out if this process does not know how old it is. One that is not
+   * stored still ends the older one.
+   */
   async save(given: string, computed: Computed, ticket: Ticket | undefined): Promise<void> {
     const name = shortened(given)
-    const { about, beganMillis, fields, tags } = computed
+    const { about, beganMillis, fields, replaces, tags } = computed
     const { born } = this.births.of(beganMillis, tags)
-    if (born === undefined) return ticket?.release()
     const [freshMillis, usableMillis] = [computed.freshMillis, computed.usableMillis]
       .map((millis) => Math.ceil(Math.max(0, Math.min(millis, LONGEST_MILLIS)))) as [number, number]
-    try {
-      const payload = Entries.encode({ born, tags, about, fields })
-      const item = { payload, freshMillis, staleMillis: Math.max(0, usableMillis - freshMillis) }
-      this.#remember(name, tags)
-      await (ticket === undefined ? this.#shelf.put(name, item) : ticket.store(item))
-    } catch (error) {
+    const payload = born && this.#encode(name, { born, tags, about, fields })
+    if (payload === undefined) {
       ticket?.release()
-      this.#shelf.report("NotStored", name, error)
+      return await this.shelf.discard(name)
     }
+    if (freshMillis > 0) this.#unstored.delete(name)
+    else this.#noteUnstored(name)
+    this.#remember(name, tags)
+    const item = { payload, freshMillis, staleMillis: Math.max(0, usableMillis - freshMillis) }
+    await (ticket === undefined ? this.shelf.put(name, item, replaces) : ticket.store(item))
   }
 
-  /** Undefined if the cluster is of no use. */
+  /** Undefined if the cluster is out of reach. */
   async #look(name: string, wanted: Wanted, seed: Wanted["seed"]): Promise<Judged | undefined> {
     const underWay = [...this.tags.underWay]
     const readers = wanted.tags ?? []
@@ -140,9 +178,9 @@ export class Store {
     const isKnown = tags.every((tag) => expected.includes(tag))
     const looked = isKnown ? first : await this.#read(undefined, tags)
     if (looked === undefined) return undefined
-    const judged = await this.#judge(name, entry, isKnown ? expected : tags, tags, looked)
+    const read = isKnown ? expected : tags
+    const judged = await this.#judge(name, entry, read, tags, looked, wanted)
     const isOld = judged === "Fresh" && stored !== undefined && !value!.isFresh
-    if (judged === "Unavailable") return undefined
     return judged === "Mended"
       ? { revision }
       : { verdict: isOld ? "Stale" : judged, entry, revision }
@@ -150,45 +188,57 @@ export class Store {
 
   #read(name: string | undefined, tags: ReadonlyArray<string>): Promise<Looked | undefined> {
     const shards = tags.map((tag) => this.tags.keyOf(Marks.placeOf(tag).shard))
-    return this.#shelf.look(name, [this.tags.clockKey, ...shards])
+    return this.shelf.look(name, [this.tags.clockKey, ...shards])
   }
 
   /** `looked` has the clock, and a shard for each tag of `read`. */
   async #judge(
     name: string,
-    entry: Entry | undefined,
+    entry: Seed | undefined,
     read: ReadonlyArray<string>,
     tags: ReadonlyArray<string>,
-    { texts: [clock, ...shards], timeMillis }: Looked
+    { texts: [clock, ...shards], timeMillis }: Looked,
+    { marked, sinceMillis = 0 }: Wanted
   ): Promise<Marks.Verdict | "Mended" | "Unavailable"> {
     const moment = Marks.momentOf(clock ?? undefined)
     const lacking: Array<number> = []
-    let verdict: Marks.Verdict = "Fresh"
     if (moment !== undefined) {
+      this.tags.starting = undefined
       this.births.read(moment)
-      if (entry === undefined || (entry.born.epoch ?? moment.epoch) !== moment.epoch) return "Gone"
+      if (entry === undefined || Number(entry.about["lastModified"]) < sinceMillis) return "Gone"
+      const born = entry.staticIn && Marks.deploymentOf(entry.staticIn, moment) || entry.born
+      let verdict: Marks.Verdict = (born.epoch ?? moment.epoch) === moment.epoch ? "Fresh" : "Gone"
       for (const tag of tags) {
         const [place, shard] = [Marks.placeOf(tag), shards[read.indexOf(tag)]]
-        if (shard === null) return "Gone"
-        const own = Marks.isShard(shard, moment)
-          ? Marks.judge(shard, place, entry.born, timeMillis)
-          : undefined
-        if (own === undefined) lacking.push(place.shard)
-        else if (own !== "Fresh" && verdict !== "Gone") verdict = own
+        if (shard === null) verdict = "Gone"
+        else if (!Marks.isShard(shard, moment)) lacking.push(place.shard)
+        else {
+          marked?.(tag, Marks.markOf(shard, place)[1])
+          const own = Marks.judge(shard, place, born, timeMillis)
+          if (own !== "Fresh" && verdict !== "Gone") verdict = own
+        }
       }
       if (lacking.length === 0) return verdict
     }
     return await this.tags.mend(moment && lacking).then(() => "Mended", (error: unknown) => {
-      this.#shelf.report("Unavailable", name, error)
+      this.shelf.report("Unavailable", name, error)
       return "Unavailable"
     })
+  }
+
+  #encode(name: string, entry: Entry): Uint8Array | undefined {
+    try {
+      return Entries.encode(entry)
+    } catch (error) {
+      return void this.shelf.report("NotStored", name, error)
+    }
   }
 
   #decode(name: string, payload: Uint8Array): Entry | undefined {
     try {
       return Entries.decode(payload)
     } catch (error) {
-      return void this.#shelf.report("Undecodable", name, error)
+      return void this.shelf.report("Undecodable", name, error)
     }
   }
 
@@ -196,12 +246,29 @@ export class Store {
     if (this.#tagsByName.set(name, tags).size > REMEMBERED_VALUES) this.#tagsByName.clear()
   }
 
-  #limited({ release, store }: Ticket): Ticket {
-    const timer = setTimeout(release, this.#maxWaitMillis)
-    timer.unref()
-    return {
-      store: (item) => (clearTimeout(timer), store(item)),
-      release: () => (clearTimeout(timer), release())
+  #noteUnstored(name: string): void {
+    if (this.#unstored.set(name, wallMillis()).size > REMEMBERED_VALUES) this.#unstored.clear()
+  }
+
+  #isUnstored(name: string): boolean {
+    const isRecent = wallMillis() < (this.#unstored.get(name) ?? 0) + UNSTORED_MILLIS
+    if (isRecent) this.#noteUnstored(name)
+    return isRecent
+  }
+
+  #limited(name: string, ticket: Ticket): Ticket {
+    let isUsed = false
+    const release = (): void => {
+      clearTimeout(timer)
+      if (!isUsed) this.#noteUnstored(name)
+      ticket.release()
     }
+    const timer = setTimeout(release, this.#maxWaitMillis).unref()
+    const store: Ticket["store"] = (item) => {
+      clearTimeout(timer)
+      isUsed = true
+      return ticket.store(item)
+    }
+    return { store, release }
   }
 }

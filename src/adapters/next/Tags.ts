@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto"
 import { TAG_PREFIX } from "../../api/Shelf.js"
 import type { Shelf } from "../../api/Shelf.js"
 import type { OpenCache } from "../../promise/PromiseCache.js"
-import type { RaftCacheError } from "../../promise/RaftCacheError.js"
+import { isFull, isInvalid } from "../Failures.js"
 import { partsOf } from "../ManyKeys.js"
 import * as Marks from "./Marks.js"
 
@@ -16,12 +16,29 @@ export interface Batch {
   readonly sent: Promise<void>
 }
 
+const ALL_SHARDS = [...Array(Marks.SHARDS).keys()]
+
+const unnamed = (shard: number): Marks.Place => ({ shard, name: "" })
+
+const shardKeyOf = (prefix: string, shard: number): string => `${prefix}marks:${shard}`
+
+const cachedKeyOf = (tag: string): string => TAG_PREFIX + tag.toWellFormed()
+
+/**
+ * Deleting these keys invalidates more than the tags, but needs no memory. So it serves in a full
+ * cluster, and as the invalidation that is repeated.
+ */
+export const keysOf = (prefix: string, tags: ReadonlyArray<string>): Array<string> =>
+  tags.map((tag) => shardKeyOf(prefix, Marks.placeOf(tag).shard)).concat(tags.map(cachedKeyOf))
+
 export class Tags {
+  /** The build of this instance, as long as it may be the first deployment. */
+  starting: string | undefined
   readonly clockKey: string
   /** The invalidations whose calls have not ended. */
   readonly underWay = new Set<Batch>()
   readonly #cache: OpenCache
-  readonly #shelf: Shelf
+  readonly #repeat: Shelf["repeat"]
   readonly #prefix: string
   /** Next.js tells both handlers of each invalidation, so these collect them for one write. */
   readonly #collecting = new Map<number, Batch>()
@@ -30,20 +47,29 @@ export class Tags {
   #scripts = 0
   #mending: Promise<unknown> | undefined
 
-  constructor(cache: OpenCache, shelf: Shelf, prefix: string) {
+  constructor(cache: OpenCache, repeat: Shelf["repeat"], prefix: string) {
     this.#cache = cache
-    this.#shelf = shelf
+    this.#repeat = repeat
     this.#prefix = prefix
     this.clockKey = `${prefix}clock`
   }
 
   keyOf(shard: number): string {
-    return `${this.#prefix}marks:${shard}`
+    return shardKeyOf(this.#prefix, shard)
+  }
+
+  /** Makes it the first deployment of this build, if the cluster has no clock and no shard. */
+  async start(build: string): Promise<void> {
+    this.starting = build
+    // If it fails, `mend` repeats it, and reports its own failure.
+    await this.#run(ALL_SHARDS.map(unnamed), 0, [], build)
+      .then(() => this.starting = undefined, () => {})
   }
 
   /** Makes these shards, or all and the clock. Concurrent calls share the first one's write. */
-  mend(shards: ReadonlyArray<number> = [...Array(Marks.SHARDS).keys()]): Promise<unknown> {
-    return this.#mending ??= this.#run(shards.map((shard) => ({ shard, name: "" })), 0, [])
+  mend(shards: ReadonlyArray<number> = ALL_SHARDS): Promise<unknown> {
+    if (this.#mending === undefined && this.starting !== undefined) void this.start(this.starting)
+    return this.#mending ??= this.#run(shards.map(unnamed), 0, [])
       .finally(() => this.#mending = undefined)
   }
 
@@ -64,26 +90,20 @@ export class Tags {
     return batch.sent
   }
 
-  /**
-   * Deleting the shards invalidates more than the tags, but needs no memory. So it serves in a full
-   * cluster, and as the invalidation that is repeated.
-   */
   async #send(tags: ReadonlySet<string>, graceMillis: number): Promise<void> {
-    const parts = partsOf(tags, ({ length }) => length).map((part) => {
-      const places = part.map(Marks.placeOf)
-      const cached = part.map((tag) => TAG_PREFIX + tag.toWellFormed())
-      return { places, cached, keys: cached.concat(places.map(({ shard }) => this.keyOf(shard))) }
-    })
-    for (const [at, { cached, keys, places }] of parts.entries()) {
+    // A first deployment that came later would undo it.
+    this.starting = undefined
+    const parts = partsOf(tags, ({ length }) => length)
+    for (const [at, part] of parts.entries()) {
       try {
-        await this.#run(places, graceMillis, cached).catch((error: unknown) => {
+        const marked = this.#run(part.map(Marks.placeOf), graceMillis, part.map(cachedKeyOf))
+        await marked.catch((error: unknown) => {
           // A script that is refused for memory fails as any other script does.
-          const { code, reason } = error as Partial<RaftCacheError>
-          if (code !== "Invalid" && reason !== "OutOfMemory") throw error
-          return this.#cache.deleteMany(keys)
+          if (!isInvalid(error) && !isFull(error)) throw error
+          return this.#cache.deleteMany(keysOf(this.#prefix, part))
         })
       } catch (error) {
-        this.#shelf.repeat(parts.slice(at).flatMap((each) => each.keys))
+        this.#repeat(keysOf(this.#prefix, parts.slice(at).flat()))
         throw error
       }
     }
@@ -92,17 +112,18 @@ export class Tags {
   #run(
     places: ReadonlyArray<Marks.Place>,
     graceMillis: number,
-    deleted: ReadonlyArray<string>
+    deleted: ReadonlyArray<string>,
+    build?: string
   ): Promise<unknown> {
     const keys = [this.clockKey, ...places.map(({ shard }) => this.keyOf(shard)), ...deleted]
     const epoch = this.#epoch + (this.#scripts++).toString(36)
     const names = places.map(({ name }) => name)
     return this.#cache.command([
       "EVAL",
-      Marks.SCRIPT,
+      build === undefined ? Marks.SCRIPT : Marks.FIRST_SCRIPT,
       keys.length,
       ...keys,
-      epoch,
+      build === undefined ? epoch : epoch + Marks.founderOf(build),
       graceMillis,
       ...names
     ])

@@ -1,5 +1,5 @@
 /** `raftcache/next`: the shared cache of self-hosted instances of Next.js (docs/frameworks.md). */
-import { cacheOf, checkOptions } from "../Opening.js"
+import { checkOptions } from "../Opening.js"
 import type { Given } from "../Opening.js"
 import * as Builds from "./Build.js"
 import { Connection } from "./Connection.js"
@@ -35,6 +35,9 @@ const OWN_CACHE_BYTES = 50 * 1024 * 1024
 /** Next.js also bundles the application's file into its routes, and so runs it several times. */
 const MADE = Symbol.for("raftcache/next")
 
+/** A custom server has another title, and keeps its cache open from its first request on. */
+const SERVER_TITLE = "next-server"
+
 const listOf = (tags: Iterable<string>): Array<string> => {
   const all = typeof tags === "object" && Symbol.iterator in Object(tags) ? [...tags] : [undefined]
   if (all.every((tag) => typeof tag === "string")) return all
@@ -66,7 +69,7 @@ const make = (
   const own = internals && ownCacheOf(internals)
   if (own !== undefined) return own
   const options = { prefix, maxWaitMillis: maxWait ?? MAX_WAIT_MILLIS, onError }
-  const connection = new Connection(cacheOf(open()), options)
+  const connection = new Connection(open, options, process.title.startsWith(SERVER_TITLE))
   return joined(
     Incremental.classOf(connection, internals),
     UseCache.make(connection, internals?.isCaching ?? (() => false))
@@ -75,7 +78,8 @@ const make = (
 
 /**
  * Makes both cache handlers of Next.js. Pass a function that opens the cache: it is called once in
- * a process, and not by `next build` or `next dev`.
+ * an instance, and not by `next build` or `next dev`. Any other process calls it as needed, and
+ * closes each new client that it returns.
  *
  * ```ts
  * const pages = nextCache(() => connect({ at: "127.0.0.1:6379", wait: false }))

@@ -1,0 +1,51 @@
+/** When `raftcache/next` opens and closes its cache, by simulated time. */
+import { expect, it } from "vitest"
+import { Connection, UNSENT_KEYS } from "../../src/adapters/next/Connection.js"
+import { keysOf } from "../../src/adapters/next/Tags.js"
+import { connect, type OpenCache } from "../../src/promise/index.js"
+import { simulate } from "../../src/simulate/index.js"
+
+const OPTIONS = { prefix: "next:", maxWaitMillis: 1_000 }
+
+const isOpen = async (cache: Promise<OpenCache>) =>
+  (await cache).get("a").then(() => true, () => false)
+
+it("a process that only invalidates closes its clients, and still repeats what has failed", () =>
+  simulate({ nodes: 1 }, async (cluster) => {
+    const opened: Array<Promise<OpenCache>> = []
+    const connection = new Connection(
+      () => opened[opened.push(connect({ at: cluster.url, wait: false })) - 1]!,
+      OPTIONS,
+      false
+    )
+    await connection.invalidate(["a"], 0)
+    await cluster.crash("n1")
+    await expect(connection.invalidate(["a"], 0)).rejects.toThrow(/./)
+    await cluster.sleep(12_000)
+    await cluster.restart("n1")
+    await cluster.sleep(10_000)
+    expect(await (await connect(cluster.url)).keys.size("next:marks:")).toBe(0)
+    expect(await Promise.all(opened.map(isOpen))).not.toContain(true)
+  }))
+
+it("a client that the application shares stays open", () =>
+  simulate({ nodes: 1 }, async (cluster) => {
+    const shared = connect(cluster.url)
+    await new Connection(() => shared, OPTIONS, false).invalidate(["a"], 0)
+    await cluster.sleep(2_000)
+    expect(await isOpen(shared)).toBe(true)
+  }))
+
+it("beyond the tags that can wait for the first connection, pages are still invalidated", () =>
+  simulate({ nodes: 1 }, async (cluster) => {
+    const [cache, errors] = [await connect(cluster.url), [] as Array<unknown>]
+    const tags = Array.from({ length: UNSENT_KEYS + 1 }, (_, at) => `${at}`)
+    const keys = keysOf("next:", [tags[0]!, tags.at(-1)!])
+    await cache.setMany(keys.map((key) => [key, "old"]))
+    const options = { ...OPTIONS, onError: (error: unknown) => errors.push(error) }
+    const connection = new Connection(() => cluster.sleep(6_000).then(() => cache), options, true)
+    await expect(connection.invalidate(tags, 0)).rejects.toThrow("not open yet")
+    await cluster.sleep(3_000)
+    expect(await cache.getMany(keys)).toEqual([undefined, undefined, undefined, "old"])
+    expect(errors.join()).toContain("too many tags")
+  }))

@@ -1,0 +1,178 @@
+/** The handler of pages, called as Next.js calls it. test/libraries has the real one. */
+import { channel } from "node:diagnostics_channel"
+import { mkdirSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { afterAll, beforeEach, expect, it } from "vitest"
+import { Connection } from "../../src/adapters/next/Connection.js"
+import * as Edge from "../../src/adapters/next/Edge.js"
+import { classOf, NOT_FOUND_MILLIS } from "../../src/adapters/next/Incremental.js"
+import * as Next from "../../src/adapters/next/index.js"
+import type { Internals } from "../../src/adapters/next/Internals.js"
+import * as Promised from "../../src/promise/index.js"
+import { cleanUp, temporaryFolder } from "../process/Cluster.js"
+
+const HOUR_MILLIS = 3_600_000
+
+/** The `revalidate` of the pages of a build that began an hour ago. */
+const BUILT = { "/": false, "/tagged": false, "/day": 86_400, "/minute": 60 }
+const BEGAN_MILLIS = Date.now() - HOUR_MILLIS
+
+const pageOf = (path: string, html: string) => ({
+  html,
+  headers: { "x-next-cache-tags": `_N_T_${path}${path === "/tagged" ? ",own" : ""}` }
+})
+
+const keyOf = (path: string) => `/route-cache/PAGES/0/$${path === "/" ? "/index" : path}`
+
+const internals = {
+  isCaching: () => true,
+  FileSystemCache: class {
+    async get(key: string) {
+      const path = Object.keys(BUILT).find((each) => keyOf(each) === key)
+      return path === undefined ? null : { value: pageOf(path, "built") }
+    }
+  }
+} as unknown as Internals
+
+const serverDistDir = join(temporaryFolder(), "server")
+mkdirSync(join(serverDistDir, "pages"), { recursive: true })
+writeFileSync(join(serverDistDir, "pages/raftcache-build.txt"), `${BEGAN_MILLIS}`)
+const routes = Object.entries(BUILT).map((
+  [path, each]
+) => [path, { initialRevalidateSeconds: each }])
+writeFileSync(
+  join(serverDistDir, "../prerender-manifest.json"),
+  JSON.stringify({ routes: Object.fromEntries(routes) })
+)
+afterAll(cleanUp)
+
+let cache: Promised.OpenCache
+let behindMillis: number
+let errors: Array<unknown>
+beforeEach(async () => {
+  behindMillis = 2 * HOUR_MILLIS
+  errors = []
+  cache = await Promised.openMemory({ now: () => Date.now() - behindMillis })
+  behindMillis = 0
+  return () => cache.close()
+})
+
+const instance = () => {
+  const options = {
+    prefix: "n:",
+    maxWaitMillis: 1,
+    onError: (error: unknown) => errors.push(error)
+  }
+  const connection = new Connection(() => cache, options, true)
+  const Handler = classOf(connection, internals)
+  const visit = async (path: string, headers = {}) => {
+    const handler = new Handler({ serverDistDir, _requestHeaders: headers })
+    const cached = await handler.get(keyOf(path), { kind: "PAGES" })
+    const set = (value: Record<string, unknown> | null) =>
+      handler.set(keyOf(path), value, { cacheControl: { revalidate: 3_000, expire: undefined } })
+    return {
+      html: cached === null || cached.lastModified < 0 ? "none" : cached.value?.["html"],
+      isStale: cached !== null && cached.lastModified < Date.now() - 2_000_000,
+      render: (html?: string) => set(html === undefined ? null : pageOf(path, html)),
+      fail: async () => {
+        await set(cached!.value)
+        channel("http.server.response.finish")
+          .publish({ request: { headers }, response: { statusCode: 500 } })
+      }
+    }
+  }
+  const shown = (...paths: Array<string>) =>
+    Promise.all(paths.map(async (path) => (await visit(path)).html))
+  return { connection, shown, visit }
+}
+
+/** Makes marks that are older than the build. */
+const deployedBefore = async () => {
+  behindMillis = 2 * HOUR_MILLIS
+  await (await instance().connection.storeSoon())!.tags.mend()
+  behindMillis = 0
+}
+
+it("at a first deployment, the static pages of the build count, for all instances", async () => {
+  for (const each of [instance(), instance()]) {
+    expect(await each.shown("/", "/tagged", "/day")).toEqual(["built", "none", "none"])
+  }
+  await instance().connection.invalidate(["_N_T_/"], 0)
+  expect(await instance().shown("/")).toEqual(["none"])
+})
+
+it("it is no first deployment if any marks are left, or the instance has seen some", async () => {
+  await cache.set("n:marks:1023", "e 1")
+  const running = instance()
+  expect(await running.shown("/")).toEqual(["none"])
+  await cache.keys.deletePrefix("n:")
+  expect(await running.shown("/")).toEqual(["none"])
+})
+
+it("a page of the build counts only within its revalidate", async () => {
+  await deployedBefore()
+  expect(await instance().shown("/tagged", "/day", "/minute")).toEqual(["built", "built", "none"])
+})
+
+it("a page of the build does not return when a newer one is evicted", async () => {
+  await deployedBefore()
+  await (await instance().visit("/day", { "x-prerender-revalidate": "" })).render("new")
+  expect(await instance().shown("/day")).toEqual(["new"])
+  await cache.keys.deletePrefix("n:page:")
+  expect(await instance().shown("/day", "/")).toEqual(["none", "built"])
+})
+
+it("after a failed render, only a static page that is not known to be invalidated returns", async () => {
+  await cache.set("n:clock", "e 1")
+  const one = instance()
+  for (const path of ["/", "/tagged", "/day"]) await (await one.visit(path)).fail()
+  expect(await one.shown("/", "/tagged", "/day")).toEqual(["built", "none", "none"])
+  expect(errors).toHaveLength(1)
+  await instance().connection.invalidate(["_N_T_/"], 0)
+  expect(await one.shown("/")).toEqual(["none"])
+  await cache.keys.deletePrefix("n:")
+  expect(await one.shown("/")).toEqual(["none"])
+})
+
+it("each caller hears that a page is stale, and the first render counts", async () => {
+  const { connection, shown, visit } = instance()
+  await (await visit("/new")).render("first")
+  await connection.invalidate(["_N_T_/new"], HOUR_MILLIS)
+  const [earlier, later] = [await visit("/new"), await visit("/new")]
+  expect([earlier.isStale, later.isStale]).toEqual([true, true])
+  await later.render("newer")
+  await earlier.render("older")
+  expect(await shown("/new")).toEqual(["newer"])
+})
+
+it("a page that is not found is kept briefly", async () => {
+  await (await instance().visit("/junk")).render()
+  expect(await cache.ttl(`n:page::${BEGAN_MILLIS}:${keyOf("/junk")}`))
+    .toBeLessThanOrEqual(NOT_FOUND_MILLIS)
+})
+
+it("a render takes no data from before its build", async () => {
+  const { connection } = instance()
+  const handler = new (classOf(connection, internals))({ serverDistDir })
+  const store = (await connection.storeSoon())!
+  await store.lookUp("clock", { claims: "Never" })
+  const life = { beganMillis: store.births.now(), freshMillis: HOUR_MILLIS, usableMillis: 0 }
+  const found = []
+  for (const lastModified of [BEGAN_MILLIS, BEGAN_MILLIS - 1]) {
+    await store.save(
+      "data:a",
+      { ...life, tags: [], about: { lastModified }, fields: {} },
+      undefined
+    )
+    found.push(await handler.get("a", { kind: "FETCH" }) !== null)
+  }
+  expect(found).toEqual([true, false])
+})
+
+it("the edge runtime has every export, and pretends nothing", async () => {
+  expect(Object.keys(Edge).sort()).toEqual(Object.keys({ ...Promised, ...Next }).sort())
+  const [Pages, own] = [Edge.nextCache() as Next.NextCache, await Edge.connect() as typeof cache]
+  await expect(Pages.invalidate(["a"])).rejects.toThrow("edge runtime")
+  await expect(new Pages({}).revalidateTag("a")).rejects.toThrow("edge runtime")
+  expect(() => own.keys.size()).toThrow("edge runtime")
+})
