@@ -1,4 +1,4 @@
-/** Builds and runs the application of Next.js in site/, for its tests and its benchmark. */
+/** Builds and runs the applications of Next.js, by default site/, for tests and a benchmark. */
 import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { readFileSync } from "node:fs"
@@ -39,11 +39,11 @@ export class Source {
     const server = await listen(async ({ method, url }, response) => {
       const row = source.row(url.slice(1))
       if (method === "POST") return response.end(`${++row.version}`)
-      const { held, version } = row
+      const { held, says = "", version } = row
       row.loads++
       if (row.holdsOnce) row.held = undefined
       await held
-      response.writeHead(row.fails ? 500 : 200).end(`version=${version};`)
+      response.writeHead(row.fails ? 500 : 200).end(`version=${version};${says}`)
     })
     source.url = `http://127.0.0.1:${server.address().port}`
     return source
@@ -80,7 +80,7 @@ const start = (words, env) => {
   // Vitest has set NODE_ENV to a value of its own.
   const { NODE_ENV: _mode, ...inherited } = process.env
   const child = spawn(process.execPath, words, {
-    cwd: FOLDER,
+    cwd: env.FOLDER ?? FOLDER,
     env: { ...inherited, ...quiet, ...env }
   })
   children.add(child)
@@ -93,8 +93,8 @@ const start = (words, env) => {
 }
 
 /** No cache runs meanwhile. */
-export const build = async (BUILD, source) => {
-  const child = start([NEXT, "build"], { BUILD, SOURCE: source.url })
+export const build = async (BUILD, source, env) => {
+  const child = start([NEXT, "build"], { ...env, BUILD, SOURCE: source.url })
   const [code] = await child.ended
   if (code !== 0 || child.output.includes("raftcache:")) throw new Error(child.output)
 }
@@ -109,6 +109,7 @@ export class Instance {
     const all = { ...env, BUILD, SOURCE: source.url, PORT: port, HOSTNAME: "127.0.0.1" }
     const instance = Object.assign(new Instance(), {
       BUILD,
+      folder: env.FOLDER ?? FOLDER,
       url: `http://127.0.0.1:${port}`,
       child: start(words, all)
     })
@@ -137,7 +138,7 @@ export class Instance {
       how === "action" ? [row.id] : { how, what: how === "path" ? path : row.id }
     )
     if (how !== "action") return this.ask("/revalidate", { method: "POST", body })
-    const file = join(FOLDER, `.next-${this.BUILD}/server/server-reference-manifest.json`)
+    const file = join(this.folder, `.next-${this.BUILD}/server/server-reference-manifest.json`)
     const [id] = Object.entries(JSON.parse(readFileSync(file, "utf8")).node)
       .find(([, { workers }]) => "app/update/page" in workers)
     return this.ask("/update", { method: "POST", headers: { "next-action": id }, body })

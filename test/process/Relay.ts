@@ -4,13 +4,22 @@ import * as Net from "node:net"
 import { onTestFinished } from "vitest"
 
 /** Returns a function that gives all bytes that have passed so far, in both directions. */
-export const relay = async (port: number, to: Net.TcpNetConnectOpts): Promise<() => Buffer> => {
+export const relay = async (
+  port: number,
+  to: Net.TcpNetConnectOpts,
+  delayMillis = 0
+): Promise<() => Buffer> => {
   const passed: Array<Buffer> = []
   const server = Net.createServer((near) => {
     const far = Net.connect(to)
     for (const [one, other] of [[near, far], [far, near]] as const) {
       one.on("error", () => other.destroy()).on("data", (bytes) => passed.push(bytes))
-      one.pipe(other)
+      if (delayMillis === 0) one.pipe(other)
+      else {
+        one.setNoDelay()
+          .on("data", (bytes) => setTimeout(() => other.write(bytes), delayMillis))
+          .on("end", () => setTimeout(() => other.end(), delayMillis))
+      }
     }
   })
   await once(server.listen(port, "127.0.0.1"), "listening")

@@ -1,0 +1,60 @@
+/** The same calls of Keyv on @keyv/redis and on `raftcache/keyv`, across a slow link. */
+import KeyvRedis from "@keyv/redis"
+import { Keyv } from "keyv"
+import { KeyvStore } from "raftcache/keyv"
+import { expect, it } from "vitest"
+import { closing } from "./Failover.mjs"
+import { sequence, sharedNode } from "./SlowLink.mjs"
+
+const link = sharedNode()
+
+const SEEDS = Array.from({ length: 20 }, (_, at) => at + 1)
+const KEYS = ["a", "b", "ü:c"]
+const TTLS = [undefined, null, 0, 600_000, "600000", 600_000n]
+
+/** Two objects of Keyv with one namespace: theirs, and ours. */
+const pair = async (namespace, options) => {
+  const { cache, url } = await link()
+  const theirs = closing(new KeyvRedis(url), (store) => store.disconnect(true))
+  await theirs.getClient()
+  return [theirs, new KeyvStore(await cache(options))].map((store) =>
+    new Keyv({ store, namespace })
+  )
+}
+
+/** Keyv itself lets a `get` pass the `set` that it still serializes, so these call its store. */
+const run = (seed, { namespace, store }) => {
+  const some = (pick) => [pick(KEYS), pick(KEYS)]
+  return sequence(seed, {
+    get: (pick) => store.get(pick(KEYS)),
+    has: (pick) => store.has(pick(KEYS)),
+    getMany: (pick) => store.getMany(some(pick)),
+    hasMany: (pick) => store.hasMany(some(pick)),
+    set: async (pick, step) => void await store.set(pick(KEYS), `${step}`, pick(TTLS)),
+    setMany: async (pick, step) =>
+      void await store.setMany(some(pick).map((key, at) => ({ key, value: `${step} ${at}` }))),
+    delete: (pick) => store.delete(pick(KEYS)),
+    deleteMany: (pick) => store.deleteMany(some(pick))
+  }, {
+    clear: () => store.clear(),
+    iterator: async () => {
+      const entries = []
+      for await (const entry of store.iterator(namespace)) entries.push(entry.join())
+      return entries.sort()
+    }
+  })
+}
+
+it.each(SEEDS)("seed %i has the same results, with and without a near cache", async (seed) => {
+  const both = await pair(`seed${seed}`, seed % 2 === 0 && { near: {} })
+  const [theirs, ours] = await Promise.all(both.map((keyv) => run(seed, keyv)))
+  expect(ours).toEqual(theirs)
+})
+
+it.each([...TTLS.entries()])("TTL number %i lasts as long", async (at, ttl) => {
+  const client = await (await link()).client()
+  for (const keyv of await pair(`ttl${at}`)) expect(await keyv.set("a", 1, ttl)).toBe(true)
+  const keys = await client.keys(`*ttl${at}:*`)
+  const minutes = await Promise.all(keys.map(async (key) => Math.ceil(await client.ttl(key) / 60)))
+  expect(minutes).toEqual([minutes[0], minutes[0]])
+})
