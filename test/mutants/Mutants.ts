@@ -1,6 +1,7 @@
 /**
  * All bugs that the simulator or a named test must find.
  */
+import { mutants as adapters } from "./AdapterMutants.js"
 import { mutants as catchUp } from "./CatchUpMutants.js"
 import { mutants as changes } from "./ChangesMutants.js"
 import { mutants as checks } from "./CheckMutants.js"
@@ -53,6 +54,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...clients,
   ...fleet,
   ...loading,
+  ...adapters,
   ...redis,
   ...quorums,
   ...changes,
