@@ -12,8 +12,8 @@ export interface Bypass {
   readonly read: <A>(key: string, request: () => Promise<A>) => Promise<A | undefined>
   /** Lets a request that waits show an outage. */
   readonly watch: <A>(request: Promise<A>) => Promise<A>
-  /** The error of an outage that is too long for an election. */
-  readonly refusal: () => Error | undefined
+  /** A rejection, if there is an outage that is too long for an election. */
+  readonly refusal: () => Promise<never> | undefined
   /** The keys that are being deleted in the background, until the cluster has that. */
   readonly unsent: {
     readonly add: (keys: ReadonlyArray<string>) => void

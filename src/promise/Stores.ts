@@ -16,6 +16,9 @@ import { RaftCacheError } from "./RaftCacheError.js"
 /** A request is watched after this time, because that costs requests. An outage counts in these. */
 const TICK_MILLIS = 50
 
+/** The same until the first answer, because the client may still be connecting. */
+const START_MILLIS = 800
+
 /** An outage is no election if it has lasted this share of `requestTimeout` since it showed. */
 const ELECTION_SHARE = 0.75
 
@@ -29,7 +32,7 @@ const isUnavailable = (error: unknown): boolean =>
 const down = (): Error => toError(CacheError.ofFailure(DOWN))
 
 const bypassOf = ({ requests, run }: Parts, prefix: string): Bypass => {
-  const { alarms, loading: { outages, unsent }, timeoutMillis } = requests
+  const { alarms, loading: { outages, turns, unsent }, timeoutMillis } = requests
   const report = reportOf(requests, { label: prefix, onError: undefined }, run)
   let downMillis = 0
   const count = (): void => {
@@ -40,25 +43,35 @@ const bypassOf = ({ requests, run }: Parts, prefix: string): Bypass => {
     if (downMillis === 0) count()
     return outages.isDown
   }
-  const watch = <A>(request: Promise<A>, giveUp?: () => void): Promise<A> => {
+  let patienceMillis = START_MILLIS
+  const watch = async <A>(request: Promise<A>, giveUp?: () => void): Promise<A> => {
     const shows = (): void => void (isDown() && giveUp?.())
-    let cancel = alarms.after(TICK_MILLIS, () => {
+    let cancel = alarms.after(patienceMillis, () => {
       if (isDown()) shows()
       else cancel = outages.watch(shows, true)
     })
-    return request.finally(() => cancel())
+    try {
+      const result = await request
+      patienceMillis = TICK_MILLIS
+      outages.heard()
+      return result
+    } finally {
+      cancel()
+    }
   }
+  // In a later turn, or a loop of calls would never let the client hear from the cluster again.
+  const refuse = (): Promise<never> => new Promise((_, reject) => turns.first(() => reject(down())))
   return {
     read: <A>(name: string, request: () => Promise<A>) =>
       new Promise<A>((resolve, reject) => {
-        if (isDown()) reject(down())
-        else watch(request(), () => reject(down())).then(resolve, reject)
+        const result = isDown() ? refuse() : watch(request(), () => reject(down()))
+        result.then(resolve, reject)
       }).catch((error: unknown) => {
         if (!isUnavailable(error)) throw error
         return void report("Unavailable", orThrow(Arguments.key(name)), Cause.fail(error))
       }),
     watch,
-    refusal: () => isDown() && downMillis >= ELECTION_SHARE * timeoutMillis ? down() : undefined,
+    refusal: () => isDown() && downMillis >= ELECTION_SHARE * timeoutMillis ? refuse() : undefined,
     unsent: {
       add: (names) => unsent.add({ _tag: "Keys", keys: keysOf(names) }, report),
       delete: (name) => keysOf([name]).forEach((key) => unsent.withdraw(key)),

@@ -34,6 +34,21 @@ it("in an outage, Keyv misses at once, and a set that fails ends the old value",
     expect(await other.hasMany(["a", "b", "c", "d"])).toEqual([false, false, false, true])
   }))
 
+it("Keyv waits for a client that connects, and a loop of reads sees an outage end", () =>
+  run(async (cache, cluster) => {
+    await new KeyvStore(cache).set("a", "1")
+    const pauseAll = (millis: number) =>
+      Promise.all(cluster.nodes.map((node) => cluster.pause(node, millis)))
+    await pauseAll(250)
+    const store = new KeyvStore(connect({ at: cluster.url, wait: false }))
+    expect(await store.get("a")).toBe("1")
+    await pauseAll(5_000)
+    expect(await store.get("a")).toBeUndefined()
+    let hasTurned = false
+    setImmediate(() => hasTurned = true)
+    expect([await store.get("a"), hasTurned]).toEqual([undefined, true])
+  }))
+
 it("the deletion after a failed set spares the next one", () =>
   run(async (cache, cluster) => {
     let sets = 0
@@ -52,6 +67,9 @@ it("elections fail no write of Keyv, however far apart they are", () =>
     const store = new KeyvStore(cache)
     for (const _election of [1, 2]) {
       const [leader, sets] = [await cluster.leader(), [] as Array<Promise<boolean>>]
+      await store.set("a", "0")
+      // So the election lasts long enough to count as an outage for reads.
+      await cluster.pause(cluster.nodes.find((node) => node !== leader)!, 2_500)
       await cluster.crash(leader)
       while (sets.push(store.set("a", "1").catch(() => false)) < 60) await cluster.sleep(50)
       expect(await Promise.all(sets)).not.toContain(false)

@@ -51,6 +51,14 @@ it.each(SEEDS)("seed %i has the same results, with and without a near cache", as
   expect(ours).toEqual(theirs)
 })
 
+it("a burst that takes seconds is no outage", async () => {
+  for (const keyv of await pair("burst")) {
+    await keyv.set("a", "x".repeat(500_000))
+    const found = await Promise.all(Array.from({ length: 600 }, () => keyv.get("a").then(Boolean)))
+    expect(found).not.toContain(false)
+  }
+})
+
 it.each([...TTLS.entries()])("TTL number %i lasts as long", async (at, ttl) => {
   const client = await (await link()).client()
   for (const keyv of await pair(`ttl${at}`)) expect(await keyv.set("a", 1, ttl)).toBe(true)

@@ -46,6 +46,7 @@ export class Outages {
   readonly #isNeeded = Effect.unsafeMakeLatch()
   #state: "Up" | "Leaderless" | "Silent" = "Up"
   #isStarting: boolean
+  #hasHeard = false
 
   private constructor(parts: Parts) {
     this.#parts = parts
@@ -72,6 +73,11 @@ export class Outages {
     return () => void waits.delete(giveUp)
   }
 
+  /** A request has its answer. So those that wait are behind others, and meet no silence. */
+  heard(): void {
+    this.#hasHeard = true
+  }
+
   /** Makes a request by which silence shows while all others are queued. */
   #ping(): void {
     const end = (): void => void this.#waiting.delete(end)
@@ -95,8 +101,10 @@ export class Outages {
       if (this.#waiting.size + this.#queued.size === 0) return this.#isNeeded.unsafeClose()
       if (this.#waiting.size === 0) this.#ping()
       const [oldest] = this.#waiting
+      this.#hasHeard = false
       yield* tick
-      silentMillis = oldest && this.#waiting.has(oldest) ? silentMillis + TICK_MILLIS : 0
+      const isSilent = oldest && this.#waiting.has(oldest) && !this.#hasHeard
+      silentMillis = isSilent ? silentMillis + TICK_MILLIS : 0
       leaderlessMillis = hasLeader() || this.#isStarting ? 0 : leaderlessMillis + TICK_MILLIS
     }
     this.#state = "Silent"

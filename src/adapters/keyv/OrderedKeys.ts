@@ -76,7 +76,7 @@ export class OrderedKeys {
     const refusal = this.#bypass.refusal()
     if (refusal !== undefined) {
       this.#bypass.unsent.add(entries.map(([key]) => key))
-      throw refusal
+      return await refusal
     }
     await this.#write(
       new Map(entries.map(([key, text]) => [key, text])),
