@@ -15,8 +15,7 @@ it("a process that only invalidates closes its clients, and still repeats what h
     const opened: Array<Promise<OpenCache>> = []
     const connection = new Connection(
       () => opened[opened.push(connect({ at: cluster.url, wait: false })) - 1]!,
-      OPTIONS,
-      false
+      OPTIONS
     )
     await connection.invalidate(["a"], 0)
     await cluster.crash("n1")
@@ -31,7 +30,7 @@ it("a process that only invalidates closes its clients, and still repeats what h
 it("a client that the application shares stays open", () =>
   simulate({ nodes: 1 }, async (cluster) => {
     const shared = connect(cluster.url)
-    await new Connection(() => shared, OPTIONS, false).invalidate(["a"], 0)
+    await new Connection(() => shared, OPTIONS).invalidate(["a"], 0)
     await cluster.sleep(2_000)
     expect(await isOpen(shared)).toBe(true)
   }))
@@ -43,7 +42,8 @@ it("beyond the tags that can wait for the first connection, pages are still inva
     const keys = keysOf("next:", [tags[0]!, tags.at(-1)!])
     await cache.setMany(keys.map((key) => [key, "old"]))
     const options = { ...OPTIONS, onError: (error: unknown) => errors.push(error) }
-    const connection = new Connection(() => cluster.sleep(6_000).then(() => cache), options, true)
+    const connection = new Connection(() => cluster.sleep(6_000).then(() => cache), options)
+    connection.keep()
     await expect(connection.invalidate(tags, 0)).rejects.toThrow("not open yet")
     await cluster.sleep(3_000)
     expect(await cache.getMany(keys)).toEqual([undefined, undefined, undefined, "old"])

@@ -63,7 +63,8 @@ const instance = () => {
     maxWaitMillis: 1,
     onError: (error: unknown) => errors.push(error)
   }
-  const connection = new Connection(() => cache, options, true)
+  const connection = new Connection(() => cache, options)
+  connection.keep()
   const Handler = classOf(connection, internals)
   const visit = async (path: string, headers = {}) => {
     const handler = new Handler({ serverDistDir, _requestHeaders: headers })
@@ -101,7 +102,7 @@ it("at a first deployment, the static pages of the build count, for all instance
   expect(await instance().shown("/")).toEqual(["none"])
 })
 
-it("it is no first deployment if any marks are left, or the instance has seen some", async () => {
+it("a deployment is not the first if any marks are left, or the instance has seen some", async () => {
   await cache.set("n:marks:1023", "e 1")
   const running = instance()
   expect(await running.shown("/")).toEqual(["none"])
@@ -174,5 +175,7 @@ it("the edge runtime has every export, and pretends nothing", async () => {
   const [Pages, own] = [Edge.nextCache() as Next.NextCache, await Edge.connect() as typeof cache]
   await expect(Pages.invalidate(["a"])).rejects.toThrow("edge runtime")
   await expect(new Pages({}).revalidateTag("a")).rejects.toThrow("edge runtime")
+  const products = own.cached({ prefix: "p:", ttl: 1, load: () => 1 })
+  expect(() => products.get(1)).toThrow("edge runtime")
   expect(() => own.keys.size()).toThrow("edge runtime")
 })

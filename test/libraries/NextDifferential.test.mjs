@@ -154,9 +154,9 @@ describe.each(["classic", "components"])("a site with the model %s", (model) => 
   const prefixOf = (name) => `${model} ${name}:`
   let own
 
-  const start = async (prefix, source) => {
+  const start = async (prefix, source, isUp) => {
     const env = { ...envOf(prefix), MAX_WAIT: "600000" }
-    const site = await Instance.start(OURS, source ?? await startSource(), env)
+    const site = await Instance.start(OURS, source ?? await startSource(), env, "start", isUp)
     onTestFinished(() => site.stop())
     return site
   }
@@ -196,7 +196,9 @@ describe.each(["classic", "components"])("a site with the model %s", (model) => 
 
   it("serves the pages that only its build can render, unless they were invalidated", async () => {
     const prefix = prefixOf("first")
-    const [one, other] = [await start(prefix), await start(prefix)]
+    // An instance decides that at its start, without any request.
+    const one = await start(prefix, undefined, () => cache.get(`${prefix}clock`))
+    const other = await start(prefix)
     const statuses = (site) =>
       Promise.all(["/", "/about", "/feed/news"].map(async (path) => (await site.ask(path)).status))
     for (const site of [one, other]) expect(await statuses(site)).toEqual([200, 200, 200])

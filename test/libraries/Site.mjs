@@ -101,7 +101,7 @@ export const build = async (BUILD, source, env) => {
 
 export class Instance {
   /** `how` is a command of Next.js, or the path of a standalone server. */
-  static async start(BUILD, source, env, how = "start") {
+  static async start(BUILD, source, env, how = "start", isUp = undefined) {
     const probe = await listen()
     const port = String(probe.address().port)
     await once(probe.close(), "close")
@@ -113,8 +113,9 @@ export class Instance {
       url: `http://127.0.0.1:${port}`,
       child: start(words, all)
     })
-    const isUp = async () => (await instance.ask("/data/none/a/a").catch(() => ({}))).status === 200
-    await until(isUp, () => instance.child.output)
+    const answers = async () =>
+      (await instance.ask("/data/none/a/a").catch(() => ({}))).status === 200
+    await until(isUp ?? answers, () => instance.child.output)
     return instance
   }
 

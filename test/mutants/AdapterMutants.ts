@@ -11,7 +11,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "then break end end",
     test: {
       file: "adapters/Pages.test.ts",
-      name: "it is no first deployment if any marks are left, or the instance has seen some"
+      name: "a deployment is not the first if any marks are left, or the instance has seen some"
     }
   },
   {

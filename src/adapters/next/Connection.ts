@@ -50,16 +50,15 @@ export class Connection {
   readonly #warned = new Set<string>()
   /** The name of the build, until the store has it. */
   #build: string | undefined
-  #staysOpen: boolean
+  #staysOpen = false
   #mayClose: Promise<boolean> | undefined
   #uses = 0
   #idle: NodeJS.Timeout | undefined
-  #retry: NodeJS.Timeout | undefined
+  #isRetryDue = false
 
-  constructor(open: () => Given, options: Options, staysOpen: boolean) {
+  constructor(open: () => Given, options: Options) {
     this.#open = open
     this.#options = options
-    this.#staysOpen = staysOpen
     this.#connect()
   }
 
@@ -165,12 +164,14 @@ export class Connection {
       else if (!this.#unsent.has(key)) lost ??= key
     }
     if (lost !== undefined) this.report("NotInvalidated", lost, new Error(OVERFLOW))
-    if (!this.#staysOpen) this.#retry ??= setTimeout(this.#sendAgain, RETRY_MILLIS).unref()
+    if (this.#staysOpen || this.#isRetryDue) return
+    this.#isRetryDue = true
+    setTimeout(this.#sendAgain, RETRY_MILLIS).unref()
   }
 
   readonly #sendAgain = (): void => {
     const keys = this.#takeUnsent()
-    this.#retry = undefined
+    this.#isRetryDue = false
     this.#use(async ({ cache }) => {
       for (const part of partsOf(keys, ({ length }) => length)) await cache.deleteMany(part)
     }).catch((error: Error) =>

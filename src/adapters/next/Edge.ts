@@ -15,9 +15,13 @@ const refuse = (): never => {
   throw new Error(NO_SOCKETS)
 }
 
-/** Each of its methods throws, however deep. */
+/** A module calls these when it is loaded, and they make no request. */
+const DECLARING: ReadonlyArray<unknown> = ["cached", "channel", "collection"]
+
+/** Each of its other methods throws, however deep. */
 const unusable: unknown = new Proxy(refuse, {
-  get: (_, name) => name === "then" ? undefined : unusable
+  get: (_, name) =>
+    name === "then" ? undefined : DECLARING.includes(name) ? () => unusable : unusable
 })
 
 const open = async (): Promise<unknown> => unusable

@@ -90,8 +90,8 @@ interface Parts {
   readonly prerenders: Prerenders
 }
 
-const partsOf = (connection: Connection, internals: Internals, context: HandlerContext): Parts => {
-  const build = Builds.read(context.serverDistDir!)
+const partsOf = (connection: Connection, internals: Internals, serverDistDir: string): Parts => {
+  const build = Builds.read(serverDistDir)
   connection.keep(build.name)
   return { connection, internals, build, prerenders: new Prerenders(build, connection) }
 }
@@ -99,13 +99,15 @@ const partsOf = (connection: Connection, internals: Internals, context: HandlerC
 /** Without `internals`, in a program that only invalidates, it cannot be constructed. */
 export const classOf = (
   connection: Connection,
-  internals: Internals | undefined
+  internals: Internals | undefined,
+  serverDistDir?: string
 ): IncrementalClass => {
-  let parts: Parts | undefined
+  // Whether this is a first deployment shows at the start, which may be long before a request.
+  let parts = internals && serverDistDir ? partsOf(connection, internals, serverDistDir) : undefined
   return class extends Incremental {
     constructor(context: HandlerContext) {
       if (internals === undefined) throw new Error(NO_NEXT)
-      super(parts ??= partsOf(connection, internals, context), context)
+      super(parts ??= partsOf(connection, internals, context.serverDistDir!), context)
     }
   }
 }

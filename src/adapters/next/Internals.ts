@@ -1,4 +1,5 @@
 /** What this adapter takes from within Next.js, and the shapes of what Next.js passes to it. */
+import { resolve } from "node:path"
 import type { Fields } from "./Entries.js"
 
 /** The versions with which test/libraries has run. */
@@ -76,6 +77,20 @@ export interface Internals {
   readonly isCaching: () => boolean
   /** Runs `work` when the current response has ended. Throws outside of a render. */
   readonly after: (work: () => void) => void
+}
+
+/** The servers of this process, by the folders of their projects. */
+const SERVERS = Symbol.for("@next/router-server-methods")
+
+/** What each request will bring, if the process has one server, and that has started. */
+export const serverDistDir = (): string | undefined => {
+  const servers: Record<string, { nextConfig?: { distDir?: string } }> =
+    Reflect.get(globalThis, SERVERS) ?? {}
+  const [only, ...others] = Object.entries(servers)
+  const distDir = only?.[1].nextConfig?.distDir
+  return distDir === undefined || others.length > 0
+    ? undefined
+    : resolve(only![0], distDir, "server")
 }
 
 const versionOf = (): string | undefined => {

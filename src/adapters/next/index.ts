@@ -35,9 +35,6 @@ const OWN_CACHE_BYTES = 50 * 1024 * 1024
 /** Next.js also bundles the application's file into its routes, and so runs it several times. */
 const MADE = Symbol.for("raftcache/next")
 
-/** A custom server has another title, and keeps its cache open from its first request on. */
-const SERVER_TITLE = "next-server"
-
 const listOf = (tags: Iterable<string>): Array<string> => {
   const all = typeof tags === "object" && Symbol.iterator in Object(tags) ? [...tags] : [undefined]
   if (all.every((tag) => typeof tag === "string")) return all
@@ -69,9 +66,9 @@ const make = (
   const own = internals && ownCacheOf(internals)
   if (own !== undefined) return own
   const options = { prefix, maxWaitMillis: maxWait ?? MAX_WAIT_MILLIS, onError }
-  const connection = new Connection(open, options, process.title.startsWith(SERVER_TITLE))
+  const connection = new Connection(open, options)
   return joined(
-    Incremental.classOf(connection, internals),
+    Incremental.classOf(connection, internals, Internals.serverDistDir()),
     UseCache.make(connection, internals?.isCaching ?? (() => false))
   )
 }
