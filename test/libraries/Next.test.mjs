@@ -166,6 +166,9 @@ describe.each([["classic", "1"], ["with cacheComponents", "2"]])("a site, %s", (
         await expectCurrent(row, both)
       })
     }
+    // A shard that is still lacking would cost a later test a load. A lookup now makes them all.
+    await cache.delete("next:clock")
+    await warm(source.fresh("fetch"), both)
   })
 
   it.each([["row", "awaited"], ["untagged", "path"]])(

@@ -129,13 +129,15 @@ const flow = async (urls) => {
   return seen
 }
 
-/** Neither store waits for the save of another instance, so the one that reads is a little further. */
-it.each([[[10]], [[30, 40]]])(
+/** Neither store waits for the save of another instance, so the one that reads is further away. */
+it.each([[[10]], [[40, 80]]])(
   "passport, connect-flash and socket.io see the same, with instances at %j ms",
   async (delays) => {
     const seen = []
     for (const open of STORES) {
       const urls = await Promise.all(delays.map(async (delay) => serve(await open("flow", delay))))
+      // A client that has just started is still being registered.
+      await (await fetch(urls[0])).text()
       seen.push(await flow(urls))
     }
     expect(seen[1]).toEqual(seen[0])

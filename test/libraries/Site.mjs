@@ -106,6 +106,8 @@ export class Instance {
     const port = String(probe.address().port)
     await once(probe.close(), "close")
     const words = how.endsWith(".js") ? [how] : [NEXT, how, "-H", "127.0.0.1"]
+    // Next.js proxies a rewrite to itself, and fails it if it has just closed that idle connection.
+    if (how === "start") words.push("--keepAliveTimeout", "600000")
     const all = { ...env, BUILD, SOURCE: source.url, PORT: port, HOSTNAME: "127.0.0.1" }
     const instance = Object.assign(new Instance(), {
       BUILD,
