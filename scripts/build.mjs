@@ -180,7 +180,7 @@ const bundleForPromises = async () => {
     outdir: split,
     splitting: true,
     chunkNames: "promise-shared",
-    entryPoints: { "promise": "promise/index.js", "promise-testing": "simulate/index.js" },
+    entryPoints: { "promise": "promise/index.js", "promise-testing": "testing/promise/index.js" },
     plugins: [ownGlobals]
   })
   const siblings = ({ onResolve }) =>
@@ -225,7 +225,7 @@ const bundle = async () => {
     ...compact,
     splitting: true,
     entryPoints: entryPointsOf((module) =>
-      !/^(promise|simulate|effect4)\//.test(module) && !takesCache(module)
+      !/^(promise|testing\/promise|effect4)\//.test(module) && !takesCache(module)
     ),
     external: ["@effect/*"],
     plugins: [needsEffect3]
@@ -254,8 +254,8 @@ const buildEffect4 = async () => {
   }
   if (!compile("tsconfig.effect4.json")) return false
   const bundles = ({ onResolve }) =>
-    onResolve({ filter: /\/(promise|simulate)\/index\.js$/ }, ({ path }) => ({
-      path: path.includes("simulate") ? "./promise-testing.cjs" : "./promise.cjs",
+    onResolve({ filter: /\/promise\/index\.js$/ }, ({ path }) => ({
+      path: path.includes("testing") ? "./promise-testing.cjs" : "./promise.cjs",
       external: true
     }))
   await build({
@@ -283,7 +283,7 @@ const declarations = () => {
   const entries = Object.values(exported).flatMap(({ types }) => types ? [moduleOf(types)] : [])
   keepOnly(types, entries.filter((entry) => existsSync(join(types, `${entry}.d.ts`))))
   // The bundles for promises are CommonJS, and so must be all declarations that theirs import.
-  for (const folder of ["promise", "simulate", "adapters", "api"]) {
+  for (const folder of ["promise", "testing/promise", "adapters", "api"]) {
     writeFileSync(join(types, folder, "package.json"), `{ "type": "commonjs" }\n`)
   }
   writeFileSync(join(types, "adapters/effect/package.json"), `{ "type": "module" }\n`)

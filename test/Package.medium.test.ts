@@ -212,7 +212,7 @@ describe("the package (built by npm run build)", () => {
     assert.match(stderr, /^RaftCacheError: .*\n +at .*toError/m)
   })
 
-  it.each(["promise", "simulate"])(
+  it.each(["promise", "testing/promise"])(
     "does not mention Effect in the declarations of %s",
     async (folder) => {
       const { paths } = await packed

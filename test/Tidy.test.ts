@@ -37,8 +37,9 @@ const blank = (quoted: string): string =>
     ? (quoted.match(/\$\{[^{}`]*\}|\n/g) ?? []).join(" ")
     : quoted.replace(/[^\n]/g, "")
 
-/** The adapters for Effect stand on other layers than those with promises. */
-const floorOf = (path: string): string => /^(adapters\/effect|[^/]+)\//.exec(path)?.[1] ?? ""
+/** What is for Effect stands on other layers than what is for promises. */
+const floorOf = (path: string): string =>
+  /^(adapters\/effect|testing\/\w+|[^/]+)\//.exec(path)?.[1] ?? ""
 
 const source = (path: string, text: string): Source => ({
   path,
@@ -83,12 +84,13 @@ const below: Readonly<Record<string, ReadonlyArray<string>>> = {
   cache: [...CACHE_NODE, "live"],
   promise: [...CACHE_NODE, "live", "redis", "cache", "machine"],
   adapters: ["api", "promise"],
-  effect4: ["api", "promise", "simulate"],
+  effect4: ["api", "promise", "testing/promise"],
   sim: [...CACHE_NODE, "redis"],
   "adapters/effect": ["live", "cache"],
   machine: [...CACHE_NODE, "live", "cache"],
   testing: [...CACHE_NODE, "live", "cache", "machine", "sim"],
-  simulate: [...CACHE_NODE, "live", "redis", "cache", "promise", "sim", "testing"]
+  "testing/effect": [...CACHE_NODE, "cache", "machine", "sim", "testing"],
+  "testing/promise": [...CACHE_NODE, "live", "redis", "cache", "promise", "sim", "testing"]
 }
 
 /**
@@ -116,7 +118,9 @@ const packages: Readonly<Record<string, RegExp>> = {
   "adapters/effect": /^(effect|node:crypto|@effect\/(cluster|experimental|platform)(\/\w+)?)$/,
   machine: /^effect$/,
   testing: /^(effect|node:.*)$/,
-  simulate: /^(effect|node:.*)$/,
+  "testing/effect": /^(effect|node:.*)$/,
+  // Only the types of esbuild.
+  "testing/promise": /^(effect|esbuild|node:.*)$/,
   "": /^(effect|node:.*)$/
 }
 
@@ -179,7 +183,7 @@ const OUTER_SERVER =
   /^redis\/(tls\/|\w+\/(Server|OpenFiles|PasswordHash|Users|UsersFile|MemoryCommands)\.ts)/
 
 const isWorldly = ({ floor, path }: Source): boolean =>
-  ["live", "promise", "adapters", "effect4", "testing", "simulate", "cli"].includes(floor) ||
+  /^(live|promise|adapters|effect4|testing.*|cli)$/.test(floor) ||
   path === "main.ts" ||
   OUTER_SERVER.test(path)
 
@@ -342,7 +346,7 @@ const rules: ReadonlyArray<readonly [string, Rule, path: string, breach: string]
     "leaves sockets to live/Transport.ts, except the lock of a folder and the simulated sockets",
     everyLine(
       ({ lines, path }) =>
-        /^(live\/(Transport|tcp\/TlsAcceptor|tls\/TlsFiles|FolderLock)|simulate\/Sockets)\.ts$/
+        /^(live\/(Transport|tcp\/TlsAcceptor|tls\/TlsFiles|FolderLock)|testing\/promise\/builtins\/\w+)\.ts$/
             .test(path)
           ? []
           : lines,

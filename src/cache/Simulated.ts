@@ -1,7 +1,7 @@
 /**
  * What a client or a node uses instead of the real world if it is opened in a process of `simulate`
- * (simulate/Seam.ts). The replaced globals of that process do not suffice, because raftcache evades
- * them on purpose (live/SystemTime.ts).
+ * (testing/promise/Seam.ts). The replaced globals of that process do not suffice, because raftcache
+ * evades them on purpose (live/SystemTime.ts).
  */
 import {
   Clock,

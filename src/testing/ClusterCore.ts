@@ -1,7 +1,7 @@
 /**
  * The nodes of a test's cluster, their network and their faults. The tests of all entry points
- * share it, and add the processes of the application: as fibers (TestCluster.ts), or as ordinary
- * asynchronous code (simulate/Run.ts).
+ * share it, and add the processes of the application: as fibers (effect/), or as ordinary
+ * asynchronous code (promise/).
  */
 import type { Node } from "../node/Node.js"
 import { SimClientNetwork } from "../sim/clients/SimClientNetwork.js"

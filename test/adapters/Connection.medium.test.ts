@@ -3,7 +3,7 @@ import { expect, it } from "vitest"
 import { Connection, UNSENT_KEYS } from "../../src/adapters/next/Connection.js"
 import { keysOf } from "../../src/adapters/next/Tags.js"
 import { connect, type OpenCache } from "../../src/promise/index.js"
-import { simulate } from "../../src/simulate/index.js"
+import { simulate } from "../../src/testing/promise/index.js"
 
 const OPTIONS = { prefix: "next:", maxWaitMillis: 1_000 }
 

@@ -8,7 +8,7 @@ import { placeOf } from "../../src/adapters/next/Marks.js"
 import type { Store } from "../../src/adapters/next/Store.js"
 import type { SessionStore } from "../../src/adapters/session/index.js"
 import { connect } from "../../src/promise/index.js"
-import type { Cluster } from "../../src/simulate/index.js"
+import type { Cluster } from "../../src/testing/promise/index.js"
 
 const PROCESSES = ["web1", "web2", "web3"]
 const TAGS = ["a", "b", "c"]

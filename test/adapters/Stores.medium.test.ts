@@ -3,7 +3,7 @@ import { expect, it } from "vitest"
 import { KeyvStore } from "../../src/adapters/keyv/index.js"
 import { SessionStore } from "../../src/adapters/session/index.js"
 import { connect, type OpenCache } from "../../src/promise/index.js"
-import { type Cluster, simulate } from "../../src/simulate/index.js"
+import { type Cluster, simulate } from "../../src/testing/promise/index.js"
 
 const run = (test: (cache: OpenCache, cluster: Cluster) => Promise<void>) =>
   simulate({}, async (cluster) => test(await connect(cluster.url), cluster))

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Array, Duration, Effect, Logger, LogLevel, Metric, Option, Schema } from "effect"
 import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as ClusterTest from "../../src/testing/ClusterTest.js"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
 
 const { on } = ClusterTest
 const atOnce = { concurrency: "unbounded" } as const

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Array, Clock, Duration, Effect, Fiber, Redacted, Schema } from "effect"
 import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as ClusterTest from "../../src/testing/ClusterTest.js"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
 
 const { on } = ClusterTest
 const atOnce = { concurrency: "unbounded" } as const

@@ -4,7 +4,7 @@ import { Array, Clock, Effect, Fiber, Option } from "effect"
 import { REVALIDATION_LOADS, SPARE_LOADS } from "../../src/access/loading/Revalidations.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as PseudoRandom from "../../src/kv/PseudoRandom.js"
-import * as ClusterTest from "../../src/testing/ClusterTest.js"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
 
 const { on } = ClusterTest
 const atOnce = { concurrency: "unbounded" } as const

@@ -27,8 +27,10 @@ const FOLDERS = [
   "sim/faults",
   "sim/oracles",
   "sim/report",
-  "simulate",
-  "testing"
+  "testing",
+  "testing/effect",
+  "testing/promise",
+  "testing/promise/entry"
 ]
 
 it("all examples in docstrings compile", () => {

@@ -86,7 +86,7 @@ const APPLICATIONS = {
   promise: {
     modules: {
       "raftcache/promise": exportsOf("promise/index"),
-      "raftcache/promise/testing": ["checkMachine", "failing", "ProcessEnded", "simulate"],
+      "raftcache/promise/testing": ["checkMachine", "entry", "failing", "ProcessEnded", "simulate"],
       "raftcache/next": ["nextCache"],
       "raftcache/keyv": ["KeyvStore"],
       "raftcache/session": ["SessionStore"]
@@ -129,7 +129,7 @@ const importsOf = (code: string, modules: Modules): ReadonlyArray<string> =>
 
 const applicationOf = ({ at }: Example): ApplicationName => {
   const [folder] = at.split("/")
-  if (folder === "simulate" || /^adapters\/(?!effect)/.test(at)) return "promise"
+  if (/^(testing\/promise|adapters\/(?!effect))/.test(at)) return "promise"
   return folder === "promise" || folder === "effect4" ? folder : "effect"
 }
 

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest"
 import { connect, json, openMemory } from "../../src/promise/index.js"
 import type { OpenCache } from "../../src/promise/index.js"
-import { simulate } from "../../src/simulate/index.js"
+import { simulate } from "../../src/testing/promise/index.js"
 
 const KEY = "c:key"
 const MANY = Array.from({ length: 600 }, (_, at) => [`${at}`, ""] as const)

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { HashMap, Option, Schema } from "effect"
 import * as StateMachine from "../../src/machine/StateMachine.js"
 import { CheckFailure } from "../../src/sim/Check.js"
-import * as ClusterTest from "../../src/testing/ClusterTest.js"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
 
 const Owner = Schema.Literal("ann", "bob")
 const Transfer = Schema.Struct({

@@ -5,8 +5,8 @@ import { stat } from "node:fs"
 import { vi } from "vitest"
 import * as Messages from "../../src/cache/Messages.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as ClusterTest from "../../src/testing/ClusterTest.js"
-import type { TestCluster } from "../../src/testing/TestCluster.js"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
+import type { TestCluster } from "../../src/testing/effect/TestCluster.js"
 
 /** Programs of an application, which know nothing of simulations. */
 const count = Effect.gen(function*() {

@@ -2,7 +2,7 @@ import { assert, describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Schedule, Schema } from "effect"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as StateMachine from "../../src/machine/StateMachine.js"
-import * as ClusterTest from "../../src/testing/ClusterTest.js"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
 
 /** Tickets: who asks with the same id again gets the same number. */
 const definition: StateMachine.Definition<

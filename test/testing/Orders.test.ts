@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
-import { ClusterTest } from "../../src/testing/index.js"
+import { ClusterTest } from "../../src/testing/effect/index.js"
 import { allOrders, placeOrder } from "./Orders.js"
 
 const page = readFileSync(join(import.meta.dirname, "../../docs/testing.md"), "utf8")

@@ -5,8 +5,8 @@
  */
 import { Clock, Context, Data, Deferred, Effect, Exit, Layer } from "effect-4"
 import * as Promised from "../../promise/index.js"
-import * as Simulated from "../../simulate/index.js"
-import type { Cluster, Internals, Process } from "../../simulate/index.js"
+import * as Simulated from "../../testing/promise/index.js"
+import type { Cluster, Internals, Process } from "../../testing/promise/index.js"
 import { RaftCache } from "../CacheService.js"
 import * as MachineService from "../MachineService.js"
 import * as Opening from "../Opening.js"

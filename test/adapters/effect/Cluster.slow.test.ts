@@ -19,7 +19,7 @@ import * as RaftCache from "../../../src/cache/RaftCache.js"
 import * as Requests from "../../../src/cache/Requests.js"
 import * as Command from "../../../src/kv/Command.js"
 import * as Leases from "../../../src/kv/leases/Leases.js"
-import * as ClusterTest from "../../../src/testing/ClusterTest.js"
+import * as ClusterTest from "../../../src/testing/effect/ClusterTest.js"
 import { endLeases } from "../../cache/EndLeases.js"
 import { layerCache, onNode } from "../../entrances/Connected.js"
 

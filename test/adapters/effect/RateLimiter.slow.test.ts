@@ -10,7 +10,7 @@ import * as CacheService from "../../../src/cache/CacheService.js"
 import * as Keys from "../../../src/cache/Keys.js"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
 import * as Requests from "../../../src/cache/Requests.js"
-import * as ClusterTest from "../../../src/testing/ClusterTest.js"
+import * as ClusterTest from "../../../src/testing/effect/ClusterTest.js"
 import { layerCache } from "../../entrances/Connected.js"
 
 /** The cache, as it appears to an adapter while the cluster is at this feature level. */

@@ -1,0 +1,28 @@
+/**
+ * Releases the fibers of crashed processes, which would otherwise keep their whole cluster in
+ * memory as long as the program runs. Effect keeps each fiber that was started at the top level, or
+ * for a scope, in a set until the fiber ends. The fibers of a crashed process never end, because
+ * none of their code may run again, finalizers included.
+ *
+ * The set is not part of Effect's public API. Effect keeps it in a global map, so that several
+ * copies of Effect in one program share it. `release` finds it there by its key. If a version of
+ * Effect keeps the set elsewhere, the memory is not released, and a test detects that.
+ */
+import { FiberRef, GlobalValue } from "effect"
+import type { Fiber } from "effect"
+import { SimScheduler } from "../sim/engine/SimScheduler.js"
+
+const GLOBAL_SCOPE = Symbol.for("effect/FiberScope/Global")
+
+interface GlobalScope {
+  readonly roots: Set<Fiber.RuntimeFiber<unknown, unknown>>
+}
+
+/** Removes the fibers of all crashed processes from Effect's set. */
+export const release = (): void => {
+  const { roots } = GlobalValue.globalValue(GLOBAL_SCOPE, (): GlobalScope => ({ roots: new Set() }))
+  for (const fiber of roots) {
+    const scheduler = fiber.getFiberRef(FiberRef.currentScheduler)
+    if (scheduler instanceof SimScheduler && scheduler.state === "Dead") roots.delete(fiber)
+  }
+}

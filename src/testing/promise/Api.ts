@@ -1,0 +1,117 @@
+/** The types of `raftcache/promise/testing`. They name nothing of Effect. */
+import type { Fault } from "../../api/Faults.js"
+import type { Duration } from "../../promise/Requests.js"
+
+export type { Fault }
+export type { CheckOptions, Draw } from "../../api/Machine.js"
+
+/** The options of `simulate`. */
+export interface Options {
+  /**
+   * The seeds to run the test with. `100` means seeds 1 to 100, and `[5, 9]` means seeds 5 to 9.
+   * Default 1.
+   */
+  readonly seeds?: number | readonly [from: number, to: number] | undefined
+  /** Runs only this seed. Default: the environment variable `RAFTCACHE_SEED`. */
+  readonly seed?: number | undefined
+  /** Number of nodes, 1 to 9. They are named `n1`, `n2` and so on. Default 3. */
+  readonly nodes?: number | undefined
+  /**
+   * Adds random faults until `heal`, to the nodes and to the processes that `launch` has started.
+   * `true` stands for all kinds. Default false.
+   */
+  readonly faults?: boolean | ReadonlyArray<Fault> | undefined
+  /** Runs each seed twice, and fails with the first difference between the runs. Default false. */
+  readonly twice?: boolean | undefined
+  /** The simulated port that leads to any running node. `n1` has the next one. Default 6379. */
+  readonly port?: number | undefined
+  /** The definition of a state machine, which the nodes then replicate instead of the cache. */
+  readonly machine?: { readonly name: string } | undefined
+  /** Number of further runs in which the faults of a failed seed are reduced. Default 0. */
+  readonly shrinkRuns?: number | undefined
+  /** A file for the trace page of a failed seed. */
+  readonly page?: string | undefined
+  /** Simulated time after which the test fails. Default 10 minutes. */
+  readonly timeLimit?: Duration | undefined
+}
+
+/** What a program knows of its process. A restart makes a new one. */
+export interface Process {
+  /** The name of the machine. */
+  readonly name: string
+  /** Is aborted when the process is asked to stop, in place of SIGTERM. */
+  readonly stopping: AbortSignal
+}
+
+/** Code of the application, which runs in a simulated process. */
+export type Program<A> = (process: Process) => A | PromiseLike<A>
+
+/**
+ * The simulated cluster of one seed. Each machine has one process at a time. A name is that of a
+ * node, or any other: `on` and `launch` make a machine without a node for it.
+ */
+export interface Cluster {
+  readonly seed: number
+  /** The names of the nodes. */
+  readonly nodes: ReadonlyArray<string>
+  /** Leads to any running node, as a load balancer does. For `connect` and for Redis clients. */
+  readonly url: string
+  /** Leads to this node. */
+  readonly urlOf: (node: string) => string
+  /**
+   * Runs a program in a process, as soon as that runs, and returns its result. Rejects with
+   * `ProcessEnded` if the process ends first.
+   */
+  readonly on: <A>(name: string, program: Program<A>) => Promise<A>
+  /** Runs a program in a process, and again after each restart. If it fails, the test fails. */
+  readonly launch: (name: string, program: Program<unknown>) => void
+  /** Waits until there is a leader that can reach a majority, and returns its name. */
+  readonly leader: () => Promise<string>
+  /** Cuts these machines off from all others until `heal`. They can still reach each other. */
+  readonly partition: (...names: ReadonlyArray<string>) => Promise<void>
+  /** Breaks the connections of a process to the cluster. */
+  readonly disconnect: (name: string) => Promise<void>
+  /**
+   * Ends all partitions and, for the rest of the test, the random faults. What the test has crashed
+   * or stopped stays down.
+   */
+  readonly heal: () => Promise<void>
+  /**
+   * The machine loses power, and stays down until `restart`. No timer or connection of its process
+   * calls back again, so its promises stay pending, and no `finally` runs.
+   */
+  readonly crash: (name: string) => Promise<void>
+  /**
+   * Aborts `stopping`, and ends the process when its programs have ended, or after 30 seconds. It
+   * stays down until `restart`.
+   */
+  readonly stop: (name: string) => Promise<void>
+  /** Starts a new process, and waits until it runs. One that runs is stopped first. */
+  readonly restart: (name: string) => Promise<void>
+  /** Suspends a process, as SIGSTOP or a long garbage collection does. Returns at once. */
+  readonly pause: (name: string, time: Duration) => Promise<void>
+  /** Lets simulated time pass. */
+  readonly sleep: (time: Duration) => Promise<void>
+  /** Runs `work` in the real world, for example `import()`. Simulated time stands still. */
+  readonly real: <A>(work: () => A | PromiseLike<A>) => Promise<A>
+  /** A hash of the run so far: of all events, their times, and all that programs have sent. */
+  readonly digest: () => string
+}
+
+/** What `raftcache/effect4/testing` needs beside `Cluster`. Not for applications. */
+export interface Internals {
+  readonly "~raftcache/internals": {
+    /** Returns a function that makes the rest of the running code part of the calling process. */
+    readonly entrance: () => () => void
+    /** Runs a program in this very process. Resolves when it or the process has ended. */
+    readonly within: (process: Process, program: Program<unknown>) => Promise<unknown>
+    /** Opens the cache or state machine of the calling process's node, without waiting. */
+    readonly openNode: () => Promise<unknown>
+  }
+}
+
+/** The options of `failing`. */
+export interface FailingOptions {
+  /** Whether a write with an unknown outcome has taken effect. Default false. */
+  readonly applied?: boolean | undefined
+}

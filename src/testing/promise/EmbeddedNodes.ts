@@ -1,0 +1,150 @@
+/**
+ * What `open` and `close` do in a simulation. The node of a machine runs before a program opens it,
+ * so that a test may also use the nodes as servers. `open` applies its options to that node, and
+ * the node stops when all that have opened it have closed it.
+ */
+import { Effect, ExecutionStrategy, Exit, Layer, Scope } from "effect"
+import { Invalid } from "../../cache/CacheError.js"
+import { DEFAULT_TIME_LIMIT_MILLIS } from "../../kv/scripts/Trial.js"
+import type * as NodeOptions from "../../live/NodeOptions.js"
+import { defaults } from "../../live/NodeOptions.js"
+import type { Node, Refused } from "../../node/Node.js"
+import type { Host } from "../../sim/cluster/Host.js"
+import type { Timeouts } from "../../sim/cluster/HostProgram.js"
+import type { ClusterCore } from "../ClusterCore.js"
+import type { History } from "./History.js"
+import type { SimMachine } from "./SimMachine.js"
+import type { SimProcess } from "./SimProcess.js"
+
+type Settings = NodeOptions.Behavior & Pick<NodeOptions.Valid, "machine">
+
+const isSame = (one: Timeouts, other: Timeouts): boolean =>
+  one.electionTimeoutMillis === other.electionTimeoutMillis &&
+  one.heartbeatMillis === other.heartbeatMillis &&
+  one.requestTimeoutMillis === other.requestTimeoutMillis
+
+const nameOf = (machine: string | undefined): string =>
+  machine === undefined ? "the cache" : `the state machine ${machine}`
+
+/** A simulated node that has stopped would not answer at all. */
+const whileOpen = (
+  node: Node["Type"],
+  process: SimProcess,
+  isOpen: () => boolean
+): Node["Type"] => {
+  const isRefused = (answer: (refusal: Refused) => void): boolean => {
+    process.checkClient()
+    if (!isOpen()) process.post(() => answer({ _tag: "Refused", reason: "Stopping" }))
+    return !isOpen()
+  }
+  return {
+    ...node,
+    write: (...given) => void (isRefused(given[1]) || node.write(...given)),
+    read: (...given) => void (isRefused(given[0]) || node.read(...given)),
+    changeMembers: (...given) => void (isRefused(given[1]) || node.changeMembers(...given))
+  }
+}
+
+export class EmbeddedNodes {
+  /** An open node calls programs back within any event, so each event needs a turn of its own. */
+  isUsed = false
+  readonly #core: ClusterCore
+  readonly #history: History
+  /** The scopes of those that have the node of a process open. */
+  readonly #users = new WeakMap<SimProcess, Set<Scope.CloseableScope>>()
+  /** They hold for all nodes: those of the leader decide, and nobody may have opened that. */
+  #limits: Partial<Pick<Settings, "memory" | "scriptTimeLimitMillis">> = {}
+
+  constructor(core: ClusterCore, history: History) {
+    this.#core = core
+    this.#history = history
+  }
+
+  nodeStarted({ replica }: Host): void {
+    const store = replica?.machine.store
+    if (store === undefined) return
+    const { memory = store.memory, scriptTimeLimitMillis } = this.#limits
+    store.memory = memory
+    store.trials.timeLimitMillis = scriptTimeLimitMillis ?? store.trials.timeLimitMillis
+  }
+
+  /** Provides the cache or the state machine. */
+  layer(machine: SimMachine, process: SimProcess, settings: Settings): Layer.Layer<never, Invalid> {
+    const { hosts, replicas } = this.#core
+    const { name, node } = machine
+    if (node === undefined) {
+      const message = `${name} has no node to open. Open it in a program on ` +
+        `${hosts.map(({ id }) => id).join(", ")}, as in cluster.launch("n1", ...), or use connect`
+      return Layer.fail(new Invalid({ message }))
+    }
+    if (settings.machine !== replicas.machine) {
+      const message = `${name} opens ${nameOf(settings.machine)}, but the simulated nodes ` +
+        `replicate ${nameOf(replicas.machine)}. Set the option machine of the test accordingly`
+      return Layer.fail(new Invalid({ message }))
+    }
+    return Layer.scopedContext(Effect.gen(this, function*() {
+      this.isUsed = true
+      const users = this.#users.get(process) ?? new Set()
+      this.#users.set(process, users)
+      const stop = this.#stop(machine, node, process)
+      yield* this.#applyTimeouts(node, settings, users, stop)
+      const scope = yield* Scope.fork(yield* Effect.scope, ExecutionStrategy.sequential)
+      users.add(scope)
+      const leave = Effect.suspend(() =>
+        users.delete(scope) && users.size === 0 ? stop : Effect.void
+      )
+      yield* Scope.addFinalizer(scope, leave)
+      while (node.node === undefined || machine.isNodeClosed) {
+        if (process.isAlive) node.start()
+        yield* this.#until(process, () => node.node !== undefined && !machine.isNodeClosed)
+      }
+      this.#applyLimits(settings)
+      const own = whileOpen(this.#core.recorded(node, node.number), process, () => users.has(scope))
+      return yield* Scope.extend(replicas.provide(own, node.replica!.machine, settings), scope)
+    }))
+  }
+
+  /** A node gets its timeouts at its start. Defaults leave it as it is. */
+  #applyTimeouts(
+    node: Host,
+    { electionTimeoutMillis, heartbeatMillis, requestTimeoutMillis }: Settings,
+    users: ReadonlySet<Scope.CloseableScope>,
+    stop: Effect.Effect<void>
+  ): Effect.Effect<void> {
+    const wanted = { electionTimeoutMillis, heartbeatMillis, requestTimeoutMillis } as Timeouts
+    const usual = defaults as Timeouts
+    if (isSame(wanted, usual) || isSame(wanted, node.timeouts ?? usual)) return Effect.void
+    node.timeouts = wanted
+    const closed = Effect.forEach([...users], (scope) => Scope.close(scope, Exit.void))
+    return Effect.zipRight(closed, stop)
+  }
+
+  #applyLimits({ memory, scriptTimeLimitMillis = DEFAULT_TIME_LIMIT_MILLIS }: Settings): void {
+    const isUsual = memory.limitBytes === 0 && memory.policy === defaults.memory.policy
+    this.#limits = {
+      ...this.#limits,
+      ...(isUsual ? {} : { memory }),
+      ...(scriptTimeLimitMillis === DEFAULT_TIME_LIMIT_MILLIS ? {} : { scriptTimeLimitMillis })
+    }
+    for (const host of this.#core.hosts) this.nodeStarted(host)
+  }
+
+  /** A node that stops with its process waits for the programs, so they must not wait for it. */
+  #stop(machine: SimMachine, node: Host, process: SimProcess): Effect.Effect<void> {
+    return Effect.suspend(() => {
+      const running = node.process
+      if (machine.running !== process || node.status !== "Running") return Effect.void
+      this.#history.add(`${machine.name} closes its node`)
+      machine.isNodeClosed = true
+      node.stop()
+      return this.#until(process, () => node.process !== running)
+    })
+  }
+
+  #until(process: SimProcess, isDone: () => boolean): Effect.Effect<void> {
+    return Effect.async((resume) => {
+      const done = () => void process.post(() => resume(Effect.void))
+      return Effect.sync(this.#core.when(() => isDone() || undefined, done))
+    })
+  }
+}

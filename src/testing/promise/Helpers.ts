@@ -1,0 +1,55 @@
+/** `checkMachine` and `failing` of testing/, for state machines and caches with promises. */
+import * as CacheCalls from "../../promise/CacheCalls.js"
+import * as MachineCalls from "../../promise/MachineCalls.js"
+import type { OpenCache } from "../../promise/PromiseCache.js"
+import type { MachineDefinition } from "../../promise/PromiseMachine.js"
+import * as Check from "../../sim/Check.js"
+import * as Failing from "../Failing.js"
+import * as MachineApplication from "../MachineApplication.js"
+import type { CheckOptions, FailingOptions } from "./Api.js"
+
+const NO_COMMAND =
+  "checkMachine needs the option command, because a Standard Schema cannot generate values. " +
+  "Pass a function such as (draw) => ({ add: draw(10) })"
+
+/**
+ * Sends random commands to simulated clusters, one for each seed, while the network, the disks and
+ * the processes fail. Checks the invariants, that all replicas agree, that `apply` is pure, and
+ * that `restore` returns the state of the snapshot. Throws for the first seed that breaks a rule.
+ *
+ * ```ts
+ * checkMachine(Counter, {
+ *   seeds: 100,
+ *   command: (draw) => ({ add: draw(10) }),
+ *   invariants: { "is never negative": (count) => count >= 0 }
+ * })
+ * ```
+ */
+export const checkMachine = <State, Command, Answer, Part>(
+  definition: MachineDefinition<State, Command, Answer, Part>,
+  { command, invariants = {}, seeds, shrinkRuns }: CheckOptions<State, Command>
+): { readonly seeds: number; readonly events: number; readonly ackedWrites: number } => {
+  if (typeof command !== "function") throw new TypeError(NO_COMMAND)
+  const machine = MachineCalls.machineOf(definition)
+  const application = MachineApplication.make(machine.definition, { command, invariants })
+  return Check.check(
+    { seeds, application, ...(shrinkRuns === undefined ? {} : { shrinkRuns }) },
+    (seed) => `To run this seed alone, pass seeds: [${seed}, ${seed}].`
+  )
+}
+
+/**
+ * Returns a view of a cache whose requests fail, to test how an application handles that. With
+ * `Unavailable` all requests fail, and nothing is done. With `UnknownOutcome` writes fail, and
+ * `applied` says whether they have taken effect.
+ *
+ * ```ts
+ * const cache = await openMemory()
+ * assert.equal(await isAllowed(failing(cache, "Unavailable"), "bob"), true)
+ * ```
+ */
+export const failing = (
+  cache: OpenCache,
+  error: "Unavailable" | "UnknownOutcome",
+  options?: FailingOptions
+): OpenCache => CacheCalls.within(cache, Failing.failing(error, options))

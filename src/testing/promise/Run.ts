@@ -1,0 +1,282 @@
+/**
+ * One run of a test with one seed. It takes turns between the events of the cluster and the
+ * callbacks of the application's processes, in the order of their simulated times. So real time and
+ * the test runner decide nothing.
+ */
+import { Effect } from "effect"
+import { NO_NODE } from "../../sim/engine/Timeline.js"
+import { ClusterCore, IDLE_MICROS, TURN_EVENTS } from "../ClusterCore.js"
+import { EXACT_CLOCK } from "../TestScenario.js"
+import type { Program } from "./Api.js"
+import { replaceGlobals } from "./builtins/Replacements.js"
+import { EmbeddedNodes } from "./EmbeddedNodes.js"
+import { History } from "./History.js"
+import { ProcessFaults } from "./ProcessFaults.js"
+import { RedisPorts } from "./RedisPorts.js"
+import * as Seam from "./Seam.js"
+import { Servers } from "./Servers.js"
+import type { Settings } from "./Settings.js"
+import { SimMachine } from "./SimMachine.js"
+import { outcomeOf } from "./SimProcess.js"
+import type { Outcome, Parts, SimProcess } from "./SimProcess.js"
+import { Strikes } from "./Strikes.js"
+import * as Turns from "./Turns.js"
+
+/** The name of the machine on which the test itself runs. */
+const TEST = "the test"
+
+/** Interval at which a run looks whether it is stuck. */
+const LOOK_MICROS = 1_000_000
+
+const OTHER_WAITS =
+  "A promise also stays pending if it is of a process that has ended, or of a client that was " +
+  "opened before the simulation."
+
+export class Run {
+  readonly settings: Settings
+  readonly core: ClusterCore
+  readonly history: History
+  readonly ports: RedisPorts
+  readonly servers: Servers
+  readonly strikes: Strikes
+  /** The names of the random faults so far. */
+  readonly struck: Array<string> = []
+  readonly embedded: EmbeddedNodes
+  /** Those of the nodes come first. */
+  readonly machines: Array<SimMachine> = []
+  readonly parts: Parts
+  #processFaults: ProcessFaults | undefined
+  /** The calls of `real` for which time stands still. Each gets `resume` when it has ended. */
+  readonly #reals: Array<{ resume?: () => void }> = []
+  #outcome: Outcome<unknown> | undefined
+  #close: () => void = () => {}
+  #isOver = false
+  #isTurnDue = false
+  #lookMicros = 0
+  #busyMicros = 0
+
+  constructor(settings: Settings, seed: number) {
+    this.settings = settings
+    const record = settings.isRecorded ? { from: 0, to: Infinity } : undefined
+    this.core = new ClusterCore({ ...settings, seed, record }, (number) => ({
+      program: (node, { store }) =>
+        Effect.zipRight(
+          store === undefined ? Effect.void : this.ports.serve(number, node, store),
+          Effect.addFinalizer(() => this.machines[number]!.nodeStops)
+        ),
+      ended: (how) => {
+        this.ports.nodeEnded(number)
+        this.machines[number]!.nodeEnded(how)
+      }
+    }))
+    const { hosts, world } = this.core
+    // Programs call the nodes between events.
+    world.tasks.onOutside = () => world.timeline.after(0, NO_NODE, "call of a program", () => {})
+    this.history = new History(world, settings.twice, (number) => this.machines[number]!.name)
+    this.ports = new RedisPorts(this.core, this.history, settings.port)
+    this.embedded = new EmbeddedNodes(this.core, this.history)
+    this.servers = new Servers(this)
+    this.strikes = new Strikes(this)
+    this.parts = {
+      world,
+      fail: (error, how = "the test fails") => this.#end({ error }, how),
+      isOver: () => this.#isOver,
+      seamOf: (process) => Seam.make(this, process),
+      dial: (process, host, port, handlers) =>
+        this.strikes.wrap(
+          process,
+          handlers,
+          (it) => this.ports.dial(process, port, it) ?? this.servers.dial(process, host, port, it)
+        )!,
+      listen: (...given) => this.servers.listen(...given),
+      real: (...given) => this.real(...given),
+      exit: (process, code) => this.#exit(process, code)
+    }
+    for (const host of hosts) {
+      const machine = this.machineOf(host.id)
+      host.onRunning = () => {
+        this.embedded.nodeStarted(host)
+        machine.nodeStarted()
+      }
+    }
+  }
+
+  /** Makes the machine if there is none with this name. */
+  machineOf(name: string): SimMachine {
+    const known = this.machines.find((machine) => machine.name === name)
+    if (known !== undefined) return known
+    const { clocks, nodes } = this.core.world.scenario
+    const number = this.machines.length
+    const clock = (name === TEST ? undefined : clocks[number % nodes]) ?? EXACT_CLOCK
+    const machine = new SimMachine(number, name, clock, this.core, this.parts)
+    this.machines.push(machine)
+    return machine
+  }
+
+  /** Runs the test in a process of its own. When this resolves, the globals are as before. */
+  execute<A>(test: Program<A>): Promise<Outcome<A>> {
+    const restore = replaceGlobals()
+    return new Promise((resolve) => {
+      this.#close = () => {
+        for (const { host, node, process } of this.machines) {
+          host.discard()
+          node?.discard()
+          process?.discard()
+        }
+        this.#isOver = true
+        restore()
+        resolve(this.#outcome as Outcome<A>)
+      }
+      Turns.inRealWorld(() =>
+        this.machineOf(TEST).process!.start(
+          test,
+          (outcome) => this.#end(outcome, "error" in outcome ? "the test fails" : "the test ends")
+        )
+      )
+      this.#arm()
+    })
+  }
+
+  /** A process that exits by itself starts again after a second, as under a supervisor. */
+  #exit(process: SimProcess, code: number): void {
+    const machine = this.machineOf(process.name)
+    if (!process.isAlive) return
+    this.history.addFault(`${process.name} exits with ${code}`)
+    machine.host.crash()
+    if (process.stopping.signal.aborted) return
+    this.core.world.timeline.after(LOOK_MICROS, NO_NODE, "supervisor", () => {
+      if (!machine.isKeptDown) machine.host.start()
+    })
+  }
+
+  /** Each random fault asks before it happens. */
+  allows(name: string): boolean {
+    return (this.settings.only?.includes(name) ?? true) && this.struck.push(name) > 0
+  }
+
+  startFaults(): void {
+    this.strikes.start()
+    this.core.faults.startSeeded(this.settings.faults, (name) => this.allows(name))
+    this.#processFaults = new ProcessFaults(this, this.settings.faults)
+  }
+
+  heal(): void {
+    this.history.addFault("the test heals the cluster")
+    this.core.faults.heal()
+    this.#processFaults?.end()
+    this.strikes.end()
+  }
+
+  isConnected({ host, process }: SimMachine): boolean {
+    return this.core.links.hasLinks(host) || this.ports.hasConnections(process)
+  }
+
+  disconnect({ host, name, process }: SimMachine): void {
+    this.history.addFault(`the connections of ${name} break`)
+    this.core.links.reset(host)
+    this.ports.reset(process)
+    this.servers.reset(process)
+  }
+
+  /** Calls that overlap continue in the order in which they were made, when all have ended. */
+  real<A>(caller: SimProcess, work: () => A | PromiseLike<A>, end: (outcome: Outcome<A>) => void) {
+    const call: { resume?: () => void } = {}
+    this.#reals.push(call)
+    const ended = (outcome: Outcome<A>): void => {
+      call.resume = () => caller.post(() => end(outcome))
+      if (this.#reals.some(({ resume }) => resume === undefined)) return
+      for (const { resume } of this.#reals.splice(0)) resume!()
+      this.#arm()
+    }
+    // In a new turn, because real work may end before the microtasks of the program have.
+    Turns.inRealWorld(() => void outcomeOf(work).then((it) => Turns.next(() => ended(it))))
+  }
+
+  /** The first failure counts, also one in the turn in which the test has returned. */
+  #end(outcome: Outcome<unknown>, how: string): void {
+    if (this.#outcome === undefined) Turns.next(this.#close)
+    else if (this.#isOver || "error" in this.#outcome || "value" in outcome) return
+    this.#outcome = outcome
+    this.core.world.recorder.mix("error" in outcome ? 1 : 0)
+    this.history.add(how)
+  }
+
+  #arm(): void {
+    if (this.#isTurnDue) return
+    this.#isTurnDue = true
+    Turns.next(() => {
+      this.#isTurnDue = false
+      if (this.#reals.length > 0) return
+      try {
+        for (let events = 0; events < TURN_EVENTS && this.#outcome === undefined; events++) {
+          if (this.#step()) break
+        }
+      } catch (error) {
+        this.parts.fail(error, "a callback throws an uncaught exception")
+      }
+      if (this.#outcome === undefined) this.#arm()
+    })
+  }
+
+  /** Runs the next callback or event. Returns whether a program may have microtasks now. */
+  #step(): boolean {
+    const { world } = this.core
+    const problem = this.core.failure() ?? this.#judge()
+    if (problem !== undefined) return this.#failWith(problem)
+    // The check for livelocks knows neither the timeouts nor the requests of an application.
+    world.progressed()
+    let first: SimProcess | undefined
+    for (const { node, process } of this.machines) {
+      if (process === undefined || node?.isPaused === true) continue
+      if (process.dueMicros < (first?.dueMicros ?? Infinity)) first = process
+    }
+    if (first !== undefined && world.timeline.skipTo(first.dueMicros)) {
+      first.runNext()
+      return true
+    }
+    if (!this.core.next()) return this.#failWith(this.#stuck())
+    return this.embedded.isUsed
+  }
+
+  #failWith(error: Error): true {
+    this.parts.fail(error)
+    return true
+  }
+
+  #judge(): Error | undefined {
+    const { nowMicros } = this.core.world
+    const { limitMillis } = this.settings
+    if (nowMicros > 1_000 * limitMillis) {
+      return this.#waiting(
+        `the test has not ended after ${limitMillis / 1_000} simulated seconds. If it needs more ` +
+          "time, set timeLimit."
+      )
+    }
+    if (nowMicros < this.#lookMicros) return undefined
+    this.#lookMicros = nowMicros + LOOK_MICROS
+    if (this.#isBusy()) this.#busyMicros = nowMicros
+    const idleMicros = nowMicros - Math.max(this.#busyMicros, this.history.lastMicros)
+    return idleMicros > IDLE_MICROS ? this.#stuck() : undefined
+  }
+
+  /** Whether waiting may help. Without a leader, or in a partition, requests take their time. */
+  #isBusy(): boolean {
+    const { core, machines, ports } = this
+    return machines.some(({ isPaused, process }) => isPaused || process?.hasTimers === true) ||
+      core.hosts.some((host) => core.hasTimers(host)) || ports.unanswered().length > 0 ||
+      core.faults.isPartitioned || core.faults.leader() === undefined
+  }
+
+  #stuck(): Error {
+    return this.#waiting("the test is stuck: no process has a timer or an open request.")
+  }
+
+  #waiting(problem: string): Error {
+    const waits = this.machines.flatMap(({ isDown, isNodeClosed, name, process }) => [
+      ...[...process?.waits ?? []].map((what) => `${name} waits for ${what()}`),
+      ...isDown ? [`${name} is down`] : isNodeClosed ? [`${name} has closed its node`] : []
+    ])
+    const lines = [...new Set([...waits, ...this.ports.unanswered()])].map((line) => `  ${line}`)
+    return new Error([problem, ...lines, OTHER_WAITS].join("\n"))
+  }
+}

@@ -1,0 +1,80 @@
+/** What `connect` and `open` use in a simulated process (cache/Simulated.ts). */
+import { Layer } from "effect"
+import type { Invalid } from "../../cache/CacheError.js"
+import * as Simulated from "../../cache/Simulated.js"
+import * as NodeOptions from "../../live/NodeOptions.js"
+import * as CacheCalls from "../../promise/CacheCalls.js"
+import * as MachineCalls from "../../promise/MachineCalls.js"
+import * as Opening from "../../promise/Opening.js"
+import type { ClientNetwork } from "../../service/ClientNetwork.js"
+import type { Run } from "./Run.js"
+import type { SimProcess } from "./SimProcess.js"
+import * as Turns from "./Turns.js"
+
+const NO_LINK = { send: () => {}, close: () => {} }
+
+/** The port of a node leads to that node, and any other port to all of them. */
+const networkOf = (
+  { core, ports, strikes }: Run,
+  process: SimProcess,
+  given: ReadonlyArray<number>
+): ClientNetwork["Type"] => {
+  const { addresses, open } = core.links.of(process.host)
+  const named = given.map((port) => addresses.find((_, node) => ports.portOf(node) === port))
+  return {
+    addresses: named.every((id) => id !== undefined) ? [...new Set(named)] : addresses,
+    open: (address, handlers) => {
+      if (!process.checkClient()) return NO_LINK
+      let isClosed = false
+      const { sent } = strikes.of(process)
+      const post = (work: () => void): void => void process.post(() => isClosed || work())
+      const link = open(address, {
+        received: (message) => post(() => handlers.received(message)),
+        progressed: () => post(handlers.progressed),
+        closed: (failure) => post(() => handlers.closed(failure))
+      })
+      return {
+        send: (message) => {
+          if (!process.checkClient()) return
+          core.world.recorder.mixBytes(message)
+          link.send(message)
+          sent()
+        },
+        close: () => {
+          isClosed = true
+          if (process.isAlive) link.close()
+        }
+      }
+    }
+  }
+}
+
+export const make = (run: Run, process: SimProcess): Simulated.Process => {
+  const { chance, clock } = process.surroundings
+  return {
+    nowMillis: () => clock.unsafeCurrentTimeMillis(),
+    monotonicNanos: () => clock.unsafeCurrentTimeNanos(),
+    after: (...given) => process.checkClient() ? process.after(...given) : () => {},
+    afterIo: (work) => void (process.checkClient() && process.afterIo(work)),
+    enter: (work) => {
+      process.checkClient()
+      Turns.inProcess(process, work)
+    },
+    randomBytes: (length) => Uint8Array.from({ length }, chance.word),
+    log: (message) => run.history.add(`${process.name} logs: ${message}`),
+    network: (ports) => networkOf(run, process, ports),
+    embed: (valid) => run.embedded.layer(run.machineOf(process.name), process, valid),
+    copy: Simulated.COPY
+  }
+}
+
+/** Opens the node of the process's machine with the default options. */
+export const openNode = (run: Run, process: SimProcess): Promise<unknown> => {
+  const { machine } = run.settings
+  const settings = { ...NodeOptions.defaults, ...(machine && { machine: machine.name }) }
+  const node = run.embedded.layer(run.machineOf(process.name), process, settings)
+  const layer = Simulated.within(make(run, process), node).pipe(
+    Layer.provideMerge(Opening.logTo())
+  ) as Layer.Layer<unknown, Invalid>
+  return machine === undefined ? CacheCalls.start(layer) : MachineCalls.start(machine, layer)
+}

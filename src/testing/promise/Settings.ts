@@ -1,0 +1,77 @@
+/** Checks the options of `simulate`. A misspelt one is an error, because it would test less. */
+import { FAULTS } from "../../api/Faults.js"
+import type { Fault } from "../../api/Faults.js"
+import * as Quantities from "../../live/options/Quantities.js"
+import * as Spelling from "../../live/options/Spelling.js"
+import * as MachineCalls from "../../promise/MachineCalls.js"
+import type { MachineDefinition } from "../../promise/PromiseMachine.js"
+import * as MachineReplicas from "../MachineReplicas.js"
+import * as Replicas from "../Replicas.js"
+import * as TestOptions from "../TestOptions.js"
+import type { Options } from "./Api.js"
+
+export interface Settings {
+  readonly nodes: number
+  readonly faults: ReadonlyArray<Fault>
+  readonly twice: boolean
+  /** The faults that may happen, by the names of `Run.allows`. Default all. */
+  readonly only?: ReadonlyArray<string>
+  readonly isRecorded?: boolean
+  readonly port: number
+  readonly limitMillis: number
+  readonly machine: ReturnType<typeof MachineCalls.machineOf> | undefined
+  readonly replicas: Replicas.Replicas
+}
+
+const NAMES: ReadonlyArray<keyof Options> = [
+  "seeds",
+  "seed",
+  "nodes",
+  "faults",
+  "twice",
+  "port",
+  "machine",
+  "timeLimit",
+  "shrinkRuns",
+  "page"
+]
+
+const PORT = 6379
+const PORT_LIMIT = 65_535
+
+export const millisOf = (time: unknown): number => {
+  const millis = Quantities.toMillis(time)
+  if (millis >= 0) return millis
+  throw new RangeError(`${String(time)} is no duration. Pass milliseconds, or a text such as "10s"`)
+}
+
+const faultsOf = (given: Options["faults"] = false): ReadonlyArray<Fault> => {
+  if (typeof given === "boolean") return given ? FAULTS : []
+  if (Array.isArray(given) && given.every((kind) => FAULTS.includes(kind))) return given
+  throw new RangeError(
+    `faults is ${JSON.stringify(given)}. Pass true, or a list of: ${FAULTS.join(", ")}`
+  )
+}
+
+export const of = (options: Options): Settings => {
+  for (const name of Object.keys(options)) {
+    if (NAMES.includes(name as keyof Options)) continue
+    throw new RangeError(`a simulation has no option ${name}${Spelling.hint(name, NAMES)}`)
+  }
+  const { port = PORT, timeLimit = TestOptions.TIME_LIMIT_MILLIS, twice = false } = options
+  const nodes = TestOptions.nodesOf(options.nodes)
+  if (!Number.isInteger(port) || port < 1 || port + nodes > PORT_LIMIT) {
+    throw new RangeError(`the port must be from 1 to ${PORT_LIMIT - nodes}, not ${port}`)
+  }
+  const machine = options.machine &&
+    MachineCalls.machineOf(options.machine as MachineDefinition<unknown, unknown, unknown, unknown>)
+  return {
+    nodes,
+    faults: faultsOf(options.faults),
+    twice,
+    port,
+    limitMillis: millisOf(timeLimit),
+    machine,
+    replicas: machine === undefined ? Replicas.ofCache : MachineReplicas.make(machine)
+  }
+}
