@@ -75,6 +75,7 @@ export class ClusterCore {
       canReach: (client, node) => this.faults.canReach(client, node),
       nodeOf: (host, { number }) => this.recorded(host, number)
     })
+    this.faults.healers.push(() => this.links.endSilence())
   }
 
   /** The node of a running host, for the programs on the machine with the number `caller`. */

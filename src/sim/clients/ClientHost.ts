@@ -3,7 +3,7 @@
  * another. They reach the cluster as clients (SimClientNetwork.ts).
  */
 import { Effect, Exit, Logger, Random, Runtime, RuntimeFlags, Scope } from "effect"
-import * as DeadFibers from "../../node/DeadFibers.js"
+import * as DeadFibers from "../engine/DeadFibers.js"
 import { SimClock } from "../engine/SimClock.js"
 import { SimScheduler } from "../engine/SimScheduler.js"
 import { NO_NODE } from "../engine/Timeline.js"

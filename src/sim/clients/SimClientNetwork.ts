@@ -98,6 +98,14 @@ export class SimClientNetwork {
     }
   }
 
+  /** Tells the end that is left of each link that has fallen silent. */
+  endSilence(): void {
+    for (const each of this.#connections) {
+      if (each.handlers === undefined) this.#tellNode(each)
+      else if (each.isBroken) this.#tellClosed(each)
+    }
+  }
+
   #isSilent(): boolean {
     return this.#world.chooser.pick("network", 3) === 2
   }
