@@ -93,6 +93,7 @@ describe("the package (built by npm run build)", () => {
       "@effect/experimental",
       "@effect/platform",
       "effect",
+      "esbuild",
       "express-session",
       "next"
     ]

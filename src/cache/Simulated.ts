@@ -28,6 +28,10 @@ export interface Process {
   /** A timer in the background does not hide that a test is stuck. */
   readonly after: (millis: number, work: () => void, isBackground: boolean) => () => void
   readonly afterIo: (work: () => void) => void
+  /** Notes that the running code uses a client of this process. */
+  readonly use: () => void
+  /** Keeps the process from ending by itself, until the result is called. */
+  readonly hold: () => () => void
   /** Calls `work` at once, as code of this process. */
   readonly enter: (work: () => void) => void
   readonly randomBytes: (length: number) => Uint8Array
@@ -59,14 +63,21 @@ const clockOf = (simulated: Process, isBackground: boolean): Clock.Clock => ({
 })
 
 /** Keeps fibers in the process, whoever wakes them. */
-const schedulerOf = ({ enter }: Process): Scheduler.Scheduler => ({
+const schedulerOf = ({ enter, use }: Process): Scheduler.Scheduler => ({
   shouldYield: (fiber) => Scheduler.defaultScheduler.shouldYield(fiber),
-  scheduleTask: (...task) => enter(() => Scheduler.defaultScheduler.scheduleTask(...task))
+  scheduleTask: (task, ...rest) => {
+    use()
+    // One microtask runs the tasks of all processes.
+    enter(() => Scheduler.defaultScheduler.scheduleTask(() => enter(task), ...rest))
+  }
 })
 
 /** Takes the place of live/Isolation.ts. Later calls get the services of the process, too. */
 export const within = <A, E>(simulated: Process, self: Layer.Layer<A, E>): Layer.Layer<A, E> =>
   self.pipe(
+    Layer.provide(
+      Layer.scopedDiscard(Effect.acquireRelease(Effect.sync(simulated.hold), Effect.sync))
+    ),
     Layer.locallyWith(
       DefaultServices.currentServices,
       Context.add(Clock.Clock, clockOf(simulated, true))

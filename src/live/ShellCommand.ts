@@ -3,7 +3,8 @@
  * shell that is: each inherits the variables of the others, and npm runs its scripts with cmd.exe.
  */
 
-type Variable = readonly [name: string, value: number]
+/** A text must be `PLAIN`. */
+type Variable = readonly [name: string, value: number | string]
 
 interface Shell {
   readonly quote: (word: string) => string
@@ -19,7 +20,8 @@ const POSIX: Shell = {
 const OF_WINDOWS: Readonly<Record<string, Shell>> = {
   "PowerShell": {
     quote: (word) => `'${word.replaceAll("'", "''")}'`,
-    set: ([name, value], command) => `$env:${name}=${value}; ${command}; $env:${name}=$null`
+    set: ([name, value], command) =>
+      `$env:${name}=${JSON.stringify(value)}; ${command}; $env:${name}=$null`
   },
   "cmd.exe": {
     quote: (word) => `"${word}"`,

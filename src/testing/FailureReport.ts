@@ -9,7 +9,7 @@ import type { TraceEvent } from "../sim/engine/Trace.js"
 import { COLUMNS_LIMIT } from "../sim/report/Story.js"
 import * as StoryEvents from "../sim/report/StoryEvents.js"
 import { captureCallers, programLine } from "./RealWaits.js"
-import { SEED_VARIABLE } from "./TestOptions.js"
+import { reducedSeed, SEED_VARIABLE } from "./TestOptions.js"
 
 /** Maximum number of events in the report of a failed test. */
 export const EVENTS_LIMIT = 30
@@ -37,6 +37,8 @@ export interface Replay {
   /** Whether the test sets its seed itself. */
   readonly isFixed: boolean
   readonly file: string | undefined
+  /** The faults of a run that has only some of them. */
+  readonly only?: ReadonlyArray<string> | undefined
 }
 
 /** The commands of test runners, by an environment variable that each sets. */
@@ -47,12 +49,18 @@ const RUNNERS = [
 ] as const
 
 /** The seed, and the command that repeats the test. */
-export const replayLines = ({ file, isFixed, seed }: Replay): string => {
+export const replayLines = ({ file, isFixed, only, seed }: Replay): string => {
+  const value = only !== undefined ? reducedSeed(seed, only) : isFixed ? undefined : seed
   const runner = RUNNERS.find(([variable]) => process.env[variable] !== undefined)
   if (runner === undefined || file === undefined) {
-    return `Seed ${seed}.${isFixed ? "" : ` To repeat it, set ${SEED_VARIABLE}=${seed}.`}`
+    return `Seed ${seed}.${
+      value === undefined ? "" : ` To repeat it, set ${SEED_VARIABLE}=${value}.`
+    }`
   }
-  const command = ShellCommand.of([...runner[1], file], isFixed ? undefined : [SEED_VARIABLE, seed])
+  const command = ShellCommand.of(
+    [...runner[1], file],
+    value === undefined ? undefined : [SEED_VARIABLE, value]
+  )
   return `Seed ${seed}. To repeat it:\n  ${command}`
 }
 

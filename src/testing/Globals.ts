@@ -46,30 +46,34 @@ export type Replace = (
   make: (original: AnyFunction) => unknown
 ) => void
 
+/** Replaces a property by an accessor, for example. */
+export type Define = (target: object, name: string | symbol, descriptor: PropertyDescriptor) => void
+
 /**
  * Makes a function that replaces the globals, until the function that it returns is called. Its
  * calls may overlap. `replaceWaits` deals with timers and I/O, and returns its own last step.
  */
 export const replacer = (
   current: Current,
-  replaceWaits: (replace: Replace) => () => void
+  replaceWaits: (replace: Replace, define: Define) => () => void
 ): () => () => void => {
   let users = 0
   const undo: Array<() => void> = []
-  const replace: Replace = (target, name, make) => {
+  const define: Define = (target, name, descriptor) => {
     const before = Object.getOwnPropertyDescriptor(target, name)
-    const value = make(Reflect.get(target, name) as AnyFunction)
-    Object.defineProperty(target, name, { configurable: true, writable: true, value })
+    Object.defineProperty(target, name, { configurable: true, ...descriptor })
     undo.push(() => {
       if (before === undefined) Reflect.deleteProperty(target, name)
       else Object.defineProperty(target, name, before)
     })
   }
+  const replace: Replace = (target, name, make) =>
+    define(target, name, { writable: true, value: make(Reflect.get(target, name) as AnyFunction) })
   return () => {
     if (users++ === 0) {
-      undo.push(replaceWaits(replace))
       replaceTime(replace, current)
       replaceChance(replace, current)
+      undo.push(replaceWaits(replace, define))
       // Named imports of Node.js modules see a replacement only after this call.
       syncBuiltinESMExports()
     }
@@ -133,8 +137,7 @@ const replaceChance = (replace: Replace, current: Current): void => {
     replace(target, name, (original) =>
       function(this: unknown, ...given: Array<unknown>) {
         const chance = current()?.chance
-        // A call with a callback is asynchronous. It is not simulated, because programs cannot wait
-        // for its result.
+        // A call with a callback is asynchronous. That is left to the driver.
         const isReal = chance === undefined || typeof given.at(-1) === "function"
         return isReal ? original.apply(this, given) : simulated(chance.word, ...given as Given)
       })

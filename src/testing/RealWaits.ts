@@ -37,21 +37,22 @@ const OWN_FOLDER = [OWN_URL.href, OWN_PATH, OWN_PATH.replaceAll("\\", "/")]
 /** Maximum number of lines of a stack trace that are searched for a line of the program. */
 const TRACE_LINES = 50
 
-/**
- * Captures the stack above the call of `callee`. Returns a function that lists its lines, without
- * those of Node.js.
- */
+/** The lines of a stack trace, without those of Node.js. */
+export const linesOf = (stack: string): ReadonlyArray<string> =>
+  stack.split("\n").map((line) => line.trim())
+    .filter((line) => /:\d+:\d+\)?$/.test(line) && !/[ (]node:/.test(line))
+
+/** Captures the stack above the call of `callee`. Returns a function that gives `linesOf` it. */
 export const captureCallers = (
   callee?: (...given: Array<never>) => unknown
-): () => ReadonlyArray<string> => {
+): (() => ReadonlyArray<string>) & { readonly stack: () => string } => {
   const { stackTraceLimit } = Error
   Error.stackTraceLimit = TRACE_LINES
   const error = new Error()
   Error.captureStackTrace(error, callee)
   Error.stackTraceLimit = stackTraceLimit
-  return () =>
-    (error.stack ?? "").split("\n").map((line) => line.trim())
-      .filter((line) => /:\d+:\d+\)?$/.test(line) && !/[ (]node:/.test(line))
+  const stack = (): string => error.stack ?? ""
+  return Object.assign(() => linesOf(stack()), { stack })
 }
 
 export const isOfRaftcache = (line: string): boolean =>

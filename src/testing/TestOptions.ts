@@ -20,12 +20,22 @@ const checkedSeed = (seed: number): number => {
 }
 
 export const seedsOf = ({ seed, seeds }: Seeds): readonly [from: number, to: number] => {
-  const text = process.env[SEED_VARIABLE]
+  const text = process.env[SEED_VARIABLE]?.split(":")[0]
   const one = seed ?? (text === undefined || text === "" ? undefined : Number(text))
   if (one !== undefined) return [checkedSeed(one), one]
   const [from, to] = typeof seeds === "object" ? seeds : [1, seeds ?? 1]
   if (checkedSeed(from) <= checkedSeed(to)) return [from, to]
   throw new RangeError(`the first seed (${from}) must not be greater than the last (${to})`)
+}
+
+/** The value of the variable for a run that has only some faults of its seed. */
+export const reducedSeed = (seed: number, faults: ReadonlyArray<string>): string =>
+  `${seed}:${faults.join("+")}`
+
+/** Undefined unless the variable is a `reducedSeed` of this one. */
+export const faultsOf = (seed: number): ReadonlyArray<string> | undefined => {
+  const [own, faults] = process.env[SEED_VARIABLE]?.split(":") ?? []
+  return Number(own) === seed ? faults?.split("+") : undefined
 }
 
 export const nodesOf = (nodes = NODES): number => {

@@ -18,6 +18,7 @@ import type { StateMachine } from "../StateMachine.js"
 import { Session } from "./Session.js"
 import type { ProcessEnded } from "./Session.js"
 
+export { entry } from "../../testing/promise/index.js"
 export { ProcessEnded } from "./Session.js"
 
 /** What each process provides to its programs: the cache, or the application's state machine. */
@@ -48,7 +49,9 @@ export interface Options extends Pick<Simulated.Options, "faults" | "nodes" | "p
 }
 
 /** The options of `run`. */
-export interface RunOptions extends Options, Pick<Simulated.Options, "seeds" | "twice"> {}
+export interface RunOptions
+  extends Options, Pick<Simulated.Options, "seeds" | "shrinkRuns" | "twice">
+{}
 
 /** The cluster of a test. */
 export interface Service extends Pick<Cluster, "digest" | "nodes" | "seed" | "url" | "urlOf"> {
@@ -193,6 +196,11 @@ export const on = <A, E, R>(
 ): Effect.Effect<A, E | ProcessEnded, Exclude<R, Provided> | ClusterTest> =>
   start(name, program, false)
 
+/** Runs the result of `entry` in a process, and again after each restart. Returns at once. */
+export function launch(
+  name: string,
+  entry: Simulated.Program<void>
+): Effect.Effect<void, never, ClusterTest>
 /**
  * Runs a layer of the application in a process, and again whenever the process has restarted. This
  * effect never succeeds, so fork it.
@@ -201,14 +209,25 @@ export const on = <A, E, R>(
  * yield* Effect.forkChild(ClusterTest.launch("n1", WorkerLive))
  * ```
  */
-export const launch = <A, E, R>(
+export function launch<A, E, R>(
   name: string,
   application: Layer.Layer<A, E, R>
-): Effect.Effect<never, E, Exclude<R, Provided> | ClusterTest> =>
-  start(name, Layer.launch(application), true) as Effect.Effect<never, E, Exclude<R, Provided>>
+): Effect.Effect<never, E, Exclude<R, Provided> | ClusterTest>
+export function launch<A, E, R>(
+  name: string,
+  application: Layer.Layer<A, E, R> | Simulated.Program<void>
+): Effect.Effect<void, E | ProcessEnded, Exclude<R, Provided> | ClusterTest> {
+  return typeof application === "function"
+    ? act(async ({ launch }) => launch(name, application))
+    : start(name, Layer.launch(application), true)
+}
 
 const act = <A>(work: (cluster: Cluster) => Promise<A>): Effect.Effect<A, never, ClusterTest> =>
   Effect.flatMap(session, (found) => found.wait(Effect.promise(() => work(found.cluster))))
+
+/** Waits until a process listens, by default on any port. Returns a URL: `http://web:3000`. */
+export const listening = (name: string, port?: number): Effect.Effect<string, never, ClusterTest> =>
+  act(({ listening }) => listening(name, port))
 
 /** Waits until there is a leader that can reach a majority, and returns its name. */
 export const leader: Effect.Effect<string, never, ClusterTest> = act(({ leader }) => leader())
@@ -231,7 +250,7 @@ export const partition = (
 ): Effect.Effect<void, never, ClusterTest> => act(({ partition }) => partition(...names))
 
 /**
- * Breaks the connections of a process to the cluster.
+ * Breaks the connections of a process.
  *
  * ```ts
  * yield* ClusterTest.disconnect("c1")

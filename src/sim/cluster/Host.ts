@@ -15,12 +15,12 @@ import {
   RuntimeFlags,
   Scope
 } from "effect"
-import * as DeadFibers from "../../node/DeadFibers.js"
 import { Node } from "../../node/Node.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { StorageError } from "../../service/Storage.js"
 import type { Application, Machine } from "../Application.js"
 import { SimDisk } from "../disk/SimDisk.js"
+import * as DeadFibers from "../engine/DeadFibers.js"
 import { SimClock } from "../engine/SimClock.js"
 import { SimScheduler } from "../engine/SimScheduler.js"
 import type { World } from "../engine/World.js"

@@ -18,28 +18,34 @@ export interface Options {
   readonly nodes?: number | undefined
   /**
    * Adds random faults until `heal`, to the nodes and to the processes that `launch` has started.
-   * `true` stands for all kinds. Default false.
+   * `true` stands for all kinds but `outage`. Default false.
    */
   readonly faults?: boolean | ReadonlyArray<Fault> | undefined
   /** Runs each seed twice, and fails with the first difference between the runs. Default false. */
   readonly twice?: boolean | undefined
+  /** Reduces a failure to the faults that it needs, in at most so many runs. Default 0. */
+  readonly shrinkRuns?: number | undefined
   /** The simulated port that leads to any running node. `n1` has the next one. Default 6379. */
   readonly port?: number | undefined
   /** The definition of a state machine, which the nodes then replicate instead of the cache. */
   readonly machine?: { readonly name: string } | undefined
-  /** Number of further runs in which the faults of a failed seed are reduced. Default 0. */
-  readonly shrinkRuns?: number | undefined
-  /** A file for the trace page of a failed seed. */
-  readonly page?: string | undefined
   /** Simulated time after which the test fails. Default 10 minutes. */
   readonly timeLimit?: Duration | undefined
+}
+
+/** The options of `entry`. */
+export interface EntryOptions {
+  /** Variables beside those of the test. `HOSTNAME` is the name of the machine. */
+  readonly env?: Readonly<Record<string, string | undefined>> | undefined
+  /** Packages that are loaded once for all processes. Native ones always are. */
+  readonly shared?: ReadonlyArray<string> | undefined
 }
 
 /** What a program knows of its process. A restart makes a new one. */
 export interface Process {
   /** The name of the machine. */
   readonly name: string
-  /** Is aborted when the process is asked to stop, in place of SIGTERM. */
+  /** Is aborted when the process is asked to stop, just before SIGTERM. */
   readonly stopping: AbortSignal
 }
 
@@ -65,11 +71,13 @@ export interface Cluster {
   readonly on: <A>(name: string, program: Program<A>) => Promise<A>
   /** Runs a program in a process, and again after each restart. If it fails, the test fails. */
   readonly launch: (name: string, program: Program<unknown>) => void
+  /** Waits until a process listens, by default on any port. Returns a URL: `http://web:3000`. */
+  readonly listening: (name: string, port?: number) => Promise<string>
   /** Waits until there is a leader that can reach a majority, and returns its name. */
   readonly leader: () => Promise<string>
   /** Cuts these machines off from all others until `heal`. They can still reach each other. */
   readonly partition: (...names: ReadonlyArray<string>) => Promise<void>
-  /** Breaks the connections of a process to the cluster. */
+  /** Breaks the connections of a process. */
   readonly disconnect: (name: string) => Promise<void>
   /**
    * Ends all partitions and, for the rest of the test, the random faults. What the test has crashed
@@ -82,8 +90,8 @@ export interface Cluster {
    */
   readonly crash: (name: string) => Promise<void>
   /**
-   * Aborts `stopping`, and ends the process when its programs have ended, or after 30 seconds. It
-   * stays down until `restart`.
+   * Aborts `stopping`, sends SIGTERM, and waits until the process has ended, at most 30 seconds.
+   * It stays down until `restart`.
    */
   readonly stop: (name: string) => Promise<void>
   /** Starts a new process, and waits until it runs. One that runs is stopped first. */

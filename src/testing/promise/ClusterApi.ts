@@ -116,7 +116,11 @@ const faultsOf = (
       const machine = known(run, name)
       await act(run, () => run.disconnect(machine))
     },
-    heal: () => act(run, () => run.heal())
+    heal: async () => {
+      await act(run, () => run.heal())
+      const isOver = () => run.machines.every((each) => each.isKeptDown || !each.isStopping)
+      if (!isOver()) await until(run, "the end of a restart", () => isOver() || undefined)
+    }
   }
 }
 
@@ -141,6 +145,13 @@ export const make = (run: Run): Cluster & Internals => {
       )
     },
     launch: (name, program) => machineFor(run, name, program).launch(program),
+    listening: async (name, wanted) => {
+      // A test with Effect forks `launch`, so the machine may not be there yet.
+      const process = () => run.machines.find((machine) => machine.name === name)?.running
+      const look = () =>
+        run.servers.portsOf(process()).find((port) => port === Number(wanted ?? port))
+      return `http://${name}:${await until(run, `${name} to listen`, look)}`
+    },
     leader: () => until(run, "a leader", () => core.faults.leader()?.id),
     sleep: (time) =>
       call(run, "a sleep", (caller, end) => {

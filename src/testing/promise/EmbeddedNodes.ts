@@ -34,7 +34,8 @@ const whileOpen = (
 ): Node["Type"] => {
   const isRefused = (answer: (refusal: Refused) => void): boolean => {
     process.checkClient()
-    if (!isOpen()) process.post(() => answer({ _tag: "Refused", reason: "Stopping" }))
+    if (isOpen()) process.parts.requested(process)
+    else process.post(() => answer({ _tag: "Refused", reason: "Stopping" }))
     return !isOpen()
   }
   return {

@@ -41,9 +41,12 @@ export class History {
     return this.#events.at(-1)?.atMicros ?? 0
   }
 
+  get hasFaults(): boolean {
+    return this.#faults.length > 0
+  }
+
   add(text: string): void {
     const { nowMicros, recorder } = this.#world
-    recorder.add(nowMicros, { _tag: "Phase", text })
     const count = this.#events.push({ atMicros: nowMicros, text, digest: recorder.hash })
     if (!this.#isComplete && count > 2 * EVENTS_LIMIT) this.#events.splice(0, EVENTS_LIMIT)
   }

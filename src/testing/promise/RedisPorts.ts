@@ -25,15 +25,15 @@ import type { SubscriptionCount } from "../../wire/SubscriptionCounts.js"
 import type { ClusterCore } from "../ClusterCore.js"
 import type { History } from "./History.js"
 import * as RespText from "./RespText.js"
-import type { SimProcess, Wire, WireHandlers } from "./SimProcess.js"
+import type { SimProcess } from "./SimProcess.js"
+import { NO_WIRE } from "./Wire.js"
+import type { Wire, WireHandlers } from "./Wire.js"
 
 export const HOST = "127.0.0.1"
 
 /** The share of connections that learn only later that their node has ended, and the mean delay. */
 const SILENT_PER_MILLE = 333
 const SILENCE_MICROS = 1_000_000
-
-const NO_WIRE: Wire = { write: () => {}, end: () => {}, reset: () => {} }
 
 interface Port {
   readonly listener: SimListener
@@ -57,12 +57,19 @@ export class RedisPorts {
   readonly #dice: Dice.Dice
   readonly #ports = new Map<Host, Port>()
   readonly #connections = new Set<Connection>()
+  /** Each tells a client that its node has ended. */
+  readonly #silent = new Set<() => void>()
 
   constructor(core: ClusterCore, history: History, firstPort: number) {
     this.#core = core
     this.#history = history
     this.#firstPort = firstPort
     this.#dice = Dice.make(core.world.scenario.seed, "Redis ports")
+    core.faults.healers.push(() => this.#silent.forEach((reset) => reset()))
+  }
+
+  has(port: number): boolean {
+    return port >= this.#firstPort && port <= this.#firstPort + this.#core.hosts.length
   }
 
   portOf(node: number): number {
@@ -122,7 +129,9 @@ export class RedisPorts {
       if (at !== host) continue
       const isSilent = this.#dice.chance(SILENT_PER_MILLE)
       const micros = isSilent ? this.#dice.exponential(SILENCE_MICROS) : 0
-      this.#core.world.timeline.after(micros, NO_NODE, "reset", () => socket.destroy())
+      const reset = (): void => void (this.#silent.delete(reset) && socket.destroy())
+      this.#silent.add(reset)
+      this.#core.world.timeline.after(micros, NO_NODE, "reset", reset)
     }
   }
 
@@ -144,11 +153,9 @@ export class RedisPorts {
     )
   }
 
-  dial(process: SimProcess, port: number, handlers: WireHandlers): Wire | undefined {
+  dial(process: SimProcess, port: number, handlers: WireHandlers): Wire {
     const { hosts } = this.#core
-    if (!(port >= this.#firstPort && port <= this.#firstPort + hosts.length)) return undefined
     const running = hosts.filter((host) => host.status === "Running" && this.#ports.has(host))
-    if (!process.isAlive) return NO_WIRE
     const host = port === this.#firstPort
       ? running[this.#dice.below(running.length || 1)]
       : running.find(({ number }) => this.portOf(number) === port)
@@ -191,15 +198,16 @@ export class RedisPorts {
     })
     const unlessDead = (work: () => void) => (): void => void (process.isAlive && work())
     return {
-      write: (text) => {
-        if (!process.isAlive) return
+      write: (text, taken) => {
+        if (!process.isAlive) return taken()
         world.recorder.mixBytes(Latin1.encode(text))
         connection.unanswered = RespText.ofCommands(text)
         this.#history.add(`${process.name} asks ${host.id}: ${connection.unanswered}`)
         socket.client.write(text)
+        taken()
       },
       end: unlessDead(socket.client.end),
-      reset: unlessDead(socket.client.reset)
+      close: unlessDead(socket.client.reset)
     }
   }
 

@@ -11,41 +11,39 @@ import type { Program } from "./Api.js"
 import { replaceGlobals } from "./builtins/Replacements.js"
 import { EmbeddedNodes } from "./EmbeddedNodes.js"
 import { History } from "./History.js"
-import { ProcessFaults } from "./ProcessFaults.js"
+import { RandomFaults } from "./RandomFaults.js"
 import { RedisPorts } from "./RedisPorts.js"
 import * as Seam from "./Seam.js"
 import { Servers } from "./Servers.js"
 import type { Settings } from "./Settings.js"
 import { SimMachine } from "./SimMachine.js"
-import { outcomeOf } from "./SimProcess.js"
+import { outcomeOf, TEST } from "./SimProcess.js"
 import type { Outcome, Parts, SimProcess } from "./SimProcess.js"
 import { Strikes } from "./Strikes.js"
 import * as Turns from "./Turns.js"
 
-/** The name of the machine on which the test itself runs. */
-const TEST = "the test"
+/** A process that has exited by itself starts again after this time, as under a supervisor. */
+const RESTART_MICROS = 1_000_000
 
 /** Interval at which a run looks whether it is stuck. */
 const LOOK_MICROS = 1_000_000
 
 const OTHER_WAITS =
   "A promise also stays pending if it is of a process that has ended, or of a client that was " +
-  "opened before the simulation."
+  "opened before the simulation. In place of a waitFor or a poll, loop with cluster.sleep."
 
 export class Run {
   readonly settings: Settings
   readonly core: ClusterCore
   readonly history: History
   readonly ports: RedisPorts
-  readonly servers: Servers
-  readonly strikes: Strikes
-  /** The names of the random faults so far. */
-  readonly struck: Array<string> = []
   readonly embedded: EmbeddedNodes
   /** Those of the nodes come first. */
   readonly machines: Array<SimMachine> = []
   readonly parts: Parts
-  #processFaults: ProcessFaults | undefined
+  readonly servers: Servers
+  readonly faults = new RandomFaults(this)
+  readonly strikes: Strikes
   /** The calls of `real` for which time stands still. Each gets `resume` when it has ended. */
   readonly #reals: Array<{ resume?: () => void }> = []
   #outcome: Outcome<unknown> | undefined
@@ -55,10 +53,9 @@ export class Run {
   #lookMicros = 0
   #busyMicros = 0
 
-  constructor(settings: Settings, seed: number) {
+  constructor(settings: Settings, seed: number, warn: Parts["warn"]) {
     this.settings = settings
-    const record = settings.isRecorded ? { from: 0, to: Infinity } : undefined
-    this.core = new ClusterCore({ ...settings, seed, record }, (number) => ({
+    this.core = new ClusterCore({ ...settings, seed, record: undefined }, (number) => ({
       program: (node, { store }) =>
         Effect.zipRight(
           store === undefined ? Effect.void : this.ports.serve(number, node, store),
@@ -76,21 +73,19 @@ export class Run {
     this.ports = new RedisPorts(this.core, this.history, settings.port)
     this.embedded = new EmbeddedNodes(this.core, this.history)
     this.servers = new Servers(this)
-    this.strikes = new Strikes(this)
+    this.strikes = new Strikes(this, this.faults)
     this.parts = {
       world,
       fail: (error, how = "the test fails") => this.#end({ error }, how),
       isOver: () => this.#isOver,
       seamOf: (process) => Seam.make(this, process),
-      dial: (process, host, port, handlers) =>
-        this.strikes.wrap(
-          process,
-          handlers,
-          (it) => this.ports.dial(process, port, it) ?? this.servers.dial(process, host, port, it)
-        )!,
-      listen: (...given) => this.servers.listen(...given),
+      servers: this.servers,
+      requested: (process) => this.strikes.requested(process),
       real: (...given) => this.real(...given),
-      exit: (process, code) => this.#exit(process, code)
+      exited: (...given) => this.#exited(...given),
+      faultOf: (process) => this.#faultOf(process),
+      history: this.history,
+      warn
     }
     for (const host of hosts) {
       const machine = this.machineOf(host.id)
@@ -137,45 +132,32 @@ export class Run {
     })
   }
 
-  /** A process that exits by itself starts again after a second, as under a supervisor. */
-  #exit(process: SimProcess, code: number): void {
-    const machine = this.machineOf(process.name)
-    if (!process.isAlive) return
-    this.history.addFault(`${process.name} exits with ${code}`)
-    machine.host.crash()
-    if (process.stopping.signal.aborted) return
-    this.core.world.timeline.after(LOOK_MICROS, NO_NODE, "supervisor", () => {
-      if (!machine.isKeptDown) machine.host.start()
-    })
-  }
-
-  /** Each random fault asks before it happens. */
-  allows(name: string): boolean {
-    return (this.settings.only?.includes(name) ?? true) && this.struck.push(name) > 0
-  }
-
-  startFaults(): void {
-    this.strikes.start()
-    this.core.faults.startSeeded(this.settings.faults, (name) => this.allows(name))
-    this.#processFaults = new ProcessFaults(this, this.settings.faults)
+  /** Starts a machine that is down, unless the test has taken it down. */
+  revive(machine: SimMachine): void {
+    if (machine.isKeptDown || !machine.isDown) return
+    this.history.addFault(`${machine.name} starts again`)
+    machine.start()
   }
 
   heal(): void {
     this.history.addFault("the test heals the cluster")
     this.core.faults.heal()
-    this.#processFaults?.end()
-    this.strikes.end()
+    this.faults.end()
   }
 
   isConnected({ host, process }: SimMachine): boolean {
-    return this.core.links.hasLinks(host) || this.ports.hasConnections(process)
+    return this.core.links.hasLinks(host) || this.ports.hasConnections(process) ||
+      this.servers.connectionsOf(process).length > 0
   }
 
   disconnect({ host, name, process }: SimMachine): void {
     this.history.addFault(`the connections of ${name} break`)
     this.core.links.reset(host)
     this.ports.reset(process)
-    this.servers.reset(process)
+    for (const end of this.servers.connectionsOf(process)) {
+      end.tell(({ failed }) => failed("read", "ECONNRESET"))
+      end.close(true)
+    }
   }
 
   /** Calls that overlap continue in the order in which they were made, when all have ended. */
@@ -190,6 +172,25 @@ export class Run {
     }
     // In a new turn, because real work may end before the microtasks of the program have.
     Turns.inRealWorld(() => void outcomeOf(work).then((it) => Turns.next(() => ended(it))))
+  }
+
+  #exited({ name }: SimProcess, how: number | string): void {
+    const [machine, { timeline }] = [this.machineOf(name), this.core.world]
+    const { isStopping } = machine
+    if (how !== 0 && !this.history.hasFaults) {
+      this.parts.warn(`${name} has exited with ${how}, before any fault, and is started again`)
+    }
+    this.history.addFault(`${name} exits with ${how}`)
+    machine.host.crash()
+    if (isStopping) return
+    if (machine.node !== undefined) timeline.after(0, NO_NODE, "exit", () => machine.crash())
+    timeline.after(RESTART_MICROS, NO_NODE, "supervisor", () => this.revive(machine))
+  }
+
+  #faultOf({ host, isAlive, name }: SimProcess): string | undefined {
+    if (!isAlive) return "has ended"
+    if (this.machineOf(name).isPaused) return "is paused"
+    return this.core.faults.isCutOff(host) ? "is cut off" : undefined
   }
 
   /** The first failure counts, also one in the turn in which the test has returned. */

@@ -2,6 +2,8 @@
 import { Layer } from "effect"
 import type { Invalid } from "../../cache/CacheError.js"
 import * as Simulated from "../../cache/Simulated.js"
+import * as Protocol from "../../connect/Protocol.js"
+import * as ClientCommand from "../../kv/clients/ClientCommand.js"
 import * as NodeOptions from "../../live/NodeOptions.js"
 import * as CacheCalls from "../../promise/CacheCalls.js"
 import * as MachineCalls from "../../promise/MachineCalls.js"
@@ -12,6 +14,14 @@ import type { SimProcess } from "./SimProcess.js"
 import * as Turns from "./Turns.js"
 
 const NO_LINK = { send: () => {}, close: () => {} }
+
+/** Whether the application has asked for it, and not the client by itself. */
+const isRequest = (message: Uint8Array): boolean => {
+  const { asked } = Protocol.decodeRequest(message)!
+  if (asked._tag === "Submit") return ClientCommand.decode(asked.command)?._tag === "Once"
+  if (asked._tag === "Read") return asked.query._tag !== "Fetch" || asked.query.keys.length > 0
+  return asked._tag === "Command" || asked._tag === "Track"
+}
 
 /** The port of a node leads to that node, and any other port to all of them. */
 const networkOf = (
@@ -26,24 +36,34 @@ const networkOf = (
     open: (address, handlers) => {
       if (!process.checkClient()) return NO_LINK
       let isClosed = false
-      const { sent } = strikes.of(process)
       const post = (work: () => void): void => void process.post(() => isClosed || work())
       const link = open(address, {
         received: (message) => post(() => handlers.received(message)),
         progressed: () => post(handlers.progressed),
         closed: (failure) => post(() => handlers.closed(failure))
       })
+      const close = (): void => {
+        isClosed = true
+        if (process.isAlive) link.close()
+      }
+      const { breaks } = strikes.connected(process)
       return {
         send: (message) => {
           if (!process.checkClient()) return
           core.world.recorder.mixBytes(message)
           link.send(message)
-          sent()
+          if (!isRequest(message)) return
+          strikes.requested(process)
+          if (!breaks("after a request")) return
+          post(() => {
+            close()
+            handlers.closed({
+              reason: "NoAnswer",
+              message: `the connection to ${address} has closed`
+            })
+          })
         },
-        close: () => {
-          isClosed = true
-          if (process.isAlive) link.close()
-        }
+        close
       }
     }
   }
@@ -56,10 +76,9 @@ export const make = (run: Run, process: SimProcess): Simulated.Process => {
     monotonicNanos: () => clock.unsafeCurrentTimeNanos(),
     after: (...given) => process.checkClient() ? process.after(...given) : () => {},
     afterIo: (work) => void (process.checkClient() && process.afterIo(work)),
-    enter: (work) => {
-      process.checkClient()
-      Turns.inProcess(process, work)
-    },
+    use: () => void process.checkClient(),
+    hold: () => process.hold(),
+    enter: (work) => Turns.inProcess(process, work),
     randomBytes: (length) => Uint8Array.from({ length }, chance.word),
     log: (message) => run.history.add(`${process.name} logs: ${message}`),
     network: (ports) => networkOf(run, process, ports),

@@ -1,101 +1,131 @@
 /**
- * TCP between the processes of an application. The name of a machine leads to that machine. Any
- * other host leads to the caller's own server on that port, or else to any, as a balancer does.
+ * Decides where a connection leads. A port of the cluster leads to its nodes, and the name of a
+ * machine to that machine. Any other host leads to the caller's own server on that port, or else to
+ * any, as a balancer does.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import { Pipe } from "../../sim/clients/Pipe.js"
+import { AsyncResource } from "node:async_hooks"
+import { RETRANSMIT_MICROS } from "../../sim/clients/Pipe.js"
 import * as Dice from "../../sim/engine/Dice.js"
+import { NO_NODE } from "../../sim/engine/Timeline.js"
+import { currentLine } from "../RealWaits.js"
 import type { Run } from "./Run.js"
-import type { SimProcess, Wire, WireHandlers } from "./SimProcess.js"
+import type { SimProcess } from "./SimProcess.js"
+import { NO_WIRE } from "./Wire.js"
+import type { Open, Wire, WireHandlers } from "./Wire.js"
+import { WireEnd } from "./WireEnd.js"
+import type { Parts } from "./WireEnd.js"
+
+/** The ports that a system hands out. */
+const [FIRST_FREE_PORT, FREE_PORTS] = [49_152, 16_384]
 
 interface Listener {
   readonly process: SimProcess
   readonly port: number
-  readonly accept: (wire: Wire) => WireHandlers
+  readonly accept: (from: number, open: Open) => void
+}
+
+/** `from` is the port of the client. */
+export interface Destination {
+  readonly from: number
+  readonly host: string
+  readonly port: number
 }
 
 export class Servers {
   readonly #run: Run
   readonly #dice: Dice.Dice
+  readonly #parts: Parts
   readonly #listeners = new Set<Listener>()
-  readonly #ends = new Set<{ readonly process: SimProcess; readonly reset: () => void }>()
-  #lastPort = 49_151
+  /** By port: what has been refused there, or undefined once anything has listened. */
+  readonly #missing = new Map<number, string | undefined>()
+  #ports = 0
 
   constructor(run: Run) {
-    this.#run = run
-    this.#dice = Dice.make(run.core.world.scenario.seed, "servers")
-  }
-
-  listen(process: SimProcess, port: number, accept: Listener["accept"]) {
-    const listener = { process, port: port || ++this.#lastPort, accept }
-    const close = (): void => void this.#listeners.delete(listener)
-    this.#listeners.add(listener)
-    process.finalizers.add(close)
-    return { port: listener.port, close }
-  }
-
-  reset(process: SimProcess | undefined): void {
-    for (const end of this.#ends) if (end.process === process) end.reset()
-  }
-
-  dial(client: SimProcess, host: string, port: number, handlers: WireHandlers): Wire {
-    const isNamed = this.#run.machines.some(({ name }) => name === host)
-    const all = [...this.#listeners].filter((each) => each.port === port)
-    const listener = all.find(({ process }) => process.name === (isNamed ? host : client.name)) ??
-      (isNamed ? undefined : all[this.#dice.below(all.length || 1)])
-    if (listener === undefined) {
-      this.#run.history.add(`${client.name} finds no simulated server at ${host}:${port}`)
-      client.post(() => handlers.failed("connect", "ECONNREFUSED"), 500)
-      return { write: () => {}, end: () => {}, reset: () => {} }
+    const { core, history } = this.#run = run
+    const dice = this.#dice = Dice.make(core.world.scenario.seed, "servers")
+    const delayMicros = (): number => {
+      const { delay, dropPerMille } = core.network.conditions
+      const lostMicros = dice.chance(dropPerMille) ? RETRANSMIT_MICROS : 0
+      return delay.leastMicros + dice.exponential(delay.meanMicros) + lostMicros
     }
-    let served: WireHandlers | undefined
-    const up = this.#way(client, listener.process, () => handlers, () => served)
-    const down = this.#way(listener.process, client, () => served, () => handlers)
-    // The kernel answers, also for a paused process.
-    up.pipe.send(300, () => {
-      down.send(handlers.connected)
-      listener.process.post(() => {
-        if (this.#listeners.has(listener)) served = listener.accept(down)
-        else down.reset()
+    this.#parts = { core, history, delayMicros, ends: new Set() }
+  }
+
+  /** Tells of the first connection to a port on which nothing has ever listened. */
+  get missing(): string | undefined {
+    return [...this.#missing.values()].find((each) => each !== undefined)
+  }
+
+  freePort(): number {
+    return FIRST_FREE_PORT + this.#ports++ % FREE_PORTS
+  }
+
+  portsOf(process: SimProcess | undefined): ReadonlyArray<number> {
+    return [...this.#listeners].flatMap((each) => each.process === process ? [each.port] : [])
+  }
+
+  /** Returns the function that ends it; undefined if the port is in use. */
+  listen(process: SimProcess, port: number, accept: Listener["accept"]): (() => void) | undefined {
+    const { core, history, ports } = this.#run
+    if (ports.has(port) || this.portsOf(process).includes(port)) return undefined
+    const listener = { process, port, accept: AsyncResource.bind(accept) }
+    const close = (): void => {
+      this.#listeners.delete(listener)
+      process.finalizers.delete(close)
+    }
+    if (!process.isAlive) return close
+    this.#listeners.add(listener)
+    this.#missing.set(port, undefined)
+    process.finalizers.add(close)
+    history.add(`${process.name} listens on port ${port}`)
+    // A test that waits for this looks after each event.
+    core.world.timeline.after(0, NO_NODE, "a server listens", () => {})
+    return close
+  }
+
+  /** Those to other processes. */
+  connectionsOf(process: SimProcess | undefined): ReadonlyArray<WireEnd> {
+    return [...this.#parts.ends].filter((end) =>
+      end.process === process && end.other.process !== process
+    )
+  }
+
+  dial(client: SimProcess, to: Destination, handlers: WireHandlers): Wire {
+    const { history, ports, strikes } = this.#run
+    const { from, host, port } = to
+    if (!client.isAlive) return NO_WIRE
+    if (ports.has(port)) {
+      return strikes.onWire(client, handlers, (it) => ports.dial(client, port, it))
+    }
+    const listener = this.#listenerFor(client, to)
+    if (listener === undefined) {
+      history.add(`${client.name} finds no server at ${host}:${port}`)
+      if (!this.#missing.has(port)) this.#missing.set(port, missingAt(client, to))
+      client.post(() => handlers.failed("connect", "ECONNREFUSED"), this.#parts.delayMicros())
+      return NO_WIRE
+    }
+    const own = new WireEnd(this.#parts, client, listener.process)
+    const { other } = own
+    const opening = (end: WireEnd): Open => (it) => Object.assign(end, { handlers: it })
+    own.send(() => {
+      other.send(() => own.tell(({ connected }) => connected()))
+      other.process.post(() => {
+        if (this.#listeners.has(listener)) listener.accept(from, opening(other))
+        else other.close(true)
       })
     })
-    return up
+    return strikes.onWire(client, handlers, opening(own), listener.process)
   }
 
-  #way(
-    from: SimProcess,
-    to: SimProcess,
-    own: () => WireHandlers | undefined,
-    other: () => WireHandlers | undefined
-  ) {
-    const { core: { faults, world }, history } = this.#run
-    const isOpen = () => faults.areNear(from.host, to.host)
-    const pipe = new Pipe(world.timeline, isOpen, () => undefined, Infinity)
-    const send = (work: () => void) =>
-      pipe.send(200 + this.#dice.exponential(300), () => void to.post(work))
-    let hasEnded = false
-    const end = { process: from, reset: () => from.post(() => own()?.failed("read", "ECONNRESET")) }
-    const reset = (): void => {
-      from.finalizers.delete(reset)
-      if (this.#ends.delete(end) && !hasEnded) send(() => other()?.failed("read", "ECONNRESET"))
-    }
-    this.#ends.add(end)
-    from.finalizers.add(reset)
-    return {
-      pipe,
-      send,
-      reset,
-      write: (text: string): void => {
-        if (!from.isAlive || text === "") return
-        world.recorder.mixBytes(Latin1.encode(text))
-        const line = text.slice(0, 200).split("\r\n")[0]!.replaceAll(/[^ -~]+/g, " ")
-        history.add(`${from.name} to ${to.name}: ${line}`)
-        send(() => other()?.received(text))
-      },
-      end: (): void => {
-        hasEnded = true
-        send(() => other()?.ended())
-      }
-    }
+  #listenerFor(client: SimProcess, { host, port }: Destination): Listener | undefined {
+    const all = [...this.#listeners].filter((each) => each.port === port)
+    const named = this.#run.machines.find(({ name }) => name.toLowerCase() === host.toLowerCase())
+    const own = all.find(({ process }) => process.name === (named ?? client).name)
+    return named === undefined ? own ?? all[this.#dice.below(all.length || 1)] : own
   }
 }
+
+const missingAt = ({ name }: SimProcess, { host, port }: Destination): string =>
+  `${name} waits for a connection to port ${port} of ${host}, which is not simulated, ` +
+  `${currentLine()}. Nothing has listened there in the whole run. Launch a server on that port ` +
+  "and await cluster.listening, set the option port if it is Redis, or use cluster.real"

@@ -1,5 +1,5 @@
 /** Checks the options of `simulate`. A misspelt one is an error, because it would test less. */
-import { FAULTS } from "../../api/Faults.js"
+import { ALL_FAULTS, FAULTS } from "../../api/Faults.js"
 import type { Fault } from "../../api/Faults.js"
 import * as Quantities from "../../live/options/Quantities.js"
 import * as Spelling from "../../live/options/Spelling.js"
@@ -14,9 +14,9 @@ export interface Settings {
   readonly nodes: number
   readonly faults: ReadonlyArray<Fault>
   readonly twice: boolean
-  /** The faults that may happen, by the names of `Run.allows`. Default all. */
-  readonly only?: ReadonlyArray<string>
-  readonly isRecorded?: boolean
+  readonly shrinkRuns: number
+  /** The names of the faults that may happen (RandomFaults.ts). Default all. */
+  readonly only?: ReadonlyArray<string> | undefined
   readonly port: number
   readonly limitMillis: number
   readonly machine: ReturnType<typeof MachineCalls.machineOf> | undefined
@@ -29,11 +29,10 @@ const NAMES: ReadonlyArray<keyof Options> = [
   "nodes",
   "faults",
   "twice",
+  "shrinkRuns",
   "port",
   "machine",
-  "timeLimit",
-  "shrinkRuns",
-  "page"
+  "timeLimit"
 ]
 
 const PORT = 6379
@@ -47,9 +46,9 @@ export const millisOf = (time: unknown): number => {
 
 const faultsOf = (given: Options["faults"] = false): ReadonlyArray<Fault> => {
   if (typeof given === "boolean") return given ? FAULTS : []
-  if (Array.isArray(given) && given.every((kind) => FAULTS.includes(kind))) return given
+  if (Array.isArray(given) && given.every((kind) => ALL_FAULTS.includes(kind))) return given
   throw new RangeError(
-    `faults is ${JSON.stringify(given)}. Pass true, or a list of: ${FAULTS.join(", ")}`
+    `faults is ${JSON.stringify(given)}. Pass true, or a list of: ${ALL_FAULTS.join(", ")}`
   )
 }
 
@@ -59,6 +58,10 @@ export const of = (options: Options): Settings => {
     throw new RangeError(`a simulation has no option ${name}${Spelling.hint(name, NAMES)}`)
   }
   const { port = PORT, timeLimit = TestOptions.TIME_LIMIT_MILLIS, twice = false } = options
+  const { shrinkRuns = 0 } = options
+  if (!Number.isSafeInteger(shrinkRuns) || shrinkRuns < 0) {
+    throw new RangeError(`shrinkRuns is ${shrinkRuns}. Pass a number of runs, such as 30`)
+  }
   const nodes = TestOptions.nodesOf(options.nodes)
   if (!Number.isInteger(port) || port < 1 || port + nodes > PORT_LIMIT) {
     throw new RangeError(`the port must be from 1 to ${PORT_LIMIT - nodes}, not ${port}`)
@@ -69,6 +72,7 @@ export const of = (options: Options): Settings => {
     nodes,
     faults: faultsOf(options.faults),
     twice,
+    shrinkRuns,
     port,
     limitMillis: millisOf(timeLimit),
     machine,

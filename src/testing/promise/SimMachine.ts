@@ -4,6 +4,7 @@
  * together. Only `close` stops the node alone (EmbeddedNode.ts).
  */
 import { Effect } from "effect"
+import { constants } from "node:os"
 import { ClientHost } from "../../sim/clients/ClientHost.js"
 import type { Ending, Host } from "../../sim/cluster/Host.js"
 import { NO_NODE } from "../../sim/engine/Timeline.js"
@@ -18,6 +19,9 @@ const GRACE_MICROS = 30_000_000
 
 /** The same for a random fault. A program that ignores `stopping` would hold up the next faults. */
 export const SHORT_GRACE_MICROS = 3_000_000
+
+/** How often a process that handles SIGTERM is asked whether it has anything left to do. */
+const IDLE_LOOK_MICROS = 10_000
 
 export class SimMachine {
   readonly name: string
@@ -60,6 +64,10 @@ export class SimMachine {
     return this.#isStopping ? undefined : this.#process
   }
 
+  get isStopping(): boolean {
+    return this.#isStopping
+  }
+
   get isDown(): boolean {
     return this.#process === undefined && this.node?.process === undefined
   }
@@ -96,7 +104,10 @@ export class SimMachine {
     this.#core.faults.pause(this.node?.process === undefined ? this.host : this.node, forMicros)
   }
 
-  /** Aborts `stopping`. The process ends with its programs, or is killed after the grace. */
+  /**
+   * Aborts `stopping`, and sends SIGTERM. The process ends with its programs, and if it handles the
+   * signal, when it is also idle. It is killed after the grace.
+   */
   stopProcess(graceMicros: number): void {
     const process = this.running
     if (process === undefined) return
@@ -105,11 +116,18 @@ export class SimMachine {
     const kill = timeline.after(graceMicros, NO_NODE, "grace ends", () => this.host.crash())
     process.finalizers.add(() => void (kill.isCancelled = true))
     process.post(() => {
-      process.stopping.abort()
-      const hasEnded = () => !process.hasPrograms || undefined
+      const isHandled = process.events.listenerCount("SIGTERM") > 0
       // In a later turn, so that what the last program has sent is on its way.
-      const end = () => void process.afterIo(() => this.host.stop())
-      process.finalizers.add(this.#core.when(hasEnded, end))
+      const look = (): void => {
+        if (isHandled && !process.isIdle) return void process.post(look, IDLE_LOOK_MICROS)
+        if (isHandled) process.exit()
+        this.host.stop()
+      }
+      const hasEnded = () => !process.hasPrograms || undefined
+      process.isLeaving = true
+      process.stopping.abort()
+      process.finalizers.add(this.#core.when(hasEnded, () => process.afterIo(look)))
+      process.events.emit("SIGTERM", "SIGTERM", constants.signals.SIGTERM)
     })
   }
 

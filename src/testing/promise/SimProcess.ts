@@ -6,7 +6,7 @@
  * between two runs, such as a pool of buffers with its timer, and that must not change a run.
  */
 import { AsyncResource } from "node:async_hooks"
-import { setMaxListeners } from "node:events"
+import { EventEmitter, setMaxListeners } from "node:events"
 import type * as Simulated from "../../cache/Simulated.js"
 import type { ClientHost } from "../../sim/clients/ClientHost.js"
 import * as Dice from "../../sim/engine/Dice.js"
@@ -16,7 +16,9 @@ import type { World } from "../../sim/engine/World.js"
 import * as Globals from "../Globals.js"
 import { currentLine, NEVER_MILLIS } from "../RealWaits.js"
 import type { Process, Program } from "./Api.js"
+import type { History } from "./History.js"
 import { ProcessEnded } from "./ProcessEnded.js"
+import type { Servers } from "./Servers.js"
 import * as Turns from "./Turns.js"
 
 export type Outcome<A> = { readonly value: A } | { readonly error: unknown }
@@ -26,21 +28,6 @@ export const outcomeOf = <A>(work: () => A | PromiseLike<A>): Promise<Outcome<A>
 
 export type Cancel = () => void
 
-/** The client's end of a connection to a Redis port. Texts have one character for each byte. */
-export interface Wire {
-  readonly write: (text: string) => void
-  readonly end: () => void
-  readonly reset: () => void
-}
-
-/** Each is called in a turn of the process. `failed` gets the code of a system error. */
-export interface WireHandlers {
-  readonly connected: () => void
-  readonly received: (text: string) => void
-  readonly ended: () => void
-  readonly failed: (call: string, code: string) => void
-}
-
 /** What a process needs of its run. */
 export interface Parts {
   readonly world: World
@@ -48,19 +35,34 @@ export interface Parts {
   readonly fail: (error: unknown, how?: string) => void
   readonly isOver: () => boolean
   readonly seamOf: (process: SimProcess) => Simulated.Process
-  readonly dial: (process: SimProcess, host: string, port: number, handlers: WireHandlers) => Wire
-  readonly listen: (
+  readonly servers: Pick<Servers, "dial" | "freePort" | "listen">
+  readonly requested: (process: SimProcess) => void
+  readonly real: <A>(
     process: SimProcess,
-    port: number,
-    accept: (wire: Wire) => WireHandlers
-  ) => { readonly port: number; readonly close: () => void }
-  readonly real: (
-    process: SimProcess,
-    work: () => unknown,
-    end: (it: Outcome<unknown>) => void
+    work: () => A | PromiseLike<A>,
+    end: (outcome: Outcome<A>) => void
   ) => void
-  readonly exit: (process: SimProcess, code: number) => void
+  /** The process ends by itself, with a code or by a signal. */
+  readonly exited: (process: SimProcess, how: number | string) => void
+  /** What keeps a process from reaching others, such as "is paused". */
+  readonly faultOf: (process: SimProcess) => string | undefined
+  readonly history: Pick<History, "addFault">
+  readonly warn: (message: string) => void
 }
+
+/** The name of the machine on which the test itself runs. */
+export const TEST = "the test"
+
+const ESCAPED = {
+  uncaughtException: "an uncaught exception",
+  unhandledRejection: "an unhandled rejection"
+}
+
+/** Those of node:assert and of the test runners. No handler of the application may hide one. */
+const isAssertion = (error: unknown): boolean =>
+  Object(error).name === "AssertionError" || "matcherResult" in Object(error)
+
+const OWN_CLIENTS = "Open clients within the program, or launch its file with entry()"
 
 /** A turn of the event loop takes time, so that a loop of `setImmediate` cannot stop the clock. */
 const TURN_MICROS = 20
@@ -78,6 +80,14 @@ export class SimProcess {
   /** What its programs get. */
   readonly handle: Process
   readonly stopping = new AbortController()
+  /** These are as on `process` and `performance`. */
+  readonly events = new EventEmitter()
+  readonly pid: number
+  readonly startedMicros: number
+  readonly originMillis: number
+  exitCode: typeof process.exitCode
+  /** Whether it is ending in good order, so that its system closes its connections. */
+  isLeaving = false
   /** Each says what the process waits for, for the message of a test that is stuck. */
   readonly waits = new Set<() => string>()
   /** What must be done when the process has ended. */
@@ -87,6 +97,11 @@ export class SimProcess {
   readonly #scheduler: SimScheduler
   readonly #phaseMicros: number
   readonly #queue: Timeline
+  /** Each tells whether it keeps the event loop alive. */
+  readonly #holds = new Set<{ readonly hasRef: () => boolean }>()
+  /** The other processes that have used its clients. */
+  readonly #borrowers = new WeakSet<SimProcess>()
+  #isExiting = false
   #programs = 0
   #timers = 0
 
@@ -104,6 +119,21 @@ export class SimProcess {
     this.#scheduler = host.process!.scheduler
     this.#phaseMicros = dice.below(TICK_MICROS)
     this.#queue = new Timeline(IN_ORDER, chooser)
+    this.pid = dice.between(2, 2 ** 22)
+    this.startedMicros = parts.world.nowMicros
+    const { clock } = this.surroundings
+    this.originMillis = clock.unsafeCurrentTimeMillis() -
+      Number(clock.unsafeCurrentTimeNanos() / 1_000_000n)
+  }
+
+  get isTest(): boolean {
+    return this.name === TEST
+  }
+
+  /** Whether Node.js would end it, because nothing can call it back. */
+  get isIdle(): boolean {
+    for (const { hasRef } of this.#holds) if (hasRef()) return false
+    return this.waits.size === 0
   }
 
   get isAlive(): boolean {
@@ -126,18 +156,35 @@ export class SimProcess {
 
   runNext(): void {
     Turns.giveTo(this)
-    this.#queue.next()!.run()
+    try {
+      this.#queue.next()!.run()
+    } catch (error) {
+      Turns.inProcess(this, () => this.escaped("uncaughtException", error, "uncaughtException"))
+    }
+  }
+
+  hold(hasRef = (): boolean => true): Cancel {
+    const hold = { hasRef }
+    this.#holds.add(hold)
+    return () => void this.#holds.delete(hold)
   }
 
   /** Runs `work` in this process, in a turn of its own. */
-  post(work: () => void, micros = 0): Cancel {
+  post(work: () => void, micros = 0, hasRef?: () => boolean): Cancel {
     Turns.current()?.checkTurn()
     if (!this.isAlive) return () => {}
     // It keeps the application's own contexts of `AsyncLocalStorage`.
     const context = new AsyncResource("raftcache", { requireManualDestroy: true })
-    const run = () => context.runInAsyncScope(Turns.inProcess, undefined, this, work)
+    const release = this.hold(hasRef)
+    const run = (): void => {
+      release()
+      context.runInAsyncScope(Turns.inProcess, undefined, this, work)
+    }
     const timer = this.#queue.at(this.parts.world.nowMicros + micros, NO_NODE, "callback", run)
-    return () => void (timer.isCancelled = true)
+    return () => {
+      release()
+      timer.isCancelled = true
+    }
   }
 
   /** Like `setImmediate`. */
@@ -146,7 +193,12 @@ export class SimProcess {
   }
 
   /** Like `setTimeout`, by the clock of this machine, whose timers tick once a millisecond. */
-  after(millis: number, work: () => void, isBackground = false): Cancel {
+  after(
+    millis: number,
+    work: () => void,
+    isBackground = false,
+    hasRef = () => !isBackground
+  ): Cancel {
     const { nowMicros } = this.parts.world
     const due = nowMicros + Math.max(0, millis) * 1e9 / (1e6 + this.host.clock.drift) + 1
     const ticks = Math.ceil((due - this.#phaseMicros) / TICK_MICROS)
@@ -160,7 +212,7 @@ export class SimProcess {
       uncount()
       work()
     }
-    const cancel = this.post(run, ticks * TICK_MICROS + this.#phaseMicros - nowMicros)
+    const cancel = this.post(run, ticks * TICK_MICROS + this.#phaseMicros - nowMicros, hasRef)
     return () => {
       uncount()
       cancel()
@@ -178,6 +230,46 @@ export class SimProcess {
       this.#programs -= 1
       if (this.isAlive && this.finalizers.delete(ended)) end(outcome)
     })
+  }
+
+  /** Runs `work` in the real world, while simulated time stands still. */
+  real<A>(work: () => A | PromiseLike<A>): Promise<A> {
+    return new Promise((resolve, reject) =>
+      this.parts.real(this, work, (it) => "value" in it ? resolve(it.value) : reject(it.error))
+    )
+  }
+
+  /** Like `process.exit`, in a turn of this process. */
+  exit(code = process.exitCode): never {
+    const isFirst = !this.#isExiting
+    this.#isExiting = true
+    if (isFirst && this.isAlive) this.events.emit("exit", Number(code ?? 0))
+    return this.end(Number(code ?? 0))
+  }
+
+  /** Throws to leave the running code. Nobody hears of the errors of a process that has ended. */
+  end(how: number | string): never {
+    const error = new Error(`${this.name} has exited with ${how}, ${currentLine()}`)
+    this.isLeaving = true
+    if (this.isTest) this.parts.fail(error)
+    else if (this.isAlive) this.parts.exited(this, how)
+    throw error
+  }
+
+  /** Nobody has caught the error. That fails the test, unless the application has a handler. */
+  escaped(event: keyof typeof ESCAPED, error: unknown, origin?: unknown): void {
+    if (!this.isAlive) return
+    const how = `${this.name} has ${ESCAPED[event]}`
+    const handled = [event, "uncaughtException"].find((each) => this.events.listenerCount(each) > 0)
+    if (handled === undefined || this.isTest || isAssertion(error)) {
+      return this.parts.fail(error, how)
+    }
+    this.parts.history.addFault(`${how}: ${Object(error).message}`)
+    try {
+      this.events.emit(handled, error, handled === event ? origin : event)
+    } catch (thrown) {
+      if (this.isAlive) this.parts.fail(thrown, how)
+    }
   }
 
   discard(): void {
@@ -207,15 +299,29 @@ export class SimProcess {
   checkClient(): boolean {
     const user = Turns.current()
     user?.checkTurn()
-    if (this.isAlive || user?.isAlive !== true) return this.isAlive
+    if (user === undefined || user === this) return this.isAlive
+    if (user.parts === this.parts && (user.name !== this.name || this.isAlive)) {
+      if (Turns.isIn(user)) this.#lendTo(user)
+      return this.isAlive
+    }
+    if (this.isAlive || !user.isAlive) return this.isAlive
     const origin = user.parts !== this.parts ? "an earlier run" : "its earlier process"
-    if (user.parts === this.parts && user.name !== this.name) return false
     user.parts.fail(
       new Error(
         `${user.name} uses a client of ${origin}, ${currentLine()}. The state of a module ` +
-          "survives, but its connections do not. Open clients within the program"
+          `survives, but its connections do not. ${OWN_CLIENTS}`
       )
     )
     return false
+  }
+
+  /** The faults of a process do not reach the client of another. */
+  #lendTo(user: SimProcess): void {
+    const fault = this.isAlive ? this.parts.faultOf(user) : undefined
+    if (fault === undefined && this.#borrowers.has(user)) return
+    this.#borrowers.add(user)
+    const use = `${user.name} uses a client of ${this.name}, ${currentLine()}`
+    if (fault === undefined) this.parts.warn(`${use}. Its faults do not reach that. ${OWN_CLIENTS}`)
+    else this.parts.fail(new Error(`${use}, although it ${fault}. ${OWN_CLIENTS}`))
   }
 }

@@ -3,10 +3,12 @@ import * as FailureReport from "../FailureReport.js"
 import * as TestOptions from "../TestOptions.js"
 import type { Cluster, Options } from "./Api.js"
 import * as ClusterApi from "./ClusterApi.js"
-import * as Explaining from "./Explaining.js"
+import * as Stacks from "./entry/Stacks.js"
 import { Run } from "./Run.js"
 import * as Settings from "./Settings.js"
+import { shrink } from "./Shrinking.js"
 import type { Outcome } from "./SimProcess.js"
+import * as Turns from "./Turns.js"
 
 /** After this time, the followers of the first leader serve clients. */
 const SETTLING_MILLIS = 200
@@ -15,25 +17,58 @@ const DIFFERENT =
   "the same seed led to a different run. The test depends on something outside of the " +
   "simulation, such as the state of a module, or a Date.now or Math.random that was taken before."
 
-const attempt = async <A>(
+/** These kinds are no events: they hold for a whole run. A reduced run names them like faults. */
+const CONDITIONS: ReadonlyArray<string> = ["messages", "clock"]
+
+const MAY_SHRINK = "To reduce this to the faults that it needs, set the option shrinkRuns: 30."
+
+interface Attempt<A> {
+  readonly run: Run
+  readonly outcome: Outcome<A>
+  readonly faults: ReadonlyArray<string>
+}
+
+type Attempting<A> = (only: ReadonlyArray<string> | undefined) => Promise<Attempt<A>>
+
+const attempting = <A>(
   settings: Settings.Settings,
   seed: number,
-  test: (cluster: Cluster) => A | PromiseLike<A>
-): Promise<{ readonly run: Run; readonly outcome: Outcome<A> }> => {
-  const run = new Run(settings, seed)
+  test: (cluster: Cluster) => A | PromiseLike<A>,
+  warn: (message: string) => void
+): Attempting<A> =>
+async (only) => {
+  const kinds = settings.faults.filter((kind) =>
+    !CONDITIONS.includes(kind) || (only?.includes(kind) ?? true)
+  )
+  const run = new Run({ ...settings, faults: kinds, only }, seed, warn)
   const cluster = ClusterApi.make(run)
   const outcome = await run.execute(async () => {
     await cluster.leader()
     await cluster.sleep(SETTLING_MILLIS)
-    run.startFaults()
+    run.faults.start()
     return test(cluster)
   })
-  return { run, outcome }
+  const { missing } = run.servers
+  return {
+    run,
+    outcome: missing === undefined || "error" in outcome ? outcome : { error: new Error(missing) },
+    faults: [...kinds.filter((kind) => CONDITIONS.includes(kind)), ...run.faults.struck]
+  }
+}
+
+/** Prints each message once. */
+const warner = (): (message: string) => void => {
+  const printed = new Set<string>()
+  return (message) => {
+    if (!printed.has(message)) Turns.inRealWorld(() => console.warn(`raftcache: ${message}`))
+    printed.add(message)
+  }
 }
 
 /** Adds to the error itself, so that a runner still shows the difference of an assertion. */
 const explained = (thrown: unknown, details: ReadonlyArray<string>): unknown => {
-  const { message: old, stack = "" } = Object(thrown) as Partial<Error>
+  const { message: old, stack: given = "" } = Object(thrown) as Partial<Error>
+  const stack = Stacks.mapped(String(given))
   const message = [typeof old === "string" ? old : String(thrown), ...details].join("\n\n") + "\n"
   if (typeof old !== "string" || !Object.isExtensible(thrown)) {
     return new Error(message, { cause: thrown })
@@ -49,9 +84,33 @@ const explained = (thrown: unknown, details: ReadonlyArray<string>): unknown => 
   return thrown
 }
 
+/** Returns the error of the least run that fails alike, with its story. */
+const reduced = async <A>(
+  first: Attempt<A> & { readonly error: unknown },
+  attempt: Attempting<A>,
+  replay: FailureReport.Replay,
+  differs: ReadonlyArray<string>
+): Promise<unknown> => {
+  const { shrinkRuns } = first.run.settings
+  const mayShrink = differs.length === 0 && replay.only === undefined && first.faults.length > 0
+  const least = await shrink(first, mayShrink ? shrinkRuns : 0, async (only) => {
+    const tried = await attempt(only)
+    return "error" in tried.outcome ? { ...tried, ...tried.outcome } : undefined
+  })
+  const { error, faults, run: { history, servers: { missing } } } = least
+  const count = `It fails with ${faults.length} of its ${first.faults.length} random faults.`
+  return explained(error, [
+    ...missing === undefined || missing === Object(error).message ? [] : [missing],
+    FailureReport.replayLines(least === first ? replay : { ...replay, only: faults }),
+    ...mayShrink ? [shrinkRuns === 0 ? MAY_SHRINK : count] : [],
+    ...history.describe(),
+    ...differs
+  ])
+}
+
 /**
  * Runs `test` on a simulated cluster, once for each seed, and returns its last result. Within it,
- * timers, dates, random numbers, `connect`, `open` and the connections of Redis clients are
+ * timers, dates, random numbers, `connect`, `open`, Redis clients, servers and `fetch` are
  * simulated. If it fails, the error also has the seed, the faults and the last events.
  *
  * ```ts
@@ -72,31 +131,38 @@ export const simulate = async <A>(
   const file = FailureReport.currentFile()
   const settings = Settings.of(options)
   const [from, to] = TestOptions.seedsOf(options)
+  const warn = warner()
+  let calm = 0
   for (let seed = from;; seed++) {
-    const replay = FailureReport.replayLines({ seed, isFixed: options.seed !== undefined, file })
-    const { outcome, run } = await attempt(settings, seed, test)
-    const again = settings.twice ? await attempt(settings, seed, test) : undefined
+    const replay = {
+      seed,
+      isFixed: options.seed !== undefined,
+      file,
+      only: TestOptions.faultsOf(seed)
+    }
+    const attempt = attempting(settings, seed, test, warn)
+    const first = await attempt(replay.only)
+    const { outcome, run } = first
+    const again = settings.twice ? await attempt(replay.only) : undefined
     const difference = again && run.history.difference(again.run.history)
     const differs = difference === undefined ? [] : [`${DIFFERENT}\n\n${difference}`]
-    if ("error" in outcome) {
-      const gist = (it: Outcome<A>) =>
-        "error" in it && String(it.error).split("\n")[0]!.replaceAll(/\d+/g, "")
-      const least = await Explaining.shrink(run, options.shrinkRuns ?? 0, async (only) => {
-        const tried = await attempt({ ...settings, only }, seed, test)
-        return gist(tried.outcome) === gist(outcome) ? tried.run : undefined
-      })
-      if (options.page !== undefined) {
-        const shown = await attempt({ ...least.settings, isRecorded: true }, seed, test)
-        Explaining.writePage(options.page, shown.run, String(outcome.error))
-      }
-      const count = `It fails with ${least.struck.length} of its ${run.struck.length} faults.`
-      const counts = options.shrinkRuns === undefined ? [] : [count]
-      throw explained(outcome.error, [replay, ...counts, ...least.history.describe(), ...differs])
-    }
+    if ("error" in outcome) throw await reduced({ ...first, ...outcome }, attempt, replay, differs)
     if (differs.length > 0) {
       const cause = "error" in again!.outcome ? { cause: again!.outcome.error } : {}
-      throw new Error([...differs, replay].join("\n\n"), cause)
+      throw new Error([...differs, FailureReport.replayLines(replay)].join("\n\n"), cause)
     }
-    if (seed === to) return outcome.value
+    if (run.faults.struck.length === 0) calm++
+    if (seed < to) continue
+    const expectsFaults = !replay.isFixed &&
+      settings.faults.some((kind) => !CONDITIONS.includes(kind))
+    if (expectsFaults && 2 * calm > to - from + 1) {
+      warn(
+        `${calm} of ${to - from + 1} seeds had no fault${
+          file ? `, in ${file}` : ""
+        }. Faults strike ` +
+          "the requests of programs, so start the work with cluster.launch, or let more time pass"
+      )
+    }
+    return outcome.value
   }
 }

@@ -1,111 +1,115 @@
 /**
  * Faults that a clock would hardly ever place: right after a request has left, or in the middle of
- * a reply. The chance falls with the age of a connection. So a short test and a handshake get their
- * faults, and a long test still gets on. Also the outage of all nodes.
+ * a reply. Their chance falls with each request. So a short test and a handshake get their faults,
+ * and a long test still gets on. The test's own requests to the cluster are spared.
  */
-import * as Dice from "../../sim/engine/Dice.js"
+import type * as Dice from "../../sim/engine/Dice.js"
 import { NO_NODE } from "../../sim/engine/Timeline.js"
+import type { RandomFaults } from "./RandomFaults.js"
 import type { Run } from "./Run.js"
-import type { SimProcess, Wire, WireHandlers } from "./SimProcess.js"
+import type { SimProcess } from "./SimProcess.js"
+import type { Open, Wire, WireHandlers } from "./Wire.js"
+
+/** The n-th request of a machine is struck once in n + so many. Seeds take these in turn. */
+const REQUEST_ODDS = [4, 0.1, 0.1, 0.3, 0.5] as const
+
+/** The same for the n-th message of a connection. Each break adds to it for the whole machine. */
+const BREAK_ODDS = [4, 12, 40] as const
+const ODDS_PER_BREAK = 1
+
+/** The share of replies that arrive in two pieces, and the time between these. */
+const PIECES_PER_MILLE = 500
+const PIECE_MICROS = 50
+
+/** What a Redis client sends by itself. A crash after it would show nothing. */
+const GREETING = /^\*\d+\r\n\$\d+\r\n(auth|client|hello|info|ping|select)\r\n/i
+
+const isOneIn = (dice: Dice.Dice, odds: number): boolean => dice.below(2 ** 30) * odds < 2 ** 30
+
+interface Counts {
+  requests: number
+  connections: number
+  breaks: number
+}
 
 export class Strikes {
   readonly #run: Run
-  readonly #dice: Dice.Dice
-  readonly #counts = new Map<string, number>()
-  readonly #undo = new Set<() => void>()
-  /** The first message of a connection is struck once in so many. 0 if none is. */
-  #odds = 0
-  #isOver = false
+  readonly #faults: RandomFaults
+  readonly #requestOdds: number
+  readonly #breakOdds: number
+  readonly #counts = new Map<string, Counts>()
 
-  constructor(run: Run) {
+  constructor(run: Run, faults: RandomFaults) {
+    const seed = Math.abs(run.core.world.scenario.seed)
     this.#run = run
-    this.#dice = Dice.make(run.core.world.scenario.seed, "strikes")
+    this.#faults = faults
+    this.#requestOdds = REQUEST_ODDS[seed % REQUEST_ODDS.length]!
+    this.#breakOdds = BREAK_ODDS[seed % BREAK_ODDS.length]!
   }
 
-  start(): void {
-    const { faults } = this.#run.settings
-    if (faults.includes("requests")) this.#odds = this.#dice.oneOf([4, 12, 40])
-    if (!faults.includes("outage") || this.#dice.chance(500)) return
-    const micros = 500_000 * 2 ** this.#dice.below(7)
-    this.#after(this.#dice.exponential(5_000_000), () => this.#outage(micros))
+  /** The process has sent a request of the application. */
+  requested(process: SimProcess): void {
+    if (!this.#faults.areOn || process.isTest) return
+    const count = ++this.#countsOf(process).requests
+    const name = `r${process.host.number}.${count}`
+    const dice = this.#faults.diceOf(name)
+    if (!isOneIn(dice, count + this.#requestOdds)) return
+    const strike = () => this.#faults.atRequest(name, dice, process)
+    this.#run.core.world.timeline.after(0, NO_NODE, "fault", strike)
   }
 
-  end(): void {
-    this.#odds = 0
-    this.#isOver = true
-    for (const undo of this.#undo) undo()
-  }
-
-  /** Returns what a new connection calls after each request, and before each reply. */
-  of(process: SimProcess) {
-    const { name } = process
-    const number = (this.#counts.get(name) ?? 0) + 1
-    this.#counts.set(name, number)
-    const dice = Dice.make(this.#run.core.world.scenario.seed, `connection ${number} of ${name}`)
-    let age = 0
-    const isOn = () => this.#odds > 0 && name !== "the test"
-    const isStruck = (): boolean =>
-      isOn() && dice.below(this.#odds + age++) === 0 && this.#run.allows(`${name}/${number}/${age}`)
-    return {
-      sent: (): void => {
-        const [kind, micros] = [dice.below(4), 10_000 * 2 ** dice.below(10)]
-        if (isStruck()) this.#after(0, () => this.#strike(process, kind, micros))
-      },
-      cut: ({ length }: string) => {
-        const at = Math.floor(length * dice.below(1_000) / 1_000)
-        return { at: isOn() ? at : 0, isLost: isStruck() }
-      }
+  /** For a new connection. `breaks` is called for each message, and tells whether it ends there. */
+  connected(
+    process: SimProcess
+  ): { readonly dice: Dice.Dice; readonly breaks: (when: string) => boolean } {
+    const counts = this.#countsOf(process)
+    const name = `c${process.host.number}.${++counts.connections}`
+    const dice = this.#faults.diceOf(name)
+    let [age, isBroken] = [0, process.isTest]
+    const breaks = (when: string): boolean => {
+      if (isBroken || !this.#faults.has("disconnect")) return false
+      const odds = this.#breakOdds + age++ + ODDS_PER_BREAK * counts.breaks
+      if (!isOneIn(dice, odds) || !this.#faults.allows(`${name}.${age}`)) return false
+      counts.breaks++
+      this.#run.history.addFault(`a connection of ${process.name} breaks ${when}`)
+      return isBroken = true
     }
+    return { dice, breaks }
   }
 
-  wrap(
-    process: SimProcess,
-    handlers: WireHandlers,
-    dial: (handlers: WireHandlers) => Wire | undefined
-  ): Wire | undefined {
-    const { cut, sent } = this.of(process)
-    const wire = dial({
-      ...handlers,
+  /** Opens the client's end of a connection. It leads to the cluster unless it has a `server`. */
+  onWire(client: SimProcess, handlers: WireHandlers, open: Open, server?: SimProcess): Wire {
+    if (!this.#faults.areOn || client === server) return open(handlers)
+    const { breaks, dice } = this.connected(client.isTest ? server ?? client : client)
+    const reset = (): void => handlers.failed("read", "ECONNRESET")
+    /** Each has a turn coming. What arrives meanwhile must stay behind them. */
+    const due: Array<() => void> = []
+    const inTurn = (work: () => void): void => void (due.push(work), due.shift()!())
+    const wire = open({
+      connected: handlers.connected,
+      ended: () => inTurn(handlers.ended),
+      failed: (...given) => inTurn(() => handlers.failed(...given)),
       received: (text) => {
-        const { at, isLost } = cut(text)
-        if (at > 0) handlers.received(text.slice(0, at))
-        if (!isLost) return handlers.received(text.slice(at))
-        this.#run.history.addFault(`a connection of ${process.name} breaks within a reply`)
-        handlers.failed("read", "ECONNRESET")
+        // The length of a reply must not change the run: that of INFO has real figures.
+        const at = Math.floor(text.length * dice.below(1_000) / 1_000)
+        const isCut = dice.chance(PIECES_PER_MILLE) && this.#faults.has("messages")
+        const isLost = breaks("within a reply")
+        if (!isCut && !isLost) return inTurn(() => handlers.received(text))
+        due.push(() => at > 0 && handlers.received(text.slice(0, at)))
+        client.post(() => due.shift()!(), PIECE_MICROS)
+        inTurn(isLost ? reset : () => handlers.received(text.slice(at)))
       }
     })
-    return wire && { ...wire, write: (text) => (wire.write(text), sent()) }
-  }
-
-  #strike(process: SimProcess, kind: number, micros: number): void {
-    const { history } = this.#run
-    const machine = this.#run.machineOf(process.name)
-    if (machine.running !== process || machine.isPaused || this.#isOver) return
-    if (kind === 0) {
-      history.addFault(`${machine.name} is paused for ${micros / 1_000} ms, after a request`)
-      return machine.pause(micros)
+    const write: Wire["write"] = (text, taken) => {
+      if (text !== "" && !GREETING.test(text)) this.requested(client)
+      if (text !== "" && breaks("after a request")) client.post(reset)
+      wire.write(text, taken)
     }
-    if (kind === 1 || !machine.hasLaunched || machine.node) return this.#run.disconnect(machine)
-    history.addFault(`${machine.name} crashes, after a request`)
-    machine.crash()
-    this.#lasts(micros / 10, () => machine.isDown && !machine.isKeptDown && machine.start())
+    return { ...wire, write }
   }
 
-  #outage(micros: number): void {
-    if (this.#isOver || !this.#run.allows("outage")) return
-    for (const machine of this.#run.machines.filter(({ node }) => node !== undefined)) {
-      machine.crash()
-      this.#lasts(micros, () => machine.isKeptDown || machine.start())
-    }
-  }
-
-  #lasts(micros: number, end: () => void): void {
-    const undo = (): void => void (this.#undo.delete(undo) && end())
-    this.#undo.add(undo)
-    this.#after(micros, undo)
-  }
-
-  #after(micros: number, work: () => void): void {
-    this.#run.core.world.timeline.after(micros, NO_NODE, "fault", work)
+  #countsOf({ name }: SimProcess): Counts {
+    if (!this.#counts.has(name)) this.#counts.set(name, { requests: 0, connections: 0, breaks: 0 })
+    return this.#counts.get(name)!
   }
 }

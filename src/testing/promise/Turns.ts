@@ -20,13 +20,16 @@ export const { nextTick: realNextTick } = realProcess
 const storage = new AsyncLocalStorage<SimProcess | null>()
 
 /** Undefined between turns, when the test runner has the event loop. */
-let turn: { owner: SimProcess | undefined } | undefined
+let turn: { owner: SimProcess | undefined; exitCode?: SimProcess["exitCode"] } | undefined
 
 export const current = (): SimProcess | undefined => {
   const found = storage.getStore()
   if (found === null) return undefined
   return found === undefined || found.parts.isOver() ? turn?.owner : found
 }
+
+/** Unlike `current`, it does not guess by the turn. */
+export const isIn = (process: SimProcess): boolean => storage.getStore() === process
 
 export const isInTurn = (): boolean => turn !== undefined
 
@@ -37,8 +40,19 @@ export const inProcess = (process: SimProcess, work: () => void): void => storag
 /** Makes the rest of the running code part of the process. */
 export const enter = (process: SimProcess): void => storage.enterWith(process)
 
-/** Gives the rest of this turn to the process. */
-export const giveTo = (process: SimProcess): void => void (turn!.owner = process)
+/** Gives the process the rest of this turn, and `process.exitCode`, which cannot be replaced. */
+export const giveTo = (owner: SimProcess): void => {
+  turn = { owner, exitCode: process.exitCode }
+  process.exitCode = owner.exitCode
+}
+
+const endTurn = (): void => {
+  if (turn?.owner !== undefined) {
+    turn.owner.exitCode = process.exitCode
+    process.exitCode = turn.exitCode
+  }
+  turn = undefined
+}
 
 /** Calls `work` in a new turn. */
 export const next = (work: () => void): void =>
@@ -51,7 +65,7 @@ export const next = (work: () => void): void =>
       })
     )
     // Between these two, Node.js runs all ticks and microtasks, and nothing else.
-    SystemTime.afterIo(() => void (turn = undefined))
+    SystemTime.afterIo(endTurn)
   })
 
 /** Ends the tracking of contexts, which slows all promises down, until the next turn. */

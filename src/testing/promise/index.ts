@@ -1,6 +1,6 @@
 /**
- * `raftcache/promise/testing`: tests ordinary asynchronous code on a simulated cluster. It has no
- * dependencies, and works in any test runner.
+ * `raftcache/promise/testing`: tests ordinary asynchronous code on a simulated cluster. Only
+ * `entry` has a dependency, and it works in any test runner.
  */
 export type * from "./Api.js"
 export { entry } from "./entry/Entry.js"

@@ -1,50 +1,75 @@
-/** Work that is asynchronous only to spare the event loop: logs, hashes, signatures. */
+/**
+ * Work that is asynchronous only to spare the event loop, such as logs and signatures, takes no
+ * simulated time. Resources.ts has the rest: hashes and compression.
+ */
 import crypto from "node:crypto"
 import dns from "node:dns"
 import fs from "node:fs"
-import zlib from "node:zlib"
+import { isIP } from "node:net"
+import { HOST } from "../RedisPorts.js"
+import * as Turns from "../Turns.js"
+import type { Callback } from "./NodeInternals.js"
 import type { Route } from "./Routing.js"
 
-type Callback = (...given: Array<unknown>) => void
+const OUTPUTS: ReadonlyArray<unknown> = [1, 2]
 
-const TWINS: ReadonlyArray<readonly [object, string]> = [
-  [fs, "write close"],
-  [crypto, "scrypt pbkdf2 hkdf randomFill randomBytes randomInt"],
-  [zlib, "gzip gunzip deflate inflate brotliCompress brotliDecompress"]
-]
+/** The arguments of a callback. */
+const resultOf = (work: () => unknown): Array<unknown> => {
+  try {
+    return [null, work()]
+  } catch (error) {
+    return [error]
+  }
+}
 
-const SUBTLE = "digest importKey exportKey sign verify encrypt decrypt deriveBits deriveKey"
+/** Calls the synchronous form of a function, without the callback. */
+const atOnce = (target: object, name: string, given: ReadonlyArray<unknown>): unknown =>
+  (Reflect.get(target, `${name}Sync`) ?? Reflect.get(target, name))(...given.slice(0, -1))
+
+/** Every name is known. Servers.ts decides where it leads. */
+const lookUp = (name: string): dns.LookupAddress =>
+  isIP(name) ? { address: name, family: isIP(name) } : { address: HOST, family: 4 }
+
+const replaceFiles = (route: Route): void => {
+  for (const name of ["write", "writev", "fsync"]) {
+    route(fs, name, (_, given, original) => {
+      if (!OUTPUTS.includes(given[0])) return original()
+      // In this turn: a logger that processes share must not wait for one that has crashed.
+      Turns.realNextTick(given.at(-1) as Callback, ...resultOf(() => atOnce(fs, name, given)))
+    })
+  }
+  // Libraries read a file of their own once, as ioredis does with its package.json. So that the
+  // first run is like all others, this takes no turn.
+  route(fs.promises, "readFile", async (process, given: Parameters<typeof fs.readFileSync>) => {
+    if (String(given[0]).includes("node_modules")) return fs.readFileSync(...given)
+    throw process.refuse("a file")
+  })
+}
 
 export const replace = (route: Route): void => {
-  for (const [target, names] of TWINS) {
-    for (const name of names.split(" ")) {
-      route(target, name, (process, given, original) => {
-        const done = given.at(-1) as Callback
-        const isFile = name === "write" && given[0] !== 1 && given[0] !== 2
-        if (typeof done !== "function" || isFile) return original()
-        const twin = Reflect.get(target, `${name}Sync`) ?? Reflect.get(target, name)
-        try {
-          const value = twin(...given.slice(0, -1))
-          return void process.afterIo(() => done(null, value))
-        } catch (error) {
-          return void process.afterIo(() => done(error))
-        }
-      })
-    }
+  replaceFiles(route)
+  for (const name of ["randomBytes", "randomFill", "randomInt"]) {
+    route(crypto, name, (process, given, original) => {
+      const done = given.at(-1)
+      if (typeof done !== "function") return original()
+      const value = atOnce(crypto, name, given)
+      process.afterIo(() => done(null, value))
+    })
   }
-  for (const name of SUBTLE.split(" ")) {
-    route(
-      crypto.subtle,
-      name,
-      (process, _, original) =>
-        new Promise((resolve, reject) =>
-          process.parts.real(process, original, (it) =>
-            "value" in it ? resolve(it.value) : reject(it.error))
-        )
-    )
+  const subtle = Object.keys(Object.getPrototypeOf(crypto.subtle))
+  for (const name of subtle) route(crypto.subtle, name, (process, _, work) => process.real(work))
+  for (const name of ["compile", "instantiate"]) {
+    route(Reflect.get(globalThis, "WebAssembly"), name, (process, _, work) => process.real(work))
   }
   route(dns, "lookup", (process, given) => {
-    const found = Object(given[1]).all ? [[{ address: "127.0.0.1", family: 4 }]] : ["127.0.0.1", 4]
-    process.afterIo(() => (given.at(-1) as Callback)(null, ...found))
+    const found = lookUp(String(given[0]))
+    const result = Object(given[1]).all ? [[found]] : [found.address, found.family]
+    process.afterIo(() => (given.at(-1) as Callback)(null, ...result))
   })
+  route(
+    dns.promises,
+    "lookup",
+    async (_, [name, options]: [string, unknown]) =>
+      Object(options).all ? [lookUp(name)] : lookUp(name)
+  )
 }

@@ -3,7 +3,7 @@ import type { Replace } from "../../Globals.js"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
 
-/** `simulated` gets the arguments, a function that makes the real call, and the receiver. */
+/** `simulated` gets the arguments, which it may edit, the real call, and the receiver. */
 export type Route = <Given extends ReadonlyArray<unknown>, Self = unknown>(
   target: object,
   name: string,

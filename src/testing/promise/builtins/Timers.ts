@@ -1,58 +1,40 @@
 /** The timers of Node.js, for a simulated process. */
 import timers from "node:timers"
 import timersPromises from "node:timers/promises"
+import * as AsyncContext from "../../../live/AsyncContext.js"
 import type { Replace } from "../../Globals.js"
 import { NEVER_MILLIS } from "../../RealWaits.js"
 import type { Cancel, SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
+import * as NodeInternals from "./NodeInternals.js"
+import type { Callback } from "./NodeInternals.js"
 import type { Route } from "./Routing.js"
 
-type Callback = (...given: Array<unknown>) => void
-
-type Start = (work: () => void) => Cancel
+type Start = (work: () => void, hasRef: () => boolean) => Cancel
 
 interface Abortable {
   readonly signal?: AbortSignal
+  readonly ref?: boolean
 }
 
 /** As in Node.js, a delay that is out of range counts as 1 ms. */
-const after = (process: SimProcess, millis: unknown): Start => (work) => {
+const after = (process: SimProcess, millis: unknown): Start => (work, hasRef) => {
   const isInRange = Number(millis) >= 1 && Number(millis) <= NEVER_MILLIS
-  return process.after(isInRange ? Math.trunc(Number(millis)) : 1, work)
+  return process.after(isInRange ? Math.trunc(Number(millis)) : 1, work, false, hasRef)
 }
 
 const afterIo = (process: SimProcess): Start => (work) => process.afterIo(work)
 
 /** The timers that a program has converted to a number. They count down, unlike the real ones. */
-const numbered = new Map<number, Timer>()
+const numbered = new Map<string, Timer>()
 
-/** What `setTimeout`, `setInterval` and `setImmediate` return. */
-export class Timer {
-  /** Makes the real `clearImmediate` ignore this object. */
-  readonly _destroyed = true
-  readonly #start: () => Cancel
-  #cancel: Cancel | undefined
+abstract class Timer {
+  protected cancel: Cancel | undefined
   #hasRef = true
-  #number: number | undefined
-
-  constructor(start: Start, work: Callback, given: Array<unknown> = [], repeats = false) {
-    this.#start = () =>
-      start(() => {
-        if (repeats) this.refresh()
-        work.apply(this, given)
-      })
-    this.#cancel = this.#start()
-  }
-
-  refresh(): this {
-    this.#cancel?.()
-    this.#cancel &&= this.#start()
-    return this
-  }
 
   close(): this {
-    this.#cancel?.()
-    this.#cancel = undefined
+    this.cancel?.()
+    this.cancel = undefined
     return this
   }
 
@@ -73,17 +55,62 @@ export class Timer {
   [Symbol.dispose](): void {
     this.close()
   }
+}
+
+/** What `setTimeout` and `setInterval` return. */
+export class Timeout extends Timer {
+  readonly #start: () => Cancel
+  #number: number | undefined
+
+  constructor(
+    process: SimProcess,
+    millis: unknown,
+    work: Callback,
+    repeats = false,
+    given: Array<unknown> = []
+  ) {
+    super()
+    // Whoever refreshes it, it keeps its contexts of `AsyncLocalStorage`.
+    const run = AsyncContext.bind<void>(() => {
+      if (repeats) this.refresh()
+      work.apply(this, given)
+    })
+    this.#start = () => after(process, millis)(run, () => this.hasRef())
+    this.cancel = this.#start()
+  }
+
+  refresh(): this {
+    this.cancel?.()
+    this.cancel &&= this.#start()
+    return this
+  }
 
   [Symbol.toPrimitive](): number {
-    numbered.set(this.#number ??= Number.MAX_SAFE_INTEGER - numbered.size, this)
+    numbered.set(String(this.#number ??= Number.MAX_SAFE_INTEGER - numbered.size), this)
     return this.#number
   }
 }
 
-export const timeout = (process: SimProcess, millis: number, work: Callback, repeats = false) =>
-  new Timer(after(process, millis), work, [], repeats)
+class Immediate extends Timer {
+  constructor(process: SimProcess, work: Callback, given: Array<unknown>) {
+    super()
+    this.cancel = process.afterIo(() => work.apply(this.close(), given))
+  }
 
-const promised = <A>(start: Start, value?: A, { signal }: Abortable = {}): Promise<A | undefined> =>
+  override hasRef(): boolean {
+    return this.cancel !== undefined && super.hasRef()
+  }
+}
+
+// A module may have taken the functions that clear timers before the run.
+NodeInternals.onClearTimeout(Timeout.prototype, (timer) => timer.close())
+NodeInternals.onClearImmediate(Immediate.prototype, (timer) => timer.close())
+
+const promised = <A>(
+  start: Start,
+  value?: A,
+  { ref = true, signal }: Abortable = {}
+): Promise<A | undefined> =>
   new Promise((resolve, reject) => {
     const abort = (): void => {
       cancel()
@@ -93,7 +120,7 @@ const promised = <A>(start: Start, value?: A, { signal }: Abortable = {}): Promi
     const cancel = start(() => {
       signal?.removeEventListener("abort", abort)
       resolve(value)
-    })
+    }, () => ref)
     if (signal?.aborted === true) abort()
     else signal?.addEventListener("abort", abort)
   })
@@ -113,7 +140,8 @@ async function* ticks(
     wake = work
     return () => {}
   }
-  const timer = timeout(process, millis, tick, true)
+  const timer = new Timeout(process, millis, tick, true)
+  if (options?.ref === false) timer.unref()
   try {
     while (true) {
       if (due === 0 || options?.signal?.aborted === true) await promised(next, undefined, options)
@@ -127,22 +155,28 @@ async function* ticks(
 
 const replaceCallbacks = (target: object, route: Route, replaceAlways: Replace): void => {
   type Given = [work: Callback, ...rest: Array<unknown>]
+  // Without a callback, the originals throw.
   for (const [name, repeats] of [["setTimeout", false], ["setInterval", true]] as const) {
     route(
       target,
       name,
-      (process, [work, millis, ...rest]: Given) =>
-        new Timer(after(process, millis), work, rest, repeats)
+      (process, [work, millis, ...rest]: Given, original) =>
+        typeof work === "function" ? new Timeout(process, millis, work, repeats, rest) : original()
     )
   }
   route(
     target,
     "setImmediate",
-    (process, [work, ...rest]: Given) => new Timer(afterIo(process), work, rest)
+    (process, [work, ...rest]: Given, original) =>
+      typeof work === "function" ? new Immediate(process, work, rest) : original()
   )
   for (const name of ["clearTimeout", "clearInterval", "clearImmediate"]) {
     replaceAlways(target, name, (original) => (given: unknown) => {
-      const timer = given instanceof Timer ? given : numbered.get(given as number)
+      const timer = given instanceof Timer
+        ? given
+        : typeof given === "object"
+        ? undefined
+        : numbered.get(String(given))
       return timer === undefined ? original(given) : void timer.close()
     })
   }
@@ -175,10 +209,11 @@ const replacePromises = (route: Route): void => {
 export const replace = (route: Route, replaceAlways: Replace): () => void => {
   for (const target of [globalThis, timers]) replaceCallbacks(target, route, replaceAlways)
   replacePromises(route)
-  route(AbortSignal, "timeout", (process, [millis]: [number]) => {
+  route(AbortSignal, "timeout", (process, [millis]: [number], original) => {
+    if (!Number.isInteger(millis) || millis < 0) return original()
     const aborting = new AbortController()
     const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError")
-    process.after(millis, () => aborting.abort(reason))
+    new Timeout(process, millis, () => aborting.abort(reason)).unref()
     return aborting.signal
   })
   // Fake timers, such as those of Jest, hold these two back.

@@ -1,103 +1,107 @@
 /**
- * Makes a program of the entry file of an application. The user's esbuild bundles the file and its
- * packages into one function, once. Each call of that function has fresh modules, and a `process`
- * with its own variables, signals and `exit`.
+ * Makes a program of the entry file of an application. The file and its packages become one
+ * function, once. Each call of that has fresh modules, and its own `process` and `globalThis`.
  */
-import { EventEmitter } from "node:events"
-import { readFileSync } from "node:fs"
-import { createRequire, isBuiltin } from "node:module"
+import { existsSync, realpathSync } from "node:fs"
+import { createRequire } from "node:module"
 import { dirname, resolve } from "node:path"
-import { pathToFileURL } from "node:url"
-import type { Program } from "../Api.js"
+import { fileURLToPath, pathToFileURL } from "node:url"
+import * as Spelling from "../../../live/options/Spelling.js"
+import type { EntryOptions, Program } from "../Api.js"
+import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
+import * as Bundle from "./Bundle.js"
+import * as OwnGlobals from "./OwnGlobals.js"
+import * as Stacks from "./Stacks.js"
 
-export interface EntryOptions {
-  readonly env?: Readonly<Record<string, string>>
-  /** Packages that are loaded once for all processes, as native ones must be. */
-  readonly shared?: ReadonlyArray<string>
-}
+const NAMES: ReadonlyArray<string> = ["env", "shared"] satisfies Array<keyof EntryOptions>
 
-const bundle = async (path: string, shared: ReadonlyArray<string>): Promise<string> => {
-  const { build } = createRequire(path)("esbuild") as typeof import("esbuild")
-  const namespace = "shared"
-  const setup = (it: import("esbuild").PluginBuild): void => {
-    it.onResolve({ filter: /^[^./]|\/promise\.cjs$/ }, async ({ kind, path, ...from }) => {
-      if (from.pluginData === true) return undefined
-      const isOwn = /^raftcache\/promise$|\/promise\.cjs$/.test(path)
-      if (!isOwn && !isBuiltin(path) && !shared.includes(path)) {
-        const found = await it.resolve(path, {
-          kind,
-          resolveDir: from.resolveDir,
-          pluginData: true
-        })
-        // An optional package that is missing fails only if it is used.
-        if (found.errors.length === 0) return found
-      }
-      return { path: isOwn ? "raftcache/promise" : path, namespace }
-    })
-    it.onLoad({ filter: /./, namespace }, ({ path }) => ({
-      contents: `module.exports = $require(${JSON.stringify(path)})`
-    }))
-    it.onLoad({ filter: /\.[cm]?[jt]s$/ }, ({ path }) => {
-      const text = readFileSync(path, "utf8")
-      const contents = text.replaceAll("import.meta.url", JSON.stringify(pathToFileURL(path)))
-      return {
-        loader: "default",
-        contents: /__dirname\s*=/.test(text)
-          ? contents
-          : contents.replaceAll(/(?<![.'"])\b__dirname\b/g, JSON.stringify(dirname(path)))
-      }
-    })
+const NO_PROCESS = "an entry runs only in a simulated process. Pass it to cluster.launch"
+
+/** Its methods are those of builtins/Signals.ts. */
+const processOf = ({ name, pid }: SimProcess, path: string, env: EntryOptions["env"]) => {
+  const variables = Object.entries({ ...process.env, HOSTNAME: name, ...env })
+    .flatMap(([key, value]) => value === undefined ? [] : [[key, String(value)]])
+  // `send` would reach the test runner.
+  const own = {
+    env: Object.fromEntries(variables),
+    pid,
+    argv: [process.execPath, path],
+    send: undefined
   }
-  const { outputFiles } = await build({
-    stdin: { contents: `import ${JSON.stringify(path)}`, resolveDir: dirname(path) },
-    bundle: true,
-    write: false,
-    keepNames: true,
-    platform: "node",
-    format: "esm",
-    supported: { "import-meta": false },
-    logLevel: "silent",
-    plugins: [{ name: "shared", setup }]
+  return new Proxy(process, {
+    get: (real, key) => Reflect.get(Object.hasOwn(own, key) ? own : real, key),
+    set: (real, key, value) => Reflect.set(key === "exitCode" ? real : own, key, value)
   })
-  return outputFiles[0]!.text
 }
 
-const OWN_EVENTS = ["on", "once", "off", "addListener", "removeListener"] as const
+/** `import.meta` of a file, and a `require` of what is not bundled. */
+const fileOf = (filename: string, main: boolean, own: NodeJS.Process) => {
+  const [real, url] = [createRequire(filename), pathToFileURL(filename).href]
+  // Only the first run loads such a module, so that must leave no trace in it.
+  const load = (id: string): unknown =>
+    /^(node:)?process$/.test(id) ? own : Turns.inRealWorld(() => real(id))
+  return {
+    url,
+    filename,
+    dirname: dirname(filename),
+    main,
+    require: Object.assign(load, real),
+    resolve: (id: string) =>
+      (id.startsWith(".") ? new URL(id, url) : pathToFileURL(real.resolve(id))).href
+  }
+}
 
-/** Call it before `simulate`, and give the result to `cluster.launch`. */
-export const entry = async (file: string, options: EntryOptions = {}): Promise<Program<void>> => {
-  const path = resolve(file)
-  const real = createRequire(path)
-  const { env, shared = [] } = options
-  for (const name of shared) real(name)
-  const code = await bundle(path, shared)
+const programOf = async (
+  path: string,
+  { env, shared = [] }: EntryOptions
+): Promise<Program<void>> => {
+  const { code, isModule, map } = await Bundle.make(path, shared)
+  const stacks = Stacks.register(map, dirname(path))
+  // Unlike node:vm, this stays within the sandbox of Jest.
   const main = new Function(
-    "process",
-    "require",
-    "$require",
-    `return (async()=>{${code}\n})()\n//# sourceURL=${path}.bundle\n`
+    "process, globalThis, global, require, $fileAt, $file",
+    `return async () => {${isModule ? `"use strict";` : ""}${code}\n}\n` +
+      `//# sourceURL=${stacks.filename}\n`
   )
-  return ({ name, stopping }) =>
-    new Promise((_, reject) => {
-      const simulated = Turns.current()!
-      const signals = new EventEmitter()
-      const exit = (code = 0): void => simulated.parts.exit(simulated, code)
-      const own: Record<string | symbol, unknown> = {
-        env: { ...process.env, HOSTNAME: name, ...env },
-        pid: 1,
-        exit,
-        kill: () => exit(143)
-      }
-      for (const method of OWN_EVENTS) {
-        own[method] = (event: string, work: () => void) => (signals[method](event, work), view)
-      }
-      const view: NodeJS.Process = new Proxy(process, {
-        get: (target, key) => Object.hasOwn(own, key) ? own[key] : Reflect.get(target, key),
-        set: (_, key, value) => Reflect.set(own, key, value)
-      })
-      const load = (id: string): unknown => /^(node:)?process$/.test(id) ? view : real(id)
-      stopping.addEventListener("abort", () => signals.emit("SIGTERM", "SIGTERM") || exit(143))
-      main(view, Object.assign(load, real), load).catch(reject)
+  const program: Program<void> = ({ stopping }) =>
+    new Promise((done, fail) => {
+      const simulated = Turns.current()
+      if (simulated === undefined) throw new Error(NO_PROCESS)
+      const own = processOf(simulated, path, env)
+      const globals = OwnGlobals.of(simulated, own)
+      const fileAt = (file = path) => fileOf(file, file === path, own)
+      // SIGTERM does not wait for a module that is still being evaluated.
+      stopping.addEventListener("abort", () => fail(stopping.reason))
+      main(own, globals, globals, fileAt().require, fileAt, fileAt())().then(done, fail)
     })
+  return Object.assign(program, { stacks })
+}
+
+/**
+ * Makes a program of the entry file of an application, in JavaScript or TypeScript. Each process
+ * that runs it has fresh modules and its own environment. It needs the package esbuild.
+ *
+ * ```ts
+ * const web = await entry("src/server.js", { env: { PORT: "3000" } })
+ * await simulate({ seeds: 20 }, async (cluster) => {
+ *   cluster.launch("web", web)
+ *   assert.equal((await fetch(await cluster.listening("web"))).status, 200)
+ * })
+ * ```
+ */
+export const entry = async (
+  file: string | { readonly href: string },
+  options: EntryOptions = {}
+): Promise<Program<void>> => {
+  const wrong = Object.keys(options).find((name) => !NAMES.includes(name))
+  if (wrong) throw new RangeError(`entry has no option ${wrong}${Spelling.hint(wrong, NAMES)}`)
+  const path = String(file).startsWith("file:")
+    ? fileURLToPath(String(file))
+    : resolve(String(file))
+  if (!existsSync(path)) {
+    throw new Error(`there is no file ${path}. Pass its path from the working folder, or its URL`)
+  }
+  const make = () => programOf(realpathSync(path), options)
+  return await (Turns.current()?.real(make) ?? make())
 }

@@ -10,7 +10,7 @@
  */
 import { FiberRef, GlobalValue } from "effect"
 import type { Fiber } from "effect"
-import { SimScheduler } from "../sim/engine/SimScheduler.js"
+import { SimScheduler } from "./SimScheduler.js"
 
 const GLOBAL_SCOPE = Symbol.for("effect/FiberScope/Global")
 
@@ -18,9 +18,20 @@ interface GlobalScope {
   readonly roots: Set<Fiber.RuntimeFiber<unknown, unknown>>
 }
 
+const ownRoots = (): GlobalScope["roots"] =>
+  GlobalValue.globalValue(GLOBAL_SCOPE, (): GlobalScope => ({ roots: new Set() })).roots
+
+/** Also that of an application's Effect 3, which a bundle with its own Effect does not share. */
+export const allRoots = (): ReadonlySet<GlobalScope["roots"]> => {
+  const other: GlobalScope | undefined = Reflect.get(globalThis, "effect/GlobalValue")?.get(
+    GLOBAL_SCOPE
+  )
+  return new Set([ownRoots(), other?.roots ?? ownRoots()])
+}
+
 /** Removes the fibers of all crashed processes from Effect's set. */
 export const release = (): void => {
-  const { roots } = GlobalValue.globalValue(GLOBAL_SCOPE, (): GlobalScope => ({ roots: new Set() }))
+  const roots = ownRoots()
   for (const fiber of roots) {
     const scheduler = fiber.getFiberRef(FiberRef.currentScheduler)
     if (scheduler instanceof SimScheduler && scheduler.state === "Dead") roots.delete(fiber)
