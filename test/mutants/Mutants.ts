@@ -25,6 +25,7 @@ import { mutants as regressions } from "./RegressionMutants.js"
 import { mutants as rejoining } from "./RejoiningMutants.js"
 import { mutants as replication } from "./ReplicationMutants.js"
 import { mutants as restores } from "./RestoreMutants.js"
+import { mutants as simulate } from "./SimulateMutants.js"
 import { mutants as slips } from "./SlipMutants.js"
 import { mutants as snapshots } from "./SnapshotsMutants.js"
 import { mutants as store } from "./StoreMutants.js"
@@ -55,6 +56,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...fleet,
   ...loading,
   ...adapters,
+  ...simulate,
   ...redis,
   ...quorums,
   ...changes,

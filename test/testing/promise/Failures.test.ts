@@ -1,13 +1,11 @@
 /** What fails a simulated test, and what its error says. */
 import { describe, expect, it, vi } from "@effect/vitest"
-import { scrypt } from "node:crypto"
 import { once } from "node:events"
 import { readFile, stat } from "node:fs/promises"
 import { createServer } from "node:http"
 import net from "node:net"
 import timers from "node:timers/promises"
 import tls from "node:tls"
-import { promisify } from "node:util"
 import { connect, openMemory } from "../../../src/promise/index.js"
 import type { OpenCache } from "../../../src/promise/index.js"
 import { simulate } from "../../../src/testing/promise/index.js"
@@ -42,7 +40,7 @@ describe("a failure", () => {
     ["the program that was launched on web fails", () => Promise.reject(new Error("no"))],
     ["web has an unhandled rejection", () => void Promise.reject(new Error("no"))],
     ["web has an uncaught exception", () => process.nextTick(() => JSON.parse("no"))],
-    ["a callback throws", () => void setTimeout(() => JSON.parse("no"))]
+    ["web has an uncaught exception", () => void setTimeout(() => JSON.parse("no"))]
   ])("names its seed if %s", async (how, program) => {
     const message = await failure(({ launch, sleep }) => (launch("web", program), sleep(10)))
     expect(message).toContain("Seed 1.")
@@ -70,6 +68,7 @@ describe("a failure", () => {
   it.each([
     [{ fault: true }, /no option fault.*faults/],
     [{ faults: ["crashes"] }, /a list of: crash, restart/],
+    [{ shrinkRuns: -1 }, /a number of runs/],
     [{ nodes: 0 }, /1 to 9 nodes/],
     [{ seeds: 0 }, /first seed/],
     [{ timeLimit: "soon" }, /no duration/],
@@ -115,11 +114,12 @@ describe("the real world", () => {
   it.each([
     ["a file", () => stat(import.meta.filename)],
     ["a file", () => readFile(import.meta.filename)],
-    ["asynchronous work", () => promisify(scrypt)("a", "b", 8).then(forever)],
+    ["a connection with TLS", () => fetch("https://127.0.0.1:1").catch(() => {})],
+    ["a connection to port 1", () => fetch("http://127.0.0.1:1").catch(() => {})],
     ["a connection to port 1", () => net.connect(1, "127.0.0.1")],
     ["a connection to port 1", () => new net.Socket().connect({ port: 1, host: "127.0.0.1" })],
     ["a connection", () => tls.connect(6379, "127.0.0.1")],
-    ["the connections of a server", () => createServer().listen(0, "127.0.0.1")]
+    ["a server on a path", () => createServer().listen("never.sock")]
   ])("fails a test that waits for %s, with its line", async (what, test) => {
     // Real work takes real time, in which the simulation must not reach a limit.
     const busy = () => (setInterval(() => {}, 1), test())

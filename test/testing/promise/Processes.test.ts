@@ -164,15 +164,27 @@ describe("a process", () => {
 
 describe("Node.js", () => {
   const replaced = () =>
-    [globalThis, Math, process, process.hrtime, net.Socket.prototype, timers, timers.scheduler]
+    [
+      globalThis,
+      Date,
+      Date.prototype,
+      Error,
+      performance,
+      Math,
+      process,
+      process.hrtime,
+      net.Socket.prototype,
+      timers,
+      timers.scheduler
+    ]
       .map((each) => Object.getOwnPropertyDescriptors(each))
       .map((all) => Reflect.ownKeys(all).map((key) => [key, Reflect.get(all, key).value]))
 
   it("is as before after a run, also after a failure", async () => {
-    await simulate({ nodes: 1 }, () => {})
+    await simulate({ nodes: 1 }, () => new Response(new Request("http://web").url))
     const before = replaced()
     expect(await failureOf(simulate({ nodes: 1 }, () => fetch("http://127.0.0.1:1"))))
-      .toContain("waits for fetch")
+      .toContain("waits for a connection to port 1")
     replaced().forEach((entries, at) => {
       expect(entries.filter(([, value], index) => !Object.is(value, before[at]![index]?.[1])))
         .toEqual([])

@@ -1,0 +1,119 @@
+/** Bugs in `simulate`, by which the test of an application would pass or fail wrongly. */
+import type { Mutant } from "./Mutant.js"
+
+export const mutants: ReadonlyArray<Mutant> = [
+  {
+    id: "SI01",
+    title: "No fault strikes at a request",
+    source: "analysis",
+    file: "testing/promise/Seam.ts",
+    find: "strikes.requested(process)",
+    replace: "",
+    test: {
+      file: "testing/promise/Faults.medium.test.ts",
+      name: "break a transfer of two requests in a quarter of the seeds"
+    }
+  },
+  {
+    id: "SI02",
+    title: "A fault crashes a program that nobody starts again",
+    source: "analysis",
+    file: "testing/promise/RandomFaults.ts",
+    find: "machine.hasLaunched && ",
+    replace: "",
+    test: {
+      file: "testing/promise/Faults.medium.test.ts",
+      name: "harm only what their kinds may harm"
+    }
+  },
+  {
+    id: "SI03",
+    title: "heal leaves a disk stalled",
+    source: "analysis",
+    file: "testing/ClusterFaults.ts",
+    find: "disk.heal()",
+    replace: "{}",
+    test: { file: "testing/promise/Faults.medium.test.ts", name: "ends a stalled disk" }
+  },
+  {
+    id: "SI04",
+    title: "heal leaves the link of a client silent",
+    source: "analysis",
+    file: "testing/ClusterCore.ts",
+    find: "this.links.endSilence()",
+    replace: "{}",
+    test: { file: "testing/promise/Faults.medium.test.ts", name: "ends a silent connection" }
+  },
+  {
+    id: "SI05",
+    title: "heal returns before a process has restarted",
+    source: "analysis",
+    file: "testing/promise/ClusterApi.ts",
+    find: "if (!isOver())",
+    replace: "if (false)",
+    test: {
+      file: "testing/promise/Faults.medium.test.ts",
+      name: "waits for a process that a fault is stopping"
+    }
+  },
+  {
+    id: "SI06",
+    title: "A client that is never closed keeps its run",
+    source: "analysis",
+    file: "testing/promise/builtins/Replacements.ts",
+    find: "DeadFibers.allRoots()",
+    replace: "[]",
+    test: {
+      file: "testing/promise/Faults.medium.test.ts",
+      name: "a run that has ended is freed, whatever its clients were doing"
+    }
+  },
+  {
+    id: "SI07",
+    title: "A process that is cut off writes through the client of another",
+    source: "analysis",
+    file: "testing/promise/Run.ts",
+    find: "this.core.faults.isCutOff(host)",
+    replace: "false",
+    test: {
+      file: "testing/promise/OwnProcess.test.ts",
+      name: "a client of another process, of connect, fails the test if its user is cut off"
+    }
+  },
+  {
+    id: "SI08",
+    title: "A handler of the application hides a failed assertion",
+    source: "analysis",
+    file: "testing/promise/SimProcess.ts",
+    find: " || isAssertion(error)",
+    replace: "",
+    test: {
+      file: "testing/promise/OwnProcess.test.ts",
+      name: "gets the signals and the errors of its process, but no failed assertion"
+    }
+  },
+  {
+    id: "SI09",
+    title: "Simulated time races ahead of a hash",
+    source: "analysis",
+    file: "testing/promise/builtins/Resources.ts",
+    find: "Turns.realNextTick(awaitJob, process, resource)",
+    replace: "",
+    test: {
+      file: "testing/promise/OwnProcess.test.ts",
+      name: "is done before any timer, however long it really takes"
+    }
+  },
+  {
+    id: "SI10",
+    title: "A missing database passes in silence",
+    source: "analysis",
+    file: "testing/promise/Servers.ts",
+    find: "!this.#missing.has(port)",
+    replace: "false",
+    test: {
+      file: "testing/promise/Services.medium.test.ts",
+      name: "may start after its first client, but a port without any fails the test"
+    }
+  }
+]
