@@ -1,6 +1,11 @@
 /** The tests of the planted bugs, for any runner. */
 const assert = require("node:assert/strict")
-const { simulate } = require("raftcache/promise/testing")
+const { entry, simulate } = require("raftcache/promise/testing")
+const supertest = require("supertest")
+const bcrypt = require("bcrypt")
+const { scrypt } = require("node:crypto")
+const { promisify } = require("node:util")
+const { gzip } = require("node:zlib")
 const bugs = require("./Bugs.cjs")
 
 /** Within so many seeds, each bug must be found. */
@@ -11,6 +16,24 @@ const SEEDS = 50
  * is Payments.mjs, if the runner can import it.
  */
 module.exports = (test, mendedSeeds, payments) => {
+  test("supertest asks an entry, whose exit ends only its own process", async () => {
+    const env = { PORT: "3000", REDIS_URL: "redis://127.0.0.1:6379" }
+    const links = await entry("services/links.mjs", { env })
+    await simulate({ twice: true }, async (cluster) => {
+      cluster.launch("web", links)
+      await supertest(await cluster.listening("web")).get("/").expect(200)
+      await supertest((_, response) => response.end("own")).get("/").expect("own")
+      await cluster.stop("web")
+    })
+  })
+  test("local work runs, and native work is refused when it begins", async () => {
+    const race = (work) => simulate({}, ({ sleep }) => Promise.race([work(), sleep(1)]))
+    assert.ok(await race(() => promisify(scrypt)("word", "salt", 8).then(promisify(gzip))))
+    await assert.rejects(
+      race(() => bcrypt.hash("word", bcrypt.genSaltSync())),
+      /native work.*Suite/
+    )
+  })
   const runs = bugs.map(([bug, own]) => [
     bug.name,
     (isMended, options) => simulate({ ...own, ...options }, bug(isMended))
