@@ -255,6 +255,9 @@ export class Run {
     }
     if (nowMicros < this.#lookMicros) return undefined
     this.#lookMicros = nowMicros + LOOK_MICROS
+    for (const { running } of this.machines) {
+      if (running?.exitCode && running.isIdle && !running.isTest) running.post(() => running.exit())
+    }
     if (this.#isBusy()) this.#busyMicros = nowMicros
     const idleMicros = nowMicros - Math.max(this.#busyMicros, this.history.lastMicros)
     return idleMicros > IDLE_MICROS ? this.#stuck() : undefined

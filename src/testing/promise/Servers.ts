@@ -4,7 +4,7 @@
  * any, as a balancer does.
  */
 import { AsyncResource } from "node:async_hooks"
-import { RETRANSMIT_MICROS } from "../../sim/clients/Pipe.js"
+import { Pipe, RETRANSMIT_MICROS } from "../../sim/clients/Pipe.js"
 import * as Dice from "../../sim/engine/Dice.js"
 import { NO_NODE } from "../../sim/engine/Timeline.js"
 import { currentLine } from "../RealWaits.js"
@@ -91,17 +91,23 @@ export class Servers {
   }
 
   dial(client: SimProcess, to: Destination, handlers: WireHandlers): Wire {
-    const { history, ports, strikes } = this.#run
+    const { core: { faults, world }, history, machines, ports, strikes } = this.#run
     const { from, host, port } = to
     if (!client.isAlive) return NO_WIRE
     if (ports.has(port)) {
       return strikes.onWire(client, handlers, (it) => ports.dial(client, port, it))
     }
-    const listener = this.#listenerFor(client, to)
+    const named = machines.find(({ name }) => name.toLowerCase() === host.toLowerCase())
+    const listener = this.#listenerFor(client, named?.name, port)
     if (listener === undefined) {
       history.add(`${client.name} finds no server at ${host}:${port}`)
       if (!this.#missing.has(port)) this.#missing.set(port, missingAt(client, to))
-      client.post(() => handlers.failed("connect", "ECONNREFUSED"), this.#parts.delayMicros())
+      const isNear = (): boolean => faults.areNear(client.host, (named ?? client).host)
+      const refuse = () => client.post(() => handlers.failed("connect", "ECONNREFUSED"))
+      new Pipe(world.timeline, isNear, () => undefined, Infinity).send(
+        this.#parts.delayMicros(),
+        refuse
+      )
       return NO_WIRE
     }
     const own = new WireEnd(this.#parts, client, listener.process)
@@ -117,10 +123,9 @@ export class Servers {
     return strikes.onWire(client, handlers, opening(own), listener.process)
   }
 
-  #listenerFor(client: SimProcess, { host, port }: Destination): Listener | undefined {
+  #listenerFor(client: SimProcess, named: string | undefined, port: number): Listener | undefined {
     const all = [...this.#listeners].filter((each) => each.port === port)
-    const named = this.#run.machines.find(({ name }) => name.toLowerCase() === host.toLowerCase())
-    const own = all.find(({ process }) => process.name === (named ?? client).name)
+    const own = all.find(({ process }) => process.name === (named ?? client.name))
     return named === undefined ? own ?? all[this.#dice.below(all.length || 1)] : own
   }
 }

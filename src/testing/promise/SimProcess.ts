@@ -46,7 +46,7 @@ export interface Parts {
   readonly exited: (process: SimProcess, how: number | string) => void
   /** What keeps a process from reaching others, such as "is paused". */
   readonly faultOf: (process: SimProcess) => string | undefined
-  readonly history: Pick<History, "addFault">
+  readonly history: Pick<History, "add">
   readonly warn: (message: string) => void
 }
 
@@ -264,7 +264,7 @@ export class SimProcess {
     if (handled === undefined || this.isTest || isAssertion(error)) {
       return this.parts.fail(error, how)
     }
-    this.parts.history.addFault(`${how}: ${Object(error).message}`)
+    this.parts.history.add(`${how}: ${Object(error).message}`)
     try {
       this.events.emit(handled, error, handled === event ? origin : event)
     } catch (thrown) {

@@ -1,4 +1,5 @@
 // As the compiler leaves it: the decorators are calls.
+// oxlint-disable no-unassigned-import, no-extraneous-class -- as every service of NestJS
 import "reflect-metadata"
 import { Controller, Get, Inject, Module } from "@nestjs/common"
 import { NestFactory } from "@nestjs/core"

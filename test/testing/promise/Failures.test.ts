@@ -119,6 +119,7 @@ describe("the real world", () => {
     ["a connection to port 1", () => net.connect(1, "127.0.0.1")],
     ["a connection to port 1", () => new net.Socket().connect({ port: 1, host: "127.0.0.1" })],
     ["a connection", () => tls.connect(6379, "127.0.0.1")],
+    ["another working folder", () => process.chdir("never")],
     ["a server on a path", () => createServer().listen("never.sock")]
   ])("fails a test that waits for %s, with its line", async (what, test) => {
     // Real work takes real time, in which the simulation must not reach a limit.

@@ -115,7 +115,10 @@ describe("heal", () => {
     simulate({ nodes: 1, faults: ["restart"] }, async (cluster) => {
       let starts = 0
       await new Promise((stopped) =>
-        cluster.launch("web", ({ stopping }) => (starts++, stopping.onabort = stopped, forever()))
+        cluster.launch(
+          "web",
+          ({ stopping }) => (starts++, stopping.addEventListener("abort", stopped), forever())
+        )
       )
       await cluster.heal()
       await cluster.sleep(1)

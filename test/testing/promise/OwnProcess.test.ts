@@ -8,7 +8,7 @@ import { connect, type OpenCache } from "../../../src/promise/index.js"
 import { type Cluster, ProcessEnded, simulate } from "../../../src/testing/promise/index.js"
 import { failureOf, redisAt } from "./Helpers.js"
 
-const run = <A>(test: (cluster: Cluster) => A) => simulate({ nodes: 1 }, test)
+const run = <A>(test: (cluster: Cluster) => A | Promise<A>) => simulate({ nodes: 1 }, test)
 
 const warnings = () => vi.spyOn(console, "warn").mockImplementation(() => {}).mock.calls
 
@@ -37,6 +37,18 @@ describe("process.exit", () => {
     expect(message).toMatch(/^the test has exited with 0, at .*OwnProcess/)
     expect([printed, process.exitCode]).toEqual([[[expect.stringContaining("with 3")]], exitCode])
   })
+})
+
+it.each([
+  ["sets exitCode", () => void (process.exitCode = 1)],
+  ["has a handler exit", () => {
+    process.on("uncaughtException", () => process.exit(1))
+    setTimeout(() => JSON.parse("no"))
+  }]
+])("a process that fails at its start and %s gets a warning", async (_, program) => {
+  const printed = warnings()
+  await run(({ launch, sleep }) => (launch("web", program), sleep("2s")))
+  expect(printed).toEqual([[expect.stringContaining("web has exited with 1")]])
 })
 
 describe("a handler", () => {

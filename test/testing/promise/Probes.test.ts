@@ -205,8 +205,13 @@ const PROBES: Record<string, (one: Taken, other: Taken) => Promise<unknown>> = {
       const post = { method: "POST", body: "ä", headers: { cookie: "c" } }
       const ask = async (path: string, options: RequestInit) => {
         const it = await fetch(`http://${HOST}:${port}${path}`, options)
-        const head = [it.status, it.statusText, it.redirected, new URL(it.url).pathname]
-        return [head, it.headers.getSetCookie(), await it.text()]
+        const head = [it.status, it.statusText, it.redirected, new URL(it.clone().url).pathname]
+        return [
+          head,
+          it.headers.getSetCookie(),
+          await errorOf(() => it.headers.set("a", "1")),
+          await it.text()
+        ]
       }
       return Promise.all([
         ...["/", "/204", "/301", "/303", "/307", "/404"].map((path) => ask(path, post)),

@@ -84,6 +84,30 @@ describe("an entry", () => {
     )
   })
 
+  it("loads by computed names, and reads its own file of variables", async () => {
+    const stack = await failureOfEntry({
+      "main.mjs": `import found from "./lib/load.cjs"
+        import { PassThrough } from "node:stream"
+        import { TLSSocket } from "node:tls"
+        new TLSSocket(new PassThrough()) // as got does
+        process.loadEnvFile(new URL(".env", import.meta.url))
+        const { default: word } = await import(new URL("lib/b.mjs", import.meta.url).href)
+        throw new Error([found, word, process.env.LOADED, process.env.HOSTNAME])`,
+      "lib/load.cjs": `module.exports = ["./a.cjs"].map((name) => module.parent && require(name))`,
+      "lib/a.cjs": `module.exports = "a"`,
+      "lib/b.mjs": `export default "b"`,
+      ".env": "LOADED=yes\nHOSTNAME=other"
+    })
+    expect([stack.split("\n")[0], "LOADED" in process.env]).toEqual(["Error: a,b,yes,web", false])
+  })
+
+  it("fails the test also after SIGTERM", async () => {
+    const text = `await new Promise((go) => process.on("SIGTERM", go)); throw new Error("late")`
+    const web = await entry(application({ "main.mjs": text }))
+    const run = simulate({ nodes: 1 }, ({ launch, stop }) => (launch("web", web), stop("web")))
+    expect(await failureOf(run)).toMatch(/^late/)
+  })
+
   it("is refused a file, with its own line", async () => {
     const files = { "main.ts": `type A = 1\n\nawait (await import("fs")).promises.stat(".")` }
     expect(await failureOfEntry(files)).toMatch(/web waits for a file, .*main.ts:3:/)
@@ -144,6 +168,8 @@ describe("a server", () => {
         "ECONNREFUSED",
         0
       ]])
+      await cluster.partition("web")
+      expect(await during(async () => setTimeout(cluster.heal, 3_000))).toEqual(["ECONNREFUSED", 3])
     }))
 
   it("may start after its first client, but a port without any fails the test", async () => {

@@ -1,4 +1,5 @@
 /** What else tells the time, beside the clocks that testing/Globals.ts has replaced. */
+import { PerformanceObserver } from "node:perf_hooks"
 import type { Define, Replace } from "../../Globals.js"
 import * as Turns from "../Turns.js"
 import type { Route } from "./Routing.js"
@@ -8,6 +9,11 @@ type Span = { readonly start?: unknown; readonly end?: unknown; readonly duratio
 const replacePerformance = (route: Route, define: Define): void => {
   const { timeOrigin } = performance
   define(performance, "timeOrigin", { get: () => Turns.current()?.originMillis ?? timeOrigin })
+  // An observer would keep the modules of its process for ever.
+  route(PerformanceObserver.prototype, "observe", (own, _, original, it: PerformanceObserver) => {
+    own.resources.add(() => it.disconnect())
+    return original()
+  })
   route(performance, "mark", (_, given: [string, { startTime?: number }?], original) => {
     given[1] = { ...given[1], startTime: given[1]?.startTime ?? performance.now() }
     return original()

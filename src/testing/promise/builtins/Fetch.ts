@@ -17,7 +17,7 @@ const WITHOUT_BODY = [204, 205, 304]
 const HEADERS = { "accept": "*/*", "accept-encoding": "gzip, deflate", "user-agent": "node" }
 
 const DECODERS = new Map<unknown, () => Duplex>([
-  ["gzip", zlib.createGunzip],
+  ["gzip", () => zlib.createGunzip({ finishFlush: zlib.constants.Z_SYNC_FLUSH })],
   ["deflate", zlib.createInflate],
   ["br", zlib.createBrotliDecompress]
 ])
@@ -101,12 +101,31 @@ const responseOf = (reply: http.IncomingMessage, request: Request): Response => 
   return new Response(isEmpty ? null : bodyOf(reply, request), { status, statusText, headers })
 }
 
+const immutable = (): never => {
+  throw new TypeError("immutable")
+}
+
+/** Gives a response what only the real `fetch` can set. */
+const received = (response: Response, url: URL, redirected: boolean): Response => {
+  const clone = response.clone.bind(response)
+  for (const name of ["append", "delete", "set"]) {
+    Object.defineProperty(response.headers, name, { value: immutable })
+  }
+  return Object.defineProperties(response, {
+    url: { value: url.href.split("#")[0] },
+    redirected: { value: redirected },
+    type: { value: "basic" },
+    clone: { value: () => received(clone(), url, redirected) }
+  })
+}
+
 export const fetchIn = async (
   process: SimProcess,
   given: ConstructorParameters<typeof Request>,
   original: () => unknown
 ): Promise<unknown> => {
   const request = new (classes().Request)(...given)
+  request.headers.delete("host")
   const [url, headers] = [new URL(request.url), {
     ...HEADERS,
     ...Object.fromEntries(request.headers)
@@ -119,11 +138,7 @@ export const fetchIn = async (
       const reply = await send(process, hop, request.signal)
       const { headers: { location }, statusCode = 0 } = reply
       if (!REDIRECTS.includes(statusCode) || !location || request.redirect === "manual") {
-        return Object.defineProperties(responseOf(reply, request), {
-          url: { value: hop.url.href.split("#")[0] },
-          redirected: { value: hops > 0 },
-          type: { value: "basic" }
-        })
+        return received(responseOf(reply, request), hop.url, hops > 0)
       }
       reply.resume()
       if (request.redirect === "error") throw new Error("unexpected redirect")

@@ -15,8 +15,8 @@ const RUNNER = /node_modules.@?(vitest|jest)/
 /** But those of `vi.waitFor`, `vi.waitUntil` and `expect.poll` are the test's. */
 const WAITS_FOR_TEST = /vitest.dist.chunks.(vi|test)\.|\b(waitFor|waitUntil|delay) /
 
-/** The last are the parsers of HTTP, and what a native package makes when it is loaded. */
-const HARMLESS = /^(PROMISE|TickObject|HTTP[CI]\w+|CustomGC)$/
+/** The parsers of HTTP are among them, and what some packages make when they are loaded. */
+const HARMLESS = /^(TickObject|HTTP[CI]\w+|TLSWRAP|CustomGC)$/
 
 const OF_NODE: object = Reflect.get(hooks, "asyncWrapProviders") ?? {}
 

@@ -1,5 +1,6 @@
 /** The signals, the events and the exit of `process` concern the simulated one. */
 import os from "node:os"
+import { resolve } from "node:path"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
 import * as NodeInternals from "./NodeInternals.js"
@@ -52,6 +53,9 @@ export const replace = (route: Route): void => {
     route(target, "exit", (own, [code]: [number?]) => own.exit(code))
     route(target, "abort", (own) => own.end("SIGABRT"))
     route(target, "kill", kill)
+    route(target, "chdir", (own, [folder]: [string]) => {
+      if (resolve(folder) !== process.cwd()) throw own.refuse("another working folder")
+    })
   }
   NodeInternals.routeLastExit(route, (own, code) => own.end(code))
   route(os, "hostname", ({ name }) => name)

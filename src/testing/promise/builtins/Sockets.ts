@@ -5,6 +5,7 @@
  */
 import net from "node:net"
 import { constants } from "node:os"
+import tls from "node:tls"
 import { captureCallers } from "../../RealWaits.js"
 import { HOST } from "../RedisPorts.js"
 import type { SimProcess } from "../SimProcess.js"
@@ -194,6 +195,9 @@ export const replace = (route: Route): void => {
     const { stderr, stdout } = Turns.realProcess
     if (simulated.has(socket) || socket === stdout || socket === stderr) return original()
     throw process.refuse("a client that was opened before the simulation")
+  })
+  route(tls, "connect", (process) => {
+    throw process.refuse("a connection with TLS")
   })
   NodeInternals.routeBind(route, bind)
 }

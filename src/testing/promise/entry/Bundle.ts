@@ -1,6 +1,6 @@
 /**
- * Bundles an application and its packages with its own esbuild. The code takes what stays outside
- * from `$fileAt` (Entry.ts).
+ * Bundles an application and its packages with its own esbuild. Entry.ts gives the code `$fileAt`
+ * and `$isModule`.
  */
 import type * as Esbuild from "esbuild"
 import { existsSync, readFileSync } from "node:fs"
@@ -25,7 +25,14 @@ const OF_FILE = {
 }
 
 /** What must stay at the beginning of a file. */
-const PROLOGUE = /^(#!.*\n)?(\s*["']use strict["'];?)?/
+const PROLOGUE = /^(#!.*\n)?((\s|\/\/.*\n|\/\*([^*]|\*(?!\/))*\*\/)*["']use strict["'];?)?/
+
+/** esbuild takes all that is required for CommonJS, and would make a whole module its `default`. */
+const TO_MODULE = /var __toESM = \((\w+), \w+, \w+\) => /
+const UNLESS_MODULE = "$&$$isModule($1) ? $1 : "
+
+/** How a file of CommonJS asks whether it is the entry. */
+const ASKS_FOR_MAIN = /require\.main|module\.parent/
 
 const DECORATOR = /(^\s*|[(,]\s*|export\s+)@[\w$]/m
 
@@ -75,9 +82,13 @@ const load = (path: string, entry: string): Esbuild.OnLoadResult | undefined => 
         "and pass the compiled file, such as dist/main.js"
     )
   }
-  if (!Object.keys(OF_FILE).some((name) => text.includes(name))) return undefined
-  const main = path === entry && text.includes("require.main") ? "module" : "$fileAt()"
-  const own = `;var $file = $fileAt(${JSON.stringify(path)}), $main = ${main};`
+  const asks = ASKS_FOR_MAIN.test(text)
+  if (!asks && !Object.keys(OF_FILE).some((name) => text.includes(name))) return undefined
+  const told = path === entry
+    ? "$main = Object.assign(module, { filename: $file.filename })"
+    : "module.parent = $main"
+  const own = `;var $file = $fileAt(${JSON.stringify(path)}), $main = $fileAt();` +
+    (asks ? `if (typeof module === "object") ${told};` : "")
   return { loader: "default", contents: text.replace(PROLOGUE, (prologue) => prologue + own) }
 }
 
@@ -93,20 +104,16 @@ const pluginOf = (entry: string, shared: ReadonlyArray<string>): Esbuild.Plugin 
       async ({ importer, path, ...from }) => {
         if (isBuiltin(path)) return outside(path)
         if (/^[./].*\.node$/.test(path)) return outside(path, importer)
+        // raftcache/effect4 imports raftcache/promise so.
         if (path.startsWith(".")) {
-          return /dist.bundle$/.test(from.resolveDir)
-            ? outside(path, importer)
-            : undefined
+          return /dist.bundle$/.test(from.resolveDir) ? outside(path, importer) : undefined
         }
         if (from.pluginData === OUTSIDE || isAbsolute(path)) return undefined
         const [name] = /^(@[^/]+\/)?[^/]+/.exec(path)!
         const folder = packageOf(name, from.resolveDir)
         const isNative = folder !== undefined && existsSync(join(folder, "binding.gyp"))
         if (isNative || ALWAYS_SHARED.test(path) || shared.includes(name)) {
-          return outside(
-            path,
-            importer
-          )
+          return outside(path, importer)
         }
         if (folder !== undefined) return undefined
         const { errors } = await resolve(path, { ...from, importer, pluginData: OUTSIDE })
@@ -157,5 +164,9 @@ export const make = async (entry: string, shared: ReadonlyArray<string>): Promis
   })
   const textOf = (ending: string) => outputFiles.find(({ path }) => path.endsWith(ending))!.text
   const { format } = metafile.inputs[metafile.inputs["<stdin>"]!.imports[0]!.path]!
-  return { code: textOf(".js"), map: textOf(".map"), isModule: format === "esm" }
+  return {
+    code: textOf(".js").replace(TO_MODULE, UNLESS_MODULE),
+    map: textOf(".map"),
+    isModule: format === "esm"
+  }
 }

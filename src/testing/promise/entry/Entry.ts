@@ -2,10 +2,11 @@
  * Makes a program of the entry file of an application. The file and its packages become one
  * function, once. Each call of that has fresh modules, and its own `process` and `globalThis`.
  */
-import { existsSync, realpathSync } from "node:fs"
+import { existsSync, readFileSync, realpathSync } from "node:fs"
 import { createRequire } from "node:module"
 import { dirname, resolve } from "node:path"
 import { fileURLToPath, pathToFileURL } from "node:url"
+import { parseEnv, types } from "node:util"
 import * as Spelling from "../../../live/options/Spelling.js"
 import type { EntryOptions, Program } from "../Api.js"
 import type { SimProcess } from "../SimProcess.js"
@@ -18,13 +19,19 @@ const NAMES: ReadonlyArray<string> = ["env", "shared"] satisfies Array<keyof Ent
 
 const NO_PROCESS = "an entry runs only in a simulated process. Pass it to cluster.launch"
 
-/** Its methods are those of builtins/Signals.ts. */
+const pathOf = (given: unknown): string =>
+  String(given).startsWith("file:") ? fileURLToPath(String(given)) : String(given)
+
+/** Its other methods are those of builtins/Signals.ts. */
 const processOf = ({ name, pid }: SimProcess, path: string, env: EntryOptions["env"]) => {
   const variables = Object.entries({ ...process.env, HOSTNAME: name, ...env })
     .flatMap(([key, value]) => value === undefined ? [] : [[key, String(value)]])
   // `send` would reach the test runner.
   const own = {
     env: Object.fromEntries(variables),
+    loadEnvFile: (file = ".env"): void => {
+      Object.assign(own.env, parseEnv(readFileSync(file, "utf8")), { ...own.env })
+    },
     pid,
     argv: [process.execPath, path],
     send: undefined
@@ -60,7 +67,7 @@ const programOf = async (
   const stacks = Stacks.register(map, dirname(path))
   // Unlike node:vm, this stays within the sandbox of Jest.
   const main = new Function(
-    "process, globalThis, global, require, $fileAt, $file",
+    "process, globalThis, global, require, $fileAt, $isModule",
     `return async () => {${isModule ? `"use strict";` : ""}${code}\n}\n` +
       `//# sourceURL=${stacks.filename}\n`
   )
@@ -71,9 +78,16 @@ const programOf = async (
       const own = processOf(simulated, path, env)
       const globals = OwnGlobals.of(simulated, own)
       const fileAt = (file = path) => fileOf(file, file === path, own)
+      const computed = new Proxy(fileAt().require, {
+        apply: (_, __, [id]) => fileAt(Stacks.callingFile()).require(pathOf(id))
+      })
       // SIGTERM does not wait for a module that is still being evaluated.
       stopping.addEventListener("abort", () => fail(stopping.reason))
-      main(own, globals, globals, fileAt().require, fileAt, fileAt())().then(done, fail)
+      main(own, globals, globals, computed, fileAt, types.isModuleNamespaceObject)().then(
+        done,
+        (error: unknown) =>
+          stopping.aborted ? simulated.escaped("uncaughtException", error) : fail(error)
+      )
     })
   return Object.assign(program, { stacks })
 }
@@ -96,9 +110,7 @@ export const entry = async (
 ): Promise<Program<void>> => {
   const wrong = Object.keys(options).find((name) => !NAMES.includes(name))
   if (wrong) throw new RangeError(`entry has no option ${wrong}${Spelling.hint(wrong, NAMES)}`)
-  const path = String(file).startsWith("file:")
-    ? fileURLToPath(String(file))
-    : resolve(String(file))
+  const path = resolve(pathOf(file))
   if (!existsSync(path)) {
     throw new Error(`there is no file ${path}. Pass its path from the working folder, or its URL`)
   }
