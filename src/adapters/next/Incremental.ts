@@ -229,7 +229,7 @@ class Incremental implements IncrementalHandler {
       prerenders.replace(built)
       await prerenders.tell()
     } else if (found.revision === undefined && !(built.staticIn && statusOf(value) === NOT_FOUND)) {
-      // An outage must not end a page whose files only the build has.
+      // Rendered in an outage. A static page that is "not found" may only lack the build's files.
       prerenders.replace(built)
     }
     return true

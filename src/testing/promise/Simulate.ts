@@ -22,6 +22,9 @@ const CONDITIONS: ReadonlyArray<string> = ["messages", "clock"]
 
 const MAY_SHRINK = "To reduce this to the faults that it needs, set the option shrinkRuns: 30."
 
+const FOR_FAULTS = "Faults strike the requests of programs, so start the work with " +
+  "cluster.launch, or let more time pass"
+
 interface Attempt<A> {
   readonly run: Run
   readonly outcome: Outcome<A>
@@ -155,13 +158,9 @@ export const simulate = async <A>(
     if (seed < to) continue
     const expectsFaults = !replay.isFixed &&
       settings.faults.some((kind) => !CONDITIONS.includes(kind))
-    if (expectsFaults && 2 * calm > to - from + 1) {
-      warn(
-        `${calm} of ${to - from + 1} seeds had no fault${
-          file ? `, in ${file}` : ""
-        }. Faults strike ` +
-          "the requests of programs, so start the work with cluster.launch, or let more time pass"
-      )
+    const [seeds, where] = [to - from + 1, file === undefined ? "" : `, in ${file}`]
+    if (expectsFaults && 2 * calm > seeds) {
+      warn(`${calm} of ${seeds} seeds had no fault${where}. ${FOR_FAULTS}`)
     }
     return outcome.value
   }

@@ -45,6 +45,7 @@ export const watch = (): () => void => {
     }
     const [caller = "", next = ""] = callers()
     if (RUNNER.test(caller) && !WAITS_FOR_TEST.test(caller + next)) return
+    // A real cache has its timers from there (live/SystemTime.ts). Others are made by Node.js.
     if (!RealWaits.isOfRaftcache(caller) || !/timers\/promises/.test(callers.stack())) {
       return EarlyTimers.takeOver(process, type, resource)
     }
