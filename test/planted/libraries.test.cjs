@@ -101,10 +101,13 @@ const BUGS = [
 
 for (const [name, faulty, newest, testOf] of BUGS) {
   test(`${name}: a seed finds the bug`, async (context) => {
-    const run = simulate({ seeds: SEEDS, faults }, testOf(require(faulty)))
-    const { code, message } = await run.then(() => assert.fail("not found"), (error) => error)
-    assert.equal(code, "ERR_ASSERTION", message)
-    context.diagnostic(`${/Seed \d+/.exec(message)}: ${message.split("\n")[0]}`)
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const error = await simulate({ seed, faults }, testOf(require(faulty))).catch((e) => e)
+      // An old version also throws errors of its own, which are not the bug that was reported.
+      if (error?.code !== "ERR_ASSERTION") continue
+      return context.diagnostic(`Seed ${seed}: ${error.message.split("\n")[0]}`)
+    }
+    assert.fail(`not found in ${SEEDS} seeds`)
   })
   test(`${name}: the newest version passes`, () =>
     simulate({ seeds: CONTROL_SEEDS, faults }, testOf(require(newest))))
