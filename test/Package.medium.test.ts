@@ -220,7 +220,9 @@ describe("the package (built by npm run build)", () => {
       const reached = new Set([`dist/types/${folder}/index.d.ts`])
       for (const path of reached) {
         assert.include(paths, path)
-        assert.include(paths, posix.join(path, "../package.json"), "it must be CommonJS")
+        let scope = posix.dirname(path)
+        while (!paths.includes(posix.join(scope, "package.json"))) scope = posix.dirname(scope)
+        assert.include(readFileSync(`${root}${scope}/package.json`, "utf8"), `"commonjs"`, path)
         const text = readFileSync(`${root}${path}`, "utf8").replace(/\/\*[^]*?\*\//g, "")
         assert.notMatch(text, /effect/i)
         for (const [, module] of text.matchAll(/(?: from |import\()"([^"]+)"/g)) {
