@@ -231,3 +231,13 @@ describe("a state machine", () => {
     expect(ClusterTest.checkMachine(Counter, options).seeds).toBe(2)
   })
 })
+
+it("an entry file runs as a service", async () => {
+  const file = new URL("Greeter.mjs", import.meta.url)
+  const web = await ClusterTest.entry(file, { env: { PORT: "3000" } })
+  const test = ClusterTest.launch("web", web).pipe(
+    Effect.andThen(ClusterTest.listening("web", 3000)),
+    Effect.flatMap((url) => Effect.promise(async () => (await fetch(url)).text()))
+  )
+  expect(await ClusterTest.run({ nodes: 1, shrinkRuns: 1 }, test)).toBe("web")
+})

@@ -1,10 +1,9 @@
 /** Entry files, and HTTP between their processes. test/planted has real frameworks. */
-import { Effect } from "effect-4"
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs"
+import { execFileSync } from "node:child_process"
+import { mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs"
 import { createServer } from "node:http"
 import { dirname, join } from "node:path"
 import { afterAll, describe, expect, it } from "vitest"
-import { ClusterTest } from "../../../src/effect4/testing/index.js"
 import { entry, simulate } from "../../../src/testing/promise/index.js"
 import { cleanUp, temporaryFolder } from "../../process/Cluster.js"
 import { failureOf } from "./Helpers.js"
@@ -127,14 +126,16 @@ describe("an entry", () => {
     await expect(entry(file, { envs: {} } as never)).rejects.toThrow("no option envs")
   })
 
-  it("runs under ClusterTest of Effect 4", async () => {
-    const web = await ClusterTest.entry(application(COUNTER), OPTIONS)
-    const test = ClusterTest.launch("web", web).pipe(
-      Effect.andThen(ClusterTest.listening("web", 3000)),
-      Effect.flatMap((url) => Effect.promise(() => textAt(url)))
-    )
-    expect(await ClusterTest.run({ nodes: 1, shrinkRuns: 1 }, test)).toBe("web,!,1,1,1")
-  })
+  it.skipIf(process.platform === "win32")(
+    "finds a linked esbuild after a stat of a pipe",
+    async () => {
+      const file = application({ "main.js": "" })
+      await entry(application({ "main.js": "" }))
+      execFileSync("mkfifo", [`${file}.pipe`])
+      statSync(`${file}.pipe`)
+      expect(await entry(file)).toBeTypeOf("function")
+    }
+  )
 })
 
 describe("a server", () => {

@@ -2,7 +2,7 @@
  * Makes a program of the entry file of an application. The file and its packages become one
  * function, once. Each call of that has fresh modules, and its own `process` and `globalThis`.
  */
-import { existsSync, readFileSync, realpathSync } from "node:fs"
+import { readFileSync, realpathSync, statSync } from "node:fs"
 import { createRequire } from "node:module"
 import { dirname, resolve } from "node:path"
 import { fileURLToPath, pathToFileURL } from "node:url"
@@ -111,7 +111,8 @@ export const entry = async (
   const wrong = Object.keys(options).find((name) => !NAMES.includes(name))
   if (wrong) throw new RangeError(`entry has no option ${wrong}${Spelling.hint(wrong, NAMES)}`)
   const path = resolve(pathOf(file))
-  if (!existsSync(path)) {
+  // Not existsSync: while the last stat was of a socket or pipe, `require` follows no links.
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) {
     throw new Error(`there is no file ${path}. Pass its path from the working folder, or its URL`)
   }
   const make = () => programOf(realpathSync(path), options)
