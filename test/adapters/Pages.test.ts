@@ -68,6 +68,9 @@ const instance = () => {
   const Handler = classOf(connection, internals)
   const visit = async (path: string, headers = {}) => {
     const handler = new Handler({ serverDistDir, _requestHeaders: headers })
+    // On a busy machine, a lookup would give up before the script of the start has ended.
+    await connection.storeSoon()
+    await cache.delete("after the script", { timeout: "1m" })
     const cached = await handler.get(keyOf(path), { kind: "PAGES" })
     const set = (value: Record<string, unknown> | null) =>
       handler.set(keyOf(path), value, { cacheControl: { revalidate: 3_000, expire: undefined } })

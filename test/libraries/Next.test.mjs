@@ -174,10 +174,12 @@ describe.each([["classic", "1"], ["with cacheComponents", "2"]])("a site, %s", (
   it.each([["row", "awaited"], ["untagged", "path"]])(
     "nor a page that has joined an earlier computation of a %s value",
     async (name, how) => {
+      // A response can precede its fill. A claim that ended later would hide that of the page.
+      await until(async () => await stats("keys_being_computed") === 0)
       const row = source.fresh("shell", name)
       let joined
       const join = async () => {
-        if (how === "path") await one.ask(`/data/fetch/${row.id}-other/a`)
+        if (how === "path") await warm(source.fresh("fetch"), [one])
         const claims = await stats("keys_being_computed")
         joined = other.ask(row.path)
         await until(async () => await stats("keys_being_computed") > claims)
