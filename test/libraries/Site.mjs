@@ -25,7 +25,8 @@ export const until = async (holds, details = () => String(holds)) => {
 }
 
 const listen = async (handle) => {
-  const server = createServer(handle).listen(0, "127.0.0.1").unref()
+  // A busy site would send on an idle connection that has just been closed, and fail its render.
+  const server = createServer({ keepAliveTimeout: 0 }, handle).listen(0, "127.0.0.1").unref()
   await once(server, "listening")
   return server
 }
