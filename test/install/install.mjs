@@ -190,9 +190,12 @@ const RUNNERS = {
       const { stdout } = await execute(process.execPath, ["client.mjs"], { cwd: folder })
       assert.match(stdout, /^(this is visit 1|ann)\n$/)
     }),
+  "orders.mjs": (folder, code, page) => {
+    writeFileSync(join(folder, "orders.mjs"), code)
+    return runTest(folder, /(\/\/ orders\.test\.mjs[^]*?)```/.exec(page)[1])
+  },
   "visits.test.mjs": runTest,
-  "crash.test.mjs": runTest,
-  "failover.test.mjs": runTest
+  "crash.test.mjs": runTest
 }
 
 /** A block of install lines, and the example below it if that is a whole file. */
@@ -215,7 +218,7 @@ const checkManual = async (parent) => {
         assert.doesNotMatch(stderr, /ERESOLVE|EBADENGINE|raftcache/)
         folders.set(lines, cwd)
       }
-      if (file !== undefined) await RUNNERS[file](folders.get(lines), code)
+      if (file !== undefined) await RUNNERS[file](folders.get(lines), code, text)
       unused.delete(file)
       console.log(`${page}: installs${file === undefined ? "" : `, and runs ${file}`}`)
     }
