@@ -46,8 +46,8 @@ export const quick = {
       optimizer: { ssr: { enabled: true, include: ["effect", "@effect/vitest"] } }
     },
     // Generous: a slow machine is not a defect.
-    testTimeout: 180_000,
-    hookTimeout: 180_000
+    testTimeout: 60_000,
+    hookTimeout: 60_000
   }
 }
 

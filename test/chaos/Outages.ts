@@ -6,9 +6,6 @@ import { setTimeout } from "node:timers/promises"
 import { eventually } from "../process/Eventually.js"
 import { ask, finish, fleet, problems, shops } from "./ShopFleet.js"
 
-/** For how long the listeners are waited for. */
-const HEARING_MILLIS = 30_000
-
 const NOTICE_MILLIS = 20
 const PEACE_MILLIS = 1_500
 /** Longer than `requestTimeout` and the TTL of the lease. */
@@ -53,8 +50,7 @@ const rollingRestart = async (): Promise<void> => {
   await publishing
   const isDone = ({ hasEnded, numbers }: typeof listeners[number]) =>
     hasEnded || numbers().includes(sent.length - 1)
-  await eventually(async () => listeners.every(isDone) || undefined, undefined, HEARING_MILLIS)
-    .catch(() => {})
+  await eventually(async () => listeners.every(isDone) || undefined).catch(() => {})
   for (const { hasEnded, numbers, shop } of listeners) {
     const got = numbers()
     const once = got.filter((number, at) => sent[number] === 1 || got.indexOf(number) === at)

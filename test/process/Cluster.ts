@@ -347,7 +347,7 @@ export class Cluster {
   }
 
   /** Waits until all these nodes serve clients and follow the same leader, and returns it. */
-  agreed(witnesses = this.nodes): Promise<Node> {
+  agreed(witnesses = this.nodes, limitMillis?: number): Promise<Node> {
     return eventually(async () => {
       const ids = await Promise.all(witnesses.map(leaderAt))
       return this.nodes.find((node) => ids.every((id) => id === node.id))
@@ -356,7 +356,7 @@ export class Cluster {
       ...this.nodes.map(({ id, running }) =>
         `${id}: ${running?.output.slice(-OUTPUT_SHOWN) ?? "down"}`
       )
-    ])
+    ], limitMillis)
   }
 
   /** Starts the nodes that are down, also by themselves, and waits until each serves clients. */

@@ -3,8 +3,8 @@
  */
 import { setTimeout } from "node:timers/promises"
 
-/** Much longer than all timeouts of the nodes, and than the scripts in the logs of test/folders. */
-const LIMIT_MILLIS = 100_000
+/** Much longer than all timeouts of the nodes. */
+const LIMIT_MILLIS = 30_000
 const RETRY_MILLIS = 20
 
 /** Repeats the request until the result is not undefined. `details` are added to a failure. */

@@ -11,6 +11,9 @@ import type { Node } from "./Cluster.js"
 import { Program } from "./Program.js"
 import type { Reply } from "./RespClient.js"
 
+/** The logs have long scripts, which each node runs again before it serves clients. */
+const REPLAY_MILLIS = 100_000
+
 /** The data that each node must return. */
 export type Held = ReadonlyArray<readonly [request: string, reply: Reply]>
 
@@ -39,10 +42,11 @@ export const testDataOf = (
   held: Held,
   assertCached: (node: Node) => Promise<void>
 ): void => {
-  describe(`the data of ${commit}`, () => {
+  describe(`the data of ${commit}`, { timeout: 2 * REPLAY_MILLIS }, () => {
     it("is whole in its folders, and raises no alarm", async () => {
       const cluster = await clusterOf(commit)
-      await cluster.complete()
+      await Promise.all(cluster.nodes.map((node) => node.start()))
+      await cluster.agreed(cluster.nodes, REPLAY_MILLIS)
       for (const node of cluster.nodes) await assertHolds(node, held)
       await assertCached(cluster.nodes[0]!)
       await cluster.compare()
