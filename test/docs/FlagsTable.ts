@@ -8,10 +8,12 @@ import type { Flag } from "../../src/live/options/Flag.js"
 
 const { demo, dev, doctor, importing, operate, recover, restore, sim, wal } = CommandFlags
 
-/** The accepted values, unless the help names them. */
+/** The accepted values, unless the help names them, or stands for some by "the other". */
 const valuesOf = ({ help = "", values = [] }: Flag<unknown>): string => {
   const all = typeof values === "string" ? [values] : values
-  return all.every((value) => help.includes(value)) ? "" : ` (${all.join(", ")})`
+  const named = all.filter((value) => help.includes(value)).length
+  const isCovered = named === all.length || (named > 0 && help.includes("and the other"))
+  return isCovered ? "" : ` (${all.join(", ")})`
 }
 
 const rowsOf = (table: Flags.Table): ReadonlyArray<string> =>

@@ -1,4 +1,4 @@
-/** The table of docs/limits.md, generated from the constants that it describes. */
+/** The tables of docs/limits.md, generated from the constants that they describe. */
 import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
 import { OVERDUE_KEYS, OVERDUE_LOADS, OVERDUE_MILLIS } from "../../src/access/loading/Loads.js"
 import * as Revalidations from "../../src/access/loading/Revalidations.js"
@@ -92,8 +92,9 @@ type Row = readonly [what: string, limit: string, above: string]
 
 const EXCEPT_LARGE = "the write is refused, unless it is allowed as a [large write](#large-writes)"
 
+/** By heading. Other pages link to these headings. */
 const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
-  "writes": [
+  "Keys and values": [
     ["length of a key", bytes(Key.LIMIT_BYTES), "the write is refused"],
     [
       "length of a value, the value of a hash field, an element or a member",
@@ -115,10 +116,9 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "keys are evicted, or writes are refused with `-OOM`"
     ]
   ],
-  "reads by one command": [
+  "Reads": [
     [
-      "names and values in one reply (`KEYS`, `MGET`, `HMGET`, `HGETALL`, `HKEYS`, `HVALS`, " +
-      "`HRANDFIELD`, `LRANGE`, `SMEMBERS`, `ZRANGE` and their like)",
+      "names and values in one reply, as of `KEYS`, `MGET`, `HGETALL` or `LRANGE`",
       bytes(repliedBytes),
       "an error is returned instead: request less, or use `SCAN` or `HSCAN`"
     ],
@@ -159,11 +159,9 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "steps to compare a pattern with one name",
       number(Pattern.STEPS_LIMIT),
       "the name does not match"
-    ]
-  ],
-  "reads in one transaction": [
+    ],
     [
-      "data examined by all reads together",
+      "data examined by all reads of one transaction",
       `${
         bytes(lookedBytes)
       }, where a key or field counts as up to ${VISIT_BYTES} bytes, and one read ` +
@@ -171,7 +169,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "the transaction is undone: send reads outside of it"
     ]
   ],
-  "writes by one command or transaction": [
+  "Cost of a write or transaction": [
     [
       "bytes of existing values that are copied: by `APPEND` and `BITOP`, by the first " +
       "`SETRANGE`, `SETBIT` or `BITFIELD` of a key and the first after each read of its value, " +
@@ -193,7 +191,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       EXCEPT_LARGE
     ]
   ],
-  "sorted sets and hashes": [
+  "Sorted sets and hashes": [
     [
       "length of a score, a weight, a coordinate or a distance",
       bytes(SortedSetAccess.NUMBER_LIMIT_BYTES),
@@ -201,19 +199,19 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "members that a write pops, removes as a range, or combines and stores",
-      "part of the limit of writes, where each counts as its length plus about " +
+      "part of the cost of a write, where each counts as its length plus about " +
       `${SortedSetAccess.MEMBER_BYTES} bytes. A removal counts the members that stay if they are fewer`,
       EXCEPT_LARGE
     ],
     [
       "members in and near the area of `GEOSEARCHSTORE`, `GEORADIUS` or `GEORADIUSBYMEMBER`",
-      "part of the limit of writes, where each counts as its length plus about " +
+      "part of the cost of a write, where each counts as its length plus about " +
       `${SortedSetAccess.MEMBER_BYTES + GeoSearch.POSITION_BYTES} bytes`,
       "the same"
     ],
     ["values that `HGETEX` or `HGETDEL` returns", bytes(copied.one), "the command is refused"]
   ],
-  "streams": [
+  "Streams": [
     ["name of a consumer group or a consumer", bytes(NAME_LIMIT_BYTES), "the command is refused"],
     ["streams in one `XREAD` or `XREADGROUP`", number(NAMED_LIMIT), "the command is refused"],
     ["ids in one `XCLAIM`", number(NAMED_LIMIT), "the command is refused"],
@@ -225,12 +223,12 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "pending entries that `XPENDING` returns, or that `XGROUP DELCONSUMER` removes",
-      `part of the limit of writes, where each counts as about ${VISIT_BYTES} bytes`,
+      `part of the cost of a write, where each counts as about ${VISIT_BYTES} bytes`,
       "the command is refused: give `XPENDING` a lower count. The removal may be a " +
       "[large write](#large-writes)"
     ]
   ],
-  "leases": [
+  "Leases": [
     [
       "all leases and requests for leases together",
       `${bytes(Limits.standard.leaseBytes)}, where each counts as the length of its name plus ` +
@@ -256,7 +254,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "refreshes of stale values, in one cache of a process",
       `${Revalidations.REVALIDATION_LOADS} loads with ${number(Revalidations.REVALIDATION_KEYS)} ` +
       `keys, or ${Revalidations.SPARE_LOADS} beside those that have outlasted \`maxWait\``,
-      "the stale value is only returned"
+      "the stale value is returned without a refresh"
     ],
     [
       "loads without callers that outlast `maxWait`",
@@ -265,7 +263,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "the signal is aborted, and the result is dropped"
     ]
   ],
-  "clients of `connect`": [
+  "Clients of `connect`": [
     [
       "clients that write or have leases, in the whole cluster",
       number(ClientTable.CLIENTS_LIMIT),
@@ -332,7 +330,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "a subscription that has missed older ones fails with `MessagesLost`"
     ]
   ],
-  "clients of one node": [
+  "Clients of one node": [
     [
       "connections",
       `${number(CONNECTIONS_LIMIT)} (\`--max-clients\`)`,
@@ -362,9 +360,11 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "published messages and invalidations that a client has not read",
       bytes(ServerContext.PUSHED_LIMIT_BYTES),
       "its connection is closed"
-    ],
+    ]
+  ],
+  "Client-side caching": [
     [
-      "keys tracked for client-side caching",
+      "keys that one node tracks",
       `${number(TrackingTable.KEYS_LIMIT)} (\`tracking-table-max-keys\`), and ` +
       "a [share of the memory](#memory)",
       "clients receive invalidations for some keys that have not changed"
@@ -378,7 +378,9 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "prefixes tracked for one client",
       number(PREFIXES_LIMIT),
       "`CLIENT TRACKING` returns an error"
-    ],
+    ]
+  ],
+  "Permissions": [
     [
       "key patterns of one user, and channel patterns",
       number(PATTERNS_LIMIT),
@@ -390,7 +392,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "the request is refused with `-NOPERM`"
     ]
   ],
-  "[scripts](scripts.md)": [
+  "Scripts": [
     [
       "time of the scripts of one request or transaction",
       `\`--script-time-limit\`: ${DEFAULT_TIME_LIMIT_MILLIS / 1_000} s`,
@@ -469,17 +471,17 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "the script is refused with `-NOPERM`"
     ]
   ],
-  "the cluster": [["members", number(MEMBERS_LIMIT), "the change is refused"]]
+  "Members": [["members", number(MEMBERS_LIMIT), "the change is refused"]]
 }
 
 export const row = (...cells: ReadonlyArray<string>): string => `| ${cells.join(" | ")} |`
 
 export const limits = (): string =>
-  [
-    row("what is limited", "limit", "above the limit"),
-    row("---", "---", "---"),
-    ...Object.entries(sections).flatMap(([title, rows]) => [
-      row(`**${title}**`, "", ""),
+  Object.entries(sections).map(([title, rows]) =>
+    [
+      `## ${title}\n`,
+      row("what", "limit", "above the limit"),
+      "|---|---|---|",
       ...rows.map((cells) => row(...cells))
-    ])
-  ].join("\n")
+    ].join("\n")
+  ).join("\n\n")

@@ -1,4 +1,4 @@
-/** The table of docs/monitoring.md, generated from the rows that INFO and the metrics use. */
+/** The table of docs/reference/metrics.md, from the rows that INFO and the metrics use. */
 import { SECTIONS } from "../../src/live/metrics/Metric.js"
 import type { Metric, Row } from "../../src/live/metrics/Metric.js"
 import * as NodeMetrics from "../../src/live/metrics/NodeMetrics.js"

@@ -107,8 +107,6 @@ export const settings: Effect.Effect<string> = Effect.gen(function*() {
     row("-", "-", "-"),
     ...rows.flatMap(({ name, range, text, value }) => range ? [] : [row(name, value, text)]),
     "",
-    "These settings of Redis's encodings can be read and changed, but have no effect:",
-    "",
-    ...ignored.map((name) => `- ${code(name)}`)
+    "Settings of Redis's encodings, such as `hash-max-listpack-entries`, are accepted but have no effect."
   ].join("\n")
 }).pipe(Effect.scoped, Effect.orDie)

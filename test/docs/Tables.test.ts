@@ -23,7 +23,7 @@ const pages: Readonly<Record<string, Readonly<Record<string, Effect.Effect<strin
     differences: Effect.sync(RedisTable.differences),
     missing: Effect.sync(RedisTable.missing)
   },
-  "monitoring": { metrics: Effect.sync(MetricsTable.metrics) },
+  "reference/metrics": { metrics: Effect.sync(MetricsTable.metrics) },
   "mutants": { counts: Effect.sync(MutantsTable.counts) },
   "limits": { limits: Effect.sync(LimitsTable.limits), shares: Effect.sync(SharesTable.shares) },
   "configuration": { flags: Effect.sync(FlagsTable.flags), settings: SettingsTable.settings }
