@@ -29,36 +29,29 @@ const meanings: Readonly<Record<string, Meaning>> = {
     text: "microseconds from which on a request is in the slow log; -1: none is"
   },
   "slowlog-max-len": { text: "number of entries of the slow log" },
-  "tracking-table-max-keys": { text: "keys tracked for client-side caching; 0: no limit" },
-  "maxclients": { flag: "max-clients", text: "maximum number of clients at a time" },
-  "bind": { flag: "redis", text: "address for clients" },
-  "port": { flag: "redis", text: "port for clients" },
-  "protected-mode": {
-    flag: "protected-mode",
-    text: "whether clients of other machines need a password"
-  },
-  "requirepass": {
-    flag: "requirepass-file",
-    text: "`(hidden)` if clients need a password, otherwise empty"
-  },
-  "cluster-enabled": {
-    flag: "cluster-mode",
-    text: "whether `CLUSTER` and `READONLY` are answered"
-  },
-  "cluster-require-full-coverage": { text: "without a majority, no key can be read or written" },
-  "save": { text: "empty: the Raft log and its snapshots replace RDB files" },
-  "appendonly": { text: "the Raft log replaces the AOF file" },
-  "databases": { text: "the number of [databases](redis-clients.md#databases)" },
-  "replica-read-only": { text: "every node accepts writes" },
-  "slave-read-only": { text: "every node accepts writes" },
-  "latency-monitor-threshold": { text: "latencies are not sampled" },
-  "proto-max-bulk-len": { text: "largest value, in bytes" },
-  "client-output-buffer-limit": {
-    text: "bytes of messages that a subscriber may leave unread before it is disconnected"
-  },
-  "tcp-keepalive": { text: "seconds until an idle connection is probed" },
-  "timeout": { text: "idle clients are not disconnected" }
+  "tracking-table-max-keys": { text: "keys tracked for client-side caching; 0: no limit" }
 }
+
+/** These cannot change. They repeat a flag, a limit or what other pages say, so they get no row. */
+const fixed = [
+  "maxclients",
+  "bind",
+  "port",
+  "protected-mode",
+  "requirepass",
+  "cluster-enabled",
+  "cluster-require-full-coverage",
+  "save",
+  "appendonly",
+  "databases",
+  "replica-read-only",
+  "slave-read-only",
+  "latency-monitor-threshold",
+  "proto-max-bulk-len",
+  "client-output-buffer-limit",
+  "tcp-keepalive",
+  "timeout"
+]
 
 const ignored = EncodingSettings.make().map(({ name }) => name)
 
@@ -84,7 +77,8 @@ export const settings: Effect.Effect<string> = Effect.gen(function*() {
   const reply = (yield* ask("CONFIG", "GET", "*")) as ReadonlyArray<string>
   const values = new Map<string, string>()
   for (let at = 0; at < reply.length; at += 2) values.set(reply[at]!, reply[at + 1]!)
-  const missing = [...values.keys()].filter((name) => !(name in meanings || ignored.includes(name)))
+  const known = [...Object.keys(meanings), ...fixed, ...ignored]
+  const missing = [...values.keys()].filter((name) => !known.includes(name))
   if (missing.length > 0) return yield* Effect.dieMessage(`describe ${missing.join(", ")} here`)
   const rows = yield* Effect.forEach(
     Object.entries(meanings),
@@ -101,11 +95,7 @@ export const settings: Effect.Effect<string> = Effect.gen(function*() {
   return [
     row("setting", "values", "default", "meaning"),
     row("-", "-", "-", "-"),
-    ...rows.flatMap(({ name, range, text, value }) => range ? [row(name, range, value, text)] : []),
-    "",
-    row("fixed setting", "value", "meaning"),
-    row("-", "-", "-"),
-    ...rows.flatMap(({ name, range, text, value }) => range ? [] : [row(name, value, text)]),
+    ...rows.map(({ name, range = "fixed", text, value }) => row(name, range, value, text)),
     "",
     "Settings of Redis's encodings, such as `hash-max-listpack-entries`, are accepted but have no effect."
   ].join("\n")
