@@ -17,6 +17,13 @@ export const compile = async (folder) => {
   return output === undefined ? undefined : program
 }
 
+/** For the benchmarks that also run without etcd. */
+export const isCompared = () => {
+  if (!Processes.comparesWith("etcd")) return false
+  Processes.need("etcdctl")
+  return true
+}
+
 const statusAt = async (port) => {
   const words = ["--endpoints", `127.0.0.1:${port}`, "endpoint", "status", "--write-out", "json"]
   const output = await Processes.ask("env", ["ETCDCTL_API=3", "etcdctl", ...words])

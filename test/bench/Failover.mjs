@@ -106,7 +106,7 @@ const CLIENTS = {
 
 /** Kills a leader `kills` times for each kind of client, in turns. */
 export const bench = async (cluster, { folder, kills, print }) => {
-  const hasEtcd = await Processes.ask("etcd", ["--version"]) !== undefined
+  const hasEtcd = Etcd.isCompared()
   const kinds = Object.entries({ ...CLIENTS, ...hasEtcd && { "etcd, at a follower": etcd } })
   const times = Object.fromEntries(kinds.map(([name]) => [name, []]))
   for (let kill = 0; kill < kills; kill++) {

@@ -3,8 +3,8 @@
  * with the benchmark, which also removes their temporary folders.
  */
 import { buildSync } from "esbuild"
-import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs"
-import { join } from "node:path"
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs"
+import { delimiter, join, resolve } from "node:path"
 import { fileURLToPath } from "node:url"
 
 const HARNESS = new URL("../process/", import.meta.url)
@@ -41,9 +41,29 @@ export const {
   temporaryFolder
 } = harness
 
+export const isInstalled = (program) =>
+  process.env.PATH.split(delimiter).some((folder) => existsSync(resolve(folder, program)))
+
+/** Ends the benchmark unless these programs are installed. Call it before anything takes time. */
+export const need = (...programs) => {
+  const missing = programs.filter((program) => !isInstalled(program))
+  for (const program of missing) {
+    console.error(`This benchmark needs ${program}, which is not on the PATH. Install it.`)
+  }
+  if (missing.length > 0) process.exit(1)
+}
+
+/** Whether there is this program to compare with. Says so if there is not. */
+export const comparesWith = (program) => {
+  if (!isInstalled(program)) console.log(`no comparison: ${program} is not installed`)
+  return isInstalled(program)
+}
+
 /** Starts another program than raftcache. `errors` is the destination of its error output. */
-export const start = (command, words, errors = "inherit") =>
-  new harness.Program(words, { command, errors })
+export const start = (command, words, errors = "inherit") => {
+  need(command)
+  return new harness.Program(words, { command, errors })
+}
 
 /** Converts names and values to command-line arguments. */
 export const flags = (values) =>
@@ -51,14 +71,16 @@ export const flags = (values) =>
 
 /** Runs a program until it ends. Returns its standard output. */
 export const run = async (command, words) => {
+  need(command)
   const program = new harness.Program(words.map(String), { command })
   const { code } = await program.ended
   if (code !== 0) throw new Error(`${command} ${words.join(" ")} failed:\n${program.output}`)
   return program.standardOutput
 }
 
-/** Returns the output of a program with these arguments, or undefined if it is not installed. */
-export const ask = (program, words) => run(program, words).catch(() => undefined)
+/** Returns the output of a program, or undefined if it fails or is not installed. */
+export const ask = async (program, words) =>
+  isInstalled(program) ? run(program, words).catch(() => undefined) : undefined
 
 /** Waits until a server accepts connections. */
 export const untilListening = async (port) => {

@@ -13,14 +13,9 @@ const name = (version) => {
   isNamed = true
 }
 
-/**
- * `fsync` is the value of `appendfsync`: without one, it writes no log. Returns undefined if Redis
- * is not installed.
- */
+/** `fsync` is the value of `appendfsync`: without one, it writes no log. */
 export const start = async (folder, fsync) => {
-  const version = await Processes.ask("redis-server", ["--version"])
-  if (version === undefined) return undefined
-  name(version)
+  name(await Processes.run("redis-server", ["--version"]))
   const [port] = await Processes.freePorts(1)
   const words = Processes.flags({
     bind: "127.0.0.1",

@@ -41,6 +41,10 @@ const { data, json, only, quick } = parseArgs({
   }
 }).values
 
+Processes.need("redis-benchmark")
+const hasEtcd = Etcd.isCompared()
+const hasRedis = Processes.comparesWith("redis-server")
+
 const rounds = quick ? 1 : 3
 /** Share of the usual number of requests. */
 const share = quick ? 0.02 : 1
@@ -79,11 +83,9 @@ const describeMachine = async (folder) => {
   }
 }
 
-/** Starts etcd, or prints why there is no comparison. */
+/** Starts etcd, if it and a compiler for its client are installed. */
 const startEtcd = async (folder) => {
-  if ((await Processes.ask("etcd", ["--version"])) === undefined) {
-    return print("no comparison: etcd is not installed")
-  }
+  if (!hasEtcd) return undefined
   const program = await Etcd.compile(folder)
   if (program === undefined) {
     return print("no comparison: there is no C compiler (cc) for etcd's client")
@@ -123,7 +125,7 @@ const startLeader = async (folder, options) => {
 const compareRequests = async (cells, cluster, { sync, syncs }) => {
   const skeleton = await Skeleton.startCluster(folder, { share, syncs })
   const etcd = await startEtcd(newFolder())
-  const redis = await Redis.start(newFolder(), sync)
+  const redis = hasRedis ? await Redis.start(newFolder(), sync) : undefined
   const servers = { etcd, raftcache: await membersOf(cluster), redis, share, skeleton }
   const measured = await Requests.measure(cells, servers, { progress, rounds })
   Requests.print(measured, { print, rounds, sync })
@@ -153,7 +155,7 @@ const benchMixed = async (cluster) => {
   print()
   progress("reads and writes on one connection")
   const skeleton = await Skeleton.startCluster(folder, { share })
-  const redis = await Redis.start(newFolder(), "always")
+  const redis = hasRedis ? await Redis.start(newFolder(), "always") : undefined
   const servers = { ...await membersOf(cluster), skeleton, Redis: redis }
   results.mixed = await Mixed.bench(servers, { ...mixed, print })
   for (const server of [redis, skeleton]) await server?.stop()
@@ -252,9 +254,6 @@ const benchParts = async (names) => {
 const folder = newFolder(resolve(data ?? OperatingSystem.tmpdir()))
 try {
   await describeMachine(folder)
-  if ((await Processes.ask("redis-benchmark", ["--version"])) === undefined) {
-    throw new Error("redis-benchmark is needed: install redis-tools")
-  }
   await benchParts(only?.split(",") ?? Object.keys(PARTS))
   if (json !== undefined) writeFileSync(json, JSON.stringify(results, null, 2))
 } catch (error) {

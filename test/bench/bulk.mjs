@@ -75,7 +75,6 @@ const startNode = async (script) => {
 }
 
 const redis = await Redis.start(Processes.temporaryFolder(), "always")
-if (redis === undefined) throw new Error("this benchmark needs redis-server")
 const ports = { Redis: redis.port, raftcache: await startNode() }
 if (flags.main !== undefined) ports["--main"] = await startNode(flags.main)
 

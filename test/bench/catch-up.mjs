@@ -28,6 +28,8 @@ const entries = Number(values.entries)
 const keys = Number(values.keys)
 const value = "v".repeat(Number(values.bytes))
 
+if (!values.shared) Processes.need("chrt")
+
 /** Number of concurrent writes. */
 const DEPTH = 512
 /** About the time between two snapshots, so that each measurement includes one. */

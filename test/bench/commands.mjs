@@ -95,7 +95,6 @@ const missing = CommandTable.all.map(({ name }) => name.replace("|", " "))
 if (missing.length > 0) throw new Error(`add ${missing.join(", ")} to CommandSamples.mjs`)
 
 const redis = await Redis.start(Processes.temporaryFolder(), "always")
-if (redis === undefined) throw new Error("this benchmark needs redis-server: install it")
 const cluster = await Raftcache.startCluster({ size: 1, flags: { "compare-replicas": "no" } })
 const [{ program, redisPort }] = cluster.nodes
 const millis = Number(values.millis)

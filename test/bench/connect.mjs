@@ -24,6 +24,8 @@ const { values: flags } = parseArgs({
   }
 })
 
+Processes.need("redis-server")
+
 const AT_ONCE = 100
 const WARM_MILLIS = 500
 const MILLIS = 1_500
@@ -92,7 +94,6 @@ const besideWrites = async (client, port) => {
 
 const near = async () => {
   const redis = await Redis.start(Processes.temporaryFolder())
-  if (redis === undefined) throw new Error("this benchmark needs redis-server")
   const other = new IoRedis(redis.port, "127.0.0.1")
   await other.mset(entries.flat())
   console.log(row("near cache", ["connect", "% hits", "writes", "Redis", "ratio"]))

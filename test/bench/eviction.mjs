@@ -59,7 +59,6 @@ const trace = (flags.trace === undefined ? zipf() : read(flags.trace)).map(keyOf
 const start = async (way) => {
   if (way === "redis") {
     const redis = await Redis.start(Processes.temporaryFolder())
-    if (redis === undefined) throw new Error("the way redis needs redis-server")
     return { ports: [redis.port], stop: redis.stop }
   }
   const cluster = await Raftcache.startCluster()

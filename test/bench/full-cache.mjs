@@ -43,8 +43,8 @@ const write = async (port, times) => {
   return `${rate.toFixed(0)}/s`
 }
 
-const redis = await Redis.start(Processes.temporaryFolder())
-if (redis !== undefined) {
+if (Processes.comparesWith("redis-server")) {
+  const redis = await Redis.start(Processes.temporaryFolder())
   await Raftcache.sendTo(redis.port, `CONFIG SET maxmemory ${flags.mb}mb`)
   await Raftcache.sendTo(redis.port, "CONFIG SET maxmemory-policy allkeys-lru")
   console.log(row("Redis", [await write(redis.port, flags.times), mib(Processes.takePeak(redis))]))

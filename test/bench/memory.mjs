@@ -41,8 +41,8 @@ const wordsOf = (at) => ["SET", nameOf(at * 7919 % keys), value]
 
 /** Memory of Redis with the same keys, or undefined if it is not installed. */
 const memoryOfRedis = async () => {
+  if (!Processes.comparesWith("redis-server")) return undefined
   const redis = await Redis.start(Processes.temporaryFolder())
-  if (redis === undefined) return undefined
   await Writer.writeAll(redis, { count: keys, nameOf, value })
   const bytes = Processes.memoryOf(redis)
   await redis.stop()

@@ -20,6 +20,8 @@ const { values: flags } = parseArgs({
   }
 })
 
+Processes.need("redis-benchmark")
+
 const WARM_MILLIS = 500
 const MILLIS = 1_500
 const PORT_REQUESTS = 20_000
@@ -28,7 +30,6 @@ const GET = { operation: "get", prefix: "k" }
 const SET = { operation: "set", prefix: "other" }
 
 const redis = await Redis.start(Processes.temporaryFolder())
-if (redis === undefined) throw new Error("this benchmark needs redis-server")
 const client = new IoRedis(redis.port, "127.0.0.1")
 await client.mset(Array.from({ length: KEYS }, (_, at) => [GET.prefix + at, VALUE]).flat())
 

@@ -20,6 +20,8 @@ const { values: flags } = parseArgs({
   }
 })
 
+Processes.need("redis-server")
+
 const WRITES = {
   operation: "set",
   connections: 64,
@@ -37,7 +39,6 @@ const secondsOf = async (work) => {
 
 const folders = Array.from({ length: 3 }, () => Processes.temporaryFolder())
 const first = await Redis.start(folders[0], "always")
-if (first === undefined) throw new Error("this benchmark needs redis-server")
 await Raftcache.load({ ...WRITES, port: first.port })
 await first.stop("SIGKILL")
 for (const folder of folders.slice(1)) cpSync(folders[0], folder, { recursive: true })

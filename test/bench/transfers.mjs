@@ -24,6 +24,8 @@ const { values: given } = parseArgs({
   }
 })
 
+Processes.need("redis-benchmark", "redis-cli", "redis-server")
+
 const SCRIPTS = [Processes.MAIN, ...given.beside === undefined ? [] : [resolve(given.beside)]]
 const NAMES = ["raftcache", "beside"].slice(0, SCRIPTS.length)
 const FLAGS = { "election-timeout": 1_000, "compare-replicas": "no" }
@@ -33,7 +35,7 @@ const WARM_UP_MILLIS = 1_500
 const newFile = () => join(Processes.temporaryFolder(), "file")
 
 const startRedis = async (folder = Processes.temporaryFolder()) => {
-  const redis = await Redis.start(folder) ?? assert.fail("install redis-server")
+  const redis = await Redis.start(folder)
   const settings = "rdbcompression no repl-diskless-sync-delay 0 " +
     "client-output-buffer-limit 'replica 0 0 0'"
   assert.equal(await sendTo(redis.port, `CONFIG SET ${settings}`), "+OK")

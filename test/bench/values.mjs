@@ -19,6 +19,8 @@ const { values } = parseArgs({
   }
 })
 
+if (!values["no-etcd"]) Processes.need("etcd", "etcdctl")
+
 const STORED_BYTES = 20e6
 const WRITTEN_BYTES = 300e6
 const WARM_UP_BYTES = 10_000
@@ -45,7 +47,6 @@ const startEtcd = async () => {
 
 const startRedis = async () => {
   const redis = await Redis.start(Processes.temporaryFolder(), "always")
-  if (redis === undefined) throw new Error("this benchmark needs redis-server: install it")
   const { port, stop } = redis
   return { programs: [redis], load: (options) => Raftcache.load({ ...options, port }), stop }
 }

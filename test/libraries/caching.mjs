@@ -25,7 +25,6 @@ const [HITS, ROUNDS] = [20_000, 7]
 const [CALLERS, CALLS] = [64, 3_000]
 
 const redis = await Redis.start(Processes.temporaryFolder())
-if (redis === undefined) throw new Error("this benchmark needs redis-server")
 const cluster = await Raftcache.startCluster()
 const at = cluster.nodes.map(({ redisPort }) => `127.0.0.1:${redisPort}`)
 

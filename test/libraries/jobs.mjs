@@ -37,7 +37,6 @@ const jobsPerSecond = async (port) => {
 }
 
 const redis = await Redis.start(Processes.temporaryFolder(), "always")
-if (redis === undefined) throw new Error("redis-server is not installed")
 const { redisPort } = await (await Raftcache.startCluster()).agreed()
 
 const rounds = []

@@ -17,6 +17,8 @@ import * as Raftcache from "../bench/Raftcache.mjs"
 import { median, row } from "../bench/Table.mjs"
 import { build, FOLDER, Instance, KINDS, Source, until } from "./Site.mjs"
 
+Processes.need("redis-server")
+
 /** The time in which a cache is to notice an invalidation, and its own return. */
 const [SETTLE_MILLIS, RETURN_MILLIS] = [1_000, 8_000]
 const [HITS, ROUNDS] = [500, 9]
