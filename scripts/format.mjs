@@ -44,11 +44,14 @@ const prose = formatterOf(markdown, {
   "codeBlock.skipFormat": true
 })
 
+/** The pages of test/reference, whose signatures must not be wrapped. */
+const GENERATED = /^docs.reference.(?!metrics)/
+
 const filesIn = (folder, recursive) =>
   readdirSync(join(root, folder), { recursive, withFileTypes: true })
     .filter((entry) => entry.isFile() && /\.(ts|[cm]js|md)$/.test(entry.name))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
-    .filter((file) => !/node_modules|\.next-/.test(file))
+    .filter((file) => !/node_modules|\.next-/.test(file) && !GENERATED.test(file))
 
 const isChosen = (file) =>
   paths.length === 0 || paths.some((path) => file === path || file.startsWith(`${path}/`))

@@ -52,8 +52,9 @@ export interface Join<S = string> {
   readonly tls?: TlsFiles & TlsClientSettings<S> | undefined
 }
 
-/** `D` is what an entrance takes as a duration, and `S` as a secret. */
+/** The options of a node. `D` is the type of a duration, and `S` that of a secret. */
 export interface NodeOptions<D, S = string> {
+  /** The name of this node, as in `peers`. */
   readonly id: string
   /**
    * The initial members of the cluster, this node included: `"n1=host:port,..."` or an array of

@@ -50,7 +50,7 @@ export interface Types extends Interfaces.Types {
   MessagesLost: Errors.MessagesLost
 }
 
-/** The requests that the service `RaftCache` offers. docs/embedding.md describes them. */
+/** The requests that the service `RaftCache` offers. */
 export interface Service extends Interfaces.Service<Types> {}
 
 /**

@@ -21,8 +21,9 @@ export interface CachedOptions<Id, A, Absent = never> extends
     NoInfer<Exclude<A, undefined>>
   >
 {
+  /** Gets a value from the source. `undefined` is cached as "not found". */
   readonly load?: ((id: Id, context: LoadContext) => A | PromiseLike<A>) | undefined
-  /** An id that the map lacks has the value `undefined`. */
+  /** Loads up to 1,000 missing ids at once. An id that the map lacks has the value `undefined`. */
   readonly loadMany?:
     | ((
       ids: Array<Id>,

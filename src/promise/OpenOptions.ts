@@ -42,7 +42,7 @@ export interface RedisOptions {
 /** The severity of a log message. */
 export type LogLevel = "debug" | "info" | "warn" | "error"
 
-/** The options of a node. docs/embedding.md describes them. */
+/** The options of `open`. Either `peers` or `join` is required. */
 export interface Options extends NodeOptions<Duration> {
   /**
    * Makes the node serve Redis clients, too. The command `raftcache status` and nodes that join the

@@ -47,6 +47,7 @@ export { boot } from "./State.js"
 /**
  * Processes one event. Does not modify `state`, which may be used again. A shell that sets
  * `Limits.tailBytes` calls it as `step<Action.ReadEntries>`, because it gets that action, too.
+ * docs/guides/raft-core.md has an example that runs, and the rules for a shell.
  *
  * ```ts
  * const [next, actions] = Raft.step(state, { _tag: "Tick", count: 1 })

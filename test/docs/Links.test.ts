@@ -10,11 +10,16 @@ import { filesIn, linksOf, read, root, textOf } from "./Markdown.js"
 
 const pages = ["README.md", "CHANGELOG.md", ...filesIn("docs", ".md")]
 
-/** The anchors that GitHub creates for headings. */
+/** The anchors that GitHub creates for headings. It numbers those that are repeated. */
 const anchorsOf = (page: string): ReadonlyArray<string> =>
   [...textOf(page).matchAll(/^#+ (.*)$/gm)].map(([, title = ""]) =>
     title.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, "").replace(/\s/g, "-")
-  )
+  ).map((anchor, at, all) => {
+    const earlier = all.slice(0, at).filter((each) => each === anchor).length
+    return earlier === 0 ? anchor : `${anchor}-${earlier}`
+  })
+
+const anchors = new Map(pages.map((page) => [normalize(page), anchorsOf(read(page))]))
 
 /** The files of this project that a page names, such as `src/raft/Raft.ts` or `raft/Raft.ts`. */
 const filesNamedIn = (page: string): ReadonlyArray<string> =>
@@ -29,7 +34,7 @@ const problemOf = (from: string, target: string): string | undefined => {
   const [path = "", anchor] = target.split("#")
   const page = path === "" ? from : normalize(join(dirname(from), path))
   if (!existsSync(join(root, page))) return `${from}: ${target}: there is no ${page}`
-  if (anchor === undefined || anchorsOf(read(page)).includes(anchor)) return undefined
+  if (anchor === undefined || anchors.get(normalize(page))?.includes(anchor)) return undefined
   return `${from}: ${target}: ${page} has no such heading`
 }
 

@@ -34,8 +34,8 @@ const lifeOf = (ttl: number | undefined): Entry[2] => {
 }
 
 /**
- * Keyv 6 leaves the namespace to a store only if it has all of these methods, and each is `async`.
- * It never closes its cache.
+ * A store for Keyv 5 and 6 (docs/frameworks.md). It never closes its cache. Keyv 6 leaves the
+ * namespace to a store only if it has all of these methods, and each is `async`.
  *
  * ```ts
  * const store = new KeyvStore(connect({ at: "127.0.0.1:6379", wait: false }))

@@ -1,6 +1,6 @@
 /**
  * A row of the table of metrics: its names, its meaning, and how it is read. `INFO` (InfoText.ts),
- * the metrics (Prometheus.ts) and the table in docs/monitoring.md are all made from these rows.
+ * the metrics (Prometheus.ts) and docs/reference/metrics.md are all made from these rows.
  * NodeMetrics.ts has the rows of every node, and redis/metrics those that its Redis server adds.
  */
 import type { Histogram } from "../../base/Histogram.js"

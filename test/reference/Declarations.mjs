@@ -1,0 +1,110 @@
+/** Writes one declaration of TypeDoc, or one of its members, as Markdown. */
+import { makeRecursiveVisitor, ReflectionKind } from "typedoc"
+import { membersOf } from "./Model.mjs"
+
+const LINE_COLUMNS = 100
+
+export const code = (text) => text.includes("`") ? `\`\` ${text} \`\`` : `\`${text}\``
+
+export const paragraphs = (...parts) => parts.flat().filter(Boolean).join("\n\n")
+
+const indented = (text) => text.replace(/\n(?=.)/g, "\n  ")
+
+/** Pages of the manual become links. The names of source files go. */
+const textOf = (parts) =>
+  parts.map(({ kind, text }) =>
+    kind === "code" ? text : text
+      .replace(/\s\((see )?[\w/]+\.ts\)| in [\w/]+\.ts(?=\))/g, "")
+      .replace(/\bdocs\/(([\w/-]+)\.md(#[\w-]+)?)/g, "[$2](../$1)")
+  ).join("")
+
+const commentOf = (reflection) => {
+  const comments = [reflection, ...reflection.signatures ?? []].flatMap((it) => it.comment ?? [])
+  const texts = comments.flatMap((comment) => [
+    textOf(comment.summary),
+    ...comment.getTags("@deprecated").map(({ content }) => `Deprecated. ${textOf(content)}`)
+  ])
+  return paragraphs([...new Set(texts)])
+}
+
+const typeParametersOf = ({ typeParameters = [] }) => {
+  const all = typeParameters.map((it) => it.default ? `${it.name} = ${it.default}` : it.name)
+  return all.length > 0 ? `<${all.join(", ")}>` : ""
+}
+
+const typed = ({ defaultValue, flags, name, type }) => {
+  const mark = flags.isOptional || defaultValue !== undefined ? "?" : ""
+  return `${flags.isRest ? "..." : ""}${name}${mark}: ${type}`
+}
+
+const callOf = (name, signature, columns = Infinity) => {
+  const parameters = signature.parameters?.map(typed) ?? []
+  const around = (list) => `${name}${typeParametersOf(signature)}(${list}): ${signature.type}`
+  const line = around(parameters.join(", "))
+  return line.length <= columns ? line : around(`\n  ${parameters.join(",\n  ")}\n`)
+}
+
+/** TypeDoc prints the methods of an object type as `any`. `fieldsOf` lists them. */
+const withoutAny = (text) => text.replace(/: any(?=;| })/g, "")
+
+/** Also of a constant or a field whose type is a function. */
+const signaturesOf = (reflection) =>
+  reflection.kindOf(ReflectionKind.VariableOrProperty)
+    ? reflection.type.declaration?.signatures
+    : reflection.signatures
+
+/** The methods, and the fields with a comment, of the object types that a declaration spells out. */
+const fieldsOf = ({ parameters = [], signatures = [], type }) => {
+  const fields = []
+  const visitor = makeRecursiveVisitor({
+    reflection: ({ declaration }) =>
+      fields.push(...membersOf(declaration).filter((it) => it.signatures || commentOf(it)))
+  })
+  type?.visit(visitor)
+  return [...fields, ...[...signatures, ...parameters].flatMap(fieldsOf)]
+}
+
+const memberOf = (member) => {
+  const isConstructor = member.kindOf(ReflectionKind.Constructor)
+  const name = isConstructor ? `new ${member.parent.name}` : member.name
+  const type = member.type ?? member.getSignature?.type
+  const forms =
+    signaturesOf(member)?.map((signature) =>
+      callOf(name + (member.flags.isOptional ? "?" : ""), signature)
+    ) ??
+      [typed({ flags: member.flags, name, type })]
+  const head = [withoutAny(forms.map(code).join(" or ")), commentOf(member)].filter(Boolean)
+  return indented([`- ${head.join(" – ")}`, ...fieldsOf(member).map(memberOf)].join("\n"))
+}
+
+const formsOf = (reflection) => {
+  const { name, type } = reflection
+  const signatures = signaturesOf(reflection)
+  const head = name + typeParametersOf(reflection)
+  if (signatures !== undefined) return signatures.map((each) => callOf(name, each, LINE_COLUMNS))
+  // Its second signature is only for the types of mocks.
+  if (type?.name === "Opens") {
+    return [`${name}(${type.typeArguments[0].elements.join(", ")}): Promise<OpenCache>`]
+  }
+  if (reflection.kindOf(ReflectionKind.Variable)) return [`const ${name}: ${type}`]
+  if (type === undefined) return head === name ? [] : [`interface ${head}`]
+  const line = `type ${head} = ${type}`
+  const isList = type.type === "union" && line.length > LINE_COLUMNS
+  return [isList ? [`type ${head} =`, ...type.types].join("\n  | ") : line]
+}
+
+/** The types from other packages that it extends, whose members are not listed. */
+const basesOf = ({ extendedTypes = [] }) =>
+  extendedTypes.filter(({ name }) => /^(Async\w+|Error|EventEmitter)$/.test(name))
+
+/** Describes a declaration with these of its members. */
+export const describe = (reflection, members) => {
+  const forms = formsOf(reflection)
+  const bases = basesOf(reflection).map(({ name }) => code(name))
+  return paragraphs(
+    forms.length > 0 && ["```ts", ...forms, "```"].join("\n"),
+    commentOf(reflection),
+    bases.length > 0 && `It extends ${bases.join(" and ")}.`,
+    [...fieldsOf(reflection), ...members].map(memberOf).join("\n")
+  )
+}

@@ -1,0 +1,101 @@
+/** Makes the page of each entry point. A declaration or a member is described in one place only. */
+import { code, describe, paragraphs } from "./Declarations.mjs"
+import { membersOf, namedBy, placeOf } from "./Model.mjs"
+
+const PREFACE = `\`npm run docs\` makes this page from the declarations. What several
+[entry points](../README.md#entry-points) share is described once. With Effect, its durations and
+schemas are those of Effect, and a secret may be a \`Redacted\`.`
+
+const groupBy = (list, keyOf) => {
+  const groups = new Map(list.map((each) => [keyOf(each), []]))
+  for (const each of list) groups.get(keyOf(each)).push(each)
+  return [...groups]
+}
+
+/** Gives each item its page, and the anchor that GitHub makes of its heading. */
+const locate = ({ items, page }) => {
+  const counts = new Map()
+  const anchorOf = (heading) => {
+    const anchor = heading.toLowerCase().replace(/\W/g, "")
+    const count = counts.get(anchor) ?? 0
+    counts.set(anchor, count + 1)
+    return count === 0 ? anchor : `${anchor}-${count}`
+  }
+  return groupBy(items, ({ group }) => group).flatMap(([group, members]) => {
+    anchorOf(group)
+    return members.map((item) => ({ ...item, page, anchor: anchorOf(item.name) }))
+  })
+}
+
+const keyOf = (reflection) => `${placeOf(reflection)}:${reflection.name}`
+
+/** How much an interface takes from others. One that picks from another comes after all. */
+const borrowing = ({ reflection }) =>
+  reflection.extendedTypes?.some(({ name }) => name === "Omit" || name === "Pick")
+    ? Number.MAX_SAFE_INTEGER
+    : membersOf(reflection).filter((member) => member.inheritedFrom).length
+
+/**
+ * Returns the function that finds the item which describes a declaration or a member. That is on
+ * the first page that has it, and there the interface that borrows the least.
+ */
+const homesOf = (pages) => {
+  const homes = new Map()
+  for (const items of pages) {
+    for (const item of items.toSorted((a, b) => borrowing(a) - borrowing(b))) {
+      for (const key of [item.reflection, ...membersOf(item.reflection)].map(keyOf)) {
+        if (!homes.has(key)) homes.set(key, item)
+      }
+    }
+  }
+  return (reflection) => reflection.sources && homes.get(keyOf(reflection))
+}
+
+const linkTo = ({ anchor, name, page }, from) =>
+  `[${name.split(".").at(-1)}](${page === from ? "" : page}#${anchor})`
+
+const codeIn = ({ reflection }) => describe(reflection, []).match(/```[^]*?```/g)?.join()
+
+/** The export for Effect 3 with the name, the signature and the examples of one for Effect 4. */
+const twinOf = (item, all) =>
+  item.page === "effect4.md" && item.reflection.signatures !== undefined
+    ? all.find((it) =>
+      it.page === "raftcache.md" && it.name === item.name && codeIn(it) === codeIn(item)
+    )
+    : undefined
+
+const bodyOf = (item, homeOf, all) => {
+  const { page, reflection } = item
+  if (homeOf(reflection) !== item) return `See ${linkTo(homeOf(reflection), page)}.`
+  const twin = twinOf(item, all)
+  if (twin !== undefined) return `Like ${linkTo(twin, page)} for Effect 3.`
+  const groups = groupBy(membersOf(reflection), (member) => homeOf(member) ?? item)
+  const own = groups.find(([home]) => home === item)?.[1] ?? []
+  const shared = groups.filter(([home]) => home !== item).map(([home, members]) =>
+    `${members.map(({ name }) => code(name)).join(", ")} of ${linkTo(home, page)}`
+  )
+  const named = new Set([reflection, ...own].flatMap(namedBy).flatMap((it) => homeOf(it) ?? []))
+  named.delete(item)
+  return paragraphs(
+    describe(reflection, own),
+    shared.length > 0 && `It has ${shared.join("; ")}.`,
+    named.size > 0 && `Types: ${[...named].map((home) => linkTo(home, page)).join(", ")}`
+  )
+}
+
+/** Returns the name and the text of each page. */
+export const pagesOf = (entries) => {
+  const located = entries.map(locate)
+  const homeOf = homesOf(located)
+  return entries.map(({ name, page }, at) => [
+    page,
+    paragraphs(
+      `# Reference of ${code(name)}`,
+      PREFACE,
+      groupBy(located[at], ({ group }) => group).flatMap(([group, items]) => [
+        `## ${group}`,
+        ...items.flatMap((item) => [`### ${item.name}`, bodyOf(item, homeOf, located.flat())])
+      ])
+    ) + "\n"
+  ])
+}
