@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import * as CommandFlags from "../../src/cli/CommandFlags.js"
 import * as Flags from "../../src/cli/Flags.js"
 import { serve } from "../redis/FakeServer.js"
-import { filesIn, read } from "./Markdown.js"
+import { filesIn, linksOf, read } from "./Markdown.js"
 
 /** These pages name the flags of test scripts, and explain how feature levels work. */
 const FOR_DEVELOPERS = /^docs\/(adr\/|architecture|contributing|how-it-is|mutants|simulation)/
@@ -26,6 +26,8 @@ const FOREIGN_FLAGS = [
 
 /** Code that begins with a flag, and the command lines of raftcache. */
 const ARGUMENTS = /`--\w[^`]*`|(?:`|\$ )(?:raftcache|node dist\/main\.js) (?:\\\n|[^`|\n])*/g
+
+const isReference = (page: string): boolean => page.startsWith("docs/reference/")
 
 const unwrapped = (page: string): string => read(page).replace(/\s+/g, " ")
 
@@ -52,14 +54,14 @@ it("the promise to users covers every entry point", () => {
 
 it("only the guide to upgrades names feature levels and older versions", () => {
   const mention = /feature level|\blevel \d| (?:before|since|of|version) 0\.\d+\.\d/i
-  const pages = guides.filter((page) => mention.test(unwrapped(page)))
+  const pages = guides.filter((page) => !isReference(page) && mention.test(unwrapped(page)))
   assert.deepStrictEqual(pages, ["docs/upgrades.md"])
 })
 
-it("the README lists every page", () => {
-  const readme = read("README.md")
-  const pages = filesIn("docs", ".md").filter((page) => !/^docs\/adr\/\d/.test(page))
-  assert.deepStrictEqual(pages.filter((page) => !readme.includes(`](${page}) |`)), [])
+it("the index lists every page", () => {
+  const listed = linksOf(read("docs/README.md")).map((target) => `docs/${target}`)
+  const pages = filesIn("docs", ".md").filter((page) => !/^docs\/(adr\/\d|README)/.test(page))
+  assert.includeMembers(listed, pages)
 })
 
 it.scoped("a command that is quoted as unsupported gets the quoted error", () =>

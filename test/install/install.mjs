@@ -188,7 +188,7 @@ const RUNNERS = {
     withCluster(folder, async (port) => {
       writeFileSync(join(folder, "client.mjs"), code.replaceAll(/:63\d\d/g, `:${port}`))
       const { stdout } = await execute(process.execPath, ["client.mjs"], { cwd: folder })
-      assert.match(stdout, /^(this is visit 1|ann)\n$/)
+      assert.match(stdout, /^(tea costs 6|ann)\n$/)
     }),
   "orders.mjs": (folder, code, page) => {
     writeFileSync(join(folder, "orders.mjs"), code)
@@ -203,7 +203,9 @@ const INSTALLATION =
   /```console\n((?:\$ npm install .*\n)+)```\n(?:\n```js\n(\/\/ ([\w.]+)[^]*?)```)?/g
 
 const checkManual = async (parent) => {
-  const pages = readdirSync(join(root, "docs")).filter((name) => name.endsWith(".md"))
+  const pages = readdirSync(join(root, "docs"), { recursive: true }).filter((name) =>
+    name.endsWith(".md")
+  )
   /** By their lines, which several pages share. */
   const folders = new Map()
   const unused = new Set(Object.keys(RUNNERS))

@@ -44,8 +44,7 @@ const install = (folder: string, hasEffect: boolean): void => {
 
 describe.each([
   ["README.md", "app.mjs", true],
-  ["docs/embedding.md", "app.mjs", true],
-  ["docs/promises.md", "p.mjs", false]
+  ["docs/embedding.md", "p.mjs", false]
 ])("%s: %s, with the packed project in an empty folder", (page, file, hasEffect) => {
   afterEach(cleanUp)
 

@@ -132,7 +132,7 @@ describe("an application with raftcache/promise", () => {
   })
 
   it("needs no cluster during `next build`, with the documented cache.js", async () => {
-    const page = readFileSync(join(root, "docs/promises.md"), "utf8")
+    const page = readFileSync(join(root, "docs/embedding.md"), "utf8")
     const [, recipe] = /```js\n(\/\/ cache\.js[^]*?)```/.exec(page) ?? assert.fail("no cache.js")
     const building = await application(`
       process.env.NEXT_PHASE = "phase-production-build"

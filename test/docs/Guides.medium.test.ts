@@ -1,0 +1,67 @@
+/** The examples of docs/guides run as they stand, with the built package. */
+import { writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { afterAll, assert, beforeAll, describe, it } from "vitest"
+import { installIn } from "../applications/ApplicationFolder.js"
+import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.js"
+import { Program } from "../process/Program.js"
+import { filesIn, read } from "./Markdown.js"
+
+const WITH_OUTPUT = /```js\n(\/\/ \w+\.mjs\n[^]*?)```\n\n```text\n([^]*?)```/
+const WITH_EFFECT = /## With Effect\n[^]*?```js\n([^]*?)```/
+
+const guides = filesIn("docs/guides", ".md").filter((page) => !page.endsWith("/effect.md"))
+
+const partsOf = (page: string, pattern: RegExp) =>
+  pattern.exec(read(page)) ?? assert.fail(`${page} has no example like ${pattern}`)
+
+/** Returns a function that runs a module beside these packages, and returns what it prints. */
+const application = (...packages: ReadonlyArray<string>) => {
+  let folder: string
+  beforeAll(() => installIn(folder = temporaryFolder(), packages))
+  return async (code: string) => {
+    const script = join(folder, "example.mjs")
+    writeFileSync(script, code)
+    const program = new Program([], { script })
+    assert.strictEqual((await program.ended).code, 0, program.output)
+    return program.standardOutput
+  }
+}
+
+afterAll(cleanUp)
+
+describe("with promises", () => {
+  const run = application()
+  let port: number
+  beforeAll(async () => {
+    port = (await (await Cluster.start()).agreed()).redisPort
+  })
+
+  it.each(guides)("%s prints what it shows", async (page) => {
+    const [, code, output] = partsOf(page, WITH_OUTPUT)
+    assert.strictEqual(await run(code!.replace(":6379", `:${port}`)), output)
+  })
+})
+
+describe.each([
+  ["effect", "raftcache", "Either"],
+  ["effect-4", "raftcache/effect4", "Result"]
+])("with %s", (effect, entryPoint, either) => {
+  const run = application(effect)
+  // As the guide to transactions says.
+  const adapted = (code: string) =>
+    either === "Either"
+      ? code
+      : code.replace("Either.left", "Result.fail").replace("Either.right", "Result.succeed")
+
+  it.each(guides.filter((page) => !page.endsWith("/raft-core.md")))("%s succeeds", async (page) => {
+    const output = await run(`
+      import { Effect, ${either}, Option, Schema, Stream } from "effect"
+      import { Keys, Lease, Messages, RaftCache, StateMachine } from "${entryPoint}"
+      await Effect.gen(function*() {
+        ${adapted(partsOf(page, WITH_EFFECT)[1]!)}
+        console.log("done")
+      }).pipe(Effect.scoped, Effect.provide(RaftCache.layerMemory), Effect.runPromise)`)
+    assert.include(output, "done\n")
+  })
+})
