@@ -182,3 +182,20 @@ it("the edge runtime has every export, and pretends nothing", async () => {
   expect(() => products.get(1)).toThrow("edge runtime")
   expect(() => own.keys.size()).toThrow("edge runtime")
 })
+
+it("a claim of stale data outlasts the response, because its page is rendered after that", async () => {
+  const connection = new Connection(() => cache, { prefix: "n:", maxWaitMillis: HOUR_MILLIS })
+  await (await connection.storeSoon())!.tags.mend()
+  /** Returns whether the end of the response would release the claim. */
+  const load = async () => {
+    let isReleased = false
+    const Handler = classOf(connection, { ...internals, after: () => isReleased = true })
+    const handler = new Handler({ serverDistDir, _requestHeaders: {} })
+    expect(await handler.get("a", { kind: "FETCH", tags: ["t"] })).toBeNull()
+    await handler.set("a", { kind: "FETCH", revalidate: 3_000 }, { fetchCache: true, tags: ["t"] })
+    return isReleased
+  }
+  expect(await load()).toBe(true)
+  await connection.invalidate(["t"], HOUR_MILLIS)
+  expect(await load()).toBe(false)
+})

@@ -211,5 +211,17 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "adapters/Stores.medium.test.ts",
       name: "the deletion after a failed set spares the next one"
     }
+  },
+  {
+    id: "AD19",
+    title: "Each instance loads the stale data of a stale page",
+    source: "analysis",
+    file: "adapters/next/Incremental.ts",
+    find: "found.isStale === true",
+    replace: "entry !== undefined",
+    test: {
+      file: "adapters/Pages.test.ts",
+      name: "a claim of stale data outlasts the response, because its page is rendered after that"
+    }
   }
 ]

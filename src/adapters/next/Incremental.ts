@@ -249,8 +249,8 @@ class Incremental implements IncrementalHandler {
     if (!this.#asked.has(name)) this.#asked.set(name, { atMillis, ticket: undefined })
     if (ticket === undefined) return found
     this.#asked.get(name)!.ticket = ticket
-    // A stale value is replaced after the response.
-    if (entry !== undefined) return found
+    // A stale value is replaced after the response, and so is the stale data of a stale page.
+    if (found.isStale === true) return found
     if (kind === "FETCH") afterData(this.#parts.internals, ticket.release)
     else afterPage(this.#headers, ticket.release)
     return found

@@ -54,6 +54,7 @@ export interface Found {
   /** That of the value's key. Undefined if the cluster was out of reach. */
   readonly revision?: number | undefined
   readonly entry?: Entry | undefined
+  /** Also without `entry`, if that is left out because of `needsFresh`. */
   readonly isStale?: boolean | undefined
   /** It is released after `maxWait`, because Next.js does not tell of a computation that fails. */
   readonly ticket?: Ticket | undefined
@@ -123,7 +124,9 @@ export class Store {
           return { ...spared, revision }
         }
       }
-      const found = isStale ? { entry, isStale, revision } : { revision }
+      const found = isStale
+        ? { entry, isStale, revision }
+        : { isStale: verdict === "Stale", revision }
       const { payload, ticket } = await this.shelf.contend(name, revision, !isStale)
       if (ticket !== undefined) return { ...found, ticket: this.#limited(name, ticket) }
       if (payload === undefined) {
