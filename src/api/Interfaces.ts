@@ -113,7 +113,8 @@ export interface Service<T extends Types> {
   readonly status: Effect<T, T["Status"]>
   /**
    * The metrics of this node, in the text format of Prometheus. Only a mock lacks them: in
-   * TypeScript, `RaftCache.metrics` spares the check. A client has only those of its near cache.
+   * TypeScript, `RaftCache.metrics` spares the check. A client has only those of its near cache
+   * and of `cached`.
    */
   readonly metrics?: Effect<T, string>
   /** The members of the cluster, as known to this node. */
@@ -187,7 +188,7 @@ export interface Collection<T extends Types, A, Tx, GetOrSetOptions> {
   /**
    * Returns a value, or computes and stores it, as `RaftCache.getOrSet` does. The default of `ttl`
    * is the TTL of the collection. If the stored value cannot be decoded, a new value is computed
-   * for this caller only, and not stored.
+   * and returned. It replaces the stored one only if that has a lower version.
    */
   readonly getOrSet: <E, R>(
     key: string,

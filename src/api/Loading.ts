@@ -10,6 +10,7 @@ export type KeyPart = string | number | bigint | object
 
 /** How the instances of one class are stored. */
 export interface Type {
+  /** The class, such as `Prisma.Decimal`. */
   readonly class: abstract new(...given: never) => object
   /** Returns anything that can be stored, such as a text. */
   readonly encode: (instance: never) => unknown

@@ -123,6 +123,7 @@ export class NetworkError extends Data.TaggedError("NetworkError")<Reasoned> {}
 
 /**
  * The node cannot join the cluster, because the cluster does not answer or refuses the node.
+ * It also says why `layerClient` cannot connect.
  *
  * ```ts
  * const CacheOrHint = Layer.tapError(CacheLive, (error) =>

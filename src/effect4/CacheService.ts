@@ -54,7 +54,7 @@ export interface Types extends Interfaces.Types {
 export interface Service extends Interfaces.Service<Types> {}
 
 /**
- * The cache as a service of Effect 4. `layer` and `layerMemory` provide it.
+ * The cache as a service of Effect 4. `layer`, `layerClient` and `layerMemory` provide it.
  *
  * ```ts
  * const cache = yield* RaftCache.RaftCache

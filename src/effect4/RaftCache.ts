@@ -232,7 +232,8 @@ export type StartError =
   | RedisServerError
 
 /**
- * The options of a node: those of `raftcache/promise`, with the durations and secrets of Effect.
+ * The options of a node: those of `open` (docs/reference/promise.md#options) without `log`,
+ * and with the durations and secrets of Effect.
  */
 export type Options = Opening.Options
 

@@ -207,7 +207,7 @@ export interface Lease {
   ): Promise<ReadonlyArray<{ readonly node: string; readonly token: number }>>
 }
 
-/** A cache, or a mock of one. */
+/** A cache, or a mock of one. Only a mock lacks the optional methods: see `OpenCache`. */
 export interface RaftCache extends AsyncDisposable {
   /** Returns the value of a key as text, or undefined if the key does not exist. */
   get(key: string, options?: ReadOptions): Promise<string | undefined>
@@ -309,8 +309,6 @@ export interface RaftCache extends AsyncDisposable {
   /**
    * Makes a loading cache. A `get` that begins after an invalidation has returned, in any process,
    * gets no value whose load began before that invalidation. Make it once: its callers share loads.
-   *
-   * Only a mock lacks this method and the next: see `OpenCache`.
    */
   cached?<Id, A>(options: CachedOptions<Id, A> & { readonly loadMany?: undefined }): Cached<Id, A>
   cached?<Id, A>(options: CachedOptions<Id, A, undefined>): Cached<Id, A | undefined>
@@ -331,8 +329,6 @@ export interface RaftCache extends AsyncDisposable {
    * Runs a command of Redis on keys of any type, or a script, and returns its reply. A blocking
    * command does not wait. Rejects with `Invalid` if the reply is an error or contains one; a
    * script may have written before its error.
-   *
-   * Only a mock lacks this method: see `OpenCache`.
    */
   command?<Bytes extends boolean = false>(
     words: ReadonlyArray<Word>,
@@ -345,10 +341,7 @@ export interface RaftCache extends AsyncDisposable {
   ready(options?: CallOptions): Promise<void>
   /** The state of this node. */
   status(): Promise<Status>
-  /**
-   * The metrics of this node and of its Redis server, in the text format of Prometheus. Only a mock
-   * lacks them: see `OpenCache`.
-   */
+  /** The metrics of this node and of its Redis server, in the text format of Prometheus. */
   metrics?(): Promise<string>
   /** The members of the cluster, as known to this node. */
   members(): Promise<Membership>
@@ -368,7 +361,6 @@ export interface RaftCache extends AsyncDisposable {
 
 /** What `open`, `connect` and `openMemory` return: a cache that lacks no method. */
 export interface OpenCache extends RaftCache {
-  /** Makes a loading cache: see `RaftCache.cached`. */
   cached<Id, A>(
     options: CachedOptions<Id, A> & { readonly loadMany?: undefined }
   ): LoadingCache<Id, A>

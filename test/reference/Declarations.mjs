@@ -1,6 +1,6 @@
 /** Writes one declaration of TypeDoc, or one of its members, as Markdown. */
 import { makeRecursiveVisitor, ReflectionKind } from "typedoc"
-import { membersOf } from "./Model.mjs"
+import { isDerived, membersOf } from "./Model.mjs"
 
 const LINE_COLUMNS = 100
 
@@ -44,8 +44,12 @@ const callOf = (name, signature, columns = Infinity) => {
   return line.length <= columns ? line : around(`\n  ${parameters.join(",\n  ")}\n`)
 }
 
-/** TypeDoc prints the methods of an object type as `any`. `fieldsOf` lists them. */
-const withoutAny = (text) => text.replace(/: any(?=;| })/g, "")
+/**
+ * TypeDoc prints the methods of an object type as `any`, which `fieldsOf` lists instead. It prints
+ * the optional end of an inherited tuple as required.
+ */
+const corrected = (text) =>
+  text.replace(/: any(?=;| })/g, "").replace("Options | undefined]", "Options?]")
 
 /** Also of a constant or a field whose type is a function. */
 const signaturesOf = (reflection) =>
@@ -67,15 +71,22 @@ const fieldsOf = ({ parameters = [], signatures = [], type }) => {
 const memberOf = (member) => {
   const isConstructor = member.kindOf(ReflectionKind.Constructor)
   const name = isConstructor ? `new ${member.parent.name}` : member.name
+  const nameIn = (signature) =>
+    !isConstructor && signature.kindOf(ReflectionKind.ConstructorSignature)
+      ? `${name}: new `
+      : name + (member.flags.isOptional ? "?" : "")
   const type = member.type ?? member.getSignature?.type
-  const forms =
-    signaturesOf(member)?.map((signature) =>
-      callOf(name + (member.flags.isOptional ? "?" : ""), signature)
-    ) ??
-      [typed({ flags: member.flags, name, type })]
-  const head = [withoutAny(forms.map(code).join(" or ")), commentOf(member)].filter(Boolean)
+  const forms = signaturesOf(member)?.map((each) => callOf(nameIn(each), each)) ??
+    [typed({ flags: member.flags, name, type })]
+  const head = [corrected(forms.map(code).join(" or ")), commentOf(member)].filter(Boolean)
   return indented([`- ${head.join(" – ")}`, ...fieldsOf(member).map(memberOf)].join("\n"))
 }
+
+const casesOf = ({ elementSummaries = [], types }) =>
+  types.flatMap((type, at) => [
+    ...textOf(elementSummaries[at] ?? []).match(/.+/g)?.map((line) => `  // ${line}`) ?? [],
+    `  | ${type.stringify("unionElement")}`
+  ])
 
 const formsOf = (reflection) => {
   const { name, type } = reflection
@@ -89,8 +100,8 @@ const formsOf = (reflection) => {
   if (reflection.kindOf(ReflectionKind.Variable)) return [`const ${name}: ${type}`]
   if (type === undefined) return head === name ? [] : [`interface ${head}`]
   const line = `type ${head} = ${type}`
-  const isList = type.type === "union" && line.length > LINE_COLUMNS
-  return [isList ? [`type ${head} =`, ...type.types].join("\n  | ") : line]
+  const isList = type.type === "union" && (line.length > LINE_COLUMNS || type.elementSummaries)
+  return isList ? [`type ${head} =`, ...casesOf(type)] : [line]
 }
 
 /** The types from other packages that it extends, whose members are not listed. */
@@ -99,7 +110,7 @@ const basesOf = ({ extendedTypes = [] }) =>
 
 /** Describes a declaration with these of its members. */
 export const describe = (reflection, members) => {
-  const forms = formsOf(reflection)
+  const forms = isDerived(reflection) ? [] : formsOf(reflection)
   const bases = basesOf(reflection).map(({ name }) => code(name))
   return paragraphs(
     forms.length > 0 && ["```ts", ...forms, "```"].join("\n"),

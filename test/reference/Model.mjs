@@ -23,7 +23,7 @@ const INTERNAL = [
   /^RaftCache\.(Cache|Endpoints|Node|World|validate)$/,
   /^Internals$/,
   /^State\.(?!(State|Config|Limits|Recovered|boot|defaultLimits|nothing)$)/,
-  /^Message\.(?!Message$)/
+  /^Message\.(?!(Message|SnapshotChunk)$)/
 ]
 
 /** Members that a symbol or a "~" hides, and the bookkeeping of the core and the simulator. */
@@ -63,6 +63,15 @@ const keepParameters = (context, signature, node) =>
     if (parameter.name === "__namedParameters") parameter.name = nameOf(parameter.type)
   })
 
+/** TypeDoc cuts the arguments of an inherited result to those of its alias, such as `Write<T, A>`. */
+const completeResult = (context, signature, node, checked) => {
+  if (!node?.getSourceFile().fileName.endsWith("/api/Interfaces.ts")) return
+  signature.type = context.converter.convertType(
+    context.withScope(signature),
+    checked.getReturnType()
+  )
+}
+
 const convert = async (sources) => {
   const application = await Application.bootstrapWithPlugins({
     entryPoints: sources,
@@ -79,6 +88,7 @@ const convert = async (sources) => {
     readme: "none"
   })
   application.converter.on(Converter.EVENT_CREATE_SIGNATURE, keepParameters)
+  application.converter.on(Converter.EVENT_CREATE_SIGNATURE, completeResult)
   const project = await application.convert()
   if (project === undefined) throw new Error("TypeDoc cannot read the sources: see its errors")
   return project
@@ -94,6 +104,11 @@ const targetOf = (reflection) => {
   return targetOf(type.reflection)
 }
 
+/** Its `Omit` and `Pick` of other options say less than its comment. */
+export const isDerived = (reflection) =>
+  reflection.name === "Options" && reflection.type?.type === "intersection" &&
+  fileOf(reflection).includes("/src/effect4/")
+
 const fileOf = ({ sources }) => sources?.[0].fullFileName ?? ""
 
 /** Is the same for a member and for its copies in the interfaces that inherit it. */
@@ -106,6 +121,7 @@ export const membersOf = ({ children = [] }) =>
 
 /** The declarations that the types of a declaration name, without those of its members. */
 export const namedBy = (reflection) => {
+  if (isDerived(reflection)) return []
   const named = []
   const visitor = makeRecursiveVisitor({
     reference: ({ reflection: target }) => {

@@ -3,8 +3,16 @@ import { code, describe, paragraphs } from "./Declarations.mjs"
 import { membersOf, namedBy, placeOf } from "./Model.mjs"
 
 const PREFACE = `\`npm run docs\` makes this page from the declarations. What several
-[entry points](../README.md#entry-points) share is described once. With Effect, its durations and
-schemas are those of Effect, and a secret may be a \`Redacted\`.`
+[entry points](../README.md#entry-points) share is described once.`
+
+const WITH_EFFECT =
+  `Where an option links to the page for promises, it takes the durations and schemas of Effect here,
+and a secret may be a \`Redacted\`.`
+
+const NOTES = {
+  "raftcache.md": WITH_EFFECT,
+  "effect4.md": `${WITH_EFFECT} Where Effect 3 has \`Either\`, Effect 4 has \`Result\`.`
+}
 
 const groupBy = (list, keyOf) => {
   const groups = new Map(list.map((each) => [keyOf(each), []]))
@@ -56,9 +64,13 @@ const linkTo = ({ anchor, name, page }, from) =>
 
 const codeIn = ({ reflection }) => describe(reflection, []).match(/```[^]*?```/g)?.join()
 
-/** The export for Effect 3 with the name, the signature and the examples of one for Effect 4. */
+/**
+ * The function for Effect 3 with the name, the signature and the examples of one for Effect 4.
+ * Layers have none: they differ in when they are ready.
+ */
 const twinOf = (item, all) =>
-  item.page === "effect4.md" && item.reflection.signatures !== undefined
+  item.page === "effect4.md" && !item.name.includes(".layer") &&
+    item.reflection.signatures !== undefined
     ? all.find((it) =>
       it.page === "raftcache.md" && it.name === item.name && codeIn(it) === codeIn(item)
     )
@@ -92,6 +104,7 @@ export const pagesOf = (entries) => {
     paragraphs(
       `# Reference of ${code(name)}`,
       PREFACE,
+      NOTES[page],
       groupBy(located[at], ({ group }) => group).flatMap(([group, items]) => [
         `## ${group}`,
         ...items.flatMap((item) => [`### ${item.name}`, bodyOf(item, homeOf, located.flat())])

@@ -1,10 +1,20 @@
 /** `npm run test:medium` and `npm run docs` install TypeDoc for this test. */
 import { join } from "node:path"
 import { assert, it } from "vitest"
+import { read } from "../docs/Markdown.js"
 import { Program } from "../process/Program.js"
 
 it("docs/reference has the current declarations of every entry point", async () => {
   const program = new Program(["--check"], { script: join(import.meta.dirname, "reference.mjs") })
   const { code } = await program.ended
   assert.deepStrictEqual({ code, output: program.output }, { code: 0, output: "" })
+})
+
+it.each([
+  ["raftcache", "`delete(key: string): Effect<boolean, WriteError, RaftCache>`"],
+  ["promise", "| (Bytes extends true ? Uint8Array : string)"],
+  ["promise-testing", "`partition(...names: readonly string[])"],
+  ["raft", "Accept no more messages from it"]
+])("%s.md has %s, of which TypeDoc's own text drops a part", (page, text) => {
+  assert.include(read(`docs/reference/${page}.md`), text)
 })

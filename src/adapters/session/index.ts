@@ -157,8 +157,8 @@ export class SessionStore extends EventEmitter {
   }
 
   /**
-   * `deletePrefix` leaves the keys that are written meanwhile, and a request under way may write
-   * its session.
+   * Deletes all sessions. `deletePrefix` leaves the keys that are written meanwhile, and a request
+   * under way may write its session.
    */
   clear(callback?: Callback): Promise<void> {
     return this.#run(callback, async (cache) => {
