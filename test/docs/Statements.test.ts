@@ -18,8 +18,7 @@ const FOREIGN_FLAGS = [
   "restart",
   "max-old-space-size",
   "max-semi-space-size",
-  "later",
-  "shared",
+  "only",
   "namespace",
   "disable-hot-restart"
 ]
