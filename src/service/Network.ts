@@ -24,6 +24,11 @@ export interface Receiver {
    * `from` is the sender's node id, as checked by the network. The receiver may keep the payload.
    */
   readonly received: (from: string, payload: Uint8Array) => void
+  /**
+   * Called while a payload is arriving in parts. Never called for a peer whose protocol is older
+   * than `Handshake.CONGESTION_VERSION`.
+   */
+  readonly receiving?: ((from: string) => void) | undefined
   /** Called when a process of `peer` has connected, before its first payload. */
   readonly introduced: (peer: string, introduction: Introduction) => void
   /** Called when payloads that were sent to `peer` and not answered may be lost. */
@@ -71,8 +76,8 @@ export class Network extends Context.Tag("raftcache/Network")<Network, {
    */
   readonly setPeers: (addresses: Addresses, featureLevel: number) => void
   /**
-   * Closes the connections with `peer`. No further payload of it is delivered unless it is admitted
-   * again (`KnownPeers` in Storage.ts).
+   * Closes the connections with `peer`, and drops the payloads that are queued for it. No further
+   * payload of it is delivered unless it is admitted again (`KnownPeers` in Storage.ts).
    */
   readonly disconnect: (peer: string) => void
   /**

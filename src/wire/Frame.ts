@@ -97,6 +97,11 @@ export class Splitter {
     this.limitBytes = limitBytes
   }
 
+  /** Whether a part of a frame has arrived, and the rest has not. */
+  get isInFrame(): boolean {
+    return this.gatheredBytes > 0
+  }
+
   /**
    * Processes the next `piece` of the stream. For each completed frame, in order, calls `deliver`
    * (for a payload) or `note` (for a note). The callbacks may keep the bytes. Do not call `feed`

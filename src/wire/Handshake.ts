@@ -16,7 +16,13 @@ import * as Lineage from "./Lineage.js"
 
 /** The oldest and the newest protocol version that this build supports. */
 export const VERSION_MIN = 1
-export const VERSION_MAX = 11
+export const VERSION_MAX = 12
+
+/**
+ * From this version on, a node drops the data that it has queued for a leadership that has ended.
+ * So a part of a message from such a node is a sign of life (raft/replication/Congestion.ts).
+ */
+export const CONGESTION_VERSION = 12
 
 /** A range of protocol versions, both ends included. */
 export interface Versions {

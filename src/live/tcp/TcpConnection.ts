@@ -57,6 +57,8 @@ export interface Handlers {
    * `establish` or `close`.
    */
   readonly payload: (payload: Uint8Array) => void
+  /** Called when the data that has arrived ends within a frame (`Receiver.receiving`). */
+  readonly receiving?: () => void
   /** Called for each note (a message outside Raft, wire/Note.ts). By default notes are ignored. */
   readonly note?: (note: Uint8Array) => void
   /** Called when the connection can take more data after it was full (`Connection.isFull`). */
@@ -136,6 +138,9 @@ export const open = (socket: Socket, timeLimits: TimeLimits, handlers: Handlers)
   const deliver = (payload: Uint8Array): void => {
     if (ending === undefined && payload.length > 0) handlers.payload(payload)
   }
+  const reportPart = (): void => {
+    if (splitter.isInFrame && (version ?? 0) >= Handshake.CONGESTION_VERSION) handlers.receiving?.()
+  }
   const cancelDeadline = SystemTime.after(
     timeLimits.handshakeMillis,
     () => close("HandshakeTimeout", `no handshake within ${timeLimits.handshakeMillis} ms`)
@@ -145,7 +150,8 @@ export const open = (socket: Socket, timeLimits: TimeLimits, handlers: Handlers)
       silentPings = 0
       if (ending !== undefined) return
       const violation = splitter.feed(piece, deliver, handlers.note)
-      if (violation === undefined || ending !== undefined) return
+      if (ending !== undefined) return
+      if (violation === undefined) return reportPart()
       if (version === undefined && TlsAcceptor.beginsTls(piece)) close(...REFUSE_TLS)
       else close(violation, explanation[violation])
     },

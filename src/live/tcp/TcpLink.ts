@@ -24,14 +24,8 @@ import type { Warning, Warnings } from "../Warnings.js"
 import * as ClusterSecret from "./ClusterSecret.js"
 import * as HostName from "./HostName.js"
 import * as PeerAdmission from "./PeerAdmission.js"
-import { SendQueue } from "./SendQueue.js"
+import { SendQueue, UNCONNECTED_LIMIT_BYTES } from "./SendQueue.js"
 import * as TcpConnection from "./TcpConnection.js"
-
-/**
- * Maximum size of the payloads that wait for a peer without a connection. The newest payload always
- * waits, whatever its size.
- */
-export const UNCONNECTED_LIMIT_BYTES = 64 * 1024
 
 /** Time limit for dialling and the handshake together. It begins after the name is looked up. */
 export const DIAL_LIMIT_MILLIS = 2000
@@ -56,7 +50,7 @@ export interface Options {
   readonly knownPeers: KnownPeers
   readonly timeLimits: TcpConnection.TimeLimits
   readonly queueLimitBytes: number
-  readonly receiver: Pick<Receiver, "received" | "unreachable">
+  readonly receiver: Pick<Receiver, "received" | "receiving" | "unreachable">
   /** Returns the notes (wire/Note.ts) that are sent first on every connection. */
   readonly notes: (version: number) => ReadonlyArray<Uint8Array>
   /** Called when the handshake is complete and protocol `version` is agreed on. */
@@ -247,6 +241,7 @@ const dial = (
         if (connection.version() === undefined) examine(payload)
         else whenAdmitted(() => receiver.received(peer, payload))
       },
+      receiving: () => isAdmitted ? receiver.receiving?.(peer) : undefined,
       note: (note) => whenAdmitted(() => options.noteReceived(peer, note)),
       drained: () => {
         handlers.drained()

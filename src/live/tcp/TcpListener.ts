@@ -9,6 +9,7 @@ import { Effect, FiberSet, Schedule } from "effect"
 import type { Scope } from "effect"
 import type { Pieces } from "../../base/bytes/Pieces.js"
 import { NetworkError } from "../../service/Network.js"
+import type { Receiver } from "../../service/Network.js"
 import type { KnownPeers } from "../../service/Storage.js"
 import * as Handshake from "../../wire/Handshake.js"
 import type { Lineage } from "../../wire/Lineage.js"
@@ -50,6 +51,7 @@ export interface Options {
    */
   readonly queueLimitBytes: number
   readonly received: (from: string, payload: Uint8Array) => void
+  readonly receiving?: Receiver["receiving"]
   readonly noteReceived: (from: string, note: Uint8Array) => void
   /**
    * Called when the connection that `peer` has opened is lost and this node had sent payloads on
@@ -234,6 +236,7 @@ const handle = (
     const connection = TcpConnection.open(socket, timeLimits, {
       payload: (payload) =>
         own === undefined ? receiveHandshake(connection, payload) : received(peer, payload),
+      receiving: () => options.receiving?.(peer),
       note: (note) => noteReceived(peer, note),
       drained: () => {},
       closed: (ending) => {

@@ -148,6 +148,12 @@ interface Running {
   readonly isConnected: (peer: string) => boolean
 }
 
+const behindGate = (receiver: Receiver, isOpen: Gate["isOpen"]): Receiver => ({
+  ...receiver,
+  received: (from, payload) => isOpen(from) ? receiver.received(from, payload) : undefined,
+  receiving: (from) => isOpen(from) ? receiver.receiving?.(from) : undefined
+})
+
 const run = (
   options: Options,
   isOpen: Gate["isOpen"],
@@ -164,12 +170,7 @@ const run = (
     const { pingMillis, queueLimitBytes, unidentifiedLimit } = limits
     const warn = Warnings.make()
     const fork = yield* FiberSet.makeRuntime()
-    const guarded: Receiver = {
-      ...receiver,
-      received: (from, payload) => {
-        if (isOpen(from)) receiver.received(from, payload)
-      }
-    }
+    const guarded = behindGate(receiver, isOpen)
     const introductions = makeIntroductions(state, receiver)
     const { noteReceived } = introductions
     const admission = { self, lineage, versions, knownPeers, protection }
@@ -196,6 +197,7 @@ const run = (
       timeLimits: { handshakeMillis: limits.handshakeMillis, pingMillis },
       unidentifiedLimit,
       received: guarded.received,
+      receiving: guarded.receiving,
       lost: receiver.unreachable,
       disconnected: (peer) => {
         state.subscriptions.forget(peer)

@@ -219,6 +219,8 @@ export class FaultInjector {
       case "Clog":
         this.#network.clog(trouble.links)
         return () => this.#network.unclog(trouble.links)
+      case "Throttle":
+        return this.#network.throttle(trouble.links, trouble.bytesPerSecond)
       case "Echo":
         this.#network.startRecording(trouble.links)
         return () => this.#network.replay(trouble.links)
@@ -236,7 +238,7 @@ export class FaultInjector {
   }
 
   #injectNodeFault(
-    trouble: Exclude<FaultKind, { readonly _tag: "Cut" | "Reset" | "Clog" | "Echo" }>,
+    trouble: Exclude<FaultKind, { readonly links: ReadonlyArray<Link> }>,
     host: Host,
     { forMicros }: Fault
   ): Undo {

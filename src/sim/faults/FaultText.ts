@@ -23,6 +23,9 @@ export const describe = (kind: FaultKind): string => {
   }
   if (kind._tag === "Clog") return `links clogged: ${linksText(kind.links)}`
   if (kind._tag === "Echo") return `old messages arrive again: ${linksText(kind.links)}`
+  if (kind._tag === "Throttle") {
+    return `links carry ${kind.bytesPerSecond} bytes a second: ${linksText(kind.links)}`
+  }
   const name = typeof kind.node === "string" ? `the ${kind.node}` : nodeId(kind.node)
   switch (kind._tag) {
     case "Isolate":

@@ -41,6 +41,8 @@ export interface NetworkConditions {
   readonly silence?: Delay
   /** Time from the loss of a connection to the refusal of the next one. Default never. */
   readonly refusal?: Delay
+  /** What each link carries in each direction, until the liveness phase. Default no limit. */
+  readonly bytesPerSecond?: number
 }
 
 /** How the disks behave. */
@@ -144,6 +146,12 @@ export type FaultKind =
    * one burst.
    */
   | { readonly _tag: "Echo"; readonly links: ReadonlyArray<Link> }
+  /** These links carry `bytesPerSecond` until the end of the fault. */
+  | {
+    readonly _tag: "Throttle"
+    readonly links: ReadonlyArray<Link>
+    readonly bytesPerSecond: number
+  }
   /** The machine loses power, and restarts at the end of the fault. */
   | { readonly _tag: "Crash"; readonly node: Target; readonly while: CrashPoint }
   /** Only the process dies. When it restarts, writes that were not synced are still there. */

@@ -64,7 +64,7 @@ export class LivenessNetwork {
 }
 
 const reliable = (
-  conditions: Scenario["network"],
+  { bytesPerSecond: _, ...conditions }: Scenario["network"],
   dropPerMille: number
 ): Scenario["network"] => ({
   ...conditions,

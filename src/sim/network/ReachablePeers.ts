@@ -41,8 +41,9 @@ export const make = (): ReachablePeers => {
     },
     featureLevel: () => inForce,
     isKnown: (node) => peers.has(node) || senders.has(node),
-    tracking: ({ introduced, received, refused, unreachable }) => ({
+    tracking: ({ introduced, received, receiving, refused, unreachable }) => ({
       introduced,
+      receiving,
       refused,
       received: (from, payload) => {
         senders.add(from)

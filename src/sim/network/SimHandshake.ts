@@ -97,6 +97,15 @@ export class SimHandshake {
     if (waiting.push(message) > WAITING_LIMIT) this.#transport.lose(waiting.shift()!)
   }
 
+  /** Tells `endpoint` that a part of the message has arrived, if the protocol allows that. */
+  deliverPart({ from, sender }: Message, endpoint: Endpoint): void {
+    const { featureLevel } = introductionOf(sender, endpoint)
+    if (featureLevel < Handshake.featureLevelOf(Handshake.CONGESTION_VERSION)) return
+    const { handshakes, receiver } = endpoint
+    const isAdmitted = handshakes.has(sender) && handshakes.get(sender) === undefined
+    if (isAdmitted) receiver.receiving?.(nodeId(from))
+  }
+
   /** Starts a handshake without waiting for a message. Does nothing if one was started already. */
   dial(one: Party, other: Party): void {
     if (!other[1].handshakes.has(one[1])) this.#start(one, other, [])

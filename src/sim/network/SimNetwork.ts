@@ -2,7 +2,7 @@
  * The network between simulated nodes, with all faults that the `Network` service may have
  * (service/Network.ts). It delays, drops, duplicates and reorders single messages. It cuts links,
  * holds up their messages or delivers them again. It may or may not notify senders of a lost
- * connection. Payloads always arrive complete and unaltered.
+ * connection. Payloads always arrive complete and unaltered. A link may have a rate (Wire.ts).
  *
  * As in the real network, two processes begin with a handshake (SimHandshake.ts). A node that
  * returns with another data folder, or with an old copy of its own, has lost data. Its peers refuse
@@ -26,6 +26,7 @@ import { ReplayedMessages } from "./ReplayedMessages.js"
 import type { Endpoint, Message } from "./SimHandshake.js"
 import * as SimHandshake from "./SimHandshake.js"
 import { HELD_LIMIT, Sockets } from "./Sockets.js"
+import { Wire } from "./Wire.js"
 
 /**
  * For how long messages in transit can still arrive after the conditions of the network have
@@ -44,6 +45,8 @@ export class SimNetwork {
   readonly #held: ReadonlyArray<Array<Message>>
   readonly #replayed: ReplayedMessages<Message>
   readonly #connections: Connections
+  /** By link. */
+  readonly #wires: ReadonlyArray<Wire>
   #conditions: World["scenario"]["network"]
   #changedMicros = 0
   #nextId = 1
@@ -67,6 +70,14 @@ export class SimNetwork {
       deliver: (message) => this.#deliver(message),
       lose: (message) => this.#record("Lost", message)
     })
+    this.#wires = Array.from({ length: nodes * nodes }, (_, link) =>
+      new Wire(world, {
+        bytesPerSecond: () => this.#conditions.bytesPerSecond,
+        isConnected: () => this.#sockets.endpointOf(link % nodes) !== undefined,
+        pass: (message) => this.#travel(message),
+        passPart: (message) => this.#travelInPart(message),
+        lose: (message) => this.#record("Lost", message)
+      }))
     this.#handshakes = new SimHandshake.SimHandshake(world.marks, {
       endpointOf: (node) => this.#sockets.endpointOf(node),
       arrive: (to, call) => this.#sockets.arrive(to, call),
@@ -97,10 +108,7 @@ export class SimNetwork {
         return {
           run: (receiver, self) => this.#attach(node, storage, reachable, receiver, self),
           setPeers: reachable.setPeers,
-          disconnect: (peer) => {
-            const [own, other] = [node, ids.get(peer)!].map((one) => this.#sockets.endpointOf(one))
-            if (own !== undefined && other !== undefined) this.#handshakes.disconnect(own, other)
-          },
+          disconnect: (peer) => this.#disconnect(node, ids.get(peer)!),
           send: (to, pieces) => {
             const payload = Pieces.join(pieces)
             const target = ids.get(to)
@@ -118,6 +126,16 @@ export class SimNetwork {
     return this.#handshakes.knownTo(node) === this.#nodes - 1
   }
 
+  /** Gives these links another rate, until the returned function is called. */
+  throttle(links: ReadonlyArray<Link>, bytesPerSecond: number): () => void {
+    const throttle = { bytesPerSecond }
+    const wires = links.map((link) => this.#wire(...link))
+    for (const wire of wires) wire.throttles = [...wire.throttles, throttle]
+    return () => {
+      for (const wire of wires) wire.throttles = wire.throttles.filter((each) => each !== throttle)
+    }
+  }
+
   cut(links: ReadonlyArray<Link>): void {
     for (const [from, to] of links) {
       this.#cuts[this.#link(from, to)]! += 1
@@ -132,11 +150,22 @@ export class SimNetwork {
   reset(links: ReadonlyArray<Link>, isRefused = false): void {
     for (const [from, to] of links) {
       const notify = this.#unreachable(from, to)
+      this.#wire(from, to).clear()
       this.#connections.reset(this.#link(from, to), from, this.#delay(), () => {
         notify()
         if (isRefused) this.#redial(from, to, () => true)
       })
     }
+  }
+
+  /** A link without a rate has no queue to drop. Behind a cut, the peer does not notice. */
+  #disconnect(node: number, peer: number): void {
+    const [own, other] = [node, peer].map((one) => this.#sockets.endpointOf(one))
+    if (own !== undefined && other !== undefined) this.#handshakes.disconnect(own, other)
+    if (!this.#wire(node, peer).isLimited) return
+    this.#world.marks.hit("queue of a slow link dropped")
+    this.reset([[node, peer]])
+    if (!this.isCut(node, peer)) this.reset([[peer, node]])
   }
 
   /** `from` has lost its connection to `to`, and learns soon whether a new one is refused. */
@@ -222,6 +251,7 @@ export class SimNetwork {
       for (let other = 0; other < this.#nodes; other++) {
         for (const link of [[node, other], [other, node]] as const) {
           this.#cuts[this.#link(...link)] = 0
+          this.#wire(...link).throttles = []
           this.#replayed.discard(this.#link(...link))
           this.#clogs[this.#link(...link)] = 1
           this.unclog([link])
@@ -266,6 +296,10 @@ export class SimNetwork {
    */
   detach(node: number, isMachineDown = false): void {
     this.#sockets.end(node)
+    for (let peer = 0; peer < this.#nodes; peer++) {
+      this.#wire(node, peer).clear()
+      this.#wire(peer, node).clear()
+    }
     if (!this.#conditions.tellsUnreachable) return
     for (let peer = 0; peer < this.#nodes; peer++) {
       if (peer === node || this.isCut(node, peer)) continue
@@ -307,13 +341,19 @@ export class SimNetwork {
 
   #send(from: number, sender: Endpoint, to: number, payload: Uint8Array): void {
     if (payload.length > Frame.FRAME_LIMIT_BYTES) return
-    const { chooser, marks, nowMicros: sentMicros } = this.#world
-    const conditions = this.#conditions
+    const sentMicros = this.#world.nowMicros
     this.#onSend(from, to, payload)
     this.sentMessages += 1
     this.#world.sent()
     const message = { id: this.#nextId++, from, sender, to, payload, sentMicros }
     this.#record("Sent", message)
+    this.#wire(from, to).send(message)
+  }
+
+  #travel(message: Message): void {
+    const { from, to } = message
+    const { chooser, marks, nowMicros } = this.#world
+    const conditions = this.#conditions
     if (this.isCut(from, to)) return this.#record("Lost", message)
     if (chooser.chance("network", conditions.dropPerMille)) {
       marks.hit("message dropped")
@@ -327,8 +367,16 @@ export class SimNetwork {
       marks.hit("message reordered")
       return this.#post(message, this.#late())
     }
-    const arrival = sentMicros + this.#delay()
+    const arrival = nowMicros + this.#delay()
     this.#connections.send(this.#link(from, to), message, arrival, !conditions.isUnordered)
+  }
+
+  #travelInPart(message: Message): void {
+    const { from, to } = message
+    this.#world.timeline.after(this.#conditions.delay.leastMicros, to, "message", () => {
+      if (this.isCut(from, to) || this.#clogs[this.#link(from, to)]! > 0) return
+      this.#sockets.arrive(to, (endpoint) => this.#handshakes.deliverPart(message, endpoint))
+    })
   }
 
   #post(message: Message, atMicros: number): void {
@@ -355,6 +403,7 @@ export class SimNetwork {
   #dial(node: number, endpoint: Endpoint): void {
     for (let peer = 0; peer < this.#nodes; peer++) {
       if (peer === node) continue
+      this.#wire(peer, node).flush()
       this.#world.timeline.after(this.#delay(), peer, "connection", () => {
         const isCut = this.isCut(node, peer) || this.isCut(peer, node)
         if (isCut || this.#sockets.endpointOf(node) !== endpoint) return
@@ -392,6 +441,10 @@ export class SimNetwork {
 
   #link(from: number, to: number): number {
     return from * this.#nodes + to
+  }
+
+  #wire(from: number, to: number): Wire {
+    return this.#wires[this.#link(from, to)]!
   }
 
   #record(tag: "Sent" | "Delivered" | "Lost", message: Message): void {

@@ -39,16 +39,19 @@ export const FORMAT = "raftcache replay"
  * - 9: processes that support feature level 8, and logs of which only the tail is in memory;
  * - 10: processes that support feature level 9, waivers, and refused connections;
  * - 11: lower bounds than in production, nodes that apply slowly, windows that grow, retention for
- *   followers, rounds that overlap, and processes that support feature level 10.
+ *   followers, rounds that overlap, and processes that support feature level 10;
+ * - 12: links with a rate.
  *
  * A file has the lowest version that covers its contents. A release rejects files with a newer
  * version than it supports, because it would ignore the additions.
  */
-export const VERSION = 11
+export const VERSION = 12
 
 const versionOf = (scenario: Scenario): number => {
   const { application, disk, faults, limits, network, operations, sync } = scenario
   const { leaseUsers = [], starts = [] } = scenario
+  const isThrottled = faults.some(({ trouble }) => trouble._tag === "Throttle")
+  if (isThrottled || network.bytesPerSecond !== undefined) return 12
   if (scenario.bounds !== undefined || scenario.applyMicros !== undefined) return 11
   if ((limits.windowsBytes ?? limits.retentionFactor ?? limits.roundsPerTick) !== undefined) {
     return 11

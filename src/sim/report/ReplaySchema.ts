@@ -40,7 +40,8 @@ const NetworkConditions = Schema.Struct({
   isUnordered: Schema.Boolean,
   tellsUnreachable: Schema.Boolean,
   silence: Schema.optionalWith(Delay, { exact: true }),
-  refusal: Schema.optionalWith(Delay, { exact: true })
+  refusal: Schema.optionalWith(Delay, { exact: true }),
+  bytesPerSecond: Schema.optionalWith(Positive, { exact: true })
 })
 
 const DiskConditions = Schema.Struct({
@@ -150,6 +151,7 @@ const FaultKind = Schema.Union(
   }),
   Schema.TaggedStruct("Clog", links),
   Schema.TaggedStruct("Echo", links),
+  Schema.TaggedStruct("Throttle", { ...links, bytesPerSecond: Positive }),
   Schema.TaggedStruct("Crash", { node: Target, while: CrashPoint }),
   Schema.TaggedStruct("Kill", { node: Target, while: CrashPoint }),
   Schema.TaggedStruct("Stop", { node: Target }),

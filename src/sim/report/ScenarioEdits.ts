@@ -47,6 +47,7 @@ const conditions: ReadonlyArray<Edit> = [
   (scenario) => network({ delay: withoutMean(scenario.network.delay) })(scenario),
   (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, "silence") }),
   (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, "refusal") }),
+  (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, "bytesPerSecond") }),
   (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "leaseIdleTimeouts") }),
   disk({ stallPerMille: 0 }),
   (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, "read") }),

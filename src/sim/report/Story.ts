@@ -68,6 +68,7 @@ const cluster = ({ decisions, scenario }: Report): string => {
     plural(scenario.operations.length, "request"),
     plural(faults.length, "fault"),
     plural(nonDefault, "non-default random choice"),
+    network.bytesPerSecond === undefined ? undefined : "links are slow",
     network.dropPerMille > 0 ? "messages are lost" : undefined,
     network.duplicatePerMille > 0 ? "messages are duplicated" : undefined,
     network.reorderPerMille > 0 || network.isUnordered ? "messages are reordered" : undefined,

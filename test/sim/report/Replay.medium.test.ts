@@ -152,8 +152,8 @@ describe("a replay file", () => {
     assert.match(refusal("[]"), /This is not a replay file/)
     assert.match(refusal(`{"format":"something else","version":1}`), /format/)
     assert.match(
-      refusal(edited(`"version": 1`, `"version": 12`)),
-      /has version 12 of the format, and this program reads versions 1 to 11/
+      refusal(edited(`"version": 1`, `"version": 13`)),
+      /has version 13 of the format, and this program reads versions 1 to 12/
     )
     assert.match(refusal(edited(`"decisions": ""`, `"decisions": "?"`)), /decisions: not base 64/)
     assert.match(
