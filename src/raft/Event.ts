@@ -170,6 +170,17 @@ export interface PeerIntroduced {
   readonly electionTimeoutTicks: number | undefined
 }
 
+/**
+ * A part of a message from `from` has arrived, or commands that `from` forwards to its leader.
+ * Heartbeats or their answers may wait behind such data, so the node postpones its campaign or its
+ * step-down for a bounded time. A shell need not report this event. A shell that does report it
+ * should drop the messages that it has queued as the leader when it steps down.
+ */
+export interface DataArrived {
+  readonly _tag: "DataArrived"
+  readonly from: NodeId
+}
+
 /** All writes up to the one numbered `seq`, inclusive, are durable. */
 export interface Persisted {
   readonly _tag: "Persisted"
@@ -294,6 +305,7 @@ export interface EntriesNotRead {
 export type Event =
   | Tick
   | Receive
+  | DataArrived
   | Propose
   | Read
   | WantReadLease

@@ -84,6 +84,15 @@ export interface Limits {
 /** What a node sets `Limits.leaseIdleTimeouts` to: nine seconds with the default timeout. */
 export const LEASE_IDLE_TIMEOUTS = 30
 
+/**
+ * For how many election timeouts a node waits for a message that is delayed by other data
+ * (replication/Congestion.ts): nine seconds with the default timeout.
+ */
+export const PATIENCE_TIMEOUTS = 30
+
+/** More data than this may hold up a slow link, so it is sent only if the receiver needs it. */
+export const BULK_BYTES = 4 << 10
+
 /** What a node sets `Limits.roundsPerTick` to: at most 400 rounds a second overlap others. */
 export const ROUNDS_PER_TICK = 4
 

@@ -111,7 +111,10 @@ export interface Heartbeat extends OfRound {
   readonly commit: Index
 }
 
-/** The reply to a `Heartbeat`. It repeats `round`. */
+/**
+ * The reply to a `Heartbeat`. It repeats `round`. With round 0 it answers no heartbeat of this
+ * term, and only shows that data of the receiver is arriving.
+ */
 export interface HeartbeatResponse {
   readonly _tag: "HeartbeatResponse"
   readonly term: Term

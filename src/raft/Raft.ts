@@ -30,6 +30,7 @@ import * as ReadGrants from "./reads/ReadGrants.js"
 import * as ReadIndex from "./reads/ReadIndex.js"
 import * as ReadLease from "./reads/ReadLease.js"
 import * as AppendHandling from "./replication/AppendHandling.js"
+import * as Congestion from "./replication/Congestion.js"
 import * as Proposals from "./replication/Proposals.js"
 import * as Replication from "./replication/Replication.js"
 import * as StepDown from "./replication/StepDown.js"
@@ -102,6 +103,8 @@ const dispatch = (current: Step, event: Event): void => {
       return tick(current, event)
     case "Receive":
       return receive(current, event.from, event.message)
+    case "DataArrived":
+      return Congestion.dataArrived(current, event.from)
     case "Propose":
       return Proposals.propose(current, event)
     case "Read":
@@ -132,6 +135,7 @@ const dispatch = (current: Step, event: Event): void => {
       return
     case "PeerUnreachable":
       StepDown.leaderUnreachable(current, event.peer)
+      Congestion.followerGone(current.next, event.peer)
       Replication.unreachable(current, event.peer)
       return LeadershipTransfer.unreachable(current, event.peer)
     case "PeerRefused":
@@ -293,6 +297,9 @@ const receiveAsLeader = (current: Step, from: NodeId, message: Message): void =>
       Replication.rejected(current, from, message)
       return ReadIndex.confirm(current)
     case "HeartbeatResponse":
+      if (message.round === HeartbeatRounds.NO_ROUND) {
+        return Congestion.receiptArrived(current.next, from)
+      }
       HeartbeatRounds.answered(current.next, from, message.round)
       Replication.heartbeatAnswered(current, from, message)
       LeadershipTransfer.advance(current, from)

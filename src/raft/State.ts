@@ -123,6 +123,8 @@ export interface PendingRead {
 export interface ForwardedRead {
   readonly ref: Ref
   readonly since: number
+  /** When the follower last asked again, in ticks. */
+  readonly repeatedAt?: number
 }
 
 /** A read that is served when this node has applied `index`. */
@@ -150,6 +152,8 @@ export interface Transfer {
   readonly term: Term
   /** When the leader abandons the transfer, in ticks. */
   readonly deadlineAt: number
+  /** The tick up to which the deadline may be extended while the target catches up. */
+  readonly latestAt: number
 }
 
 /** A membership change that this leader has started, and whose request it has not answered yet. */
@@ -256,6 +260,11 @@ export interface State {
   readonly electionDueAt: number
   /** When this node last heard from a leader, in ticks; initially the time of the boot. */
   readonly leaderContactAt: number
+  /**
+   * When a message of the leader or a part of one last arrived, in ticks. Undefined from the loss
+   * of the leader or of its connection until the next whole message (replication/Congestion.ts).
+   */
+  readonly leaderDataAt: number | undefined
   /** An election timeout after the last message of a leader that had no waiver, in ticks. */
   readonly boundUntil: number
   /** Set from `PeerRefused` for the leader until there is a leader again. */
@@ -397,6 +406,7 @@ export const boot = (config: Config, recovered: Recovered): State => {
     // A node that is the only voter need not wait for a leader.
     electionDueAt: Configurations.isAlone(configuration, config.id) ? 0 : electionTimeout,
     leaderContactAt: 0,
+    leaderDataAt: undefined,
     boundUntil: 0,
     vacancy: undefined,
     isCalledUpon: false,

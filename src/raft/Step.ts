@@ -64,6 +64,7 @@ const copy = (state: State): Draft => ({
   electionTimeout: state.electionTimeout,
   electionDueAt: state.electionDueAt,
   leaderContactAt: state.leaderContactAt,
+  leaderDataAt: state.leaderDataAt,
   boundUntil: state.boundUntil,
   vacancy: state.vacancy,
   isCalledUpon: state.isCalledUpon,

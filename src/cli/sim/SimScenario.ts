@@ -45,6 +45,7 @@ const schedule = (self: Schedule): string => {
 const network = (self: NetworkConditions): string =>
   list([
     `delay ${delay(self.delay)}`,
+    self.bytesPerSecond === undefined ? undefined : `${self.bytesPerSecond} bytes a second`,
     self.dropPerMille === 0 ? undefined : `${share(self.dropPerMille)} lost`,
     self.duplicatePerMille === 0 ? undefined : `${share(self.duplicatePerMille)} duplicated`,
     self.reorderPerMille === 0

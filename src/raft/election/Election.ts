@@ -14,6 +14,7 @@ import type { PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse } from 
 import * as HeartbeatRounds from "../reads/HeartbeatRounds.js"
 import * as LeaderLease from "../reads/LeaderLease.js"
 import * as ReadIndex from "../reads/ReadIndex.js"
+import * as Congestion from "../replication/Congestion.js"
 import * as Replication from "../replication/Replication.js"
 import * as StepDown from "../replication/StepDown.js"
 import type { Draft, Step } from "../Step.js"
@@ -189,6 +190,7 @@ const isUpToDate = (next: Draft, last: EntryId.EntryId): boolean =>
 export const preVoteRequested = (step: Step, from: NodeId, request: PreVoteRequest): void => {
   const { next } = step
   const { campaignTerm, last } = request
+  Congestion.followerGone(next, from)
   const isOpen = campaignTerm > next.term && !StepDown.hasLeader(next)
   const isOutranked = isOpen && Vacancy.outranks(next, from, last)
   const granted = isOpen && !isOutranked && isUpToDate(next, last)

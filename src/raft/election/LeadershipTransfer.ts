@@ -4,22 +4,30 @@
  * (`TimeoutNow`). The target's vote requests carry a flag that makes voters answer them even if
  * they have recently heard from a leader, because it is that leader who requested the election.
  *
- * A transfer that takes longer than an election timeout is abandoned, and the leader accepts
- * proposals again. A late `TimeoutNow` may then still depose the leader, which is harmless. The
- * transfer request is answered once: when the next leader is known, or when the transfer has
- * failed.
+ * A transfer has an election timeout, and a bounded extension while data gets through to its target
+ * (replication/Congestion.ts). Then it is abandoned, and the leader accepts proposals again. A late
+ * `TimeoutNow` may still depose the leader, which is harmless. The transfer request is answered
+ * once: when the next leader is known, or when the transfer has failed.
  */
 import type { TransferFailure } from "../Action.js"
 import type { NodeId, Ref } from "../Event.js"
+import { PATIENCE_TIMEOUTS } from "../Limits.js"
 import * as HeartbeatRounds from "../reads/HeartbeatRounds.js"
 import * as LeaderLease from "../reads/LeaderLease.js"
 import * as ReadGrants from "../reads/ReadGrants.js"
 import * as Replication from "../replication/Replication.js"
 import * as StepDown from "../replication/StepDown.js"
+import * as Window from "../replication/Window.js"
 import type { State } from "../State.js"
 import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
 import * as Election from "./Election.js"
+
+/**
+ * The longest transfer to a voter that is behind the majority, in election timeouts. Writes would
+ * not wait for that voter otherwise, so the pause stays below the default request timeout.
+ */
+const LAGGING_TIMEOUTS = 10
 
 /** Handles a local request to transfer leadership. Without a target, the leader chooses one. */
 export const request = (step: Step, ref: Ref, target: NodeId | undefined): void => {
@@ -44,7 +52,9 @@ export const request = (step: Step, ref: Ref, target: NodeId | undefined): void 
 export const begin = (step: Step, ref: Ref | undefined, to: NodeId): void => {
   const { next } = step
   const deadlineAt = Math.max(next.now, ReadGrants.endAt(next)) + next.config.electionTimeoutTicks
-  next.transfer = { ref, to, term: next.term, deadlineAt }
+  const timeouts = Window.isBehind(next, next.progress[to]!) ? LAGGING_TIMEOUTS : PATIENCE_TIMEOUTS
+  const latestAt = next.now + timeouts * next.config.electionTimeoutTicks
+  next.transfer = { ref, to, term: next.term, deadlineAt, latestAt }
   Steps.observe(step, { _tag: "TransferBegun", term: next.term, to })
   ReadGrants.recall(step)
   Replication.replicateTo(step, to)
@@ -129,7 +139,21 @@ export const expireAt = ({ config, role, transfer }: State): number => {
 }
 
 export const expire = (step: Step): void => {
+  if (step.next.now >= expireAt(step.next)) extend(step.next)
   if (step.next.now >= expireAt(step.next)) finish(step, "TimedOut")
+}
+
+/**
+ * Extends the deadline while the target catches up. Once the target has the whole log, the writes
+ * that it forwards show no progress, so the deadline is extended only one more time.
+ */
+const extend = (next: Draft): void => {
+  const transfer = next.transfer!
+  const target = next.progress[transfer.to]
+  if (target === undefined || next.now >= transfer.latestAt) return
+  const deadlineAt = Math.min(target.busyAt + next.config.electionTimeoutTicks, transfer.latestAt)
+  const latestAt = target.match < next.log.last ? transfer.latestAt : deadlineAt
+  next.transfer = { ...transfer, deadlineAt, latestAt }
 }
 
 const finish = (step: Step, why: TransferFailure | undefined): void => {

@@ -8,6 +8,7 @@
  */
 import * as Quorum from "../election/Quorum.js"
 import type { NodeId } from "../Event.js"
+import { PATIENCE_TIMEOUTS } from "../Limits.js"
 import * as Followers from "../membership/Followers.js"
 import type { Heartbeat } from "../Message.js"
 import * as Progresses from "../replication/Progress.js"
@@ -86,8 +87,19 @@ export const confirm = (next: Draft): void => {
 }
 
 /**
- * The time, in ticks, at which the leader steps down if no majority answers: the oldest unanswered
- * round is then older than an election timeout.
+ * The earliest tick at which the leader may have to step down, because no majority answers. A voter
+ * is silent from the oldest round that it has not answered, but not while data gets through
+ * (replication/Congestion.ts).
  */
-export const quorumLostAt = ({ config, rounds }: State): number =>
-  (rounds[0]?.sentAt ?? Infinity) + config.electionTimeoutTicks + 1
+export const quorumLostAt = ({ config, configuration, now, progress, rounds }: State): number => {
+  const { electionTimeoutTicks, id } = config
+  const oldestAt = rounds[0]?.sentAt ?? Infinity
+  if (now <= oldestAt + electionTimeoutTicks) return oldestAt + electionTimeoutTicks + 1
+  const silentFrom = Quorum.reached(configuration, (voter) => {
+    if (voter === id) return Infinity
+    const owed = rounds.find(({ round }) => round > (progress[voter]?.round ?? 0))
+    return Math.max(owed?.sentAt ?? Infinity, progress[voter]?.busyAt ?? -Infinity)
+  })
+  const latestAt = oldestAt + PATIENCE_TIMEOUTS * electionTimeoutTicks
+  return Math.min(silentFrom + electionTimeoutTicks, latestAt) + 1
+}

@@ -11,9 +11,11 @@
 import * as Quorum from "../election/Quorum.js"
 import type { Index } from "../EntryId.js"
 import type { NodeId, Read, Ref } from "../Event.js"
+import { PATIENCE_TIMEOUTS } from "../Limits.js"
 import type { ReadIndexGranted, ReadIndexRefused, ReadIndexRequest } from "../Message.js"
 import * as Replication from "../replication/Replication.js"
-import type { PendingRead, ReadOrigin, State } from "../State.js"
+import * as StepDown from "../replication/StepDown.js"
+import type { ForwardedRead, PendingRead, ReadOrigin, State } from "../State.js"
 import type { Step } from "../Step.js"
 import * as Steps from "../Step.js"
 import * as HeartbeatRounds from "./HeartbeatRounds.js"
@@ -106,40 +108,43 @@ const serve = (step: Step, ref: Ref, index: number): void => {
   else next.confirmedReads = [...next.confirmedReads, { ref, index }]
 }
 
+/** The index also serves the reads before `id`, because they began before it was requested. */
 export const granted = (step: Step, { id, index }: ReadIndexGranted): void => {
-  if (takeForwarded(step, id)) serve(step, id, index)
+  const { next, next: { forwardedReads } } = step
+  const count = forwardedReads.findIndex(({ ref }) => ref === id) + 1
+  next.forwardedReads = forwardedReads.slice(count)
+  for (const { ref } of forwardedReads.slice(0, count)) serve(step, ref, index)
 }
 
-export const refused = (step: Step, { id }: ReadIndexRefused): void => {
-  if (takeForwarded(step, id)) {
-    Steps.reply(step, id, { _tag: "NotLeader", leader: step.next.leader })
-  }
-}
+export const refused = (step: Step, { id }: ReadIndexRefused): void =>
+  refuseForwarded(step, ({ ref }) => ref === id)
 
-const takeForwarded = (step: Step, id: number): boolean => {
+const refuseForwarded = (step: Step, isRefused: (read: ForwardedRead) => boolean): void => {
   const { next } = step
-  const rest = next.forwardedReads.filter(({ ref }) => ref !== id)
-  if (rest.length === next.forwardedReads.length) return false
-  next.forwardedReads = rest
-  return true
+  for (const { ref } of next.forwardedReads.filter(isRefused)) {
+    Steps.reply(step, ref, { _tag: "NotLeader", leader: next.leader })
+  }
+  next.forwardedReads = next.forwardedReads.filter((read) => !isRefused(read))
 }
 
-/** When the oldest forwarded read expires, in ticks: one election timeout after it was sent. */
-export const expireAt = ({ config, forwardedReads }: State): number =>
-  (forwardedReads[0]?.since ?? Infinity) + config.electionTimeoutTicks
+/** When the oldest forwarded read is overdue, in ticks: one election timeout after it was sent. */
+export const expireAt = ({ config, forwardedReads: [oldest] }: State): number =>
+  (oldest?.repeatedAt ?? oldest?.since ?? Infinity) + config.electionTimeoutTicks
 
 /**
- * Answers a forwarded read with `NotLeader` if the leader has not replied within one election
- * timeout. The request or the reply may have been lost, and the client may retry.
+ * Handles forwarded reads that the leader has not answered within an election timeout. If the leader
+ * is silent, they get `NotLeader`, and the client may retry. Otherwise the request or its reply may
+ * only be waiting behind data, so the reads are kept, and the latest request is repeated.
  */
 export const expire = (step: Step): void => {
-  const { next } = step
-  if (next.now < expireAt(next)) return
-  const deadline = next.now - next.config.electionTimeoutTicks
-  for (const { ref, since } of next.forwardedReads) {
-    if (since <= deadline) Steps.reply(step, ref, { _tag: "NotLeader", leader: next.leader })
-  }
-  next.forwardedReads = next.forwardedReads.filter(({ since }) => since > deadline)
+  const { next, next: { config: { electionTimeoutTicks }, leader, now, term } } = step
+  if (now < expireAt(next)) return
+  const isHeard = now - StepDown.heardAt(next) < electionTimeoutTicks
+  const deadline = now - (isHeard ? PATIENCE_TIMEOUTS : 1) * electionTimeoutTicks
+  refuseForwarded(step, ({ since }) => since <= deadline)
+  if (now < expireAt(next)) return
+  next.forwardedReads = next.forwardedReads.map((read) => ({ ...read, repeatedAt: now }))
+  Steps.send(step, leader!, { _tag: "ReadIndexRequest", term, id: next.forwardedReads.at(-1)!.ref })
 }
 
 /** Answers the reads that were waiting for entries that have just been applied. */

@@ -57,7 +57,7 @@ export interface Progress {
   readonly next: Index
   /**
    * In `Probe`: whether an append is in flight. The leader then waits for the reply to it or to a
-   * heartbeat.
+   * later heartbeat.
    */
   readonly paused: boolean
   /** In `Replicate`: the appends that were sent and not yet accepted, oldest first. */
@@ -76,6 +76,8 @@ export interface Progress {
   readonly round: number
   /** When the follower answered `round`, in ticks; -Infinity before the first answer. */
   readonly answeredAt: number
+  /** When data last got through to or from the follower, in ticks (Congestion.ts). */
+  readonly busyAt: number
   /** Whether the connection was lost in `Replicate`, and no round has been answered since. */
   readonly isLost: boolean
   readonly mark: Mark | undefined
@@ -96,6 +98,7 @@ export const unknown = (next: Index): Progress => ({
   awaited: 0,
   round: 0,
   answeredAt: -Infinity,
+  busyAt: -Infinity,
   isLost: false,
   mark: undefined,
   stream: undefined
@@ -117,6 +120,7 @@ export const copy = (self: Progress): { -readonly [Key in keyof Progress]: Progr
   awaited: self.awaited,
   round: self.round,
   answeredAt: self.answeredAt,
+  busyAt: self.busyAt,
   isLost: self.isLost,
   mark: self.mark,
   stream: self.stream
@@ -207,6 +211,7 @@ export const sent = (self: Progress, last: Index, bytes: number, commit: Index):
   progress.commitSent = commit
   if (self.mode === "Probe") {
     progress.paused = true
+    progress.mark = undefined
   } else if (last >= self.next) {
     progress.next = last + 1
     progress.inflight = [...self.inflight, { last, bytes }]

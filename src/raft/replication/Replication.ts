@@ -8,6 +8,7 @@ import { sizeBytes } from "../Entry.js"
 import type { Index } from "../EntryId.js"
 import * as EntryId from "../EntryId.js"
 import type { NodeId } from "../Event.js"
+import { BULK_BYTES } from "../Limits.js"
 import * as Log from "../Log.js"
 import * as LogTail from "../LogTail.js"
 import type { Append, AppendAccepted, AppendRejected, HeartbeatResponse } from "../Message.js"
@@ -26,14 +27,17 @@ import * as Window from "./Window.js"
 const canSend = (next: Draft, progress: Progress): boolean =>
   progress.mode === "Replicate" && progress.next <= next.log.last && Window.isOpen(next, progress)
 
+const bytesOf = (entries: ReadonlyArray<Entry>): number =>
+  entries.reduce((sum, entry) => sum + sizeBytes(entry), 0)
+
 /** Returns `progress` itself if the entries must first be read from the disk. */
 const sendEntries = (step: Step, peer: NodeId, progress: Progress): Progress => {
   const { config: { limits }, log } = step.next
   if (progress.next <= log.base.index) return SnapshotSending.begin(step, peer, progress)
-  // A probe may be rejected, so nothing is read for it.
+  // A probe may be rejected, so nothing is read for it, and it is short.
   if (progress.mode === "Probe") {
     const loaded = Log.slice(log, progress.next, log.last, limits.appendBytes)
-    return sendAppend(step, peer, progress, loaded)
+    return sendAppend(step, peer, progress, bytesOf(loaded) > BULK_BYTES ? [] : loaded)
   }
   const entries = LogTail.slice(step, peer, progress.next, log.last, limits.appendBytes)
   return entries.length === 0 ? progress : sendAppend(step, peer, progress, entries)
@@ -65,7 +69,7 @@ const sendAppend = (
   const { commit, round, term } = next
   const message: Append = { _tag: "Append", term, round, prev, entries, commit }
   Steps.send(step, peer, sentBefore(step, message) ?? LeaderLease.withWaiver(next, message))
-  const bytes = entries.reduce((sum, entry) => sum + sizeBytes(entry), 0)
+  const bytes = bytesOf(entries)
   return Progresses.sent(progress, prev.index + entries.length, bytes, commit)
 }
 
@@ -185,6 +189,7 @@ export const accepted = (step: Step, from: NodeId, { match }: AppendAccepted): v
   )
   const bytes = progress.inflightBytes - updated.inflightBytes
   updated.intake = Window.acknowledged(next, progress.intake, bytes)
+  if (match > progress.match) updated.busyAt = next.now
   setProgress(next, from, updated)
   advanceCommit(step)
   replicateTo(step, from)
@@ -228,6 +233,8 @@ export const heartbeatAnswered = (step: Step, from: NodeId, answer: HeartbeatRes
   if (progress.mode === "Probe") {
     const verified = Math.min(answer.verifiedTo, next.log.last)
     const arrived = verified >= progress.next
+    // Hundreds of heartbeats may be ahead of the probe. Only a later one shows that it is lost.
+    if (progress.paused && !arrived && answer.round < (progress.mark?.round ?? Infinity)) return
     const resumed = arrived ? Progresses.replicate(progress, verified + 1) : progress
     setProgress(next, from, { ...resumed, paused: false })
     return replicateTo(step, from)

@@ -58,6 +58,7 @@ export const forgetLeader = (step: Step): void => {
     Steps.reply(step, ref, { _tag: "NotLeader", leader: undefined })
   }
   next.leader = undefined
+  next.leaderDataAt = undefined
   next.forwardedReads = []
   next.confirmedReads = committed
 }
@@ -74,6 +75,7 @@ export const heardFromLeader = (step: Step, from: NodeId, isWaived = false): voi
     Steps.observe(step, { _tag: "LeaderKnown", term: next.term, leader: from })
   }
   next.leaderContactAt = next.now
+  next.leaderDataAt = next.now
   if (!isWaived) next.boundUntil = next.now + next.config.electionTimeoutTicks
   next.vacancy = undefined
   next.isCalledUpon = false
@@ -89,15 +91,20 @@ export const heardFromLeader = (step: Step, from: NodeId, isWaived = false): voi
  * - plus one interval for each surviving voter with a lower id, so that elections do not collide.
  *
  * The wait never exceeds the normal timeout. A message from the leader restores the normal timeout.
+ * If only a long message has postponed the campaign, the intervals count from its last part.
  */
 export const leaderUnreachable = (step: Step, peer: NodeId): void => {
   const { next } = step
   if (next.role !== "Follower" || next.leader !== peer) return
   const { electionTimeoutTicks, heartbeatTicks, id } = next.config
   const earlier = Steps.otherVoters(next).filter((other) => other !== peer && other < id).length
-  const wait = electionTimeoutTicks + (1 + earlier) * heartbeatTicks
-  next.electionDueAt = Math.min(next.electionDueAt, next.leaderContactAt + wait)
+  const freeAt = Math.max(next.leaderContactAt + electionTimeoutTicks, heardAt(next))
+  next.electionDueAt = Math.min(next.electionDueAt, freeAt + (1 + earlier) * heartbeatTicks)
+  next.leaderDataAt = undefined
 }
+
+/** When this node last had a sign of life from a leader, in ticks. */
+export const heardAt = (next: Draft): number => next.leaderDataAt ?? next.leaderContactAt
 
 /**
  * Whether this node is the leader or has heard from one within the minimum election timeout (thesis
@@ -105,7 +112,7 @@ export const leaderUnreachable = (step: Step, peer: NodeId): void => {
  */
 export const hasLeader = (next: Draft): boolean =>
   next.role === "Leader" || next.now < promisedUntil(next) ||
-  (next.vacancy === undefined && next.now - next.leaderContactAt < next.config.electionTimeoutTicks)
+  (next.vacancy === undefined && next.now - heardAt(next) < next.config.electionTimeoutTicks)
 
 /**
  * The time, in ticks after boot, until which this node must not vote, except in a leadership

@@ -95,7 +95,8 @@ export const answered = (step: Step, from: NodeId, answer: SnapshotProgress): vo
   const limitBytes = next.config.limits.inflightChunkBytes
   const bytes = Math.min(Math.max(0, acknowledged - stream.acknowledged), limitBytes)
   const intake = Window.acknowledged(next, progress.intake, bytes)
-  proceed(step, from, { ...progress, intake }, {
+  const busyAt = bytes > 0 ? next.now : progress.busyAt
+  proceed(step, from, { ...progress, intake, busyAt }, {
     ...stream,
     acknowledged,
     next: stream.isProbing ? acknowledged : Math.max(stream.next, acknowledged),

@@ -120,6 +120,7 @@ export const required = [
   "newer snapshot replaced the one being sent",
   "transfer outlived a newer snapshot",
   "window grew",
+  "leader stayed although its heartbeats were late",
   "queue of a slow link dropped",
   "rounds of reads overlapped",
   "snapshot not needed after all",

@@ -12,10 +12,15 @@ import type { DurableState } from "./DurableState.js"
 /** How long a transfer may take before it has succeeded or was given up, in election timeouts. */
 const LIMIT_TIMEOUTS = 2
 
+/** The same with all extensions. Each extension needs data that has just got through. */
+const EXTENDED_TIMEOUTS = 30
+
 export class TransferOracle {
   readonly #world: World
   readonly #durable: ReadonlyArray<DurableState>
   /** By node: when its current transfer began, in ticks of the node's clock. */
+  readonly #beganAt = new Map<number, number>()
+  /** By node: when that transfer got its latest deadline. */
   readonly #since = new Map<number, number>()
 
   constructor(world: World, durable: ReadonlyArray<DurableState>) {
@@ -25,14 +30,16 @@ export class TransferOracle {
 
   observe(node: number, before: State | undefined, state: State): void {
     const { config, log, now, role, term, transfer } = state
-    const isSame = before?.transfer !== undefined && before.transfer === transfer &&
+    const isSame = before?.transfer !== undefined && before.transfer.ref === transfer?.ref &&
       before.term === term
     if (role !== "Leader" || transfer === undefined) {
       this.#since.delete(node)
       return
     }
+    if (before?.transfer !== transfer) this.#since.set(node, now)
+    if (isSame) this.#checkExtension(node, before, state)
     if (!isSame) {
-      this.#since.set(node, now)
+      this.#beganAt.set(node, now)
       this.#checkTarget(node, state)
     } else if (log.last > before.log.last) {
       this.#world.violate(
@@ -48,6 +55,15 @@ export class TransferOracle {
         `${nodeId(node)} has not ended its transfer to ${transfer.to} after ${now - since} ticks`
       )
     }
+  }
+
+  #checkExtension(node: number, before: State, { config, progress, transfer }: State): void {
+    const { deadlineAt, to } = transfer!
+    if (deadlineAt <= before.transfer!.deadlineAt) return
+    const busyAt = Math.max(...[before.progress, progress].map((each) => each[to]?.busyAt ?? 0))
+    const latestAt = this.#beganAt.get(node)! + EXTENDED_TIMEOUTS * config.electionTimeoutTicks
+    if (deadlineAt <= Math.min(busyAt + config.electionTimeoutTicks, latestAt)) return
+    this.#world.violate("transfer-ends", `${nodeId(node)} extends its transfer to ${to} too far`)
   }
 
   #checkTarget(node: number, { configuration: { voters }, transfer }: State): void {

@@ -58,6 +58,7 @@ describe("a new leader", () => {
       awaited: 0,
       round: 0,
       answeredAt: -Infinity,
+      busyAt: -Infinity,
       mark: undefined,
       stream: undefined
     })

@@ -1,6 +1,7 @@
 /**
  * Checks that a leader soon steps down if it cannot write to its disk, or no majority answers its
- * heartbeats (thesis 6.2).
+ * heartbeats (thesis 6.2). Data that gets through excuses a voter for one election timeout, and a
+ * round for `BUSY_TIMEOUTS` at most.
  */
 import * as Quorum from "../../../raft/election/Quorum.js"
 import type { NodeId } from "../../../raft/Event.js"
@@ -10,6 +11,9 @@ import type { StepOracle, Stepped } from "./StepOracle.js"
 
 /** How long a leader may continue without responses from a majority, in election timeouts. */
 const SILENT_TIMEOUTS = 2
+
+/** The same while data gets through to or from the voters whose responses are missing. */
+const BUSY_TIMEOUTS = 30
 
 /** How long a leader may continue while a disk write is pending, in election timeouts. */
 const STALLED_TIMEOUTS = 4
@@ -29,12 +33,17 @@ export class AbdicationOracle implements StepOracle {
   #rounds: Array<Pending> = []
   /** By follower: the highest round that it has answered in this term. */
   readonly #answered = new Map<NodeId, number>()
+  /** By follower: the last tick at which data got through. */
+  readonly #busyAt = new Map<NodeId, number>()
+  /** The followers that have lost their connection, and have answered no round since. */
+  readonly #lost = new Set<NodeId>()
 
   constructor(world: World) {
     this.#world = world
   }
 
-  check({ actions, after, after: { now, role, term }, before, event }: Stepped): void {
+  check(stepped: Stepped): void {
+    const { actions, after, after: { now, role, term }, before, event } = stepped
     if (event._tag === "Persisted") {
       this.#writes = this.#writes.filter(({ number }) => number > event.seq)
     }
@@ -44,18 +53,49 @@ export class AbdicationOracle implements StepOracle {
     if (role !== "Leader") return
     if (before.role !== "Leader") {
       this.#rounds = []
-      this.#answered.clear()
+      for (const each of [this.#answered, this.#busyAt, this.#lost]) each.clear()
     }
+    this.#noteData(stepped)
     if (after.round > before.round) this.#rounds.push({ number: after.round, since: now })
     if (event._tag === "Receive" && event.message.term === term && "round" in event.message) {
       const { from, message: { round } } = event
+      if (round > (before.progress[from]?.round ?? 0)) this.#lost.delete(from)
       this.#answered.set(from, Math.max(round, this.#answered.get(from) ?? 0))
     }
     if (after.configuration !== before.configuration) this.#dropAnswered(before)
     if (event._tag !== "Tick") return
     this.#dropAnswered(after)
     this.#checkAge(after, "a disk write", this.#writes[0], STALLED_TIMEOUTS)
-    this.#checkAge(after, "a round of heartbeats", this.#rounds[0], SILENT_TIMEOUTS)
+    this.#checkAge(after, "a round of heartbeats", this.#rounds[0], BUSY_TIMEOUTS)
+    const excused = Quorum.reached(after.configuration, (voter) => this.#excusedUpTo(after, voter))
+    const unexcused = this.#rounds.find(({ number }) => number > excused)
+    this.#checkAge(after, "a round of heartbeats", unexcused, SILENT_TIMEOUTS)
+    if (now - (this.#rounds[0]?.since ?? now) > after.config.electionTimeoutTicks) {
+      this.#world.marks.hit("leader stayed although its heartbeats were late")
+    }
+  }
+
+  #noteData({ after, after: { now, term }, before, event }: Stepped): void {
+    if (event._tag === "PeerUnreachable") {
+      this.#busyAt.delete(event.peer)
+      if (before.progress[event.peer]?.mode === "Replicate") this.#lost.add(event.peer)
+    }
+    if (event._tag !== "DataArrived" && event._tag !== "Receive") return
+    const { from } = event
+    const message = event._tag === "Receive" ? event.message : undefined
+    if (message?._tag === "PreVoteRequest") return void this.#busyAt.delete(from)
+    const [was, is] = [before.progress[from], after.progress[from]]
+    const hasStored = (is?.match ?? 0) > (was?.match ?? 0) ||
+      (is?.stream?.acknowledged ?? 0) > (was?.stream?.acknowledged ?? 0)
+    const isArriving = message === undefined ||
+      (message._tag === "HeartbeatResponse" && message.term === term && message.round === 0)
+    if (hasStored || (isArriving && !this.#lost.has(from))) this.#busyAt.set(from, now)
+  }
+
+  /** The highest round that the voter has answered, or need not have answered yet. */
+  #excusedUpTo({ config, now, round }: State, voter: NodeId): number {
+    const isBusy = now - (this.#busyAt.get(voter) ?? -Infinity) <= config.electionTimeoutTicks
+    return voter === config.id || isBusy ? round : this.#answered.get(voter) ?? 0
   }
 
   #dropAnswered({ config, configuration, round }: State): void {

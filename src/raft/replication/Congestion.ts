@@ -1,0 +1,53 @@
+/**
+ * Tells a slow link from a broken one (docs/adr/0049-congestion.md). Heartbeats and their answers
+ * wait behind the data on a link. So while data gets through, a leader postpones stepping down, and
+ * a follower postpones its campaign, both for a bounded time.
+ *
+ * Data that arrives may have been sent long ago. It therefore never confirms a read, extends a
+ * lease or makes a promise: these rest on whole messages of a round (reads/HeartbeatRounds.ts).
+ */
+import type { NodeId } from "../Event.js"
+import { PATIENCE_TIMEOUTS } from "../Limits.js"
+import { NO_ROUND } from "../reads/HeartbeatRounds.js"
+import type { Draft, Step } from "../Step.js"
+import * as Steps from "../Step.js"
+import * as Progresses from "./Progress.js"
+
+/**
+ * Handles `DataArrived`. A follower sends its leader a receipt, because the leader cannot see that
+ * its data gets through. The receipt is a `HeartbeatResponse` that names no round.
+ */
+export const dataArrived = (step: Step, from: NodeId): void => {
+  const { next, next: { config, leaderContactAt, now, term, verifiedTo } } = step
+  if (next.role === "Leader") return followerBusy(next, from)
+  if (next.leader !== from || next.leaderDataAt === undefined) return
+  if (now > leaderContactAt + PATIENCE_TIMEOUTS * config.electionTimeoutTicks) return
+  next.leaderDataAt = now
+  next.electionDueAt = now + next.electionTimeout
+  const receipt = { _tag: "HeartbeatResponse", term, round: NO_ROUND, verifiedTo } as const
+  Steps.sendWhenDurable(step, from, receipt, 0)
+}
+
+/** Handles a follower's receipt. A snapshot whose chunk is still arriving is not stuck. */
+export const receiptArrived = (next: Draft, from: NodeId): void => {
+  followerBusy(next, from)
+  const progress = next.progress[from]!
+  if (progress.stream === undefined) return
+  Steps.setProgress(next, from, { ...progress, stream: { ...progress.stream, movedAt: next.now } })
+}
+
+/** The rest of a lost connection may still arrive, and shows nothing about the follower. */
+const followerBusy = (next: Draft, peer: NodeId): void => {
+  if (next.progress[peer]?.isLost === false) setBusyAt(next, peer, next.now)
+}
+
+/** Stops waiting for a follower that has lost its connection, or has begun to campaign. */
+export const followerGone = (next: Draft, peer: NodeId): void => {
+  if (Object.hasOwn(next.progress, peer)) setBusyAt(next, peer, -Infinity)
+}
+
+const setBusyAt = (next: Draft, peer: NodeId, at: number): void => {
+  const progress = Progresses.copy(next.progress[peer]!)
+  progress.busyAt = at
+  Steps.setProgress(next, peer, progress)
+}
