@@ -1,6 +1,12 @@
 /** The inputs that a node's loop processes (Loop.ts), and the events that it reports. */
 import type { Observation } from "../raft/Action.js"
-import type { EntriesNotRead, EntriesRead, NodeId, PeerRefused } from "../raft/Event.js"
+import type {
+  DataArrived,
+  EntriesNotRead,
+  EntriesRead,
+  NodeId,
+  PeerRefused
+} from "../raft/Event.js"
 import type { Introduction } from "../service/Network.js"
 import type { Before } from "./Node.js"
 import type { Answer as MembershipAnswer, Change } from "./requests/Memberships.js"
@@ -35,6 +41,7 @@ export type Input =
   | { readonly _tag: "Payload"; readonly from: NodeId; readonly payload: Uint8Array }
   | { readonly _tag: "Introduced"; readonly peer: NodeId; readonly introduction: Introduction }
   | { readonly _tag: "Unreachable"; readonly peer: NodeId }
+  | DataArrived
   | PeerRefused
   | { readonly _tag: "Persisted"; readonly seq: number }
   | WorkerResult

@@ -29,6 +29,7 @@ import type { OwnAddress } from "./OwnAddress.js"
 import type { Peers } from "./Peers.js"
 import { Deadlines } from "./requests/Deadlines.js"
 import type { ForwardedProposals } from "./requests/ForwardedProposals.js"
+import { Forwarding } from "./requests/Forwarding.js"
 import type { Memberships } from "./requests/Memberships.js"
 import type { OwnProposals } from "./requests/OwnProposals.js"
 import type { Reads } from "./requests/Reads.js"
@@ -85,21 +86,12 @@ export class Loop {
   readonly #undecodable = new Set<NodeId>()
   #nextRef: Ref
   readonly #snapshotRequests = new SnapshotRequests()
-  /**
-   * The leader to which writes were last sent, and its term. When either changes, all writes that
-   * are not applied yet are sent again.
-   */
-  #sentTo: NodeId | undefined
-  #sentInTerm = 0
-  /** No writes are sent before this tick. A refusal sets the field to `now + 1`. */
-  #writesHeldUntil = 0
+  readonly #forwarding: Forwarding
   #readsHeldUntil = 0
   #wantsReadLease = false
   #wantsLeaderLease = false
   /** The rest of the inputs of this turn. `close` answers them if the turn has thrown. */
   #untaken: Iterable<Input> = []
-  #oldestSent: number | undefined
-  #resendAt = 0
 
   readonly #core: CorePort = {
     step: (event) => this.#step(event),
@@ -113,6 +105,7 @@ export class Loop {
     this.#cursor = parts.reader.cursor()
     this.#nextRef = parts.firstRef
     this.#deadlines = new Deadlines(parts.applying, parts.requestTimeoutTicks)
+    this.#forwarding = new Forwarding(parts, this.#core)
   }
 
   get state(): State {
@@ -203,21 +196,12 @@ export class Loop {
   #advance(tick: Tick): void {
     this.#deadlines.advance(this.#state, tick.count, this.#core)
     this.#step(tick)
-    const { memberships, reads, requestTimeoutTicks, transfers, writes } = this.#parts
+    const { memberships, reads, transfers, writes } = this.#parts
     const { now } = this.#state
     writes.expire(this.#deadlines.now(this.#state), this.#state.leader !== undefined)
     reads.expire(this.#deadlines.now(this.#state))
     for (const requests of [transfers, memberships]) requests.expire(now)
-    // A write that was forwarded to the leader may be lost without notice. So all writes are sent
-    // again if the oldest one makes no progress.
-    if (writes.oldestSent === undefined || writes.oldestSent !== this.#oldestSent) {
-      this.#oldestSent = writes.oldestSent
-    } else if (now >= this.#resendAt) {
-      writes.resendAll()
-    } else {
-      return
-    }
-    this.#resendAt = now + Math.ceil(requestTimeoutTicks / 4)
+    this.#forwarding.tick(this.#state)
   }
 
   #take(input: Input): void {
@@ -232,7 +216,7 @@ export class Loop {
         return this.#step(this.#parts.featureLevels.introduced(input.peer, input.introduction))
       case "Unreachable":
         this.#parts.featureLevels.lost(input.peer)
-        if (input.peer === this.#state.leader) writes.resendAll()
+        this.#forwarding.connectionLost(input.peer)
         return this.#step({ _tag: "PeerUnreachable", peer: input.peer })
       case "Write":
         if (this.#parts.applying.hasDiverged) return input.answer(DIVERGED)
@@ -285,11 +269,9 @@ export class Loop {
     if (messages === undefined) return this.#ignore(from)
     for (const message of messages) {
       if (message._tag === "Forward") {
-        if (!this.#parts.forwarded.add(from, message.proposals)) {
-          this.#parts.outbox.add(from, { _tag: "ForwardRefused", reason: "Overloaded" })
-        }
+        this.#takeForwarded(from, message)
       } else if (message._tag === "ForwardRefused") {
-        this.#forwardRefused(from)
+        this.#forwarding.refusedBy(from, this.#state)
       } else if (message._tag === "TransferRequest") {
         this.#parts.transfers.requested(from, message, this.#core)
       } else if (message._tag === "TransferResponse") {
@@ -309,15 +291,12 @@ export class Loop {
     }
   }
 
-  /**
-   * Handles a refusal of forwarded writes. A refusal from a former leader is ignored, because the
-   * writes have already been sent to the new leader.
-   */
-  #forwardRefused(from: NodeId): void {
-    const { leader, now } = this.#state
-    if (leader !== undefined && leader !== from) return
-    this.#parts.writes.resendAll()
-    this.#writesHeldUntil = now + 1
+  #takeForwarded(from: NodeId, { proposals }: PeerMessage.Forward): void {
+    const { now, progress } = this.#state
+    // The core needs to know this only once in a tick.
+    if ((progress[from]?.busyAt ?? now) < now) this.#step({ _tag: "DataArrived", from })
+    if (this.#parts.forwarded.add(from, proposals)) return
+    this.#parts.outbox.add(from, { _tag: "ForwardRefused", reason: "Overloaded" })
   }
 
   /**
@@ -332,6 +311,9 @@ export class Loop {
 
   #step(event: Event): void {
     const [state, actions] = this.#parts.step<ReadEntries>(this.#state, event)
+    if (state.role !== this.#state.role) {
+      this.#parts.peers.roleChanged(this.#state, state, this.#parts.writes.isBulky)
+    }
     this.#state = state
     for (const action of actions) this.#perform(action)
   }
@@ -385,8 +367,7 @@ export class Loop {
       this.#parts.reads.refused(ref)
       this.#readsHeldUntil = this.#state.now + 1
     } else if (origin.from === undefined) {
-      this.#parts.writes.resendFrom(origin.position.sequence)
-      this.#writesHeldUntil = this.#state.now + 1
+      this.#forwarding.refusedFrom(origin.position.sequence, this.#state)
     } else if (outcome._tag === "NotLeader" || outcome._tag === "Overloaded") {
       this.#parts.outbox.add(origin.from, { _tag: "ForwardRefused", reason: outcome._tag })
     }
@@ -429,16 +410,13 @@ export class Loop {
   }
 
   #sendWrites(): void {
-    const { leader, now, role, term } = this.#state
-    const { forwarded, outbox, writes } = this.#parts
-    if (leader === undefined || now < this.#writesHeldUntil) return
-    if (leader !== this.#sentTo || term !== this.#sentInTerm) writes.resendAll()
-    this.#sentTo = leader
-    this.#sentInTerm = term
+    const { leader, role } = this.#state
+    const { forwarded, writes } = this.#parts
+    if (!this.#forwarding.prepare(this.#state)) return
     if (role === "Leader") return this.#propose()
     if (!forwarded.isEmpty) this.#refuseForwarded()
     if (!writes.hasUnsent) return
-    outbox.add(leader, { _tag: "Forward", proposals: writes.takeUnsent() })
+    this.#forwarding.forward(leader!)
     if (writes.hasUnsent) this.#parts.offer({ _tag: "Wake" })
   }
 

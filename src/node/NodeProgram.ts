@@ -41,6 +41,7 @@ import * as DiskWriter from "./log/DiskWriter.js"
 import * as Loop from "./Loop.js"
 import * as MemberStatus from "./MemberStatus.js"
 import { Meters } from "./Meters.js"
+import * as NetworkInputs from "./NetworkInputs.js"
 import { Node, Removed } from "./Node.js"
 import type { Status } from "./Node.js"
 import * as NodeLog from "./NodeLog.js"
@@ -411,12 +412,7 @@ export const make = (
       run(shell, scrubber),
       (cause) => Cause.isInterruptedOnly(cause) ? Effect.void : Deferred.failCause(stopped, cause)
     ))
-    yield* network.run({
-      received: (from, payload) => offer({ _tag: "Payload", from, payload }),
-      introduced: (peer, introduction) => offer({ _tag: "Introduced", peer, introduction }),
-      unreachable: (peer) => offer({ _tag: "Unreachable", peer }),
-      refused: (peer) => offer({ _tag: "PeerRefused", peer })
-    }, {
+    yield* network.run(NetworkInputs.receiver(offer, shell.clock, options.heartbeatMillis), {
       featureLevel: shell.featureLevels.highest,
       electionTimeoutMillis: options.electionTimeoutMillis
     })

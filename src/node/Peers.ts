@@ -8,11 +8,12 @@ import type { Configuration } from "../raft/Configuration.js"
 import * as Configurations from "../raft/Configuration.js"
 import type { Index } from "../raft/EntryId.js"
 import type { NodeId } from "../raft/Event.js"
+import { BULK_BYTES } from "../raft/Limits.js"
 import type { State } from "../raft/State.js"
 import type { Addresses, Network } from "../service/Network.js"
 
 export class Peers {
-  readonly #network: Pick<Network["Type"], "setPeers">
+  readonly #network: Pick<Network["Type"], "disconnect" | "setPeers">
   readonly #membersCommitted: (index: Index, members: ReadonlyArray<NodeId>) => void
   #configuration: Configuration | undefined
   #parting: State["parting"] | undefined
@@ -20,7 +21,7 @@ export class Peers {
 
   /** `membersCommitted` is called with each committed configuration (log/KnownPeers.ts). */
   constructor(
-    network: Pick<Network["Type"], "setPeers">,
+    network: Pick<Network["Type"], "disconnect" | "setPeers">,
     membersCommitted: (index: Index, members: ReadonlyArray<NodeId>) => void
   ) {
     this.#network = network
@@ -41,6 +42,21 @@ export class Peers {
     if (configuration.index <= commit && configuration !== this.#lastCommitted) {
       this.#lastCommitted = configuration
       this.#membersCommitted(configuration.index, Configurations.members(configuration))
+    }
+  }
+
+  /**
+   * Drops the data that this node has queued for a leadership that it has given up on, as the leader
+   * or as a follower. The receivers would take that data for a sign of life, and delay the election
+   * (raft/replication/Congestion.ts). A later term needs no such help, and its votes must arrive.
+   */
+  roleChanged(before: State, after: State, hasBulkyWrites: boolean): void {
+    const { leader, progress, role, term } = before
+    if (leader === undefined || after.term !== term) return
+    if (role === "Follower" && hasBulkyWrites) this.#network.disconnect(leader)
+    for (const [peer, { inflightBytes, stream }] of Object.entries(progress)) {
+      const chunkBytes = stream === undefined ? 0 : stream.snapshot.sizeBytes - stream.acknowledged
+      if (inflightBytes + chunkBytes > BULK_BYTES) this.#network.disconnect(peer)
     }
   }
 }

@@ -30,7 +30,7 @@ const told = (...states: ReadonlyArray<State>) => {
   const peers: Array<Addresses> = []
   const settled: Array<readonly [number, ReadonlyArray<string>]> = []
   const self = new Peers(
-    { setPeers: (addresses) => void peers.push(addresses) },
+    { disconnect: () => {}, setPeers: (addresses) => void peers.push(addresses) },
     (index, members) => void settled.push([index, members])
   )
   for (const state of states) self.turn(state)

@@ -6,14 +6,15 @@
  * always safe and numbered writes are never reordered.
  *
  * An urgent write (service/StateMachine.ts) passes those without a number. So while one is
- * expected, only a window of writes has numbers.
+ * expected, only a window of writes has numbers. A follower also has a window at other times, which
+ * grows on a fast link (Forwarding.ts).
  *
  * At its deadline, an unsent write is refused. A sent write is answered with `UnknownOutcome`, and
  * from then on is resent without its command: the session cannot skip a sequence number.
  */
 import * as MemoryShares from "../../base/MemoryShares.js"
 import { Queue } from "../../base/Queue.js"
-import { defaultLimits } from "../../raft/Limits.js"
+import { BULK_BYTES, defaultLimits } from "../../raft/Limits.js"
 import type { Limits } from "../../raft/Limits.js"
 import type { Urgency } from "../../service/StateMachine.js"
 import * as Proposal from "../../wire/Proposal.js"
@@ -87,6 +88,8 @@ export interface Parts {
 }
 
 export class Writes {
+  /** By how much the window is larger while no urgent write is expected. */
+  windowGrowthBytes = Infinity
   readonly #session: SessionId
   readonly #waiting = new Queue<Waiting>()
   readonly #urgent = new Queue<Waiting>()
@@ -101,6 +104,7 @@ export class Writes {
   #cursor = 1
   #bytes = 0
   #sentBytes = 0
+  #appliedBytes = 0
   readonly #windowBytes: number
   readonly #urgency: Urgency | undefined
   readonly #limit: number
@@ -134,10 +138,22 @@ export class Writes {
   }
 
   #isWindowFull(): boolean {
+    const excessBytes = this.#sentBytes + ENTRY_BYTES * this.#sent.size - this.#windowBytes
     // Each round trip takes at least one entry, however large.
-    return this.#sent.size >= WINDOW_ROUND_TRIPS &&
-      this.#sentBytes + ENTRY_BYTES * this.#sent.size > this.#windowBytes &&
-      this.#urgency?.isExpected() === true
+    if (this.#sent.size < WINDOW_ROUND_TRIPS || excessBytes <= 0) return false
+    return excessBytes > this.windowGrowthBytes || this.#urgency?.isExpected() === true
+  }
+
+  /** Whether the writes that were sent and are not applied yet could hold up a slow link. */
+  get isBulky(): boolean {
+    return this.#sentBytes > BULK_BYTES
+  }
+
+  /** Returns how much has left the window since the last call. */
+  takeAppliedBytes(): number {
+    const bytes = this.#appliedBytes
+    this.#appliedBytes = 0
+    return bytes
   }
 
   /** Sequence number of the oldest write that was sent and is not applied yet. */
@@ -199,6 +215,19 @@ export class Writes {
   }
 
   /**
+   * Finds out whether sent writes are lost, without sending them again. A write without a command
+   * follows them, which the leader refuses if it lacks an earlier one.
+   */
+  probe(): void {
+    const last = this.#sent.get(this.#nextSequence - 1)!
+    if (last.bytes === 0 || last.answer === undefined) return this.resendFrom(last.sequence)
+    const sequence = this.#nextSequence++
+    const proposal = this.#encode(sequence, undefined)
+    const unanswered = { answer: undefined, before: undefined, deadlineAt: 0 }
+    this.#sent.add(sequence, { sequence, proposal, ...unanswered, bytes: 0, isUrgent: false })
+  }
+
+  /**
    * Calls the `Before` callback of the command numbered `sequence`, which this node is about to
    * apply.
    */
@@ -225,6 +254,7 @@ export class Writes {
     this.#cursor = Math.max(this.#cursor, this.#first)
     this.#bytes -= write.bytes
     this.#sentBytes -= write.bytes
+    this.#appliedBytes += write.bytes + ENTRY_BYTES
     write.answer?.({ _tag: "Done", answer, index })
   }
 

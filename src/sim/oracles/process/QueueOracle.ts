@@ -10,6 +10,9 @@ import type { StepOracle, Stepped } from "./StepOracle.js"
 /** Besides the requests of its clients, a node may have the read of a repair (Scrubber.ts). */
 const OWN_READS = 1
 
+/** A follower's window: so many writes and times `Limits.inflightBytes`, and a write's overhead. */
+const WINDOW = { roundTrips: 3, entryBytes: 384 }
+
 interface Open {
   readonly bytes: number
   /** A verdict or an urgent write may exceed the bounds. */
@@ -35,6 +38,7 @@ export class QueueOracle implements StepOracle {
   #ticks = 0
   /** As of the last tick. The first write that it expires may be the last request for a lease. */
   #expectsUrgent = false
+  #isLeader = false
 
   constructor(world: World, { trials, urgency }: Machine) {
     const none = { pendingReads: Infinity, pendingWrites: Infinity, queueBytes: Infinity }
@@ -55,7 +59,7 @@ export class QueueOracle implements StepOracle {
         const open = { bytes: command.length, isSpared, ticks: this.#ticks }
         this.#writes.add(open)
         node.write(command, (outcome) => {
-          if (isOverloaded(outcome) && !this.#wasHeldBack(calledMicros)) {
+          if (isOverloaded(outcome) && !this.#wasHeldBack(node, open, calledMicros)) {
             this.#checkRefusal(node, "write", this.#mayRefuseWrite(node))
           }
           if (outcome._tag === "UnknownOutcome") this.#unknown.push(open)
@@ -78,11 +82,20 @@ export class QueueOracle implements StepOracle {
     }
   }
 
-  /** While urgent writes are expected, others may wait until their deadline, by a fast clock. */
-  #wasHeldBack(calledMicros: number): boolean {
+  /** A write may wait behind a window until its deadline, by a fast clock. */
+  #wasHeldBack(node: Node["Type"], write: Open, calledMicros: number): boolean {
     const { nowMicros, scenario } = this.#world
-    return this.#expectsUrgent &&
+    return (this.#expectsUrgent || this.#mayFillWindow(node, write)) &&
       nowMicros - calledMicros > 1_000 * scenario.requestTimeoutMillis / 2
+  }
+
+  /** Whether the other writes of a follower are enough to fill its window. */
+  #mayFillWindow(node: Node["Type"], refused: Open): boolean {
+    const count = node.status().pendingWrites!
+    const bytes = bytesOf([...this.#writes, ...this.#unknown]) - refused.bytes
+    const windowBytes = WINDOW.roundTrips * this.#world.scenario.limits.inflightBytes
+    return !this.#isLeader && count >= WINDOW.roundTrips &&
+      bytes + count * WINDOW.entryBytes > windowBytes
   }
 
   /** Timed reads are writes without bytes, so only the node can count its writes. */
@@ -96,9 +109,10 @@ export class QueueOracle implements StepOracle {
     this.#world.violate("bounded", `${node.status().id} refuses a ${what} for which it has room`)
   }
 
-  check({ before: { config }, event }: Stepped): void {
+  check({ before: { config, role }, event }: Stepped): void {
     if (event._tag !== "Tick") return
     this.#expectsUrgent = this.#urgency?.isExpected() === true
+    this.#isLeader = role === "Leader"
     // The turn that refuses a request may begin with a tick.
     const isKept = ({ isSpared, ticks }: Open): boolean => !isSpared && ticks < this.#ticks
     const [reads, writes] = [[...this.#reads].filter(isKept), [...this.#writes].filter(isKept)]
