@@ -44,6 +44,17 @@ groups:
             Give it a faster link, disk or processor, or write less
           runbook: docs/monitoring.md#a-node-cannot-catch-up
 
+      - alert: RaftcacheLeaderCongested
+        expr: max_over_time(raftcache_heartbeat_delay_seconds[1m]) > 0
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The links of the leader {{ $labels.instance }} are congested. If another node has a
+            faster link, run raftcache transfer
+          runbook: docs/monitoring.md#the-leader-is-congested
+
       - alert: RaftcacheFrequentElections
         expr: round(increase(raftcache_leader_changes_total[15m])) > 5
         labels:

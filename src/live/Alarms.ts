@@ -5,6 +5,7 @@ import type { Store } from "../kv/store/Store.js"
 import { TOLERANCE_MILLIS } from "../node/checks/ClusterClock.js"
 import * as ComparisonRules from "../node/checks/ComparisonRules.js"
 import * as SlowFollowers from "../node/checks/SlowFollowers.js"
+import * as SlowLeader from "../node/checks/SlowLeader.js"
 import { Node } from "../node/Node.js"
 import type { Status } from "../node/Node.js"
 import { VERSION } from "./Version.js"
@@ -59,10 +60,15 @@ const alarms: ReadonlyArray<Alarm> = [{
   find: ({ slowFollowers = [] }) =>
     slowFollowers.length > 0 && slowFollowers.map(SlowFollowers.describe).join(". "),
   ended: "no longer has a follower that is too slow for the writes"
+}, {
+  level: LogLevel.Warning,
+  find: ({ heartbeatDelayMillis: millis = 0, id }) =>
+    millis > 0 && SlowLeader.describe(id, millis / 1_000),
+  ended: "no longer leads over congested links"
 }]
 
 /** Numbers change all the time, so they do not make a message new. */
-const gistOf = (message: string): string => message.replace(/\d+ s |[\d.]+ MB\/s/g, "")
+const gistOf = (message: string): string => message.replace(/[\d.]+ s |[\d.]+ MB\/s/g, "")
 
 /**
  * For an application that ignores `stopped`. A process that ends with the node reports it itself.

@@ -243,6 +243,8 @@ export interface Status {
   readonly comparing?: Comparing
   /** The members that cannot catch up. Only the leader knows them. */
   readonly slowFollowers?: ReadonlyArray<SlowFollower>
+  /** How long heartbeats wait behind data, if this node leads over congested links; else 0. */
+  readonly heartbeatDelayMillis?: number
   /** The time by which this node expires keys, in milliseconds since 1970. */
   readonly nowMillis?: number
   /** By how much its own clock is ahead of that: 0, unless a majority of the voters contradicts. */

@@ -32,6 +32,7 @@ import { Comparisons } from "./checks/Comparisons.js"
 import type { Mode as ComparisonMode } from "./checks/Comparisons.js"
 import * as Scrubber from "./checks/Scrubber.js"
 import { SlowFollowers } from "./checks/SlowFollowers.js"
+import { SlowLeader } from "./checks/SlowLeader.js"
 import { FeatureLevels } from "./FeatureLevels.js"
 import * as Inbox from "./Inbox.js"
 import type { Input, Request } from "./Input.js"
@@ -136,6 +137,7 @@ const statusOf = (shell: Shell, clusterId: string, { localReads }: DirectReads):
     hasDiverged: applying.hasDiverged,
     comparing: comparisons.status,
     slowFollowers: shell.slowFollowers.found(),
+    heartbeatDelayMillis: shell.slowLeader.delayMillis,
     nowMillis: time.nowMillis(),
     clockErrorMillis: time.errorMillis(),
     pending: loop.pending,
@@ -148,6 +150,7 @@ const statusOf = (shell: Shell, clusterId: string, { localReads }: DirectReads):
 interface Shell extends Replica.Replica {
   readonly comparisons: Comparisons
   readonly slowFollowers: SlowFollowers
+  readonly slowLeader: SlowLeader
   readonly loop: Loop.Loop
   readonly inbox: Inbox.Inbox
   readonly ticker: Ticker.Ticker
@@ -179,6 +182,7 @@ const turn =
     ticker.arm(loop.ticksUntilDue)
     self.snapshots.release(loop.state)
     self.slowFollowers.turn(loop.state)
+    self.slowLeader.turn(loop.state)
     for (const { _tag } of inputs) {
       if (_tag === "ChunkNotSent") scrubber?.suspect("snapshot")
       else if (_tag === "EntriesNotRead") scrubber?.suspect("log")
@@ -242,7 +246,7 @@ const makeChecks = (
   comparable: Comparable | undefined,
   booted: State,
   state: () => State
-): { checkups: Checkups; comparisons: Comparisons; slowFollowers: SlowFollowers } => {
+): { checkups: Checkups } & Pick<Shell, "comparisons" | "slowFollowers" | "slowLeader"> => {
   const comparisons = new Comparisons(booted, {
     ...parts,
     mode: options.comparisons ?? "passive",
@@ -261,7 +265,7 @@ const makeChecks = (
     monotonicMillis: () => Ticker.monotonicMillis(parts.clock),
     connected: (now) => parts.featureLevels.connected(now)
   })
-  return { checkups, comparisons, slowFollowers }
+  return { checkups, comparisons, slowFollowers, slowLeader: new SlowLeader() }
 }
 
 const makeShell = (

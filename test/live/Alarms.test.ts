@@ -3,25 +3,42 @@ import { Effect, Layer, Logger, TestClock } from "effect"
 import * as Alarms from "../../src/live/Alarms.js"
 import { Node } from "../../src/node/Node.js"
 
+/** The log of a node that reports these statuses, and then nothing unusual. */
+const logOf = (statuses: Array<object>) =>
+  Effect.gen(function*() {
+    const status = () => statuses.shift() ?? {}
+    const lines: Array<string> = []
+    const logger = Logger.make(({ logLevel, message }) =>
+      lines.push(`${logLevel.label} ${message}`)
+    )
+    yield* Layer.build(Alarms.layerOf()).pipe(
+      Effect.provideService(Node, { status, stopped: Effect.never } as never),
+      Effect.provide(Logger.replace(Logger.defaultLogger, logger))
+    )
+    yield* TestClock.adjust("3 seconds")
+    return lines
+  })
+
 describe("a follower that cannot catch up", () => {
   it.scoped("is logged once although its rates change, and again when that has ended", () =>
     Effect.gen(function*() {
-      const rates = [2.5e6, 2.4e6, 2.6e6]
-      const status = () => ({
-        slowFollowers: rates.splice(0, 1).map((taken) => ({ id: "n3", taken, written: 9e6 }))
-      })
-      const lines: Array<string> = []
-      const logger = Logger.make(({ logLevel, message }) =>
-        lines.push(`${logLevel.label} ${message}`)
-      )
-      yield* Layer.build(Alarms.layerOf()).pipe(
-        Effect.provideService(Node, { status, stopped: Effect.never } as never),
-        Effect.provide(Logger.replace(Logger.defaultLogger, logger))
-      )
-      yield* TestClock.adjust("3 seconds")
+      const lines = yield* logOf([2.5e6, 2.4e6, 2.6e6].map((taken) => ({
+        slowFollowers: [{ id: "n3", taken, written: 9e6 }]
+      })))
       assert.deepStrictEqual(lines.map((line) => line.split(". ")[0]), [
         "WARN n3 cannot catch up: it takes 2.5 MB/s, and clients write 9 MB/s",
         "INFO no longer has a follower that is too slow for the writes"
       ])
+    }))
+})
+
+describe("a leader with congested links", () => {
+  it.scoped("is logged once, with the command that transfers leadership", () =>
+    Effect.gen(function*() {
+      const [warning, ...rest] = yield* logOf(
+        [1_200, 900].map((heartbeatDelayMillis) => ({ id: "n1", heartbeatDelayMillis }))
+      )
+      assert.match(warning!, /^WARN .* n1 are congested: .* 1\.2 s .* raftcache transfer ID/)
+      assert.deepStrictEqual(rest, ["INFO no longer leads over congested links"])
     }))
 })

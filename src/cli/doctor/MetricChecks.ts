@@ -4,6 +4,7 @@
  */
 import { describeLogAhead } from "../../live/Alarms.js"
 import * as SlowFollowers from "../../node/checks/SlowFollowers.js"
+import * as SlowLeader from "../../node/checks/SlowLeader.js"
 
 export type Info = Readonly<Record<string, string>>
 
@@ -59,6 +60,10 @@ export const problems: Readonly<Record<string, MetricCheck>> = {
   "log-time": (id, info) => {
     const seconds = Number(info["log_time_ahead_seconds"])
     return info["state"] === "leader" && seconds > 0 && describeLogAhead(seconds, id)
+  },
+  congestion: (id, info) => {
+    const seconds = Number(info["heartbeat_delay_seconds"])
+    return seconds > 0 && SlowLeader.describe(id, seconds)
   },
   disk: (id, info) => {
     const free = Number(info["disk_free_bytes"]) / Number(info["disk_size_bytes"])

@@ -69,6 +69,12 @@ export const rows: ReadonlyArray<Row<Source>> = [
     "The members that are at work on a comparison.",
     ({ status }) => status.comparing?.digesting.join(",") ?? ""
   ),
+  gauge(
+    "heartbeat_delay_seconds",
+    "heartbeat_delay_seconds",
+    "How long the leader's heartbeats wait behind data; 0 unless its links stay congested.",
+    ({ status }) => (status.heartbeatDelayMillis ?? 0) / 1_000
+  ),
   group<Source, SlowFollower>("slow_member_", "member", slowFollowers, [
     gauge(
       "taken",

@@ -13,12 +13,6 @@ import { SequenceMap } from "../../node/requests/SequenceMap.js"
  */
 export const OVERHEAD_BYTES = 128
 
-/**
- * Maximum size of the payloads that wait for a peer without a connection. The newest payload always
- * waits, whatever its size.
- */
-export const UNCONNECTED_LIMIT_BYTES = 64 * 1024
-
 export class SendQueue {
   /** The queued payloads by sequence number, from `first` up to `end`, exclusive. */
   private readonly payloads = new SequenceMap<Uint8Array>()

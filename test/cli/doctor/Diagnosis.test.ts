@@ -149,6 +149,12 @@ describe("with a leader, the diagnosis", () => {
     )
   })
 
+  it("names the command that replaces a leader whose links are congested", () => {
+    const { summary } = Diagnosis.of([member("n1", { heartbeat_delay_seconds: "1.24" })])
+    assert.match(summary, /n1 are congested: .* 1\.2 s .* raftcache transfer ID/)
+    assert.isEmpty(findingsOf(member("n1", { heartbeat_delay_seconds: "0" })))
+  })
+
   it("has the limits of the alert rules", () => {
     const rules = readFileSync(new URL("../../../deploy/alerts.yml", import.meta.url), "utf8")
     const { DISK_FREE_SHARE, ELECTIONS, LAG_ENTRIES, MEMORY_SHARE, SLOW_MILLIS } = MetricChecks

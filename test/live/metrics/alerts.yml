@@ -42,6 +42,8 @@ tests:
       - { series: 'raftcache_tls_certificate_expiry_timestamp_seconds{instance="sick"}', values: 1123200x30 }
       - { series: 'raftcache_slow_member_taken_bytes_per_second{instance="sick",member="n2"}', values: 2500000x30 }
       - { series: 'raftcache_slow_member_written_bytes_per_second{instance="sick",member="n2"}', values: 9000000x30 }
+      - { series: 'raftcache_heartbeat_delay_seconds{instance="healthy"}', values: 0x30 }
+      - { series: 'raftcache_heartbeat_delay_seconds{instance="sick"}', values: 1.2x30 }
     alert_rule_test:
       - alertname: RaftcacheMemberCannotCatchUp
         eval_time: 20m
@@ -55,4 +57,4 @@ tests:
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 20m
-        exp_samples: [{ labels: '{instance="sick"}', value: 11 }]
+        exp_samples: [{ labels: '{instance="sick"}', value: 12 }]

@@ -1,7 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Queue, TestClock } from "effect"
-import { UNCONNECTED_LIMIT_BYTES } from "../../../src/live/tcp/SendQueue.js"
-import { BACK_OFF_MIN_MILLIS } from "../../../src/live/tcp/TcpLink.js"
+import { BACK_OFF_MIN_MILLIS, UNCONNECTED_LIMIT_BYTES } from "../../../src/live/tcp/TcpLink.js"
 import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
 import * as Handshake from "../../../src/wire/Handshake.js"
 import { join } from "../../service/NetworkContract.js"
