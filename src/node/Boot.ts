@@ -34,6 +34,7 @@ const bootState = (
       electionTimeoutTicks: Ticker.toTicks(options.electionTimeoutMillis),
       promisedTicks: Ticker.toTicks(promisedMillis),
       process: recovered.start,
+      repeatsReads: true,
       heartbeatTicks: Ticker.toTicks(options.heartbeatMillis),
       seed,
       limits: options.limits ?? States.defaultLimits

@@ -3,12 +3,12 @@
  * peers.
  */
 import type { Event, NodeId, Ref } from "../raft/Event.js"
-import type { PeerMessage } from "../wire/PeerMessage.js"
+import type { OperatorMessage } from "../wire/PeerMessage.js"
 
 export interface CorePort {
   /** Passes an event to the Raft core and carries out the resulting actions. */
   readonly step: (event: Event) => void
-  readonly send: (to: NodeId, message: PeerMessage) => void
+  readonly send: (to: NodeId, message: OperatorMessage) => void
   /** Returns a new id for a request to the Raft core. */
   readonly newRef: () => Ref
 }

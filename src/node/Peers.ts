@@ -46,9 +46,10 @@ export class Peers {
   }
 
   /**
-   * Drops the data that this node has queued for a leadership that it has given up on, as the leader
-   * or as a follower. The receivers would take that data for a sign of life, and delay the election
-   * (raft/replication/Congestion.ts). A later term needs no such help, and its votes must arrive.
+   * Drops the data that this node has queued for a leadership that it has given up on, as the
+   * leader or as a follower. The receivers would take that data for a sign of life, and delay the
+   * election (raft/replication/Congestion.ts). If the term has changed, an election has begun
+   * already, and closing a connection could lose its votes.
    */
   roleChanged(before: State, after: State, hasBulkyWrites: boolean): void {
     const { leader, progress, role, term } = before

@@ -297,9 +297,7 @@ const receiveAsLeader = (current: Step, from: NodeId, message: Message): void =>
       Replication.rejected(current, from, message)
       return ReadIndex.confirm(current)
     case "HeartbeatResponse":
-      if (message.round === HeartbeatRounds.NO_ROUND) {
-        return Congestion.receiptArrived(current.next, from)
-      }
+      if (message.round === HeartbeatRounds.NO_ROUND) Congestion.receiptArrived(current.next, from)
       HeartbeatRounds.answered(current.next, from, message.round)
       Replication.heartbeatAnswered(current, from, message)
       LeadershipTransfer.advance(current, from)

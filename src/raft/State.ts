@@ -72,6 +72,11 @@ export interface Config {
    * of an earlier process are ignored. Default 0.
    */
   readonly process?: number
+  /**
+   * Whether a follower asks again for a read index that is overdue while it still hears the leader,
+   * as on a slow link. By default the read gets `NotLeader` after an election timeout.
+   */
+  readonly repeatsReads?: boolean
   readonly limits: Limits
 }
 
@@ -371,7 +376,6 @@ export const boot = (config: Config, recovered: Recovered): State => {
     .append(recovered.entries)
   const latest = recovered.snapshot ?? Snapshots.none
   const { index } = latest.id
-  const { term, vote } = recovered.hardState
   const first = index > 0 ? latest.configuration : config.bootstrap
   const { configuration, earlierConfigurations } = EffectiveConfiguration.recovered(
     first,
@@ -383,8 +387,8 @@ export const boot = (config: Config, recovered: Recovered): State => {
     config,
     now: 0,
     random,
-    term,
-    vote,
+    term: recovered.hardState.term,
+    vote: recovered.hardState.vote,
     role: "Follower",
     leader: undefined,
     log,

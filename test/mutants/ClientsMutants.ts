@@ -89,12 +89,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "X10",
     title: "A write that was lost on the way to the leader is never resent",
     source: "analysis",
-    file: "node/Loop.ts",
-    find: `    } else if (now >= this.#resendAt) {
-      writes.resendAll()
-`,
-    replace: `    } else if (now >= this.#resendAt) {
-`
+    file: "node/requests/Forwarding.ts",
+    find: "now < this.#retryAt",
+    replace: "true"
   },
   {
     id: "X11",

@@ -129,7 +129,7 @@ const rows: ReadonlyArray<
     "W29",
     "A waiver alone frees a follower to vote",
     STEP_DOWN,
-    "(next.vacancy === undefined && next.now - next.leaderContactAt < next.config.electionTimeoutTicks)",
+    "(next.vacancy === undefined && next.now - heardAt(next) < next.config.electionTimeoutTicks)",
     "false"
   ],
   [

@@ -83,9 +83,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A forwarded read whose reply was lost is never answered",
     source: "analysis",
     file: "raft/reads/ReadIndex.ts",
-    find:
-      `    if (since <= deadline) Steps.reply(step, ref, { _tag: "NotLeader", leader: next.leader })`,
-    replace: "    void [ref, since]"
+    find: "refuseForwarded(step, ({ since }) => since <= deadline)",
+    replace: "next.forwardedReads = next.forwardedReads.slice(1)"
   },
   {
     id: "Q15",

@@ -95,8 +95,8 @@ const elections: ReadonlyArray<Mutant> = [
     title: "A leader checks its newest heartbeat round, not its oldest, for lost quorum",
     source: "analysis",
     file: "raft/reads/HeartbeatRounds.ts",
-    find: "(rounds[0]?.sentAt ?? Infinity)",
-    replace: "(rounds.at(-1)?.sentAt ?? Infinity)"
+    find: "rounds[0]?.sentAt ?? Infinity",
+    replace: "rounds.at(-1)?.sentAt ?? Infinity"
   }
 ]
 

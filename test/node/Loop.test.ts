@@ -44,7 +44,7 @@ const make = (state: State, ahead = Session.make()) => {
     proposed: new OwnProposals(session.client),
     transfers: new Transfers(),
     memberships: new Memberships(25),
-    peers: spies("turn"),
+    peers: spies("turn", "roleChanged"),
     ownAddress: spies("turn"),
     featureLevels: spies("turn", "lost"),
     outbox: { add, flush: () => {} },
@@ -95,6 +95,14 @@ describe("a follower", () => {
     expect([turn([input]), turn([], 1)]).toEqual(expected)
   })
 
+  it("forwards a window of writes, but all of them while it waits for a verdict", () => {
+    const { applying, turn } = make(follower())
+    const large = { ...write, command: new Uint8Array(2 << 20) }
+    expect([1, 2, 3, 4].flatMap(() => turn([large]))).toHaveLength(3)
+    Object.assign(applying, { needsVerdict: true })
+    expect(turn([])).toEqual(again)
+  })
+
   it("asks again for a read a tick after a refusal", () => {
     const { turn } = make(follower())
     turn([read])
@@ -110,6 +118,12 @@ describe("a follower", () => {
     expect(turn([{ _tag: "Drain" }])).toEqual(["n2 ReadLeaseReturned"])
     expect(turn([from("n2", heartbeat(1, 1))], 2)).toEqual(["n2 HeartbeatResponse"])
   })
+})
+
+it("a leader takes forwarded writes for a sign of life", () => {
+  const { loop, turn } = make(leader())
+  for (const sequence of [1, 2, 3, 4]) turn([from("n2", forward(sequence))], 6)
+  expect(loop.state.role).toBe("Leader")
 })
 
 describe("a node", () => {

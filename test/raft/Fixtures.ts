@@ -84,6 +84,8 @@ export const introduced = (peer: NodeId, electionTimeoutTicks = 10): Event => ({
 
 export const unreachable = (peer: NodeId): Event => ({ _tag: "PeerUnreachable", peer })
 
+export const dataArrived = (from: NodeId): Event => ({ _tag: "DataArrived", from })
+
 export const refused = (peer: NodeId): Event => ({ _tag: "PeerRefused", peer })
 
 // Entries and messages

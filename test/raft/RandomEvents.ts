@@ -307,6 +307,7 @@ export const draw = (dice: Dice, state: State, newRef: () => number): Event => {
     case "applied":
       return { _tag: "Applied", index: dice.between(state.applied, state.applying + 1) }
     case "lost":
+      if (dice.chance(0.4)) return { _tag: "DataArrived", from: drawPeer(dice, state) }
       return {
         _tag: dice.chance(0.5) ? "PeerUnreachable" : "PeerRefused",
         peer: drawPeer(dice, state)

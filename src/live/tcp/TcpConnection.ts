@@ -138,9 +138,6 @@ export const open = (socket: Socket, timeLimits: TimeLimits, handlers: Handlers)
   const deliver = (payload: Uint8Array): void => {
     if (ending === undefined && payload.length > 0) handlers.payload(payload)
   }
-  const reportPart = (): void => {
-    if (splitter.isInFrame && (version ?? 0) >= Handshake.CONGESTION_VERSION) handlers.receiving?.()
-  }
   const cancelDeadline = SystemTime.after(
     timeLimits.handshakeMillis,
     () => close("HandshakeTimeout", `no handshake within ${timeLimits.handshakeMillis} ms`)
@@ -151,9 +148,8 @@ export const open = (socket: Socket, timeLimits: TimeLimits, handlers: Handlers)
       if (ending !== undefined) return
       const violation = splitter.feed(piece, deliver, handlers.note)
       if (ending !== undefined) return
-      if (violation === undefined) return reportPart()
-      if (version === undefined && TlsAcceptor.beginsTls(piece)) close(...REFUSE_TLS)
-      else close(violation, explanation[violation])
+      if (violation !== undefined) close(...endingOf(violation, piece, version))
+      else if (splitter.isInFrame && showsParts(version)) handlers.receiving?.()
     },
     drained: handlers.drained,
     failed: (reason, code) => end("Lost", reason, code),
@@ -191,6 +187,17 @@ const REFUSE_TLS: Parameters<Connection["close"]> = [
   ClusterSecret.NO_SECRET,
   Handshake.refused(ClusterSecret.NO_SECRET)
 ]
+
+const showsParts = (version = 0): boolean => version >= Handshake.CONGESTION_VERSION
+
+const endingOf = (
+  violation: Frame.Violation,
+  piece: Uint8Array,
+  version: number | undefined
+): Parameters<Connection["close"]> =>
+  version === undefined && TlsAcceptor.beginsTls(piece)
+    ? REFUSE_TLS
+    : [violation, explanation[violation]]
 
 const silence = ({ pingMillis }: TimeLimits): string =>
   `nothing arrived for ${SILENCE_LIMIT_PINGS * pingMillis / 1000} s`

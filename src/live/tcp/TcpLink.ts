@@ -24,8 +24,14 @@ import type { Warning, Warnings } from "../Warnings.js"
 import * as ClusterSecret from "./ClusterSecret.js"
 import * as HostName from "./HostName.js"
 import * as PeerAdmission from "./PeerAdmission.js"
-import { SendQueue, UNCONNECTED_LIMIT_BYTES } from "./SendQueue.js"
+import { SendQueue } from "./SendQueue.js"
 import * as TcpConnection from "./TcpConnection.js"
+
+/**
+ * Maximum size of the payloads that wait for a peer without a connection. The newest payload always
+ * waits, whatever its size.
+ */
+export const UNCONNECTED_LIMIT_BYTES = 64 * 1024
 
 /** Time limit for dialling and the handshake together. It begins after the name is looked up. */
 export const DIAL_LIMIT_MILLIS = 2000

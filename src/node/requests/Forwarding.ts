@@ -9,6 +9,7 @@ import * as Window from "../../raft/replication/Window.js"
 import type { State } from "../../raft/State.js"
 import type { ApplySteps } from "../ApplySteps.js"
 import type { CorePort } from "../CorePort.js"
+import type { Outbox } from "../Outbox.js"
 import type { Writes } from "./Writes.js"
 
 /** About the largest `Forward`. The leader replicates one while the next one is arriving. */
@@ -19,6 +20,7 @@ const RETRIES_PER_TIMEOUT = 4
 
 interface Parts {
   readonly writes: Writes
+  readonly outbox: Pick<Outbox, "add">
   readonly applying: Pick<ApplySteps, "needsVerdict">
   readonly requestTimeoutTicks: number
 }
@@ -74,7 +76,7 @@ export class Forwarding {
     if (leader !== undefined && leader !== from) return
     this.refusedFrom(0, state)
     if (!this.#parts.writes.isBulky || this.#awaitsBarrier(state)) return
-    // Each message that is still on its way will be refused, too. One copy after the last is enough.
+    // Each message that is still in flight will be refused, too. One copy after them is enough.
     this.#barrier = this.#core.newRef()
     this.#core.step({ _tag: "Read", ref: this.#barrier, mode: "linearizable" })
   }
@@ -106,7 +108,7 @@ export class Forwarding {
       for (let bytes = 0; end < batch.length && bytes < FORWARD_BYTES; end++) {
         bytes += batch[end]!.length
       }
-      this.#core.send(leader, { _tag: "Forward", proposals: batch.slice(start, end) })
+      this.#parts.outbox.add(leader, { _tag: "Forward", proposals: batch.slice(start, end) })
     }
   }
 

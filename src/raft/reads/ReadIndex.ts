@@ -132,15 +132,16 @@ export const expireAt = ({ config, forwardedReads: [oldest] }: State): number =>
   (oldest?.repeatedAt ?? oldest?.since ?? Infinity) + config.electionTimeoutTicks
 
 /**
- * Handles forwarded reads that the leader has not answered within an election timeout. If the leader
- * is silent, they get `NotLeader`, and the client may retry. Otherwise the request or its reply may
- * only be waiting behind data, so the reads are kept, and the latest request is repeated.
+ * Handles forwarded reads that the leader has not answered within an election timeout. They get
+ * `NotLeader`, and the client may retry. But while the leader is heard, the request or its reply
+ * may only be waiting behind data. `Config.repeatsReads` then keeps the reads, and repeats the
+ * latest request.
  */
 export const expire = (step: Step): void => {
-  const { next, next: { config: { electionTimeoutTicks }, leader, now, term } } = step
+  const { next, next: { config: { electionTimeoutTicks, repeatsReads }, leader, now, term } } = step
   if (now < expireAt(next)) return
-  const isHeard = now - StepDown.heardAt(next) < electionTimeoutTicks
-  const deadline = now - (isHeard ? PATIENCE_TIMEOUTS : 1) * electionTimeoutTicks
+  const isPatient = repeatsReads === true && now - StepDown.heardAt(next) < electionTimeoutTicks
+  const deadline = now - (isPatient ? PATIENCE_TIMEOUTS : 1) * electionTimeoutTicks
   refuseForwarded(step, ({ since }) => since <= deadline)
   if (now < expireAt(next)) return
   next.forwardedReads = next.forwardedReads.map((read) => ({ ...read, repeatedAt: now }))

@@ -233,8 +233,8 @@ export const heartbeatAnswered = (step: Step, from: NodeId, answer: HeartbeatRes
   if (progress.mode === "Probe") {
     const verified = Math.min(answer.verifiedTo, next.log.last)
     const arrived = verified >= progress.next
-    // Hundreds of heartbeats may be ahead of the probe. Only a later one shows that it is lost.
-    if (progress.paused && !arrived && answer.round < (progress.mark?.round ?? Infinity)) return
+    // Hundreds of heartbeats may be ahead of the probe. Their answers do not show its loss.
+    if (progress.paused && !arrived && answer.round < (progress.mark?.round ?? next.round)) return
     const resumed = arrived ? Progresses.replicate(progress, verified + 1) : progress
     setProgress(next, from, { ...resumed, paused: false })
     return replicateTo(step, from)
