@@ -355,6 +355,8 @@ export interface Scenario {
   readonly redisClients?: number
   /** Whether a dead leader must be replaced at once (oracles/FailoverOracle.ts). */
   readonly isFailoverTest?: true
+  /** Whether the links carry the writes within the timeouts (oracles/CongestionOracle.ts). */
+  readonly isCongestionTest?: true
   /** How the checks that nodes make of themselves are tried (cluster/Audit.ts). */
   readonly audit?: {
     readonly compareAtMicros: ReadonlyArray<number>

@@ -34,6 +34,7 @@ import * as SwarmFaults from "./SwarmFaults.js"
 import * as SwarmLeaseHolders from "./SwarmLeaseHolders.js"
 import * as SwarmLeases from "./SwarmLeases.js"
 import * as SwarmLeaseUsers from "./SwarmLeaseUsers.js"
+import * as SwarmLinks from "./SwarmLinks.js"
 import * as SwarmLocalReads from "./SwarmLocalReads.js"
 import * as SwarmMembers from "./SwarmMembers.js"
 import * as SwarmMemory from "./SwarmMemory.js"
@@ -58,6 +59,9 @@ export interface Overrides {
 }
 
 const OPERATIONS_LIMIT = 250
+
+/** Share of the runs of the application `cache` that only test slow links (SwarmLinks.ts). */
+const CONGESTION_TESTS_PER_MILLE = 100
 
 /** Share of runs that only test failovers (SwarmFailovers.ts). The shares below are of the rest. */
 const FAILOVER_TESTS_PER_MILLE = 120
@@ -117,6 +121,10 @@ export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
     nodes === undefined ? overrides : { ...overrides, nodes },
     application
   )
+  const congestion = Dice.make(seed, "congestion")
+  const isCongestionTest = application === cache && drawn.nodes >= SwarmLinks.NODES_LEAST &&
+    congestion.chance(CONGESTION_TESTS_PER_MILLE)
+  if (isCongestionTest) return withDriftBound(SwarmLinks.tune(congestion, drawn))
   const hasOutsiders = application === clients || application === redis
   const failovers = Dice.make(seed, "failovers")
   const isFailoverTest = drawn.nodes >= SwarmFailovers.NODES_LEAST && !hasOutsiders &&
@@ -184,7 +192,10 @@ const vary = (scenario: Scenario, isLeaseTest: boolean, application: Application
   const queued = withQueueUsers(Dice.make(seed, "queue users"), synced)
   const tailed = SwarmTails.tune(Dice.make(seed, "tails"), queued)
   const served = SwarmCatchUp.tune(Dice.make(seed, "catch-up"), tailed)
-  return SwarmBounds.tune(Dice.make(seed, "bounds"), served, application)
+  // The machine of a user may have commands and snapshots of any size, so it gets no slow links.
+  const isBuiltIn = [cache, types, clients, redis].includes(application)
+  const linked = isBuiltIn ? SwarmLinks.allow(Dice.make(seed, "links"), served) : served
+  return SwarmBounds.tune(Dice.make(seed, "bounds"), linked, application)
 }
 
 const withDriftBound = (scenario: Scenario): Scenario => ({

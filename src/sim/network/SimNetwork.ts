@@ -185,7 +185,11 @@ export class SimNetwork {
     const { silence } = this.#conditions
     if (silence === undefined) return
     const micros = this.#world.chooser.delay("network", silence.leastMicros, silence.meanMicros)
-    this.#connections.notifyLater(this.#link(from, to), from, micros, this.#unreachable(from, to))
+    const notify = this.#unreachable(from, to)
+    this.#connections.notifyLater(this.#link(from, to), from, micros, () => {
+      if (this.isCut(from, to) || this.isCut(to, from)) this.#wire(from, to).clear()
+      notify()
+    })
   }
 
   /**

@@ -8,11 +8,14 @@
  */
 import * as MemoryShares from "../../base/MemoryShares.js"
 import { Queue } from "../../base/Queue.js"
-import { OVERHEAD_BYTES, UNCONNECTED_LIMIT_BYTES } from "../../live/tcp/SendQueue.js"
 import * as Frame from "../../wire/Frame.js"
 import type { Timer } from "../engine/Timeline.js"
 import type { World } from "../engine/World.js"
 import type { Message } from "./SimHandshake.js"
+
+/** As in live/tcp, which the simulator does not import. A test compares the two queues. */
+const UNCONNECTED_LIMIT_BYTES = 64 * 1024
+const OVERHEAD_BYTES = 128
 
 /** A busy wire shows the arriving message, and adopts a new rate, at the end of each slice. */
 const SLICES_PER_HEARTBEAT = 2
@@ -48,10 +51,10 @@ export class Wire {
 
   /** Whether messages have to wait for this wire. */
   get isLimited(): boolean {
-    return this.#rate < Infinity || this.#current !== undefined || !this.#waiting.isEmpty
+    return this.#rate() < Infinity || this.#current !== undefined || !this.#waiting.isEmpty
   }
 
-  get #rate(): number {
+  #rate(): number {
     return this.throttles.at(-1)?.bytesPerSecond ?? this.#handlers.bytesPerSecond() ?? Infinity
   }
 
@@ -112,7 +115,7 @@ export class Wire {
 
   /** Occupies the wire until the message or the slice ends. */
   #transmit(): void {
-    const neededMicros = 1_000_000 * this.#leftBytes / this.#rate
+    const neededMicros = 1_000_000 * this.#leftBytes / this.#rate()
     const micros = Math.min(neededMicros, this.#sliceLeftMicros)
     this.#leftBytes = micros < neededMicros ? this.#leftBytes * (1 - micros / neededMicros) : 0
     this.#sliceLeftMicros -= micros

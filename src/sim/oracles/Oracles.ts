@@ -21,6 +21,7 @@ import type { World } from "../engine/World.js"
 import { nodeId } from "../faults/Scenario.js"
 import * as VerdictOracle from "../types/VerdictOracle.js"
 import * as BeliefOracle from "./BeliefOracle.js"
+import { CongestionOracle } from "./CongestionOracle.js"
 import { DurableState, sameBytes } from "./DurableState.js"
 import { FailoverOracle } from "./FailoverOracle.js"
 import type { Applied } from "./History.js"
@@ -87,6 +88,7 @@ export class Oracles {
   /** By node: that of its latest process. */
   readonly #waivers: Array<WaiverOracle> = []
   readonly #failovers: FailoverOracle
+  readonly #congestion: CongestionOracle
   readonly #committed: Array<Committed> = []
   readonly #sessions = new SessionModel()
   readonly #forwards = new StateMarks.Forwards()
@@ -117,6 +119,7 @@ export class Oracles {
         const state = this.stateOf(node)
         return state === undefined ? [] : [{ state, freedOf: waivers.freedOf(state) }]
       }))
+    this.#congestion = new CongestionOracle(world)
     this.#promises = new PromiseOracle(world, this.#durable, this.#logs)
     this.#numbers = new Map(Array.from({ length: nodes }, (_, node) => [nodeId(node), node]))
   }
@@ -150,10 +153,12 @@ export class Oracles {
     // already set them.
     this.#watched[node] = { ...this.#watched[node]!, service }
     this.#readIds.started(node)
+    this.#congestion.connectionsLost(node)
   }
 
   ended(node: number): void {
     this.#watched[node] = fresh()
+    this.#congestion.connectionsLost(node)
   }
 
   /**
@@ -243,6 +248,7 @@ export class Oracles {
     this.#checkCommit(node, watched, state)
     this.#transfers.observe(node, before, state)
     this.#failovers.observe()
+    this.#congestion.observe(node, before, state)
     this.members.observe(node, before, state, this.#durableOf)
     this.#checkApplied(node, watched, state)
     if (StateMarks.differ(before, state)) this.#world.progressed()
@@ -433,6 +439,7 @@ export class Oracles {
       this.#checkCommit(from, this.#watched[from]!, state)
     }
     for (const message of PeerMessage.decode(payload) ?? []) {
+      this.#congestion.sent(from, to, message)
       if (message._tag === "Append") {
         for (const entry of message.entries) this.members.seen(entry)
       }

@@ -91,11 +91,11 @@ export class QueueOracle implements StepOracle {
 
   /** Whether the other writes of a follower are enough to fill its window. */
   #mayFillWindow(node: Node["Type"], refused: Open): boolean {
+    if (this.#isLeader) return false
     const count = node.status().pendingWrites!
     const bytes = bytesOf([...this.#writes, ...this.#unknown]) - refused.bytes
     const windowBytes = WINDOW.roundTrips * this.#world.scenario.limits.inflightBytes
-    return !this.#isLeader && count >= WINDOW.roundTrips &&
-      bytes + count * WINDOW.entryBytes > windowBytes
+    return count >= WINDOW.roundTrips && bytes + count * WINDOW.entryBytes > windowBytes
   }
 
   /** Timed reads are writes without bytes, so only the node can count its writes. */

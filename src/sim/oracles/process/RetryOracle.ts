@@ -66,8 +66,10 @@ export class RetryOracle implements StepOracle {
       const { stream } = progress[peer]!
       if (stream === undefined) continue
       const earlier = before.progress[peer]?.stream
+      // Round 0 is no answer to a heartbeat, but the receipt for a chunk that is still arriving.
       const isHeartbeatResponse = event._tag === "Receive" && event.from === peer &&
-        event.message._tag === "HeartbeatResponse" && event.message.term === term
+        event.message._tag === "HeartbeatResponse" && event.message.term === term &&
+        event.message.round > 0
       // A heartbeat response does not advance a running transfer, even if it changes `stream`.
       const hasChanged = isHeartbeatResponse ? earlier === undefined : earlier !== stream
       if (hasChanged || actions.some((each) => each._tag === "SendChunk" && each.to === peer)) {

@@ -4,12 +4,14 @@ import * as Raft from "../../../../src/raft/Raft.js"
 import { AbdicationOracle } from "../../../../src/sim/oracles/process/AbdicationOracle.js"
 import * as StepOracle from "../../../../src/sim/oracles/process/StepOracle.js"
 import {
+  dataArrived,
   heartbeatResponse,
   leader,
   persisted,
   propose,
   receive,
-  tick
+  tick,
+  unreachable
 } from "../../../raft/Fixtures.js"
 import * as Scenarios from "../../Scenarios.js"
 
@@ -17,11 +19,17 @@ import * as Scenarios from "../../Scenarios.js"
 const forgetful: typeof Raft.step = (state, event) =>
   Raft.step({ ...state, rounds: [], writes: [] }, event)
 
+const data = dataArrived("n2")
+
 it.each<[string, Array<Event>, string | undefined]>([
   ["long for its disk", [propose(1), tick(43)], "abdication"],
   ["briefly for its disk", [propose(1), tick(40)], undefined],
   ["no more for its disk", [propose(1), persisted(leader().seq + 1), tick(43)], undefined],
   ["long for a majority", [tick(2), tick(23)], "abdication"],
+  ["while data arrives", [tick(2), tick(20), data, tick(10)], undefined],
+  ["after data has arrived", [tick(2), tick(20), data, tick(11)], "abdication"],
+  ["for a lost connection", [tick(2), tick(20), unreachable("n2"), data, tick(3)], "abdication"],
+  ["too long for data", Array.from({ length: 32 }, () => [data, tick(10)]).flat(), "abdication"],
   ["no more for one", [tick(2), receive("n2", heartbeatResponse(1, 1, 1)), tick(23)], undefined]
 ])("the oracle judges a leader that waits %s", (_, events, violated) => {
   const world = Scenarios.world()
