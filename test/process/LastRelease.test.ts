@@ -1,95 +1,62 @@
 /**
- * The data folders and the backup of 96e9922a. They have batches of `cached`, sessions, keys of
- * Keyv, and transactions that were undone. The keys `s:` were written before a snapshot, which n2
- * lacks, and `l:` after it. n3 was killed. `machine` is a folder of `openMachine`.
+ * The data folders and the backup of a33fc930. They have loads of `cached` that overlapped, and
+ * sessions. The keys `s:` were written before a snapshot, which n2 lacks, `x:` by loads that span
+ * the snapshot, and `l:` after it. n3 was killed.
  */
-import { afterEach, assert, expect, it } from "@effect/vitest"
-import { Schema } from "effect"
-import { cpSync, readFileSync } from "node:fs"
-import { KeyvStore } from "../../src/adapters/keyv/index.js"
+import { afterEach, assert, expect } from "@effect/vitest"
 import { SessionStore } from "../../src/adapters/session/index.js"
-import { connect, json, openMachine } from "../../src/promise/index.js"
-import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
+import { connect } from "../../src/promise/index.js"
+import { cleanUp } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
-import { pathOf, testDataOf } from "./ReleasedFolders.js"
+import { testDataOf } from "./ReleasedFolders.js"
 import type { Held } from "./ReleasedFolders.js"
 
-const COMMIT = "96e9922a"
-
 const held: Held = [
-  ["DBSIZE", 190],
-  ["MGET s:caught s:edited l:caught l:edited last", ["2", "2", "1", "1", "write"]],
+  ["DBSIZE", 30],
+  ["GET last", "write"],
   ...["s", "l"].flatMap((part): Held => [
-    [`MGET ${part}:text ${part}:copied1`, ["kept", "kept"]],
-    [`LRANGE ${part}:list 0 -1`, ["a", "b"]],
-    [`LRANGE ${part}:sorted1 0 -1`, ["a"]],
-    [`SMEMBERS ${part}:diff1`, ["a"]],
-    [`HGETALL ${part}:hash`, ["f", "v"]]
+    [`MGET ${part}:text370 ${part}:text390`, ["abcde".repeat(74), "abcde".repeat(78)]],
+    // The first four bytes of the checksums that `DUMP` computed for these two strings.
+    [`BITFIELD_RO ${part}:checksums GET u32 0 GET u32 64`, [0xbcaaba40, 0x0b060656]]
   ]),
-  ["PEXPIRETIME sess:bob", 4_070_995_235_487]
+  ["PEXPIRETIME x:load:overtaken", 4_071_513_624_695],
+  ["PEXPIRETIME sess:ann", 6_374_587_129_987]
 ]
 
 /** What a loading cache returns if it finds no valid value. */
 const MISS = "miss"
 
-const OPTIONS = { requestTimeout: "1 minute", log: () => {} } as const
-
-class Money {
-  readonly cents: bigint
-
-  constructor(cents: bigint) {
-    this.cents = cents
-  }
+/** For each id, the process whose load was stored. */
+const STORED = {
+  slow: "ann",
+  deleted: MISS,
+  tagged: MISS,
+  // For `x:`, this needs the yielded claims of the snapshot.
+  overtaken: "bob",
+  both: "bob",
+  failed: "bob",
+  refreshed: "ann",
+  batch1: "ann",
+  batch2: "bob"
 }
-
-const types = {
-  Money: {
-    class: Money,
-    encode: ({ cents }: Money) => cents,
-    decode: (cents: bigint) => new Money(cents)
-  }
-}
-
-const rowOf = (id: number, round: number) => ({
-  id,
-  round,
-  price: new Money(BigInt(id - 1)),
-  at: new Date(1e12)
-})
-
-const same = assert.deepStrictEqual<unknown>
 
 const assertCached = async ({ redisPort }: Node): Promise<void> => {
-  const cache = await connect({ ...OPTIONS, at: `127.0.0.1:${redisPort}` })
-  const options = { ttl: 0, ifUnavailable: "fail", load: (): unknown => MISS } as const
-  const find = (prefix: string, ids: ReadonlyArray<number | string>, more = {}) =>
-    cache.cached({ ...options, prefix, ...more }).getMany(ids)
-  const tagged = { tags: () => [], types }
+  const at = `127.0.0.1:${redisPort}`
+  const cache = await connect({ at, requestTimeout: "1 minute", log: () => {} })
+  const options = { ttl: 0, ifUnavailable: "fail", load: () => MISS, tags: () => [] } as const
+  const find = (prefix: string, ids: ReadonlyArray<string>) =>
+    cache.cached({ ...options, prefix }).getMany(ids)
   try {
-    for (const part of ["s:", "l:"]) {
-      // Row 1 was refreshed, row 4 is invalid, and row 9 was not found.
-      same(await find(`${part}row:`, [1, 7, 4, 8, 9], tagged), [
-        rowOf(1, 1),
-        rowOf(7, 0),
-        MISS,
-        null,
-        undefined
-      ])
-      const key = (id: string) => id.split("|")
-      same(await find(`${part}größe:`, ["a:b|c", "5%|7"], { key }), ["a:b|c", "5%|7"])
-      same(await find(`${part}plain:inner:`, [1], { schema: json() }), [{ id: 1 }])
-      same(await find(`${part}part:`, [2, 3], tagged), [MISS, 3])
-      same(await find(`${part}cleared:`, [1]), [MISS])
-      same(await find(`${part}cleared:not:`, [1]), [1])
+    for (const prefix of ["s:load:", "x:load:", "l:load:"]) {
+      assert.deepStrictEqual(await find(prefix, Object.keys(STORED)), Object.values(STORED), prefix)
     }
-    // Two processes shared the first claim while the snapshot was taken.
-    same(await find("shared:", ["across", "after"]), ["cy", "cy"])
-    same(await find("tagged:", [100, 101], tagged), [100, 101])
-    await cache.invalidateTags(["s:absent"])
-    same(await find("s:row:", [7, 8, 9], tagged), [rowOf(7, 0), MISS, MISS])
-    expect(await new SessionStore(cache).get("ann")).toMatchObject({ user: "Änn", cart: [1, 2] })
-    const keyv = Object.assign(new KeyvStore(cache), { namespace: "größe:1" })
-    same(await keyv.get("größe:1:b:c"), `{"value":[1],"expires":4102444800000}`)
+    // A load of this key hung while the backup was taken. Its claim must not block a new load.
+    await cache.cached({ ...options, prefix: "l:load:", ttl: "1h", load: () => "new" }).get("hung")
+    assert.deepStrictEqual(await find("l:load:", ["hung"]), ["new"])
+    for (const prefix of ["sess:", "l:sess:"]) {
+      const session = await new SessionStore(cache, { prefix }).get("ann")
+      expect(session).toMatchObject({ user: "Änn", cart: [1], visits: 1 })
+    }
   } finally {
     await cache.close()
   }
@@ -97,33 +64,4 @@ const assertCached = async ({ redisPort }: Node): Promise<void> => {
 
 afterEach(cleanUp)
 
-testDataOf(COMMIT, held, assertCached)
-
-it(`the state machine of ${COMMIT} replays each command with its index, time and version`, async () => {
-  const data = temporaryFolder()
-  cpSync(pathOf(COMMIT, "machine"), data, { recursive: true })
-  const [port] = await freePorts(1)
-  const seats = await openMachine({
-    name: "seats",
-    version: 2,
-    command: Schema.standardSchemaV1(Schema.Struct({ guest: Schema.String, seat: Schema.String })),
-    part: Schema.standardSchemaV1(Schema.Tuple(Schema.String, Schema.Object)),
-    initial: {} as Record<string, object>,
-    apply: (all, { guest, seat }, { index, now, version }) => {
-      if (guest === "") throw new Error("no guest")
-      const holder = all[seat] ?? { guest, index, now, version }
-      return [{ ...all, [seat]: holder }, holder]
-    },
-    snapshot: (all) => Object.entries(all),
-    restore: (parts) => Object.fromEntries(parts)
-  }, { ...OPTIONS, id: "n1", peers: `n1=127.0.0.1:${port}`, data })
-  try {
-    same(
-      await seats.read((all) => all),
-      JSON.parse(readFileSync(pathOf(COMMIT, "machine-expected"), "utf8"))
-    )
-    assert.include(await seats.submit({ guest: "new", seat: "3a" }), { guest: "new", version: 2 })
-  } finally {
-    await seats.close()
-  }
-})
+testDataOf("a33fc930", held, assertCached)

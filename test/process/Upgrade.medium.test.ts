@@ -5,4 +5,4 @@ import { testUpgradeFrom } from "./UpgradeWithClients.js"
 
 afterEach(cleanUp)
 
-testUpgradeFrom("96e9922a")
+testUpgradeFrom("a33fc930")
