@@ -64,7 +64,9 @@ export interface Config {
   /** At least 1, less than `electionTimeoutTicks`. */
   readonly heartbeatTicks: number
   /**
-   * Seed for random election timeouts. Any integer; all nodes of a cluster may use the same one.
+   * Seed for random election timeouts. Any integer. Give all nodes of a cluster the same seed: each
+   * node mixes it with its id. Different seeds can cancel the difference between the ids, as 1, 2
+   * and 3 do for a, b and c. These nodes draw the same timeouts, and may never elect a leader.
    */
   readonly seed: number
   /**
