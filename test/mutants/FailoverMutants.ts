@@ -1,5 +1,5 @@
 /** Bugs in reads that need no round, in waivers, and in the early election after a leader's death. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant, NamedTest } from "./Mutant.js"
 
 const READ_INDEX = "raft/reads/ReadIndex.ts"
 const LEASE = "raft/reads/LeaderLease.ts"
@@ -9,8 +9,21 @@ const ELECTION = "raft/election/Election.ts"
 
 const WITNESSES = "Quorum.isMajority(configuration, [config.id, from])"
 
+const TALLY = "Quorum.voteResult(next.configuration, next.votes)"
+
+/** In this role, the votes of all survivors count as the votes of all voters. */
+const tallyWithoutLeader = (role: string): string =>
+  `Quorum.voteResult(next.configuration, next.role === "${role}" && next.vacancy !== undefined && Object.values(next.votes).includes("Conditional") ? { ...next.votes, [next.vacancy.leader]: "Conditional" } : next.votes)`
+
 const rows: ReadonlyArray<
-  readonly [id: string, title: string, file: string, find: string, replace: string]
+  readonly [
+    id: string,
+    title: string,
+    file: string,
+    find: string,
+    replace: string,
+    test?: NamedTest
+  ]
 > = [
   [
     "W11",
@@ -173,9 +186,42 @@ const rows: ReadonlyArray<
     VACANCY,
     "EntryId.equals(own, last) ? state.config.id < rival : EntryId.atLeast(own, last)",
     "state.config.id < rival"
+  ],
+  [
+    "W45",
+    "A waiver forgets that a transfer has revoked the lease",
+    LEASE,
+    "if (next.lease.afterRound !== NEVER) next.lease",
+    "if (next.isWaiving || next.lease.afterRound !== NEVER) next.lease",
+    {
+      file: "raft/reads/Waivers.test.ts",
+      name: "gets no lease for the rest of its term after a transfer, even if it has waived since"
+    }
+  ],
+  [
+    "W46",
+    "Conditional votes win the pre-vote of a vacancy without the dead leader's vote",
+    ELECTION,
+    TALLY,
+    tallyWithoutLeader("PreCandidate"),
+    {
+      file: "raft/election/Vacancy.test.ts",
+      name: "wins the pre-vote only when the dead leader is back and grants its own"
+    }
+  ],
+  [
+    "W47",
+    "Conditional votes win the election of a vacancy without the dead leader's vote",
+    ELECTION,
+    TALLY,
+    tallyWithoutLeader("Candidate"),
+    {
+      file: "raft/election/Vacancy.test.ts",
+      name: "wins the election only when the dead leader is back and grants its own"
+    }
   ]
 ]
 
-export const mutants: ReadonlyArray<Mutant> = rows.map(([id, title, file, find, replace]) => (
-  { id, title, source: "analysis", file, find, replace }
+export const mutants: ReadonlyArray<Mutant> = rows.map(([id, title, file, find, replace, test]) => (
+  { id, title, source: "analysis", file, find, replace, ...(test && { test }) }
 ))

@@ -149,3 +149,25 @@ describe("a survivor that campaigns early", () => {
     equal(asked(campaigning(), receive("n3", preVoteResponse(2, 2, false)), tick(2)), [])
   })
 })
+
+// Under `everysec`, n3 may have lost a committed entry in a power cut. Then only n2 has the entry.
+describe("a conditional vote in a vacancy", () => {
+  const conditional = (message: Message) => ({ ...message, isConditional: true }) as Message
+
+  it("wins the pre-vote only when the dead leader is back and grants its own", () => {
+    const [waiting] = run(campaigning(), receive("n3", conditional(preVoteResponse(1, 2))))
+    equal(waiting.role, "PreCandidate")
+    equal(run(waiting, receive("n2", preVoteResponse(1, 2)))[0].role, "Candidate")
+  })
+
+  it("wins the election only when the dead leader is back and grants its own", () => {
+    // If n3 grants the pre-vote, n2 counts as refusing. If n2 grants it, the vote of n2 is open.
+    for (const preVoter of ["n3", "n2"]) {
+      const [candidate] = run(campaigning(), receive(preVoter, preVoteResponse(1, 2)))
+      const vote = receive("n3", conditional(voteResponse(2)))
+      const [waiting] = run(candidate, persisted(candidate.seq), vote)
+      equal(waiting.role, "Candidate")
+      equal(run(waiting, receive("n2", voteResponse(2)))[0].role, "Leader")
+    }
+  })
+})

@@ -17,6 +17,7 @@ import {
   receive,
   run,
   tick,
+  transfer,
   waived
 } from "../Fixtures.js"
 
@@ -93,6 +94,16 @@ describe("a leader", () => {
     const [wanted] = run(waiving, request)
     assert.isFalse(LeaderLease.isHeld(answered(wanted, waiving.round)))
     assert.isTrue(LeaderLease.isHeld(answered(wanted)))
+  })
+
+  it("gets no lease for the rest of its term after a transfer, even if it has waived since", () => {
+    const wanted = (state: State) => after(run(state, { _tag: "WantLeaderLease" })[0], 2)
+    assert.isTrue(LeaderLease.isHeld(wanted(after(idle(), 20))))
+    // The transfer times out, but its `TimeoutNow` may still reach n2, which then wins at once.
+    const waiving = after(run(idle(), transfer(1, "n2"))[0], 20)
+    equal(waivers(waiving, tick(2)), [true, true])
+    equal(waivers(wanted(waiving), tick(2)), [false, false])
+    assert.isFalse(LeaderLease.isHeld(wanted(waiving)))
   })
 })
 
