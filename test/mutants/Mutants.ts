@@ -6,6 +6,7 @@ import { mutants as catchUp } from "./CatchUpMutants.js"
 import { mutants as changes } from "./ChangesMutants.js"
 import { mutants as checks } from "./CheckMutants.js"
 import { mutants as clients } from "./ClientsMutants.js"
+import { mutants as congestion } from "./CongestionMutants.js"
 import { mutants as databases } from "./DatabaseMutants.js"
 import { mutants as durability } from "./DurabilityMutants.js"
 import { mutants as failovers } from "./FailoverMutants.js"
@@ -74,5 +75,6 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...waiters,
   ...urgency,
   ...catchUp,
+  ...congestion,
   ...regressions
 ].sort((one, other) => (one.id < other.id ? -1 : 1))

@@ -91,6 +91,10 @@ describe("a follower to which a long message is arriving", () => {
     expect(ticksAsFollower(follower(), part)).toBe(ticksAsFollower(follower()) + 300)
   })
 
+  it("does not extend its read lease", () => {
+    expect(patient.readLease).toEqual(follower().readLease)
+  })
+
   it("postpones nothing for another node than its leader", () => {
     expect(ticksAsFollower(follower(), dataArrived("n3"))).toBe(ticksAsFollower(follower()))
   })

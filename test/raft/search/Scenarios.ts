@@ -2,6 +2,7 @@
 import type { Event, NodeId } from "../../../src/raft/Event.js"
 import {
   change,
+  dataArrived,
   heartbeatResponse,
   propose,
   read,
@@ -32,6 +33,17 @@ const reading = (
 (now) => [
   ...requests(now),
   ...now >= first && now <= last ? [[reader, read(100 + now)] as const] : []
+]
+
+/** Adds data that arrives in each tick of a period, even on a link that is cut meanwhile. */
+const arriving = (
+  [from, to]: readonly [NodeId, NodeId],
+  [first, last]: readonly [number, number],
+  requests: Scenario["requests"]
+): Scenario["requests"] =>
+(now) => [
+  ...requests(now),
+  ...now >= first && now <= last ? [[to, dataArrived(from)] as const] : []
 ]
 
 export const scenarios = {
@@ -93,6 +105,16 @@ export const scenarios = {
     voters: THREE,
     window: [14, 16],
     requests: asking({ 15: change(1, { remove: ["n1"] }) }, ["n3"])
+  },
+  "old data reaches a leader that reads": {
+    voters: THREE,
+    window: [14, 16],
+    requests: arriving(["n2", "n1"], [14, 36], reading("n1", [34, 35], asking({ 15: propose(1) })))
+  },
+  "a long message reaches the holder of a read lease": {
+    voters: THREE,
+    window: [14, 16],
+    requests: arriving(["n1", "n3"], [14, 36], asking({ 15: propose(1), 29: propose(2) }, ["n3"]))
   },
   // With waivers, n1 binds its followers until tick 14, so they are free from tick 24 on.
   "a follower reads while the leader waives": {

@@ -25,7 +25,9 @@ const SHORT: ReadonlyArray<string> = [
   "a transfer with a read lease",
   "a follower reads while the leader waives",
   "rounds of reads overlap while the leader is replaced",
-  "a lease read ends a waiver"
+  "a lease read ends a waiver",
+  "old data reaches a leader that reads",
+  "a long message reaches the holder of a read lease"
 ] satisfies ReadonlyArray<keyof typeof scenarios>
 
 const searched = Object.entries(scenarios).filter(([name]) =>
@@ -63,6 +65,9 @@ const bugs: ReadonlyArray<readonly [Mutant, keyof typeof scenarios, number, stri
   [byId("W16"), "a lease read ends a waiver", 1, "no majority is free to vote during a lease"],
   [byId("W20"), "a waiver follows a lease", 1, "no majority is free to vote during a lease"],
   [byId("CU01"), "rounds of reads overlap while the leader is replaced", 1, "a read is recent"],
+  [byId("CG01"), "old data reaches a leader that reads", 1, "a read is recent"],
+  [byId("CG02"), "old data reaches a leader that reads", 1, "during a lease"],
+  [byId("CG03"), "a long message reaches the holder of a read lease", 1, "a lease"],
   [byId("Z70"), "the leader leaves a single voter", 2, "during a lease"],
   [byId("L14"), "writes", 2, "no majority is free to vote during a lease"]
 ]

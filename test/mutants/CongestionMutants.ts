@@ -1,0 +1,281 @@
+/** Bugs that show on slow links. */
+import type { Mutant } from "./Mutant.js"
+
+const inCore = (name: string) => ({ file: "raft/replication/Congestion.test.ts", name })
+const inCluster = (name: string) => ({ file: "node/Congestion.medium.test.ts", name })
+
+export const mutants: ReadonlyArray<Mutant> = [
+  {
+    id: "CG01",
+    title: "Data that arrives confirms the reads of a leader",
+    source: "analysis",
+    file: "raft/replication/Congestion.ts",
+    find: "  if (next.role === \"Leader\") return f",
+    replace: `  for (const { index, origin } of next.reads) {
+    if (origin._tag === "Local") Steps.reply(step, origin.ref, { _tag: "Readable", index })
+  }
+  next.reads = next.reads.filter(({ origin }) => origin._tag !== "Local")
+  if (next.role === "Leader") return f`,
+    test: inCore("confirms no read and gets no lease by data")
+  },
+  {
+    id: "CG02",
+    title: "Data that arrives extends the leader lease",
+    source: "analysis",
+    file: "raft/replication/Congestion.ts",
+    find: "  progress.busyAt = at\n",
+    replace: `  progress.busyAt = at
+  next.lease = { ...next.lease, until: Math.max(next.lease.until, at + 5) }
+`,
+    test: inCore("confirms no read and gets no lease by a receipt")
+  },
+  {
+    id: "CG03",
+    title: "Data that arrives extends a read lease",
+    source: "analysis",
+    file: "raft/replication/Congestion.ts",
+    find: "  next.leaderDataAt = now\n",
+    replace: `  next.leaderDataAt = now
+  next.readLease = { ...next.readLease, until: now + config.heartbeatTicks }
+`,
+    test: inCore("does not extend its read lease")
+  },
+  {
+    id: "CG04",
+    title: "Data postpones a step-down without a bound",
+    source: "analysis",
+    file: "raft/reads/HeartbeatRounds.ts",
+    find: "oldestAt + PATIENCE_TIMEOUTS * electionTimeoutTicks",
+    replace: "Infinity",
+    test: inCore("stays for 30 election timeouts while it gets data")
+  },
+  {
+    id: "CG05",
+    title: "Data postpones a campaign without a bound",
+    source: "analysis",
+    file: "raft/replication/Congestion.ts",
+    find: "now > leaderContactAt +",
+    replace: "now > next.leaderDataAt +",
+    test: inCore("postpones its campaign by 30 election timeouts from the last whole message")
+  },
+  {
+    id: "CG06",
+    title: "A leader steps down although its data gets through",
+    source: "analysis",
+    file: "raft/reads/HeartbeatRounds.ts",
+    find: "progress[voter]?.busyAt ?? -Infinity",
+    replace: "-Infinity"
+  },
+  {
+    id: "CG07",
+    title: "A follower campaigns while a long message arrives",
+    source: "analysis",
+    file: "raft/replication/Congestion.ts",
+    find: "  next.electionDueAt = now + next.electionTimeout\n",
+    replace: ""
+  },
+  {
+    id: "CG08",
+    title: "A follower sends no receipt for a long message",
+    source: "analysis",
+    file: "raft/replication/Congestion.ts",
+    find: "Steps.sendWhenDurable(step, from, receipt, 0)",
+    replace: ""
+  },
+  {
+    id: "CG09",
+    title: "Acknowledged entries are no sign of life",
+    source: "analysis",
+    file: "raft/replication/Replication.ts",
+    find: "if (match > progress.match) updated.busyAt = next.now",
+    replace: "",
+    test: inCore("stays for an election timeout after new entries were acknowledged")
+  },
+  {
+    id: "CG10",
+    title: "Forwarded writes are no sign of life",
+    source: "analysis",
+    file: "node/Loop.ts",
+    find: "(progress[from]?.busyAt ?? now) < now",
+    replace: "false",
+    test: { file: "node/Loop.test.ts", name: "a leader takes forwarded writes for a sign of life" }
+  },
+  {
+    id: "CG11",
+    title: "A follower helps to replace a leader whose message is arriving",
+    source: "analysis",
+    file: "raft/replication/StepDown.ts",
+    find: "next.now - heardAt(next)",
+    replace: "next.now - next.leaderContactAt",
+    test: inCore("refuses a pre-vote, but has made no promise")
+  },
+  {
+    id: "CG12",
+    title: "The rest of a lost connection postpones a campaign",
+    source: "analysis",
+    file: "raft/replication/StepDown.ts",
+    find: "heartbeatTicks)\n  next.leaderDataAt = undefined",
+    replace: "heartbeatTicks)",
+    test: inCore("campaigns a heartbeat interval after it has lost the connection")
+  },
+  {
+    id: "CG13",
+    title: "The rest of a lost connection postpones a step-down",
+    source: "analysis",
+    file: "raft/replication/Congestion.ts",
+    find: "?.isLost === false",
+    replace: "?.isLost !== undefined",
+    test: inCore("does not wait for a follower that has lost its connection")
+  },
+  {
+    id: "CG14",
+    title: "A leader waits for a follower that campaigns",
+    source: "analysis",
+    file: "raft/election/Election.ts",
+    find: "Congestion.followerGone(next, from)",
+    replace: "",
+    test: inCore("does not wait for a follower that campaigns")
+  },
+  {
+    id: "CG15",
+    title: "A leader that has stepped down keeps sending its queue",
+    source: "analysis",
+    file: "node/Peers.ts",
+    find: "inflightBytes + chunkBytes > BULK_BYTES",
+    replace: "false",
+    test: inCluster("if it hears nothing during a large value at 2.5 MB/s")
+  },
+  {
+    id: "CG16",
+    title: "A follower that campaigns keeps forwarding its queue",
+    source: "analysis",
+    file: "node/Peers.ts",
+    find: "role === \"Follower\" && hasBulkyWrites",
+    replace: "false",
+    test: inCluster(
+      "a leader that reaches only a minority is not kept by the writes that others forward"
+    )
+  },
+  {
+    id: "CG17",
+    title: "A follower waits for a long message from a leader of 0.6.0",
+    source: "analysis",
+    file: "live/tcp/TcpConnection.ts",
+    find: " && showsParts(version)",
+    replace: "",
+    test: {
+      file: "live/tcp/TcpConnection.test.ts",
+      name: "a connection ignores a part of a frame under protocol 11"
+    }
+  },
+  {
+    id: "CG18",
+    title: "The answer to each old heartbeat repeats the probe",
+    source: "analysis",
+    file: "raft/replication/Replication.ts",
+    find: "answer.round < (progress.mark?.round ?? next.round)",
+    replace: "false",
+    test: inCore("is not repeated for the heartbeats that were sent before it")
+  },
+  {
+    id: "CG19",
+    title: "A probe carries entries of any size",
+    source: "analysis",
+    file: "raft/replication/Replication.ts",
+    find: "bytesOf(loaded) > BULK_BYTES",
+    replace: "false",
+    test: inCore("carries no bulky entries")
+  },
+  {
+    id: "CG20",
+    title: "A chunk that is still arriving is sent again",
+    source: "analysis",
+    file: "raft/replication/Congestion.ts",
+    find: "progress.stream === undefined",
+    replace: "true",
+    test: inCluster("from a snapshot whose chunks take long")
+  },
+  {
+    id: "CG21",
+    title: "Forwarded writes that are only slow are all sent again",
+    source: "analysis",
+    file: "node/requests/Forwarding.ts",
+    find: "writes.probe()",
+    replace: "writes.resendAll()"
+  },
+  {
+    id: "CG22",
+    title: "The loss of the last bulky writes is not noticed",
+    source: "analysis",
+    file: "node/requests/Forwarding.ts",
+    find: "writes.probe()",
+    replace: "",
+    test: inCluster("if the last ones are lost")
+  },
+  {
+    id: "CG23",
+    title: "Each refusal of bulky writes causes another copy of all",
+    source: "analysis",
+    file: "node/requests/Forwarding.ts",
+    find: "this.#heldUntil || this.#awaitsBarrier(state)",
+    replace: "this.#heldUntil",
+    test: inCluster("if the first ones are lost")
+  },
+  {
+    id: "CG24",
+    title: "A follower forwards all its writes ahead of its acknowledgements",
+    source: "analysis",
+    file: "node/requests/Forwarding.ts",
+    find: "state.role === \"Leader\" || applying.needsVerdict",
+    replace: "true",
+    test: inCluster("with 90 writers at a follower")
+  },
+  {
+    id: "CG25",
+    title: "A verdict waits behind the full window of a follower",
+    source: "analysis",
+    file: "node/requests/Forwarding.ts",
+    find: " || applying.needsVerdict",
+    replace: "",
+    test: {
+      file: "node/Loop.test.ts",
+      name: "forwards a window of writes, but all of them while it waits for a verdict"
+    }
+  },
+  {
+    id: "CG26",
+    title: "A read is given up although its reply only waits behind data",
+    source: "analysis",
+    file: "node/Boot.ts",
+    find: "repeatsReads: true",
+    replace: "repeatsReads: false",
+    test: inCluster("with links of 1 Mbit/s")
+  },
+  {
+    id: "CG27",
+    title: "A late read index also serves later reads",
+    source: "analysis",
+    file: "raft/reads/ReadIndex.ts",
+    find: "forwardedReads.slice(0, count)",
+    replace: "forwardedReads",
+    test: inCore("serves the earlier reads with a late answer, but no later read")
+  },
+  {
+    id: "CG28",
+    title: "A transfer times out while its target catches up",
+    source: "analysis",
+    file: "raft/election/LeadershipTransfer.ts",
+    find: " extend(step.next)",
+    replace: " void extend",
+    test: inCluster("transfers its leadership while clients write at itself")
+  },
+  {
+    id: "CG29",
+    title: "A target that is far behind holds up writes for long",
+    source: "analysis",
+    file: "raft/election/LeadershipTransfer.ts",
+    find: "? LAGGING_TIMEOUTS",
+    replace: "? PATIENCE_TIMEOUTS",
+    test: inCore("ends after 100 ticks if the target is behind the majority")
+  }
+]
