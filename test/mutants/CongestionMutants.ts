@@ -173,7 +173,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The answer to each old heartbeat repeats the probe",
     source: "analysis",
     file: "raft/replication/Replication.ts",
-    find: "answer.round < (progress.mark?.round ?? next.round)",
+    find: "answer.round < progress.sentInRound",
     replace: "false",
     test: inCore("is not repeated for the heartbeats that were sent before it")
   },

@@ -74,11 +74,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A restarted node takes its term from the last log entry",
     source: "bakwc/PySyncObj#202",
     file: "raft/State.ts",
-    find: `  const { term, vote } = recovered.hardState
-`,
-    replace: `  const { vote } = recovered.hardState
-  const { term } = Logs.lastId(log)
-`
+    find: "recovered.hardState.term",
+    replace: "Logs.lastId(log).term"
   },
   {
     id: "V13",

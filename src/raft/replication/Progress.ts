@@ -60,6 +60,8 @@ export interface Progress {
    * later heartbeat.
    */
   readonly paused: boolean
+  /** The leader's heartbeat round when it sent the last append. */
+  readonly sentInRound: number
   /** In `Replicate`: the appends that were sent and not yet accepted, oldest first. */
   readonly inflight: ReadonlyArray<InflightAppend>
   readonly inflightBytes: number
@@ -91,6 +93,7 @@ export const unknown = (next: Index): Progress => ({
   match: 0,
   next,
   paused: false,
+  sentInRound: 0,
   inflight: [],
   inflightBytes: 0,
   intake: NO_INTAKE,
@@ -113,6 +116,7 @@ export const copy = (self: Progress): { -readonly [Key in keyof Progress]: Progr
   match: self.match,
   next: self.next,
   paused: self.paused,
+  sentInRound: self.sentInRound,
   inflight: self.inflight,
   inflightBytes: self.inflightBytes,
   intake: self.intake,
@@ -206,12 +210,18 @@ export const accepted = (self: Progress, match: Index): Progress => {
 }
 
 /** The progress after an append was sent. `last` is the index of its last entry. */
-export const sent = (self: Progress, last: Index, bytes: number, commit: Index): Progress => {
+export const sent = (
+  self: Progress,
+  last: Index,
+  bytes: number,
+  commit: Index,
+  round: number
+): Progress => {
   const progress = copy(self)
   progress.commitSent = commit
+  progress.sentInRound = round
   if (self.mode === "Probe") {
     progress.paused = true
-    progress.mark = undefined
   } else if (last >= self.next) {
     progress.next = last + 1
     progress.inflight = [...self.inflight, { last, bytes }]

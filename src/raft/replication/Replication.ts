@@ -70,7 +70,7 @@ const sendAppend = (
   const message: Append = { _tag: "Append", term, round, prev, entries, commit }
   Steps.send(step, peer, sentBefore(step, message) ?? LeaderLease.withWaiver(next, message))
   const bytes = bytesOf(entries)
-  return Progresses.sent(progress, prev.index + entries.length, bytes, commit)
+  return Progresses.sent(progress, prev.index + entries.length, bytes, commit, round)
 }
 
 /** Whether the follower could apply more entries if it knew the current commit index. */
@@ -234,7 +234,7 @@ export const heartbeatAnswered = (step: Step, from: NodeId, answer: HeartbeatRes
     const verified = Math.min(answer.verifiedTo, next.log.last)
     const arrived = verified >= progress.next
     // Hundreds of heartbeats may be ahead of the probe. Their answers do not show its loss.
-    if (progress.paused && !arrived && answer.round < (progress.mark?.round ?? next.round)) return
+    if (progress.paused && !arrived && answer.round < progress.sentInRound) return
     const resumed = arrived ? Progresses.replicate(progress, verified + 1) : progress
     setProgress(next, from, { ...resumed, paused: false })
     return replicateTo(step, from)

@@ -1,6 +1,7 @@
 /** The election timeout has 10 ticks, and the bound on postponing 300. */
 import { describe, expect, it } from "@effect/vitest"
 import type { Event } from "../../../src/raft/Event.js"
+import { NEWEST } from "../../../src/raft/FeatureLevel.js"
 import { BULK_BYTES } from "../../../src/raft/Limits.js"
 import type { State } from "../../../src/raft/State.js"
 import {
@@ -14,6 +15,8 @@ import {
   id,
   introduced,
   leader,
+  members,
+  observe,
   persisted,
   preVoteRequest,
   preVoteResponse,
@@ -23,6 +26,7 @@ import {
   readIndexRequest,
   receive,
   refused,
+  rejected,
   reply,
   run,
   send,
@@ -138,6 +142,13 @@ describe("a probe", () => {
     expect(actionsOf(state, answer(1))).toHaveLength(1)
     expect(actionsOf(state, answer(1), answer(2))).toEqual([])
     expect(actionsOf(state, answer(1), tick(2), answer(4))).toHaveLength(1)
+  })
+
+  it("still shows that a follower has lost entries when it is repeated", () => {
+    const bootstrap = members(0, ["n1", "n2", "n3"], { featureLevel: NEWEST })
+    const [state] = run(leader({ bootstrap }), unreachable("n3"), propose(2), tick(2), answer(1))
+    expect(actionsOf(state, receive("n3", rejected(1, 1, id(0, 0), 1))))
+      .toEqual([observe({ _tag: "FollowerWentBack", peer: "n3", acknowledged: 1 })])
   })
 
   it("carries no bulky entries", () => {

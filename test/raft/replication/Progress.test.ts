@@ -7,7 +7,7 @@ const equal = assert.deepStrictEqual
 /** Three appends in flight, of 10, 20 and 30 bytes. Their last entries are 4, 6 and 9. */
 const streaming = (): Progress.Progress =>
   DeepFreeze.deepFreeze([[4, 10], [6, 20], [9, 30]].reduce(
-    (progress, [last = 0, bytes = 0]) => Progress.sent(progress, last, bytes, 2),
+    (progress, [last = 0, bytes = 0]) => Progress.sent(progress, last, bytes, 2, 0),
     Progress.replicate({ ...Progress.unknown(4), match: 3 }, 4)
   ))
 
@@ -18,13 +18,13 @@ describe("a follower without known progress", () => {
   })
 
   it("is sent nothing more after a probe, which does not advance its next index", () => {
-    const probed = Progress.sent(Progress.unknown(7), 9, 50, 4)
+    const probed = Progress.sent(Progress.unknown(7), 9, 50, 4, 0)
     equal(probed, { ...Progress.unknown(7), paused: true, commitSent: 4 })
   })
 
   it("is replicated to without waiting after it has accepted a probe", () => {
     const { match, mode, next, paused } = Progress.accepted(
-      Progress.sent(Progress.unknown(7), 9, 50, 4),
+      Progress.sent(Progress.unknown(7), 9, 50, 4, 0),
       9
     )
     equal([mode, match, next, paused], ["Replicate", 9, 10, false])
@@ -39,7 +39,7 @@ describe("a follower in mode Replicate", () => {
   })
 
   it("does not advance after an empty append", () => {
-    equal(Progress.sent(streaming(), 9, 0, 8), { ...streaming(), commitSent: 8 })
+    equal(Progress.sent(streaming(), 9, 0, 8, 0), { ...streaming(), commitSent: 8 })
   })
 
   it.each([

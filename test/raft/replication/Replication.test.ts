@@ -58,6 +58,7 @@ describe("a new leader", () => {
       awaited: 0,
       round: 0,
       answeredAt: -Infinity,
+      sentInRound: 0,
       busyAt: -Infinity,
       mark: undefined,
       stream: undefined
