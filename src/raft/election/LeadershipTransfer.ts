@@ -24,8 +24,8 @@ import * as Steps from "../Step.js"
 import * as Election from "./Election.js"
 
 /**
- * The longest transfer to a voter that is behind the majority, in election timeouts. Writes would
- * not wait for that voter otherwise, so the pause stays below the default request timeout.
+ * The longest transfer to a voter that is behind a prompt majority, in election timeouts. Writes
+ * would not wait otherwise, so the pause stays below the default request timeout.
  */
 const LAGGING_TIMEOUTS = 10
 
@@ -52,13 +52,20 @@ export const request = (step: Step, ref: Ref, target: NodeId | undefined): void 
 export const begin = (step: Step, ref: Ref | undefined, to: NodeId): void => {
   const { next } = step
   const deadlineAt = Math.max(next.now, ReadGrants.endAt(next)) + next.config.electionTimeoutTicks
-  const timeouts = Window.isBehind(next, next.progress[to]!) ? LAGGING_TIMEOUTS : PATIENCE_TIMEOUTS
+  const timeouts = lagsAlone(next, to) ? LAGGING_TIMEOUTS : PATIENCE_TIMEOUTS
   const latestAt = next.now + timeouts * next.config.electionTimeoutTicks
   next.transfer = { ref, to, term: next.term, deadlineAt, latestAt }
   Steps.observe(step, { _tag: "TransferBegun", term: next.term, to })
   ReadGrants.recall(step)
   Replication.replicateTo(step, to)
   advance(step, to)
+}
+
+/** Followers share a congested uplink unevenly, so even a healthy one may be behind then. */
+const lagsAlone = (state: State, voter: NodeId): boolean => {
+  const { config, now, progress, rounds } = state
+  const isMajorityPrompt = now - (rounds[0]?.sentAt ?? now) <= config.heartbeatTicks
+  return isMajorityPrompt && Window.isBehind(state, progress[voter]!)
 }
 
 /**

@@ -72,7 +72,7 @@ const failures: Readonly<Record<TransferFailure, (to: string, members: string) =
     `ERR the connection to ${to} was lost during the transfer: the leader has not changed; ` +
     "check that member and try again",
   TimedOut: (to) =>
-    `ERR ${to} did not catch up and become leader within the election timeout: the transfer was ` +
+    `ERR ${to} did not catch up and become leader in time: the transfer was ` +
     "aborted; see RAFT STATUS and try again",
   OtherLeader: () => "ERR another member was elected meanwhile. See RAFT STATUS"
 }

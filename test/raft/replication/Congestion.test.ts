@@ -165,6 +165,7 @@ describe("a transfer while data gets through", () => {
   it.each<[number, string, Array<Event>]>([
     [300, "waits for the same entries as the majority", written],
     [100, "is behind the majority", overtaken],
+    [300, "is behind a majority that is congested, too", [...overtaken, tick(2), tick(3)]],
     [19, "has the whole log and does not campaign", []]
   ])("ends after %d ticks if the target %s", (ticks, _, before) => {
     const [begun] = run(leader(), ...before, transfer(7, "n2"))
