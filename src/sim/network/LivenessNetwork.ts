@@ -4,6 +4,7 @@
  * the last client requests are served. No later request can reveal this loss, so the nodes must
  * detect it on their own and send the lost data again.
  */
+import { Struct } from "effect"
 import type { World } from "../engine/World.js"
 import type { Scenario } from "../faults/Scenario.js"
 import { longestElectionTimeoutMillis } from "../faults/Scenario.js"
@@ -64,10 +65,10 @@ export class LivenessNetwork {
 }
 
 const reliable = (
-  { bytesPerSecond: _, ...conditions }: Scenario["network"],
+  conditions: Scenario["network"],
   dropPerMille: number
 ): Scenario["network"] => ({
-  ...conditions,
+  ...Struct.omit(conditions, "bytesPerSecond"),
   delay: DELAY,
   dropPerMille,
   duplicatePerMille: 0,
