@@ -161,6 +161,8 @@ export interface Transfer {
   readonly deadlineAt: number
   /** The tick up to which the deadline may be extended while the target catches up. */
   readonly latestAt: number
+  /** For how long the deadline is extended after data has last got through. */
+  readonly stallTicks: number
 }
 
 /** A membership change that this leader has started, and whose request it has not answered yet. */

@@ -277,5 +277,14 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "? LAGGING_TIMEOUTS",
     replace: "? PATIENCE_TIMEOUTS",
     test: inCore("ends after 100 ticks if the target is behind the majority")
+  },
+  {
+    id: "CG30",
+    title: "A transfer on a congested link ends while TCP repeats a lost packet",
+    source: "analysis",
+    file: "raft/election/LeadershipTransfer.ts",
+    find: "? STALL_TIMEOUTS",
+    replace: "? 1",
+    test: inCore("waits 30 ticks for a target that stalls on a congested link")
   }
 ]

@@ -18,7 +18,7 @@ import * as ReadGrants from "../reads/ReadGrants.js"
 import * as Replication from "../replication/Replication.js"
 import * as StepDown from "../replication/StepDown.js"
 import * as Window from "../replication/Window.js"
-import type { State } from "../State.js"
+import type { State, Transfer } from "../State.js"
 import type { Draft, Step } from "../Step.js"
 import * as Steps from "../Step.js"
 import * as Election from "./Election.js"
@@ -28,6 +28,9 @@ import * as Election from "./Election.js"
  * would not wait otherwise, so the pause stays below the default request timeout.
  */
 const LAGGING_TIMEOUTS = 10
+
+/** A congested link loses packets, so a transfer waits so many election timeouts for TCP. */
+const STALL_TIMEOUTS = 3
 
 /** Handles a local request to transfer leadership. Without a target, the leader chooses one. */
 export const request = (step: Step, ref: Ref, target: NodeId | undefined): void => {
@@ -52,20 +55,22 @@ export const request = (step: Step, ref: Ref, target: NodeId | undefined): void 
 export const begin = (step: Step, ref: Ref | undefined, to: NodeId): void => {
   const { next } = step
   const deadlineAt = Math.max(next.now, ReadGrants.endAt(next)) + next.config.electionTimeoutTicks
-  const timeouts = lagsAlone(next, to) ? LAGGING_TIMEOUTS : PATIENCE_TIMEOUTS
-  const latestAt = next.now + timeouts * next.config.electionTimeoutTicks
-  next.transfer = { ref, to, term: next.term, deadlineAt, latestAt }
+  next.transfer = { ref, to, term: next.term, deadlineAt, ...extensionOf(next, to) }
   Steps.observe(step, { _tag: "TransferBegun", term: next.term, to })
   ReadGrants.recall(step)
   Replication.replicateTo(step, to)
   advance(step, to)
 }
 
-/** Followers share a congested uplink unevenly, so even a healthy one may be behind then. */
-const lagsAlone = (state: State, voter: NodeId): boolean => {
-  const { config, now, progress, rounds } = state
-  const isMajorityPrompt = now - (rounds[0]?.sentAt ?? now) <= config.heartbeatTicks
-  return isMajorityPrompt && Window.isBehind(state, progress[voter]!)
+const extensionOf = (state: State, to: NodeId): Pick<Transfer, "latestAt" | "stallTicks"> => {
+  const { config: { electionTimeoutTicks, heartbeatTicks }, now, progress, rounds } = state
+  const isCongested = now - (rounds[0]?.sentAt ?? now) > heartbeatTicks
+  // Followers share a congested uplink unevenly, so even a healthy one may be behind then.
+  const lagsAlone = !isCongested && Window.isBehind(state, progress[to]!)
+  return {
+    latestAt: now + (lagsAlone ? LAGGING_TIMEOUTS : PATIENCE_TIMEOUTS) * electionTimeoutTicks,
+    stallTicks: (isCongested ? STALL_TIMEOUTS : 1) * electionTimeoutTicks
+  }
 }
 
 /**
@@ -152,14 +157,15 @@ export const expire = (step: Step): void => {
 
 /**
  * Extends the deadline while the target catches up. Once the target has the whole log, the writes
- * that it forwards show no progress, so the deadline is extended only one more time.
+ * that it forwards show no progress, so the end of the transfer is fixed.
  */
 const extend = (next: Draft): void => {
   const transfer = next.transfer!
   const target = next.progress[transfer.to]
   if (target === undefined || next.now >= transfer.latestAt) return
-  const deadlineAt = Math.min(target.busyAt + next.config.electionTimeoutTicks, transfer.latestAt)
-  const latestAt = target.match < next.log.last ? transfer.latestAt : deadlineAt
+  const endAt = Math.min(target.busyAt + transfer.stallTicks, transfer.latestAt)
+  const deadlineAt = Math.min(endAt, next.now + next.config.electionTimeoutTicks)
+  const latestAt = target.match < next.log.last ? transfer.latestAt : endAt
   next.transfer = { ...transfer, deadlineAt, latestAt }
 }
 

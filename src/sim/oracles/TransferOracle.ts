@@ -12,8 +12,11 @@ import type { DurableState } from "./DurableState.js"
 /** How long a transfer may take before it has succeeded or was given up, in election timeouts. */
 const LIMIT_TIMEOUTS = 2
 
-/** The same with all extensions. Each extension needs data that has just got through. */
+/** The same with all extensions. */
 const EXTENDED_TIMEOUTS = 30
+
+/** An extension ends at most so many election timeouts after data has got through. */
+const STALL_TIMEOUTS = 3
 
 export class TransferOracle {
   readonly #world: World
@@ -62,7 +65,8 @@ export class TransferOracle {
     if (deadlineAt <= before.transfer!.deadlineAt) return
     const busyAt = Math.max(...[before.progress, progress].map((each) => each[to]?.busyAt ?? 0))
     const latestAt = this.#beganAt.get(node)! + EXTENDED_TIMEOUTS * config.electionTimeoutTicks
-    if (deadlineAt <= Math.min(busyAt + config.electionTimeoutTicks, latestAt)) return
+    const stalledAt = busyAt + STALL_TIMEOUTS * config.electionTimeoutTicks
+    if (deadlineAt <= Math.min(stalledAt, latestAt)) return
     this.#world.violate("transfer-ends", `${nodeId(node)} extends its transfer to ${to} too far`)
   }
 

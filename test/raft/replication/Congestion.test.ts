@@ -163,6 +163,15 @@ describe("a transfer while data gets through", () => {
   const overtaken = [unreachable("n2"), ...written, receive("n3", accepted(1, 2))]
 
   it.each<[number, string, Array<Event>]>([
+    [10, "fast", written],
+    [30, "congested", [...written, tick(2), tick(3)]]
+  ])("waits %d ticks for a target that stalls on a %s link", (ticks, _, before) => {
+    const [begun] = run(leader(), ...before, transfer(7, "n2"), receipt)
+    expect(ticksWhile(begun, (state) => state.transfer !== undefined, () => [dataArrived("n3")]))
+      .toBe(ticks)
+  })
+
+  it.each<[number, string, Array<Event>]>([
     [300, "waits for the same entries as the majority", written],
     [100, "is behind the majority", overtaken],
     [300, "is behind a majority that is congested, too", [...overtaken, tick(2), tick(3)]],
