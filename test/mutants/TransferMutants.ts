@@ -34,7 +34,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "etcd-io/raft abortLeaderTransfer",
     file: "raft/election/LeadershipTransfer.ts",
     find: "if (step.next.now >= expireAt(step.next)) finish(step, \"TimedOut\")",
-    replace: "if (step.next.now < 0) finish(step, \"TimedOut\")"
+    replace: "if (step.next.now < 0) finish(step, \"TimedOut\")",
+    test: {
+      file: "raft/replication/Congestion.test.ts",
+      name: "waits 10 ticks for a target that stalls on a fast link"
+    }
   },
   {
     id: "T06",
