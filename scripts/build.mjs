@@ -27,7 +27,9 @@ import {
   writeFileSync
 } from "node:fs"
 import { join } from "node:path"
+import { toCommonJs } from "./chunks.mjs"
 import { keepOnly } from "./declarations.mjs"
+import { effectModules } from "./effect-modules.mjs"
 import { fingerprintOf } from "./fingerprint.mjs"
 import { noticesOf } from "./notices.mjs"
 import { pageBundle } from "./page.mjs"
@@ -48,13 +50,15 @@ const build = async (options) => {
   const { metafile } = await esbuild.build({ ...options, metafile: true })
   // `metafile.inputs` also has the files that were read and then left out.
   for (const output of Object.values(metafile.outputs)) inputs.push(...Object.keys(output.inputs))
+  return metafile.outputs
 }
 
+/** `npm run check` checks the types, so that an install from Git need not wait for that. */
 const compile = (name) => {
   const tsc = join(root, "node_modules/typescript/bin/tsc")
   const project = join(root, "scripts", name)
   const folders = ["--outDir", aside, "--declarationDir", join(aside, "types")]
-  const { status } = spawnSync(process.execPath, [tsc, "-p", project, ...folders], {
+  const { status } = spawnSync(process.execPath, [tsc, "-p", project, "--noCheck", ...folders], {
     stdio: "inherit"
   })
   return status === 0
@@ -168,43 +172,34 @@ const builtinModules = {
 }
 
 /**
- * Builds raftcache/promise, raftcache/promise/testing, and the file that they share. They are
- * CommonJS, so that `require` loads them in every version of Node.js and in every bundler. esbuild
- * splits only ES modules, so each of these is converted afterwards.
+ * Builds raftcache/promise, raftcache/promise/testing, and their chunks. They are CommonJS, so that
+ * `require` loads them in every version of Node.js and in every bundler. esbuild splits only ES
+ * modules, so each of these is converted afterwards.
  */
 const bundleForPromises = async () => {
   const split = join(aside, "split")
-  await build({
+  const entryPoints = {
+    "promise": "promise/index.js",
+    "promise-testing": "testing/promise/index.js"
+  }
+  const outputs = await build({
     ...modules,
     ...withEffect,
     outdir: split,
     splitting: true,
-    chunkNames: "promise-shared",
-    entryPoints: { "promise": "promise/index.js", "promise-testing": "testing/promise/index.js" },
-    plugins: [ownGlobals]
+    // With the hash, a process whose package is replaced cannot load a chunk of another version.
+    chunkNames: "promise-[hash]",
+    entryPoints,
+    plugins: [ownGlobals, effectModules]
   })
-  const siblings = ({ onResolve }) =>
-    onResolve(
-      { filter: /^\.\/promise-shared\.js$/ },
-      () => ({ path: "./promise-shared.cjs", external: true })
-    )
-  for (const name of ["promise", "promise-shared", "promise-testing"]) {
-    const isTesting = name === "promise-testing"
-    await build({
-      ...common,
-      ...withEffect,
-      entryPoints: { [`bundle/${name}`]: join(split, `${name}.js`) },
-      outExtension: { ".js": ".cjs" },
-      format: "cjs",
-      define: { "import.meta.url": "ownUrl" },
-      banner: { js: `"use strict";${isTesting ? OWN_URL : ""}` },
-      plugins: [builtinModules, { name: "siblings", setup: siblings }]
-    })
-  }
+  await toCommonJs(outputs, Object.keys(entryPoints), {
+    ...common,
+    ...withEffect,
+    outdir: join(aside, "bundle"),
+    plugins: [builtinModules]
+  })
   rmSync(split, { recursive: true })
 }
-
-const OWN_URL = `var ownUrl=require("node:url").pathToFileURL(__filename).href;`
 
 /** These get their cache from the application, and so contain neither Effect nor a node. */
 const takesCache = (module) => /^adapters\/(?!effect\/)/.test(module)
@@ -218,7 +213,8 @@ const bundle = async () => {
     ...withEffect,
     splitting: true,
     entryPoints: { "main": "main.js", "bundle/SimWorker": "cli/sim/SimWorker.js" },
-    banner: { js: "#!/usr/bin/env node" }
+    banner: { js: "#!/usr/bin/env node" },
+    plugins: [effectModules]
   })
   await build({
     ...modules,

@@ -267,9 +267,9 @@ describe("the package (built by npm run build)", () => {
         writeFileSync(`${clone}/${file}`, text)
         return fingerprintOf(clone) !== before
       }
-      assert.isTrue(isChangedBy("src/kv/Key.ts", "1"))
-      assert.isFalse(isChangedBy("src/kv/Key.ts", "1"))
-      assert.isTrue(isChangedBy("src/kv/Key.ts", "2"))
+      assert.isTrue(isChangedBy("src/contract/Key.ts", "1"))
+      assert.isFalse(isChangedBy("src/contract/Key.ts", "1"))
+      assert.isTrue(isChangedBy("src/contract/Key.ts", "2"))
       assert.isTrue(isChangedBy("package.json", "{}"))
       assert.isFalse(isChangedBy("README.md", "text"))
     }))

@@ -64,7 +64,7 @@ const everyLine = (
 const mention = (pattern: RegExp) => (line: string): string | undefined => pattern.exec(line)?.[0]
 
 const NODE = ["raft", "base", "api", "wire", "service", "node"]
-const CACHE_NODE = [...NODE, "kv", "access", "connect"]
+const CACHE_NODE = [...NODE, "contract", "kv", "access", "connect"]
 
 /**
  * The layers, and the other layers that each may import. `live` and `sim` do not import each other.
@@ -73,12 +73,13 @@ const below: Readonly<Record<string, ReadonlyArray<string>>> = {
   raft: [],
   base: [],
   api: [],
-  kv: ["base"],
-  wire: ["raft", "base", "kv"],
-  service: ["raft", "base", "wire"],
+  contract: ["base"],
+  kv: ["base", "contract"],
+  wire: ["raft", "base", "contract"],
+  service: ["raft", "base", "api", "wire"],
   node: ["raft", "base", "api", "wire", "service"],
-  access: [...NODE, "kv"],
-  connect: [...NODE, "kv", "access"],
+  access: [...NODE, "contract", "kv"],
+  connect: [...NODE, "contract", "kv", "access"],
   live: CACHE_NODE,
   redis: [...CACHE_NODE, "live"],
   cache: [...CACHE_NODE, "live"],
@@ -101,6 +102,7 @@ const packages: Readonly<Record<string, RegExp>> = {
   raft: /^$/,
   base: /^$/,
   api: /^$/,
+  contract: /^$/,
   kv: /^$/,
   wire: /^node:zlib$/,
   service: /^effect$/,
@@ -139,10 +141,10 @@ const importsGoDown: Rule = everyLine(({ lines }) => lines, (line, { floor, path
 
 /** The floors within kv/, lowest first. A file imports from its own floor and from those below. */
 const kvFloors: ReadonlyArray<RegExp> = [
-  /^kv\/(Key|Levels|Limits|PseudoRandom|(Operator)?Command|\w+\/(Lease|Client)Command)\.ts$/,
+  /^kv\/Limits\.ts$/,
   /^kv\/values\//,
-  /^kv\/(memory|leases|replies|lua)\//,
-  /^kv\/(clients\/(ClientTable|Outcome)|scripts\/Trial)\.ts$/,
+  /^kv\/(memory|leases|lua)\//,
+  /^kv\/(clients\/ClientTable|scripts\/Trial)\.ts$/,
   /^kv\/types\/\w+\/\w+\.ts$/,
   /^kv\/types\/Types\.ts$/,
   /^kv\/store\//,
@@ -280,10 +282,10 @@ const rules: ReadonlyArray<readonly [string, Rule, path: string, breach: string]
         /^wire\/(?!Resp)/.test(path)
           ? lines
           : [],
-      mention(/"[./]+kv\/.*"/)
+      mention(/"[./]+contract\/.*"/)
     ),
     "wire/Proposal.ts",
-    `import type { Store } from "../kv/store/Store.js"`
+    `import type { Key } from "../contract/Key.js"`
   ],
   [
     "belongs to one of the floors of kv, if it is in kv",
@@ -312,7 +314,7 @@ const rules: ReadonlyArray<readonly [string, Rule, path: string, breach: string]
   [
     "does not use Node.js types in the core and the state machine",
     everyLine(
-      ({ code, floor }) => ["raft", "base", "kv"].includes(floor) ? code : [],
+      ({ code, floor }) => ["raft", "base", "contract", "kv"].includes(floor) ? code : [],
       mention(/\bBuffer\b/)
     ),
     "kv/store/Store.ts",
@@ -377,6 +379,12 @@ const rules: ReadonlyArray<readonly [string, Rule, path: string, breach: string]
     "get #nameAt(): number {"
   ],
   [
+    "exports no variable, because the chunks of raftcache/promise copy each other's exports",
+    everyLine(({ code }) => code, mention(/\bexport (let|var)\b/)),
+    "base/Steps.ts",
+    "export let count = 0"
+  ],
+  [
     "does not use `any`",
     everyLine(({ code }) => code, mention(/(?<![.\w])any\b(?![:(])/)),
     "wire/Frame.ts",
@@ -431,7 +439,31 @@ const importCycles = (
   return all.flatMap(({ path }) => visit(path, []))
 }
 
+/** The folders with code that only a node runs. */
+const OF_NODES = /^(raft|kv|redis|machine|sim)\/|\b(node|server|waiters|memory)\//
+
+/** The imports by which `entry` loads code of nodes, directly or not. */
+const crossings = (all: ReadonlyArray<Source>, entry: string): ReadonlyArray<string> => {
+  const loaded = new Set([entry])
+  const found: Array<string> = []
+  for (const path of loaded) {
+    for (const next of importedBy(all.find((each) => each.path === path)!, LOADING_IMPORTS)) {
+      if (OF_NODES.test(next)) found.push(`${path} loads ${next}`)
+      else loaded.add(next)
+    }
+  }
+  return found
+}
+
 describe("the imports of src", () => {
+  it.each(["promise/index.ts", "effect4/index.ts"])("load no code of a node with %s", (entry) => {
+    const breach = source("access/OwnWrites.ts", `import { of } from "../kv/Footprint.js"`)
+    assert.deepStrictEqual(crossings(sources, entry), [])
+    assert.deepStrictEqual(crossings([breach, ...sources], entry), [
+      "access/OwnWrites.ts loads kv/Footprint.ts"
+    ])
+  })
+
   it("form no cycle, except through types", () => {
     const log = source("raft/Log.ts", `import {\n  step\n} from "./election/Vote.js"`)
     const vote = (text: string) => source("raft/election/Vote.ts", `${text} from "../Log.js"`)
@@ -442,7 +474,7 @@ describe("the imports of src", () => {
     assert.deepStrictEqual(importCycles(sources), [])
   })
 
-  it.each(["kv", "redis", "access/loading"])(
+  it.each(["contract", "kv", "redis", "access/loading"])(
     "form no cycle in %s, not even through types",
     (layer) => {
       const output = source("redis/Output.ts", `import type { Reply } from "./Reply.js"`)

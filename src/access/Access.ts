@@ -4,10 +4,10 @@
  * results are plain data, so that they can be sent. Callbacks must not throw, and none is called
  * before the function that took it has returned.
  */
-import type { Words } from "../kv/Command.js"
-import type { Key } from "../kv/Key.js"
+import type { Words } from "../contract/Command.js"
+import type { Key } from "../contract/Key.js"
+import type { Reply } from "../contract/replies/Reply.js"
 import type { Holder } from "../kv/leases/Leases.js"
-import type { Reply } from "../kv/replies/Reply.js"
 import type { Change, Position } from "../kv/store/ChangeReader.js"
 import type { Done, ReadMode, Refused, Status, UnknownOutcome } from "../node/Node.js"
 import type { Index } from "../raft/EntryId.js"
@@ -186,7 +186,7 @@ export interface LeaseWatcher {
 export interface Access {
   /**
    * Replicates a command. Commands are applied in the order of the calls, each at most once. Only
-   * a renewal of leases may pass others (`isUrgent` in kv/leases/LeaseCommand.ts).
+   * a renewal of leases may pass others (`isUrgent` in contract/LeaseCommand.ts).
    * `Written.revision` may be absent unless `watched` names the first watched key.
    */
   readonly write: (

@@ -3,8 +3,8 @@
  * back until the earlier writes of those keys have their answers.
  */
 import { Queue } from "../base/Queue.js"
-import * as Footprint from "../kv/Footprint.js"
-import type { Key } from "../kv/Key.js"
+import type { Key } from "../contract/Key.js"
+import * as Signatures from "../contract/Signatures.js"
 import type { ReadMode } from "../node/Node.js"
 import type { Access, Answer, Cancel, Failure } from "./Access.js"
 
@@ -102,7 +102,7 @@ export class OwnWrites {
   #before(keys: ReadonlyArray<Key>, mode: ReadMode): ReadonlySet<Awaited> | undefined {
     if (this.#writes.size + this.#deletions.size === 0 || mode === "stale") return undefined
     for (let write = this.#undecoded.take(); write; write = this.#undecoded.take()) {
-      write.keys = Footprint.named(write.command) ?? [ANY]
+      write.keys = Signatures.writtenKeys(write.command) ?? [ANY]
       for (const key of write.keys) this.#last.set(key, write)
     }
     let earlier: Set<Awaited> | undefined

@@ -1,9 +1,9 @@
 /** Lists and deletes the keys that begin with a prefix, page by page. */
 import { Effect } from "effect"
-import * as Command from "../kv/Command.js"
-import type * as Key from "../kv/Key.js"
-import * as Levels from "../kv/Levels.js"
-import type { Decoded } from "../kv/replies/EncodedReply.js"
+import * as Command from "../contract/Command.js"
+import type * as Key from "../contract/Key.js"
+import * as Levels from "../contract/Levels.js"
+import type { Decoded } from "../contract/replies/EncodedReply.js"
 import type { ReadMode } from "../node/Node.js"
 import type { Query, Results, Scanned } from "./Access.js"
 

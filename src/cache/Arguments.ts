@@ -5,11 +5,11 @@
  */
 /// <reference lib="es2024.string" />
 import { Duration, Either, Option, Predicate } from "effect"
-import * as Command from "../kv/Command.js"
-import * as Key from "../kv/Key.js"
+import * as Command from "../contract/Command.js"
+import * as Key from "../contract/Key.js"
 import { shortMillis } from "../live/options/Quantities.js"
-import { readModes } from "../node/Node.js"
 import type { ReadMode } from "../node/Node.js"
+import { readModes } from "../service/RequestRules.js"
 import { Invalid } from "./CacheError.js"
 import type { DurationInput, Revision, Value, WriteOptions } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"

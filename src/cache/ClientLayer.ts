@@ -3,8 +3,8 @@ import { Effect, Layer } from "effect"
 import { randomBytes } from "node:crypto"
 import { nextTurn } from "../live/ImmediateScheduler.js"
 import * as Isolation from "../live/Isolation.js"
+import type * as ClientTable from "../live/options/ClientTable.js"
 import type { Outcome } from "../live/options/OptionCheck.js"
-import type * as OptionTable from "../live/options/OptionTable.js"
 import type { RedisClientError } from "../live/RedisClient.js"
 import * as RedisLinks from "../live/RedisLinks.js"
 import { ClientNetwork } from "../service/ClientNetwork.js"
@@ -20,7 +20,7 @@ interface System extends Pick<Simulated.Process, "afterIo" | "randomBytes"> {
   readonly links: typeof RedisLinks.make
 }
 
-const layerOf = ({ options, warnings }: Outcome<OptionTable.Client>, system: System): Start =>
+const layerOf = ({ options, warnings }: Outcome<ClientTable.Client>, system: System): Start =>
   Effect.gen(function*() {
     for (const warning of warnings) yield* Effect.logWarning(warning)
     const { near, reads, requestTimeout, wait, ...link } = yield* options
@@ -40,7 +40,7 @@ const layerOf = ({ options, warnings }: Outcome<OptionTable.Client>, system: Sys
   )
 
 /** Takes the outcome of checking the options, and fails with `Invalid` if they are wrong. */
-export const of = (outcome: Outcome<OptionTable.Client>): Start =>
+export const of = (outcome: Outcome<ClientTable.Client>): Start =>
   Layer.suspend(() => {
     const simulated = Simulated.current()
     if (simulated === undefined) {

@@ -7,11 +7,11 @@ import type { Clock, Scope } from "effect"
 import type { Fetch, Fetched } from "../access/Access.js"
 import type { Found, Work } from "../access/leases/SharedComputations.js"
 import type * as Options from "../api/Options.js"
-import * as Command from "../kv/Command.js"
-import type * as Key from "../kv/Key.js"
-import { UNTAGGED_LIMIT_MILLIS } from "../kv/leases/LeaseCommand.js"
-import * as Leases from "../kv/leases/Leases.js"
-import * as Levels from "../kv/Levels.js"
+import * as Command from "../contract/Command.js"
+import type * as Key from "../contract/Key.js"
+import { UNTAGGED_LIMIT_MILLIS } from "../contract/LeaseCommand.js"
+import * as LeaseNames from "../contract/LeaseNames.js"
+import * as Levels from "../contract/Levels.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
@@ -69,7 +69,7 @@ const fill = (
 ): Effect.Effect<void, Invalid> =>
   Effect.gen(function*() {
     const words = yield* Arguments.set(name, text, { ttl: ttlMillis })
-    const request = Requests.whileHeld(Leases.claimOf(key), claim, Command.encodeCall(words))
+    const request = Requests.whileHeld(LeaseNames.claimOf(key), claim, Command.encodeCall(words))
     yield* Effect.catchAll(
       write(request),
       (error) => {

@@ -1,9 +1,9 @@
 /** Implements the single-key requests of the service `RaftCache`. */
 import { Effect, Either, Option } from "effect"
 import type { Found } from "../access/Access.js"
-import * as Command from "../kv/Command.js"
-import type * as Key from "../kv/Key.js"
-import type * as EncodedReply from "../kv/replies/EncodedReply.js"
+import * as Command from "../contract/Command.js"
+import type * as Key from "../contract/Key.js"
+import type * as EncodedReply from "../contract/replies/EncodedReply.js"
 import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"

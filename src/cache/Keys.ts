@@ -6,7 +6,7 @@
 import { Effect, Option, Stream } from "effect"
 import type { Scanned } from "../access/Access.js"
 import * as PrefixKeys from "../access/PrefixKeys.js"
-import * as Key from "../kv/Key.js"
+import * as Key from "../contract/Key.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache, ReadError, WriteError } from "./CacheService.js"

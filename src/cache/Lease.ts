@@ -7,10 +7,10 @@ import type { Access } from "../access/Access.js"
 import type { Lease, LeaseKeeper, Refusal } from "../access/leases/LeaseKeeper.js"
 import type { Grant } from "../api/Data.js"
 import type * as Shared from "../api/Options.js"
-import * as Key from "../kv/Key.js"
-import type { Mode } from "../kv/leases/LeaseCommand.js"
-import * as Leases from "../kv/leases/Leases.js"
-import * as Levels from "../kv/Levels.js"
+import * as Key from "../contract/Key.js"
+import type { Mode } from "../contract/LeaseCommand.js"
+import * as LeaseNames from "../contract/LeaseNames.js"
+import * as Levels from "../contract/Levels.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
@@ -74,7 +74,7 @@ const check = (name: string, options: Options) =>
         message: `permits: ${Arguments.show(permits)} is not a positive whole number`
       })
     }
-    return { name: Leases.nameOf(key), permits, ttlMillis }
+    return { name: LeaseNames.nameOf(key), permits, ttlMillis }
   })
 
 /**
@@ -191,7 +191,7 @@ const lossOf = (lease: string, token: number, access: Access): LeaseLost =>
  * @internal
  */
 export const guardOf = ({ name, token }: Grant, { access }: Requests.Requests) => ({
-  name: Leases.nameOf(Key.fromBytes(encoder.encode(name))),
+  name: LeaseNames.nameOf(Key.fromBytes(encoder.encode(name))),
   token,
   lost: lossOf(name, token, access)
 })
@@ -348,5 +348,5 @@ export const holders = (
   Effect.gen(function*() {
     const key = yield* Arguments.key(name)
     const { read } = yield* Requests.ofService
-    return yield* read({ _tag: "Holders", name: Leases.nameOf(key) })
+    return yield* read({ _tag: "Holders", name: LeaseNames.nameOf(key) })
   })

@@ -3,10 +3,9 @@
  * a computation has none, so it must end with the node: quietly if the application has closed the
  * node, and with an error if the node was removed or its disk has failed.
  */
-import { Cause, Effect, Exit, Fiber } from "effect"
+import { Cause, Effect, Exit, Fiber, Predicate } from "effect"
 import type { Scope } from "effect"
 import * as AsyncContext from "../live/AsyncContext.js"
-import * as StorageFailure from "../node/log/StorageFailure.js"
 import * as CacheError from "./CacheError.js"
 import { Unavailable } from "./CacheError.js"
 
@@ -77,7 +76,8 @@ export const until = <A, E, R, E2>(
   ))
 
 const stoppedBy = (cause: Cause.Cause<unknown>): End => {
-  const why = StorageFailure.describe(Cause.squash(cause))
+  const error = Cause.squash(cause)
+  const why = String(Predicate.hasProperty(error, "message") ? error.message : error)
   return Exit.fail(
     new Unavailable({ reason: "Stopping", message: `this node has stopped: ${why}` })
   )

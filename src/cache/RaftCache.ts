@@ -9,7 +9,7 @@
 import { Config, Effect, Either, Layer, Redacted } from "effect"
 import type { Clock, ConfigError } from "effect"
 import * as Path from "node:path"
-import * as LocalStore from "../access/LocalStore.js"
+import * as LocalStore from "../access/node/LocalStore.js"
 import type { Connection } from "../api/Connection.js"
 import * as TestClocks from "../api/TestClocks.js"
 import * as Alarms from "../live/Alarms.js"
@@ -23,8 +23,8 @@ import * as MemoryRelease from "../live/memory/MemoryRelease.js"
 import * as SharedUses from "../live/memory/SharedUses.js"
 import * as Monitor from "../live/metrics/Monitor.js"
 import * as NodeOptions from "../live/NodeOptions.js"
+import * as ClientTable from "../live/options/ClientTable.js"
 import { check } from "../live/options/OptionCheck.js"
-import * as OptionTable from "../live/options/OptionTable.js"
 import type { RedisClientError } from "../live/RedisClient.js"
 import * as TimerAlarm from "../live/TimerAlarm.js"
 import { Node } from "../node/Node.js"
@@ -38,9 +38,9 @@ import { Invalid } from "./CacheError.js"
 import type { DurationInput } from "./CacheService.js"
 import { RaftCache } from "./CacheService.js"
 import * as ClientLayer from "./ClientLayer.js"
-import * as MemoryNode from "./MemoryNode.js"
-import * as NodePorts from "./NodePorts.js"
-import * as NodeService from "./NodeService.js"
+import * as MemoryNode from "./node/MemoryNode.js"
+import * as NodePorts from "./node/NodePorts.js"
+import * as NodeService from "./node/NodeService.js"
 import * as Simulated from "./Simulated.js"
 
 export { cached, invalidateTags } from "./cached/Cached.js"
@@ -79,12 +79,12 @@ export { transaction } from "./Transaction.js"
 export type { Transaction } from "./Transaction.js"
 export * from "./Values.js"
 
-export { LocalStore as Cache } from "../access/LocalStore.js"
+export { LocalStore as Cache } from "../access/node/LocalStore.js"
 export { RedisClientError } from "../live/RedisClient.js"
-export type { Member } from "../node/Members.js"
 export { Node, Removed } from "../node/Node.js"
 export type { Membership, MemberStatus, ReadMode, Status } from "../node/Node.js"
 export { Endpoints } from "../service/Endpoints.js"
+export type { Member } from "../service/Members.js"
 export { NetworkError } from "../service/Network.js"
 export { StorageError } from "../service/Storage.js"
 
@@ -177,7 +177,7 @@ export const layer = (
         assemble(valid, NodePorts.layer(valid, world), Path.resolve(valid.options.data))
       )
   ))
-  return Simulated.orNode(checked, Isolation.layer(real))
+  return Simulated.orNode(Effect.tap(checked, NodeOptions.logWarnings), Isolation.layer(real))
 }
 
 /**
@@ -213,7 +213,7 @@ export const layerClient = (
 ): Layer.Layer<RaftCache, Invalid | RedisClientError> =>
   Layer.suspend(() => {
     const options = typeof given === "string" || Redacted.isRedacted(given) ? { at: given } : given
-    return ClientLayer.of(check(OptionTable.client, options, "RaftCache.layerClient"))
+    return ClientLayer.of(check(ClientTable.client, options, "RaftCache.layerClient"))
   })
 
 /**

@@ -5,9 +5,9 @@
  */
 import { Effect, Option } from "effect"
 import type { Found } from "../access/Access.js"
-import * as Command from "../kv/Command.js"
+import * as Command from "../contract/Command.js"
+import type * as Key from "../contract/Key.js"
 import { WRONG_TYPE } from "../kv/commands/DataCommand.js"
-import type * as Key from "../kv/Key.js"
 import * as RateLimitCommand from "../kv/types/string/commands/RateLimitCommand.js"
 import type { Wanted } from "../kv/types/string/commands/RateLimitCommand.js"
 import * as Arguments from "./Arguments.js"

@@ -9,6 +9,7 @@ import type {
   Answer,
   Fetch,
   Fetched,
+  Found,
   Outcome,
   Query,
   Results,
@@ -21,19 +22,19 @@ import { SharedComputations } from "../access/leases/SharedComputations.js"
 import type { Alarms } from "../access/loading/Alarms.js"
 import * as Invalidating from "../access/loading/Invalidating.js"
 import * as LoadingProcess from "../access/loading/Process.js"
-import * as NodeAccess from "../access/NodeAccess.js"
 import { OwnWrites } from "../access/OwnWrites.js"
 import type * as Options from "../api/Options.js"
+import type { AfterIo } from "../base/ReadSlices.js"
+import type { Steps } from "../base/Steps.js"
 import type { NearCache } from "../connect/client/NearCache.js"
-import * as Command from "../kv/Command.js"
-import type * as Key from "../kv/Key.js"
-import * as EncodedReply from "../kv/replies/EncodedReply.js"
+import * as Command from "../contract/Command.js"
+import type * as Key from "../contract/Key.js"
+import * as EncodedReply from "../contract/replies/EncodedReply.js"
 import type { Store } from "../kv/store/Store.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import { LoadMetrics } from "../live/metrics/LoadMetrics.js"
-import * as Background from "../node/Background.js"
 import type { Node, ReadMode } from "../node/Node.js"
-import type { AfterIo } from "../node/requests/ReadSlices.js"
+import * as Background from "../service/Background.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, UnknownOutcome } from "./CacheError.js"
@@ -86,11 +87,29 @@ export interface Applied extends Pick<Written, "index" | "revision"> {
   readonly answer: EncodedReply.Decoded
 }
 
+/** What only a process with a node can do. Its code is in node/NodeRequests.ts. */
+export interface Local {
+  readonly node: Node["Type"]
+  readonly store: Store
+  /** A direct read. Undefined if the node does not allow it now. */
+  readonly fetchNow: (query: Fetch, mode: ReadMode) => Fetched | undefined
+  /** Runs `look` as a read, in the caller's context. `use` reads a key of the replica. */
+  readonly look: <A>(
+    look: (use: (key: Key.Key) => Found | undefined) => A,
+    reads?: ReadMode,
+    isCurrent?: boolean
+  ) => Effect.Effect<A, Unavailable>
+  /** Runs long work between the turns of the node. */
+  readonly finish: (steps: Steps, done: () => void) => void
+  /** The feature level that a command needs. */
+  readonly levelOf: (words: Command.Words) => number
+}
+
 /** What requests are built on: the node of this process, or a client. */
 export interface Backend {
   readonly access: Access
   /** The node of this process and its replica. Undefined for a client. */
-  readonly local: { readonly node: Node["Type"]; readonly store: Store } | undefined
+  readonly local: Local | undefined
   /** Answers the lookups that name no mode, if a client has a near cache. */
   readonly near?: Pick<NearCache, "now" | "read"> | undefined
   /** These two are for access/loading/Outages.ts. */
@@ -335,7 +354,7 @@ const fetchingOf = (
       if (isOrdered && ownWrites.holdsBack(query.keys, named ?? reads)) return undefined
       const fetched = local === undefined
         ? named === undefined ? near?.now(query) : undefined
-        : NodeAccess.fetchNow(local.node, local.store, query, named ?? reads)
+        : local.fetchNow(query, named ?? reads)
       // Another purpose is that of a load, which knows only later whether it has a hit.
       if (fetched !== undefined && query.purpose === "Lookup") Traces.direct(query)
       return fetched

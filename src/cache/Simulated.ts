@@ -17,7 +17,7 @@ import {
   Scheduler
 } from "effect"
 import * as Simulation from "../api/Simulation.js"
-import * as NodeOptions from "../live/NodeOptions.js"
+import type * as NodeOptions from "../live/NodeOptions.js"
 import type { ClientNetwork } from "../service/ClientNetwork.js"
 import { Invalid } from "./CacheError.js"
 
@@ -102,6 +102,6 @@ export const orNode = <A, E>(
     const simulated = current()
     if (simulated === undefined) return real
     if (simulated.copy !== COPY) return Layer.fail(new Invalid({ message: OTHER_COPY }))
-    const embedded = Effect.map(Effect.tap(valid, NodeOptions.logWarnings), simulated.embed)
+    const embedded = Effect.map(valid, simulated.embed)
     return within(simulated, Layer.unwrapEffect(embedded) as Layer.Layer<A, Invalid>)
   })

@@ -7,7 +7,7 @@ import type { Tracer } from "effect"
 import { tracingChannel } from "node:diagnostics_channel"
 import type { Query } from "../access/Access.js"
 import * as Tracing from "../api/Tracing.js"
-import * as Command from "../kv/Command.js"
+import * as Command from "../contract/Command.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 
 /** The one object that all events of a request get. */

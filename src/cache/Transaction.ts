@@ -6,9 +6,8 @@
 import { Clock, Effect, Option } from "effect"
 import type { Either } from "effect"
 import type { Fetched } from "../access/Access.js"
-import * as Queries from "../access/Queries.js"
 import type * as Options from "../api/Options.js"
-import type * as Key from "../kv/Key.js"
+import type * as Key from "../contract/Key.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
@@ -19,7 +18,6 @@ import * as CallOptions from "./CallOptions.js"
 import * as Draft from "./Draft.js"
 import type { Transaction } from "./Draft.js"
 import * as Lease from "./Lease.js"
-import * as NodeRequests from "./NodeRequests.js"
 import * as Requests from "./Requests.js"
 import * as Traces from "./Traces.js"
 
@@ -45,17 +43,16 @@ type Running<A, E> = Effect.Effect<Draft.Run<A, E>, ReadError | LeaseLost>
 
 /** Runs the function once, on the replica of this process. */
 const runOnStore = <A, E>(
-  { body, guard, requests }: Job<A, E>,
-  { node, store }: NonNullable<Requests.Requests["local"]>,
+  { body, guard }: Job<A, E>,
+  { look, node, store }: Requests.Local,
   isRetry: boolean
 ): Running<A, E> =>
   Effect.flatMap(Effect.clock, (clock) => {
-    const run = (): Running<A, E> => {
+    const run = (use: Draft.View): Running<A, E> => {
       if (guard !== undefined && !store.leases.isHeld(guard.name, guard.token)) return guard.lost
       const now = Math.max(store.timeMillis, Requests.timeAt(node, clock))
-      return Effect.succeed(Draft.run(body, (key) => Queries.use(store, key), now))
+      return Effect.succeed(Draft.run(body, use, now))
     }
-    const look = NodeRequests.look(node, store, requests.ask, store.overdue)
     const looked = look(run, isRetry ? "linearizable" : undefined, isRetry)
     return Effect.flatten(Traces.traced(() => "WATCH", looked))
   })

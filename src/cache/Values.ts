@@ -3,8 +3,8 @@
  * only if it does not exist, and to read or change times to live.
  */
 import { Duration, Effect, Option } from "effect"
-import * as Command from "../kv/Command.js"
-import * as Key from "../kv/Key.js"
+import * as Command from "../contract/Command.js"
+import * as Key from "../contract/Key.js"
 import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import type { Unavailable } from "./CacheError.js"

@@ -10,9 +10,9 @@ import * as MachineMemory from "../live/memory/MachineMemory.js"
 import type * as NodeOptions from "../live/NodeOptions.js"
 import { VERSION } from "../live/Version.js"
 import * as DataFolder from "../node/log/DataFolder.js"
-import * as Members from "../node/Members.js"
 import type { Node, ReadOutcome } from "../node/Node.js"
 import type { ReloadRequests } from "../redis/server/Reload.js"
+import * as Members from "../service/Members.js"
 
 export const starting = (
   { data }: Pick<RaftCache.Options, "data">,

@@ -1,6 +1,6 @@
 /** `raftcache wal replay` and `wal keys`: apply the log of a data folder, without a node. */
 import { Effect, Layer } from "effect"
-import * as LocalStore from "../access/LocalStore.js"
+import * as LocalStore from "../access/node/LocalStore.js"
 import { Digest } from "../base/bytes/Digest.js"
 import * as Steps from "../base/Steps.js"
 import * as CommandText from "../kv/CommandText.js"

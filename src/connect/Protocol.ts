@@ -6,14 +6,14 @@
 import type * as Access from "../access/Access.js"
 import * as Fields from "../base/bytes/Fields.js"
 import * as Layout from "../base/bytes/Layout.js"
-import { ARGUMENTS_LIMIT } from "../kv/clients/Submission.js"
-import * as Command from "../kv/Command.js"
-import type { Key } from "../kv/Key.js"
+import * as Command from "../contract/Command.js"
+import { ARGUMENTS_LIMIT } from "../contract/Command.js"
+import type { Key } from "../contract/Key.js"
 import type { Change } from "../kv/store/ChangeReader.js"
 import type { Position } from "../kv/store/MessageHistory.js"
-import { readModes } from "../node/Node.js"
 import type { Refused, Status, UnknownOutcome } from "../node/Node.js"
 import type { Index } from "../raft/EntryId.js"
+import { readModes } from "../service/RequestRules.js"
 
 /** The first byte of each message. */
 const VERSION = 1
@@ -122,7 +122,7 @@ export type Told =
   /** `at` is the index of the entry, and `answer` what the table of clients has replied. */
   | { readonly _tag: "Applied"; readonly at: Index; readonly answer: Uint8Array }
   | { readonly _tag: "Result"; readonly result: Result }
-  /** `answer` is an encoded reply (kv/replies/EncodedReply.ts). */
+  /** `answer` is an encoded reply (contract/replies/EncodedReply.ts). */
   | { readonly _tag: "Replied"; readonly answer: Uint8Array }
   | { readonly _tag: "Following"; readonly start: Access.Start }
   | { readonly _tag: "Changes" } & Access.Changes

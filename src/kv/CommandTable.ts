@@ -1,11 +1,12 @@
 /**
  * All commands on keys, and the lookup of the command for a request. To add a command, add an entry
  * to the list `commands` of a file that is imported here. The dispatch, the check of the number of
- * arguments, `COMMAND` and the table in docs/redis-commands.md use this entry.
+ * arguments, `COMMAND` and the table in docs/redis-commands.md use this entry. Clients know the
+ * command from contract/SignatureTable.ts.
  */
-import type { Words } from "./Command.js"
+import type { Words } from "../contract/Command.js"
+import { finderOf } from "../contract/Words.js"
 import * as DatabaseCommands from "./commands/DatabaseCommands.js"
-import { matches } from "./commands/DataCommand.js"
 import type { DataCommand } from "./commands/DataCommand.js"
 import * as ExpiryCommands from "./commands/ExpiryCommands.js"
 import * as KeyCommands from "./commands/KeyCommands.js"
@@ -64,36 +65,8 @@ export const all: ReadonlyArray<DataCommand> = [
 /** The commands in `all`, plus those that are only for programs that embed the cache. */
 export const withOwn: ReadonlyArray<DataCommand> = [...all, ...StringSetCommands.ownCommands]
 
-/** A hash of a command's name that ignores case. Other words may have the same hash. */
-export const hashOf = (word: ArrayLike<number>): number => {
-  let value = word.length
-  for (let at = 0; at < word.length; at++) value = (Math.imul(value, 31) + (word[at]! | 0x20)) | 0
-  return value
-}
-
-const codesOf = (name: string): ReadonlyArray<number> =>
-  Array.from(name, (character) => character.charCodeAt(0))
-
-/** Commands by the hash of their names, so that finding a command does not allocate a string. */
-export const indexOf = <A extends { readonly name: string }>(
-  commands: ReadonlyArray<A>
-): ReadonlyMap<number, A> => new Map(commands.map((each) => [hashOf(codesOf(each.name)), each]))
-
-const SEPARATOR = "|"
-
-const plain = indexOf(withOwn.filter(({ name }) => !name.includes(SEPARATOR)))
-
-const subcommands = all.filter(({ name }) => name.includes(SEPARATOR))
-
 /** The command for a request in the log; undefined if this version does not have it. */
-export const find = (words: Words): DataCommand | undefined => {
-  const command = plain.get(hashOf(words[0]!))
-  if (command !== undefined) return matches(words[0]!, command.name) ? command : undefined
-  return subcommands.find(({ name }) => {
-    const [container, subcommand] = name.split(SEPARATOR) as [string, string]
-    return words.length > 1 && matches(words[0]!, container) && matches(words[1]!, subcommand)
-  })
-}
+export const find: (words: Words) => DataCommand | undefined = finderOf(withOwn)
 
 /** Like `find`, without the commands that are only for programs that embed the cache. */
 const findPublic = (words: Words): DataCommand | undefined => {

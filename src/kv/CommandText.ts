@@ -1,8 +1,8 @@
 /** Names the commands in the log, for operators and bug reports. It never shows a value. */
 import * as Latin1 from "../base/bytes/Latin1.js"
-import * as Command from "./Command.js"
-import { fits } from "./commands/DataCommand.js"
-import { indexesOf } from "./commands/KeyPositions.js"
+import * as Command from "../contract/Command.js"
+import { indexesOf } from "../contract/KeyPositions.js"
+import { fits } from "../contract/Words.js"
 import * as CommandTable from "./CommandTable.js"
 
 const SHOWN_KEY_BYTES = 100

@@ -3,13 +3,13 @@
  * of arguments or requests, is applied in steps (base/Steps.ts).
  */
 import * as Steps from "../base/Steps.js"
+import * as Command from "../contract/Command.js"
+import type { Batch, Fill, LeaseCommand, TakeLease } from "../contract/LeaseCommand.js"
+import { claimOf, keyOf } from "../contract/LeaseNames.js"
+import * as Levels from "../contract/Levels.js"
+import { LEASE_LOST, NOT_UNDERSTOOD, OUT_OF_MEMORY } from "../contract/replies/ErrorTexts.js"
 import * as ClientEntry from "./clients/ClientEntry.js"
-import * as Command from "./Command.js"
 import * as Filling from "./commands/Filling.js"
-import type { Batch, Fill, LeaseCommand, TakeLease } from "./leases/LeaseCommand.js"
-import { claimOf, keyOf } from "./leases/Leases.js"
-import * as Levels from "./Levels.js"
-import { LEASE_LOST, NOT_UNDERSTOOD, OUT_OF_MEMORY } from "./replies/ErrorTexts.js"
 import { findWellFormed, needsMemory, run } from "./Request.js"
 import type { Entry } from "./Request.js"
 import { isKill } from "./scripts/Trial.js"

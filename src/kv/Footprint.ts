@@ -4,12 +4,12 @@
  * is not.
  */
 import { WORDS_AT_ONCE } from "../base/Steps.js"
-import * as Command from "./Command.js"
-import { keyAt } from "./commands/DataCommand.js"
-import { indexesOf, namesKeys } from "./commands/KeyPositions.js"
+import * as Command from "../contract/Command.js"
+import type { Key } from "../contract/Key.js"
+import { indexesOf, namesKeys } from "../contract/KeyPositions.js"
+import type { Batched } from "../contract/LeaseCommand.js"
+import { keyAt } from "../contract/Words.js"
 import * as CommandTable from "./CommandTable.js"
-import type { Key } from "./Key.js"
-import type { Batched } from "./leases/LeaseCommand.js"
 
 interface Footprint {
   readonly keys: ReadonlyArray<Key>
@@ -69,23 +69,4 @@ const ofCalls = (calls: Command.Calls): Footprint | undefined => {
     for (const at of indexesOf(command, words)) keys.push(keyAt(words, at))
   }
   return { keys }
-}
-
-/**
- * The keys that a client's request or transaction writes, however many. A script counts for those
- * that it declares. Undefined if one of its writes names none.
- */
-export const named = (bytes: Uint8Array): ReadonlyArray<Key> | undefined => {
-  const entry = Command.decode(bytes)
-  if (entry?._tag === "Guarded") return named(entry.command)
-  if (entry?._tag !== "Call" && entry?._tag !== "Transaction") return []
-  const keys: Array<Key> = []
-  for (const words of entry._tag === "Call" ? [entry.words] : entry.calls) {
-    const command = CommandTable.find(words)
-    if (command?.kind !== "Write" || command.group === "pubsub") continue
-    const indexes = indexesOf(command, words)
-    if (indexes.length === 0) return undefined
-    for (const at of indexes) keys.push(keyAt(words, at))
-  }
-  return keys
 }

@@ -1,6 +1,6 @@
 /** Logs when the checks of a node (node/checks) find something wrong, and when that has ended. */
 import { Cause, Effect, Layer, LogLevel } from "effect"
-import { LocalStore } from "../access/LocalStore.js"
+import { LocalStore } from "../access/node/LocalStore.js"
 import type { Store } from "../kv/store/Store.js"
 import { TOLERANCE_MILLIS } from "../node/checks/ClusterClock.js"
 import * as ComparisonRules from "../node/checks/ComparisonRules.js"

@@ -1,8 +1,8 @@
 /** The addresses of a node's Redis port (service/Endpoints.ts), as texts and for a single node. */
 import { Either, Layer } from "effect"
-import * as Members from "../node/Members.js"
 import { Endpoints } from "../service/Endpoints.js"
 import type { Endpoint } from "../service/Endpoints.js"
+import * as Members from "../service/Members.js"
 import { ClusterSubscriptions } from "./ClusterSubscriptions.js"
 
 export const layerAlone: Layer.Layer<Endpoints> = Layer.sync(Endpoints, () => ({

@@ -1,5 +1,5 @@
 /** The event loop of this process, as a service. */
-import * as Background from "../node/Background.js"
+import * as Background from "../service/Background.js"
 import type { EventLoop } from "../service/EventLoop.js"
 import { scheduler } from "./ImmediateScheduler.js"
 import { after, afterIo, monotonicMillis, nowMillis, soon } from "./SystemTime.js"

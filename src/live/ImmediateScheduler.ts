@@ -4,11 +4,11 @@
  * requests from different sockets could not be batched. All fibers share one queue, so that fibers
  * that keep waking each other cannot starve sockets and timers.
  *
- * Background fibers (node/Background.ts) run when no other fiber has work to do. On a node that is
- * never idle they get a share of the time, so that snapshots still complete.
+ * Background fibers (service/Background.ts) run when no other fiber has work to do. On a node that
+ * is never idle they get a share of the time, so that snapshots still complete.
  */
 import { Scheduler } from "effect"
-import * as Background from "../node/Background.js"
+import * as Background from "../service/Background.js"
 import * as AsyncContext from "./AsyncContext.js"
 import * as SystemTime from "./SystemTime.js"
 

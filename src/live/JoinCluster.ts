@@ -6,8 +6,8 @@
  */
 import { Effect, Either, Schedule } from "effect"
 import * as JoinCommand from "../node/JoinCommand.js"
-import type { Member } from "../node/Members.js"
-import * as Members from "../node/Members.js"
+import type { Member } from "../service/Members.js"
+import * as Members from "../service/Members.js"
 import type { Recovered } from "../service/Storage.js"
 import * as ErrorReason from "../wire/ErrorReason.js"
 import type * as RespValue from "../wire/RespValue.js"

@@ -1,7 +1,7 @@
 /** The program's own Redis client: for `--join`, `connect`, and the commands of an operator. */
 import { Data, Deferred, Effect, FiberId, Struct } from "effect"
 import type { Scope } from "effect"
-import * as Members from "../node/Members.js"
+import * as Members from "../service/Members.js"
 import * as ErrorReason from "../wire/ErrorReason.js"
 import * as RespValue from "../wire/RespValue.js"
 import * as HostName from "./tcp/HostName.js"

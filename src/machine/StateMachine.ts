@@ -7,8 +7,8 @@ import { Effect, Either, Layer } from "effect"
 import { Invalid } from "../cache/CacheError.js"
 import type { Unavailable } from "../cache/CacheError.js"
 import type { WriteError } from "../cache/CacheService.js"
-import * as MemoryNode from "../cache/MemoryNode.js"
-import * as NodePorts from "../cache/NodePorts.js"
+import * as MemoryNode from "../cache/node/MemoryNode.js"
+import * as NodePorts from "../cache/node/NodePorts.js"
 import type * as RaftCache from "../cache/RaftCache.js"
 import * as Simulated from "../cache/Simulated.js"
 import * as Alarms from "../live/Alarms.js"
@@ -181,7 +181,7 @@ export const layer = <Name extends string, State, Command, Answer>(
     }
     return assemble(machine, valid, node, NodePorts.layer(valid))
   }))
-  return Simulated.orNode(checked, Isolation.layer(real))
+  return Simulated.orNode(Effect.tap(checked, NodeOptions.logWarnings), Isolation.layer(real))
 }
 
 /**

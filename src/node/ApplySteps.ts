@@ -5,12 +5,15 @@
  * (service/StateMachine.ts) also needs its verdict.
  */
 import type { Clock } from "effect"
+import type { AfterIo } from "../base/ReadSlices.js"
 import type { StepsTo } from "../base/Steps.js"
 import type { Entry } from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
 import type { Applied, SnapshotHold } from "../raft/Event.js"
 import * as Log from "../raft/Log.js"
 import type { State } from "../raft/State.js"
+import { monotonicMillis } from "../service/MonotonicTime.js"
+import { DIVERGED } from "../service/RequestRules.js"
 import type { Trials } from "../service/StateMachine.js"
 import type { Progress } from "../wire/CheckupMessage.js"
 import type { Applier } from "./Applier.js"
@@ -18,8 +21,6 @@ import type { CorePort } from "./CorePort.js"
 import type { Input, NodeObservation } from "./Input.js"
 import type { Cursor } from "./LogReader.js"
 import type { Reads } from "./requests/Reads.js"
-import type { AfterIo } from "./requests/ReadSlices.js"
-import { DIVERGED } from "./requests/Refusal.js"
 import type { SnapshotPace } from "./SnapshotPace.js"
 import * as Ticker from "./Ticker.js"
 import { Verdicts } from "./Verdicts.js"
@@ -141,7 +142,7 @@ export class ApplySteps {
   begin(entries: ReadonlyArray<Entry>): void {
     const { clock, pace } = this.#parts
     if (!pace.isBehind()) return this.#begin(entries)
-    this.#paced = { entries, untilMillis: Ticker.monotonicMillis(clock) + PACE_LIMIT_MILLIS }
+    this.#paced = { entries, untilMillis: monotonicMillis(clock) + PACE_LIMIT_MILLIS }
   }
 
   /** Holds all reads, because a snapshot is about to replace the state. */
@@ -163,7 +164,7 @@ export class ApplySteps {
     const { applier, clock, offer, pace, reads, reportApplied, trials } = this.#parts
     if (this.#paced !== undefined) {
       const { entries, untilMillis } = this.#paced
-      if (!pace.isBehind() || Ticker.monotonicMillis(clock) >= untilMillis) this.#begin(entries)
+      if (!pace.isBehind() || monotonicMillis(clock) >= untilMillis) this.#begin(entries)
       return
     }
     if (this.#steps === undefined || this.#isResting || trials?.current()?.isWaiting === true) {
@@ -176,7 +177,7 @@ export class ApplySteps {
     this.#micros += elapsedMicros()
     const index = trials?.current()?.index ?? this.#tried.index
     if (index !== this.#tried.index) {
-      const sinceMillis = Ticker.monotonicMillis(clock)
+      const sinceMillis = monotonicMillis(clock)
       this.#tried = { index, sinceMillis, reportAtMillis: REPORT_AFTER_MILLIS }
     }
     let next = WAKE
@@ -199,7 +200,7 @@ export class ApplySteps {
     const { applier, clock, cursor, offer, trials } = this.#parts
     const trial = trials?.current()
     if (trial === undefined || this.#steps === undefined) return undefined
-    trial.millis = Ticker.monotonicMillis(clock) - this.#tried.sinceMillis
+    trial.millis = monotonicMillis(clock) - this.#tried.sinceMillis
     if (!trial.isDecided && log.base.index >= trial.index) {
       // The leader's snapshot has replaced the log, so the verdict may never arrive.
       this.abandon()

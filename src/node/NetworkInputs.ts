@@ -1,9 +1,9 @@
 /** Turns the reports of the network into inputs of the node. */
 import type { Clock } from "effect"
 import type { NodeId } from "../raft/Event.js"
+import { monotonicMillis } from "../service/MonotonicTime.js"
 import type { Receiver } from "../service/Network.js"
 import type { Input } from "./Input.js"
-import * as Ticker from "./Ticker.js"
 
 /** Each input costs a turn, so the parts of a peer's payloads cause only so many. */
 const PARTS_PER_HEARTBEAT = 2
@@ -17,7 +17,7 @@ export const receiver = (
   return {
     received: (from, payload) => offer({ _tag: "Payload", from, payload }),
     receiving: (from) => {
-      const now = Ticker.monotonicMillis(clock)
+      const now = monotonicMillis(clock)
       if (now < (nextPartAt.get(from) ?? now)) return
       nextPartAt.set(from, now + heartbeatMillis / PARTS_PER_HEARTBEAT)
       offer({ _tag: "DataArrived", from })

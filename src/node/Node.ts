@@ -78,8 +78,6 @@ export interface Readable {
 
 export type { ReadMode }
 
-export const readModes: ReadonlyArray<ReadMode> = ["linearizable", "lease", "local", "stale"]
-
 export type ReadOutcome = Readable | Refused
 
 /** A snapshot of all entries up to `index` is durable on this node. */

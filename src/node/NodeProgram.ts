@@ -7,6 +7,7 @@
  */
 import { Cause, Deferred, Effect, Exit, FiberSet, Layer, Runtime } from "effect"
 import type { Clock, Scope } from "effect"
+import type { AfterIo } from "../base/ReadSlices.js"
 import * as Assertions from "../raft/Assertions.js"
 import * as Configurations from "../raft/Configuration.js"
 import type { SyncMode } from "../raft/Configuration.js"
@@ -16,14 +17,16 @@ import * as FeatureLevel from "../raft/FeatureLevel.js"
 import * as Raft from "../raft/Raft.js"
 import * as ReadLease from "../raft/reads/ReadLease.js"
 import type { Limits, State } from "../raft/State.js"
+import * as Background from "../service/Background.js"
+import { monotonicMillis } from "../service/MonotonicTime.js"
 import { Network } from "../service/Network.js"
 import type { NetworkError } from "../service/Network.js"
+import { REQUEST_TIMEOUT_MILLIS } from "../service/RequestRules.js"
 import { StateMachine } from "../service/StateMachine.js"
 import type { Comparable } from "../service/StateMachine.js"
 import { Storage } from "../service/Storage.js"
 import type { StorageError } from "../service/Storage.js"
 import type { ReportApplied } from "./ApplySteps.js"
-import * as Background from "./Background.js"
 import * as Backups from "./Backups.js"
 import { boot, higherLevel, orWarn } from "./Boot.js"
 import type { Bounds } from "./Bounds.js"
@@ -54,7 +57,6 @@ import { DirectReads } from "./requests/DirectReads.js"
 import { ForwardedProposals } from "./requests/ForwardedProposals.js"
 import { Memberships } from "./requests/Memberships.js"
 import { OwnProposals } from "./requests/OwnProposals.js"
-import type { AfterIo } from "./requests/ReadSlices.js"
 import { Transfers } from "./requests/Transfers.js"
 import { UnappliedKeys } from "./requests/UnappliedKeys.js"
 import * as SyncedCopies from "./SyncedCopies.js"
@@ -101,7 +103,7 @@ export interface Options {
 export const defaults = {
   electionTimeoutMillis: 300,
   heartbeatMillis: 50,
-  requestTimeoutMillis: 5_000
+  requestTimeoutMillis: REQUEST_TIMEOUT_MILLIS
 } as const
 
 /** How long a stopping node waits for its pending requests. */
@@ -262,7 +264,7 @@ const makeChecks = (
   const checkups: Checkups = new Checkups({ ...parts, comparisons })
   parts.applier.onCompare = (index) => comparisons.begin(index)
   const slowFollowers = new SlowFollowers({
-    monotonicMillis: () => Ticker.monotonicMillis(parts.clock),
+    monotonicMillis: () => monotonicMillis(parts.clock),
     connected: (now) => parts.featureLevels.connected(now)
   })
   return { checkups, comparisons, slowFollowers, slowLeader: new SlowLeader() }

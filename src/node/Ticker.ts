@@ -4,6 +4,7 @@
  */
 import { Effect, FiberHandle } from "effect"
 import type { Clock, Scope } from "effect"
+import { monotonicMillis } from "../service/MonotonicTime.js"
 
 /** Length of a tick in milliseconds. A tick is the unit of the Raft core's timeouts. */
 export const TICK_MILLIS = 10
@@ -41,12 +42,6 @@ export interface Ticker {
   /** Wakes the node after `ticks` ticks, unless an earlier wake-up is already set. */
   readonly arm: (ticks: number) => void
 }
-
-/**
- * Returns the time of a monotonic clock, so that setting the wall clock does not cause an election.
- */
-export const monotonicMillis = (clock: Clock.Clock): number =>
-  Number(clock.unsafeCurrentTimeNanos() / 1_000_000n)
 
 /** Returns a function that tells the microseconds since this call. */
 export const stopwatch = (clock: Clock.Clock): () => number => {

@@ -3,11 +3,14 @@ import { Context, Duration, Effect, Option, Runtime } from "effect"
 import type { Layer } from "effect"
 import * as Shelf from "../api/Shelf.js"
 import type { Provider as ForStores } from "../api/Stores.js"
+import { RaftCache } from "../cache/CacheService.js"
+import type { MembersChange } from "../cache/CacheService.js"
 import * as Forms from "../cache/CallOptions.js"
+import { command } from "../cache/commands/Commands.js"
 import * as GetOrSet from "../cache/GetOrSet.js"
 import * as KeyRequests from "../cache/KeyRequests.js"
 import * as Keys from "../cache/Keys.js"
-import * as Effects from "../cache/RaftCache.js"
+import * as Values from "../cache/Values.js"
 import * as Calls from "./Calls.js"
 import { optional, optionals } from "./Calls.js"
 import * as Channels from "./Channels.js"
@@ -25,10 +28,10 @@ import * as Transactions from "./Transactions.js"
 type Requests = Omit<OpenCache, keyof Opening.Lifetime> & Shelf.Provider & ForStores
 
 /** The runtime of each cache, by its method `status`, which a copy of the cache also has. */
-const runtimes = new WeakMap<object, Runtime.Runtime<Effects.RaftCache>>()
+const runtimes = new WeakMap<object, Runtime.Runtime<RaftCache>>()
 
-const requestsOf = (runtime: Runtime.Runtime<Effects.RaftCache>): Requests => {
-  const cache = Context.get(runtime.context, Effects.RaftCache)
+const requestsOf = (runtime: Runtime.Runtime<RaftCache>): Requests => {
+  const cache = Context.get(runtime.context, RaftCache)
   const calls = Calls.make(runtime)
   const parts = FastPaths.partsOf(runtime, calls)
   const { follow, iterate, run } = calls
@@ -39,10 +42,10 @@ const requestsOf = (runtime: Runtime.Runtime<Effects.RaftCache>): Requests => {
     getEntry: FastPaths.read(parts, KeyRequests.entryLookup, Option.getOrUndefined),
     getMany: FastPaths.read(parts, KeyRequests.textsLookup, optionals),
     getAndTouch: (key, ttl, options) =>
-      run(optional(Effects.getAndTouch(key, ttl)), options, Forms.plain),
+      run(optional(Values.getAndTouch(key, ttl)), options, Forms.plain),
     set: FastPaths.set(parts),
-    setMany: (entries, options) => run(Effects.setMany(entries), options, Forms.setMany),
-    setIfAbsent: (key, value, options) => run(Effects.setIfAbsent(key, value, options), options),
+    setMany: (entries, options) => run(Values.setMany(entries), options, Forms.setMany),
+    setIfAbsent: (key, value, options) => run(Values.setIfAbsent(key, value, options), options),
     compareAndSet: (key, expected, value, options) =>
       run(cache.compareAndSet(key, expected, value, options), options),
     increment: (key, by, options) => run(cache.increment(key, by, options), options),
@@ -51,11 +54,11 @@ const requestsOf = (runtime: Runtime.Runtime<Effects.RaftCache>): Requests => {
       const options = Array.isArray(list) ? undefined : given
       return run(cache.delete(key, options), options)
     },
-    deleteMany: (keys, options) => run(Effects.deleteMany(keys), options, Forms.plain),
-    expire: (key, ttl, options) => run(Effects.expire(key, ttl), options, Forms.plain),
+    deleteMany: (keys, options) => run(Values.deleteMany(keys), options, Forms.plain),
+    expire: (key, ttl, options) => run(Values.expire(key, ttl), options, Forms.plain),
     ttl: (key, options) =>
       run(
-        optional(Effect.map(Effects.ttl(key), Option.map(Duration.toMillis))),
+        optional(Effect.map(Values.ttl(key), Option.map(Duration.toMillis))),
         options,
         Forms.read
       ),
@@ -63,14 +66,14 @@ const requestsOf = (runtime: Runtime.Runtime<Effects.RaftCache>): Requests => {
     getOrSet: FastPaths.getOrSet(
       parts,
       (key, options: GetOrSetOptions<string>) => GetOrSet.callOf(key, options, GetOrSet.plain),
-      Effects.getOrSet
+      GetOrSet.getOrSet
     ),
     cached: Loaders.make(parts),
     invalidateTags: Loaders.invalidateTags(parts),
     [Shelf.shelf]: Shelves.make(parts),
     ...Stores.make(parts),
     collection: Collections.make(calls, parts),
-    command: (words, options) => run(Effects.command(words, options), options),
+    command: (words, options) => run(command(words, options), options),
     keys: {
       withPrefix: (prefix, options) => iterate(Keys.withPrefix(prefix), options, Forms.read),
       size: (prefix, options) => run(Keys.size(prefix), options, Forms.read),
@@ -79,20 +82,20 @@ const requestsOf = (runtime: Runtime.Runtime<Effects.RaftCache>): Requests => {
     },
     messages: { channel: Channels.channelOf(calls) },
     lease: Leases.make(calls),
-    ready: (options) => run(Effects.ready, options, Forms.read),
+    ready: (options) => run(Values.ready, options, Forms.read),
     status,
-    metrics: () => run(Effects.metrics),
+    metrics: () => run(Values.metrics),
     members: () => run(cache.members),
     changeMembers: (change, options) =>
-      run(cache.changeMembers(change as Effects.MembersChange), options, Forms.plain)
+      run(cache.changeMembers(change as MembersChange), options, Forms.plain)
   }
 }
 
-const stopped = Effect.flatMap(Effects.RaftCache, (cache) => cache.stopped)
+const stopped = Effect.flatMap(RaftCache, (cache) => cache.stopped)
 
 /** Starts the node or the client that `layer` describes, without waiting for a majority. */
 export const start = (
-  layer: Layer.Layer<Effects.RaftCache, Calls.Failure>,
+  layer: Layer.Layer<RaftCache, Calls.Failure>,
   signal?: AbortSignal
 ): Promise<OpenCache> => Opening.start(layer, signal, stopped, requestsOf)
 

@@ -1,19 +1,14 @@
-/**
- * Opens a node or a client for an application without Effect.
- */
-import { Effect, Either, Layer } from "effect"
+/** Opens a node or a client for an application without Effect. */
+import { Either, Layer } from "effect"
 import * as ClientLayer from "../cache/ClientLayer.js"
-import * as Effects from "../cache/RaftCache.js"
-import * as Simulated from "../cache/Simulated.js"
+import * as ClientTable from "../live/options/ClientTable.js"
 import { check } from "../live/options/OptionCheck.js"
-import * as OptionTable from "../live/options/OptionTable.js"
-import * as RedisServer from "../redis/server/Server.js"
-import * as ClientTls from "../redis/tls/ClientTls.js"
 import { start } from "./CacheCalls.js"
-import type * as Calls from "./Calls.js"
+import * as NodeCode from "./NodeCode.js"
 import * as Opening from "./Opening.js"
 import type { ClientOptions, MemoryOptions, Options, Waiting } from "./OpenOptions.js"
 import type { OpenCache, RaftCache } from "./PromiseCache.js"
+import type { MachineDefinition, MachineOptions, OpenMachine } from "./PromiseMachine.js"
 
 /**
  * A call takes the first signature. `Parameters` and `ReturnType` take the last one, so a mock that
@@ -23,24 +18,6 @@ export interface Opens<Given extends Array<unknown>, Mocked extends Given = Give
   (...given: Given): Promise<OpenCache>
   (...given: Mocked): Promise<RaftCache>
 }
-
-/** Finds a wrong file before the node has made its data folder, or has joined a cluster. */
-const checkTls = (
-  redis: OptionTable.Redis | undefined
-): Effect.Effect<void, RedisServer.RedisServerError> =>
-  redis?.tls === undefined ? Effect.void : Effect.mapError(
-    ClientTls.read(redis.tls),
-    (message) => new RedisServer.RedisServerError({ reason: "Listen", message, cause: undefined })
-  )
-
-const layerOf = (given: Options): Layer.Layer<Effects.RaftCache, Calls.Failure> =>
-  Opening.nodeLayer(given, "open", (valid) => {
-    const { log: _, redis: wanted, ...options } = valid.options
-    // A simulated node serves Redis clients anyway.
-    const redis = Simulated.current() === undefined ? wanted : undefined
-    const node = Layer.provide(Effects.layer(options), Layer.effectDiscard(checkTls(redis)))
-    return redis === undefined ? node : Layer.provideMerge(RedisServer.layer(redis), node)
-  })
 
 /**
  * Starts a node in this process, and waits until it can serve requests. For that, a majority of the
@@ -53,13 +30,10 @@ const layerOf = (given: Options): Layer.Layer<Effects.RaftCache, Calls.Failure> 
  * process.once("SIGTERM", () => cache.close())
  * ```
  */
-export const open: Opens<[options: Options, waiting?: Waiting]> = async (
+export const open: Opens<[options: Options, waiting?: Waiting]> = (
   options: Options,
-  { signal }: Waiting = {}
-): Promise<OpenCache> => {
-  const cache = await start(layerOf(options), signal)
-  return Opening.whenReady(cache, () => cache.ready({ signal }))
-}
+  waiting?: Waiting
+) => NodeCode.use(options, (code, options) => code.open(options, waiting))
 
 /**
  * Connects to a cluster of servers, without becoming a member. Resolves when it is connected, and
@@ -77,7 +51,7 @@ export const connect: Opens<
   [options: ClientOptions, waiting?: Waiting]
 > = (given: ClientOptions | string, { signal }: Waiting = {}) => {
   const options = typeof given === "string" ? { at: given } : given
-  const outcome = check(OptionTable.client, options, "connect")
+  const outcome = check(ClientTable.client, options, "connect")
   const log = Either.getOrUndefined(outcome.options)?.log
   return start(Layer.provideMerge(ClientLayer.of(outcome), Opening.logTo(log)), signal)
 }
@@ -91,5 +65,35 @@ export const connect: Opens<
  * await cache.close()
  * ```
  */
-export const openMemory: Opens<[options?: MemoryOptions]> = (given: MemoryOptions = {}) =>
-  start(Opening.memoryLayer(given, "openMemory", Effects.layerMemory))
+export const openMemory: Opens<[options?: MemoryOptions]> = (options: MemoryOptions = {}) =>
+  NodeCode.use(options, (code, options) => code.openMemory(options))
+
+/**
+ * Starts a node that replicates a state machine of the application, and waits until a majority of
+ * the members runs. The nodes of a state machine form a cluster of their own.
+ *
+ * ```ts
+ * const peers = "n1=10.0.0.1:7301,n2=10.0.0.2:7301,n3=10.0.0.3:7301"
+ * const counter = await openMachine(Counter, { id: "n1", peers, data: "./data/counter" })
+ * const next = await counter.submit({ add: 1 })
+ * ```
+ */
+export const openMachine = <State, Command, Answer, Part>(
+  definition: MachineDefinition<State, Command, Answer, Part>,
+  options: MachineOptions,
+  waiting?: Waiting
+): Promise<OpenMachine<State, Command, Answer>> =>
+  NodeCode.use(options, (code, options) => code.openMachine(definition, options, waiting))
+
+/**
+ * Opens a single replica without network or disk, for tests.
+ *
+ * ```ts
+ * const counter = await openMemoryMachine(Counter)
+ * ```
+ */
+export const openMemoryMachine = <State, Command, Answer, Part>(
+  definition: MachineDefinition<State, Command, Answer, Part>,
+  options?: MemoryOptions
+): Promise<OpenMachine<State, Command, Answer>> =>
+  NodeCode.use(options, (code, options) => code.openMemoryMachine(definition, options))

@@ -1,21 +1,15 @@
 /** Runs the layer of a cache or of a state machine, from its start until `close`. */
-import { Cause, Effect, Either, Layer, Logger, LogLevel, Option, Runtime, Scope } from "effect"
-import { Invalid } from "../cache/CacheError.js"
-import * as MemoryNode from "../cache/MemoryNode.js"
+import { Cause, Effect, Layer, Logger, LogLevel, Option, Runtime, Scope } from "effect"
 import * as Simulated from "../cache/Simulated.js"
-import * as NodeOptions from "../live/NodeOptions.js"
-import { check } from "../live/options/OptionCheck.js"
-import type { Entrance } from "../live/options/OptionCheck.js"
-import * as OptionTable from "../live/options/OptionTable.js"
 import * as Calls from "./Calls.js"
-import type { MemoryOptions, Options } from "./OpenOptions.js"
+import type { Options } from "./OpenOptions.js"
 import type { RaftCache } from "./PromiseCache.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 
 type Log = NonNullable<Options["log"]>
 
 /** Prints warnings and errors. A simulation keeps them for the description of a failure. */
-const defaultLog = (): Log => {
+export const defaultLog = (): Log => {
   const simulated = Simulated.current()
   return (level, message) => {
     if (level !== "warn" && level !== "error") return
@@ -39,38 +33,6 @@ export const logTo = (log: Log = defaultLog()): Layer.Layer<never> => {
     // Effect would log each call that rejects as a fiber with an unhandled error.
     Layer.setUnhandledErrorLogLevel(Option.none())
   )
-}
-
-/** Checks the options of a node, and passes its warnings and its log to the option `log`. */
-export const nodeLayer = <R>(
-  given: unknown,
-  entrance: Entrance,
-  layerOf: (valid: NodeOptions.Valid) => Layer.Layer<R, Calls.Failure>
-): Layer.Layer<R, Calls.Failure> =>
-  Either.match(NodeOptions.validate(given, entrance), {
-    onLeft: (message) => Layer.fail(new Invalid({ message })),
-    onRight: (valid) =>
-      layerOf(valid).pipe(
-        Layer.provide(Layer.effectDiscard(NodeOptions.logWarnings(valid))),
-        Layer.provideMerge(logTo(valid.options.log))
-      )
-  })
-
-/** Looks `Date` up at each call, because a test may fake it after it has opened the cache. */
-const currentDate = (): number => Date.now()
-
-/** Gives a node in memory the time that its options name. */
-export const memoryLayer = <R>(
-  given: MemoryOptions,
-  entrance: Entrance,
-  layer: Layer.Layer<R>
-): Layer.Layer<R> => {
-  const { options, warnings } = check(OptionTable.memory, given, entrance)
-  for (const warning of Either.isLeft(options) ? [options.left] : warnings) {
-    defaultLog()("warn", warning)
-  }
-  const now = Either.getOrUndefined(options)?.now ?? currentDate
-  return Layer.provideMerge(layer, Layer.merge(logTo(), Layer.setClock(MemoryNode.clockOf(now))))
 }
 
 export type Lifetime = Pick<RaftCache, "close" | "stopped" | typeof Symbol.asyncDispose>

@@ -1,13 +1,12 @@
 /**
  * `raftcache/promise`: the embedded API without Effect, for any Node.js application. The build
- * bundles it into one file without dependencies.
+ * bundles it with its dependencies.
  */
 export type * from "./Cached.js"
 export { command } from "./Commands.js"
 export { json } from "./Json.js"
-export { openMachine, openMemoryMachine } from "./Machines.js"
 export type * from "./Members.js"
-export { connect, open, openMemory } from "./Open.js"
+export { connect, open, openMachine, openMemory, openMemoryMachine } from "./Open.js"
 export type * from "./OpenOptions.js"
 export type * from "./PromiseCache.js"
 export type * from "./PromiseMachine.js"

@@ -25,10 +25,11 @@
  *   (reads/ReadLease.ts).
  * - 7: a script that is stopped changes nothing, and a verdict in the log decides a long one
  *   (kv/scripts/Trial.ts). Writes that visit their collections once have no limit of size.
- *   Databases 1 to 15, functions, and the other commands of Redis 7.0 that kv/Levels.ts names.
+ *   Databases 1 to 15, functions, and the other commands of Redis 7.0 that contract/Levels.ts
+ * names.
  * - 8: one entry cannot store far beyond the memory limit (kv/commands/Growth.ts). Loaded values
  *   have tags. Nodes compare their clocks and their replicas (node/checks). Scripts see
- *   numbers of subscribers, and can make the further calls that kv/Levels.ts names.
+ *   numbers of subscribers, and can make the further calls that contract/Levels.ts names.
  * - 9: a transaction that exceeds a limit is undone whole (kv/Transaction.ts). A result is refused
  *   for its own size, not for that of its sources. A leader may waive the promise of its followers
  *   (reads/LeaderLease.ts).

@@ -15,7 +15,7 @@ export class EventLoop extends Context.Tag("raftcache/EventLoop")<EventLoop, {
   readonly soon: (work: () => void) => void
   /** Runs `work` after all sockets that are readable have been read. */
   readonly afterIo: (work: () => void) => void
-  /** Runs `work` as background work (node/Background.ts). */
+  /** Runs `work` as background work (service/Background.ts). */
   readonly background: (work: () => void) => void
   readonly after: (millis: number, work: () => void) => Cancel
 }>() {}

@@ -7,7 +7,7 @@ import * as CacheService from "../cache/CacheService.js"
 import { RaftCache } from "../cache/CacheService.js"
 import * as KeyRequests from "../cache/KeyRequests.js"
 import * as Requests from "../cache/Requests.js"
-import { takenBy } from "../kv/leases/LeaseCommand.js"
+import { takenBy } from "../contract/LeaseCommand.js"
 
 export interface Options {
   /** Whether a write with an unknown outcome has taken effect. Default false. */

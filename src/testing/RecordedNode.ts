@@ -2,8 +2,8 @@
  * Records the requests that the application sends to a node of the simulated cluster, so that the
  * description of a failed test can show them.
  */
-import * as ClientCommand from "../kv/clients/ClientCommand.js"
-import * as Outcome from "../kv/clients/Outcome.js"
+import * as ClientCommand from "../contract/ClientCommand.js"
+import * as Outcome from "../contract/Outcome.js"
 import type { Node, ReadOutcome, WriteOutcome } from "../node/Node.js"
 import type { Application } from "../sim/Application.js"
 import type { Host } from "../sim/cluster/Host.js"

@@ -4,9 +4,9 @@
  */
 import { Context, Effect, Layer } from "effect"
 import type { Scope } from "effect"
-import * as LocalStore from "../access/LocalStore.js"
+import * as LocalStore from "../access/node/LocalStore.js"
 import type { RaftCache } from "../cache/CacheService.js"
-import * as NodeService from "../cache/NodeService.js"
+import * as NodeService from "../cache/node/NodeService.js"
 import type { Settings } from "../cache/Requests.js"
 import * as CacheMachine from "../kv/Machine.js"
 import type { Replicated } from "../machine/MachineService.js"

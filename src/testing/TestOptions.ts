@@ -1,5 +1,5 @@
 /** Checks the options that the tests of all entry points have. A wrong one throws a RangeError. */
-import { MEMBERS_LIMIT } from "../node/Members.js"
+import { MEMBERS_LIMIT } from "../service/Members.js"
 
 /** The environment variable that sets the seed of all tests that do not set their own. */
 export const SEED_VARIABLE = "RAFTCACHE_SEED"

@@ -7,7 +7,7 @@
  */
 import * as Integer from "../base/bytes/Integer.js"
 import { Slab } from "../base/bytes/Slab.js"
-import * as Command from "../kv/Command.js"
+import * as Command from "../contract/Command.js"
 import * as RespInline from "./RespInline.js"
 
 /** Maximum length of a line: an inline command, or the length before an argument. */

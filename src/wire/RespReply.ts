@@ -5,8 +5,8 @@
  */
 import type { Integer } from "../base/bytes/Integer.js"
 import * as Latin1 from "../base/bytes/Latin1.js"
-import * as EncodedReply from "../kv/replies/EncodedReply.js"
-import type { Reply } from "../kv/replies/Reply.js"
+import * as EncodedReply from "../contract/replies/EncodedReply.js"
+import type { Reply } from "../contract/replies/Reply.js"
 
 export type Protocol = 2 | 3
 
@@ -206,8 +206,8 @@ export class Writer implements Reply {
   }
 
   /**
-   * Writes an encoded reply of the state machine (kv/replies/EncodedReply.ts). The most common
-   * kinds are copied without decoding them.
+   * Writes an encoded reply of the state machine (contract/replies/EncodedReply.ts). The most
+   * common kinds are copied without decoding them.
    */
   answer(answer: Uint8Array): void {
     switch (answer[0]) {

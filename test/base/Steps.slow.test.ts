@@ -1,12 +1,12 @@
 /** Commands that read in several steps, while other commands write in between. */
 import { assert, describe, it } from "@effect/vitest"
+import * as PseudoRandom from "../../src/base/PseudoRandom.js"
 import * as Steps from "../../src/base/Steps.js"
-import * as Command from "../../src/kv/Command.js"
+import * as Command from "../../src/contract/Command.js"
+import type { Reply } from "../../src/contract/replies/Reply.js"
+import { ReplyEncoder } from "../../src/contract/replies/ReplyEncoder.js"
 import * as CommandTable from "../../src/kv/CommandTable.js"
 import * as Machine from "../../src/kv/Machine.js"
-import * as PseudoRandom from "../../src/kv/PseudoRandom.js"
-import type { Reply } from "../../src/kv/replies/Reply.js"
-import { ReplyEncoder } from "../../src/kv/replies/ReplyEncoder.js"
 import { Store } from "../../src/kv/store/Store.js"
 import { runs } from "../Long.js"
 

@@ -6,12 +6,12 @@
  * Each command gets a few random requests on each kind of value. The slowest is shown.
  */
 import { parseArgs } from "node:util"
+import * as PseudoRandom from "../../dist/base/PseudoRandom.js"
 import * as Steps from "../../dist/base/Steps.js"
-import * as Command from "../../dist/kv/Command.js"
+import * as Command from "../../dist/contract/Command.js"
 import * as CommandTable from "../../dist/kv/CommandTable.js"
 import * as Limits from "../../dist/kv/Limits.js"
 import * as Machine from "../../dist/kv/Machine.js"
-import * as PseudoRandom from "../../dist/kv/PseudoRandom.js"
 import { Store } from "../../dist/kv/store/Store.js"
 import { NEWEST } from "../../dist/raft/FeatureLevel.js"
 import { described } from "../../dist/sim/types/TypesRequests.js"

@@ -1,6 +1,6 @@
 import { Effect } from "effect"
 import * as Requests from "../../src/cache/Requests.js"
-import * as Command from "../../src/kv/Command.js"
+import * as Command from "../../src/contract/Command.js"
 
 /** Ends all leases in the cluster, as the leader does when their process has not renewed them. */
 export const endLeases = Effect.gen(function*() {

@@ -3,7 +3,7 @@ import { Duration, Effect, Either, Option, TestClock } from "effect"
 import * as Lease from "../../src/cache/Lease.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as Requests from "../../src/cache/Requests.js"
-import * as Command from "../../src/kv/Command.js"
+import * as Command from "../../src/contract/Command.js"
 
 describe("the cache in memory under TestClock", () => {
   it.effect("answers although the clock stands still", () =>

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Array, Clock, Effect, Fiber, Option } from "effect"
 import { REVALIDATION_LOADS, SPARE_LOADS } from "../../src/access/loading/Revalidations.js"
+import * as PseudoRandom from "../../src/base/PseudoRandom.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as PseudoRandom from "../../src/kv/PseudoRandom.js"
 import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
 
 const { on } = ClusterTest

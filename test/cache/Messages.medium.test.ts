@@ -1,7 +1,7 @@
 import { assert, it, layer } from "@effect/vitest"
 import { Chunk, Context, Effect, Either, Fiber, Layer, Schema, Stream } from "effect"
 import { join } from "node:path"
-import { LocalStore } from "../../src/access/LocalStore.js"
+import { LocalStore } from "../../src/access/node/LocalStore.js"
 import * as Keys from "../../src/cache/Keys.js"
 import * as Messages from "../../src/cache/Messages.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"

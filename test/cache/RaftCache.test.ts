@@ -17,8 +17,8 @@ import * as Net from "node:net"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as Command from "../../src/kv/Command.js"
-import * as Key from "../../src/kv/Key.js"
+import * as Command from "../../src/contract/Command.js"
+import * as Key from "../../src/contract/Key.js"
 import * as RedisServer from "../../src/redis/server/Server.js"
 
 layer(RaftCache.layerMemory, { excludeTestServices: true })("the cache in memory", (it) => {

@@ -1,6 +1,6 @@
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Cause, Duration, Effect, Exit, Option } from "effect"
-import * as NodeRequests from "../../src/cache/NodeRequests.js"
+import * as NodeRequests from "../../src/cache/node/NodeRequests.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as Requests from "../../src/cache/Requests.js"
 

@@ -3,7 +3,7 @@ import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
 import { OVERDUE_KEYS, OVERDUE_LOADS, OVERDUE_MILLIS } from "../../src/access/loading/Loads.js"
 import * as Revalidations from "../../src/access/loading/Revalidations.js"
 import { UNSENT_BYTES } from "../../src/access/loading/Unsent.js"
-import * as TrackingTable from "../../src/access/TrackingTable.js"
+import * as TrackingTable from "../../src/access/node/TrackingTable.js"
 import * as Waiters from "../../src/access/waiters/Waiters.js"
 import * as Pattern from "../../src/base/bytes/Pattern.js"
 import * as MemoryShares from "../../src/base/MemoryShares.js"
@@ -14,19 +14,19 @@ import * as Protocol from "../../src/connect/Protocol.js"
 import * as ClientConnection from "../../src/connect/server/ClientConnection.js"
 import * as Pushes from "../../src/connect/server/Pushes.js"
 import * as ReplyQueue from "../../src/connect/server/ReplyQueue.js"
+import * as ClientCommand from "../../src/contract/ClientCommand.js"
+import { ARGUMENTS_LIMIT } from "../../src/contract/Command.js"
+import * as Command from "../../src/contract/Command.js"
+import * as Key from "../../src/contract/Key.js"
+import { TAGGED_LIMIT_MILLIS, TAGS_LIMIT } from "../../src/contract/LeaseCommand.js"
 import * as Denials from "../../src/kv/acl/Denials.js"
 import * as EncodedRights from "../../src/kv/acl/EncodedRights.js"
-import * as ClientCommand from "../../src/kv/clients/ClientCommand.js"
 import * as ClientEntry from "../../src/kv/clients/ClientEntry.js"
 import * as ClientTable from "../../src/kv/clients/ClientTable.js"
-import * as Submission from "../../src/kv/clients/Submission.js"
-import * as Command from "../../src/kv/Command.js"
 import { DIGIT_BYTES, FREE_DIGITS } from "../../src/kv/commands/CommandCost.js"
 import { DRAWS_LIMIT } from "../../src/kv/commands/Sampling.js"
 import * as Scanning from "../../src/kv/commands/Scanning.js"
 import * as ScriptBudget from "../../src/kv/commands/ScriptBudget.js"
-import * as Key from "../../src/kv/Key.js"
-import { TAGGED_LIMIT_MILLIS, TAGS_LIMIT } from "../../src/kv/leases/LeaseCommand.js"
 import { REQUEST_BYTES } from "../../src/kv/leases/Leases.js"
 import * as Limits from "../../src/kv/Limits.js"
 import { CALLS_LIMIT, TASKS_LIMIT } from "../../src/kv/lua/CallStack.js"
@@ -59,8 +59,6 @@ import * as GeoSearch from "../../src/kv/types/zset/commands/GeoSearch.js"
 import * as SortedSetAccess from "../../src/kv/types/zset/commands/SortedSetAccess.js"
 import { ITEM_VISIT_BYTES } from "../../src/kv/values/TreeType.js"
 import * as ScriptMemory from "../../src/live/memory/ScriptMemory.js"
-import { MEMBERS_LIMIT } from "../../src/node/Members.js"
-import * as Writes from "../../src/node/requests/Writes.js"
 import { PATTERNS_LIMIT } from "../../src/redis/acl/Rules.js"
 import { PREFIXES_LIMIT } from "../../src/redis/commands/TrackingCommands.js"
 import { CONNECTIONS_LIMIT } from "../../src/redis/server/Server.js"
@@ -70,6 +68,8 @@ import {
   UNANSWERED_LIMIT_BYTES
 } from "../../src/redis/server/UnansweredRequests.js"
 import { READ_AT_ONCE_LIMIT } from "../../src/redis/state/Tracking.js"
+import { MEMBERS_LIMIT } from "../../src/service/Members.js"
+import { PENDING_BYTES, PENDING_WRITES } from "../../src/service/RequestRules.js"
 import * as Resp from "../../src/wire/Resp.js"
 
 const KIBIBYTE = 1024
@@ -281,13 +281,13 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "requests that wait in one client",
-      `${number(ClientReads.PENDING_READS)} reads; ${number(Writes.PENDING_WRITES)} writes of ` +
-      `${bytes(Writes.PENDING_BYTES)} together`,
+      `${number(ClientReads.PENDING_READS)} reads; ${number(PENDING_WRITES)} writes of ` +
+      `${bytes(PENDING_BYTES)} together`,
       "further ones fail with `Unavailable`"
     ],
     [
       "arguments of one write, where an entry of `setMany` has up to 5",
-      number(Submission.ARGUMENTS_LIMIT),
+      number(ARGUMENTS_LIMIT),
       "the write is refused: split it into several"
     ],
     [
@@ -304,7 +304,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "keys or arguments of one read, and the values in its reply",
-      `${number(Submission.ARGUMENTS_LIMIT)}, and ${bytes(Protocol.REPLY_LIMIT_BYTES)}`,
+      `${number(ARGUMENTS_LIMIT)}, and ${bytes(Protocol.REPLY_LIMIT_BYTES)}`,
       "the read is refused: split it into several"
     ],
     [

@@ -10,8 +10,8 @@ import * as Tls from "node:tls"
 import type * as Api from "../../src/api/Connection.js"
 import * as Effect3 from "../../src/cache/RaftCache.js"
 import { RaftCache as Effect4 } from "../../src/effect4/index.js"
+import * as ClientTable from "../../src/live/options/ClientTable.js"
 import { check } from "../../src/live/options/OptionCheck.js"
-import * as OptionTable from "../../src/live/options/OptionTable.js"
 import { connect, open } from "../../src/promise/index.js"
 import * as Certificates from "../live/Certificates.js"
 import { cleanUp, freePorts, temporaryFolder } from "../process/Cluster.js"
@@ -139,7 +139,7 @@ it.each<readonly [string, object]>([
   ["pskCallback", { pskCallback: log }],
   ["caFile", { caFile: "ca.crt", secureContext: Tls.createSecureContext() }]
 ])("a client warns of a value of tls.%s that it cannot use", (name, tls) => {
-  const { options, warnings } = check(OptionTable.client, { at: "a:1", tls }, "connect")
+  const { options, warnings } = check(ClientTable.client, { at: "a:1", tls }, "connect")
   assert(Either.isRight(options))
   assert.match(warnings.join(), new RegExp(`tls.${name}.* is ignored`))
 })

@@ -4,7 +4,7 @@
  */
 import { Context, Effect, Layer, Logger, LogLevel, ManagedRuntime, Option } from "effect"
 import { inject, onTestFinished } from "vitest"
-import * as MemoryNode from "../../src/cache/MemoryNode.js"
+import * as MemoryNode from "../../src/cache/node/MemoryNode.js"
 import { RaftCache, RedisServer } from "../../src/index.js"
 
 declare module "vitest" {

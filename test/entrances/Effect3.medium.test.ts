@@ -1,6 +1,6 @@
 import { it } from "@effect/vitest"
 import { Duration, Effect, Either, Layer, ManagedRuntime, Stream } from "effect"
-import * as MemoryNode from "../../src/cache/MemoryNode.js"
+import * as MemoryNode from "../../src/cache/node/MemoryNode.js"
 import { Keys, Lease, RaftCache } from "../../src/index.js"
 import * as Calls from "./Calls.js"
 import { layerCache } from "./Connected.js"

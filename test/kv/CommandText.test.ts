@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import * as Command from "../../src/kv/Command.js"
+import * as Command from "../../src/contract/Command.js"
 import { describe } from "../../src/kv/CommandText.js"
 
 it("names commands without values, and shows a key only on request and as text", () => {

@@ -1,10 +1,10 @@
 /** Log entries that are applied in several steps. */
 import { assert, describe, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
-import * as Command from "../../src/kv/Command.js"
+import * as Command from "../../src/contract/Command.js"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
 import * as Limits from "../../src/kv/Limits.js"
 import * as Machine from "../../src/kv/Machine.js"
-import * as EncodedReply from "../../src/kv/replies/EncodedReply.js"
 import * as Store from "../../src/kv/store/Store.js"
 import * as StoreDigest from "../../src/kv/store/StoreDigest.js"
 

@@ -2,13 +2,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Pattern from "../../src/base/bytes/Pattern.js"
 import * as Steps from "../../src/base/Steps.js"
-import * as Command from "../../src/kv/Command.js"
+import * as Command from "../../src/contract/Command.js"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
+import { tooLong } from "../../src/contract/replies/Reply.js"
+import { ReplyEncoder } from "../../src/contract/replies/ReplyEncoder.js"
 import * as CommandTable from "../../src/kv/CommandTable.js"
 import * as Limits from "../../src/kv/Limits.js"
 import * as Machine from "../../src/kv/Machine.js"
-import * as EncodedReply from "../../src/kv/replies/EncodedReply.js"
-import { tooLong } from "../../src/kv/replies/Reply.js"
-import { ReplyEncoder } from "../../src/kv/replies/ReplyEncoder.js"
 import { Store } from "../../src/kv/store/Store.js"
 
 type Line = ReadonlyArray<string | Uint8Array>

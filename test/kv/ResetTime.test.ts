@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest"
-import * as Command from "../../src/kv/Command.js"
-import * as Levels from "../../src/kv/Levels.js"
+import * as Command from "../../src/contract/Command.js"
+import * as Levels from "../../src/contract/Levels.js"
+import { NOT_UNDERSTOOD } from "../../src/contract/replies/ErrorTexts.js"
 import * as Machine from "../../src/kv/Machine.js"
-import { NOT_UNDERSTOOD } from "../../src/kv/replies/ErrorTexts.js"
 import { REMOVALS_LIMIT } from "../../src/kv/store/Expiry.js"
 import { ScriptReplica } from "./scripts/ScriptReplica.js"
 

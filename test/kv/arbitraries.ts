@@ -4,9 +4,9 @@
  */
 import { FastCheck as fc } from "effect"
 import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import * as Command from "../../src/kv/Command.js"
-import * as Key from "../../src/kv/Key.js"
-import type * as LeaseCommand from "../../src/kv/leases/LeaseCommand.js"
+import * as Command from "../../src/contract/Command.js"
+import * as Key from "../../src/contract/Key.js"
+import type * as LeaseCommand from "../../src/contract/LeaseCommand.js"
 
 export const anyKey = fc.uint8Array({ maxLength: 300 }).map(Key.fromBytes)
 

@@ -2,7 +2,7 @@
 import { connect } from "raftcache/promise"
 import { createClient } from "redis"
 import { afterAll } from "vitest"
-import * as PseudoRandom from "../../src/kv/PseudoRandom.js"
+import * as PseudoRandom from "../../src/base/PseudoRandom.js"
 import { cleanUp, Cluster, freePorts } from "../process/Cluster.js"
 import { relay } from "../process/Relay.js"
 import { closing } from "./Failover.mjs"

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import * as ImmediateScheduler from "../../src/live/ImmediateScheduler.js"
-import * as Background from "../../src/node/Background.js"
+import * as Background from "../../src/service/Background.js"
 
 /** Longer than the time limit of a turn. */
 const LONG_MILLIS = 5

@@ -2,9 +2,9 @@
 import { Effect } from "effect"
 import * as Protocol from "../../src/connect/Protocol.js"
 import type { Asked, Told } from "../../src/connect/Protocol.js"
-import * as ClientCommand from "../../src/kv/clients/ClientCommand.js"
-import * as Command from "../../src/kv/Command.js"
-import * as Key from "../../src/kv/Key.js"
+import * as ClientCommand from "../../src/contract/ClientCommand.js"
+import * as Command from "../../src/contract/Command.js"
+import * as Key from "../../src/contract/Key.js"
 import * as RedisLinks from "../../src/live/RedisLinks.js"
 import type { ClientNetwork, Link, LinkFailure } from "../../src/service/ClientNetwork.js"
 

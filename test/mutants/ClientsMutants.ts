@@ -225,7 +225,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "X28",
     title: "A full ring buffer overwrites its oldest item",
     source: "analysis",
-    file: "node/requests/SequenceMap.ts",
+    file: "base/SequenceMap.ts",
     find: "    if (this.#tail - this.#head === this.#items.length) this.#grow()\n",
     replace: ""
   },

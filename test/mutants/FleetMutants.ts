@@ -148,8 +148,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "E33",
     "A tag that is made anew has its old stamp",
     "kv/commands/Filling.ts",
-    "Tags.stampOf(store.index, store.timeMillis)",
-    "Tags.stampOf(0, 0)"
+    "TagKeys.stampOf(store.index, store.timeMillis)",
+    "TagKeys.stampOf(0, 0)"
   ),
   own(
     "E34",
@@ -268,7 +268,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "E47",
     title: "A local read does not wait for the writes of the tags that it reads with a value",
     source: "analysis",
-    file: "access/NodeAccess.ts",
+    file: "access/node/NodeAccess.ts",
     find: "tags === undefined ? named : named!.concat(tags)",
     replace: "named",
     test: {

@@ -334,7 +334,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "K45",
     "Writes are limited at the first feature level, too",
-    "kv/Levels.ts",
+    "contract/Levels.ts",
     "export const LIMITED_WRITES = 2",
     "export const LIMITED_WRITES = 1"
   ),
@@ -381,7 +381,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "K51",
     "Keys are counted by the size of their records at the first feature level, too",
-    "kv/Levels.ts",
+    "contract/Levels.ts",
     "export const RECORD_SIZES = 3",
     "export const RECORD_SIZES = 1"
   ),

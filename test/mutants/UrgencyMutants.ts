@@ -6,7 +6,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "UR01",
     title: "A release passes the earlier writes of its holder",
     source: "analysis",
-    file: "kv/leases/LeaseCommand.ts",
+    file: "contract/LeaseCommand.ts",
     find: " && command.released.length === 0",
     replace: "",
     application: "clients"
@@ -99,7 +99,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "UR09",
     title: "A node does not know which writes are urgent",
     source: "analysis",
-    file: "access/LocalStore.ts",
+    file: "access/node/LocalStore.ts",
     find: "urgency: Machine.urgency(store),",
     replace: "",
     test: {

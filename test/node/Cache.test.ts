@@ -1,9 +1,9 @@
 import { expect, layer } from "@effect/vitest"
 import { Effect } from "effect"
-import * as LocalStore from "../../src/access/LocalStore.js"
-import * as Command from "../../src/kv/Command.js"
-import * as Key from "../../src/kv/Key.js"
-import * as EncodedReply from "../../src/kv/replies/EncodedReply.js"
+import * as LocalStore from "../../src/access/node/LocalStore.js"
+import * as Command from "../../src/contract/Command.js"
+import * as Key from "../../src/contract/Key.js"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
 import * as StateMachine from "../../src/service/StateMachine.js"
 
 layer(LocalStore.layer())("the cache", (it) => {

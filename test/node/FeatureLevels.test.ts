@@ -5,7 +5,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Deferred, Effect, Layer } from "effect"
-import * as LocalStore from "../../src/access/LocalStore.js"
+import * as LocalStore from "../../src/access/node/LocalStore.js"
 import { FeatureLevels } from "../../src/node/FeatureLevels.js"
 import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.js"
 import { Node } from "../../src/node/Node.js"

@@ -4,7 +4,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Logger, LogLevel, TestClock } from "effect"
-import * as Command from "../../src/kv/Command.js"
+import * as Command from "../../src/contract/Command.js"
 import * as IndexBump from "../../src/node/IndexBump.js"
 import * as NewCluster from "../../src/node/log/NewCluster.js"
 import { Disk } from "../../src/service/Disk.js"

@@ -1,7 +1,7 @@
 /** How far the log of a node grows after a flush. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, TestClock } from "effect"
-import * as Command from "../../src/kv/Command.js"
+import * as Command from "../../src/contract/Command.js"
 import { HOLD_MILLIS } from "../../src/node/SnapshotHold.js"
 import * as States from "../../src/raft/State.js"
 import * as TestCluster from "./TestCluster.js"

@@ -1,7 +1,7 @@
 /** Whole nodes that read their logs back from the disk. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Fiber, Logger } from "effect"
-import * as Command from "../../src/kv/Command.js"
+import * as Command from "../../src/contract/Command.js"
 import { defaultLimits } from "../../src/raft/State.js"
 import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
 import * as TestCluster from "./TestCluster.js"

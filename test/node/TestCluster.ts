@@ -14,10 +14,10 @@ import {
   Scope,
   TestClock
 } from "effect"
-import * as LocalStore from "../../src/access/LocalStore.js"
-import * as Command from "../../src/kv/Command.js"
-import * as Key from "../../src/kv/Key.js"
-import * as EncodedReply from "../../src/kv/replies/EncodedReply.js"
+import * as LocalStore from "../../src/access/node/LocalStore.js"
+import * as Command from "../../src/contract/Command.js"
+import * as Key from "../../src/contract/Key.js"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
 import * as StoreDigest from "../../src/kv/store/StoreDigest.js"
 import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.js"
 import { Node } from "../../src/node/Node.js"

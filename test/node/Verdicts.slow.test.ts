@@ -2,12 +2,12 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Fiber, Logger, LogLevel, TestClock } from "effect"
 import { sha1 } from "../../src/base/bytes/Sha1.js"
-import * as Command from "../../src/kv/Command.js"
-import * as EncodedReply from "../../src/kv/replies/EncodedReply.js"
+import * as Command from "../../src/contract/Command.js"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
 import type { WriteOutcome } from "../../src/node/Node.js"
 import * as NodeProgram from "../../src/node/NodeProgram.js"
-import * as Writes from "../../src/node/requests/Writes.js"
 import * as States from "../../src/raft/State.js"
+import { PENDING_BYTES } from "../../src/service/RequestRules.js"
 import * as TestCluster from "./TestCluster.js"
 import { elapse, increment, told } from "./TestCluster.js"
 
@@ -169,7 +169,7 @@ describe("an endless script", () => {
     (cluster, [leader]) =>
       Effect.gen(function*() {
         yield* begin(cluster, leader, ENDLESS)
-        const large = TestCluster.set("b", "x".repeat(Writes.PENDING_BYTES / 16))
+        const large = TestCluster.set("b", "x".repeat(PENDING_BYTES / 16))
         const refused = yield* elapse(
           Effect.raceAll(Array.from({ length: 16 }, () => cluster.write(leader, large)))
         )

@@ -4,8 +4,8 @@
  * refused until all members support them.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
+import * as Levels from "../../src/contract/Levels.js"
 import * as CommandTable from "../../src/kv/CommandTable.js"
-import * as Levels from "../../src/kv/Levels.js"
 import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
 import { contentOf, someOfEachType } from "./Contents.js"

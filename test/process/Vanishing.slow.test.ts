@@ -1,7 +1,7 @@
 /** What a cluster keeps for clients that end without `close()`. */
 import { afterEach, assert, expect, it } from "@effect/vitest"
 import { fileURLToPath } from "node:url"
-import { IDLE_MILLIS } from "../../src/kv/clients/ClientCommand.js"
+import { IDLE_MILLIS } from "../../src/contract/ClientCommand.js"
 import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
 import { Program } from "./Program.js"

@@ -5,7 +5,6 @@ import * as V8 from "node:v8"
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest"
 import { TURN_TASKS } from "../../src/access/loading/Turns.js"
 import * as SystemTime from "../../src/live/SystemTime.js"
-import * as Ticker from "../../src/node/Ticker.js"
 import { json, openMemory } from "../../src/promise/index.js"
 import type {
   CachedOptions,
@@ -13,6 +12,7 @@ import type {
   LoadingCache,
   OpenCache
 } from "../../src/promise/index.js"
+import * as MonotonicTime from "../../src/service/MonotonicTime.js"
 import { samplesOf } from "../live/metrics/Samples.js"
 import { turn } from "../Turn.js"
 
@@ -319,8 +319,8 @@ describe("a burst of misses", () => {
     const { get, getMany } = make({ load: async (id) => id, tags: (_, id) => ["a", `${id}`] })
     await get(-1)
     // A busy machine would spread the burst over several time slices.
-    const millis = Ticker.monotonicMillis(SystemTime.clockOf(Date.now))
-    const clock = vi.spyOn(Ticker, "monotonicMillis").mockReturnValue(millis)
+    const millis = MonotonicTime.monotonicMillis(SystemTime.clockOf(Date.now))
+    const clock = vi.spyOn(MonotonicTime, "monotonicMillis").mockReturnValue(millis)
     onTestFinished(() => clock.mockRestore())
     const [entriesBefore, fibersBefore] = [await entries(), fibers()]
     await Promise.all(ids.map((id) => get(id)))

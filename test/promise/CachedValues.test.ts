@@ -2,7 +2,7 @@
 import { inspect } from "node:util"
 import { runInNewContext } from "node:vm"
 import { afterEach, beforeEach, expect, it, vi } from "vitest"
-import * as PseudoRandom from "../../src/kv/PseudoRandom.js"
+import * as PseudoRandom from "../../src/base/PseudoRandom.js"
 import * as AsyncContext from "../../src/live/AsyncContext.js"
 import { openMemory } from "../../src/promise/index.js"
 import type { OpenCache } from "../../src/promise/index.js"

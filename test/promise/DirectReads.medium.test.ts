@@ -1,7 +1,7 @@
 /** A direct read needs no turn of the event loop, and is otherwise like any other read. */
 import { setImmediate as turn } from "node:timers/promises"
 import { afterEach, assert, beforeEach, describe, expect, it } from "vitest"
-import { SLICE_READS } from "../../src/node/requests/ReadSlices.js"
+import { SLICE_READS } from "../../src/base/ReadSlices.js"
 import { json, openMemory } from "../../src/promise/index.js"
 import type { RaftCache, ReadOptions } from "../../src/promise/index.js"
 

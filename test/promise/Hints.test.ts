@@ -5,8 +5,8 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { expect, it, onTestFinished } from "vitest"
 import { RaftCache, RedisServer } from "../../src/index.js"
+import * as ClientTable from "../../src/live/options/ClientTable.js"
 import { check } from "../../src/live/options/OptionCheck.js"
-import * as OptionTable from "../../src/live/options/OptionTable.js"
 import * as Spelling from "../../src/live/options/Spelling.js"
 import { connect, openMemory } from "../../src/promise/index.js"
 import * as PasswordHash from "../../src/redis/state/PasswordHash.js"
@@ -37,7 +37,7 @@ it("a command in separate arguments is told to be a list", async () => {
 })
 
 it.each(["host", "url", "keyPrefix", "threads"])("connect has no guess for %s", (name) => {
-  expect(check(OptionTable.client, { at: "a:1", [name]: "x" }, "connect").warnings)
+  expect(check(ClientTable.client, { at: "a:1", [name]: "x" }, "connect").warnings)
     .toEqual([`the option "${name}" is ignored, because there is no such option`])
 })
 

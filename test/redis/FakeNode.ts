@@ -3,8 +3,8 @@
  * answers in a microtask or, while `held`, when the test calls `answer`.
  */
 import { Effect, Layer } from "effect"
-import { LocalStore } from "../../src/access/LocalStore.js"
-import * as Command from "../../src/kv/Command.js"
+import { LocalStore } from "../../src/access/node/LocalStore.js"
+import * as Command from "../../src/contract/Command.js"
 import * as Machine from "../../src/kv/Machine.js"
 import * as Store from "../../src/kv/store/Store.js"
 import { ClusterSubscriptions } from "../../src/live/ClusterSubscriptions.js"

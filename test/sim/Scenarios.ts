@@ -4,7 +4,7 @@
  */
 import { Effect, Exit } from "effect"
 import type { Fiber } from "effect"
-import * as Command from "../../src/kv/Command.js"
+import * as Command from "../../src/contract/Command.js"
 import * as State from "../../src/raft/State.js"
 import type { Request } from "../../src/sim/Application.js"
 import * as Chooser from "../../src/sim/engine/Chooser.js"

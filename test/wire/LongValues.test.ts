@@ -1,8 +1,8 @@
 /** The way of a long value from a client to the stores of the nodes. */
 import { describe, expect, it } from "@effect/vitest"
 import * as Pieces from "../../src/base/bytes/Pieces.js"
-import * as Command from "../../src/kv/Command.js"
-import type { Key } from "../../src/kv/Key.js"
+import * as Command from "../../src/contract/Command.js"
+import type { Key } from "../../src/contract/Key.js"
 import * as Machine from "../../src/kv/Machine.js"
 import { Store } from "../../src/kv/store/Store.js"
 import * as Entry from "../../src/raft/Entry.js"

@@ -4,7 +4,7 @@
  * end of the buffer.
  */
 import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import * as EncodedReply from "../../src/kv/replies/EncodedReply.js"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
 import * as RespReply from "../../src/wire/RespReply.js"
 import { Dice } from "../raft/Dice.js"
 import { textOf } from "./ReplyText.js"

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
 import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import * as Command from "../../src/kv/Command.js"
+import * as Command from "../../src/contract/Command.js"
 import * as Resp from "../../src/wire/Resp.js"
 
 const bytes = Latin1.encode

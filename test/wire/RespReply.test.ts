@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
 import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import * as EncodedReply from "../../src/kv/replies/EncodedReply.js"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
 import * as RespReply from "../../src/wire/RespReply.js"
 import * as NaiveReply from "./NaiveReply.js"
 import { textOf } from "./ReplyText.js"

@@ -12,13 +12,13 @@
  */
 import { Deferred, Duration, Effect, FiberHandle, FiberId, Random } from "effect"
 import type { Clock, Scope } from "effect"
-import * as Command from "../../kv/Command.js"
-import { BATCH_LIMIT } from "../../kv/leases/LeaseCommand.js"
-import type { LeaseCommand, Mode, TakeLease } from "../../kv/leases/LeaseCommand.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import * as Command from "../../contract/Command.js"
+import { BATCH_LIMIT } from "../../contract/LeaseCommand.js"
+import type { LeaseCommand, Mode, TakeLease } from "../../contract/LeaseCommand.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { UnknownOutcome } from "../../node/Node.js"
-import * as Ticker from "../../node/Ticker.js"
+import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { Access, Failure, LeaseWatcher, WriteOutcome } from "../Access.js"
 
 /** How many times a lease is renewed during its TTL. */
@@ -463,7 +463,7 @@ export const make = (
     const process = yield* Random.nextIntBetween(1, Number.MAX_SAFE_INTEGER)
     const sleeper = yield* FiberHandle.make<void>()
     const run = yield* FiberHandle.runtime(sleeper)<never>()
-    const nowMillis = (): number => Ticker.monotonicMillis(clock)
+    const nowMillis = (): number => monotonicMillis(clock)
     let armedFor = Infinity
     const tick = Effect.sync(() => {
       armedFor = Infinity

@@ -3,7 +3,7 @@
  * arrival, so that only one of them at a time asks the cluster.
  */
 import { Deferred, Effect, FiberId } from "effect"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 
 /** The place of a caller in the queue of a key. */
 export interface Turn {

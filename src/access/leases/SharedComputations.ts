@@ -16,9 +16,9 @@
  */
 import { Cause, Clock, Deferred, Effect, Either, Fiber, Option } from "effect"
 import type { Scope } from "effect"
-import type { Key } from "../../kv/Key.js"
-import type { Mode } from "../../kv/leases/LeaseCommand.js"
-import * as Leases from "../../kv/leases/Leases.js"
+import type { Key } from "../../contract/Key.js"
+import type { Mode } from "../../contract/LeaseCommand.js"
+import * as LeaseNames from "../../contract/LeaseNames.js"
 import type { Rejected } from "../Access.js"
 import { SLOW_REFRESH } from "../loading/Mishap.js"
 import type { Mishap } from "../loading/Mishap.js"
@@ -234,7 +234,7 @@ export class SharedComputations {
     onLost: () => void,
     use: (granted: Effect.Effect<number, Refusal>) => Effect.Effect<B, E2, R2>
   ): Effect.Effect<B, E2, R2> {
-    const wanted = { name: Leases.claimOf(key), ttlMillis: this.#claimMillis, permits: 1, mode }
+    const wanted = { name: LeaseNames.claimOf(key), ttlMillis: this.#claimMillis, permits: 1, mode }
     return Effect.acquireUseRelease(
       Effect.sync(() => this.#leases.take(wanted, onLost)),
       (lease) => use(grantOf(lease, timeoutMillis)),
@@ -245,7 +245,9 @@ export class SharedComputations {
   /** Computes a new value in the background, unless another caller already does so. */
   #refresh<A, E, R>(work: Work<A, E, R>): Effect.Effect<void, never, R> {
     const { key } = work
-    if (this.#waiting.isBusy(key) || this.#leases.isHeld(Leases.claimOf(key))) return Effect.void
+    if (this.#waiting.isBusy(key) || this.#leases.isHeld(LeaseNames.claimOf(key))) {
+      return Effect.void
+    }
     const refresh = this.#waiting.within(
       key,
       this.#arrivals,

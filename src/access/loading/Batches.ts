@@ -3,12 +3,12 @@
  * one each if the cluster is too old for that.
  */
 import { Queue } from "../../base/Queue.js"
-import * as Command from "../../kv/Command.js"
-import { BATCH_LIMIT, BATCHED_TAGS_LIMIT } from "../../kv/leases/LeaseCommand.js"
-import type { Batched } from "../../kv/leases/LeaseCommand.js"
-import { claimOf } from "../../kv/leases/Leases.js"
-import * as Levels from "../../kv/Levels.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import * as Command from "../../contract/Command.js"
+import { BATCH_LIMIT, BATCHED_TAGS_LIMIT } from "../../contract/LeaseCommand.js"
+import type { Batched } from "../../contract/LeaseCommand.js"
+import { claimOf } from "../../contract/LeaseNames.js"
+import * as Levels from "../../contract/Levels.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import type { WriteOutcome } from "../Access.js"
 import type { Cluster } from "./Ports.js"
 

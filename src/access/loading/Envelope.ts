@@ -4,11 +4,11 @@
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import { Slab } from "../../base/bytes/Slab.js"
-import * as Command from "../../kv/Command.js"
-import type { Key } from "../../kv/Key.js"
-import { longestMillis } from "../../kv/leases/LeaseCommand.js"
-import type { Fill } from "../../kv/leases/LeaseCommand.js"
-import { PREFIX, STAMP_BYTES } from "../../kv/leases/Tags.js"
+import * as Command from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
+import { longestMillis } from "../../contract/LeaseCommand.js"
+import type { Fill } from "../../contract/LeaseCommand.js"
+import { PREFIX, STAMP_BYTES } from "../../contract/TagKeys.js"
 import type { Found } from "../Access.js"
 
 export interface Contents {

@@ -4,7 +4,7 @@
  */
 import { Cause, Either } from "effect"
 import { failureOf } from "../../api/Tracing.js"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { Failure } from "../Access.js"
 import { Batches } from "./Batches.js"
 import { Claim, remove } from "./Claim.js"

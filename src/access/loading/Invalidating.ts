@@ -1,7 +1,7 @@
 /** Sends the invalidations of loading caches to the cluster. */
 import { Effect } from "effect"
-import * as Command from "../../kv/Command.js"
-import * as Key from "../../kv/Key.js"
+import * as Command from "../../contract/Command.js"
+import * as Key from "../../contract/Key.js"
 import * as PrefixKeys from "../PrefixKeys.js"
 import type { Page, Sending } from "../PrefixKeys.js"
 import * as Envelope from "./Envelope.js"

@@ -6,7 +6,7 @@
  * current after that. Callers are numbered by their arrival for this purpose.
  */
 import type { Cause } from "effect"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { Claim } from "./Claim.js"
 import type { Copy } from "./Copies.js"
 import type { Packed } from "./Envelope.js"

@@ -5,7 +5,7 @@
 import { Cause, Either, Exit } from "effect"
 import { failureOf } from "../../api/Tracing.js"
 import type { Observer } from "../../api/Tracing.js"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { ReadMode } from "../../node/Node.js"
 import type { Cancel, Failure } from "../Access.js"
 import { attempt, copyOf } from "./Copies.js"

@@ -1,6 +1,6 @@
 /** Finds the values of a loading cache. The keys of one turn are read together, with their tags. */
 import { Either } from "effect"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { ReadMode } from "../../node/Node.js"
 import type { Fetch, Fetched, Found } from "../Access.js"
 import * as Envelope from "./Envelope.js"

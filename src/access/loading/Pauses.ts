@@ -1,5 +1,5 @@
 /** The keys whose revalidation has failed a moment ago. */
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 
 export class Pauses {
   readonly #dateMillis: () => number

@@ -2,7 +2,7 @@
 import type { Either, Exit } from "effect"
 import type { Load, Meter } from "../../api/Loading.js"
 import type { Observer } from "../../api/Tracing.js"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { ReadMode } from "../../node/Node.js"
 import type { Access, Failure, Fetch, Fetched } from "../Access.js"
 import type { LeaseKeeper } from "../leases/LeaseKeeper.js"

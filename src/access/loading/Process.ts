@@ -1,8 +1,8 @@
 /** What the loading caches of one process share, as long as its node or client lives. */
 import { Duration, Effect, FiberId, FiberSet } from "effect"
 import type { Clock, Scope } from "effect"
-import type { AfterIo } from "../../node/requests/ReadSlices.js"
-import * as Ticker from "../../node/Ticker.js"
+import type { AfterIo } from "../../base/ReadSlices.js"
+import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { Cancel } from "../Access.js"
 import { Alarms } from "./Alarms.js"
 import { Outages } from "./Outages.js"
@@ -38,7 +38,7 @@ export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =
       return () => fiber.unsafeInterruptAsFork(FiberId.none)
     }
     const timerOf = (clock: Clock.Clock) => ({
-      nowMillis: (): number => Ticker.monotonicMillis(clock),
+      nowMillis: (): number => monotonicMillis(clock),
       sleep: (millis: number, work: () => void): Cancel =>
         fork(Effect.map(clock.sleep(Duration.millis(millis)), work))
     })

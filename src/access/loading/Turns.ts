@@ -4,7 +4,7 @@
  * once, it would block the process for seconds, which would lose its claims and its node.
  */
 import { Queue } from "../../base/Queue.js"
-import type { AfterIo } from "../../node/requests/ReadSlices.js"
+import type { AfterIo } from "../../base/ReadSlices.js"
 
 /** In one turn, each of the two queues gets this time, and at most so many tasks. */
 const TURN_MILLIS = 3

@@ -3,7 +3,7 @@
  * meanwhile takes no hit that they concern.
  */
 import { Cause, Effect, Either } from "effect"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { Report } from "./Mishap.js"
 
 /** What the unsent invalidations may take in memory. Each counts as its name and `ENTRY_BYTES`. */

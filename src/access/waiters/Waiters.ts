@@ -9,22 +9,22 @@
  */
 import { Duration, Effect, FiberRef, FiberSet } from "effect"
 import type { Scope } from "effect"
-import * as Command from "../../kv/Command.js"
-import type { Words } from "../../kv/Command.js"
+import type { AfterIo } from "../../base/ReadSlices.js"
+import * as Command from "../../contract/Command.js"
+import type { Words } from "../../contract/Command.js"
+import * as Key from "../../contract/Key.js"
+import { withoutKeys } from "../../contract/KeyPositions.js"
+import type { KeyPositions } from "../../contract/KeyPositions.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import type { DataCommand } from "../../kv/commands/DataCommand.js"
-import { withoutKeys } from "../../kv/commands/KeyPositions.js"
-import type { KeyPositions } from "../../kv/commands/KeyPositions.js"
 import type { Wait } from "../../kv/commands/Wait.js"
-import * as Key from "../../kv/Key.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import type { Database } from "../../kv/store/Database.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
-import * as Background from "../../node/Background.js"
 import type { Node, Refused, WriteOutcome } from "../../node/Node.js"
-import type { AfterIo } from "../../node/requests/ReadSlices.js"
-import * as Ticker from "../../node/Ticker.js"
-import * as StoreReads from "../StoreReads.js"
+import * as Background from "../../service/Background.js"
+import { monotonicMillis } from "../../service/MonotonicTime.js"
+import * as StoreReads from "../node/StoreReads.js"
 import { WaitQueues } from "./WaitQueues.js"
 import type { Line, Place } from "./WaitQueues.js"
 
@@ -398,7 +398,7 @@ export const make = (
     const waiters = new Waiters({
       node,
       store,
-      nowMillis: () => Ticker.monotonicMillis(clock),
+      nowMillis: () => monotonicMillis(clock),
       after: (millis, work) => {
         let isWanted = true
         const wake = Effect.sync(() => isWanted ? work() : undefined)

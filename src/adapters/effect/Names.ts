@@ -8,7 +8,9 @@ import * as Lease from "../../cache/Lease.js"
 /** How many characters of a long name are kept, so that it still begins with its prefix. */
 const KEPT_CHARACTERS = 256
 
-/** The limit of kv/Key.ts. Stored names depend on this number, so it must not grow with that. */
+/**
+ * The limit of contract/Key.ts. Stored names depend on this number, so it must not grow with that.
+ */
 const KEY_LIMIT_BYTES = 64 * 1024
 
 const within = (limitBytes: number) => (name: string): string => {

@@ -1,7 +1,7 @@
 /** The keys of a loading cache's values and tags. Two ids never get one key by accident. */
 import { Either } from "effect"
-import type { Key } from "../../kv/Key.js"
-import * as Tags from "../../kv/leases/Tags.js"
+import type { Key } from "../../contract/Key.js"
+import * as TagKeys from "../../contract/TagKeys.js"
 import * as Arguments from "../Arguments.js"
 import type { Invalid } from "../CacheError.js"
 
@@ -35,5 +35,5 @@ export const tagKeys = (tags: Iterable<string>): Checked<Array<Key>> =>
     `["shop:3"]`,
     tags,
     (tag) =>
-      Either.flatMap(Arguments.name("a tag", tag), (name) => Arguments.key(Tags.PREFIX + name))
+      Either.flatMap(Arguments.name("a tag", tag), (name) => Arguments.key(TagKeys.PREFIX + name))
   )

@@ -1,17 +1,14 @@
 /** Runs any command on data, given as words. */
 import { Effect, Random } from "effect"
-import * as NodeAccess from "../../access/NodeAccess.js"
 import type { Steps } from "../../base/Steps.js"
-import type { Words } from "../../kv/Command.js"
-import { fits, keyAt, quotable, wrongArity } from "../../kv/commands/DataCommand.js"
-import { indexesOf } from "../../kv/commands/KeyPositions.js"
-import * as LoggedRequest from "../../kv/commands/LoggedRequest.js"
-import * as CommandTable from "../../kv/CommandTable.js"
-import * as Levels from "../../kv/Levels.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
-import type { Reply } from "../../kv/replies/Reply.js"
-import { ReplyDecoder } from "../../kv/replies/ReplyDecoder.js"
-import { PLACES } from "../../kv/values/HashOrderedMap.js"
+import type { Words } from "../../contract/Command.js"
+import { indexesOf } from "../../contract/KeyPositions.js"
+import * as LoggedRequest from "../../contract/LoggedRequest.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
+import type { Reply } from "../../contract/replies/Reply.js"
+import { ReplyDecoder } from "../../contract/replies/ReplyDecoder.js"
+import * as Signatures from "../../contract/Signatures.js"
+import { fits, keyAt, quotable, wrongArity } from "../../contract/Words.js"
 import * as AsyncContext from "../../live/AsyncContext.js"
 import type { ReadMode } from "../../node/Node.js"
 import * as CacheError from "../CacheError.js"
@@ -21,14 +18,17 @@ import * as Requests from "../Requests.js"
 /** Number of bytes of a wrong name that an error shows. */
 const SHOWN_BYTES = 40
 
+/** The number of values that `ReadCommand.draw` can have. */
+const DRAWS = 2 ** 32
+
 const shown = (name: string): string => name.toUpperCase().replace("|", " ")
 
 /** The name for a trace. A first word that names no command might be a key. */
-export const nameOf = (words: Words): string => shown(CommandTable.find(words)?.name ?? "unknown")
+export const nameOf = (words: Words): string => shown(Signatures.find(words)?.name ?? "unknown")
 
 const notOnData = (words: Words): CacheError.Invalid => {
   const name = quotable(words[0]!, SHOWN_BYTES).toLowerCase()
-  const isContainer = CommandTable.all.some((each) => each.name.startsWith(`${name}|`))
+  const isContainer = Signatures.all.some((each) => each.name.startsWith(`${name}|`))
   const inner = isContainer && words.length > 1 ? `|${quotable(words[1]!, SHOWN_BYTES)}` : ""
   return new CacheError.Invalid({
     message: `"${shown(name + inner)}" is not a command on data. Pass a command on keys or a ` +
@@ -48,13 +48,13 @@ export const send = (
   reads: ReadMode | undefined
 ): Effect.Effect<void, WriteError> =>
   Effect.gen(function*() {
-    const { access, ask, ownWrites, whenSupported } = requests
-    const command = CommandTable.find(words)
-    if (command === undefined || !CommandTable.all.includes(command)) return yield* notOnData(words)
+    const { access, ask, local, ownWrites, whenSupported } = requests
+    const command = Signatures.find(words)
+    if (command === undefined) return yield* notOnData(words)
     if (!fits(command.arity, words)) return reply.error(wrongArity(command.name))
-    yield* whenSupported(command.featureLevel ?? Levels.FIRST, shown(command.name))
+    if (local !== undefined) yield* whenSupported(local.levelOf(words), shown(command.name))
     if (command.kind === "Read") {
-      const draw = yield* Random.nextIntBetween(0, PLACES)
+      const draw = yield* Random.nextIntBetween(0, DRAWS)
       const keys = indexesOf(command, words).map((at) => keyAt(words, at))
       return yield* ask<void>(
         (mode, answer) =>
@@ -78,5 +78,5 @@ export const send = (
 /** Decodes a long reply without blocking the node of this process, if there is one. */
 const finish = ({ local }: Requests.Requests, steps: Steps): Effect.Effect<void> =>
   local === undefined ? Effect.sync(() => void Array.from(steps)) : Effect.async((resume) => {
-    NodeAccess.finish(local.node, steps, AsyncContext.bind<void>(() => resume(Effect.void)))
+    local.finish(steps, AsyncContext.bind<void>(() => resume(Effect.void)))
   })

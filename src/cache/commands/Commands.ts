@@ -2,7 +2,7 @@
 import { Effect, Either } from "effect"
 import type { Reply, Word } from "../../api/Data.js"
 import type { CommandOptions } from "../../api/Options.js"
-import type { Words } from "../../kv/Command.js"
+import type { Words } from "../../contract/Command.js"
 import * as Arguments from "../Arguments.js"
 import * as CacheError from "../CacheError.js"
 import type { RaftCache, WriteError } from "../CacheService.js"

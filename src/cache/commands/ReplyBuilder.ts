@@ -2,7 +2,7 @@
 import type * as Data from "../../api/Data.js"
 import type { Integer } from "../../base/bytes/Integer.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Reply } from "../../kv/replies/Reply.js"
+import type { Reply } from "../../contract/replies/Reply.js"
 import { textOf } from "../KeyRequests.js"
 
 type Built = Data.Reply<boolean>

@@ -1,6 +1,6 @@
 /** Writes keys to one database of the cluster, and keeps account of those that it cannot copy. */
 import { Effect, Schedule } from "effect"
-import * as Key from "../../kv/Key.js"
+import * as Key from "../../contract/Key.js"
 import type { Command } from "../../live/RedisClient.js"
 import * as ErrorReason from "../../wire/ErrorReason.js"
 import { isError } from "../../wire/RespValue.js"

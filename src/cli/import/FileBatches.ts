@@ -3,7 +3,7 @@
  * a key, unless that key alone is too large for one. The same file gives the same batches.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Key from "../../kv/Key.js"
+import * as Key from "../../contract/Key.js"
 import type { Event } from "../../kv/rdb/FileReader.js"
 import type { Part } from "../../kv/rdb/Parts.js"
 import * as StreamId from "../../kv/types/stream/StreamId.js"

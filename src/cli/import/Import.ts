@@ -5,7 +5,7 @@
  */
 import { Effect, Fiber, Struct } from "effect"
 import * as RedisUrl from "../../live/tls/RedisUrl.js"
-import * as Members from "../../node/Members.js"
+import * as Members from "../../service/Members.js"
 import { reasonOf } from "../../wire/RespValue.js"
 import { CommandError, failOnSignal, onSignal } from "../CommandError.js"
 import * as CommandFlags from "../CommandFlags.js"

@@ -1,7 +1,7 @@
 /** Finds the servers that hold the keys of a source: itself, or the masters of a Redis Cluster. */
 import { Effect } from "effect"
 import * as RedisClient from "../../live/RedisClient.js"
-import * as Members from "../../node/Members.js"
+import * as Members from "../../service/Members.js"
 import { isError } from "../../wire/RespValue.js"
 import type { Value } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"

@@ -1,8 +1,8 @@
 /**
  * What `raftcache import` has read about a key, and the commands that write it to the cluster.
  */
-import * as Limits from "../../kv/Command.js"
-import * as Key from "../../kv/Key.js"
+import * as Limits from "../../contract/Command.js"
+import * as Key from "../../contract/Key.js"
 import type { Command } from "../../live/RedisClient.js"
 import { ARGUMENT_OVERHEAD_BYTES } from "../../wire/Resp.js"
 

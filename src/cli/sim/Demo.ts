@@ -5,7 +5,7 @@
  * links and the election timeout, and thereby which node is elected.
  */
 import { Effect } from "effect"
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
 import * as State from "../../raft/State.js"
 import type { Application, Machine, Request } from "../../sim/Application.js"
 import { application as cache } from "../../sim/cache/CacheApplication.js"

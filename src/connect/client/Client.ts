@@ -6,11 +6,11 @@
 import { Deferred, Duration, Effect, FiberHandle, Random, Runtime } from "effect"
 import type { Scope } from "effect"
 import type { Access } from "../../access/Access.js"
-import * as ClientCommand from "../../kv/clients/ClientCommand.js"
-import * as PseudoRandom from "../../kv/PseudoRandom.js"
-import * as Ticker from "../../node/Ticker.js"
+import * as PseudoRandom from "../../base/PseudoRandom.js"
+import * as ClientCommand from "../../contract/ClientCommand.js"
 import { ClientNetwork } from "../../service/ClientNetwork.js"
 import type { LinkFailure } from "../../service/ClientNetwork.js"
+import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { ClientLimits } from "../Limits.js"
 import type { NearCache } from "./NearCache.js"
 import type { Near } from "./Session.js"
@@ -58,7 +58,7 @@ export const make = (
     const connected = yield* Deferred.make<void, LinkFailure>()
     const fork = Runtime.runFork(yield* Effect.runtime<never>())
     const sleep = yield* FiberHandle.runtime(yield* FiberHandle.make<void>())<never>()
-    const nowMillis = (): number => Ticker.monotonicMillis(clock)
+    const nowMillis = (): number => monotonicMillis(clock)
     let armedFor = Infinity
     const tick = Effect.sync(() => {
       armedFor = Infinity

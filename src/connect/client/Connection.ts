@@ -2,11 +2,11 @@
  * A client's link to one node. It matches replies with requests, and finds out when the node is of
  * no use any more: when it refuses a request, is silent, has no leader, or makes no progress.
  */
-import type { Key } from "../../kv/Key.js"
+import { SequenceMap } from "../../base/SequenceMap.js"
+import type { Key } from "../../contract/Key.js"
 import type { Refused } from "../../node/Node.js"
-import { explain } from "../../node/requests/Refusal.js"
-import { SequenceMap } from "../../node/requests/SequenceMap.js"
 import type { ClientNetwork, Link, LinkFailure } from "../../service/ClientNetwork.js"
+import { explain } from "../../service/RequestRules.js"
 import * as Protocol from "../Protocol.js"
 import type { Asked, Told, Welcome } from "../Protocol.js"
 

@@ -2,7 +2,7 @@
  * Brings a client back to the first node that served it. Otherwise a rolling restart would leave
  * the last node without clients. A second connection tries that node, so no request waits for it.
  */
-import type { Draw } from "../../kv/PseudoRandom.js"
+import type { Draw } from "../../base/PseudoRandom.js"
 import type { ClientNetwork } from "../../service/ClientNetwork.js"
 import * as ErrorReason from "../../wire/ErrorReason.js"
 import { Connection } from "./Connection.js"

@@ -3,7 +3,7 @@
  * address at once, and pauses only after a whole round of addresses has failed.
  */
 import type { Unserved } from "../../access/Access.js"
-import type { Draw } from "../../kv/PseudoRandom.js"
+import type { Draw } from "../../base/PseudoRandom.js"
 import type { ClientNetwork, LinkFailure } from "../../service/ClientNetwork.js"
 import type { ClientLimits } from "../Limits.js"
 import type { Welcome } from "../Protocol.js"

@@ -7,9 +7,9 @@
  * *proof* that this state was current at some moment after the request was sent.
  */
 import type { Answer, Fetch, Fetched, Found } from "../../access/Access.js"
-import type { Key } from "../../kv/Key.js"
-import { ReadSlices } from "../../node/requests/ReadSlices.js"
-import type { AfterIo } from "../../node/requests/ReadSlices.js"
+import { ReadSlices } from "../../base/ReadSlices.js"
+import type { AfterIo } from "../../base/ReadSlices.js"
+import type { Key } from "../../contract/Key.js"
 import { NearEntries } from "./NearEntries.js"
 import { NearHits } from "./NearHits.js"
 import type { Send } from "./NearHits.js"

@@ -3,7 +3,7 @@
  * unless it was used since it was last looked at (second chance). So a hit moves nothing.
  */
 import type { Found } from "../../access/Access.js"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { Counted } from "./NearHits.js"
 
 /** About what an entry takes in V8 besides its key and its value. */

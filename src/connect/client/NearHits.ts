@@ -1,7 +1,7 @@
 /**
  * Tells the node which keys a near cache has answered, or it would evict the hottest ones first.
  */
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import { USED_KEYS } from "../Protocol.js"
 import type { Hits } from "../Protocol.js"
 

@@ -3,7 +3,7 @@
  * answered or its deadline has passed.
  */
 import type { Failure } from "../../access/Access.js"
-import { SequenceMap } from "../../node/requests/SequenceMap.js"
+import { SequenceMap } from "../../base/SequenceMap.js"
 import type { ClientLimits } from "../Limits.js"
 import type { Asked, Told } from "../Protocol.js"
 import type { Failover } from "./Failover.js"

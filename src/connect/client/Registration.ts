@@ -4,9 +4,9 @@
  * that only reads leaves nothing in the cluster.
  */
 import type { Cancel, Failure, LeaseWatcher } from "../../access/Access.js"
-import * as ClientCommand from "../../kv/clients/ClientCommand.js"
-import type { Credentials } from "../../kv/clients/ClientCommand.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import * as ClientCommand from "../../contract/ClientCommand.js"
+import type { Credentials } from "../../contract/ClientCommand.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import type { Connection } from "./Connection.js"
 import type { Failover } from "./Failover.js"
 

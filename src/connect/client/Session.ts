@@ -4,10 +4,10 @@
  * of requests.
  */
 import type { Access, Answer, Failure, Query, Unserved } from "../../access/Access.js"
-import * as ClientCommand from "../../kv/clients/ClientCommand.js"
-import * as LeaseCommand from "../../kv/leases/LeaseCommand.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
-import { tooLarge } from "../../kv/replies/ErrorTexts.js"
+import * as ClientCommand from "../../contract/ClientCommand.js"
+import * as LeaseCommand from "../../contract/LeaseCommand.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
+import { tooLarge } from "../../contract/replies/ErrorTexts.js"
 import type { ReadMode } from "../../node/Node.js"
 import type { LinkFailure } from "../../service/ClientNetwork.js"
 import { REQUEST_LIMIT_BYTES } from "../Protocol.js"

@@ -5,7 +5,7 @@
  */
 import type { Answer, Cancel, Changes, Failure } from "../../access/Access.js"
 import type { Feed, Start, Subscriber } from "../../access/Access.js"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { Position } from "../../kv/store/MessageHistory.js"
 import type { Told } from "../Protocol.js"
 import type { Connection, Handler } from "./Connection.js"

@@ -5,13 +5,13 @@
  */
 import type { Fetched, Query } from "../../access/Access.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
+import type * as Command from "../../contract/Command.js"
+import { keyOf } from "../../contract/LeaseNames.js"
 import * as Denials from "../../kv/acl/Denials.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
 import type { Rights } from "../../kv/acl/Permissions.js"
 import type { Submission } from "../../kv/clients/Submission.js"
-import type * as Command from "../../kv/Command.js"
 import * as CommandTable from "../../kv/CommandTable.js"
-import { keyOf } from "../../kv/leases/Leases.js"
 
 type Refusal = string | undefined
 

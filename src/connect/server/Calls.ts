@@ -1,10 +1,10 @@
 /** The Redis commands as which operators see the requests of a client, and their errors. */
 import type { Fetch, Fetched, Query } from "../../access/Access.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Outcome from "../../kv/clients/Outcome.js"
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
+import * as Outcome from "../../contract/Outcome.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import { WRONG_TYPE } from "../../kv/commands/DataCommand.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import type { Asked, Told } from "../Protocol.js"
 
 const isGet = ({ keys, purpose }: Fetch): boolean => keys.length === 1 && purpose !== "Peek"

@@ -4,20 +4,21 @@
  * `close`.
  */
 import type { Access, Failure, Fetched, Freshness, Scanned } from "../../access/Access.js"
-import * as NodeAccess from "../../access/NodeAccess.js"
+import * as NodeAccess from "../../access/node/NodeAccess.js"
 import { WORDS_AT_ONCE } from "../../base/Steps.js"
+import * as ClientCommand from "../../contract/ClientCommand.js"
+import { ARGUMENTS_LIMIT } from "../../contract/Command.js"
+import type * as Command from "../../contract/Command.js"
+import * as Key from "../../contract/Key.js"
+import * as Levels from "../../contract/Levels.js"
+import * as Outcome from "../../contract/Outcome.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
+import { tooLarge } from "../../contract/replies/ErrorTexts.js"
+import { ReplyEncoder } from "../../contract/replies/ReplyEncoder.js"
+import { fits } from "../../contract/Words.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
-import * as ClientCommand from "../../kv/clients/ClientCommand.js"
-import * as Outcome from "../../kv/clients/Outcome.js"
 import * as Submission from "../../kv/clients/Submission.js"
-import type * as Command from "../../kv/Command.js"
-import { fits } from "../../kv/commands/DataCommand.js"
 import * as CommandTable from "../../kv/CommandTable.js"
-import * as Key from "../../kv/Key.js"
-import * as Levels from "../../kv/Levels.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
-import { tooLarge } from "../../kv/replies/ErrorTexts.js"
-import { ReplyEncoder } from "../../kv/replies/ReplyEncoder.js"
 import { needsReads } from "../../kv/store/MemoryPolicy.js"
 import type { Store } from "../../kv/store/Store.js"
 import { PLACES } from "../../kv/values/HashOrderedMap.js"
@@ -76,7 +77,7 @@ type Settle = (told?: Told) => void
 const STOPPING: Failure = { _tag: "Refused", reason: "Stopping" }
 
 const MALFORMED = Protocol.rejected(
-  `ERR the request is malformed, or has more than ${Submission.ARGUMENTS_LIMIT} keys or ` +
+  `ERR the request is malformed, or has more than ${ARGUMENTS_LIMIT} keys or ` +
     "arguments. Send fewer at once, with a version of connect() that the server knows"
 )
 

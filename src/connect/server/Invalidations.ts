@@ -2,8 +2,8 @@
  * Tells a client when keys change that its near cache has fetched (client/NearCache.ts). The
  * clients of a node share one table, so a write costs nothing for those that have not read its key.
  */
-import { limitsOf, TrackingTable } from "../../access/TrackingTable.js"
-import type { Key } from "../../kv/Key.js"
+import { limitsOf, TrackingTable } from "../../access/node/TrackingTable.js"
+import type { Key } from "../../contract/Key.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
 import * as Protocol from "../Protocol.js"

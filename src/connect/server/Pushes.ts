@@ -1,8 +1,8 @@
 /** The feeds, subscriptions and watches of leases that one client has open on a node. */
 import type { Access, Cancel, Feed, Freshness, Start } from "../../access/Access.js"
-import * as NodeAccess from "../../access/NodeAccess.js"
+import * as NodeAccess from "../../access/node/NodeAccess.js"
+import type { Key } from "../../contract/Key.js"
 import type { Rights } from "../../kv/acl/Permissions.js"
-import type { Key } from "../../kv/Key.js"
 import type { Change } from "../../kv/store/ChangeReader.js"
 import { isOn } from "../../kv/store/MessageHistory.js"
 import type { Position } from "../../kv/store/MessageHistory.js"

@@ -4,9 +4,9 @@
  * the command. The tables in this file have what a description does not say.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Words } from "../Command.js"
+import type { Words } from "../../contract/Command.js"
+import { indexesOf, namesKeys, patternIn } from "../../contract/KeyPositions.js"
 import type { Description } from "../commands/Description.js"
-import { indexesOf, namesKeys, patternIn } from "../commands/KeyPositions.js"
 import type { PatternList } from "./PatternList.js"
 import type { Access, Rights } from "./Permissions.js"
 

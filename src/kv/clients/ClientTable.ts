@@ -5,9 +5,9 @@
  * neither FLUSHALL nor the memory limit affects it: it has limits of its own.
  */
 import * as Fields from "../../base/bytes/Fields.js"
+import { UNANSWERED_LIMIT } from "../../contract/ClientCommand.js"
+import type { Credentials, OpenClient } from "../../contract/ClientCommand.js"
 import { CLIENT } from "../values/SnapshotKind.js"
-import { UNANSWERED_LIMIT } from "./ClientCommand.js"
-import type { Credentials, OpenClient } from "./ClientCommand.js"
 
 export const CLIENTS_LIMIT = 10_000
 

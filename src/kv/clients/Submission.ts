@@ -3,31 +3,26 @@
  * in the log, so this is what keeps a client from setting the time, evicting keys, ending the
  * leases or rows of others, and choosing the settings of its scripts.
  */
-import * as Command from "../Command.js"
-import { fits, quotable, wrongArity } from "../commands/DataCommand.js"
-import * as LoggedRequest from "../commands/LoggedRequest.js"
-import * as CommandTable from "../CommandTable.js"
-import * as Key from "../Key.js"
+import * as ClientCommand from "../../contract/ClientCommand.js"
+import type { CloseClient, Once, OpenClient } from "../../contract/ClientCommand.js"
+import * as Command from "../../contract/Command.js"
+import { ARGUMENTS_LIMIT } from "../../contract/Command.js"
+import * as Key from "../../contract/Key.js"
 import type {
   Batched,
   EndClaims,
   RenewLeases,
   ShareClaim,
   TakeLease
-} from "../leases/LeaseCommand.js"
-import { STAMP_BYTES } from "../leases/Tags.js"
-import { MALFORMED, tooLarge } from "../replies/ErrorTexts.js"
-import * as ClientCommand from "./ClientCommand.js"
-import type { CloseClient, Once, OpenClient } from "./ClientCommand.js"
+} from "../../contract/LeaseCommand.js"
+import * as LoggedRequest from "../../contract/LoggedRequest.js"
+import { MALFORMED, tooLarge } from "../../contract/replies/ErrorTexts.js"
+import { STAMP_BYTES } from "../../contract/TagKeys.js"
+import { fits, quotable, wrongArity } from "../../contract/Words.js"
+import * as CommandTable from "../CommandTable.js"
 
 /** Maximum length of the name by which a client shows as the holder of a lease. */
 export const HOLDER_LIMIT_BYTES = 256
-
-/**
- * Maximum number of arguments and watched keys in one submission. A Redis client can send as many
- * in one request or transaction, where each counts as 64 bytes (wire/Resp.ts).
- */
-export const ARGUMENTS_LIMIT = Command.LIMIT_BYTES / 64
 
 /** What a client may submit, with what the check of its permissions needs. */
 export interface Submission {

@@ -6,13 +6,13 @@
  */
 import { Slab } from "../../base/bytes/Slab.js"
 import * as Steps from "../../base/Steps.js"
-import type { Words } from "../Command.js"
-import { isRead, valueBytes, VIEW_BYTES } from "../replies/DeferredReply.js"
-import type { DeferredRead, DeferredReply } from "../replies/DeferredReply.js"
-import * as EncodedReply from "../replies/EncodedReply.js"
-import type { Reply } from "../replies/Reply.js"
-import { ReplyDecoder } from "../replies/ReplyDecoder.js"
-import { ReplyEncoder } from "../replies/ReplyEncoder.js"
+import type { Words } from "../../contract/Command.js"
+import { isRead, valueBytes, VIEW_BYTES } from "../../contract/replies/DeferredReply.js"
+import type { DeferredRead, DeferredReply } from "../../contract/replies/DeferredReply.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
+import type { Reply } from "../../contract/replies/Reply.js"
+import { ReplyDecoder } from "../../contract/replies/ReplyDecoder.js"
+import { ReplyEncoder } from "../../contract/replies/ReplyEncoder.js"
 import type { Context, DataCommand } from "./DataCommand.js"
 
 export const TOO_MANY_VIEWS = "ERR too many long reads wait for their replies at this node, so " +

@@ -10,12 +10,12 @@
  */
 import * as LongDouble from "../../base/bytes/LongDouble.js"
 import { VISIT_BYTES } from "../../base/Steps.js"
-import type { Words } from "../Command.js"
-import * as Key from "../Key.js"
-import * as Levels from "../Levels.js"
+import type { Words } from "../../contract/Command.js"
+import * as Key from "../../contract/Key.js"
+import { indexesOf, namesKeys } from "../../contract/KeyPositions.js"
+import type { KeyPositions } from "../../contract/KeyPositions.js"
+import * as Levels from "../../contract/Levels.js"
 import type { Database } from "../store/Database.js"
-import { indexesOf, namesKeys } from "./KeyPositions.js"
-import type { KeyPositions } from "./KeyPositions.js"
 
 export type CommandCost = (words: Words, store: Database) => number
 

@@ -5,9 +5,11 @@
  */
 import type { Matcher } from "../../base/bytes/Pattern.js"
 import type { Steps } from "../../base/Steps.js"
-import type { Words } from "../Command.js"
-import * as Key from "../Key.js"
-import type { Reply } from "../replies/Reply.js"
+import type { Words } from "../../contract/Command.js"
+import * as Key from "../../contract/Key.js"
+import type { Keys } from "../../contract/KeyPositions.js"
+import type { Reply } from "../../contract/replies/Reply.js"
+import { fits, quotable } from "../../contract/Words.js"
 import type { Database } from "../store/Database.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
 import { compareBytes } from "../values/Leaf.js"
@@ -15,7 +17,6 @@ import type { Collection, CollectionType } from "../values/Value.js"
 import * as CommandCost from "./CommandCost.js"
 import type { Description, Group, ReplyTypes } from "./Description.js"
 import type * as Growth from "./Growth.js"
-import type { Keys } from "./KeyPositions.js"
 import type * as LargeWrites from "./LargeWrites.js"
 import type { ScriptBudget } from "./ScriptBudget.js"
 import * as Syntax from "./Syntax.js"
@@ -86,11 +87,6 @@ export interface DataCommand extends Description {
    */
   readonly kind: "Read" | "Write" | "Timed"
   readonly run: Run
-  /**
-   * Converts the client's arguments into those that go into the log. Use this to change the effect
-   * of new requests only: changing `run` would also affect existing log entries.
-   */
-  readonly reword?: (words: Words) => Words
   /** The cost of the command (CommandCost.ts); undefined if it is always 0. */
   readonly work: CommandCost.CommandCost | undefined
   /** Present if the command runs in steps, so that its cost may exceed the limit of one write. */
@@ -127,37 +123,9 @@ export const ofLimit = ({ budget }: Pick<Context, "budget">, error: string): str
   return error
 }
 
-export const wrongArity = (name: string): string =>
-  `ERR wrong number of arguments for '${name}' command`
-
-export const fits = (arity: number, words: Words): boolean =>
-  arity < 0 ? words.length >= -arity : words.length === arity
-
 /** Like `fits`, for a request in the log. */
 export const fitsAt = (level: number, command: DataCommand, words: Words): boolean =>
   fits(level < (command.optionsLevel ?? 0) ? -command.arity : command.arity, words)
-
-/** Whether `word` is `name`, ignoring case. `name` must be in lower case. */
-export const matches = (word: Uint8Array, name: string): boolean => {
-  if (word.length !== name.length) return false
-  for (let at = 0; at < name.length; at++) {
-    if (lower(word[at]!) !== name.charCodeAt(at)) return false
-  }
-  return true
-}
-
-export const lower = (byte: number): number => (byte >= 0x41 && byte <= 0x5a ? byte + 0x20 : byte)
-
-/** At most `limit` characters of an argument, made safe to quote in an error. */
-export const quotable = (word: Uint8Array, limit: number): string => {
-  let text = ""
-  for (let at = 0; at < word.length && at < limit; at++) {
-    const byte = word[at]!
-    if (byte === 0) break
-    text += byte === 0x0a || byte === 0x0d ? " " : String.fromCharCode(byte)
-  }
-  return text
-}
 
 /**
  * A whole argument, made safe to quote at the end of an error. As in Redis, line breaks at the end
@@ -181,8 +149,6 @@ export const subcommandSyntaxError = ([container, subcommand]: Words): string =>
   const name = quotable(container!, QUOTED_CHARACTERS).toUpperCase()
   return `ERR unknown subcommand or wrong number of arguments for '${shown}'. Try ${name} HELP.`
 }
-
-export const keyAt = (words: Words, at: number): Key.Key => Key.fromBytes(words[at]!)
 
 /**
  * Returns the record of the key. Counts as an access to the key, unless the client has sent CLIENT

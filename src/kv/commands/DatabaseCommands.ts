@@ -1,7 +1,8 @@
 /** The commands on whole databases, and MOVE, which takes a key from one to another. */
-import * as Levels from "../Levels.js"
+import * as Levels from "../../contract/Levels.js"
+import { keyAt, matches } from "../../contract/Words.js"
 import * as CommandCost from "./CommandCost.js"
-import { entriesOf, keyAt, matches, READS_AND_CHANGES, SYNTAX_ERROR } from "./DataCommand.js"
+import { entriesOf, READS_AND_CHANGES, SYNTAX_ERROR } from "./DataCommand.js"
 import type { Context, DataCommand, Run } from "./DataCommand.js"
 import * as Selection from "./Selection.js"
 

@@ -3,8 +3,8 @@
  * parent command and the table in docs/redis-commands.md are generated from it, and the number of
  * arguments is checked against it before the command runs.
  */
-import type { Words } from "../Command.js"
-import type { KeyPositions } from "./KeyPositions.js"
+import type { Words } from "../../contract/Command.js"
+import type { KeyPositions } from "../../contract/KeyPositions.js"
 
 /** The groups of `COMMAND DOCS` and of the documentation. Redis has all of them except "raft". */
 export type Group =

@@ -7,14 +7,14 @@
  * reply. Writes that cost too much are refused only from feature level `Levels.LIMITED_WRITES` on:
  * older versions apply every write, and replicas must not diverge.
  */
-import type { Words } from "../Command.js"
-import * as Levels from "../Levels.js"
-import { OUT_OF_MEMORY } from "../replies/ErrorTexts.js"
+import type { Words } from "../../contract/Command.js"
+import { indexesOf } from "../../contract/KeyPositions.js"
+import * as Levels from "../../contract/Levels.js"
+import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
+import { keyAt } from "../../contract/Words.js"
 import type { Database } from "../store/Database.js"
-import { keyAt } from "./DataCommand.js"
 import type { Budget, DataCommand } from "./DataCommand.js"
 import * as Growth from "./Growth.js"
-import { indexesOf } from "./KeyPositions.js"
 import type * as LargeWrites from "./LargeWrites.js"
 import { ScriptBudget } from "./ScriptBudget.js"
 

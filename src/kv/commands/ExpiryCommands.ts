@@ -4,19 +4,12 @@
  * leader wrote to the log, so it is the same on every node.
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Words } from "../Command.js"
-import type { Key } from "../Key.js"
-import * as Levels from "../Levels.js"
+import type { Words } from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
+import * as Levels from "../../contract/Levels.js"
+import { keyAt, matches } from "../../contract/Words.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
-import {
-  entriesOf,
-  keyAt,
-  matches,
-  NOT_AN_INTEGER,
-  quotableAtEnd,
-  UNCERTAIN
-} from "./DataCommand.js"
+import { entriesOf, NOT_AN_INTEGER, quotableAtEnd, UNCERTAIN } from "./DataCommand.js"
 import type { Context, DataCommand, Run } from "./DataCommand.js"
 import * as ExpiryOptions from "./ExpiryOptions.js"
 
@@ -80,25 +73,6 @@ const expire = (name: string, unitMillis: number, isRelative: boolean): Run => (
   reply.integer(1)
 }
 
-/** The most negative duration, in seconds, that Redis accepts for EXPIRE. */
-const LEAST_SECONDS = -(2n ** 63n / 1_000n)
-
-const FAR_BELOW = Latin1.encode(String(-(2n ** 63n)))
-
-/**
- * Returns the arguments of EXPIRE for the Raft log. Replaces a duration below `LEAST_SECONDS` by
- * `FAR_BELOW`, which `expire` always refuses.
- *
- * Such a duration overflows 64 bits in milliseconds, so it must be refused. But `expire` checks
- * only the sum of the duration and the current time. If that sum fits, `expire` deletes the key.
- * `expire` cannot be fixed, because entries in existing logs must keep their effect.
- */
-const rewordSeconds = (words: Words): Words => {
-  const seconds = Integer.parse(words[2]!)
-  if (seconds === undefined || seconds >= LEAST_SECONDS) return words
-  return [...words.slice(0, 2), FAR_BELOW, ...words.slice(3)]
-}
-
 const NO_KEY = -2
 const NEVER = -1
 
@@ -136,7 +110,7 @@ const all = [
     "1.0.0",
     expire("expire", ExpiryOptions.SECOND_MILLIS, true),
     "Sets the time to live of a key, in seconds.",
-    { ...FAST, reword: rewordSeconds }
+    FAST
   ),
   write(
     "pexpire",

@@ -3,8 +3,9 @@
  * milliseconds, relative to 1970 or to the current time (`Store.timeMillis`).
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import type { Words } from "../Command.js"
-import { matches, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
+import type { Words } from "../../contract/Command.js"
+import { matches } from "../../contract/Words.js"
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
 
 export type Unit = "ex" | "px" | "exat" | "pxat"
 

@@ -1,10 +1,10 @@
 /** Stores a loaded value that has tags (leases/Tags.ts). */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Key } from "../Key.js"
-import type { Fill } from "../leases/LeaseCommand.js"
-import { claimOf } from "../leases/Leases.js"
-import * as Tags from "../leases/Tags.js"
-import * as Levels from "../Levels.js"
+import type { Key } from "../../contract/Key.js"
+import type { Fill } from "../../contract/LeaseCommand.js"
+import { claimOf } from "../../contract/LeaseNames.js"
+import * as Levels from "../../contract/Levels.js"
+import * as TagKeys from "../../contract/TagKeys.js"
 import type { Store } from "../store/Store.js"
 
 /**
@@ -25,8 +25,8 @@ const set = (store: Store, key: Key, value: Uint8Array, ttlMillis: number): void
 /** Returns the stamp of a tag, whose key is made to last for `ttlMillis` at least. */
 const keep = (store: Store, tag: Key, ttlMillis: number): Uint8Array => {
   const { expiresAtMillis = 0, value } = store.read(tag) ?? {}
-  const isStamp = ArrayBuffer.isView(value) && value.length === Tags.STAMP_BYTES
-  const stamp = isStamp ? value : Latin1.encode(Tags.stampOf(store.index, store.timeMillis))
+  const isStamp = ArrayBuffer.isView(value) && value.length === TagKeys.STAMP_BYTES
+  const stamp = isStamp ? value : Latin1.encode(TagKeys.stampOf(store.index, store.timeMillis))
   if (!isStamp || expiresAtMillis < store.timeMillis + ttlMillis) {
     set(store, tag, stamp, Math.ceil((1 + SPARE_TTL) * ttlMillis))
   }
@@ -35,10 +35,10 @@ const keep = (store: Store, tag: Key, ttlMillis: number): Uint8Array => {
 
 /** Stores the value, followed by the stamps of its tags. */
 export const fill = (store: Store, { key, tags, token, ttlMillis, value }: Fill): void => {
-  const stamped = new Uint8Array(value.length + tags.length * Tags.STAMP_BYTES)
+  const stamped = new Uint8Array(value.length + tags.length * TagKeys.STAMP_BYTES)
   stamped.set(value)
   for (const [at, tag] of tags.entries()) {
-    stamped.set(keep(store, tag, ttlMillis), value.length + at * Tags.STAMP_BYTES)
+    stamped.set(keep(store, tag, ttlMillis), value.length + at * TagKeys.STAMP_BYTES)
   }
   const youngestEnded = store.featureLevel < Levels.OVERLAPPING_CLAIMS ? Infinity : token
   store.leases.writeUnder(youngestEnded, () => set(store, key, stamped, ttlMillis))

@@ -3,7 +3,7 @@
  * refuses writes before an entry only, so one entry of such writes could outgrow every replica.
  * These estimates decide what is written, so they look at replicated state only.
  */
-import * as Levels from "../Levels.js"
+import * as Levels from "../../contract/Levels.js"
 import type { Database } from "../store/Database.js"
 import { ofKey } from "./CommandCost.js"
 import { sizeOf } from "./LargeWrites.js"

@@ -5,22 +5,15 @@
 import * as Integer from "../../base/bytes/Integer.js"
 import { STEP_BYTES } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
-import type { Words } from "../Command.js"
-import type { Key } from "../Key.js"
-import { tooLong } from "../replies/Reply.js"
+import type { Words } from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
+import { tooLong } from "../../contract/replies/Reply.js"
+import { keyAt, matches } from "../../contract/Words.js"
 import type { Database } from "../store/Database.js"
 import type { Tree } from "../values/Tree.js"
 import { workOf } from "../values/TreeType.js"
 import type { Collection, CollectionType } from "../values/Value.js"
-import {
-  access,
-  collectionIn,
-  keyAt,
-  lookUp,
-  matches,
-  NOT_AN_INTEGER,
-  SYNTAX_ERROR
-} from "./DataCommand.js"
+import { access, collectionIn, lookUp, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
 import type { Context, Run } from "./DataCommand.js"
 
 /**

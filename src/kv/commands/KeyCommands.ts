@@ -3,9 +3,10 @@
  * Arguments, options, replies and errors are those of Redis 7.0.
  */
 import * as Steps from "../../base/Steps.js"
-import type { Words } from "../Command.js"
-import type { Key } from "../Key.js"
-import * as Keys from "../Key.js"
+import type { Words } from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
+import * as Keys from "../../contract/Key.js"
+import { keyAt, matches } from "../../contract/Words.js"
 import type { Database } from "../store/Database.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
 import type { Stored } from "../store/Stored.js"
@@ -18,9 +19,7 @@ import {
   entriesOf,
   erase,
   INSERTS,
-  keyAt,
   LOOKS,
-  matches,
   OVERWRITES,
   READS_VALUE,
   SUMMED,

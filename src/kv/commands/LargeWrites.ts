@@ -3,9 +3,9 @@
  * must run in steps, and take no longer than visiting each of its collections a few times. These
  * checks decide what is written, so they look at replicated state only.
  */
-import type { Words } from "../Command.js"
-import type { Key } from "../Key.js"
-import * as Levels from "../Levels.js"
+import type { Words } from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
+import * as Levels from "../../contract/Levels.js"
 import type { Database } from "../store/Database.js"
 
 export interface LargeWrite {

@@ -4,8 +4,8 @@
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Steps from "../../base/Steps.js"
-import type { Words } from "../Command.js"
-import { tooLong } from "../replies/Reply.js"
+import type { Words } from "../../contract/Command.js"
+import { tooLong } from "../../contract/replies/Reply.js"
 import { placeIn } from "../values/Members.js"
 import type { Members } from "../values/Members.js"
 import type { Tree } from "../values/Tree.js"

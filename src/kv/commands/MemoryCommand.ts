@@ -3,9 +3,10 @@
  * eviction uses (values/Size.ts). It is the same on every node.
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import type { Words } from "../Command.js"
+import type { Words } from "../../contract/Command.js"
+import { keyAt, matches } from "../../contract/Words.js"
 import * as CommandCost from "./CommandCost.js"
-import { entriesOf, keyAt, LOOKS, matches, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
+import { entriesOf, LOOKS, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
 import type { DataCommand, Run } from "./DataCommand.js"
 
 /**

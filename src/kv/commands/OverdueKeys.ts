@@ -3,11 +3,11 @@
  * has written a part of its reply or counted a miss.
  */
 import { WORDS_AT_ONCE } from "../../base/Steps.js"
-import type { Words } from "../Command.js"
+import type { Words } from "../../contract/Command.js"
+import { indexesOf, namesAllKeys } from "../../contract/KeyPositions.js"
+import type { KeyPositions } from "../../contract/KeyPositions.js"
+import { keyAt } from "../../contract/Words.js"
 import type { Database } from "../store/Database.js"
-import { keyAt } from "./DataCommand.js"
-import { indexesOf, namesAllKeys } from "./KeyPositions.js"
-import type { KeyPositions } from "./KeyPositions.js"
 
 /** Whether anything in the store may be overdue. Takes constant time. */
 export const exist = (store: Database, nowMillis = 0): boolean =>

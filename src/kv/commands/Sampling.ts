@@ -3,9 +3,10 @@
  * negative count a position may be drawn several times, otherwise at most once.
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import type { Words } from "../Command.js"
-import * as PseudoRandom from "../PseudoRandom.js"
-import { matches, SYNTAX_ERROR } from "./DataCommand.js"
+import * as PseudoRandom from "../../base/PseudoRandom.js"
+import type { Words } from "../../contract/Command.js"
+import { matches } from "../../contract/Words.js"
+import { SYNTAX_ERROR } from "./DataCommand.js"
 import { signedCountOf } from "./Items.js"
 
 export const OUT_OF_RANGE = "ERR value is out of range"

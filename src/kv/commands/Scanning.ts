@@ -7,12 +7,13 @@ import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Patterns from "../../base/bytes/Pattern.js"
 import type { Matcher, Pattern } from "../../base/bytes/Pattern.js"
 import { VISIT_BYTES } from "../../base/Steps.js"
-import type { Words } from "../Command.js"
-import type { Reply } from "../replies/Reply.js"
+import type { Words } from "../../contract/Command.js"
+import type { Reply } from "../../contract/replies/Reply.js"
+import { matches } from "../../contract/Words.js"
 import { PART_LIMIT, PLACES } from "../values/HashOrderedMap.js"
 import type { Page, Placed } from "../values/HashOrderedMap.js"
 import type * as CommandCost from "./CommandCost.js"
-import { matches, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
 
 const COUNT = 10
 

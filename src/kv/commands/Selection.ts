@@ -3,11 +3,12 @@
  * of the requests after it: a connection, a transaction and a script each carry it out themselves.
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import { DATABASES } from "../Command.js"
-import type { Words } from "../Command.js"
-import * as Levels from "../Levels.js"
+import { DATABASES } from "../../contract/Command.js"
+import type { Words } from "../../contract/Command.js"
+import * as Levels from "../../contract/Levels.js"
+import { matches } from "../../contract/Words.js"
 import type { Database } from "../store/Database.js"
-import { entriesOf, INT_OUT_OF_RANGE, matches, NOT_AN_INTEGER } from "./DataCommand.js"
+import { entriesOf, INT_OUT_OF_RANGE, NOT_AN_INTEGER } from "./DataCommand.js"
 
 export const OUT_OF_RANGE = "ERR DB index is out of range"
 

@@ -5,7 +5,7 @@
  */
 import * as Fields from "../../base/bytes/Fields.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Words } from "../Command.js"
+import type { Words } from "../../contract/Command.js"
 
 /** The subscriptions to a name as a channel, to patterns that match it, and as a shard channel. */
 export interface Subscribers {

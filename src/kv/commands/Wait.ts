@@ -5,8 +5,8 @@
  */
 import * as Integer from "../../base/bytes/Integer.js"
 import * as LongDouble from "../../base/bytes/LongDouble.js"
-import type { Words } from "../Command.js"
-import type { Key } from "../Key.js"
+import type { Words } from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
 import type { Database } from "../store/Database.js"
 import type { ValueType } from "../values/Value.js"
 

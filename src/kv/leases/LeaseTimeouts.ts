@@ -7,8 +7,8 @@
  *
  * The time is that of a monotonic clock: a wall clock that is set forward must not end a lease.
  */
-import * as Command from "../Command.js"
-import type { Overdue } from "./LeaseCommand.js"
+import * as Command from "../../contract/Command.js"
+import type { Overdue } from "../../contract/LeaseCommand.js"
 import type { Leases } from "./Leases.js"
 
 interface Seen {

@@ -11,8 +11,9 @@
  * `EndClaims` and each write or deletion of the key end the claim, even if the key does not exist.
  * A slow holder can yield its claim: it keeps it, but nobody waits for it any more.
  */
-import type { Key } from "../Key.js"
-import type { Overdue, RenewLeases, TakeLease, YieldClaims } from "./LeaseCommand.js"
+import type { Key } from "../../contract/Key.js"
+import type { Overdue, RenewLeases, TakeLease, YieldClaims } from "../../contract/LeaseCommand.js"
+import { CLAIM, claimOf } from "../../contract/LeaseNames.js"
 import { LeaseQueue, LeaseRequest } from "./LeaseQueue.js"
 import type { LeaseProcess } from "./LeaseQueue.js"
 import { DeletedTags } from "./Tags.js"
@@ -22,20 +23,6 @@ import { DeletedTags } from "./Tags.js"
  * limited (`leaseBytes` in kv/Limits.ts).
  */
 export const REQUEST_BYTES = 200
-
-/** Prefix for the names of the leases that applications take. */
-const LEASE = "l"
-/** Prefix for the names of claims, the leases of keys. */
-const CLAIM = "k"
-
-/** Returns the name that an application's lease has in the log. `name` is a Latin-1 string. */
-export const nameOf = (name: string): string => LEASE + name
-
-/** Returns the name that the claim of a key has in the log. */
-export const claimOf = (key: Key): string => CLAIM + key
-
-/** The key of a claim, or the name of an application's lease. */
-export const keyOf = (name: string): Key => name.slice(1) as Key
 
 export interface Holder {
   readonly node: string

@@ -6,18 +6,9 @@
  * claims are held. Its clock is the fencing token, which orders a deletion among the claims.
  */
 import * as Fields from "../../base/bytes/Fields.js"
-import type { Key } from "../Key.js"
+import type { Key } from "../../contract/Key.js"
 import { placeOf } from "../values/HashOrderedMap.js"
 import { DELETED_TAGS } from "../values/SnapshotKind.js"
-
-/** api/Shelf.ts repeats it, because kv/ imports nothing from there. */
-export const PREFIX = "raftcache:tag:"
-
-export const STAMP_BYTES = 22
-
-/** The time tells it from the stamps that were imported from another cluster. */
-export const stampOf = (index: number, timeMillis: number): string =>
-  [index, timeMillis].map((each) => each.toString(36).padStart(STAMP_BYTES / 2, "0")).join("")
 
 /** Tags with the same hash share a slot, which only costs a load. */
 const SLOTS = 2 ** 16

@@ -2,7 +2,7 @@
  * Tracks which records of keys a frozen view (`Keys.freeze`) may still show. Until the view ends or
  * has passed them, these records must not be modified, and their memory must not be reused.
  */
-import type { Key } from "../Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { Index } from "./Index.js"
 import type { Ref } from "./Pages.js"
 import { RefStack } from "./RefStack.js"

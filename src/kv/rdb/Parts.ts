@@ -3,7 +3,7 @@
  * of a type. Bytes may be views of the input, so copy what you keep.
  */
 import { STEP_BYTES } from "../../base/Steps.js"
-import { VALUE_LIMIT_BYTES } from "../Command.js"
+import { VALUE_LIMIT_BYTES } from "../../contract/Command.js"
 import type { Consumer, Pending, Progress } from "../types/stream/Group.js"
 import type { History } from "../types/stream/Stream.js"
 import type { Id } from "../types/stream/StreamId.js"

@@ -6,13 +6,14 @@
 import * as Integer from "../../base/bytes/Integer.js"
 import { STEP_BYTES } from "../../base/Steps.js"
 import type { Steps, StepsTo } from "../../base/Steps.js"
-import type { Words } from "../Command.js"
+import type { Words } from "../../contract/Command.js"
+import * as Levels from "../../contract/Levels.js"
+import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
+import { keyAt, matches } from "../../contract/Words.js"
 import type { CommandCost } from "../commands/CommandCost.js"
 import {
   entriesOf,
   erase,
-  keyAt,
-  matches,
   NOT_AN_INTEGER,
   ofLimit,
   OVERWRITES,
@@ -21,8 +22,6 @@ import {
 import type { Context, DataCommand } from "../commands/DataCommand.js"
 import * as ExpiryOptions from "../commands/ExpiryOptions.js"
 import * as LargeWrites from "../commands/LargeWrites.js"
-import * as Levels from "../Levels.js"
-import { OUT_OF_MEMORY } from "../replies/ErrorTexts.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
 import * as Usage from "../store/Usage.js"
 import { Hash } from "../types/hash/Hash.js"

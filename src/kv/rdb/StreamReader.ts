@@ -3,7 +3,7 @@
  * the order of the ids, and that each pending entry has one consumer.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Command from "../Command.js"
+import * as Command from "../../contract/Command.js"
 import { UNKNOWN } from "../types/stream/Group.js"
 import type { Pending } from "../types/stream/Group.js"
 import * as StreamId from "../types/stream/StreamId.js"

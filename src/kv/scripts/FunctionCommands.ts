@@ -4,19 +4,14 @@
  */
 import * as Patterns from "../../base/bytes/Pattern.js"
 import * as Steps from "../../base/Steps.js"
-import type { Words } from "../Command.js"
+import type { Words } from "../../contract/Command.js"
+import * as Levels from "../../contract/Levels.js"
+import type { Reply } from "../../contract/replies/Reply.js"
+import { lower, matches } from "../../contract/Words.js"
 import { little } from "../commands/CommandCost.js"
 import type { CommandCost } from "../commands/CommandCost.js"
-import {
-  entriesOf,
-  lower,
-  matches,
-  quotableAtEnd,
-  subcommandSyntaxError
-} from "../commands/DataCommand.js"
+import { entriesOf, quotableAtEnd, subcommandSyntaxError } from "../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../commands/DataCommand.js"
-import * as Levels from "../Levels.js"
-import type { Reply } from "../replies/Reply.js"
 import type { Library } from "../store/LibraryTable.js"
 import type { Find } from "./Caller.js"
 import { textOf } from "./Evaluation.js"

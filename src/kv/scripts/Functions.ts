@@ -5,7 +5,7 @@
  */
 import { sha1 } from "../../base/bytes/Sha1.js"
 import type { Steps, StepsTo } from "../../base/Steps.js"
-import type { Words } from "../Command.js"
+import type { Words } from "../../contract/Command.js"
 import { ofLimit } from "../commands/DataCommand.js"
 import type { Context } from "../commands/DataCommand.js"
 import type { Context as LuaContext } from "../lua/Context.js"

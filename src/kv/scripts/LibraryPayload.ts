@@ -1,7 +1,7 @@
 /** The payload of FUNCTION DUMP and RESTORE: the texts of libraries, as records of RDB. */
 import type { StepsTo } from "../../base/Steps.js"
 import * as Steps from "../../base/Steps.js"
-import type { Words } from "../Command.js"
+import type { Words } from "../../contract/Command.js"
 import * as Footer from "../rdb/Footer.js"
 import { Opcode, Version } from "../rdb/Format.js"
 import { Input, RdbError } from "../rdb/Input.js"

@@ -3,12 +3,13 @@
  * give the same reply on every replica.
  */
 import { over } from "../../base/Steps.js"
-import type { Words } from "../Command.js"
-import { entriesOf, matches, wrongArity } from "../commands/DataCommand.js"
+import type { Words } from "../../contract/Command.js"
+import * as Levels from "../../contract/Levels.js"
+import { matches, wrongArity } from "../../contract/Words.js"
+import { entriesOf } from "../commands/DataCommand.js"
 import type { DataCommand, Run } from "../commands/DataCommand.js"
 import { SELECT } from "../commands/Selection.js"
 import * as SubscriberCounts from "../commands/SubscriberCounts.js"
-import * as Levels from "../Levels.js"
 import type { Reach } from "../store/Events.js"
 
 const time: Run = (_, { reply, store: { timeMillis } }) => {

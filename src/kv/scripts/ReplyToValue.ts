@@ -8,11 +8,11 @@
 import * as Double from "../../base/bytes/Double.js"
 import type { Integer } from "../../base/bytes/Integer.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
+import type { Reply } from "../../contract/replies/Reply.js"
 import { Exhausted } from "../lua/Errors.js"
 import type { Meter } from "../lua/Meter.js"
 import { Table } from "../lua/Table.js"
 import type { Value } from "../lua/Value.js"
-import type { Reply } from "../replies/Reply.js"
 
 /** Estimated memory of an item besides its bytes and its place in a table. */
 const ITEM_BYTES = 16

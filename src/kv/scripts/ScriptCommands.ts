@@ -5,17 +5,17 @@
  */
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Steps from "../../base/Steps.js"
-import type { Words } from "../Command.js"
+import type { Words } from "../../contract/Command.js"
+import * as Levels from "../../contract/Levels.js"
+import { matches } from "../../contract/Words.js"
 import { little } from "../commands/CommandCost.js"
 import {
   entriesOf,
-  matches,
   NOT_AN_INTEGER,
   READS_AND_CHANGES,
   READS_VALUE
 } from "../commands/DataCommand.js"
 import type { DataCommand, Run } from "../commands/DataCommand.js"
-import * as Levels from "../Levels.js"
 import type { Find } from "./Caller.js"
 import { evaluate, load, NO_SCRIPT, textOf } from "./Evaluation.js"
 import type { Input } from "./Evaluation.js"

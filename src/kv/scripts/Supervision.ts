@@ -4,8 +4,8 @@
  * whether it has the memory, depends on the replica, so none of that may show in the result.
  */
 import type { StepsTo } from "../../base/Steps.js"
+import * as Levels from "../../contract/Levels.js"
 import type { Context } from "../commands/DataCommand.js"
-import * as Levels from "../Levels.js"
 import type { Meter } from "../lua/Meter.js"
 import { ceilingOf } from "../store/Eviction.js"
 import type { Undo } from "../store/Undo.js"

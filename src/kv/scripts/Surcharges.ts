@@ -6,9 +6,9 @@
  * The costs themselves cannot be raised, because they decide what is refused.
  */
 import { VISIT_BYTES } from "../../base/Steps.js"
-import type { Words } from "../Command.js"
+import type { Words } from "../../contract/Command.js"
+import { keyAt } from "../../contract/Words.js"
 import { ofKey } from "../commands/CommandCost.js"
-import { keyAt } from "../commands/DataCommand.js"
 import type { DataCommand } from "../commands/DataCommand.js"
 import type { Database } from "../store/Database.js"
 

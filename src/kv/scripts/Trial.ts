@@ -5,10 +5,10 @@
  * verdict, which is the first entry after the script that concerns it.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Once } from "../clients/ClientCommand.js"
+import type { Once } from "../../contract/ClientCommand.js"
+import * as Command from "../../contract/Command.js"
+import type { Ruling } from "../../contract/Command.js"
 import type { ClientTable } from "../clients/ClientTable.js"
-import * as Command from "../Command.js"
-import type { Ruling } from "../Command.js"
 
 export const DEFAULT_TIME_LIMIT_MILLIS = 60_000
 

@@ -9,11 +9,11 @@ import * as Double from "../../base/bytes/Double.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
+import type { Reply } from "../../contract/replies/Reply.js"
 import { LuaError } from "../lua/Errors.js"
 import type { Meter } from "../lua/Meter.js"
 import { Table } from "../lua/Table.js"
 import type { Value } from "../lua/Value.js"
-import type { Reply } from "../replies/Reply.js"
 
 /** Maximum depth of the tables in a reply. */
 export const DEPTH_LIMIT = 100

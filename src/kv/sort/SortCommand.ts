@@ -5,12 +5,16 @@
  */
 import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
 import type { Steps, StepsTo } from "../../base/Steps.js"
+import type { Key } from "../../contract/Key.js"
+import * as Levels from "../../contract/Levels.js"
+import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
+import { tooLong } from "../../contract/replies/Reply.js"
+import { keyAt } from "../../contract/Words.js"
 import type { CommandCost } from "../commands/CommandCost.js"
 import {
   bulkOrNil,
   entriesOf,
   erase,
-  keyAt,
   lookUp,
   ofLimit,
   OVERWRITES,
@@ -21,10 +25,6 @@ import type { Context, DataCommand, Run } from "../commands/DataCommand.js"
 import { onFrozen } from "../commands/FrozenSteps.js"
 import * as Growth from "../commands/Growth.js"
 import type * as LargeWrites from "../commands/LargeWrites.js"
-import type { Key } from "../Key.js"
-import * as Levels from "../Levels.js"
-import { OUT_OF_MEMORY } from "../replies/ErrorTexts.js"
-import { tooLong } from "../replies/Reply.js"
 import { lists } from "../types/list/Lists.js"
 import { MemberSet } from "../values/Members.js"
 import { SEARCH_BYTES, sequenceOf, sort } from "./SortOrder.js"

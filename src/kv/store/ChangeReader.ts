@@ -11,8 +11,8 @@
  * all keys. During the listing it also returns new changes, because keys that it has already listed
  * may change.
  */
-import type { Key } from "../Key.js"
-import * as Keys from "../Key.js"
+import type { Key } from "../../contract/Key.js"
+import * as Keys from "../../contract/Key.js"
 import { isString } from "../types/Types.js"
 import type { ChangeHistory, Place } from "./ChangeHistory.js"
 import { LOST } from "./ChangeHistory.js"

@@ -7,13 +7,13 @@
  * differ from one that was never made.
  */
 import type { Shares } from "../../base/MemoryShares.js"
+import type { Draw } from "../../base/PseudoRandom.js"
 import type { Steps } from "../../base/Steps.js"
+import type { Watched } from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
 import type { ClientTable } from "../clients/ClientTable.js"
-import type { Watched } from "../Command.js"
-import type { Key } from "../Key.js"
 import type { Limits } from "../Limits.js"
 import type { Layout } from "../memory/Layout.js"
-import type { Draw } from "../PseudoRandom.js"
 import type { Trials } from "../scripts/Trial.js"
 import { typeOf } from "../types/Types.js"
 import * as Size from "../values/Size.js"

@@ -8,9 +8,9 @@
  * all nodes (commands/CommandCost.ts). So each log entry is charged for a new copy.
  */
 import * as GrowingString from "../../base/bytes/GrowingString.js"
-import type { Words } from "../Command.js"
-import * as Key from "../Key.js"
-import * as Levels from "../Levels.js"
+import type { Words } from "../../contract/Command.js"
+import * as Key from "../../contract/Key.js"
+import * as Levels from "../../contract/Levels.js"
 import { allocate } from "../values/Leaf.js"
 
 export class EditedStrings {

@@ -5,7 +5,7 @@
  * so every replica reports the same events in the same order. The only exception is the event for a
  * read that finds no key: the node that serves the read reports it, but other nodes may not.
  */
-import type { Key } from "../Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { OnChange } from "../leases/Leases.js"
 import type { TypeName } from "../types/Types.js"
 

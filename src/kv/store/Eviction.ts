@@ -7,7 +7,7 @@
  * Keys are chosen as in Redis: a few keys are sampled, the best one by the policy is evicted, and
  * the other good candidates are kept in a pool for the next choices.
  */
-import * as Command from "../Command.js"
+import * as Command from "../../contract/Command.js"
 import type { Database } from "./Database.js"
 import type { KeyRecord } from "./KeyRecord.js"
 import * as MemoryPolicy from "./MemoryPolicy.js"

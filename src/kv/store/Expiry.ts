@@ -4,7 +4,7 @@
  * on every node. Whenever this clock advances, a limited number of expired keys and fields is
  * removed. The others remain in memory until later, but commands do not see them.
  */
-import type { Key } from "../Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { Value } from "../values/Value.js"
 import type { Class } from "./Events.js"
 import type { KeyRecord } from "./KeyRecord.js"

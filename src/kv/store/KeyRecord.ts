@@ -18,7 +18,7 @@
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import { Slab } from "../../base/bytes/Slab.js"
-import type { Key } from "../Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { LargeValues } from "../memory/LargeValues.js"
 import type { Pages, Ref } from "../memory/Pages.js"
 import { strings } from "../types/string/Strings.js"

@@ -9,7 +9,8 @@
  * that were open, so it differs between nodes. Neither the effect nor the reply of a command may
  * depend on this position.
  */
-import type { Key } from "../Key.js"
+import type { Draw } from "../../base/PseudoRandom.js"
+import type { Key } from "../../contract/Key.js"
 import { ExpiryQueue } from "../memory/ExpiryQueue.js"
 import { FrozenViews } from "../memory/FrozenViews.js"
 import { Index } from "../memory/Index.js"
@@ -18,7 +19,6 @@ import type { Kept } from "../memory/LargeValues.js"
 import type { Layout } from "../memory/Layout.js"
 import { Pages } from "../memory/Pages.js"
 import type { Ref } from "../memory/Pages.js"
-import type { Draw } from "../PseudoRandom.js"
 import { strings } from "../types/string/Strings.js"
 import { typeOf } from "../types/Types.js"
 import type { Type } from "../types/Types.js"

@@ -1,5 +1,5 @@
 /** Reads the keys of a store: the current keys, or those of a frozen view (`Keys.freeze`). */
-import type { Key } from "../Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { Index } from "../memory/Index.js"
 import { pageOf, placeOf } from "../values/HashOrderedMap.js"
 import type { Page, Placed } from "../values/HashOrderedMap.js"

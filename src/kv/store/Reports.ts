@@ -3,10 +3,10 @@
  * the history of changes, and ends claims (leases/Leases.ts). None of this can be taken back, so it
  * is held while the write may still be undone (Undo.ts).
  */
-import type { Key } from "../Key.js"
+import type { Key } from "../../contract/Key.js"
+import * as Levels from "../../contract/Levels.js"
+import * as TagKeys from "../../contract/TagKeys.js"
 import type { Leases } from "../leases/Leases.js"
-import * as Tags from "../leases/Tags.js"
-import * as Levels from "../Levels.js"
 import type { Type } from "../types/Types.js"
 import type { ChangeHistory } from "./ChangeHistory.js"
 import type { Drops } from "./Drops.js"
@@ -84,7 +84,7 @@ export class Reports {
   deleted(key: Key): void {
     const claims = this.#claims()
     if (claims?.isEmpty !== false || this.#database.shared.featureLevel < Levels.TAGS) return
-    if (key.startsWith(Tags.PREFIX)) this.#make(() => claims.tagDeleted(key))
+    if (key.startsWith(TagKeys.PREFIX)) this.#make(() => claims.tagDeleted(key))
   }
 
   replaced(key: Key, before: Type | undefined, wasExpired: boolean, type: Type): void {

@@ -5,7 +5,7 @@
  * saved.
  */
 import type { Steps } from "../../base/Steps.js"
-import type { Key } from "../Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { Ref } from "../memory/Pages.js"
 import { KeyRecord } from "./KeyRecord.js"
 import type { Keys } from "./Keys.js"

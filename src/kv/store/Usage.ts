@@ -8,7 +8,7 @@
  * replicas, and the effect of a command must not depend on them.
  * https://redis.io/docs/latest/develop/reference/eviction
  */
-import type { Draw } from "../PseudoRandom.js"
+import type { Draw } from "../../base/PseudoRandom.js"
 import type { Order } from "./MemoryPolicy.js"
 
 /**

@@ -3,7 +3,7 @@
  * (docs/adr/0012-memory.md). Only a read that changes the usage of its key is told, which few reads
  * of a hot key do. A use is one number: the hash of the key's name, and its database.
  */
-import { DATABASES } from "../Command.js"
+import { DATABASES } from "../../contract/Command.js"
 import type { KeysView } from "./KeysView.js"
 import * as Usage from "./Usage.js"
 

@@ -17,8 +17,8 @@
  *   writes continue.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Key } from "../Key.js"
-import { mix } from "../PseudoRandom.js"
+import { mix } from "../../base/PseudoRandom.js"
+import type { Key } from "../../contract/Key.js"
 import { Tree } from "./Tree.js"
 
 /**

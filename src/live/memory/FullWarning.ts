@@ -3,7 +3,7 @@
  * cannot: it follows from the log, which has the limit but not its reason.
  */
 import { Effect, Layer } from "effect"
-import { LocalStore } from "../../access/LocalStore.js"
+import { LocalStore } from "../../access/node/LocalStore.js"
 import type { Store } from "../../kv/store/Store.js"
 import * as MachineMemory from "./MachineMemory.js"
 

@@ -10,7 +10,7 @@
 import { Effect, Layer } from "effect"
 import { constants, PerformanceObserver } from "node:perf_hooks"
 import { resourceLimits } from "node:worker_threads"
-import { LocalStore } from "../../access/LocalStore.js"
+import { LocalStore } from "../../access/node/LocalStore.js"
 import * as MemoryShares from "../../base/MemoryShares.js"
 import * as Layout from "../../kv/memory/Layout.js"
 import { LEASE_IDLE_TIMEOUTS, LOG_SHARE, ROUNDS_PER_TICK } from "../../raft/Limits.js"

@@ -5,7 +5,7 @@
  */
 import { Effect, Layer } from "effect"
 import { Buffer } from "node:buffer"
-import { LocalStore } from "../../access/LocalStore.js"
+import { LocalStore } from "../../access/node/LocalStore.js"
 import { Node } from "../../node/Node.js"
 
 export const POLL_MILLIS = 1_000

@@ -1,6 +1,6 @@
 /** Exchanges with the peers which keys were read (kv/store/Uses.ts), outside the log. */
 import { Effect, Layer } from "effect"
-import { LocalStore } from "../../access/LocalStore.js"
+import { LocalStore } from "../../access/node/LocalStore.js"
 import * as Uses from "../../kv/store/Uses.js"
 import { Endpoints } from "../../service/Endpoints.js"
 import * as AsyncContext from "../AsyncContext.js"

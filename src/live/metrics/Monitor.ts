@@ -4,7 +4,7 @@
  */
 import { Context, Effect, Layer, Option } from "effect"
 import type { Scope } from "effect"
-import { LocalStore } from "../../access/LocalStore.js"
+import { LocalStore } from "../../access/node/LocalStore.js"
 import type { Store } from "../../kv/store/Store.js"
 import { Meters } from "../../node/Meters.js"
 import { Node } from "../../node/Node.js"

@@ -4,7 +4,7 @@
  */
 import { Either, LogLevel } from "effect"
 import { existsSync } from "node:fs"
-import * as Members from "../../node/Members.js"
+import * as Members from "../../service/Members.js"
 import * as Spelling from "./Spelling.js"
 import * as TypedText from "./TypedText.js"
 

@@ -3,7 +3,7 @@
  * a text, because options often come from environment variables.
  */
 import { Either, Option, Predicate, Redacted } from "effect"
-import * as Members from "../../node/Members.js"
+import * as Members from "../../service/Members.js"
 import * as ClusterSecret from "../tcp/ClusterSecret.js"
 import * as Flag from "./Flag.js"
 import type { Kind } from "./OptionCheck.js"

@@ -9,18 +9,16 @@
  */
 import { Either } from "effect"
 import type { Join, NodeOptions } from "../../api/NodeOptions.js"
-import type { Settings as NearSettings } from "../../connect/client/NearCache.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../../kv/scripts/Trial.js"
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
-import * as Members from "../../node/Members.js"
-import { readModes } from "../../node/Node.js"
 import * as NodeProgram from "../../node/NodeProgram.js"
 import { syncModes } from "../../raft/Configuration.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
+import * as Members from "../../service/Members.js"
+import { readModes } from "../../service/RequestRules.js"
 import type { Credentials } from "../RedisClient.js"
 import * as ClusterSecret from "../tcp/ClusterSecret.js"
 import * as RedisUrl from "../tls/RedisUrl.js"
-import type * as TlsFiles from "../tls/TlsFiles.js"
 import * as TlsOptions from "../tls/TlsOptions.js"
 import * as Flag from "./Flag.js"
 import type { Entrance, Table } from "./OptionCheck.js"
@@ -286,35 +284,6 @@ export const table: Table<Checked> = {
   },
   redis: { kind: group(redis), ifWrong: "default", only: ["open"] },
   log: { kind: Kinds.callback(), ifWrong: "default", only: ["open", "openMachine"] }
-}
-
-/** The options of a client (api/Connection.ts). */
-export interface Client extends Pick<Checked, "requestTimeout" | "reads" | "log"> {
-  readonly at: string
-  readonly user?: string
-  readonly password?: string
-  readonly name?: string
-  readonly tls?: TlsFiles.Given | boolean
-  readonly near?: NearSettings
-  readonly wait?: boolean
-}
-
-const near: Table<NearSettings> = {
-  maxBytes: { kind: Kinds.bytes, default: 64 * 1024 * 1024, ifWrong: "refuse" },
-  maxAge: { kind: Kinds.duration, default: 100, ifWrong: "refuse" }
-}
-
-export const client: Table<Client> = {
-  at: { kind: Kinds.addresses, ...REQUIRED },
-  user: { kind: Kinds.text, ifWrong: "refuse" },
-  password: { kind: Kinds.password, ifWrong: "refuse" },
-  name: { kind: Kinds.text, ifWrong: "refuse" },
-  tls: { kind: TlsOptions.ofConnect, ifWrong: "refuse" },
-  reads: { kind: Kinds.choice(readModes), default: "linearizable", ifWrong: "refuse" },
-  requestTimeout: { ...table.requestTimeout, ifWrong: "refuse" },
-  wait: { kind: Kinds.boolean, ifWrong: "refuse" },
-  near: { kind: group(near), ifWrong: "refuse" },
-  log: { kind: Kinds.callback(), ifWrong: "refuse", only: ["connect"] }
 }
 
 /** The options of `openMemory`. */

@@ -1,6 +1,6 @@
 /** Reads sizes and times as people write them, for options and flags alike. */
 import { Duration, Option } from "effect"
-import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
+import { parseBytes } from "../../base/ByteSize.js"
 
 /** NaN if `given` is no number, and no text of one. */
 export const toNumber = (given: unknown): number =>
@@ -16,8 +16,8 @@ export const toBytes = (given: unknown): number => {
   const text = given.replace(/\s/g, "").toLowerCase().replace(/(?<=[kmg])ib?$/, "b")
   const [, count, unit] = /^(\d*\.\d+)([kmg]b?)$/.exec(text) ?? []
   return count === undefined
-    ? MemoryPolicy.parseBytes(text) ?? NaN
-    : Math.ceil(Number(count) * MemoryPolicy.parseBytes(`1${unit}`)!)
+    ? parseBytes(text) ?? NaN
+    : Math.ceil(Number(count) * parseBytes(`1${unit}`)!)
 }
 
 const DAY_MILLIS = 86_400_000

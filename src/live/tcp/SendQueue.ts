@@ -5,7 +5,7 @@
  */
 import * as Pieces from "../../base/bytes/Pieces.js"
 import * as Slab from "../../base/bytes/Slab.js"
-import { SequenceMap } from "../../node/requests/SequenceMap.js"
+import { SequenceMap } from "../../base/SequenceMap.js"
 
 /**
  * Memory of a queued payload in addition to its bytes. It counts towards the limit, so that many

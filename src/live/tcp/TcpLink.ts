@@ -11,7 +11,7 @@
  */
 import { Clock, Effect, Random } from "effect"
 import * as Pieces from "../../base/bytes/Pieces.js"
-import * as Members from "../../node/Members.js"
+import * as Members from "../../service/Members.js"
 import type { Receiver } from "../../service/Network.js"
 import type { KnownPeers } from "../../service/Storage.js"
 import * as Frame from "../../wire/Frame.js"

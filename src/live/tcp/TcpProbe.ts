@@ -4,7 +4,7 @@
  * clear, and a refusal is an answer.
  */
 import { Effect, Either } from "effect"
-import * as Members from "../../node/Members.js"
+import * as Members from "../../service/Members.js"
 import * as Handshake from "../../wire/Handshake.js"
 import * as Transport from "../Transport.js"
 import * as HostName from "./HostName.js"

@@ -3,7 +3,7 @@
  * with all but the host optional. `rediss://` is the same with TLS.
  */
 import { Array as Arrays, Either, Option } from "effect"
-import * as Members from "../../node/Members.js"
+import * as Members from "../../service/Members.js"
 import type { Address, Credentials } from "../RedisClient.js"
 import * as HostName from "../tcp/HostName.js"
 import type { Files } from "./TlsFiles.js"

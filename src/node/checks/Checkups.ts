@@ -7,6 +7,7 @@ import * as Configurations from "../../raft/Configuration.js"
 import type { NodeId } from "../../raft/Event.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { State } from "../../raft/State.js"
+import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { CheckupMessage, Progress } from "../../wire/CheckupMessage.js"
 import type { ApplySteps } from "../ApplySteps.js"
 import type { CorePort } from "../CorePort.js"
@@ -58,7 +59,7 @@ export class Checkups {
     const peers = featureLevels.peersWith(FeatureLevel.CHECKS, state)
     if (peers.length === 0) return
     const [id, progress] = [core.newRef(), progressOf(state)]
-    this.#sent = { id, atMillis: Ticker.monotonicMillis(clock) }
+    this.#sent = { id, atMillis: monotonicMillis(clock) }
     for (const peer of peers) core.send(peer, { _tag: "Checkup", id, progress, ...standing })
   }
 

@@ -6,7 +6,7 @@
  */
 import type { Clock } from "effect"
 import type { NodeId } from "../../raft/Event.js"
-import * as Ticker from "../Ticker.js"
+import { monotonicMillis } from "../../service/MonotonicTime.js"
 
 /** Clocks agree if they are at most this far apart. */
 export const AGREEMENT_MILLIS = 2_000
@@ -54,7 +54,7 @@ export class ClusterClock {
     if (Math.abs(wallMillis - this.#judgedAtMillis) >= GRAIN_MILLIS) {
       this.#judgedAtMillis = wallMillis
       const isFar = (millis: number): boolean => Math.abs(wallMillis - millis) > TOLERANCE_MILLIS
-      const nowMillis = Ticker.monotonicMillis(this.#clock)
+      const nowMillis = monotonicMillis(this.#clock)
       const agreedMillis = this.#agreedMillis(wallMillis, nowMillis)
       if (agreedMillis !== undefined) {
         this.#agreedOffsetMillis = isFar(agreedMillis) ? agreedMillis - nowMillis : undefined
@@ -67,7 +67,7 @@ export class ClusterClock {
 
   /** Records the clock of `peer`, which was asked for at `askedAtMillis` of the monotonic clock. */
   heard(peer: NodeId, millis: number, askedAtMillis: number): void {
-    const atMillis = Ticker.monotonicMillis(this.#clock)
+    const atMillis = monotonicMillis(this.#clock)
     if (atMillis - askedAtMillis > ROUND_TRIP_LIMIT_MILLIS) return
     this.#readings.set(peer, { millis, atMillis })
     this.#judgedAtMillis = -Infinity

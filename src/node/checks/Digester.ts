@@ -1,7 +1,7 @@
 /** Computes the digest of a replica in the background, one at a time. */
 import { Cause, Effect, FiberHandle } from "effect"
 import type { Scope } from "effect"
-import * as Background from "../Background.js"
+import * as Background from "../../service/Background.js"
 import type { SnapshotPace } from "../SnapshotPace.js"
 import * as Ticker from "../Ticker.js"
 

@@ -1,10 +1,10 @@
 /** Verifies the checksums in the files of a running node, which all consist of frames. */
 import { Effect } from "effect"
+import * as Background from "../../service/Background.js"
 import type { Disk, DiskError } from "../../service/Disk.js"
 import type { CheckMode, FileChecks } from "../../service/Storage.js"
 import * as LogFrame from "../../wire/LogFrame.js"
 import * as SnapshotRecord from "../../wire/SnapshotRecord.js"
-import * as Background from "../Background.js"
 import type { LogWriter } from "./LogWriter.js"
 import type { Segment } from "./Segment.js"
 import * as SnapshotFiles from "./SnapshotFiles.js"

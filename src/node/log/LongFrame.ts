@@ -7,10 +7,10 @@ import { Effect } from "effect"
 import { crc32 } from "node:zlib"
 import * as FixedIntegers from "../../base/bytes/FixedIntegers.js"
 import type { LongPart } from "../../base/LongPart.js"
+import * as Background from "../../service/Background.js"
 import { StorageError } from "../../service/Storage.js"
 import * as Checksum from "../../wire/Checksum.js"
 import * as LogFrame from "../../wire/LogFrame.js"
-import * as Background from "../Background.js"
 
 /**
  * Maximum length of a frame. Old raftcache versions (feature level 1) read a frame with one system

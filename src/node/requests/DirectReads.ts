@@ -2,14 +2,14 @@
  * Decides whether a caller may read the state machine at once, in its own turn of the event loop,
  * without the inbox and without a turn of the node (`Node.readNow`).
  */
+import { ReadSlices } from "../../base/ReadSlices.js"
+import type { AfterIo } from "../../base/ReadSlices.js"
 import type { Index } from "../../raft/EntryId.js"
 import * as ReadLease from "../../raft/reads/ReadLease.js"
 import type { State } from "../../raft/State.js"
 import type { LocalReads, ReadMode } from "../Node.js"
 import type { Ticker } from "../Ticker.js"
 import type { Answer } from "./Reads.js"
-import { ReadSlices } from "./ReadSlices.js"
-import type { AfterIo } from "./ReadSlices.js"
 import type { UnappliedKeys } from "./UnappliedKeys.js"
 
 /** The store's keys that a read looks at. Undefined if they are not known beforehand. */

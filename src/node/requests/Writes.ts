@@ -12,22 +12,17 @@
  * At its deadline, an unsent write is refused. A sent write is answered with `UnknownOutcome`, and
  * from then on is resent without its command: the session cannot skip a sequence number.
  */
-import * as MemoryShares from "../../base/MemoryShares.js"
 import { Queue } from "../../base/Queue.js"
+import { SequenceMap } from "../../base/SequenceMap.js"
 import { BULK_BYTES, defaultLimits } from "../../raft/Limits.js"
 import type { Limits } from "../../raft/Limits.js"
+import { PENDING_BYTES, PENDING_WRITES } from "../../service/RequestRules.js"
 import type { Urgency } from "../../service/StateMachine.js"
 import * as Proposal from "../../wire/Proposal.js"
 import type { Bounds } from "../Bounds.js"
 import type { Meters } from "../Meters.js"
 import type { Before, Refused, WriteOutcome } from "../Node.js"
 import * as Refusal from "./Refusal.js"
-import { SequenceMap } from "./SequenceMap.js"
-
-/** Maximum number of pending writes. Further ones are refused. */
-export const PENDING_WRITES = 65_536
-/** The default of `Parts.queueBytes`. */
-export const PENDING_BYTES = MemoryShares.ample.queueBytes
 
 /** Approximate maximum size of the commands that are sent in one batch. The rest waits. */
 const BATCH_BYTES = 8 << 20

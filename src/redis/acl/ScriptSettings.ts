@@ -1,15 +1,15 @@
 /**
  * The settings that this node writes into an entry with scripts (`ScriptSettings` in
- * kv/Command.ts): its limit of work, and at that moment the rights of the client's user and the
- * numbers of subscribers.
+ * contract/Command.ts): its limit of work, and at that moment the rights of the client's user and
+ * the numbers of subscribers.
  */
+import type { ScriptSettings, Words } from "../../contract/Command.js"
+import * as Levels from "../../contract/Levels.js"
 import * as EncodedRights from "../../kv/acl/EncodedRights.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
-import type { ScriptSettings, Words } from "../../kv/Command.js"
 import { defaultTermsAt } from "../../kv/commands/ScriptBudget.js"
 import * as SubscriberCounts from "../../kv/commands/SubscriberCounts.js"
 import * as CommandTable from "../../kv/CommandTable.js"
-import * as Levels from "../../kv/Levels.js"
 import * as NodeCommands from "../../kv/scripts/NodeCommands.js"
 import type { Client, Runnable, Server } from "../commands/Command.js"
 

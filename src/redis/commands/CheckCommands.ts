@@ -1,9 +1,9 @@
-/** The subcommands of RAFT that write the commands of kv/OperatorCommand.ts. */
-import * as Levels from "../../kv/Levels.js"
-import * as OperatorCommand from "../../kv/OperatorCommand.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+/** The subcommands of RAFT that write the commands of contract/OperatorCommand.ts. */
+import * as Levels from "../../contract/Levels.js"
+import * as OperatorCommand from "../../contract/OperatorCommand.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import type { Done } from "../../node/Node.js"
-import * as Refusal from "../../node/requests/Refusal.js"
+import { explain } from "../../service/RequestRules.js"
 import { REFUSALS, UNKNOWN_OUTCOME } from "../server/Refusals.js"
 import { entriesOf } from "./Command.js"
 import type { RedisCommand, Server, Task } from "./Command.js"
@@ -26,7 +26,7 @@ const write = (
     done((out) => {
       if (outcome._tag === "Done") out.integer(replyOf(outcome))
       else if (outcome._tag === "UnknownOutcome") out.error(UNKNOWN_OUTCOME)
-      else out.error(Refusal.explain(REFUSALS[outcome.reason], outcome))
+      else out.error(explain(REFUSALS[outcome.reason], outcome))
     }))
 
 const compare: Task["begin"] = (_words, _client, server, done) =>

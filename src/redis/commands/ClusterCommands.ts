@@ -6,9 +6,9 @@
  */
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Steps from "../../base/Steps.js"
+import type { Key } from "../../contract/Key.js"
+import * as Keys from "../../contract/Key.js"
 import { onFrozen } from "../../kv/commands/FrozenSteps.js"
-import type { Key } from "../../kv/Key.js"
-import * as Keys from "../../kv/Key.js"
 import type { Database } from "../../kv/store/Database.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as KeySlot from "../state/KeySlot.js"

@@ -9,7 +9,7 @@ import type { Waiters } from "../../access/waiters/Waiters.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Steps } from "../../base/Steps.js"
 import type { Source } from "../../connect/server/ClientConnection.js"
-import type { ScriptSettings, Words } from "../../kv/Command.js"
+import type { ScriptSettings, Words } from "../../contract/Command.js"
 import type { BufferedReply } from "../../kv/commands/BufferedReply.js"
 import type { Description } from "../../kv/commands/Description.js"
 import type { Waits } from "../../kv/commands/Wait.js"
@@ -33,15 +33,12 @@ import type { Tracking } from "../state/Tracking.js"
 import type { Users } from "../state/Users.js"
 import type { Watches } from "../state/Watches.js"
 
-export type { Words } from "../../kv/Command.js"
+export type { Words } from "../../contract/Command.js"
+export { fits, matches, quotable, wrongArity } from "../../contract/Words.js"
 export {
-  fits,
-  matches,
   NOT_AN_INTEGER,
-  quotable,
   subcommandSyntaxError,
-  SYNTAX_ERROR,
-  wrongArity
+  SYNTAX_ERROR
 } from "../../kv/commands/DataCommand.js"
 export type { Description, Group } from "../../kv/commands/Description.js"
 export type { WriteReply } from "../../wire/RespReply.js"
@@ -192,11 +189,6 @@ export interface Write extends CommandDefinition {
     settings?: ScriptSettings,
     database?: number
   ) => Uint8Array | string
-  /**
-   * Returns the arguments for the Raft log, if they differ from the client's
-   * (kv/commands/DataCommand.ts).
-   */
-  readonly reword?: (words: Words) => Words
   /**
    * Whether the reply is the number of clients that received a message, as for PUBLISH. The log
    * entry cannot return this number: every node must return the same result for an entry.

@@ -2,7 +2,7 @@
  * All commands of this server, and the lookup of the command for a request. To add a command, add
  * an entry to one of the lists; dispatch, the arity check and `COMMAND` follow from the entry.
  */
-import * as CommandTable from "../../kv/CommandTable.js"
+import { hashOf, indexOf } from "../../contract/Words.js"
 import * as AclCommands from "./AclCommands.js"
 import * as Authentication from "./Authentication.js"
 import * as ClientCommands from "./ClientCommands.js"
@@ -52,10 +52,10 @@ export const all: ReadonlyArray<RedisCommand> = [
 
 const NAME_LIMIT = Math.max(...all.map(({ name }) => name.length))
 
-const byHash = CommandTable.indexOf(all)
+const byHash = indexOf(all)
 
 const named = (name: Uint8Array): RedisCommand | undefined => {
-  const command = name.length <= NAME_LIMIT ? byHash.get(CommandTable.hashOf(name)) : undefined
+  const command = name.length <= NAME_LIMIT ? byHash.get(hashOf(name)) : undefined
   return command !== undefined && matches(name, command.name) ? command : undefined
 }
 

@@ -1,8 +1,8 @@
 /**
  * Commands that concern the connection and not the data, such as PING, SELECT, RESET and QUIT.
  */
+import * as Levels from "../../contract/Levels.js"
 import * as Selection from "../../kv/commands/Selection.js"
-import * as Levels from "../../kv/Levels.js"
 import * as Login from "../acl/Login.js"
 import * as Subscriptions from "../state/Subscriptions.js"
 import { entriesOf, ok, wrongArity } from "./Command.js"

@@ -3,15 +3,15 @@
  * (kv/CommandTable.ts) becomes a read of this node's store, or a write that goes through
  * the log with the client's arguments.
  */
-import type { ScriptSettings } from "../../kv/Command.js"
+import type { ScriptSettings } from "../../contract/Command.js"
+import * as Key from "../../contract/Key.js"
+import { indexesOf } from "../../contract/KeyPositions.js"
+import type { KeyPositions } from "../../contract/KeyPositions.js"
+import * as LoggedRequest from "../../contract/LoggedRequest.js"
+import type { Reply } from "../../contract/replies/Reply.js"
 import { keep } from "../../kv/commands/BufferedReply.js"
 import type { Context, DataCommand } from "../../kv/commands/DataCommand.js"
-import { indexesOf } from "../../kv/commands/KeyPositions.js"
-import type { KeyPositions } from "../../kv/commands/KeyPositions.js"
-import * as LoggedRequest from "../../kv/commands/LoggedRequest.js"
 import * as CommandTable from "../../kv/CommandTable.js"
-import * as Key from "../../kv/Key.js"
-import type { Reply } from "../../kv/replies/Reply.js"
 import { container } from "./Command.js"
 import type { Client, RedisCommand, Runnable, Server, Words, Write } from "./Command.js"
 

@@ -4,9 +4,9 @@
  */
 import { fromMemoryPercent } from "../../live/metrics/NodeMetrics.js"
 import { VERSION } from "../../live/Version.js"
-import { readModes } from "../../node/Node.js"
 import type { ReadMode, Refused, Status, TransferOutcome } from "../../node/Node.js"
 import type { TransferFailure } from "../../raft/Action.js"
+import { readModes } from "../../service/RequestRules.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as ClientLink from "../server/ClientLink.js"
 import { IDLE_LIMIT_MILLIS } from "../state/Downloads.js"

@@ -4,7 +4,7 @@
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Pattern from "../../base/bytes/Pattern.js"
 import * as Steps from "../../base/Steps.js"
-import { indexesOf, namesKeys } from "../../kv/commands/KeyPositions.js"
+import { indexesOf, namesKeys } from "../../contract/KeyPositions.js"
 import type { Writer } from "../../wire/RespReply.js"
 import { entriesOf, fits, matches, SYNTAX_ERROR, withHelp } from "./Command.js"
 import type { Description, RedisCommand, Run, Words } from "./Command.js"

@@ -1,6 +1,6 @@
 /** SCRIPT and FUNCTION. Nearly all of their subcommands are those of kv/scripts. */
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import * as CommandTable from "../../kv/CommandTable.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import { ENGINE } from "../../kv/scripts/FunctionCommands.js"
 import { NOT_BUSY } from "../../kv/scripts/ScriptCommands.js"
 import { Store } from "../../kv/store/Store.js"

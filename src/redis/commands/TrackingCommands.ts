@@ -4,7 +4,7 @@
  * Redis 7.0.
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import * as Key from "../../kv/Key.js"
+import * as Key from "../../contract/Key.js"
 import type { Mode } from "../state/ClientCaching.js"
 import { entriesOf, matches, NOT_AN_INTEGER, quotable, SYNTAX_ERROR } from "./Command.js"
 import type { Client, Local, Run, Server, Words } from "./Command.js"

@@ -5,7 +5,7 @@
  */
 import * as Protocol from "../../connect/Protocol.js"
 import { ClientConnection } from "../../connect/server/ClientConnection.js"
-import * as Members from "../../node/Members.js"
+import * as Members from "../../service/Members.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as ScriptSettings from "../acl/ScriptSettings.js"
 import { concealing } from "../commands/Command.js"
@@ -50,7 +50,7 @@ export const command: Local = {
   summary: "Carries the requests of the function connect() of this package.",
   // So that no further batch starts before the link knows whether it is full.
   isBarrier: true,
-  // The requests have the secret by which the client owns its row (kv/clients/ClientCommand.ts).
+  // The requests have the secret by which the client owns its row (contract/ClientCommand.ts).
   conceal: concealing((at) => at > 1),
   run
 }

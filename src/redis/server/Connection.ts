@@ -24,9 +24,9 @@
  * is not read while requests wait. If a client never reads, only the replies that were already
  * written take up memory.
  */
-import { endAll } from "../../kv/replies/DeferredReply.js"
+import { endAll } from "../../contract/replies/DeferredReply.js"
 import type { ReadOutcome } from "../../node/Node.js"
-import { explain } from "../../node/requests/Refusal.js"
+import { explain } from "../../service/RequestRules.js"
 import type { Socket } from "../../service/Socket.js"
 import * as Resp from "../../wire/Resp.js"
 import * as Authorization from "../acl/Authorization.js"

@@ -4,10 +4,10 @@
  *
  * Reads that arrive together share one confirmation, unless it holds only for the keys of one read.
  */
-import * as StoreReads from "../../access/StoreReads.js"
+import * as StoreReads from "../../access/node/StoreReads.js"
 import { WORDS_AT_ONCE } from "../../base/Steps.js"
-import { namesAllKeys } from "../../kv/commands/KeyPositions.js"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
+import { namesAllKeys } from "../../contract/KeyPositions.js"
 import type { Node, ReadMode, ReadOutcome } from "../../node/Node.js"
 import type { Runnable, Words } from "../commands/Command.js"
 import { keysOf } from "../commands/DataCommands.js"

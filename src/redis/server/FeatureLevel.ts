@@ -4,8 +4,8 @@
  * It is refused until the cluster's feature level (raft/FeatureLevel.ts), a version number that all
  * members support, is high enough.
  */
+import * as Levels from "../../contract/Levels.js"
 import { OUT_OF_RANGE } from "../../kv/commands/Selection.js"
-import * as Levels from "../../kv/Levels.js"
 import * as FeatureLevels from "../../node/FeatureLevels.js"
 import type { Client, Runnable, Server } from "../commands/Command.js"
 

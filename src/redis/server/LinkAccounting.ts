@@ -1,7 +1,7 @@
 /** Lets operators see the calls of `connect` as Accounting.ts lets them see commands. */
 import type { Told } from "../../connect/Protocol.js"
 import type { Account } from "../../connect/server/ClientConnection.js"
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
 import type { Client, Server, Words } from "../commands/Command.js"
 import type { Shown } from "../state/SlowLog.js"
 import { REFUSALS, UNKNOWN_OUTCOME } from "./Refusals.js"

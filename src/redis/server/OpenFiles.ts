@@ -6,7 +6,7 @@
 import { Effect } from "effect"
 import * as FileSystem from "node:fs"
 import { UNIDENTIFIED_LIMIT } from "../../live/tcp/TcpListener.js"
-import { MEMBERS_LIMIT } from "../../node/Members.js"
+import { MEMBERS_LIMIT } from "../../service/Members.js"
 
 /**
  * Number of files reserved for the data folder: the log, snapshots that are written, sent and

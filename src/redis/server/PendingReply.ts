@@ -4,7 +4,7 @@
  * enough for a read. Reads that wait for the same confirmation share one pending reply.
  */
 import type { Steps } from "../../base/Steps.js"
-import type { DeferredReply } from "../../kv/replies/DeferredReply.js"
+import type { DeferredReply } from "../../contract/replies/DeferredReply.js"
 import type { ReadMode, ReadOutcome, WriteOutcome } from "../../node/Node.js"
 import type { Writer } from "../../wire/RespReply.js"
 
@@ -15,7 +15,7 @@ export interface PendingReply {
   receivers: ReadonlyArray<number> | undefined
   /**
    * For a completed transaction or an early read: the long replies, which are not encoded yet
-   * (kv/replies/DeferredReply.ts).
+   * (contract/replies/DeferredReply.ts).
    */
   deferred: ReadonlyArray<DeferredReply> | undefined
   /**

@@ -7,7 +7,7 @@
  * replica. It sends a write to a replica only if it does not know the leader yet. The error gives
  * it the address of the leader.
  */
-import { indexesOf } from "../../kv/commands/KeyPositions.js"
+import { indexesOf } from "../../contract/KeyPositions.js"
 import type { Client, Runnable, Server, Words } from "../commands/Command.js"
 import * as KeySlot from "../state/KeySlot.js"
 import * as MemberRoles from "../state/MemberRoles.js"

@@ -3,13 +3,13 @@
  * write, the output of a command that is executed here, or an error. A client that has disabled
  * replies (CLIENT REPLY) gets nothing.
  */
-import * as StoreReads from "../../access/StoreReads.js"
+import * as StoreReads from "../../access/node/StoreReads.js"
 import { andThen } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
+import type { KeyPositions } from "../../contract/KeyPositions.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
-import type { KeyPositions } from "../../kv/commands/KeyPositions.js"
 import * as OverdueKeys from "../../kv/commands/OverdueKeys.js"
-import { explain } from "../../node/requests/Refusal.js"
+import { explain } from "../../service/RequestRules.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as Authorization from "../acl/Authorization.js"
 import type { Client, Server } from "../commands/Command.js"

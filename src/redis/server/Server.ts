@@ -5,7 +5,7 @@
 import { Context, Data, Effect, Layer } from "effect"
 import type { Scope } from "effect"
 import { randomInt } from "node:crypto"
-import { LocalStore } from "../../access/LocalStore.js"
+import { LocalStore } from "../../access/node/LocalStore.js"
 import * as HashOrderedMap from "../../kv/values/HashOrderedMap.js"
 import * as EventLoopLive from "../../live/EventLoopLive.js"
 import * as Isolation from "../../live/Isolation.js"

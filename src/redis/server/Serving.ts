@@ -4,7 +4,7 @@
  */
 import { Deferred, Effect, Exit, Option, Runtime } from "effect"
 import type { Scope } from "effect"
-import { LocalStore } from "../../access/LocalStore.js"
+import { LocalStore } from "../../access/node/LocalStore.js"
 import * as Waiters from "../../access/waiters/Waiters.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type * as Events from "../../kv/store/Events.js"

@@ -1,7 +1,7 @@
 /**
  * Limits the time for requests that may take long, such as KEYS. In each iteration of the event
  * loop, all connections of a server share one time slice. A connection that needs more time waits
- * in a queue. The queue is processed as background work (node/Background.ts): messages of other
+ * in a queue. The queue is processed as background work (service/Background.ts): messages of other
  * nodes and all other requests come first, and snapshots get their share of the time, too.
  */
 import type { EventLoop } from "../../service/EventLoop.js"

@@ -7,13 +7,14 @@
  */
 import { over, STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
+import * as Key from "../../contract/Key.js"
+import * as Levels from "../../contract/Levels.js"
+import { reword } from "../../contract/LoggedRequest.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
+import { DROPPED, OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
+import { ReplyDecoder } from "../../contract/replies/ReplyDecoder.js"
 import * as Selection from "../../kv/commands/Selection.js"
-import * as Key from "../../kv/Key.js"
-import * as Levels from "../../kv/Levels.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
-import { DROPPED, OUT_OF_MEMORY } from "../../kv/replies/ErrorTexts.js"
-import { ReplyDecoder } from "../../kv/replies/ReplyDecoder.js"
 import * as Eviction from "../../kv/store/Eviction.js"
 import type { Done } from "../../node/Node.js"
 import type { Writer } from "../../wire/RespReply.js"
@@ -387,7 +388,7 @@ const queue = (command: Runnable, words: Words, { features }: Server): Queued | 
     case "Write": {
       const encoded = command.encode(words)
       if (typeof encoded === "string") return encoded
-      const logged = command.reword?.(words) ?? words
+      const logged = reword(command, words)
       return {
         _tag: "Logged",
         command,

@@ -2,9 +2,9 @@
  * The keys that a transaction has read, for client-side caching (Tracking.ts). Keys that a later
  * command of the same transaction may have changed are listed separately.
  */
-import type { Words } from "../../kv/Command.js"
+import type { Words } from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
 import * as CommandTable from "../../kv/CommandTable.js"
-import type { Key } from "../../kv/Key.js"
 import { keysOf } from "../commands/DataCommands.js"
 import type { ClientCaching } from "../state/ClientCaching.js"
 

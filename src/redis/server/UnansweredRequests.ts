@@ -3,7 +3,7 @@
  * may start. Requests take effect in order. node/requests/Pipeline.ts explains how reads and writes
  * keep this order without waiting for each other.
  */
-import { endAll, valueBytes } from "../../kv/replies/DeferredReply.js"
+import { endAll, valueBytes } from "../../contract/replies/DeferredReply.js"
 import type { Before } from "../../node/Node.js"
 import { Pipeline } from "../../node/requests/Pipeline.js"
 import type { Client, Server } from "../commands/Command.js"

@@ -4,7 +4,7 @@
  * share one batch of notifications, so that adding a change to the batch costs the same for one
  * client as for a thousand.
  */
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { Batch, Change, ClientCaching } from "./ClientCaching.js"
 
 interface Group {

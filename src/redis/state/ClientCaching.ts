@@ -6,8 +6,8 @@
  * If the client itself changes a key, it receives the notification after the reply to its command.
  * If another client changes a key, the notification precedes any reply that could show the change.
  */
+import type { Key } from "../../contract/Key.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
-import type { Key } from "../../kv/Key.js"
 import type { Writer, WriteReply } from "../../wire/RespReply.js"
 import * as Subscriptions from "./Subscriptions.js"
 

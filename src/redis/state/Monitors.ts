@@ -2,7 +2,7 @@
  * MONITOR: shows the requests of this node's clients as they arrive. The lines are push messages,
  * so a monitor that reads too slowly is disconnected (server/Output.ts).
  */
-import type { Words } from "../../kv/Command.js"
+import type { Words } from "../../contract/Command.js"
 import type { Client } from "./ConnectedClient.js"
 import { shorten } from "./SlowLog.js"
 import type { Shown } from "./SlowLog.js"

@@ -4,7 +4,7 @@
  * both). The setting is per node, because each node notifies its own subscribers.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { Class } from "../../kv/store/Events.js"
 import type { Setting } from "./Settings.js"
 import type { Subscriptions } from "./Subscriptions.js"

@@ -7,9 +7,10 @@
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Patterns from "../../base/bytes/Pattern.js"
+import { parseBytes } from "../../base/ByteSize.js"
 import * as Steps from "../../base/Steps.js"
-import { lower, quotable, SYNTAX_ERROR } from "../../kv/commands/DataCommand.js"
-import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
+import { lower, quotable } from "../../contract/Words.js"
+import { SYNTAX_ERROR } from "../../kv/commands/DataCommand.js"
 import { toMillis } from "../../live/options/Quantities.js"
 
 export interface Setting {
@@ -61,7 +62,7 @@ export const memory = (
   name,
   get: () => String(get()),
   prepare: (word) => {
-    const bytes = MemoryPolicy.parseBytes(textOf(word))
+    const bytes = parseBytes(textOf(word))
     return bytes === undefined ? "argument must be a memory value" : () => set(bytes)
   }
 })

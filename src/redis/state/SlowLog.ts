@@ -6,8 +6,8 @@
  * subtraction.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Command from "../../kv/Command.js"
-import type { Words } from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
+import type { Words } from "../../contract/Command.js"
 import type { Description } from "../../kv/commands/Description.js"
 import { shownName } from "./ConnectedClient.js"
 import type { Client } from "./ConnectedClient.js"

@@ -13,8 +13,8 @@
  * log shows the state at its own log index, but its reply is written later. If a key changes in
  * between, the client is notified directly after the reply.
  */
-import { limitsOf, TrackingTable } from "../../access/TrackingTable.js"
-import type { Key } from "../../kv/Key.js"
+import { limitsOf, TrackingTable } from "../../access/node/TrackingTable.js"
+import type { Key } from "../../contract/Key.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { EventLoop } from "../../service/EventLoop.js"

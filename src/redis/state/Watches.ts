@@ -7,7 +7,7 @@
  * transaction is applied. If the key is created and deleted again during this wait, the transaction
  * finds the key absent, as it was when the watch began.
  */
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
 

@@ -1,5 +1,5 @@
 /** Part of the cache model (CacheModel.ts): the expected behaviour of the bitmap commands. */
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import { heldBytes, lengthAt } from "./ModelCosts.js"
 import type { Costs } from "./ModelCosts.js"
 import { look, remove, wrongType } from "./ModelState.js"

@@ -7,18 +7,18 @@ import * as Latin1 from "../../base/bytes/Latin1.js"
 import { joined } from "../../base/LongPart.js"
 import type { Part } from "../../base/LongPart.js"
 import type { StepsTo } from "../../base/Steps.js"
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
+import { indexesOf, namesAllKeys } from "../../contract/KeyPositions.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
+import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
+import { complete } from "../../contract/replies/ReplyDecoder.js"
+import * as TagKeys from "../../contract/TagKeys.js"
 import { READS_TOO_MUCH, WRITES_TOO_MUCH } from "../../kv/commands/EntryBudget.js"
-import { indexesOf, namesAllKeys } from "../../kv/commands/KeyPositions.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import * as Footprint from "../../kv/Footprint.js"
-import * as Tags from "../../kv/leases/Tags.js"
 import * as CacheMachine from "../../kv/Machine.js"
 import * as Layout from "../../kv/memory/Layout.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
-import { OUT_OF_MEMORY } from "../../kv/replies/ErrorTexts.js"
-import { complete } from "../../kv/replies/ReplyDecoder.js"
 import { ChangeHistory } from "../../kv/store/ChangeHistory.js"
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
 import * as Store from "../../kv/store/Store.js"
@@ -271,7 +271,7 @@ const isOwn = (bytes: Uint8Array): boolean => {
   if (command._tag === "Transaction") return command.watched[0]?.key.startsWith(COMPUTED) === true
   if (command._tag !== "Call") return true
   const key = textOf(command.words[1] ?? NOTHING)
-  return key.startsWith(COMPUTED) || key.startsWith(Tags.PREFIX)
+  return key.startsWith(COMPUTED) || key.startsWith(TagKeys.PREFIX)
 }
 
 /**

@@ -4,7 +4,7 @@
  * choice.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
 import type { Draw, Request } from "../Application.js"
 
 export type Make = (id: number, draw: Draw) => Request

@@ -10,8 +10,8 @@
  * use (CacheRequests.ts). OBJECT IDLETIME and OBJECT FREQ are missing: their replies depend on the
  * reads that a node has executed, which are not in the log.
  */
-import * as Command from "../../kv/Command.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import * as Command from "../../contract/Command.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import * as Size from "../../kv/values/Size.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { Model } from "../Application.js"

@@ -6,7 +6,7 @@
  * A few simple commands are best at revealing consensus bugs, so most requests use those. Each of
  * the other commands appears occasionally (DescribedRequests.ts).
  */
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
 import type { Draw, Request } from "../Application.js"
 import {
   anyKey,

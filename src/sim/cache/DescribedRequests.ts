@@ -7,11 +7,11 @@
  * In some requests, a number is replaced by an invalid one. Such a request must change nothing
  * (InvalidRequests.ts).
  */
+import * as Levels from "../../contract/Levels.js"
 import type { DataCommand } from "../../kv/commands/DataCommand.js"
 import * as Syntax from "../../kv/commands/Syntax.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
 import * as CommandTable from "../../kv/CommandTable.js"
-import * as Levels from "../../kv/Levels.js"
 import type { Draw } from "../Application.js"
 import { keysFor, NOT_A_NUMBER, wordFor } from "./ArgumentDraws.js"
 import { oneOf, query, write } from "./CacheDraws.js"

@@ -3,11 +3,11 @@
  * the entry costs too much. Simulated clusters have low limits, which a few keys are enough to
  * reach.
  */
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
+import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
 import { READS_TOO_MUCH, WRITES_TOO_MUCH } from "../../kv/commands/EntryBudget.js"
 import { standard } from "../../kv/Limits.js"
 import type { Limits, Sum } from "../../kv/Limits.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
-import { OUT_OF_MEMORY } from "../../kv/replies/ErrorTexts.js"
 import * as BitModel from "./BitModel.js"
 import * as HashModel from "./HashModel.js"
 import * as KeyModel from "./KeyModel.js"

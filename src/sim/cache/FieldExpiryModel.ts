@@ -2,7 +2,7 @@
  * Part of the cache model (CacheModel.ts): how hash fields expire, and the expected behaviour of
  * HEXPIRE and related commands.
  */
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import { changing, duesOf, keep, showing } from "./HashModel.js"
 import type { Fields } from "./HashModel.js"
 import { isForbidden, momentOf } from "./KeyModel.js"

@@ -1,5 +1,5 @@
 /** Part of the cache model (CacheModel.ts): the expected behaviour of the hash commands. */
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import * as KeyPattern from "./KeyPattern.js"
 import { fieldsAt, scannedBytes, VISIT_BYTES } from "./ModelCosts.js"
 import type { Costs } from "./ModelCosts.js"

@@ -5,10 +5,10 @@
  * do not exist. The requests must change nothing. The tests in test/redis/conversations compare the
  * error texts with those of Redis.
  */
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import * as CacheMachine from "../../kv/Machine.js"
 import * as Layout from "../../kv/memory/Layout.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import { Store } from "../../kv/store/Store.js"
 import { NOT_A_NUMBER } from "./ArgumentDraws.js"
 import * as EntryModel from "./EntryModel.js"

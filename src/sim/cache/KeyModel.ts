@@ -2,7 +2,7 @@
  * Part of the cache model (CacheModel.ts): the expected behaviour of the commands on keys of any
  * type.
  */
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import * as Size from "../../kv/values/Size.js"
 import * as KeyPattern from "./KeyPattern.js"
 import * as LeaseModel from "./LeaseModel.js"

@@ -9,9 +9,9 @@ import type {
   LeaseCommand,
   TakeLease,
   YieldClaims
-} from "../../kv/leases/LeaseCommand.js"
+} from "../../contract/LeaseCommand.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import { REQUEST_BYTES } from "../../kv/leases/Leases.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 
 interface Request extends Omit<TakeLease, "_tag" | "mode"> {
   /** The fencing token of the lease. 0 while the request waits for the lease. */

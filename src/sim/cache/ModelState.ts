@@ -4,10 +4,10 @@
  * removed at once.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
+import { ReplyEncoder } from "../../contract/replies/ReplyEncoder.js"
 import type { DataCommand } from "../../kv/commands/DataCommand.js"
 import * as CommandTable from "../../kv/CommandTable.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
-import { ReplyEncoder } from "../../kv/replies/ReplyEncoder.js"
 import * as Hashes from "../../kv/types/hash/Hashes.js"
 import * as Strings from "../../kv/types/string/Strings.js"
 import type * as Size from "../../kv/values/Size.js"

@@ -2,7 +2,7 @@
  * Part of the cache model (CacheModel.ts): RATELIMIT. The cache computes how many tokens have come
  * back; the model adds them one by one. Clients use multiples of 0.25, so all sums are exact.
  */
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import { bulks, find, put, remove, wrongType } from "./ModelState.js"
 import type { Call, Entry } from "./ModelState.js"
 

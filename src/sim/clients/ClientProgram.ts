@@ -18,9 +18,9 @@ import type {
 import * as LeaseKeeper from "../../access/leases/LeaseKeeper.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { NearCache } from "../../connect/client/NearCache.js"
-import * as Command from "../../kv/Command.js"
-import * as Leases from "../../kv/leases/Leases.js"
-import { readModes } from "../../node/Node.js"
+import * as Command from "../../contract/Command.js"
+import * as LeaseNames from "../../contract/LeaseNames.js"
+import { readModes } from "../../service/RequestRules.js"
 import type { Dice } from "../engine/Dice.js"
 import type { LeaseOracle } from "../oracles/LeaseOracle.js"
 import type { Caller, ClientOracle, Ending } from "./ClientOracle.js"
@@ -209,7 +209,12 @@ export class ClientProgram {
     return Effect.gen(this, function*() {
       const { dice, isOver, leases, number } = this.#parts
       const ttlMillis = dice.oneOf([400, 800, 2_000])
-      const lease = keeper.take({ name: Leases.nameOf(LEASE), permits: 1, ttlMillis, mode: "Wait" })
+      const lease = keeper.take({
+        name: LeaseNames.nameOf(LEASE),
+        permits: 1,
+        ttlMillis,
+        mode: "Wait"
+      })
       const token = yield* Effect.either(Deferred.await(lease.granted))
       if (Either.isLeft(token)) return
       const stopped = leases.began(number, LEASE, token.right, 1)

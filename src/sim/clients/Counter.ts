@@ -4,9 +4,9 @@
  * on nothing that the table of clients says.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Command from "../../kv/Command.js"
-import type { Key } from "../../kv/Key.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import * as Command from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { Application, Model, Request } from "../Application.js"
 import { COMPUTED } from "../cache/CacheDraws.js"

@@ -7,8 +7,8 @@
  */
 import { Cause, Effect, Scope } from "effect"
 import * as Client from "../../connect/client/Client.js"
-import { LEAST_IDLE_MILLIS } from "../../kv/clients/ClientCommand.js"
-import * as Levels from "../../kv/Levels.js"
+import { LEAST_IDLE_MILLIS } from "../../contract/ClientCommand.js"
+import * as Levels from "../../contract/Levels.js"
 import { ClientNetwork } from "../../service/ClientNetwork.js"
 import type { Application } from "../Application.js"
 import type { Host } from "../cluster/Host.js"

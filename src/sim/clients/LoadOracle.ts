@@ -5,7 +5,7 @@
  * stored and no error was reported.
  */
 import type { Invalidation } from "../../access/loading/Unsent.js"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import type { World } from "../engine/World.js"
 import { SLOWEST_CLOCK } from "./ClientOracle.js"
 

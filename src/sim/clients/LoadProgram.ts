@@ -15,20 +15,20 @@ import type { Invalidation } from "../../access/loading/Unsent.js"
 import type { Sending } from "../../access/PrefixKeys.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { NearCache } from "../../connect/client/NearCache.js"
-import * as Command from "../../kv/Command.js"
-import type { Key } from "../../kv/Key.js"
-import * as Tags from "../../kv/leases/Tags.js"
-import * as Levels from "../../kv/Levels.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import * as Command from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
+import * as Levels from "../../contract/Levels.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
+import * as TagKeys from "../../contract/TagKeys.js"
 import type { Store } from "../../kv/store/Store.js"
-import * as Background from "../../node/Background.js"
+import * as Background from "../../service/Background.js"
 import { COMPUTED } from "../cache/CacheDraws.js"
 import type { Dice } from "../engine/Dice.js"
 import type { Asker, Loaded, LoadOracle } from "./LoadOracle.js"
 
 const PREFIX = `${COMPUTED}:` as Key
 const KEYS = ["1", "2", "3"].map((id) => PREFIX + id as Key)
-const TAGS = ["a", "b"].map((name) => Tags.PREFIX + name as Key)
+const TAGS = ["a", "b"].map((name) => TagKeys.PREFIX + name as Key)
 
 const UNAVAILABLE: Trouble = { _tag: "Unavailable" }
 

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import type { Scope } from "effect"
 import * as LeaseKeeper from "../../access/leases/LeaseKeeper.js"
-import * as NodeAccess from "../../access/NodeAccess.js"
+import * as NodeAccess from "../../access/node/NodeAccess.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { Node } from "../../node/Node.js"
 import * as Dice from "../engine/Dice.js"

@@ -4,7 +4,7 @@
  * they do not pile up.
  */
 import type { Access } from "../../access/Access.js"
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
 import type { World } from "../engine/World.js"
 
 /** Not the constant of the code that is judged. */

@@ -3,7 +3,7 @@
  * faults, and once more when the healthy majority is idle. Some runs then end with a drill: one
  * thing is made wrong, and the cluster must notice it.
  */
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
 import { INTERVAL_MILLIS } from "../../node/checks/Checkups.js"
 import { AGREEMENT_MILLIS, READING_MILLIS } from "../../node/checks/ClusterClock.js"
 import * as SnapshotFiles from "../../node/log/SnapshotFiles.js"

@@ -9,12 +9,12 @@ import type { Scope } from "effect"
 import * as LeaseKeeper from "../../access/leases/LeaseKeeper.js"
 import { SharedComputations } from "../../access/leases/SharedComputations.js"
 import type { Found } from "../../access/leases/SharedComputations.js"
-import * as NodeAccess from "../../access/NodeAccess.js"
+import * as NodeAccess from "../../access/node/NodeAccess.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Command from "../../kv/Command.js"
-import type { Key } from "../../kv/Key.js"
-import * as Leases from "../../kv/leases/Leases.js"
-import * as Levels from "../../kv/Levels.js"
+import * as Command from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
+import * as LeaseNames from "../../contract/LeaseNames.js"
+import * as Levels from "../../contract/Levels.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { Node } from "../../node/Node.js"
 import { COMPUTED } from "../cache/CacheDraws.js"
@@ -123,7 +123,7 @@ export class LeaseUsers {
   #hold(user: LeaseUser, { keeper, number }: Embedding): Effect.Effect<void> {
     return Effect.gen(this, function*() {
       const { forMillis, name, permits, ttlMillis } = user
-      const lease = keeper.take({ name: Leases.nameOf(name), permits, ttlMillis, mode: "Wait" })
+      const lease = keeper.take({ name: LeaseNames.nameOf(name), permits, ttlMillis, mode: "Wait" })
       const token = yield* Effect.either(Deferred.await(lease.granted))
       if (Either.isLeft(token)) return
       this.#world.marks.hit("lease held")
@@ -199,7 +199,7 @@ const removeByPrefix = (embedding: Embedding, key: Key): Effect.Effect<boolean> 
 
 const fill = ({ node }: Embedding, key: Key, version: number, claim: number) => {
   const command = Command.encodeCall(Command.words("set", key, String(version), "px", TTL_MILLIS))
-  const name = Leases.claimOf(key)
+  const name = LeaseNames.claimOf(key)
   return write(node, Command.encode({ _tag: "Guarded", name, token: claim, command }))
 }
 

@@ -3,7 +3,7 @@
  * and every snapshot that it takes or restores.
  */
 import type { StepsTo } from "../../base/Steps.js"
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import { takeDrop } from "../../kv/Machine.js"
 import type { Comparable, StateMachine, Trial, Trials } from "../../service/StateMachine.js"
 import { choresOf, eventsOf } from "../Application.js"

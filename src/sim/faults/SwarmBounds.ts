@@ -2,7 +2,7 @@
  * In some runs, lets nodes reach the bounds and periods that take minutes or megabytes in
  * production: their queues are full, they fall behind with applying, and holds of snapshots end.
  */
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
 import type { Application, Request } from "../Application.js"
 import { byName } from "../Applications.js"
 import type { Dice } from "../engine/Dice.js"

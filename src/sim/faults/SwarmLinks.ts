@@ -1,5 +1,5 @@
 /** Generates runs whose links have a rate (network/Wire.ts). */
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import { defaultLimits } from "../../raft/Limits.js"
 import type { Request } from "../Application.js"

@@ -7,7 +7,7 @@
  * These readers change no store. They send no requests and make no random choices, so a run is the
  * same with and without them.
  */
-import type { Key } from "../../kv/Key.js"
+import type { Key } from "../../contract/Key.js"
 import { LOST } from "../../kv/store/ChangeHistory.js"
 import { ChangeReader, placeOf } from "../../kv/store/ChangeReader.js"
 import type { Change, Position } from "../../kv/store/ChangeReader.js"

@@ -3,7 +3,7 @@
  * time from before its call, and the log's clock is never ahead. The model checks that keys expire
  * by that clock. Wall clocks differ, so the slowest and the fastest of them set the tolerance.
  */
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
 import type { Host } from "../cluster/Host.js"
 import * as SimClock from "../engine/SimClock.js"
 import type { World } from "../engine/World.js"

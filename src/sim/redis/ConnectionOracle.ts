@@ -5,7 +5,7 @@
  * A write has its index in the log. A read has none, so it gets the lowest index that explains its
  * reply: if any order is right, this one is.
  */
-import { NOT_UNDERSTOOD } from "../../kv/replies/ErrorTexts.js"
+import { NOT_UNDERSTOOD } from "../../contract/replies/ErrorTexts.js"
 import * as SimClock from "../engine/SimClock.js"
 import type { World } from "../engine/World.js"
 import type { LogView } from "./LogView.js"

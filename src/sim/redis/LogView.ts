@@ -1,5 +1,5 @@
 /** What the log of a finished run says about the requests of Redis clients (RedisRequests.ts). */
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
 import type { Application, Committed } from "../Application.js"
 import type { Applied } from "../oracles/History.js"
 import * as RedisRequests from "./RedisRequests.js"

@@ -3,9 +3,9 @@
  * so a reply that differs between replicas makes their states differ.
  */
 import { sha1 } from "../../base/bytes/Sha1.js"
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import * as Machine from "../../kv/Machine.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
 import { Store } from "../../kv/store/Store.js"
 import { NEWEST } from "../../raft/FeatureLevel.js"
 import type { Draw } from "../Application.js"

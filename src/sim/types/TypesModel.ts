@@ -4,8 +4,8 @@
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { StepsTo } from "../../base/Steps.js"
-import * as Command from "../../kv/Command.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import * as Command from "../../contract/Command.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import type { Outcome, Trial } from "../../kv/scripts/Trial.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { Committed, Model } from "../Application.js"

@@ -2,7 +2,8 @@
  * The requests of simulated clients in the application "types". They are generated from the syntax
  * of each command, so a new command is tested as soon as it is in kv/CommandTable.ts.
  */
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
+import { reword } from "../../contract/LoggedRequest.js"
 import type { DataCommand } from "../../kv/commands/DataCommand.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
 import * as CommandTable from "../../kv/CommandTable.js"
@@ -77,7 +78,7 @@ const someCommand: MakeWords = (id, draw) => drawCall(draw)(id, draw)
 const someCall: MakeWords = (id, draw) => {
   const words = someCommand(id, draw)
   if (draw(5) === 4) return ScriptRequests.around(words, draw)
-  return CommandTable.find(words)!.reword?.(words) ?? words
+  return reword(CommandTable.find(words)!, words)
 }
 
 const settingsOf = (

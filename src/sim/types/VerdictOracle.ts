@@ -3,7 +3,7 @@
  * The next leader could then decide otherwise, but that needs too many faults at once for a run to
  * wait for it.
  */
-import * as Command from "../../kv/Command.js"
+import * as Command from "../../contract/Command.js"
 import type { State } from "../../raft/State.js"
 import type { Committed } from "../Application.js"
 import type { World } from "../engine/World.js"

@@ -3,8 +3,8 @@
  * propose, by their answers, and by the stores. Every item is unique.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Key } from "../../kv/Key.js"
-import * as EncodedReply from "../../kv/replies/EncodedReply.js"
+import type { Key } from "../../contract/Key.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import type { WriteOutcome } from "../../node/Node.js"
 import type { World } from "../engine/World.js"
 import { nodeId } from "../faults/Scenario.js"

@@ -1,6 +1,6 @@
 /** `checkMachine` and `failing` of testing/, for state machines and caches with promises. */
 import * as CacheCalls from "../../promise/CacheCalls.js"
-import * as MachineCalls from "../../promise/MachineCalls.js"
+import * as MachineCalls from "../../promise/node/MachineCalls.js"
 import type { OpenCache } from "../../promise/PromiseCache.js"
 import type { MachineDefinition } from "../../promise/PromiseMachine.js"
 import * as Check from "../../sim/Check.js"

@@ -5,7 +5,7 @@
  */
 import { Context, Effect } from "effect"
 import type { Scope } from "effect"
-import { LocalStore } from "../../access/LocalStore.js"
+import { LocalStore } from "../../access/node/LocalStore.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Store } from "../../kv/store/Store.js"
 import { ClusterSubscriptions } from "../../live/ClusterSubscriptions.js"

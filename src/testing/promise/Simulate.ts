@@ -1,4 +1,5 @@
 /** Runs a test once for each seed, and explains its failure. */
+import * as NodeCode from "../../promise/NodeCode.js"
 import * as FailureReport from "../FailureReport.js"
 import * as TestOptions from "../TestOptions.js"
 import type { Cluster, Options } from "./Api.js"
@@ -135,6 +136,8 @@ export const simulate = async <A>(
   const settings = Settings.of(options)
   const [from, to] = TestOptions.seedsOf(options)
   const warn = warner()
+  // A run cannot wait for real I/O, and the first run must be like the later ones.
+  await NodeCode.load()
   let calm = 0
   for (let seed = from;; seed++) {
     const replay = {

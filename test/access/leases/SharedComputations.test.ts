@@ -3,7 +3,7 @@ import { Deferred, Effect, Fiber, Option, TestClock } from "effect"
 import type { LeaseKeeper, Refusal } from "../../../src/access/leases/LeaseKeeper.js"
 import { SharedComputations } from "../../../src/access/leases/SharedComputations.js"
 import type { Work } from "../../../src/access/leases/SharedComputations.js"
-import type { Key } from "../../../src/kv/Key.js"
+import type { Key } from "../../../src/contract/Key.js"
 
 /** 40 callers, in a cluster where each look takes 10 ms and no claim is granted. */
 const callers = (isApplied: boolean, isStoredAt = Infinity) =>

@@ -1,10 +1,10 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Logger, LogLevel } from "effect"
 import * as LeaseKeeper from "../../../src/access/leases/LeaseKeeper.js"
-import { makeStore } from "../../../src/access/LocalStore.js"
-import * as NodeAccess from "../../../src/access/NodeAccess.js"
+import { makeStore } from "../../../src/access/node/LocalStore.js"
+import * as NodeAccess from "../../../src/access/node/NodeAccess.js"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
-import * as Command from "../../../src/kv/Command.js"
+import * as Command from "../../../src/contract/Command.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import { Node } from "../../../src/node/Node.js"
 

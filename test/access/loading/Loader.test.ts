@@ -6,7 +6,7 @@ import { Binding } from "../../../src/cache/cached/Binding.js"
 import * as Settings from "../../../src/cache/cached/Settings.js"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
 import * as Requests from "../../../src/cache/Requests.js"
-import type { Key } from "../../../src/kv/Key.js"
+import type { Key } from "../../../src/contract/Key.js"
 
 const soon = <A>(found: () => A) => vi.waitUntil(found, { interval: 1, timeout: 30_000 })
 

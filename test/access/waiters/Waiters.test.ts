@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, TestClock } from "effect"
 import * as Waiters from "../../../src/access/waiters/Waiters.js"
-import * as Command from "../../../src/kv/Command.js"
+import * as Command from "../../../src/contract/Command.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
 import * as StoreSnapshot from "../../../src/kv/store/StoreSnapshot.js"
 import { Node } from "../../../src/node/Node.js"

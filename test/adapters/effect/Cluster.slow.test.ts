@@ -17,8 +17,8 @@ import { vi } from "vitest"
 import { layerMessageStorage, layerRunnerStorage } from "../../../src/adapters/effect/Cluster.js"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
 import * as Requests from "../../../src/cache/Requests.js"
-import * as Command from "../../../src/kv/Command.js"
-import * as Leases from "../../../src/kv/leases/Leases.js"
+import * as Command from "../../../src/contract/Command.js"
+import * as LeaseNames from "../../../src/contract/LeaseNames.js"
 import * as ClusterTest from "../../../src/testing/effect/ClusterTest.js"
 import { endLeases } from "../../cache/EndLeases.js"
 import { layerCache, onNode } from "../../entrances/Connected.js"
@@ -121,7 +121,7 @@ describe("a runner that was killed", () => {
       const { node, store } = local!
       const storage = yield* another
       yield* storage.acquire(ann.address, shards(9))
-      const name = Leases.nameOf("cluster:shard:default:1")
+      const name = LeaseNames.nameOf("cluster:shard:default:1")
       const take = (process: number, node: string) =>
         Command.encode({
           _tag: "TakeLease",

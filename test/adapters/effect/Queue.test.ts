@@ -7,7 +7,7 @@ import { Deferred, Effect, Exit, Fiber, Layer, Schema, Scope } from "effect"
 import { layerPersistedQueueStore } from "../../../src/adapters/effect/Experimental.js"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
 import * as Requests from "../../../src/cache/Requests.js"
-import type { Key } from "../../../src/kv/Key.js"
+import type { Key } from "../../../src/contract/Key.js"
 import { endLeases } from "../../cache/EndLeases.js"
 import { layerCache, onNode } from "../../entrances/Connected.js"
 

@@ -15,7 +15,7 @@ import { Activity, DurableClock, Workflow } from "@effect/workflow"
 import { Duration, Effect, Either, Layer, Option, Schedule, Schema, Stream } from "effect"
 import { layerMessageStorage } from "../../../src/adapters/effect/Cluster.js"
 import * as Keys from "../../../src/cache/Keys.js"
-import * as MemoryNode from "../../../src/cache/MemoryNode.js"
+import * as MemoryNode from "../../../src/cache/node/MemoryNode.js"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
 import { layerCache } from "../../entrances/Connected.js"
 

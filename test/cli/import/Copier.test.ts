@@ -4,7 +4,7 @@ import { Copier } from "../../../src/cli/import/Copier.js"
 import type { Piece } from "../../../src/cli/import/Piece.js"
 import type { Server } from "../../../src/cli/import/Server.js"
 import { JOINED_BYTES, JOINED_KEYS } from "../../../src/cli/import/Writes.js"
-import { OUT_OF_MEMORY } from "../../../src/kv/replies/ErrorTexts.js"
+import { OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.js"
 import type { Value } from "../../../src/wire/RespValue.js"
 
 const string = (key: string, value = "1", expiresAtMillis?: number): Piece => ({

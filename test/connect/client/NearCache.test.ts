@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { Fetch, Fetched } from "../../../src/access/Access.js"
 import { NearCache } from "../../../src/connect/client/NearCache.js"
-import type { Key } from "../../../src/kv/Key.js"
+import type { Key } from "../../../src/contract/Key.js"
 
 const equal = assert.deepStrictEqual
 

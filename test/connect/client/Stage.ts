@@ -3,17 +3,17 @@
  * test decides what is lost, and the table of clients decides what is applied.
  */
 import type { WriteOutcome } from "../../../src/access/Access.js"
-import { makeStore } from "../../../src/access/LocalStore.js"
-import * as NodeAccess from "../../../src/access/NodeAccess.js"
+import { makeStore } from "../../../src/access/node/LocalStore.js"
+import * as NodeAccess from "../../../src/access/node/NodeAccess.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 import { Session } from "../../../src/connect/client/Session.js"
 import type { ClientLimits } from "../../../src/connect/Limits.js"
 import * as Protocol from "../../../src/connect/Protocol.js"
 import type { Asked, Told } from "../../../src/connect/Protocol.js"
-import * as Command from "../../../src/kv/Command.js"
-import * as Levels from "../../../src/kv/Levels.js"
+import * as Command from "../../../src/contract/Command.js"
+import * as Levels from "../../../src/contract/Levels.js"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
 import * as Machine from "../../../src/kv/Machine.js"
-import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
-import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
 import type { Link, LinkFailure, LinkHandlers } from "../../../src/service/ClientNetwork.js"
 
 export const TIMEOUT_MILLIS = 5_000

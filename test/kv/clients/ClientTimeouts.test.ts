@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
+import * as Command from "../../../src/contract/Command.js"
 import { ClientTimeouts, INTERVAL_MILLIS } from "../../../src/kv/clients/ClientTimeouts.js"
-import * as Command from "../../../src/kv/Command.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
 import { call, Replica, take } from "./Clients.js"
 

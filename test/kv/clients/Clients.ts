@@ -1,11 +1,11 @@
 /** A replica, and the commands that clients send to it. */
-import type { Credentials } from "../../../src/kv/clients/ClientCommand.js"
-import * as Outcome from "../../../src/kv/clients/Outcome.js"
-import * as Command from "../../../src/kv/Command.js"
-import type { TakeLease } from "../../../src/kv/leases/LeaseCommand.js"
-import * as Levels from "../../../src/kv/Levels.js"
+import type { Credentials } from "../../../src/contract/ClientCommand.js"
+import * as Command from "../../../src/contract/Command.js"
+import type { TakeLease } from "../../../src/contract/LeaseCommand.js"
+import * as Levels from "../../../src/contract/Levels.js"
+import * as Outcome from "../../../src/contract/Outcome.js"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
 import * as Machine from "../../../src/kv/Machine.js"
-import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
 import { Store } from "../../../src/kv/store/Store.js"
 import { shown } from "../types/Replica.js"
 

@@ -1,10 +1,11 @@
 import { describe, expect, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
-import * as ClientCommand from "../../../src/kv/clients/ClientCommand.js"
+import * as ClientCommand from "../../../src/contract/ClientCommand.js"
+import { ARGUMENTS_LIMIT } from "../../../src/contract/Command.js"
+import * as Command from "../../../src/contract/Command.js"
+import * as Key from "../../../src/contract/Key.js"
+import { MALFORMED } from "../../../src/contract/replies/ErrorTexts.js"
 import * as Submission from "../../../src/kv/clients/Submission.js"
-import * as Command from "../../../src/kv/Command.js"
-import * as Key from "../../../src/kv/Key.js"
-import { MALFORMED } from "../../../src/kv/replies/ErrorTexts.js"
 import * as arbitraries from "../arbitraries.js"
 import { call, once, Replica, SECRET, take, words } from "./Clients.js"
 
@@ -86,8 +87,8 @@ describe("a submission", () => {
     }
   })
 
-  const empty = Array.from({ length: Submission.ARGUMENTS_LIMIT }, () => new Uint8Array())
-  const half = [...words("del"), ...empty.slice(Submission.ARGUMENTS_LIMIT / 2)]
+  const empty = Array.from({ length: ARGUMENTS_LIMIT }, () => new Uint8Array())
+  const half = [...words("del"), ...empty.slice(ARGUMENTS_LIMIT / 2)]
   const set = (bytes: number) => [...words("set a"), new Uint8Array(bytes)]
 
   it.each<[string, Command.Command, RegExp]>([

@@ -3,10 +3,11 @@
  * and must do so in every replay, but a new request is rejected.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Command from "../../../src/kv/Command.js"
+import * as Command from "../../../src/contract/Command.js"
+import { reword } from "../../../src/contract/LoggedRequest.js"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
 import * as Machine from "../../../src/kv/Machine.js"
-import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
 import { Store } from "../../../src/kv/store/Store.js"
 
 const BELOW_LEAST = "-9223372036854776"
@@ -27,18 +28,18 @@ describe("a duration slightly below the minimum", () => {
   })
 
   it("is written to the log in a form that every version rejects", () => {
-    const { reword } = CommandTable.find(asked)!
-    assert.deepStrictEqual(applied(reword!(asked)), {
+    const command = CommandTable.find(asked)!
+    assert.deepStrictEqual(applied(reword(command, asked)), {
       answer: { _tag: "Error", message: "ERR invalid expire time in 'expire' command" },
       keys: 1
     })
   })
 
   it("is the only one that is changed before it is written to the log", () => {
-    const { reword } = CommandTable.find(asked)!
+    const command = CommandTable.find(asked)!
     for (const seconds of ["-9223372036854775", "-1", "0", "10", "9223372036854775807", "x", ""]) {
       const words = Command.words("EXPIRE", "a", seconds, "NX")
-      assert.strictEqual(reword!(words), words)
+      assert.strictEqual(reword(command, words), words)
     }
   })
 })

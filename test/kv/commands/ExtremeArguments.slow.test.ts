@@ -3,10 +3,10 @@
  * draws arguments that both answer alike. These are the others: the edges of every kind of number.
  */
 import { assert, it } from "@effect/vitest"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 import type { DataCommand } from "../../../src/kv/commands/DataCommand.js"
 import type { Argument } from "../../../src/kv/commands/Syntax.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
-import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
 import { runs } from "../../Long.js"
 import { ScriptReplica } from "../scripts/ScriptReplica.js"

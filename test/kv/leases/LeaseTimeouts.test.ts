@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Command from "../../../src/kv/Command.js"
+import * as Command from "../../../src/contract/Command.js"
 import { LeaseTimeouts } from "../../../src/kv/leases/LeaseTimeouts.js"
 import { Store } from "../../../src/kv/store/Store.js"
 

@@ -1,8 +1,13 @@
 import { describe, expect, it } from "vitest"
-import type { Key } from "../../../src/kv/Key.js"
-import { DeletedTags, PREFIX } from "../../../src/kv/leases/Tags.js"
-import * as Levels from "../../../src/kv/Levels.js"
-import { LEASE_LOST, NOT_UNDERSTOOD, OUT_OF_MEMORY } from "../../../src/kv/replies/ErrorTexts.js"
+import type { Key } from "../../../src/contract/Key.js"
+import * as Levels from "../../../src/contract/Levels.js"
+import {
+  LEASE_LOST,
+  NOT_UNDERSTOOD,
+  OUT_OF_MEMORY
+} from "../../../src/contract/replies/ErrorTexts.js"
+import { PREFIX } from "../../../src/contract/TagKeys.js"
+import { DeletedTags } from "../../../src/kv/leases/Tags.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
 import { ScriptReplica } from "../scripts/ScriptReplica.js"
 

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Key } from "../../../src/kv/Key.js"
+import type { Key } from "../../../src/contract/Key.js"
 import { Replica } from "../types/Replica.js"
 
 const fill = (replica: Replica, lengthBytes: number): Replica => {

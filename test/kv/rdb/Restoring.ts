@@ -1,7 +1,7 @@
 /** A replica that takes payloads, which lines of words cannot hold. */
-import * as Command from "../../../src/kv/Command.js"
+import * as Command from "../../../src/contract/Command.js"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
 import * as Machine from "../../../src/kv/Machine.js"
-import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
 import * as Store from "../../../src/kv/store/Store.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
 import * as StoreSnapshot from "../../../src/kv/store/StoreSnapshot.js"

@@ -1,8 +1,8 @@
 /** Libraries of functions. redis/conversations/ScriptWords.ts compares their replies with Redis's. */
 import { describe, expect, it } from "@effect/vitest"
 import { finish } from "../../../src/base/Steps.js"
-import * as Command from "../../../src/kv/Command.js"
-import * as Levels from "../../../src/kv/Levels.js"
+import * as Command from "../../../src/contract/Command.js"
+import * as Levels from "../../../src/contract/Levels.js"
 import * as Footer from "../../../src/kv/rdb/Footer.js"
 import { Version } from "../../../src/kv/rdb/Format.js"
 import { Output } from "../../../src/kv/rdb/Output.js"

@@ -1,10 +1,10 @@
 /** What scripts can call from feature level 8 on, and what the same calls do below it. */
 import { describe, expect, it } from "@effect/vitest"
-import * as Command from "../../../src/kv/Command.js"
+import * as Command from "../../../src/contract/Command.js"
+import * as Levels from "../../../src/contract/Levels.js"
+import { NOT_UNDERSTOOD } from "../../../src/contract/replies/ErrorTexts.js"
 import { defaultTermsAt } from "../../../src/kv/commands/ScriptBudget.js"
 import * as SubscriberCounts from "../../../src/kv/commands/SubscriberCounts.js"
-import * as Levels from "../../../src/kv/Levels.js"
-import { NOT_UNDERSTOOD } from "../../../src/kv/replies/ErrorTexts.js"
 import { ScriptReplica } from "./ScriptReplica.js"
 
 const call = (replica: ScriptReplica, line: string) =>

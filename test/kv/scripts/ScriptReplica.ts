@@ -1,9 +1,9 @@
 /** A replica that takes requests as lists of words, because a script has spaces. */
 import type * as Steps from "../../../src/base/Steps.js"
-import * as Command from "../../../src/kv/Command.js"
+import * as Command from "../../../src/contract/Command.js"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
+import { complete } from "../../../src/contract/replies/ReplyDecoder.js"
 import * as Machine from "../../../src/kv/Machine.js"
-import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
-import { complete } from "../../../src/kv/replies/ReplyDecoder.js"
 import type { Trial } from "../../../src/kv/scripts/Trial.js"
 import { Store } from "../../../src/kv/store/Store.js"
 import * as StoreSnapshot from "../../../src/kv/store/StoreSnapshot.js"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Command from "../../../src/kv/Command.js"
-import * as Key from "../../../src/kv/Key.js"
+import * as Command from "../../../src/contract/Command.js"
+import * as Key from "../../../src/contract/Key.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import { ChangeHistory, LOST } from "../../../src/kv/store/ChangeHistory.js"
 import { ChangeReader, placeOf } from "../../../src/kv/store/ChangeReader.js"

@@ -1,10 +1,10 @@
 /** The databases of a store: each has keys of its own, and all share the clock and the limits. */
 import { describe, expect, it } from "vitest"
+import * as Command from "../../../src/contract/Command.js"
+import type { Key } from "../../../src/contract/Key.js"
+import { MALFORMED, NOT_UNDERSTOOD } from "../../../src/contract/replies/ErrorTexts.js"
 import * as Submission from "../../../src/kv/clients/Submission.js"
-import * as Command from "../../../src/kv/Command.js"
-import type { Key } from "../../../src/kv/Key.js"
 import * as Layout from "../../../src/kv/memory/Layout.js"
-import { MALFORMED, NOT_UNDERSTOOD } from "../../../src/kv/replies/ErrorTexts.js"
 import { ChangeHistory } from "../../../src/kv/store/ChangeHistory.js"
 import * as Eviction from "../../../src/kv/store/Eviction.js"
 import * as MemoryPolicy from "../../../src/kv/store/MemoryPolicy.js"

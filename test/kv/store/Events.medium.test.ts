@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import * as Command from "../../../src/kv/Command.js"
+import * as Command from "../../../src/contract/Command.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import type { Listener } from "../../../src/kv/store/Events.js"
 import * as Expiry from "../../../src/kv/store/Expiry.js"

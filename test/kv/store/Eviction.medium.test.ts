@@ -1,11 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
-import * as Command from "../../../src/kv/Command.js"
-import type * as Key from "../../../src/kv/Key.js"
+import { parseBytes } from "../../../src/base/ByteSize.js"
+import * as Command from "../../../src/contract/Command.js"
+import type * as Key from "../../../src/contract/Key.js"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
 import * as Limits from "../../../src/kv/Limits.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import * as Layout from "../../../src/kv/memory/Layout.js"
-import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
 import * as Eviction from "../../../src/kv/store/Eviction.js"
 import { REMOVALS_LIMIT } from "../../../src/kv/store/Expiry.js"
 import * as MemoryPolicy from "../../../src/kv/store/MemoryPolicy.js"
@@ -511,6 +512,6 @@ describe("an amount of memory", () => {
     ["mb10", undefined],
     ["9007199254740993", undefined]
   ])("of %j is %s bytes", (text, bytes) => {
-    assert.strictEqual(MemoryPolicy.parseBytes(text), bytes)
+    assert.strictEqual(parseBytes(text), bytes)
   })
 })

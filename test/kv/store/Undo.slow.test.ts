@@ -3,11 +3,11 @@
  * command table. One of them has a tiny layout, and does not simply run these scripts.
  */
 import { describe, expect, it } from "@effect/vitest"
-import * as Command from "../../../src/kv/Command.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
+import * as Command from "../../../src/contract/Command.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
 import * as Limits from "../../../src/kv/Limits.js"
 import * as Layout from "../../../src/kv/memory/Layout.js"
-import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
 import { Store } from "../../../src/kv/store/Store.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
 import { isDangerous } from "../../../src/sim/cache/DescribedRequests.js"

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 import * as Usage from "../../../src/kv/store/Usage.js"
 
 const MINUTE_MILLIS = 60_000

@@ -1,7 +1,7 @@
 /** The replies that change at `Levels.CORRECTED_REPLIES`, and must not change below it. */
 import { describe, expect, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
-import { CORRECTED_REPLIES } from "../../../src/kv/Levels.js"
+import { CORRECTED_REPLIES } from "../../../src/contract/Levels.js"
 import * as StoreSnapshot from "../../../src/kv/store/StoreSnapshot.js"
 import { Replica } from "./Replica.js"
 import type { Shown } from "./Replica.js"

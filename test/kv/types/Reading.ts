@@ -1,7 +1,7 @@
 /** Runs a read in steps, as a connection does, while other commands write between the steps. */
-import * as Command from "../../../src/kv/Command.js"
+import * as Command from "../../../src/contract/Command.js"
+import { ReplyEncoder } from "../../../src/contract/replies/ReplyEncoder.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
-import { ReplyEncoder } from "../../../src/kv/replies/ReplyEncoder.js"
 import type { Replica } from "./Replica.js"
 
 /** The encoded reply, and the number of pauses. `between` is called before each step. */

@@ -1,11 +1,11 @@
 /** A store that applies commands, given as lines of words, and shows their replies and events. */
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import * as Command from "../../../src/kv/Command.js"
+import * as Command from "../../../src/contract/Command.js"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
+import { complete } from "../../../src/contract/replies/ReplyDecoder.js"
 import * as Limits from "../../../src/kv/Limits.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import type * as Layout from "../../../src/kv/memory/Layout.js"
-import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
-import { complete } from "../../../src/kv/replies/ReplyDecoder.js"
 import * as Store from "../../../src/kv/store/Store.js"
 import { NEWEST } from "../../../src/raft/FeatureLevel.js"
 

@@ -1,6 +1,6 @@
 /** Work that frequent commands leave out, counted instead of timed, and what must still hold. */
 import { afterEach, describe, expect, it, vi } from "@effect/vitest"
-import type { Key } from "../../../src/kv/Key.js"
+import type { Key } from "../../../src/contract/Key.js"
 import { PackedFields } from "../../../src/kv/types/hash/PackedFields.js"
 import * as HyperLogLog from "../../../src/kv/types/string/HyperLogLog.js"
 import { ScriptReplica } from "../scripts/ScriptReplica.js"

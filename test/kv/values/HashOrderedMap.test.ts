@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
-import type * as Key from "../../../src/kv/Key.js"
-import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
+import type * as Key from "../../../src/contract/Key.js"
 import { HashOrderedMap } from "../../../src/kv/values/HashOrderedMap.js"
 
 const names = fc.string({ maxLength: 8 }).map((name) => name as Key.Key)

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 import * as Steps from "../../../src/base/Steps.js"
-import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
 import { Leaf } from "../../../src/kv/values/Leaf.js"
 import { standardShape, Tree } from "../../../src/kv/values/Tree.js"
 import type { Shape } from "../../../src/kv/values/Tree.js"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, TestClock } from "effect"
-import { LocalStore } from "../../../src/access/LocalStore.js"
+import { LocalStore } from "../../../src/access/node/LocalStore.js"
 import { Drops, LARGE_BYTES as LARGE } from "../../../src/kv/store/Drops.js"
 import * as MemoryRelease from "../../../src/live/memory/MemoryRelease.js"
 import { Node } from "../../../src/node/Node.js"

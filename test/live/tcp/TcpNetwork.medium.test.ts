@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Queue } from "effect"
 import * as ClusterSecret from "../../../src/live/tcp/ClusterSecret.js"
 import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
-import * as Members from "../../../src/node/Members.js"
+import * as Members from "../../../src/service/Members.js"
 import { contract, join } from "../../service/NetworkContract.js"
 import * as RawPeer from "./RawPeer.js"
 

@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Logger, LogLevel, Queue } from "effect"
 import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
-import * as Members from "../../../src/node/Members.js"
+import * as Members from "../../../src/service/Members.js"
 import type * as Handshake from "../../../src/wire/Handshake.js"
 import { join } from "../../service/NetworkContract.js"
 import * as RawPeer from "./RawPeer.js"

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { WriteOutcome } from "../../../src/node/Node.js"
 import * as Writes from "../../../src/node/requests/Writes.js"
+import { PENDING_BYTES, PENDING_WRITES } from "../../../src/service/RequestRules.js"
 import * as Proposal from "../../../src/wire/Proposal.js"
 
 const session = { client: "00112233445566aa", epoch: 3 }
@@ -128,7 +129,7 @@ describe("the writes of a node", () => {
 
   it("are refused beyond the limit of pending bytes, and accepted again below it", () => {
     const { answers, take, writes } = make()
-    const large = new Uint8Array(Writes.PENDING_BYTES)
+    const large = new Uint8Array(PENDING_BYTES)
     const answer = (outcome: WriteOutcome): void => void answers.push(["", outcome])
     writes.add(large, answer, 1)
     writes.add(bytes("a"), answer, 1)
@@ -161,7 +162,7 @@ describe("the writes of a node", () => {
 
   it("are refused beyond the limit of pending writes", () => {
     const { add, answers } = make()
-    for (let i = 0; i < Writes.PENDING_WRITES; i++) add("a")
+    for (let i = 0; i < PENDING_WRITES; i++) add("a")
     assert.strictEqual(answers.length, 0)
     add("b")
     assert.deepStrictEqual(answers, [["b", { _tag: "Refused", reason: "Overloaded" }]])

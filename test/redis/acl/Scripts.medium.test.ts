@@ -1,8 +1,8 @@
 /** What the server adds to scripts: permissions, its limit of work, tracking and receivers. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
+import * as Levels from "../../../src/contract/Levels.js"
 import * as EncodedRights from "../../../src/kv/acl/EncodedRights.js"
-import * as Levels from "../../../src/kv/Levels.js"
 import * as FakeServer from "../FakeServer.js"
 import { request } from "../RawClient.js"
 import { serve } from "./Guarded.js"

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { vi } from "vitest"
-import * as Command from "../../../src/kv/Command.js"
+import * as Command from "../../../src/contract/Command.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
 import { serve } from "../FakeServer.js"

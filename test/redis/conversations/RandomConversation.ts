@@ -4,7 +4,7 @@
  */
 import { FastCheck as fc } from "effect"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import { fits } from "../../../src/kv/commands/DataCommand.js"
+import { fits } from "../../../src/contract/Words.js"
 import type { Group } from "../../../src/kv/commands/Description.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
 import * as Connection from "./ConnectionCommands.js"

@@ -2,9 +2,9 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Runtime, Scope } from "effect"
 import * as Protocol from "../../../src/connect/Protocol.js"
 import type { Asked, Told } from "../../../src/connect/Protocol.js"
-import * as Outcome from "../../../src/kv/clients/Outcome.js"
-import * as Command from "../../../src/kv/Command.js"
-import * as Leases from "../../../src/kv/leases/Leases.js"
+import * as Command from "../../../src/contract/Command.js"
+import * as LeaseNames from "../../../src/contract/LeaseNames.js"
+import * as Outcome from "../../../src/contract/Outcome.js"
 import { call, commandOf, fetchOf, keyOf, linkTo } from "../../live/RawLink.js"
 import type { RawLink } from "../../live/RawLink.js"
 import { PASSWORD, serve } from "../acl/Guarded.js"
@@ -63,7 +63,7 @@ const take = (name: string): Command.Command => ({
   ttlMillis: 10_000,
   permits: 1,
   mode: "Wait",
-  name: Leases.nameOf(name)
+  name: LeaseNames.nameOf(name)
 })
 
 const transaction = (watched: string, ...lines: ReadonlyArray<string>): Command.Command => ({
@@ -161,7 +161,7 @@ describe("the permissions of a link's user", () => {
       expect(await link.ask({ _tag: "Next" }, feed))
         .toMatchObject({ changes: [{ _tag: "Reset" }, { key: "shop:a" }, { _tag: "Synced" }] })
       expect(await link.ask(subscribe("private"))).toEqual(NOPERM)
-      const holders = { _tag: "Holders", name: Leases.nameOf("other") } as const
+      const holders = { _tag: "Holders", name: LeaseNames.nameOf("other") } as const
       expect(await link.ask({ ...fetchOf(), query: holders })).toEqual(NOPERM)
     })
   )

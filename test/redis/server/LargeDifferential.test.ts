@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import type * as Net from "node:net"
-import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 import * as RedisPair from "../conversations/RedisPair.js"
 import { RawClient, request } from "../RawClient.js"
 

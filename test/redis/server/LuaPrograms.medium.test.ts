@@ -5,7 +5,7 @@
  */
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
-import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 import { examples, PRELUDE } from "../../kv/lua/Examples.js"
 import { damaged, randomProgram } from "../../kv/lua/RandomProgram.js"
 import { runs } from "../../Long.js"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
+import * as Command from "../../../src/contract/Command.js"
 import * as Permissions from "../../../src/kv/acl/Permissions.js"
-import * as Command from "../../../src/kv/Command.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import * as Store from "../../../src/kv/store/Store.js"
 import type { Client, Runnable, Server } from "../../../src/redis/commands/Command.js"

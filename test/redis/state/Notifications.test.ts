@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import type * as Key from "../../../src/kv/Key.js"
+import type * as Key from "../../../src/contract/Key.js"
 import type { Class } from "../../../src/kv/store/Events.js"
 import { ClusterSubscriptions } from "../../../src/live/ClusterSubscriptions.js"
 import * as Notifications from "../../../src/redis/state/Notifications.js"

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import * as Command from "../../../src/kv/Command.js"
+import * as Command from "../../../src/contract/Command.js"
 import * as Settings from "../../../src/redis/state/Settings.js"
 
 const make = () => {

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Command from "../../../src/kv/Command.js"
-import type { Key } from "../../../src/kv/Key.js"
+import * as Command from "../../../src/contract/Command.js"
+import type { Key } from "../../../src/contract/Key.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import * as Store from "../../../src/kv/store/Store.js"
 import { Watches } from "../../../src/redis/state/Watches.js"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
 import type { Node, ReadOutcome, WriteOutcome } from "../../../src/node/Node.js"
 import * as Configurations from "../../../src/raft/Configuration.js"
 import * as State from "../../../src/raft/State.js"

@@ -5,10 +5,10 @@
  * an order nor what a snapshot has forgotten.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Command from "../../../src/kv/Command.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
+import * as Command from "../../../src/contract/Command.js"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
-import * as PseudoRandom from "../../../src/kv/PseudoRandom.js"
-import * as EncodedReply from "../../../src/kv/replies/EncodedReply.js"
 import { NEWEST } from "../../../src/raft/FeatureLevel.js"
 import type { Machine, Request } from "../../../src/sim/Application.js"
 import { modelled } from "../../../src/sim/cache/DescribedRequests.js"

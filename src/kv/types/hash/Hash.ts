@@ -10,7 +10,7 @@
  * A field may have a TTL of its own. The store removes expired fields a limited number at a time
  * (store/Expiry.ts). `after` hides the expired fields that are not removed yet.
  */
-import * as Levels from "../../Levels.js"
+import * as Levels from "../../../contract/Levels.js"
 import { inOrder, pageOf, placeOf } from "../../values/HashOrderedMap.js"
 import type { Page, Placed } from "../../values/HashOrderedMap.js"
 import type { Collection } from "../../values/Value.js"

@@ -3,7 +3,7 @@
  * `lag` of XINFO. The tree could count the latter exactly, but clients know the rules of Redis,
  * which derives both from counters and gives up where deleted entries make them unreliable.
  */
-import * as Levels from "../../Levels.js"
+import * as Levels from "../../../contract/Levels.js"
 import { UNKNOWN } from "./Group.js"
 import type { Progress } from "./Group.js"
 import type { History, Stream } from "./Stream.js"

@@ -7,7 +7,7 @@
  * Each node is judged by its clock at the moment of the check, also between its turns and while it
  * is paused.
  */
-import type { Key } from "../../../kv/Key.js"
+import type { Key } from "../../../contract/Key.js"
 import type { Node } from "../../../node/Node.js"
 import { TICK_MILLIS } from "../../../node/Ticker.js"
 import type { State } from "../../../raft/State.js"

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../../src/kv/PseudoRandom.js"
+import * as PseudoRandom from "../../../../src/base/PseudoRandom.js"
 import { FieldExpiries } from "../../../../src/kv/types/hash/FieldExpiries.js"
 
 type Entry = readonly [millis: number, place: number]

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../../src/kv/PseudoRandom.js"
+import * as PseudoRandom from "../../../../src/base/PseudoRandom.js"
 import { FieldList } from "../../../../src/kv/types/hash/FieldList.js"
 import { PACKED_LIMIT_BYTES } from "../../../../src/kv/types/hash/PackedFields.js"
 

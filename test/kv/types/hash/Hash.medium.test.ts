@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../../src/kv/PseudoRandom.js"
+import * as PseudoRandom from "../../../../src/base/PseudoRandom.js"
 import { Hash, ORDERED_LIMIT } from "../../../../src/kv/types/hash/Hash.js"
 import { placeOf } from "../../../../src/kv/values/HashOrderedMap.js"
 

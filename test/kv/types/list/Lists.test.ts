@@ -1,7 +1,7 @@
 /** What the comparison with Redis does not reach: long lists, costs and feature levels. */
 import { describe, expect, it } from "@effect/vitest"
-import * as Levels from "../../../../src/kv/Levels.js"
-import { NOT_UNDERSTOOD } from "../../../../src/kv/replies/ErrorTexts.js"
+import * as Levels from "../../../../src/contract/Levels.js"
+import { NOT_UNDERSTOOD } from "../../../../src/contract/replies/ErrorTexts.js"
 import { many, readInSteps, workOf } from "../Reading.js"
 import { last, Replica } from "../Replica.js"
 

@@ -1,15 +1,15 @@
 /** What the comparisons with Redis cannot show of geo commands: steps, limits and exact scores. */
 import { describe, expect, it } from "@effect/vitest"
 import * as Steps from "../../../../src/base/Steps.js"
-import * as Command from "../../../../src/kv/Command.js"
-import { indexesOf } from "../../../../src/kv/commands/KeyPositions.js"
+import * as Command from "../../../../src/contract/Command.js"
+import { indexesOf } from "../../../../src/contract/KeyPositions.js"
+import * as EncodedReply from "../../../../src/contract/replies/EncodedReply.js"
+import { OUT_OF_MEMORY } from "../../../../src/contract/replies/ErrorTexts.js"
+import { tooLong } from "../../../../src/contract/replies/Reply.js"
+import { ReplyEncoder } from "../../../../src/contract/replies/ReplyEncoder.js"
 import * as CommandTable from "../../../../src/kv/CommandTable.js"
 import * as Limits from "../../../../src/kv/Limits.js"
 import * as Layout from "../../../../src/kv/memory/Layout.js"
-import * as EncodedReply from "../../../../src/kv/replies/EncodedReply.js"
-import { OUT_OF_MEMORY } from "../../../../src/kv/replies/ErrorTexts.js"
-import { tooLong } from "../../../../src/kv/replies/Reply.js"
-import { ReplyEncoder } from "../../../../src/kv/replies/ReplyEncoder.js"
 import { last, Replica, shown } from "../Replica.js"
 
 const SIZE = 600

@@ -5,21 +5,19 @@
  */
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import * as Levels from "../../../../contract/Levels.js"
+import { tooLong } from "../../../../contract/replies/Reply.js"
+import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
 import {
   bulkOrNil,
   entriesOf,
-  keyAt,
-  matches,
   ofLimit,
   quotableAtEnd,
-  READS_AND_CHANGES,
-  wrongArity
+  READS_AND_CHANGES
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand } from "../../../commands/DataCommand.js"
 import * as ExpiryOptions from "../../../commands/ExpiryOptions.js"
-import * as Levels from "../../../Levels.js"
-import { tooLong } from "../../../replies/Reply.js"
 import { NEVER } from "../FieldValue.js"
 import type { Hash } from "../Hash.js"
 import { hashes } from "../Hashes.js"

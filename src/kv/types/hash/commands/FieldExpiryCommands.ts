@@ -5,19 +5,13 @@
  */
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
-import {
-  CHANGES,
-  entriesOf,
-  keyAt,
-  matches,
-  NOT_AN_INTEGER,
-  UNCERTAIN
-} from "../../../commands/DataCommand.js"
+import type { Words } from "../../../../contract/Command.js"
+import * as Levels from "../../../../contract/Levels.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
+import { CHANGES, entriesOf, NOT_AN_INTEGER, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import { allows, FLAGS } from "../../../commands/ExpiryCommands.js"
 import * as ExpiryOptions from "../../../commands/ExpiryOptions.js"
-import * as Levels from "../../../Levels.js"
 import { NEVER } from "../FieldValue.js"
 import type { Hash } from "../Hash.js"
 import { hashes } from "../Hashes.js"

@@ -7,7 +7,8 @@ import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import * as LongDouble from "../../../../base/bytes/LongDouble.js"
 import { inParts } from "../../../../base/Steps.js"
 import type { Steps } from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import { keyAt, wrongArity } from "../../../../contract/Words.js"
 import { ofSum } from "../../../commands/CommandCost.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
 import {
@@ -16,15 +17,13 @@ import {
   collectionIn,
   entriesOf,
   INFINITE,
-  keyAt,
   LOOKS,
   NOT_A_FLOAT,
   NOT_AN_INTEGER,
   OVERFLOW,
   READS_AND_CHANGES,
   UNCERTAIN,
-  UNORDERED,
-  wrongArity
+  UNORDERED
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import { peek } from "../../../commands/Items.js"

@@ -3,20 +3,14 @@
  * The blocking ones do not wait here, but describe what they wait for (commands/Wait.ts).
  */
 import type { Steps } from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import * as Key from "../../../../contract/Key.js"
+import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
-import {
-  access,
-  collectionIn,
-  keyAt,
-  matches,
-  SYNTAX_ERROR,
-  wrongArity
-} from "../../../commands/DataCommand.js"
+import { access, collectionIn, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
 import * as Items from "../../../commands/Items.js"
 import * as Wait from "../../../commands/Wait.js"
-import * as Key from "../../../Key.js"
 import type { Tree } from "../../../values/Tree.js"
 import { lists } from "../Lists.js"
 

@@ -5,24 +5,17 @@
  */
 import * as Steps from "../../../../base/Steps.js"
 import type { StepsTo } from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import * as Key from "../../../../contract/Key.js"
+import { OUT_OF_MEMORY } from "../../../../contract/replies/ErrorTexts.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
 import { ofKey } from "../../../commands/CommandCost.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
-import {
-  erase,
-  keyAt,
-  lookUp,
-  matches,
-  ofLimit,
-  SYNTAX_ERROR,
-  WRONG_TYPE
-} from "../../../commands/DataCommand.js"
+import { erase, lookUp, ofLimit, SYNTAX_ERROR, WRONG_TYPE } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
 import { onFrozen } from "../../../commands/FrozenSteps.js"
 import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
-import * as Key from "../../../Key.js"
-import { OUT_OF_MEMORY } from "../../../replies/ErrorTexts.js"
 import type { Database } from "../../../store/Database.js"
 import { MemberSet } from "../../../values/Members.js"
 import { Tree } from "../../../values/Tree.js"

@@ -2,14 +2,17 @@
  * The commands on sets: https://redis.io/docs/latest/commands/?group=set. Arguments, options,
  * replies and errors are those of Redis 7.0.
  */
+import * as PseudoRandom from "../../../../base/PseudoRandom.js"
 import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import type { Key } from "../../../../contract/Key.js"
+import * as Levels from "../../../../contract/Levels.js"
+import { keyAt } from "../../../../contract/Words.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
 import {
   access,
   collectionIn,
   entriesOf,
-  keyAt,
   LOOKS,
   OVERWRITES,
   READS_VALUE,
@@ -24,9 +27,6 @@ import * as LargeWrites from "../../../commands/LargeWrites.js"
 import * as MemberReads from "../../../commands/MemberReads.js"
 import * as Sampling from "../../../commands/Sampling.js"
 import * as Scanning from "../../../commands/Scanning.js"
-import type { Key } from "../../../Key.js"
-import * as Levels from "../../../Levels.js"
-import * as PseudoRandom from "../../../PseudoRandom.js"
 import type { Database } from "../../../store/Database.js"
 import type { Members } from "../../../values/Members.js"
 import type { Tree } from "../../../values/Tree.js"

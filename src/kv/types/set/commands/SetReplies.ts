@@ -1,8 +1,8 @@
 /** Replies with members of a set. */
 import type { Steps } from "../../../../base/Steps.js"
+import type { Reply } from "../../../../contract/replies/Reply.js"
 import type { Context } from "../../../commands/DataCommand.js"
 import * as Items from "../../../commands/Items.js"
-import type { Reply } from "../../../replies/Reply.js"
 import { partOf } from "../../../values/Leaf.js"
 import { PLACE_BYTES } from "../../../values/Members.js"
 import type { Tree } from "../../../values/Tree.js"

@@ -1,14 +1,10 @@
 /** The subcommands of XGROUP, which create and remove consumer groups and their consumers. */
 import * as Integer from "../../../../base/bytes/Integer.js"
 import type { Steps } from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
 import * as CommandCost from "../../../commands/CommandCost.js"
-import {
-  keyAt,
-  matches,
-  NOT_AN_INTEGER,
-  subcommandSyntaxError
-} from "../../../commands/DataCommand.js"
+import { NOT_AN_INTEGER, subcommandSyntaxError } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
 import type { Database } from "../../../store/Database.js"

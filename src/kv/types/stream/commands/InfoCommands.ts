@@ -1,17 +1,12 @@
 /** The subcommands of XINFO, which describe a stream, its consumer groups and their consumers. */
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
-import {
-  keyAt,
-  matches,
-  NOT_AN_INTEGER,
-  subcommandSyntaxError,
-  UNCERTAIN
-} from "../../../commands/DataCommand.js"
+import type { Words } from "../../../../contract/Command.js"
+import { tooLong } from "../../../../contract/replies/Reply.js"
+import type { Reply } from "../../../../contract/replies/Reply.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
+import { NOT_AN_INTEGER, subcommandSyntaxError, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
-import { tooLong } from "../../../replies/Reply.js"
-import type { Reply } from "../../../replies/Reply.js"
 import { UNKNOWN } from "../Group.js"
 import type { Group, Pending } from "../Group.js"
 import { Lag } from "../Lag.js"

@@ -1,16 +1,11 @@
 /** The arguments of XREAD and XREADGROUP. */
-import type { Words } from "../../../Command.js"
-import {
-  keyAt,
-  matches,
-  NOT_AN_INTEGER,
-  quotableAtEnd,
-  SYNTAX_ERROR
-} from "../../../commands/DataCommand.js"
+import type { Words } from "../../../../contract/Command.js"
+import type { Key } from "../../../../contract/Key.js"
+import * as Levels from "../../../../contract/Levels.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
+import { NOT_AN_INTEGER, quotableAtEnd, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
 import { timeoutOfMillis } from "../../../commands/Wait.js"
-import type { Key } from "../../../Key.js"
-import * as Levels from "../../../Levels.js"
 import * as StreamId from "../StreamId.js"
 import type { Id } from "../StreamId.js"
 import {

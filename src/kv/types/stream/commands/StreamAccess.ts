@@ -2,20 +2,19 @@
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import type { Key } from "../../../../contract/Key.js"
+import type { Reply } from "../../../../contract/replies/Reply.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
 import {
   collectionIn,
   entriesOf,
-  keyAt,
   lookUp,
-  matches,
   ofLimit,
   WRONG_TYPE
 } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
-import type { Key } from "../../../Key.js"
-import type { Reply } from "../../../replies/Reply.js"
 import type { Database } from "../../../store/Database.js"
 import { streams } from "../Stream.js"
 import type { Entry, Stream } from "../Stream.js"

@@ -1,6 +1,6 @@
 /** All commands on streams: https://redis.io/docs/latest/commands/?group=stream. */
+import * as Levels from "../../../../contract/Levels.js"
 import type { DataCommand } from "../../../commands/DataCommand.js"
-import * as Levels from "../../../Levels.js"
 import * as ClaimCommands from "./ClaimCommands.js"
 import * as DeliveryCommands from "./DeliveryCommands.js"
 import * as GroupCommands from "./GroupCommands.js"

@@ -1,20 +1,15 @@
 /** The commands that read the entries of streams: XLEN, XRANGE, XREVRANGE and XREAD. */
 import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import type { Steps } from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import type { Key } from "../../../../contract/Key.js"
+import { tooLong } from "../../../../contract/replies/Reply.js"
+import type { Reply } from "../../../../contract/replies/Reply.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
-import {
-  keyAt,
-  LOOKS,
-  matches,
-  NOT_AN_INTEGER,
-  SYNTAX_ERROR
-} from "../../../commands/DataCommand.js"
+import { LOOKS, NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
 import type { DataCommand, Run } from "../../../commands/DataCommand.js"
 import type { Waits } from "../../../commands/Wait.js"
-import type { Key } from "../../../Key.js"
-import { tooLong } from "../../../replies/Reply.js"
-import type { Reply } from "../../../replies/Reply.js"
 import type { Database } from "../../../store/Database.js"
 import { streams } from "../Stream.js"
 import type { Entry, Stream } from "../Stream.js"

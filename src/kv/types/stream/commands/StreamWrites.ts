@@ -1,16 +1,10 @@
 /** The commands that change the entries of a stream: XADD, XTRIM, XDEL and XSETID. */
 import * as Integer from "../../../../base/bytes/Integer.js"
 import type { Steps } from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
 import * as CommandCost from "../../../commands/CommandCost.js"
-import {
-  keyAt,
-  matches,
-  NOT_AN_INTEGER,
-  SYNTAX_ERROR,
-  UNCERTAIN,
-  wrongArity
-} from "../../../commands/DataCommand.js"
+import { NOT_AN_INTEGER, SYNTAX_ERROR, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
 import { streams } from "../Stream.js"
 import type { History, Stream } from "../Stream.js"

@@ -5,14 +5,14 @@
 import * as Bits from "../../../../base/bytes/Bits.js"
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Steps from "../../../../base/Steps.js"
-import { VALUE_LIMIT_BYTES } from "../../../Command.js"
-import type { Words } from "../../../Command.js"
+import { VALUE_LIMIT_BYTES } from "../../../../contract/Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import type { Reply } from "../../../../contract/replies/Reply.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
 import * as CommandCost from "../../../commands/CommandCost.js"
 import {
   entriesOf,
   erase,
-  keyAt,
-  matches,
   NOT_AN_INTEGER,
   ofLimit,
   OVERWRITES,
@@ -23,7 +23,6 @@ import {
 } from "../../../commands/DataCommand.js"
 import type { DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as Growth from "../../../commands/Growth.js"
-import type { Reply } from "../../../replies/Reply.js"
 import {
   accessOfFields,
   BAD_OFFSET,

@@ -2,11 +2,11 @@
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import * as Steps from "../../../../base/Steps.js"
-import { VALUE_LIMIT_BYTES } from "../../../Command.js"
-import type { Words } from "../../../Command.js"
+import { VALUE_LIMIT_BYTES } from "../../../../contract/Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import type { Reply } from "../../../../contract/replies/Reply.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
 import {
-  keyAt,
-  matches,
   NOT_AN_INTEGER,
   ofLimit,
   READS_AND_CHANGES,
@@ -15,7 +15,6 @@ import {
   WRONG_TYPE
 } from "../../../commands/DataCommand.js"
 import type { Run } from "../../../commands/DataCommand.js"
-import type { Reply } from "../../../replies/Reply.js"
 import type { Span } from "../../../store/Undo.js"
 import { isNoString, lengthOf, readString, REDIS_LIMIT_BYTES } from "./StringAccess.js"
 

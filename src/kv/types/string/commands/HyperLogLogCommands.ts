@@ -3,14 +3,15 @@
  * and errors are those of Redis 7.0.
  */
 import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import * as Levels from "../../../../contract/Levels.js"
+import { keyAt } from "../../../../contract/Words.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
-import { access, entriesOf, keyAt, lookUp, READS_VALUE } from "../../../commands/DataCommand.js"
+import { access, entriesOf, lookUp, READS_VALUE } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import { onFrozen } from "../../../commands/FrozenSteps.js"
 import * as Growth from "../../../commands/Growth.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
-import * as Levels from "../../../Levels.js"
 import * as HyperLogLog from "../HyperLogLog.js"
 import { Editor, EMPTY, REGISTERS, SPARSE_LIMIT_BYTES } from "../HyperLogLog.js"
 import * as KnownCounts from "./KnownCounts.js"

@@ -3,8 +3,8 @@
  * which a read may not do here. No reply or cost depends on what is known.
  */
 import type { Integer } from "../../../../base/bytes/Integer.js"
+import type { Key } from "../../../../contract/Key.js"
 import type { Context } from "../../../commands/DataCommand.js"
-import type { Key } from "../../../Key.js"
 import type { KeysView } from "../../../store/KeysView.js"
 
 /** For each database, so many keys are remembered, if their names are no longer than this. */

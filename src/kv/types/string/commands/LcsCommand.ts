@@ -4,17 +4,12 @@
  */
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import type { Reply } from "../../../../contract/replies/Reply.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
 import type * as CommandCost from "../../../commands/CommandCost.js"
-import {
-  entriesOf,
-  keyAt,
-  matches,
-  NOT_AN_INTEGER,
-  SYNTAX_ERROR
-} from "../../../commands/DataCommand.js"
+import { entriesOf, NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
 import type { DataCommand, Run } from "../../../commands/DataCommand.js"
-import type { Reply } from "../../../replies/Reply.js"
 import { readString } from "./StringAccess.js"
 
 /**

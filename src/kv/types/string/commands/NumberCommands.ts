@@ -5,18 +5,18 @@
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import * as LongDouble from "../../../../base/bytes/LongDouble.js"
+import type { Key } from "../../../../contract/Key.js"
+import { keyAt } from "../../../../contract/Words.js"
 import { ofSum } from "../../../commands/CommandCost.js"
 import {
   entriesOf,
   INFINITE,
-  keyAt,
   NOT_A_FLOAT,
   NOT_AN_INTEGER,
   OVERFLOW,
   READS_AND_CHANGES
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
-import type { Key } from "../../../Key.js"
 import { peek, stringAt } from "./StringAccess.js"
 
 const increment = (context: Context, key: Key, by: Integer.Integer): void => {

@@ -7,11 +7,10 @@
  * feature level, so a limit stays in force when the level is raised.
  */
 import * as Latin1 from "../../../../base/bytes/Latin1.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
 import {
   entriesOf,
   erase,
-  keyAt,
-  matches,
   NOT_A_FLOAT,
   READS_AND_CHANGES,
   SYNTAX_ERROR

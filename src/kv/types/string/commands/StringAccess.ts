@@ -1,8 +1,8 @@
 /** How commands read and set the string at a key, and what that costs (commands/CommandCost.ts). */
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import * as Key from "../../../../contract/Key.js"
 import { access, lookUp, WRONG_TYPE } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
-import * as Key from "../../../Key.js"
 import type { Database } from "../../../store/Database.js"
 import type { KeyRecord } from "../../../store/KeyRecord.js"
 import { strings } from "../Strings.js"

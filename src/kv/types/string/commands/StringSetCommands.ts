@@ -5,7 +5,10 @@
  */
 import * as Integer from "../../../../base/bytes/Integer.js"
 import { inParts } from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import type { Key } from "../../../../contract/Key.js"
+import * as Levels from "../../../../contract/Levels.js"
+import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
 import * as CommandCost from "../../../commands/CommandCost.js"
 import {
   bulkOrNil,
@@ -13,19 +16,14 @@ import {
   equals,
   erase,
   INSERTS,
-  keyAt,
-  matches,
   OVERWRITES,
   READS_AND_CHANGES,
   SYNTAX_ERROR,
-  WRONG_TYPE,
-  wrongArity
+  WRONG_TYPE
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as ExpiryOptions from "../../../commands/ExpiryOptions.js"
 import { andThen } from "../../../commands/Items.js"
-import type { Key } from "../../../Key.js"
-import * as Levels from "../../../Levels.js"
 import { isString } from "../../Types.js"
 import { put, stringAt } from "./StringAccess.js"
 

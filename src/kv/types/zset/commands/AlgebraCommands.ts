@@ -4,12 +4,12 @@
  */
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import { indexesOf } from "../../../../contract/KeyPositions.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
 import {
-  keyAt,
   lookUp,
-  matches,
   NOT_AN_INTEGER,
   OVERWRITES,
   READS_VALUE,
@@ -20,7 +20,6 @@ import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js
 import { onFrozen } from "../../../commands/FrozenSteps.js"
 import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
-import { indexesOf } from "../../../commands/KeyPositions.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
 import type { KeyRecord } from "../../../store/KeyRecord.js"
 import { MemberSet } from "../../../values/Members.js"

@@ -4,21 +4,16 @@
  */
 import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import * as Levels from "../../../../contract/Levels.js"
+import type { Reply } from "../../../../contract/replies/Reply.js"
+import { matches } from "../../../../contract/Words.js"
 import { little } from "../../../commands/CommandCost.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
-import {
-  entriesOf,
-  matches,
-  OVERWRITES,
-  READS_VALUE,
-  SYNTAX_ERROR
-} from "../../../commands/DataCommand.js"
+import { entriesOf, OVERWRITES, READS_VALUE, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as Growth from "../../../commands/Growth.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
-import * as Levels from "../../../Levels.js"
-import type { Reply } from "../../../replies/Reply.js"
 import { metersBetween } from "../GeoArea.js"
 import * as Geohash from "../Geohash.js"
 import { sortedSets } from "../SortedSet.js"

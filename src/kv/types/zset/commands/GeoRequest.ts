@@ -4,9 +4,9 @@
  */
 import * as Double from "../../../../base/bytes/Double.js"
 import * as Integer from "../../../../base/bytes/Integer.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import { matches } from "../../../../contract/Words.js"
 import {
-  matches,
   NOT_A_FLOAT,
   NOT_AN_INTEGER,
   quotableAtEnd,

@@ -1,8 +1,8 @@
 /** The three ways in which a request names a range of a sorted set: by ranks, scores or members. */
 import * as Double from "../../../../base/bytes/Double.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import * as Levels from "../../../../contract/Levels.js"
 import * as Items from "../../../commands/Items.js"
-import * as Levels from "../../../Levels.js"
 import { compareBytes } from "../../../values/Leaf.js"
 import { itemOf, SCORE_BYTES, scoreIn } from "../SortedSet.js"
 import type { SortedSet } from "../SortedSet.js"

@@ -3,23 +3,21 @@
  * replies and errors are those of Redis 7.0.
  */
 import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import * as Levels from "../../../../contract/Levels.js"
+import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
 import {
-  keyAt,
   LOOKS,
-  matches,
   NOT_A_FLOAT,
   READS_AND_CHANGES,
   SYNTAX_ERROR,
-  UNCERTAIN,
-  wrongArity
+  UNCERTAIN
 } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as Items from "../../../commands/Items.js"
 import * as MemberReads from "../../../commands/MemberReads.js"
 import * as Sampling from "../../../commands/Sampling.js"
 import * as Scanning from "../../../commands/Scanning.js"
-import * as Levels from "../../../Levels.js"
 import { memberIn, scoreIn, sortedSets } from "../SortedSet.js"
 import * as Access from "./SortedSetAccess.js"
 import { read, reading, replyScore, write, writing } from "./SortedSetAccess.js"

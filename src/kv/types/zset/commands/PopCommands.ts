@@ -3,19 +3,14 @@
  * replies and errors are those of Redis 7.0. Here the blocking ones never wait (commands/Wait.ts).
  */
 import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
-import {
-  access,
-  collectionIn,
-  keyAt,
-  matches,
-  SYNTAX_ERROR
-} from "../../../commands/DataCommand.js"
+import type { Words } from "../../../../contract/Command.js"
+import type { Reply } from "../../../../contract/replies/Reply.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
+import { access, collectionIn, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
 import type { Context, DataCommand } from "../../../commands/DataCommand.js"
 import * as Items from "../../../commands/Items.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
 import * as Wait from "../../../commands/Wait.js"
-import type { Reply } from "../../../replies/Reply.js"
 import { sortedSets } from "../SortedSet.js"
 import type { SortedSet } from "../SortedSet.js"
 import * as Access from "./SortedSetAccess.js"

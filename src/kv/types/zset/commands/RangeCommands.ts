@@ -4,12 +4,12 @@
  */
 import * as Integer from "../../../../base/bytes/Integer.js"
 import type { Steps } from "../../../../base/Steps.js"
-import type { Words } from "../../../Command.js"
+import type { Words } from "../../../../contract/Command.js"
+import { OUT_OF_MEMORY } from "../../../../contract/replies/ErrorTexts.js"
+import { keyAt, matches } from "../../../../contract/Words.js"
 import {
   collectionIn,
-  keyAt,
   lookUp,
-  matches,
   NOT_AN_INTEGER,
   ofLimit,
   OVERWRITES,
@@ -20,7 +20,6 @@ import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js
 import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
-import { OUT_OF_MEMORY } from "../../../replies/ErrorTexts.js"
 import { sortedSets } from "../SortedSet.js"
 import * as Intervals from "./Intervals.js"
 import type { By, Interval } from "./Intervals.js"

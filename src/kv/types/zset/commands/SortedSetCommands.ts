@@ -1,6 +1,6 @@
 /** All commands on sorted sets: https://redis.io/docs/latest/commands/?group=sorted-set. */
+import * as Levels from "../../../../contract/Levels.js"
 import type { DataCommand } from "../../../commands/DataCommand.js"
-import * as Levels from "../../../Levels.js"
 import * as AlgebraCommands from "./AlgebraCommands.js"
 import * as MemberCommands from "./MemberCommands.js"
 import * as PopCommands from "./PopCommands.js"

@@ -3,7 +3,7 @@
  * are compared with the documentation of Redis 8, case by case.
  */
 import { describe, expect, it } from "@effect/vitest"
-import * as Levels from "../../../../../src/kv/Levels.js"
+import * as Levels from "../../../../../src/contract/Levels.js"
 import * as Limits from "../../../../../src/kv/Limits.js"
 import { last, Replica } from "../../Replica.js"
 import type { Shown } from "../../Replica.js"

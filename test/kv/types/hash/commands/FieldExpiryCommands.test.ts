@@ -4,7 +4,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
-import type { Key } from "../../../../../src/kv/Key.js"
+import type { Key } from "../../../../../src/contract/Key.js"
 import * as Machine from "../../../../../src/kv/Machine.js"
 import * as Layout from "../../../../../src/kv/memory/Layout.js"
 import * as Expiry from "../../../../../src/kv/store/Expiry.js"

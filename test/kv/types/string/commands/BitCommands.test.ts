@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
-import * as Command from "../../../../../src/kv/Command.js"
+import * as Command from "../../../../../src/contract/Command.js"
+import * as EncodedReply from "../../../../../src/contract/replies/EncodedReply.js"
 import * as Machine from "../../../../../src/kv/Machine.js"
-import * as EncodedReply from "../../../../../src/kv/replies/EncodedReply.js"
 import { Store } from "../../../../../src/kv/store/Store.js"
 
 /** A value of any length and alignment, because the commands process several bytes at once. */

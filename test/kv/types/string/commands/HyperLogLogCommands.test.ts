@@ -1,10 +1,10 @@
 /** What the comparisons with Redis cannot show: corrupt strings, the cached count, and steps. */
 import { describe, expect, it } from "@effect/vitest"
 import * as Steps from "../../../../../src/base/Steps.js"
-import * as Command from "../../../../../src/kv/Command.js"
+import * as Command from "../../../../../src/contract/Command.js"
+import * as EncodedReply from "../../../../../src/contract/replies/EncodedReply.js"
+import { ReplyEncoder } from "../../../../../src/contract/replies/ReplyEncoder.js"
 import * as CommandTable from "../../../../../src/kv/CommandTable.js"
-import * as EncodedReply from "../../../../../src/kv/replies/EncodedReply.js"
-import { ReplyEncoder } from "../../../../../src/kv/replies/ReplyEncoder.js"
 import { runs } from "../../../../Long.js"
 import { Dice } from "../../../../raft/Dice.js"
 import { Replica, shown } from "../../Replica.js"

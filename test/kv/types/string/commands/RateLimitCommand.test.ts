@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
-import * as Command from "../../../../../src/kv/Command.js"
+import * as Command from "../../../../../src/contract/Command.js"
+import * as EncodedReply from "../../../../../src/contract/replies/EncodedReply.js"
+import { NOT_UNDERSTOOD } from "../../../../../src/contract/replies/ErrorTexts.js"
 import * as Machine from "../../../../../src/kv/Machine.js"
-import * as EncodedReply from "../../../../../src/kv/replies/EncodedReply.js"
-import { NOT_UNDERSTOOD } from "../../../../../src/kv/replies/ErrorTexts.js"
 import { Store } from "../../../../../src/kv/store/Store.js"
 
 const textOf = (reply: EncodedReply.Decoded): string => {

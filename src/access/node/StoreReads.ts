@@ -1,0 +1,105 @@
+/**
+ * Looks at a node's store when the node allows it, and never at what is overdue. This is the one
+ * place for the rule of kv/store/Overdue.ts: a stale read hides what is overdue, and any other read
+ * that meets it is repeated when the log has the current time.
+ */
+import type { Words } from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
+import type { KeyPositions } from "../../contract/KeyPositions.js"
+import * as OverdueKeys from "../../kv/commands/OverdueKeys.js"
+import type { Database } from "../../kv/store/Database.js"
+import type { Overdue } from "../../kv/store/Overdue.js"
+import type { Node, ReadMode, ReadOutcome } from "../../node/Node.js"
+import type { Answer, Freshness } from "../Access.js"
+
+/** The result of a read that must be repeated, by `repeat`. */
+export const NEEDS_TIME = Symbol("the read has met an overdue key")
+
+/** Runs a read that the node has granted at `nowMillis`. */
+export const attempt = <A>(
+  overdue: Overdue,
+  mode: ReadMode,
+  nowMillis: number | undefined,
+  look: () => A
+): A | typeof NEEDS_TIME => {
+  const result = overdue.hide(nowMillis, look)
+  return overdue.wasMet && mode !== "stale" ? NEEDS_TIME : result
+}
+
+export const repeat = (
+  node: Pick<Node["Type"], "read">,
+  granted: (outcome: ReadOutcome) => void
+): void => node.read(granted, "timed")
+
+/**
+ * Whether a command would need the time. It cannot be tried, because it writes its reply at once.
+ */
+export const needsTime = (
+  store: Database,
+  mode: ReadMode,
+  nowMillis: number | undefined,
+  positions: KeyPositions,
+  words: Words
+): boolean =>
+  OverdueKeys.exist(store, nowMillis) &&
+  attempt(store.shared.overdue, mode, nowMillis, () =>
+      OverdueKeys.meet(store, positions, words)) ===
+    NEEDS_TIME
+
+/** Calls `look` whenever the node grants the read, until it needs no time. */
+const until = <A>(
+  node: Pick<Node["Type"], "read">,
+  { isCurrent, mode }: Freshness,
+  keys: ReadonlyArray<Key> | undefined,
+  look: (nowMillis: number | undefined) => A | typeof NEEDS_TIME,
+  answer: Answer<A>
+): void => {
+  const granted = (outcome: ReadOutcome): void => {
+    if (outcome._tag === "Refused") return answer(outcome)
+    const result = look(outcome.nowMillis)
+    if (result === NEEDS_TIME) repeat(node, granted)
+    else answer({ _tag: "Answered", result })
+  }
+  node.read(granted, isCurrent === true ? "stale" : mode, keys)
+}
+
+/**
+ * Runs `look` in the node's turn, as soon as the store is current enough, and perhaps again. `keys`
+ * are those that it looks at; without them, it may look at any.
+ */
+export const read = <A>(
+  node: Pick<Node["Type"], "read">,
+  overdue: Overdue,
+  look: () => A,
+  freshness: Freshness,
+  keys: ReadonlyArray<Key> | undefined,
+  answer: Answer<A>
+): void =>
+  until(node, freshness, keys, (now) => attempt(overdue, freshness.mode, now, look), answer)
+
+export interface Command<A> {
+  readonly positions: KeyPositions
+  readonly words: Words
+  readonly mode: ReadMode
+  /** As for `read`. */
+  readonly keys?: ReadonlyArray<Key> | undefined
+  readonly run: () => A
+}
+
+/** Like `read`, for a command that may run only once. */
+export const command = <A>(
+  node: Pick<Node["Type"], "read">,
+  store: Database,
+  { keys, mode, positions, run, words }: Command<A>,
+  answer: Answer<A>
+): void =>
+  until(
+    node,
+    { mode },
+    keys,
+    (now) =>
+      needsTime(store, mode, now, positions, words)
+        ? NEEDS_TIME
+        : store.shared.overdue.hide(now, run),
+    answer
+  )

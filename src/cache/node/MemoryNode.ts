@@ -1,0 +1,81 @@
+/**
+ * A node without peers, network and disk, for the tests of applications. It works under Effect's
+ * `TestClock`: it answers although that clock stands still, and keys expire by that clock.
+ */
+import { Clock, Effect, FiberHandle, Layer } from "effect"
+import { LocalStore } from "../../access/node/LocalStore.js"
+import * as TestClocks from "../../api/TestClocks.js"
+import * as Machine from "../../kv/Machine.js"
+import * as Endpoints from "../../live/Endpoints.js"
+import * as SystemTime from "../../live/SystemTime.js"
+import * as EphemeralStorage from "../../node/log/EphemeralStorage.js"
+import * as NodeProgram from "../../node/NodeProgram.js"
+import * as FeatureLevel from "../../raft/FeatureLevel.js"
+import { Network } from "../../service/Network.js"
+
+/** The storage, the network and the addresses of a node without peers. */
+export const ports = Layer.mergeAll(
+  EphemeralStorage.layer("n1"),
+  Layer.succeed(Network, {
+    run: () => Effect.void,
+    setPeers: () => {},
+    disconnect: () => {},
+    send: () => {}
+  }),
+  Endpoints.layerAlone
+)
+
+/** Makes a clock that takes the date from `nowMillis`, and uses the timers of the application. */
+export const clockOf = (nowMillis: () => number): Clock.Clock => {
+  const running = Clock.make()
+  return TestClocks.reading<Clock.Clock>(nowMillis, {
+    [Clock.ClockTypeId]: Clock.ClockTypeId,
+    currentTimeMillis: Effect.sync(nowMillis),
+    unsafeCurrentTimeMillis: nowMillis,
+    currentTimeNanos: running.currentTimeNanos,
+    unsafeCurrentTimeNanos: () => running.unsafeCurrentTimeNanos(),
+    sleep: (duration) => running.sleep(duration)
+  })
+}
+
+/**
+ * The clock of the node. It takes the date from the current clock, such as `TestClock`, but uses
+ * the timers of the system, which also run while a `TestClock` or fake timers stand still.
+ */
+export const clock: Effect.Effect<Clock.Clock> = Effect.map(
+  Effect.clock,
+  (dated) => SystemTime.clockOf(() => dated.unsafeCurrentTimeMillis())
+)
+
+/** Returns when the node can serve every request. */
+export const run = (settings: NodeProgram.Options) =>
+  Effect.gen(function*() {
+    const node = yield* Effect.withClock(NodeProgram.make(settings), yield* clock)
+    // Its election and its level take real time, in which a test's clock would move.
+    const turn = Effect.async<void>((resume) =>
+      node.read(() => SystemTime.afterIo(() => resume(Effect.void)))
+    )
+    while (node.features.level() < FeatureLevel.NEWEST) yield* turn
+    return node
+  })
+
+/**
+ * Runs a node that wakes when a test moves its clock past the next expiry, so that `Keys.changes`
+ * reports the expiry without a request. The node's own timers do not notice that clock.
+ */
+export const make = (settings: NodeProgram.Options) =>
+  Effect.gen(function*() {
+    const store = yield* LocalStore
+    const own = yield* clock
+    const node = yield* run(settings)
+    const wakeLater = yield* FiberHandle.makeRuntime<never>()
+    let dueMillis = Infinity
+    const applied = (): void => {
+      if (Machine.dueMillis(store) === dueMillis) return
+      dueMillis = Machine.dueMillis(store)
+      const wake = Effect.sync(() => node.read(() => {}, "stale"))
+      wakeLater(Effect.delay(wake, dueMillis - own.unsafeCurrentTimeMillis()))
+    }
+    store.observers.add({ touched: () => {}, cleared: () => {}, applied })
+    return node
+  })

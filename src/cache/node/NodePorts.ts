@@ -1,0 +1,85 @@
+/**
+ * The storage and the network of a node in production: a data folder, and connections to its peers
+ * over TCP.
+ */
+import { Effect, Layer } from "effect"
+import * as Path from "node:path"
+import * as DiskThread from "../../live/DiskThread.js"
+import * as FolderReader from "../../live/FolderReader.js"
+import * as JoinCluster from "../../live/JoinCluster.js"
+import * as HeapLimit from "../../live/memory/HeapLimit.js"
+import * as NodeDisk from "../../live/NodeDisk.js"
+import * as NodeOptions from "../../live/NodeOptions.js"
+import type { RedisClientError } from "../../live/RedisClient.js"
+import * as ClusterSecret from "../../live/tcp/ClusterSecret.js"
+import * as TcpNetwork from "../../live/tcp/TcpNetwork.js"
+import * as DataFolder from "../../node/log/DataFolder.js"
+import type * as WriteAheadLog from "../../node/log/WriteAheadLog.js"
+import type { Endpoints } from "../../service/Endpoints.js"
+import * as Members from "../../service/Members.js"
+import type { Network, NetworkError } from "../../service/Network.js"
+import { Storage } from "../../service/Storage.js"
+import type { StorageError } from "../../service/Storage.js"
+
+/**
+ * Hooks for tests and demonstrations: `gate` cuts the node off from its peers, `storage` replaces
+ * the write-ahead log in the data folder.
+ */
+export interface World {
+  readonly gate?: TcpNetwork.Gate
+  readonly storage?: (options: WriteAheadLog.Options) => Layer.Layer<Storage, StorageError>
+}
+
+/**
+ * The storage in the data folder. A new folder gets its cluster id from `peers` or, with `join`,
+ * from the cluster that the node joins.
+ */
+const storageOf = (
+  { join, machine, machineMemoryBytes, options: { data }, peers, self }: NodeOptions.Valid,
+  world: World
+): Layer.Layer<Storage, StorageError | RedisClientError> =>
+  Layer.unwrapEffect(Effect.gen(function*() {
+    // The application may change its working directory while this node waits for the cluster.
+    const path = Path.resolve(data)
+    const { snapshotBufferBytes } = HeapLimit.shares(machineMemoryBytes)
+    const open = world.storage ??
+      ((folder) => NodeDisk.layerStorage(path, { ...folder, snapshotBufferBytes }, DiskThread.make))
+    const members = Members.addressesOf(peers)
+    if (join === undefined) {
+      return open({ clusterId: NodeOptions.clusterIdOf(peers, machine), nodeId: self.id, members })
+    }
+    const isNew = !(yield* FolderReader.holds(path, DataFolder.FILE))
+    // Pass no cluster id for an existing folder, because it has its own.
+    const clusterId = isNew ? yield* JoinCluster.introduce(self, join) : ""
+    return open({ clusterId, nodeId: self.id, members })
+  }))
+
+/** The storage and the network of the node with these options. */
+export const layer = (
+  valid: NodeOptions.Valid,
+  world: World = {}
+): Layer.Layer<Network | Storage | Endpoints, StorageError | NetworkError | RedisClientError> => {
+  const { bind, join, options: { clusterTls, secret }, peers, self } = valid
+  const network = Layer.unwrapEffect(Effect.gen(function*() {
+    const { knownPeers, recovered } = yield* Storage
+    if (join !== undefined && JoinCluster.isStranger(recovered)) {
+      yield* JoinCluster.enter(self, join)
+    }
+    yield* NodeOptions.warnOfOthers(valid, recovered)
+    yield* NodeOptions.warnOfSync(valid, recovered)
+    yield* NodeOptions.warnOfOpenPort(valid)
+    return TcpNetwork.layer({
+      identity: recovered.identity,
+      lineage: recovered.lineage,
+      knownPeers,
+      listen: bind,
+      limits: { queueLimitBytes: HeapLimit.shares(valid.machineMemoryBytes).queueBytes },
+      protection: secret && ClusterSecret.protection(secret, clusterTls),
+      listed: Members.addressesOf(peers),
+      initial: recovered.bootstrap.addresses,
+      ...(world.gate === undefined ? {} : { gate: world.gate })
+    })
+  }))
+  const warned = Layer.effectDiscard(NodeOptions.logWarnings(valid))
+  return Layer.provideMerge(network, Layer.provide(storageOf(valid, world), warned))
+}

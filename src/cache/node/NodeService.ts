@@ -1,0 +1,109 @@
+/**
+ * Makes the service `RaftCache` from the services of a node. The node may run in production or in a
+ * test.
+ */
+import { Context, Effect, Either, Layer } from "effect"
+import type { Clock } from "effect"
+import * as LocalStore from "../../access/node/LocalStore.js"
+import * as AsyncContext from "../../live/AsyncContext.js"
+import * as Monitor from "../../live/metrics/Monitor.js"
+import { Node } from "../../node/Node.js"
+import * as MembershipRefusals from "../../node/requests/MembershipRefusals.js"
+import type { Change } from "../../node/requests/Memberships.js"
+import type { NewMember } from "../../raft/Event.js"
+import * as Members from "../../service/Members.js"
+import * as Arguments from "../Arguments.js"
+import * as CacheError from "../CacheError.js"
+import { Invalid, UnknownOutcome } from "../CacheError.js"
+import * as CacheService from "../CacheService.js"
+import { RaftCache } from "../CacheService.js"
+import type { MembersChange, WriteError } from "../CacheService.js"
+import * as CallOptions from "../CallOptions.js"
+import * as KeyRequests from "../KeyRequests.js"
+import * as Lifetime from "../Lifetime.js"
+import type * as Requests from "../Requests.js"
+import * as Traces from "../Traces.js"
+import * as NodeRequests from "./NodeRequests.js"
+
+const LATE = "the membership change timed out, and may or may not take effect. Check `members`"
+
+const newMember = (given: Members.Member | null): Either.Either<NewMember, Invalid> =>
+  typeof given?.id === "string" && typeof given.host === "string"
+    ? Either.mapBoth(Members.parseMember(Members.format([given])), {
+      onLeft: (message) => new Invalid({ message }),
+      onRight: Members.toNew
+    })
+    : Arguments.invalid(`a member lacks its id or host. Pass ${MEMBER}`)
+
+const MEMBER = `{ id: "n4", host: "10.0.0.4", port: 7001 }`
+
+/** Checks a change, and copies its lists, which the node keeps. */
+const check = (change: MembersChange): Either.Either<Change, Invalid> =>
+  Either.gen(function*() {
+    const { add, expected, remove } = yield* CallOptions.check(change, CallOptions.members)
+    return {
+      add: yield* Arguments.list("members to add", `[${MEMBER}]`, add ?? [], newMember),
+      remove: yield* Arguments.list("members to remove", `["n1"]`, remove ?? [], (id) =>
+        Arguments.text("the id of a member to remove", id)),
+      expected: expected === undefined ? undefined : yield* Arguments.revision(expected)
+    }
+  })
+
+const changeMembers = (node: Node["Type"]) => (change: Change): Effect.Effect<number, WriteError> =>
+  Effect.async((resume) => {
+    node.changeMembers(
+      change,
+      AsyncContext.bind((outcome) => {
+        switch (outcome._tag) {
+          case "MembershipChanged":
+            return resume(Effect.succeed(outcome.index))
+          case "ChangeRefused": {
+            const message = MembershipRefusals.describe(outcome.why, node.status().members)
+            return resume(new Invalid({ message }))
+          }
+          case "Refused":
+            return resume(CacheError.unavailable(outcome))
+          case "UnknownOutcome":
+            return resume(
+              new UnknownOutcome({ message: LATE })
+            )
+        }
+      })
+    )
+  })
+
+/**
+ * Offers the node's replica of the cache as the service `RaftCache`. `clock` is the clock of the
+ * node.
+ *
+ * Also offers the node itself, for a server on top. A server drains the node before this layer is
+ * closed. Leases must be released before that, because a draining node refuses all requests.
+ */
+export const layer = (
+  settings: Requests.Settings,
+  clock: Effect.Effect<Clock.Clock> = Effect.clock
+): Layer.Layer<RaftCache | Node, never, Node | LocalStore.LocalStore> =>
+  Layer.scopedContext(
+    Effect.gen(function*() {
+      const node = yield* Node
+      const requests = yield* NodeRequests.make(
+        node,
+        yield* LocalStore.LocalStore,
+        settings,
+        yield* clock
+      )
+      const monitor = yield* Monitor.current
+      const cache = RaftCache.of({
+        ...KeyRequests.make(requests),
+        status: Effect.sync(node.status),
+        metrics: Effect.sync(() => monitor.metrics() + requests.loadFigures.metrics()),
+        members: Effect.sync(() => node.status().membership),
+        changeMembers: (change) =>
+          Traces.traced(() => "RAFT MEMBERS", Effect.flatMap(check(change), changeMembers(node))),
+        stopped: yield* Lifetime.untilClosed(node.stopped),
+        [CacheService.node]: requests
+      })
+      const drain = Effect.zipRight(requests.lifetime.close, node.drain)
+      return Context.make(RaftCache, cache).pipe(Context.add(Node, { ...node, drain }))
+    })
+  )

@@ -1,0 +1,38 @@
+/** The options of a client, in the form of OptionTable.ts. */
+import type { Settings as NearSettings } from "../../connect/client/NearCache.js"
+import { readModes, REQUEST_TIMEOUT_MILLIS } from "../../service/RequestRules.js"
+import type * as TlsFiles from "../tls/TlsFiles.js"
+import * as TlsOptions from "../tls/TlsOptions.js"
+import type { Table } from "./OptionCheck.js"
+import { group } from "./OptionCheck.js"
+import * as Kinds from "./OptionKinds.js"
+import type { Checked } from "./OptionTable.js"
+
+/** The options of a client (api/Connection.ts). */
+export interface Client extends Pick<Checked, "requestTimeout" | "reads" | "log"> {
+  readonly at: string
+  readonly user?: string
+  readonly password?: string
+  readonly name?: string
+  readonly tls?: TlsFiles.Given | boolean
+  readonly near?: NearSettings
+  readonly wait?: boolean
+}
+
+const near: Table<NearSettings> = {
+  maxBytes: { kind: Kinds.bytes, default: 64 * 1024 * 1024, ifWrong: "refuse" },
+  maxAge: { kind: Kinds.duration, default: 100, ifWrong: "refuse" }
+}
+
+export const client: Table<Client> = {
+  at: { kind: Kinds.addresses, isRequired: true, ifWrong: "refuse" },
+  user: { kind: Kinds.text, ifWrong: "refuse" },
+  password: { kind: Kinds.password, ifWrong: "refuse" },
+  name: { kind: Kinds.text, ifWrong: "refuse" },
+  tls: { kind: TlsOptions.ofConnect, ifWrong: "refuse" },
+  reads: { kind: Kinds.choice(readModes), default: "linearizable", ifWrong: "refuse" },
+  requestTimeout: { kind: Kinds.duration, default: REQUEST_TIMEOUT_MILLIS, ifWrong: "refuse" },
+  wait: { kind: Kinds.boolean, ifWrong: "refuse" },
+  near: { kind: group(near), ifWrong: "refuse" },
+  log: { kind: Kinds.callback(), ifWrong: "refuse", only: ["connect"] }
+}

@@ -1,0 +1,62 @@
+/** Converts the definition of a state machine for Effect, and makes its methods with promises. */
+import { Effect } from "effect"
+import type { Layer } from "effect"
+import * as Arguments from "../../cache/Arguments.js"
+import * as Forms from "../../cache/CallOptions.js"
+import * as StateMachine from "../../machine/StateMachine.js"
+import * as Calls from "../Calls.js"
+import * as Opening from "../Opening.js"
+import type { MachineDefinition, OpenMachine } from "../PromiseMachine.js"
+import { RaftCacheError } from "../RaftCacheError.js"
+import * as StandardSchema from "../StandardSchema.js"
+
+type Machine<State, Command, Answer> = StateMachine.StateMachine<string, State, Command, Answer>
+
+const isFunction = (given: unknown): boolean => typeof given === "function"
+
+const isSchema = (given: unknown): boolean => isFunction(Object(given)["~standard"]?.validate)
+
+const SCHEMA = "a Standard Schema, such as one of zod"
+
+const MEMBERS: ReadonlyArray<readonly [string, (given: unknown) => boolean, expected: string]> = [
+  ["name", (given) => typeof given === "string" && given !== "", "a text"],
+  ["command", isSchema, SCHEMA],
+  ["part", isSchema, SCHEMA],
+  ["apply", isFunction, "a function"],
+  ["snapshot", isFunction, "a function"],
+  ["restore", isFunction, "a function"],
+  ["since", (given) => given === undefined || isFunction(given), "a function"]
+]
+
+/** Throws if a member is missing, which would otherwise be found only at the first snapshot. */
+export const machineOf = <State, Command, Answer, Part>(
+  definition: MachineDefinition<State, Command, Answer, Part>
+): Machine<State, Command, Answer> => {
+  for (const [name, isRight, expected] of MEMBERS) {
+    if (isRight(Object(definition)[name])) continue
+    throw new RaftCacheError("Invalid", `"${name}" of the state machine must be ${expected}`)
+  }
+  return StateMachine.make<string, State, Command, Answer, Part>({
+    ...definition,
+    command: StandardSchema.toEffect(definition.command),
+    part: StandardSchema.toEffect(definition.part)
+  })
+}
+
+/** Starts the node that `layer` describes, without waiting for a majority. */
+export const start = <State, Command, Answer>(
+  machine: Machine<State, Command, Answer>,
+  layer: Layer.Layer<StateMachine.Replicated<string>, Calls.Failure>,
+  signal?: AbortSignal
+): Promise<OpenMachine<State, Command, Answer>> =>
+  Opening.start(layer, signal, machine.stopped, (runtime) => {
+    const run = Calls.runner(runtime)
+    return {
+      submit: (command, options) => run(machine.submit(command), options, Forms.request),
+      read: (look, options) => {
+        const checked = Arguments.callback("the first argument of read", look)
+        return run(Effect.flatMap(checked, () => machine.read(look)), options, Forms.request)
+      },
+      status: () => run(machine.status)
+    } satisfies Omit<OpenMachine<State, Command, Answer>, keyof Opening.Lifetime>
+  })

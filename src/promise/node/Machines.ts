@@ -1,0 +1,37 @@
+/** Opens a state machine of an application without Effect (machine/StateMachine.ts). */
+import { Struct } from "effect"
+import * as StateMachine from "../../machine/StateMachine.js"
+import * as Opening from "../Opening.js"
+import type { MemoryOptions, Waiting } from "../OpenOptions.js"
+import type { MachineDefinition, MachineOptions, OpenMachine } from "../PromiseMachine.js"
+import { machineOf, start } from "./MachineCalls.js"
+import * as NodeLayers from "./NodeLayers.js"
+
+export const openMachine = async <State, Command, Answer, Part>(
+  definition: MachineDefinition<State, Command, Answer, Part>,
+  options: MachineOptions,
+  { signal }: Waiting = {}
+): Promise<OpenMachine<State, Command, Answer>> => {
+  const machine = machineOf(definition)
+  const layer = NodeLayers.nodeLayer(options, "openMachine", (valid) => {
+    const own = Struct.omit(
+      valid.options,
+      "log",
+      "maxMemoryBytes",
+      "maxMemoryPolicy",
+      "scriptTimeLimit"
+    )
+    return StateMachine.layer(machine, { ...own, peers: valid.peers })
+  })
+  const opened = await start(machine, layer, signal)
+  return Opening.whenReady(opened, () => opened.read(() => {}, { reads: "linearizable", signal }))
+}
+
+export const openMemoryMachine = async <State, Command, Answer, Part>(
+  definition: MachineDefinition<State, Command, Answer, Part>,
+  options: MemoryOptions = {}
+): Promise<OpenMachine<State, Command, Answer>> => {
+  const machine = machineOf(definition)
+  const layer = StateMachine.layerMemory(machine)
+  return start(machine, NodeLayers.memoryLayer(options, "openMemoryMachine", layer))
+}
