@@ -96,6 +96,8 @@ export type World = NodePorts.World
 /** The services that a node provides, for example to the Redis server. */
 export type Services = RaftCache | Node | LocalStore.LocalStore | Endpoints
 
+const alarms = Layer.unwrapEffect(Effect.map(LocalStore.LocalStore, Alarms.layerOf))
+
 const assemble = <E>(
   options: NodeOptions.Behavior,
   ports: Layer.Layer<Network | Storage | Endpoints, E>,
@@ -173,7 +175,7 @@ export const layer = (
     checked,
     (valid) =>
       Layer.provideMerge(
-        Layer.mergeAll(MemoryRelease.layer, FullWarning.layer, Alarms.layer, SharedUses.layer),
+        Layer.mergeAll(MemoryRelease.layer, FullWarning.layer, alarms, SharedUses.layer),
         assemble(valid, NodePorts.layer(valid, world), Path.resolve(valid.options.data))
       )
   ))

@@ -56,15 +56,6 @@ const whereSet = <O extends object>(values: O) =>
 /** Imported only when needed, so that a node without `--http` starts without it. */
 const httpPort = Effect.promise(() => import("./http/HttpPort.js"))
 
-/** How a command logs: by its flags if they are the valid ones of a node, or else by default. */
-export const logging = (argv: ReadonlyArray<string>) => {
-  const { logFormat, logLevel } = CommandFlags.ofProcess
-  return Flags.given(argv, CommandFlags.node).pipe(
-    Either.flatMap((source) => Flags.peek({ logFormat, logLevel }, source)),
-    Either.getOrElse(() => ({ logFormat: logFormat.default, logLevel: logLevel.default }))
-  )
-}
-
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
     const reloads = yield* NodeReports.hangUps

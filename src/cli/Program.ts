@@ -4,55 +4,52 @@
  * usage; 3 the cluster has removed the node.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
-import { Cause, Effect, Exit, LogLevel } from "effect"
-import { Invalid } from "../cache/RaftCache.js"
+import { Cause, Effect, Either, Exit, LogLevel } from "effect"
+import { Invalid } from "../cache/CacheError.js"
 import * as TypedText from "../live/options/TypedText.js"
 import { VERSION } from "../live/Version.js"
 import { Removed } from "../node/Node.js"
-import * as Backup from "./backup/Backup.js"
-import * as Restore from "./backup/Restore.js"
 import * as CommandFlags from "./CommandFlags.js"
-import * as Dev from "./Dev.js"
-import * as Doctor from "./doctor/Doctor.js"
-import * as Export from "./export/Export.js"
 import * as Flags from "./Flags.js"
 import { UsageError } from "./Flags.js"
 import * as Help from "./Help.js"
-import * as Import from "./import/Import.js"
 import * as Logs from "./Logs.js"
-import * as NodeCommand from "./NodeCommand.js"
-import * as Operate from "./Operate.js"
-import * as Recover from "./Recover.js"
-import * as Secrets from "./Secrets.js"
-import * as Wal from "./Wal.js"
 
-/** Import the simulator only when needed, so that a node starts without it. */
-const simulator = Effect.promise(() => import("./sim/SimLive.js"))
+type Run = (argv: ReadonlyArray<string>) => Effect.Effect<unknown, { readonly message: string }>
 
-const demo = Effect.promise(() => import("./sim/Demo.js"))
+/** Imports a command only when it runs, because all of them together take long to load. */
+const lazy = (load: () => Promise<{ readonly run: Run }>): Run => (argv) =>
+  Effect.flatMap(Effect.promise(load), ({ run }) => run(argv))
 
-export const command = (
-  argv: ReadonlyArray<string>
-): Effect.Effect<unknown, { readonly message: string }> => {
+const interruptible: typeof lazy = (load) => (argv) => Effect.interruptible(lazy(load)(argv))
+
+const commands: Readonly<Record<string, Run>> = {
+  "backup": lazy(() => import("./backup/Backup.js")),
+  "demo": lazy(() => import("./sim/Demo.js")),
+  "dev": interruptible(() => import("./Dev.js")),
+  "doctor": interruptible(() => import("./doctor/Doctor.js")),
+  "export": lazy(() => import("./export/Export.js")),
+  "hash-password": interruptible(async () => ({ run: (await import("./Secrets.js")).hash })),
+  "import": lazy(() => import("./import/Import.js")),
+  "recover": interruptible(() => import("./Recover.js")),
+  "restore": lazy(() => import("./backup/Restore.js")),
+  "sim": lazy(() => import("./sim/SimLive.js")),
+  "wal": interruptible(() => import("./Wal.js"))
+}
+
+const node = interruptible(() => import("./NodeCommand.js"))
+
+/** The commands that send one request to a node, such as `status`. */
+const operate = Effect.promise(() => import("./Operate.js"))
+
+export const command: Run = (argv) => {
   const [first, ...rest] = argv
-  if (first === "dev") return Effect.interruptible(Dev.run(rest))
-  if (first === "doctor") return Effect.interruptible(Doctor.run(rest))
-  if (first === "wal") return Effect.interruptible(Wal.run(rest))
-  if (first === "recover") return Effect.interruptible(Recover.run(rest))
-  if (first === "backup") return Backup.run(rest)
-  if (first === "restore") return Restore.run(rest)
-  if (first === "import") return Import.run(rest)
-  if (first === "export") return Export.run(rest)
-  if (first === "hash-password") return Effect.interruptible(Secrets.hash(rest))
-  if (first === "sim") return Effect.flatMap(simulator, ({ run }) => run(rest))
-  if (first === "demo") return Effect.flatMap(demo, ({ run }) => run(rest))
-  if (first !== undefined && Operate.names.includes(first)) {
-    return Effect.interruptible(Operate.run(first, rest))
-  }
-  if (first !== undefined && !first.startsWith("-")) {
-    return new UsageError({ message: `there is no command "${first}"` })
-  }
-  return Effect.interruptible(NodeCommand.run(argv))
+  if (first === undefined || first.startsWith("-")) return node(argv)
+  if (Object.hasOwn(commands, first)) return commands[first]!(rest)
+  return Effect.flatMap(operate, ({ names, run }) =>
+    names.includes(first)
+      ? Effect.interruptible(run(first, rest))
+      : new UsageError({ message: `there is no command "${first}"` }))
 }
 
 const isUsage = (error: unknown): boolean => error instanceof UsageError || error instanceof Invalid
@@ -90,8 +87,17 @@ const report = (
     : Effect.sync(() => process.stderr.write(text))
 }
 
+/** How a command logs: by its flags if they are the valid ones of a node, or else by default. */
+const logging = (argv: ReadonlyArray<string>) => {
+  const { logFormat, logLevel } = CommandFlags.ofProcess
+  return Flags.given(argv, CommandFlags.node).pipe(
+    Either.flatMap((source) => Flags.peek({ logFormat, logLevel }, source)),
+    Either.getOrElse(() => ({ logFormat: logFormat.default, logLevel: logLevel.default }))
+  )
+}
+
 const reported = (argv: ReadonlyArray<string>) => {
-  const { logFormat, logLevel } = NodeCommand.logging(argv)
+  const { logFormat, logLevel } = logging(argv)
   return Effect.zipRight(Flags.warnOfVariables(CommandFlags.all), command(argv)).pipe(
     Effect.provide(Logs.layer(logLevel)),
     Effect.tapErrorCause((cause) => report(argv, logFormat, cause)),

@@ -14,7 +14,6 @@ import type { Credentials } from "../live/RedisClient.js"
 import { codeOf } from "../live/SystemError.js"
 import * as ClusterSecret from "../live/tcp/ClusterSecret.js"
 import type { RedisUrl } from "../live/tls/RedisUrl.js"
-import * as UsersFile from "../redis/acl/UsersFile.js"
 import * as PasswordHash from "../redis/state/PasswordHash.js"
 import * as Users from "../redis/state/Users.js"
 import type * as CommandFlags from "./CommandFlags.js"
@@ -119,6 +118,8 @@ export const users = (options: Options): Effect.Effect<Users.Users, Flags.UsageE
   Effect.gen(function*() {
     const { users: usersFile } = options
     const password = yield* defaultPasswordOf(options)
+    // The rules of users need all commands, which the other functions of this file do not.
+    const UsersFile = yield* Effect.promise(() => import("../redis/acl/UsersFile.js"))
     const found = yield* Effect.mapError(
       UsersFile.read({ usersFile, password }),
       (why) => usage(`--users: ${why}`)

@@ -1,6 +1,5 @@
 /** Logs when the checks of a node (node/checks) find something wrong, and when that has ended. */
 import { Cause, Effect, Layer, LogLevel } from "effect"
-import { LocalStore } from "../access/node/LocalStore.js"
 import type { Store } from "../kv/store/Store.js"
 import { TOLERANCE_MILLIS } from "../node/checks/ClusterClock.js"
 import * as ComparisonRules from "../node/checks/ComparisonRules.js"
@@ -101,7 +100,3 @@ export const layerOf = (store: LogTime = { timeMillis: 0 }): Layer.Layer<never, 
       }
     }))
   )
-
-export const layer: Layer.Layer<never, never, LocalStore | Node> = Layer.unwrapEffect(
-  Effect.map(LocalStore, layerOf)
-)

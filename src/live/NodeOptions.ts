@@ -9,7 +9,8 @@ import type * as Api from "../api/NodeOptions.js"
 import type { ShortDuration } from "../api/Options.js"
 import * as MemoryPolicy from "../kv/store/MemoryPolicy.js"
 import type { ReadMode } from "../node/Node.js"
-import * as NodeProgram from "../node/NodeProgram.js"
+import type * as NodeProgram from "../node/NodeProgram.js"
+import * as Timeouts from "../node/Timeouts.js"
 import * as EffectiveConfiguration from "../raft/membership/EffectiveConfiguration.js"
 import * as Members from "../service/Members.js"
 import type { Recovered } from "../service/Storage.js"
@@ -52,7 +53,7 @@ export interface Behavior extends NodeProgram.Options {
 }
 
 export const defaults: Behavior = {
-  ...NodeProgram.defaults,
+  ...Timeouts.defaults,
   reads: "linearizable",
   memory: MemoryPolicy.defaults
 }

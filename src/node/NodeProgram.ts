@@ -21,7 +21,6 @@ import * as Background from "../service/Background.js"
 import { monotonicMillis } from "../service/MonotonicTime.js"
 import { Network } from "../service/Network.js"
 import type { NetworkError } from "../service/Network.js"
-import { REQUEST_TIMEOUT_MILLIS } from "../service/RequestRules.js"
 import { StateMachine } from "../service/StateMachine.js"
 import type { Comparable } from "../service/StateMachine.js"
 import { Storage } from "../service/Storage.js"
@@ -99,12 +98,6 @@ export interface Options {
   /** How often the node checks its files. Default once a day. */
   readonly scrubMillis?: number | undefined
 }
-
-export const defaults = {
-  electionTimeoutMillis: 300,
-  heartbeatMillis: 50,
-  requestTimeoutMillis: REQUEST_TIMEOUT_MILLIS
-} as const
 
 /** How long a stopping node waits for its pending requests. */
 export const STOP_GRACE_MILLIS = 2_000

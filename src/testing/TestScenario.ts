@@ -4,7 +4,7 @@
  * disks stall now and then, and clocks are a little wrong. The seed decides how much.
  */
 import type { Fault } from "../api/Faults.js"
-import { defaults } from "../node/NodeProgram.js"
+import { defaults } from "../node/Timeouts.js"
 import * as FeatureLevel from "../raft/FeatureLevel.js"
 import { LEASE_IDLE_TIMEOUTS } from "../raft/Limits.js"
 import { defaultLimits } from "../raft/State.js"

@@ -10,6 +10,7 @@ import { FeatureLevels } from "../../src/node/FeatureLevels.js"
 import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.js"
 import { Node } from "../../src/node/Node.js"
 import * as NodeProgram from "../../src/node/NodeProgram.js"
+import * as Timeouts from "../../src/node/Timeouts.js"
 import * as Configurations from "../../src/raft/Configuration.js"
 import * as Entry from "../../src/raft/Entry.js"
 import * as EntryId from "../../src/raft/EntryId.js"
@@ -106,7 +107,7 @@ const joining = Effect.gen(function*() {
   const folder = { clusterId: "0123456789abcdef", nodeId: "n4", members: {} }
   const storage = Layer.provide(WriteAheadLog.layer(folder), MemoryDisk.layer(MemoryDisk.make()))
   const services = yield* Layer.build(
-    NodeProgram.layer({ ...NodeProgram.defaults, featureLevel: FIRST }).pipe(
+    NodeProgram.layer({ ...Timeouts.defaults, featureLevel: FIRST }).pipe(
       Layer.provide([network, storage]),
       Layer.provide(LocalStore.layer())
     )

@@ -4,6 +4,7 @@ import type { CorePort } from "../../src/node/CorePort.js"
 import type { TransferOutcome } from "../../src/node/Node.js"
 import * as NodeProgram from "../../src/node/NodeProgram.js"
 import * as Transfers from "../../src/node/requests/Transfers.js"
+import * as Timeouts from "../../src/node/Timeouts.js"
 import * as Configurations from "../../src/raft/Configuration.js"
 import * as Raft from "../../src/raft/Raft.js"
 import * as States from "../../src/raft/State.js"
@@ -101,7 +102,7 @@ describe.concurrent("leadership of three nodes", () => {
       // This took less than an election timeout, and one election.
       assert.isBelow(
         (yield* currentMillis) - startedAt,
-        NodeProgram.defaults.electionTimeoutMillis
+        Timeouts.defaults.electionTimeoutMillis
       )
       assert.strictEqual(cluster.status(here!).term, term + 1)
     }))

@@ -2,12 +2,12 @@
  * Short pauses must not cause an election in a healthy cluster with the default timeouts.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as NodeProgram from "../../src/node/NodeProgram.js"
+import * as Timeouts from "../../src/node/Timeouts.js"
 import type { Target } from "../../src/sim/faults/Scenario.js"
 import * as Simulation from "../../src/sim/Simulation.js"
 import * as Scenarios from "../sim/Scenarios.js"
 
-const { electionTimeoutMillis, heartbeatMillis } = NodeProgram.defaults
+const { electionTimeoutMillis, heartbeatMillis } = Timeouts.defaults
 
 /**
  * The last heartbeat may be one interval old when the pause begins, and the next one needs some

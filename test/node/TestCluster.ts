@@ -31,6 +31,7 @@ import type {
 } from "../../src/node/Node.js"
 import * as NodeProgram from "../../src/node/NodeProgram.js"
 import type { Change } from "../../src/node/requests/Memberships.js"
+import * as Timeouts from "../../src/node/Timeouts.js"
 import type { Limits } from "../../src/raft/State.js"
 import * as States from "../../src/raft/State.js"
 import { Disk } from "../../src/service/Disk.js"
@@ -101,7 +102,7 @@ export const make = (
         const storage = Layer.provide(WriteAheadLog.layer({ ...folder, readBytes }), disk)
         const rest = (work: () => void) =>
           void fork(Effect.delay(Effect.sync(work), restMillis.get(id) ?? STEP_MILLIS))
-        const options = { ...NodeProgram.defaults, limits, rest, ...changes }
+        const options = { ...Timeouts.defaults, limits, rest, ...changes }
         const layer = NodeProgram.layer(options).pipe(
           Layer.provide(Layer.merge(storage, MemoryNetwork.layer(hub, id))),
           Layer.provideMerge(LocalStore.layer())

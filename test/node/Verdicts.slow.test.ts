@@ -5,7 +5,7 @@ import { sha1 } from "../../src/base/bytes/Sha1.js"
 import * as Command from "../../src/contract/Command.js"
 import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
 import type { WriteOutcome } from "../../src/node/Node.js"
-import * as NodeProgram from "../../src/node/NodeProgram.js"
+import * as Timeouts from "../../src/node/Timeouts.js"
 import * as States from "../../src/raft/State.js"
 import { PENDING_BYTES } from "../../src/service/RequestRules.js"
 import * as TestCluster from "./TestCluster.js"
@@ -72,7 +72,7 @@ describe("a long script", () => {
           undefined
         ])
         expect((yield* TestClock.currentTimeMillis) - beganAt)
-          .toBeGreaterThan(NodeProgram.defaults.requestTimeoutMillis)
+          .toBeGreaterThan(Timeouts.defaults.requestTimeoutMillis)
       })
   )
 
@@ -91,7 +91,7 @@ describe("a long script", () => {
         yield* Effect.gen(function*() {
           yield* elapse(cluster.snapshot(leader))
           cluster.hub.heal()
-          yield* TestClock.adjust(2 * NodeProgram.defaults.heartbeatMillis)
+          yield* TestClock.adjust(2 * Timeouts.defaults.heartbeatMillis)
           expect(cluster.meters(one).snapshotsReceived).toBe(0)
           expect(cluster.state(leader).progress[one]?.mode).toBe("Snapshot")
         }).pipe(Effect.ensuring(gate.open))
@@ -212,7 +212,7 @@ describe("an endless script", () => {
       Effect.gen(function*() {
         yield* begin(cluster, leader, ENDLESS)
         const read = yield* Effect.fork(cluster.read(one, "a"))
-        yield* elapse(Effect.sleep(3 * NodeProgram.defaults.requestTimeoutMillis))
+        yield* elapse(Effect.sleep(3 * Timeouts.defaults.requestTimeoutMillis))
         expect([read.unsafePoll(), cluster.status(one).suspendsTimeouts]).toEqual([null, true])
         cluster.hub.cut(one, leader)
         expect(told(yield* elapse(cluster.write(one, increment("a"))))).toBe("UnknownOutcome")

@@ -11,7 +11,7 @@ import { Either } from "effect"
 import type { Join, NodeOptions } from "../../api/NodeOptions.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../../kv/scripts/Trial.js"
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
-import * as NodeProgram from "../../node/NodeProgram.js"
+import * as Timeouts from "../../node/Timeouts.js"
 import { syncModes } from "../../raft/Configuration.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import * as Members from "../../service/Members.js"
@@ -186,7 +186,7 @@ export const table: Table<Checked> = {
     }
   },
   electionTimeout: {
-    ...timeout(NodeProgram.defaults.electionTimeoutMillis),
+    ...timeout(Timeouts.defaults.electionTimeoutMillis),
     flag: {
       ...Flag.within(Kinds.time, 30, MILLIS_LIMIT),
       placeholder: "MS",
@@ -196,7 +196,7 @@ export const table: Table<Checked> = {
     }
   },
   heartbeat: {
-    ...timeout(NodeProgram.defaults.heartbeatMillis),
+    ...timeout(Timeouts.defaults.heartbeatMillis),
     flag: {
       ...Flag.within(Kinds.time, 10, MILLIS_LIMIT),
       placeholder: "MS",
@@ -204,7 +204,7 @@ export const table: Table<Checked> = {
       help: "how often the leader contacts the others: at most a third of the election timeout"
     }
   },
-  requestTimeout: timeout(NodeProgram.defaults.requestTimeoutMillis),
+  requestTimeout: timeout(Timeouts.defaults.requestTimeoutMillis),
   reads: {
     kind: Kinds.choice(readModes),
     default: "linearizable",

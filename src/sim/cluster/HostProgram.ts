@@ -7,6 +7,7 @@ import type { ReportApplied } from "../../node/ApplySteps.js"
 import * as WriteAheadLog from "../../node/log/WriteAheadLog.js"
 import { Node } from "../../node/Node.js"
 import * as NodeProgram from "../../node/NodeProgram.js"
+import type { defaults } from "../../node/Timeouts.js"
 import * as Assertions from "../../raft/Assertions.js"
 import { Network } from "../../service/Network.js"
 import type { NetworkError } from "../../service/Network.js"
@@ -35,7 +36,7 @@ import * as ReplicaWatch from "./ReplicaWatch.js"
 
 const CLUSTER_ID = "73696d756c617465"
 
-export type Timeouts = Readonly<Record<keyof typeof NodeProgram.defaults, number>>
+export type Timeouts = Readonly<Record<keyof typeof defaults, number>>
 
 export interface Options {
   readonly world: World
