@@ -40,6 +40,12 @@ const COMMAND = ["RAFT", "LINK"]
 /** A batch ends before the message that would make it longer than this. */
 const BATCH_BYTES = 64 * 1024
 
+/**
+ * So many reads leave before the end of the turn, so that the node works on them while the
+ * application makes the next ones. Writes are faster together, because they then share one fsync.
+ */
+const EARLY_MESSAGES = 25
+
 /** What it means if a server refuses the login or RAFT LINK. */
 const MEANINGS: Partial<Record<ErrorReason.ErrorReason, string>> = {
   UnknownCommand: "is not raftcache, and connect() needs its replicated log. For Redis itself, " +
@@ -168,8 +174,9 @@ const open = (
     )
   )
   return {
-    send: (message) => {
+    send: (message, isRead = false) => {
       if (!isClosed && queued.push(message) === 1) SystemTime.afterIo(flush)
+      if (isRead && queued.length >= EARLY_MESSAGES) flush()
     },
     close
   }

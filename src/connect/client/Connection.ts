@@ -121,7 +121,8 @@ export class Connection {
 
   /** Sends a message under the id of an earlier request. */
   send(id: number, asked: Asked): void {
-    if (!this.#isClosed) this.#link.send(Protocol.encodeRequest({ id, asked }))
+    if (this.#isClosed) return
+    this.#link.send(Protocol.encodeRequest({ id, asked }), asked._tag !== "Submit")
   }
 
   cancel(id: number): void {
