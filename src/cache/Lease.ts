@@ -2,7 +2,17 @@
  * Leases: locks that end by themselves if their process dies or is cut off. They are not keys, so
  * neither FLUSHALL nor eviction affects them.
  */
-import { Deferred, Duration, Effect, Either, ExecutionStrategy, Exit, Option, Scope } from "effect"
+import {
+  Deferred,
+  Duration,
+  Effect,
+  Either,
+  ExecutionStrategy,
+  Exit,
+  Option,
+  Predicate,
+  Scope
+} from "effect"
 import type { Access } from "../access/Access.js"
 import type { Lease, LeaseKeeper, Refusal } from "../access/leases/LeaseKeeper.js"
 import type { Grant } from "../api/Data.js"
@@ -164,6 +174,13 @@ const grantedOf = (
   return { held: { name, token, lost }, isLost: Deferred.isDone(lease.lost) }
 }
 
+const UNLIMITED =
+  "the option timeout does not limit the wait for a lease. To limit the wait, pass " +
+  "{ signal: AbortSignal.timeout(milliseconds) }, or use Effect.timeout in an effect"
+
+/** The nodes and clients that have logged `UNLIMITED`. */
+const warned = new WeakSet<Requests.Requests>()
+
 /** Asks for a lease until it is granted. */
 const waitFor = (
   name: string,
@@ -171,6 +188,13 @@ const waitFor = (
 ): Effect.Effect<Granted, ReadError, Scope.Scope | RaftCache> =>
   Effect.gen(function*() {
     const requests = yield* Requests.ofService
+    const hasTimeout = Predicate.hasProperty(options, "timeout") &&
+      Predicate.isNotNullable(options.timeout)
+    if (hasTimeout && !warned.has(requests)) {
+      warned.add(requests)
+      // A logger that throws must not fail the call.
+      yield* Effect.exit(Effect.logWarning(UNLIMITED))
+    }
     while (true) {
       const granted = yield* request(requests, name, options, "Wait")
       if (Option.isSome(granted)) return granted.value
