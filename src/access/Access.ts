@@ -194,13 +194,17 @@ export interface Access {
     answer: (outcome: WriteOutcome) => void,
     watched?: Key
   ) => Withdraw | void
+  /**
+   * A client returns a function that drops the read, so that it is neither sent nor waited for any
+   * more. A read that has been sent may still be answered.
+   */
   readonly read: <Q extends Query>(
     query: Q,
     freshness: Freshness,
     answer: Answer<Results[Q["_tag"]]>
-  ) => void
+  ) => Cancel | void
   /** Writes the reply of the command to `reply`, also if it is an error, and then answers. */
-  readonly readCommand: (command: ReadCommand, reply: Reply, answer: Answer<void>) => void
+  readonly readCommand: (command: ReadCommand, reply: Reply, answer: Answer<void>) => Cancel | void
   /** Opens a feed of the changes of the keys that begin with `prefix`. */
   readonly follow: (prefix: Key, start: Start, answer: Answer<Feed>) => void
   readonly subscribe: (channel: Uint8Array, subscriber: Subscriber) => Cancel

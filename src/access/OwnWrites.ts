@@ -78,24 +78,30 @@ export class OwnWrites {
   read<A>(
     keys: ReadonlyArray<Key>,
     mode: ReadMode,
-    send: (answer: Answer<A>) => void,
+    send: (answer: Answer<A>) => Cancel | void,
     answer: Answer<A>
-  ): void {
+  ): Cancel | void {
     const earlier = this.#before(keys, mode)
     if (earlier === undefined) return send(answer)
     let left = earlier.size
     let isOver = false
+    let cancelSent: Cancel | void
+    const cancel = (): void => {
+      isOver = true
+      stopTimer()
+      cancelSent?.()
+    }
     const end: Answer<A> = (outcome) => {
       if (isOver) return
-      isOver = true
       cancel()
       answer(outcome)
     }
-    const cancel = this.#afterTimeout(() => end(LATE))
+    const stopTimer = this.#afterTimeout(() => end(LATE))
     const goOn = (): void => {
-      if (--left === 0 && !isOver) send(end)
+      if (--left === 0 && !isOver) cancelSent = send(end)
     }
     for (const each of earlier) (each.readers ??= []).push(goOn)
+    return cancel
   }
 
   /** Undefined if the read need not wait. */

@@ -14,7 +14,7 @@ import { Invalid } from "./CacheError.js"
 import type { DurationInput, Revision, Value, WriteOptions } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"
 import { kindOf, typeOf } from "./CallOptions.js"
-import type { CheckedOptions, RequestOptions } from "./Requests.js"
+import type { CheckedOptions, RequestOptions } from "./RequestOptions.js"
 
 type Checked<A> = Either.Either<A, Invalid>
 

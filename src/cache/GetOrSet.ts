@@ -20,6 +20,7 @@ import type { Invalid, Undecodable } from "./CacheError.js"
 import type { DurationInput, RaftCache, WriteError } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"
 import * as KeyRequests from "./KeyRequests.js"
+import * as RequestOptions from "./RequestOptions.js"
 import * as Requests from "./Requests.js"
 import type { Stored } from "./StoredJson.js"
 import * as Traces from "./Traces.js"
@@ -206,7 +207,7 @@ export const getOrSetWith = <A, E, R>(
     if (!Effect.isEffect(make)) return yield* Arguments.invalid(NO_EFFECT)
     const requests = yield* Requests.ofService
     const clock = yield* Effect.clock
-    const hit = hitNow(requests, call, clock, (yield* Requests.currentOptions).reads)
+    const hit = hitNow(requests, call, clock, (yield* RequestOptions.currentOptions).reads)
     return Option.isSome(hit) ? hit.value : yield* getOrCompute(requests, call, clock, make)
   })
 
@@ -219,7 +220,7 @@ const getOrCompute = <A, E, R>(
   Effect.gen(function*() {
     const { codec: { decode, encode }, key, maxWaitMillis, name } = call
     yield* requests.whenSupported(Levels.LEASES, "getOrSet")
-    const { reads, timeout: timeoutMillis } = yield* Requests.currentOptions
+    const { reads, timeout: timeoutMillis } = yield* RequestOptions.currentOptions
     const look = (isLater: boolean) =>
       Effect.flatMap(
         isLater

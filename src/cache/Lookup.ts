@@ -8,6 +8,7 @@ import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import type { Invalid } from "./CacheError.js"
 import type { RaftCache, ReadError } from "./CacheService.js"
+import * as RequestOptions from "./RequestOptions.js"
 import * as Requests from "./Requests.js"
 
 export interface Lookup<A, E = Invalid> {
@@ -43,7 +44,7 @@ export const run = <A, E>(
   if (Either.isLeft(mode)) return Effect.fail(mode.left)
   const { finish, query } = checked.right
   return Effect.withFiberRuntime((fiber) => {
-    const named = mode.right ?? Requests.optionsOf(fiber).reads
+    const named = mode.right ?? RequestOptions.optionsOf(fiber).reads
     const fetched = readNow(query, named, true)
     return fetched === undefined
       ? Effect.flatMap(lookUp(query, named, true), finish)

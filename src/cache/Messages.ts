@@ -15,6 +15,7 @@ import { MessagesLost } from "./CacheError.js"
 import type { Unavailable } from "./CacheError.js"
 import type { Types } from "./CacheService.js"
 import * as KeyRequests from "./KeyRequests.js"
+import * as RequestOptions from "./RequestOptions.js"
 import * as Requests from "./Requests.js"
 import * as StoredJson from "./StoredJson.js"
 
@@ -47,7 +48,7 @@ const listen = (
     let cancel = (): void => {}
     yield* Effect.addFinalizer(() => Effect.sync(() => cancel()))
     cancel = begin(false)
-    const { timeout } = yield* Requests.currentOptions
+    const { timeout } = yield* RequestOptions.currentOptions
     if (timeout !== undefined) yield* Effect.timeoutOption(Deferred.await(begun), timeout)
     if (timeout !== undefined && !(yield* Deferred.isDone(begun))) {
       cancel()

@@ -2,17 +2,19 @@
  * How the typed API sends requests to the cluster (access/Access.ts): with the options of the
  * calling effect, and with the errors of CacheError.ts.
  */
-import { Context, Effect, Either } from "effect"
-import type { Clock, Fiber, Scope } from "effect"
+import { Effect, Either } from "effect"
+import type { Clock, Scope } from "effect"
 import type {
   Access,
   Answer,
+  Cancel,
   Fetch,
   Fetched,
   Found,
   Outcome,
   Query,
   Results,
+  Unserved,
   Withdraw,
   WriteOutcome,
   Written
@@ -23,7 +25,6 @@ import type { Alarms } from "../access/loading/Alarms.js"
 import * as Invalidating from "../access/loading/Invalidating.js"
 import * as LoadingProcess from "../access/loading/Process.js"
 import { OwnWrites } from "../access/OwnWrites.js"
-import type * as Options from "../api/Options.js"
 import type { AfterIo } from "../base/ReadSlices.js"
 import type { Steps } from "../base/Steps.js"
 import type { NearCache } from "../connect/client/NearCache.js"
@@ -32,55 +33,20 @@ import type * as Key from "../contract/Key.js"
 import * as EncodedReply from "../contract/replies/EncodedReply.js"
 import type { Store } from "../kv/store/Store.js"
 import * as AsyncContext from "../live/AsyncContext.js"
+import * as CallTimer from "../live/CallTimer.js"
 import { LoadMetrics } from "../live/metrics/LoadMetrics.js"
 import type { Node, ReadMode } from "../node/Node.js"
 import * as Background from "../service/Background.js"
-import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, UnknownOutcome } from "./CacheError.js"
 import type { Unavailable } from "./CacheError.js"
 import * as CacheService from "./CacheService.js"
-import type { DurationInput, ReadError, WriteError } from "./CacheService.js"
+import type { ReadError, WriteError } from "./CacheService.js"
 import * as Lifetime from "./Lifetime.js"
 import { Mishaps } from "./Mishaps.js"
+import type { Pending } from "./RequestOptions.js"
+import * as RequestOptions from "./RequestOptions.js"
 import * as Traces from "./Traces.js"
-
-/** Options for all requests of an effect. */
-export interface RequestOptions extends Options.Request<DurationInput> {}
-
-/** The same, once they are checked. */
-export type CheckedOptions = Options.Request<number>
-
-class CurrentOptions extends Context.Reference<CurrentOptions>()("raftcache/RequestOptions", {
-  defaultValue: (): CheckedOptions => ({})
-}) {}
-
-/** The options that `withRequestOptions` has set for the calling effect. */
-export const currentOptions: Effect.Effect<CheckedOptions> = CurrentOptions
-
-/** The same for a caller that has the fiber, which saves a few steps of it. */
-export const optionsOf = (fiber: Fiber.RuntimeFiber<unknown, unknown>): CheckedOptions =>
-  Context.get(fiber.currentContext, CurrentOptions)
-
-/**
- * Sets options for all requests of an effect, including the requests of libraries that do not know
- * these options. If they are invalid, the effect dies with `Invalid`.
- *
- * ```ts
- * const limited = RaftCache.withRequestOptions({ timeout: "200 millis" })(program)
- * ```
- */
-export const withRequestOptions =
-  (options: RequestOptions) => <A, E, R>(self: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-    Either.match(Arguments.requestOptions(options), {
-      onLeft: Effect.die,
-      onRight: ({ reads, timeout }) =>
-        Effect.flatMap(CurrentOptions, (outer) =>
-          Effect.provideService(self, CurrentOptions, {
-            reads: reads ?? outer.reads,
-            timeout: timeout ?? outer.timeout
-          }))
-    })
 
 /** A command that the cluster has applied. */
 export interface Applied extends Pick<Written, "index" | "revision"> {
@@ -141,6 +107,11 @@ interface Sending extends Pick<Backend, "level"> {
    * `Access.write`.
    */
   readonly write: (command: Uint8Array, watched?: Key.Key) => Effect.Effect<Applied, WriteError>
+  /**
+   * Like `write`, for a transaction of commands that cannot fail by themselves, such as SET and
+   * DEL. It also succeeds if their replies were lost with a connection, and the list is then empty.
+   */
+  readonly commit: (transaction: Uint8Array) => Effect.Effect<Applied, WriteError>
   /** Reads, as current as `reads` requires. For `isCurrent`, see `Freshness`. */
   readonly read: <Q extends Query>(
     query: Q,
@@ -169,19 +140,19 @@ export interface Requests extends Backend, Loading, Sending {
   ) => Fetched | undefined
   /**
    * Like `lookUp`, without a fiber or a trace. `answer` runs in the node's turn and context, so it
-   * must not throw or call the application.
+   * must not throw or call the application. Returns undefined if it has answered at once.
    */
   readonly readThen: (
     query: Fetch,
     reads: ReadMode | undefined,
     answer: (result: Either.Either<Fetched, ReadError>) => void,
     isOrdered?: boolean
-  ) => void
-  /** Like `write`, without a fiber or a trace. `answer` runs as that of `readThen` does. */
+  ) => Pending<ReadError> | undefined
+  /** Is to `write` what `readThen` is to `lookUp`. */
   readonly writeThen: (
     command: Uint8Array,
     answer: (result: Either.Either<Applied, WriteError>) => void
-  ) => void
+  ) => Pending<WriteError> | undefined
   /** Has those of `write` and `writeThen`. */
   readonly ownWrites: OwnWrites
   /** On the clock of the node or the client. */
@@ -215,16 +186,6 @@ const LATE = "no answer in time: the write may have happened, or may still happe
 const REPLY_LOST = "the write has happened, but its long reply was lost with the connection, " +
   "or did not fit the node's memory. Read the keys again"
 
-/** Ends the wait for `request` after the time limit of the calling effect, if there is one. */
-export const within = <A, E, E2>(
-  request: Effect.Effect<A, E>,
-  { timeout }: CheckedOptions,
-  onTimeout: () => E2
-): Effect.Effect<A, E | E2> =>
-  timeout === undefined
-    ? request
-    : Effect.timeoutFail(request, { duration: timeout, onTimeout })
-
 const tooLong = ({ length }: Uint8Array): Invalid | undefined =>
   length > Command.LIMIT_BYTES
     ? new Invalid({
@@ -247,27 +208,30 @@ const doneOf = (outcome: WriteOutcome): Either.Either<Written, WriteError> => {
   }
 }
 
+type Write = (command: Uint8Array, answer: (outcome: WriteOutcome) => void) => Withdraw | void
+
+const pendingWrite = (withdraw: Withdraw | void): Pending<WriteError> => {
+  let refusal: Unserved | undefined
+  return {
+    cancel: () => void (refusal ??= withdraw?.()),
+    late: () => refusal ? CacheError.unavailable(refusal) : new UnknownOutcome({ message: LATE })
+  }
+}
+
 /**
  * Replicates a command, with the time limit of the calling effect. `applied` converts the outcome
  * as soon as it is known.
  */
 export const replicate = <A>(
-  write: (command: Uint8Array, answer: (outcome: WriteOutcome) => void) => Withdraw | void,
+  write: Write,
   command: Uint8Array,
   applied: (outcome: Written) => Effect.Effect<A, WriteError>
 ): Effect.Effect<A, WriteError> =>
-  tooLong(command) ?? Effect.flatMap(CurrentOptions, (options) => {
-    let result: Effect.Effect<A, WriteError> | undefined
-    let resume = (early: Effect.Effect<A, WriteError>): void => void (result = early)
-    const answer = (outcome: WriteOutcome): void =>
-      resume(Either.match(doneOf(outcome), { onLeft: Effect.fail, onRight: applied }))
-    // Not in the fiber that a timeout forks, or the next calls of the program would overtake it.
-    const withdraw = write(command, AsyncContext.bind(answer))
-    const request = Effect.async<A, WriteError>((own) => result ? own(result) : void (resume = own))
-    return within(request, options, () => {
-      const refusal = withdraw?.()
-      return refusal ? CacheError.unavailable(refusal) : new UnknownOutcome({ message: LATE })
-    })
+  tooLong(command) ?? RequestOptions.wait<A, WriteError>("Write", (answer) => {
+    const convert = AsyncContext.bind((outcome: WriteOutcome) =>
+      answer(Either.match(doneOf(outcome), { onLeft: Effect.fail, onRight: applied }))
+    )
+    return pendingWrite(write(command, convert))
   })
 
 const decoded = (written: Written): Either.Either<Applied, WriteError> => {
@@ -277,11 +241,23 @@ const decoded = (written: Written): Either.Either<Applied, WriteError> => {
     : Either.right({ answer, index: written.index, revision: written.revision })
 }
 
-const writeThen = (write: Access["write"]): Requests["writeThen"] => (command, answer) => {
+const writeThen = (write: Write): Requests["writeThen"] => (command, answer) => {
   const refusal = tooLong(command)
-  if (refusal !== undefined) return answer(Either.left(refusal))
-  write(command, (outcome) => answer(Either.flatMap(doneOf(outcome), decoded)))
+  if (refusal !== undefined) return void answer(Either.left(refusal))
+  return pendingWrite(write(command, (outcome) => answer(Either.flatMap(doneOf(outcome), decoded))))
 }
+
+const NO_REPLIES = Uint8Array.of(EncodedReply.ARRAY, 0)
+
+/**
+ * The cluster keeps every short reply, and a transaction that was refused, was undone or met a
+ * changed key has a short one. So a reply that was too long to keep proves that all commands ran.
+ */
+const withoutReplies = (write: Write): Write => (command, answer) =>
+  write(command, (outcome) =>
+    answer(
+      outcome._tag === "ReplyLost" ? { ...outcome, _tag: "Done", answer: NO_REPLIES } : outcome
+    ))
 
 const resultOf = <A>(outcome: Outcome<A>): Either.Either<A, ReadError> =>
   outcome._tag === "Answered"
@@ -296,18 +272,18 @@ const late = (node?: Node["Type"]): Unavailable => {
   return CacheError.unavailable({ reason, busy, ...(isKnown ? {} : { message: NO_ANSWER }) })
 }
 
+const pendingRead = (cancel: Cancel | void, node?: Node["Type"]): Pending<ReadError> => ({
+  cancel: () => cancel?.(),
+  late: () => late(node)
+})
+
 /** Makes `Requests.ask`. `node` is that of this process, if it has one. */
 export const ask =
   (node: Node["Type"] | undefined, defaultReads: ReadMode): Requests["ask"] =>
   <A>(request: Asking<A>, reads?: ReadMode): Effect.Effect<A, ReadError> =>
-    Effect.withFiberRuntime<A, ReadError>((fiber) => {
-      const options = optionsOf(fiber)
-      const answered = Effect.async<A, ReadError>((resume) => {
-        const answer = AsyncContext.bind((outcome: Outcome<A>) => resume(resultOf(outcome)))
-        const cancel = request(reads ?? options.reads ?? defaultReads, answer)
-        return cancel === undefined ? undefined : Effect.sync(cancel)
-      })
-      return within(answered, options, () => late(node))
+    RequestOptions.wait<A, ReadError>("Read", (answer, options) => {
+      const mode = reads ?? options.reads ?? defaultReads
+      return pendingRead(request(mode, (outcome) => answer(resultOf(outcome))), node)
     })
 
 const sendingOf = (
@@ -320,6 +296,11 @@ const sendingOf = (
     Traces.traced(
       () => Traces.nameOfWrite(command),
       replicate((bytes, answer) => write(bytes, answer, watched), command, decoded)
+    ),
+  commit: (command) =>
+    Traces.traced(
+      () => Traces.nameOfWrite(command),
+      replicate(withoutReplies(write), command, decoded)
     ),
   read: <Q extends Query>(query: Q, given?: ReadMode, isCurrent?: boolean) =>
     Traces.traced(
@@ -338,11 +319,18 @@ const fetchingOf = (
   reads: ReadMode
 ): Pick<Requests, "lookUp" | "readNow" | "readThen"> => {
   type Named = ReadMode | undefined
-  const fetch = (query: Fetch, named: Named, answer: Answer<Fetched>, isOrdered = false): void => {
+  const fetch = (
+    query: Fetch,
+    named: Named,
+    answer: Answer<Fetched>,
+    isOrdered = false
+  ): Cancel | void => {
     const mode = named ?? reads
-    if (isOrdered) ownWrites.read(query.keys, mode, (own) => fetch(query, named, own), answer)
-    else if (near === undefined || named !== undefined) access.read(query, { mode }, answer)
-    else near.read(query, answer)
+    if (isOrdered) {
+      return ownWrites.read(query.keys, mode, (own) => fetch(query, named, own), answer)
+    }
+    if (near === undefined || named !== undefined) return access.read(query, { mode }, answer)
+    return near.read(query, answer)
   }
   return {
     lookUp: (query, named, isOrdered) =>
@@ -360,7 +348,10 @@ const fetchingOf = (
       return fetched
     },
     readThen: (query, named, answer, isOrdered) =>
-      fetch(query, named, (outcome) => answer(resultOf(outcome)), isOrdered)
+      pendingRead(
+        fetch(query, named, (outcome) => answer(resultOf(outcome)), isOrdered),
+        local?.node
+      )
   }
 }
 
@@ -400,7 +391,8 @@ export const make = (
     const lifetime = yield* Lifetime.make(stopped)
     lifetime.onEnd(() => leases.close())
     const asked = ask(local?.node, reads)
-    const ownWrites = new OwnWrites((work) => alarms.after(requestTimeoutMillis, work))
+    const timer = CallTimer.of(clock, (millis, work) => alarms.after(millis, work))
+    const ownWrites = new OwnWrites((work) => timer(requestTimeoutMillis, work))
     const write = ownWrites.through(access.write)
     const sending = sendingOf(backend, asked, write)
     const shared = yield* makeLoading(backend, sending, leases, clock, afterIo)
@@ -410,13 +402,14 @@ export const make = (
       ...sending,
       reads,
       whenSupported: (level, what) =>
-        Effect.suspend(() =>
-          backend.level() >= level
-            ? Effect.void
-            : Effect.flatMap(CurrentOptions, (options) =>
-              within(lifetime.bound(backend.whenSupported(level, what)), options, () =>
-                late(local?.node)))
-        ),
+        Effect.flatMap(RequestOptions.currentOptions, ({ timeout: duration }) => {
+          if (backend.level() >= level) return Effect.void
+          const raised = lifetime.bound(backend.whenSupported(level, what))
+          const onTimeout = (): Unavailable => late(local?.node)
+          return duration === undefined
+            ? raised
+            : Effect.timeoutFail(raised, { duration, onTimeout })
+        }),
       ask: asked,
       ...fetchingOf(backend, asked, ownWrites, reads),
       writeThen: writeThen(write),
@@ -464,8 +457,8 @@ export const provideAtNode =
     const { near, reads } = service[CacheService.node] as Requests | undefined ?? {}
     const provided = Effect.provideService(self, CacheService.RaftCache, service)
     return near === undefined ? provided : Effect.flatMap(
-      CurrentOptions,
-      (outer) => withRequestOptions({ reads: outer.reads ?? reads })(provided)
+      RequestOptions.currentOptions,
+      (outer) => RequestOptions.withRequestOptions({ reads: outer.reads ?? reads })(provided)
     )
   }
 

@@ -80,6 +80,10 @@ const runOn = <A, E>({ body, keys }: Job<A, E>, { found, timeMillis }: Fetched) 
   }
 }
 
+/** The process may be frozen during a step, so one step alone never uses up the timeout. */
+const counted = (stepMillis: number, timeoutMillis: number): number =>
+  Math.min(stepMillis, timeoutMillis / 2)
+
 const TOO_MANY_KEYS = "the transaction timed out while it fetched its keys one by one. Name them " +
   "in the option `keys`"
 
@@ -97,13 +101,15 @@ const runOnFetched = <A, E>(job: Job<A, E>, isRetry: boolean): Running<A, E> =>
       if (run !== undefined) return run
     }
     const lease = guard && { name: guard.name, token: guard.token }
-    for (let isCurrent = isRetry;; isCurrent = true) {
+    for (let isCurrent = isRetry, leftMillis = timeoutMillis;; isCurrent = true) {
+      const fromMillis = yield* Clock.currentTimeMillis
       const query = { _tag: "Fetch", keys: [...keys], purpose: "Use", lease } as const
       const fetched = yield* read(query, isRetry ? "linearizable" : undefined, isCurrent)
       if (guard !== undefined && !fetched.isHeld) return yield* guard.lost
       const run = runOn(job, fetched)
       if (run !== undefined) return run
-      if ((yield* Clock.currentTimeMillis) >= startMillis + timeoutMillis) {
+      leftMillis -= counted((yield* Clock.currentTimeMillis) - fromMillis, timeoutMillis)
+      if (leftMillis <= 0) {
         return yield* new Unavailable({ reason: "Overloaded", message: TOO_MANY_KEYS })
       }
     }
@@ -118,7 +124,7 @@ const attempt = <A, E>(
   isRetry: boolean
 ): Effect.Effect<Option.Option<A>, E | WriteError | LeaseLost> =>
   Effect.gen(function*() {
-    const { guard, requests: { local, write } } = job
+    const { guard, requests: { commit, local } } = job
     const { draft, result } = yield* local === undefined
       ? runOnFetched(job, isRetry)
       : runOnStore(job, local, isRetry)
@@ -127,9 +133,9 @@ const attempt = <A, E>(
     const watched = Array.from(draft.revisions, ([key, revision]) => ({ key, revision }))
     const command = Requests.transaction(draft.calls, watched)
     const { answer } = yield* guard === undefined
-      ? write(command)
+      ? commit(command)
       : Effect.catchIf(
-        write(Requests.whileHeld(guard.name, guard.token, command)),
+        commit(Requests.whileHeld(guard.name, guard.token, command)),
         CacheError.isLeaseLost,
         () => guard.lost
       )
@@ -158,9 +164,11 @@ export const untilNoConflict = <A, E>(
 ): Effect.Effect<A, E | Unavailable> =>
   Effect.gen(function*() {
     const { repeating, timeoutMillis } = requests
-    const endsAtMillis = (yield* Clock.currentTimeMillis) + timeoutMillis
+    const startMillis = yield* Clock.currentTimeMillis
     const first = yield* attempt(false)
     if (Option.isSome(first)) return first.value
+    const nowMillis = yield* Clock.currentTimeMillis
+    const endsAtMillis = nowMillis + timeoutMillis - counted(nowMillis - startMillis, timeoutMillis)
     // Retry one transaction at a time, because concurrent retries would conflict again.
     return yield* repeating.withPermits(1)(Effect.gen(function*() {
       while ((yield* Clock.currentTimeMillis) < endsAtMillis) {

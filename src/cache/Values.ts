@@ -21,6 +21,7 @@ import type {
 import * as CallOptions from "./CallOptions.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Lookup from "./Lookup.js"
+import * as RequestOptions from "./RequestOptions.js"
 import * as Requests from "./Requests.js"
 
 /**
@@ -52,8 +53,8 @@ export const setMany: (
   return Effect.gen(function*() {
     yield* Arguments.afterEntries(misplaced)
     const calls = yield* check()
-    const { write } = yield* Requests.ofService
-    return (yield* write(Requests.transaction(calls))).index
+    const { commit } = yield* Requests.ofService
+    return (yield* commit(Requests.transaction(calls))).index
   })
 }
 
@@ -144,7 +145,7 @@ export const ttl = (
     const mode = yield* Arguments.reads(reads)
     const requests = yield* Requests.ofService
     // A read that names its mode passes a near cache.
-    const named = mode ?? (yield* Requests.currentOptions).reads ?? requests.reads
+    const named = mode ?? (yield* RequestOptions.currentOptions).reads ?? requests.reads
     const query = { _tag: "Fetch", keys: [checked], purpose: "Peek" } as const
     const fetched = yield* requests.lookUp(query, named, true)
     const nowMillis = Requests.nowOf(requests, fetched, yield* Effect.clock)

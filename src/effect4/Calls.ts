@@ -201,8 +201,7 @@ export const call = <C extends Code = Writing>() =>
   )
 
 /**
- * Like `call`, for one request to the node. An interruption only ends the wait: nothing else could
- * be aborted, and a signal would cost more than the request.
+ * Like `call`, for one request to the node. An interruption only ends the wait.
  */
 export const single =
   <C extends Code = Writing>() =>
@@ -217,7 +216,7 @@ const settled = <C extends Code, A>(promise: Promise<A>): Effect.Effect<A, Cache
     )
   )
 
-/** Like `single`, for a read of `raftcache/promise` that may be direct. */
+/** Like `call`, for a read of `raftcache/promise` that may be direct. */
 export const read = <C extends Code = Reading>() =>
 <Keys, A>(
   method: Direct.WithSync<[keys: Keys, options?: ReadOptions], A>,
@@ -227,7 +226,7 @@ export const read = <C extends Code = Reading>() =>
   Effect.flatMap(optionsOf(reads), (options) => {
     const direct = method[Direct.sync]?.(keys, options)
     return direct === undefined
-      ? settled<C, A>(method(keys, options))
+      ? fromPromise<C>()((signal) => method(keys, { ...options, signal }))
       : Effect.succeed(direct.value)
   })
 

@@ -32,7 +32,7 @@ export const soon = (work: () => void): void => void Promise.resolve().then(work
 export const afterIo = (work: () => void): void => void nextIteration().then(work)
 
 /** The longest delay of a timer. With a longer one, Node.js calls back at once. */
-const DELAY_LIMIT_MILLIS = 2 ** 31 - 1
+export const DELAY_LIMIT_MILLIS = 2 ** 31 - 1
 
 export type Cancel = () => void
 

@@ -9,8 +9,9 @@ import { Invalid, Unavailable } from "../cache/CacheError.js"
 import type { RaftCache } from "../cache/CacheService.js"
 import * as Forms from "../cache/CallOptions.js"
 import * as Changes from "../cache/Changes.js"
-import * as Requests from "../cache/Requests.js"
+import * as RequestOptions from "../cache/RequestOptions.js"
 import * as Traces from "../cache/Traces.js"
+import * as Aborts from "./Aborts.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 import type { Code, Details } from "./RaftCacheError.js"
 import type { CallOptions, ReadOptions } from "./Requests.js"
@@ -103,12 +104,15 @@ export const common = (
 
 const withOptions = <A, E, R>(
   effect: Effect.Effect<A, E, R>,
-  { reads, timeout, [Tracing.observer]: observer }: Common
+  { reads, signal, timeout, [Tracing.observer]: observer }: Common
 ): Effect.Effect<A, E, R> =>
   Traces.observed(
-    reads === undefined && timeout === undefined
-      ? effect
-      : Requests.withRequestOptions({ reads, timeout })(effect),
+    RequestOptions.withSignal(
+      reads === undefined && timeout === undefined
+        ? effect
+        : RequestOptions.withRequestOptions({ reads, timeout })(effect),
+      signal
+    ),
     observer
   )
 
@@ -119,7 +123,13 @@ export const run = async <A, R>(
   { signal }: Pick<CallOptions, "signal"> = {}
 ): Promise<A> => {
   signal?.throwIfAborted()
-  const exit = await Runtime.runPromiseExit(runtime)(effect, signal === undefined ? {} : { signal })
+  const fiber = Runtime.runFork(runtime)(effect)
+  const interrupt = (): void => fiber.unsafeInterruptAsFork(fiber.id())
+  const unwatch = signal && Aborts.watch(signal, interrupt)
+  // A function of the application has run meanwhile, and may have aborted the signal.
+  if (signal?.aborted === true) interrupt()
+  const exit = await new Promise<Exit.Exit<A, Failure>>((resolve) => fiber.addObserver(resolve))
+  unwatch?.()
   if (Exit.isSuccess(exit)) return exit.value
   if (Cause.isInterruptedOnly(exit.cause)) signal?.throwIfAborted()
   // Create the error after the `await`, so that its stack trace includes the awaiting caller.

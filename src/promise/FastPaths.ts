@@ -1,11 +1,11 @@
 /**
  * The most frequent calls, without a fiber, which would cost several times their work. A read is
- * direct if the node allows it. Otherwise a call waits for the node's callback. One that must also
- * watch a `signal` or a `timeout`, is traced, or has invalid options, runs as an effect (Calls.ts).
+ * direct if the node allows it. Otherwise a call waits for the node's callback. One that is
+ * traced, or has invalid options, runs as an effect (Calls.ts).
  */
-import { Effect, Either, Option, Predicate, Runtime } from "effect"
+import { Effect, Either, Option, Runtime } from "effect"
 import type { Clock } from "effect"
-import type { Fetched } from "../access/Access.js"
+import type { Cancel, Fetched } from "../access/Access.js"
 import * as Direct from "../api/Direct.js"
 import * as Tracing from "../api/Tracing.js"
 import * as Arguments from "../cache/Arguments.js"
@@ -14,9 +14,12 @@ import * as Forms from "../cache/CallOptions.js"
 import * as GetOrSet from "../cache/GetOrSet.js"
 import * as KeyRequests from "../cache/KeyRequests.js"
 import * as Lookup from "../cache/Lookup.js"
+import type { Pending } from "../cache/RequestOptions.js"
 import { ofService } from "../cache/Requests.js"
-import type { Requests } from "../cache/Requests.js"
+import type { Applied, Requests } from "../cache/Requests.js"
 import * as Traces from "../cache/Traces.js"
+import * as CallTimer from "../live/CallTimer.js"
+import * as Aborts from "./Aborts.js"
 import * as Calls from "./Calls.js"
 import type { RaftCache } from "./PromiseCache.js"
 import type { ReadOptions } from "./Requests.js"
@@ -26,10 +29,15 @@ export interface Parts {
   readonly requests: Requests
   readonly run: Calls.Calls["run"]
   readonly clock: Clock.Clock
+  readonly timer: CallTimer.Timer
 }
 
+const timer = Effect.withFiberRuntime<CallTimer.Timer>((fiber) =>
+  Effect.succeed(CallTimer.ofFiber(fiber))
+)
+
 export const partsOf = (runtime: Runtime.Runtime<Service>, { run }: Calls.Calls): Parts => ({
-  ...Runtime.runSync(runtime)(Effect.all({ requests: ofService, clock: Effect.clock })),
+  ...Runtime.runSync(runtime)(Effect.all({ requests: ofService, clock: Effect.clock, timer })),
   run
 })
 
@@ -49,12 +57,42 @@ export const accepted = (
 }
 
 const needsNoFiber = (options: Calls.Common | undefined): options is Calls.Common =>
-  options !== undefined && options.signal === undefined && Predicate.isNullable(options.timeout) &&
-  options[Tracing.observer] === undefined && !Traces.hasSubscribers()
+  options !== undefined && options[Tracing.observer] === undefined && !Traces.hasSubscribers()
+
+type Result<A> = Either.Either<A, Calls.Failure>
+
+/** Begins a request, and waits for its result or its `timeout`. Rejects if the call is aborted. */
+const wait = <A>(
+  timer: CallTimer.Timer,
+  { signal, timeout }: Calls.Common,
+  begin: (answer: (result: Result<A>) => void) => Pending<Calls.Failure> | undefined
+): Promise<Result<A>> =>
+  new Promise((resolve, reject) => {
+    let stopTimer: Cancel | undefined
+    let unwatch: Cancel | undefined
+    const end = (): void => {
+      stopTimer?.()
+      unwatch?.()
+    }
+    const pending = begin((result) => {
+      end()
+      resolve(result)
+    })
+    if (pending === undefined) return
+    const giveUp = (): void => {
+      end()
+      pending.cancel()
+      if (signal?.aborted === true) reject(signal.reason)
+      else resolve(Either.left(pending.late()))
+    }
+    const millis = Calls.orThrow(Arguments.timeout(timeout))
+    if (millis !== undefined) stopTimer = timer(millis, giveUp)
+    if (signal !== undefined) unwatch = Aborts.watch(signal, giveUp)
+  })
 
 /** Makes a read of `lookupOf`. `convert` gives its result the form that promises have. */
 export const read = <Keys, A, B>(
-  { requests, run }: Parts,
+  { requests, run, timer }: Parts,
   lookupOf: (keys: Keys) => Lookup.Checked<A, Calls.Failure>,
   convert: (result: A) => B
 ): Direct.WithSync<[keys: Keys, options?: ReadOptions], B> => {
@@ -71,8 +109,10 @@ export const read = <Keys, A, B>(
     if (Either.isLeft(lookup) || !needsNoFiber(options)) {
       return convert(await run(Lookup.run(requests, lookup), given, Forms.read))
     }
-    const fetched = await new Promise<Either.Either<Fetched, Calls.Failure>>((resolve) =>
-      requests.readThen(lookup.right.query, options.reads, resolve, true)
+    const fetched = await wait<Fetched>(
+      timer,
+      options,
+      (answer) => requests.readThen(lookup.right.query, options.reads, answer, true)
     )
     return convert(Calls.orThrow(lookup.right.finish(Calls.orThrow(fetched))))
   }
@@ -116,13 +156,17 @@ export const getOrSet = <A, Options extends object | undefined>(
   return Object.assign(promised, { [Direct.sync]: sync })
 }
 
-export const set = ({ requests, run }: Parts): RaftCache["set"] => async (key, value, given) => {
-  const command = KeyRequests.setCommand(key, value, given)
-  if (Either.isLeft(command) || !needsNoFiber(accepted(given))) {
-    return (await run(Effect.flatMap(command, requests.write), given)).index
+export const set =
+  ({ requests, run, timer }: Parts): RaftCache["set"] => async (key, value, given) => {
+    const command = KeyRequests.setCommand(key, value, given)
+    const options = accepted(given)
+    if (Either.isLeft(command) || !needsNoFiber(options)) {
+      return (await run(Effect.flatMap(command, requests.write), given)).index
+    }
+    const applied = await wait<Applied>(
+      timer,
+      options,
+      (answer) => requests.writeThen(command.right, answer)
+    )
+    return Calls.orThrow(applied).index
   }
-  const applied = await new Promise<Either.Either<{ index: number }, Calls.Failure>>((resolve) =>
-    requests.writeThen(command.right, resolve)
-  )
-  return Calls.orThrow(applied).index
-}

@@ -13,6 +13,7 @@ import { Invalid, Unavailable, Undecodable } from "../cache/CacheError.js"
 import * as Forms from "../cache/CallOptions.js"
 import * as Traces from "../cache/Traces.js"
 import * as AsyncContext from "../live/AsyncContext.js"
+import * as Aborts from "./Aborts.js"
 import type { CachedOptions, LoadingCache } from "./Cached.js"
 import * as Calls from "./Calls.js"
 import * as FastPaths from "./FastPaths.js"
@@ -85,18 +86,19 @@ const ask = (
       const leave = binding.get(ids, call, resolve)
       return void (ending && (ending.leave = leave))
     }
-    const signal = ending
-    const abort = (): void => {
-      cancel?.()
-      reject(signal.reason)
-    }
     let isAnswered = false
+    let unwatch = (): void => {}
     const cancel = binding.get(ids, call, (values) => {
       isAnswered = true
-      signal.removeEventListener("abort", abort)
+      unwatch()
       resolve(values)
     })
-    if (!isAnswered) signal.addEventListener("abort", abort, { once: true })
+    if (isAnswered) return
+    unwatch = Aborts.watch(ending, () => {
+      unwatch()
+      cancel?.()
+      reject(ending.reason)
+    })
   })
 
 export const make =

@@ -73,12 +73,13 @@ const failingRequests = (
       ...requests,
       access: accessWith(requests.access, { _tag: "Refused", reason: "NoLeader" }, false),
       write: () => unavailable,
+      commit: () => unavailable,
       read: () => unavailable,
       ask: () => unavailable,
       lookUp: () => unavailable,
       readNow: () => undefined,
-      readThen: (_query, _reads, answer) => answer(Either.left(unavailable)),
-      writeThen: (_, answer) => answer(Either.left(unavailable))
+      readThen: (_query, _reads, answer) => void answer(Either.left(unavailable)),
+      writeThen: (_, answer) => void answer(Either.left(unavailable))
     }
   }
   const unknown = new UnknownOutcome({
@@ -88,9 +89,10 @@ const failingRequests = (
     ...requests,
     access: accessWith(requests.access, { _tag: "UnknownOutcome" }, applied),
     write: (...given) => applied ? Effect.zipRight(requests.write(...given), unknown) : unknown,
+    commit: (command) => applied ? Effect.zipRight(requests.commit(command), unknown) : unknown,
     writeThen: (command, answer) => {
       const fail = (): void => answer(Either.left(unknown))
-      return applied ? requests.writeThen(command, fail) : fail()
+      return applied ? requests.writeThen(command, fail) : void fail()
     }
   }
 }

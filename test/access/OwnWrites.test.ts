@@ -23,7 +23,7 @@ it("a read waits for the earlier writes of its keys, and for no later one", () =
       open.push({ key, end: draw(2) === 0 ? withdraw : () => answer(REFUSED) })
     } else {
       const read = { awaited: open.filter((write) => write.key === key), isSent: false }
-      own.read([key], "linearizable", () => read.isSent = true, () => {})
+      own.read([key], "linearizable", () => void (read.isSent = true), () => {})
       reads.push(read)
     }
     expect(reads.map(({ isSent }) => isSent))

@@ -281,7 +281,7 @@ export class Flights {
    * is what a trace shows. Without `send`, it is a wait for another process, which has no timeout.
    */
   #request(flight: Flight, command?: string, send?: () => void): void {
-    const { alarms, outages, troubleOf, unsent } = this.#cluster
+    const { callTimer, outages, troubleOf, unsent } = this.#cluster
     const { call } = flight.owner
     flight.unwatch?.()
     const giveUp = (failure: Failure) => () => this.#post(flight, this.#failed(troubleOf(failure)))
@@ -289,7 +289,7 @@ export class Flights {
     if (isWatched && outages.isDown) return giveUp(DOWN)()
     const unwatch = isWatched ? outages.watch(giveUp(DOWN), true) : undefined
     const millis = send && call.timeoutMillis
-    const cancel = millis === undefined ? undefined : alarms.after(millis, giveUp(LATE))
+    const cancel = millis === undefined ? undefined : callTimer(millis, giveUp(LATE))
     const traced = command && call.observer && call.enter(() => call.observer!(command))
     flight.unwatch = (event) => {
       flight.unwatch = undefined

@@ -51,6 +51,7 @@ class Part implements Caller {
   readonly #unseen: Map<Key, unknown>
   readonly #copies = new Map<Key, Copy>()
   readonly #count: number
+  #leaveLookup: Cancel | undefined
   #cancelTimeout: Cancel | undefined
   #traced: ReturnType<Observer> | undefined
   #unjoined = 0
@@ -119,13 +120,14 @@ class Part implements Caller {
   }
 
   #lookUp(): void {
-    const { cluster: { alarms, troubleOf, turns }, lookups } = this.#parts
+    const { cluster: { callTimer, troubleOf, turns }, lookups } = this.#parts
     const { observer, reads, timeoutMillis } = this.call
     const keys = [...this.#unseen.keys()]
-    if (!lookups.find(keys, "Lookup", reads, this.#seen)) return
+    this.#leaveLookup = lookups.find(keys, "Lookup", reads, this.#seen)
+    if (this.#leaveLookup === undefined) return
     this.#traced = observer?.(keys.length === 1 ? "GET" : "MGET")
     if (timeoutMillis === undefined) return
-    this.#cancelTimeout = alarms.after(timeoutMillis, () => {
+    this.#cancelTimeout = callTimer(timeoutMillis, () => {
       const sighting: Sighting = { _tag: "Failed", trouble: troubleOf(LATE) }
       for (const key of keys) turns.first(() => this.#seen(key, sighting))
     })
@@ -133,6 +135,7 @@ class Part implements Caller {
 
   #endLookup(code?: string): void {
     this.#unseen.clear()
+    this.#leaveLookup?.()
     this.#cancelTimeout?.()
     this.#traced?.(code === undefined ? undefined : failureOf(code))
     this.#traced = undefined

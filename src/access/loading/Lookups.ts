@@ -2,7 +2,7 @@
 import { Either } from "effect"
 import type { Key } from "../../contract/Key.js"
 import type { ReadMode } from "../../node/Node.js"
-import type { Fetch, Fetched, Found } from "../Access.js"
+import type { Cancel, Fetch, Fetched, Found } from "../Access.js"
 import * as Envelope from "./Envelope.js"
 import { DOWN } from "./Outages.js"
 import type { Cluster, Definition, Trouble } from "./Ports.js"
@@ -30,6 +30,9 @@ interface Pending {
   readonly purpose: Fetch["purpose"]
   readonly reads: ReadMode | undefined
   readonly keys: Map<Key, Array<Seen>>
+  /** Those that still wait for the keys. */
+  readonly callers: Set<Seen>
+  cancel?: Cancel | void
 }
 
 /** One query, from its start to its sightings. */
@@ -74,53 +77,70 @@ export class Lookups {
 
   /**
    * Calls `seen` for each of these distinct keys, in a turn. A caller's own look has the purpose
-   * `Lookup`. Returns whether it needs a request.
+   * `Lookup`. If it needs a request, it returns a function for a caller that stops waiting.
    */
   find(
     keys: ReadonlyArray<Key>,
     purpose: Fetch["purpose"],
     reads: ReadMode | undefined,
     seen: Seen
-  ): boolean {
+  ): Cancel | undefined {
     const { readNow, turns, unsent } = this.#cluster
     const fetch: Fetch = { _tag: "Fetch", keys, purpose }
     const fetched = readNow(fetch, reads)
     if (fetched !== undefined) {
       const query = { fetch, reads, seen, deliveries: unsent.deliveries }
       turns.first(() => this.#received(query, fetched))
-      return false
+      return undefined
     }
     if (this.#pending.length === 0) turns.first(this.#flush)
     let pending = this.#pending.findLast((each) => each.purpose === purpose && each.reads === reads)
+    const joined: Array<Pending> = []
     for (const key of keys) {
       if (pending === undefined || pending.keys.size >= QUERY_KEYS) {
-        this.#pending.push(pending = { purpose, reads, keys: new Map() })
+        this.#pending.push(pending = { purpose, reads, keys: new Map(), callers: new Set() })
       }
+      if (joined.at(-1) !== pending) joined.push(pending)
       if (pending.keys.get(key)?.push(seen) === undefined) pending.keys.set(key, [seen])
     }
-    return true
+    for (const { callers } of joined) callers.add(seen)
+    return () => {
+      for (const { callers, cancel } of joined) {
+        if (callers.delete(seen) && callers.size === 0) cancel?.()
+      }
+    }
   }
 
   /** Like `Cluster.read`, but fails as soon as the cluster is known to be down. */
   readonly read: Cluster["read"] = (fetch, reads, then) => {
-    const { outages, read, troubleOf } = this.#cluster
+    const { closers, outages, read, troubleOf } = this.#cluster
     let isAnswered = false
     const answer: typeof then = (result) => {
       if (isAnswered) return
       isAnswered = true
       unwatch?.()
+      closers.delete(drop)
       then(result)
     }
-    const giveUp = (): void => answer(Either.left(troubleOf(DOWN)))
+    let cancel: Cancel | void = undefined
+    const drop = (): void => cancel?.()
+    const giveUp = (): void => {
+      drop()
+      answer(Either.left(troubleOf(DOWN)))
+    }
     const isWatched = !this.#definition.failsIfUnavailable
     const unwatch = isWatched && !outages.isDown ? outages.watch(giveUp) : undefined
     if (isWatched && unwatch === undefined) giveUp()
-    else read(fetch, reads, answer)
+    else cancel = read(fetch, reads, answer)
+    // A watched read outlasts its callers, or short timeouts would hide that the cluster is silent.
+    return isWatched ? () => void (isAnswered || closers.add(drop)) : drop
   }
 
   readonly #flush = (): void => {
-    for (const { keys, purpose, reads } of this.#pending.splice(0)) {
-      this.#send([...keys.keys()], purpose, reads, (key, sighting) => {
+    for (const pending of this.#pending.splice(0)) {
+      const { callers, keys, purpose, reads } = pending
+      if (callers.size === 0) continue
+      pending.cancel = this.#send([...keys.keys()], purpose, reads, (key, sighting) => {
         for (const seen of keys.get(key)!) this.#cluster.turns.first(() => seen(key, sighting))
       })
     }
@@ -131,15 +151,15 @@ export class Lookups {
     purpose: Fetch["purpose"],
     reads: ReadMode | undefined,
     seen: Seen
-  ): void {
+  ): Cancel | void {
     const fetch: Fetch = { _tag: "Fetch", keys, purpose, withTags: true }
     const query = { fetch, reads, seen, deliveries: this.#cluster.unsent.deliveries }
-    this.#read(query, fetch, (fetched) => this.#received(query, fetched))
+    return this.#read(query, fetch, (fetched) => this.#received(query, fetched))
   }
 
   /** Calls `then` in a turn. If the read fails, so does the query. */
-  #read(query: Query, fetch: Fetch, then: (fetched: Fetched) => void): void {
-    this.read(
+  #read(query: Query, fetch: Fetch, then: (fetched: Fetched) => void): Cancel | void {
+    return this.read(
       fetch,
       query.reads,
       (result) =>
@@ -164,7 +184,7 @@ export class Lookups {
     const { readNow, timeOf, unsent } = this.#cluster
     const { fetch: { keys, purpose }, reads, seen } = query
     // The values may be from before an invalidation that is not unsent any more.
-    if (unsent.deliveries !== query.deliveries) return this.#send(keys, purpose, reads, seen)
+    if (unsent.deliveries !== query.deliveries) return void this.#send(keys, purpose, reads, seen)
     const nowMillis = timeOf(fetched)
     const sightings = keys.map((key, at) => this.open(key, fetched.found[at], nowMillis))
     const tags = new Map(fetched.tags?.map(({ found, key }) => [key, found]))

@@ -4,7 +4,7 @@
  */
 import { Duration, Effect } from "effect"
 import type { Clock, Scope } from "effect"
-import type { Access, Cancel, Failure, Fetch } from "../Access.js"
+import type { Access, Answer, Cancel, Failure, Fetch, Fetched } from "../Access.js"
 
 const TICK_MILLIS = 50
 
@@ -47,6 +47,8 @@ export class Outages {
   #state: "Up" | "Leaderless" | "Silent" = "Up"
   #isStarting: boolean
   #hasHeard = false
+  /** For its own latest read, for which a client that closes should not wait. */
+  #cancelProbe: Cancel | void = undefined
 
   private constructor(parts: Parts) {
     this.#parts = parts
@@ -55,7 +57,9 @@ export class Outages {
 
   static make(parts: Parts): Effect.Effect<Outages, never, Scope.Scope> {
     const outages = new Outages(parts)
-    const watch = Effect.forever(outages.#isNeeded.whenOpen(outages.#watch))
+    const watch = Effect.forever(outages.#isNeeded.whenOpen(outages.#watch)).pipe(
+      Effect.ensuring(Effect.sync(() => outages.#cancelProbe?.()))
+    )
     return Effect.as(Effect.forkScoped(Effect.interruptible(watch)), outages)
   }
 
@@ -82,18 +86,19 @@ export class Outages {
   #ping(): void {
     const end = (): void => void this.#waiting.delete(end)
     this.#waiting.add(end)
-    this.#parts.access.read(PROBE, { mode: "linearizable" }, end)
+    this.#probe(end)
+  }
+
+  #probe(answer: Answer<Fetched>): void {
+    this.#cancelProbe?.()
+    this.#cancelProbe = this.#parts.access.read(PROBE, { mode: "linearizable" }, answer)
   }
 
   /** Counts ticks and not time, so that a pause of this process is not held against the cluster. */
   readonly #watch: Effect.Effect<void> = Effect.gen(this, function*() {
-    const { access, clock, hasLeader } = this.#parts
+    const { clock, hasLeader } = this.#parts
     const probe = Effect.async<boolean>((resume) =>
-      access.read(
-        PROBE,
-        { mode: "linearizable" },
-        ({ _tag }) => resume(Effect.succeed(_tag !== "Refused"))
-      )
+      this.#probe(({ _tag }) => resume(Effect.succeed(_tag !== "Refused")))
     )
     const tick = clock.sleep(Duration.millis(TICK_MILLIS))
     let [silentMillis, leaderlessMillis] = [0, 0]

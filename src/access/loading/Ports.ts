@@ -4,7 +4,7 @@ import type { Load, Meter } from "../../api/Loading.js"
 import type { Observer } from "../../api/Tracing.js"
 import type { Key } from "../../contract/Key.js"
 import type { ReadMode } from "../../node/Node.js"
-import type { Access, Failure, Fetch, Fetched } from "../Access.js"
+import type { Access, Cancel, Failure, Fetch, Fetched } from "../Access.js"
 import type { LeaseKeeper } from "../leases/LeaseKeeper.js"
 import type { Alarms } from "./Alarms.js"
 import type { Contents, Packed } from "./Envelope.js"
@@ -26,7 +26,7 @@ export interface Cluster
     query: Fetch,
     reads: ReadMode | undefined,
     answer: (result: Either.Either<Fetched, Trouble>) => void
-  ) => void
+  ) => Cancel | void
   readonly write: Access["write"]
   /** The feature level of the cluster, or a higher one if it is not known. */
   readonly level: () => number
@@ -34,6 +34,8 @@ export interface Cluster
   readonly timeOf: (fetched: Fetched) => number
   readonly troubleOf: (failure: Failure) => Trouble
   readonly alarms: Alarms
+  /** For `Call.timeoutMillis`, which a pause of the process must not use up. */
+  readonly callTimer: Alarms["after"]
   /** The date, for pauses that a test's clock can end. */
   readonly dateMillis: () => number
   readonly nowNanos: () => bigint

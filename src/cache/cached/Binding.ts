@@ -12,6 +12,7 @@ import type { Call, Cluster, Values } from "../../access/loading/Ports.js"
 import type * as Direct from "../../api/Direct.js"
 import type { Meter } from "../../api/Loading.js"
 import * as Key from "../../contract/Key.js"
+import * as CallTimer from "../../live/CallTimer.js"
 import type { ReadMode } from "../../node/Node.js"
 import * as Arguments from "../Arguments.js"
 import * as CacheError from "../CacheError.js"
@@ -20,20 +21,24 @@ import * as Requests from "../Requests.js"
 import * as Traces from "../Traces.js"
 import type { Settings } from "./Settings.js"
 
-const clusterOf = (requests: Requests.Requests, clock: Clock.Clock): Cluster => ({
-  ...requests.loading,
-  leases: requests.leases,
-  readNow: requests.readNow,
-  read: requests.readThen,
-  write: requests.access.write,
-  level: requests.level,
-  timeOf: (fetched) => Requests.nowOf(requests, fetched, clock),
-  troubleOf: CacheError.ofFailure,
-  alarms: requests.loading.alarmsOn(clock),
-  dateMillis: () => clock.unsafeCurrentTimeMillis(),
-  nowNanos: () => clock.unsafeCurrentTimeNanos(),
-  claimMillis: CLAIM_MILLIS
-})
+const clusterOf = (requests: Requests.Requests, clock: Clock.Clock): Cluster => {
+  const alarms = requests.loading.alarmsOn(clock)
+  return {
+    ...requests.loading,
+    leases: requests.leases,
+    readNow: requests.readNow,
+    read: (query, reads, answer) => requests.readThen(query, reads, answer)?.cancel,
+    write: requests.access.write,
+    level: requests.level,
+    timeOf: (fetched) => Requests.nowOf(requests, fetched, clock),
+    troubleOf: CacheError.ofFailure,
+    alarms,
+    callTimer: CallTimer.of(clock, (millis, work) => alarms.after(millis, work)),
+    dateMillis: () => clock.unsafeCurrentTimeMillis(),
+    nowNanos: () => clock.unsafeCurrentTimeNanos(),
+    claimMillis: CLAIM_MILLIS
+  }
+}
 
 /** Runs an effect with the services of a caller, and does not wait for it. */
 export type Fork = (effect: Effect.Effect<unknown>) => void

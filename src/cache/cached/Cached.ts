@@ -25,6 +25,7 @@ import * as Arguments from "../Arguments.js"
 import { Invalid } from "../CacheError.js"
 import type { DurationInput, RaftCache, ReadError, Types, WriteError } from "../CacheService.js"
 import type { SchemaOf } from "../Collection.js"
+import * as RequestOptions from "../RequestOptions.js"
 import * as Requests from "../Requests.js"
 import * as Traces from "../Traces.js"
 import { Binding, reportOf } from "./Binding.js"
@@ -125,7 +126,7 @@ const ask = <R>(bound: Bound<R>, ids: Iterable<unknown>, isRefresh: boolean) =>
     Effect.runtime<R>(),
     (runtime) =>
       Effect.withFiberRuntime<Array<unknown>, unknown>((fiber) => {
-        const { reads, timeout } = Requests.optionsOf(fiber)
+        const { reads, timeout } = RequestOptions.optionsOf(fiber)
         const { binding, requests, settings } = bound
         const call: Call = {
           isRefresh,
@@ -225,7 +226,7 @@ export const cached: {
     get: (id) =>
       Effect.flatMap(bound, ({ binding }) =>
         Effect.withFiberRuntime((fiber) => {
-          const hit = binding.getNow(id, Requests.optionsOf(fiber).reads)
+          const hit = binding.getNow(id, RequestOptions.optionsOf(fiber).reads)
           return hit ? Effect.succeed(hit.value as A) : one(id, false)
         })),
     getMany: (ids) => fetch(listed(ids), false),

@@ -34,7 +34,8 @@ export const clockOf = (nowMillis: () => number): Clock.Clock => {
     unsafeCurrentTimeMillis: nowMillis,
     currentTimeNanos: running.currentTimeNanos,
     unsafeCurrentTimeNanos: () => running.unsafeCurrentTimeNanos(),
-    sleep: (duration) => running.sleep(duration)
+    // The function itself, by which live/CallTimer.ts recognizes the global timers.
+    sleep: running.sleep
   })
 }
 

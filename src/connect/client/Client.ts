@@ -61,8 +61,9 @@ export const make = (
     const nowMillis = (): number => monotonicMillis(clock)
     let armedFor = Infinity
     const tick = Effect.sync(() => {
+      const lateMillis = Math.max(0, nowMillis() - armedFor)
       armedFor = Infinity
-      session.tick()
+      session.tick(lateMillis)
     })
     const hex = Array.from(randomBytes(NAME_BYTES), (byte) => byte.toString(16).padStart(2, "0"))
     const session = new Session({
@@ -93,7 +94,7 @@ export const make = (
     yield* Effect.addFinalizer(() =>
       Effect.async<void>((resume) => session.close(() => resume(Effect.void)))
     )
-    session.tick()
+    session.tick(0)
     const { hasLeader, near } = session
     return { access: session, near, hasLeader, connected: Deferred.await(connected) }
   })

@@ -6,7 +6,7 @@
  * show one state of that node: the one at its last reply. The reply to a linearizable request is a
  * *proof* that this state was current at some moment after the request was sent.
  */
-import type { Answer, Fetch, Fetched, Found } from "../../access/Access.js"
+import type { Answer, Cancel, Fetch, Fetched, Found } from "../../access/Access.js"
 import { ReadSlices } from "../../base/ReadSlices.js"
 import type { AfterIo } from "../../base/ReadSlices.js"
 import type { Key } from "../../contract/Key.js"
@@ -25,9 +25,9 @@ export interface Parts {
   readonly wallMillis: () => number
   readonly afterIo: AfterIo
   /** Sends a `Track`. Calls `sending` each time before it does, and `answer` in order. */
-  readonly track: (query: Fetch, sending: () => void, answer: Answer<Fetched>) => void
+  readonly track: (query: Fetch, sending: () => void, answer: Answer<Fetched>) => Cancel | void
   /** Reads as a client without a near cache does. */
-  readonly fetch: (query: Fetch, answer: Answer<Fetched>) => void
+  readonly fetch: (query: Fetch, answer: Answer<Fetched>) => Cancel | void
   readonly used: Send
 }
 
@@ -103,16 +103,20 @@ export class NearCache {
   }
 
   /** Call it when `now` has no answer. Nobody may modify the values. */
-  read(query: Fetch, answer: Answer<Fetched>): void {
+  read(query: Fetch, answer: Answer<Fetched>): Cancel | void {
     if (!this.#slices.isSpent) {
       this.misses++
       return this.#complete(query, answer)
     }
+    let isCancelled = false
+    let cancel: Cancel | void = () => void (isCancelled = true)
     this.#waiting.push(() => {
+      if (isCancelled) return
       const result = this.now(query)
-      if (result === undefined) this.read(query, answer)
+      if (result === undefined) cancel = this.read(query, answer)
       else answer({ _tag: "Answered", result })
     })
+    return () => cancel?.()
   }
 
   /** Without `keys`, any may have changed. */
@@ -138,19 +142,20 @@ export class NearCache {
    * Fetches only the keys that are not here, which may be none. The reply is the proof for the
    * others. If one of those has changed meanwhile, all are fetched.
    */
-  #complete(query: Fetch, answer: Answer<Fetched>): void {
+  #complete(query: Fetch, answer: Answer<Fetched>): Cancel | void {
     const proof = this.#proof
     if (proof === undefined) return this.#fetch(query, answer)
     const { nowMillis, wallMillis } = this.#parts
     const timeMillis = proof.nodeMillis + ageOf(proof, nowMillis(), wallMillis())
     const keys = query.keys.filter((key) => this.#live(key, timeMillis) === undefined)
     if (keys.length === query.keys.length) return this.#fetch(query, answer)
-    this.#track({ ...query, keys }, (outcome) => {
+    let cancel = this.#track({ ...query, keys }, (outcome) => {
       if (outcome._tag === "Refused") return answer(outcome)
       const result = outcome._tag === "Answered" && this.#join(query, keys, outcome.result)
       if (result) answer({ _tag: "Answered", result })
-      else this.#fetch(query, answer)
+      else cancel = this.#fetch(query, answer)
     })
+    return () => cancel?.()
   }
 
   /** `fetched` has the values of `keys`, and has just arrived. The entries have the others. */
@@ -171,15 +176,16 @@ export class NearCache {
     return { ...fetched, found }
   }
 
-  #fetch(query: Fetch, answer: Answer<Fetched>): void {
+  #fetch(query: Fetch, answer: Answer<Fetched>): Cancel | void {
     if (this.#isOff) return this.#parts.fetch(query, answer)
-    this.#track(query, (outcome) => {
+    let cancel = this.#track(query, (outcome) => {
       if (outcome._tag !== "Rejected") return answer(outcome)
-      this.#parts.fetch(query, (plain) => {
+      cancel = this.#parts.fetch(query, (plain) => {
         this.#isOff ||= plain._tag === "Answered"
         answer(plain)
       })
     })
+    return () => cancel?.()
   }
 
   #renew(): void {
@@ -188,10 +194,10 @@ export class NearCache {
     this.#track(NO_KEYS, () => void (this.#isRenewing = false))
   }
 
-  #track(query: Fetch, answer: Answer<Fetched>): void {
+  #track(query: Fetch, answer: Answer<Fetched>): Cancel | void {
     const { nowMillis, track, wallMillis } = this.#parts
     let sent: Sent
-    track(
+    return track(
       query,
       () => void (sent = { millis: nowMillis(), wallMillis: wallMillis() }),
       (outcome) => {

@@ -2,7 +2,7 @@
  * A client's requests that change nothing. Each is made again on every new connection, until it is
  * answered or its deadline has passed.
  */
-import type { Failure } from "../../access/Access.js"
+import type { Cancel, Failure } from "../../access/Access.js"
 import { SequenceMap } from "../../base/SequenceMap.js"
 import type { ClientLimits } from "../Limits.js"
 import type { Asked, Told } from "../Protocol.js"
@@ -21,10 +21,15 @@ export interface Read {
   readonly deadlineAtMillis: number
 }
 
+interface Pending extends Read {
+  readonly number: number
+  isCancelled: boolean
+}
+
 export class Reads {
   readonly #failover: Pick<Failover, "connection" | "seen">
   /** By numbers in the order of the calls, which is also that of the deadlines. */
-  readonly #pending = new SequenceMap<Read & { readonly number: number }>()
+  readonly #pending = new SequenceMap<Pending>()
   #lastNumber = 0
   /** The last number that the current connection has been given. */
   #lastSent = 0
@@ -46,10 +51,13 @@ export class Reads {
     return this.size < this.#pendingLimit
   }
 
-  add({ answer, asked, deadlineAtMillis }: Read): void {
+  /** A read that is cancelled in flight still gets its reply, because a near cache keeps that. */
+  add({ answer, asked, deadlineAtMillis }: Read): Cancel {
     const number = ++this.#lastNumber
-    this.#pending.add(number, { number, asked, answer, deadlineAtMillis })
+    const read = { number, asked, answer, deadlineAtMillis, isCancelled: false }
+    this.#pending.add(number, read)
     this.send()
+    return () => void (read.isCancelled ||= this.#pending.take(number) !== undefined)
   }
 
   send(): void {
@@ -62,7 +70,9 @@ export class Reads {
       this.#inFlight++
       connection.ask(read.asked(seen), (told) => {
         this.#inFlight--
-        if (told._tag !== "Refused") this.#pending.take(number)?.answer(told)
+        if (told._tag !== "Refused" && (this.#pending.take(number) || read.isCancelled)) {
+          read.answer(told)
+        }
         this.send()
       })
     }

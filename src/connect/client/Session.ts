@@ -3,7 +3,7 @@
  * and hands it to the part that carries it through failovers. It has one timer, whatever the number
  * of requests.
  */
-import type { Access, Answer, Failure, Query, Unserved } from "../../access/Access.js"
+import type { Access, Answer, Cancel, Failure, Query, Unserved } from "../../access/Access.js"
 import * as ClientCommand from "../../contract/ClientCommand.js"
 import * as LeaseCommand from "../../contract/LeaseCommand.js"
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
@@ -14,6 +14,7 @@ import { REQUEST_LIMIT_BYTES } from "../Protocol.js"
 import type { Asked, Told } from "../Protocol.js"
 import { Failover } from "./Failover.js"
 import type { Parts as FailoverParts } from "./Failover.js"
+import { Grace } from "./Grace.js"
 import { NearCache } from "./NearCache.js"
 import type { Parts as NearParts, Settings as NearSettings } from "./NearCache.js"
 import { Reads } from "./Reads.js"
@@ -75,6 +76,7 @@ export class Session implements Access {
   readonly #writes: Writes
   readonly #reads: Reads
   readonly #subscriptions: Subscriptions
+  readonly #grace: Grace
   /** Infinity once `connected` has been called. */
   #connectByMillis: number
   #lastWriteAtMillis = 0
@@ -116,6 +118,7 @@ export class Session implements Access {
     this.#writes = new Writes(failover, this.#registration, parts.limits)
     this.#reads = new Reads(failover, parts.limits)
     this.#subscriptions = new Subscriptions(failover)
+    this.#grace = new Grace(parts.timeoutMillis)
     this.near = parts.near && this.#nearCache(parts.near)
     this.#connectByMillis = parts.nowMillis() + parts.timeoutMillis
     this.#rowMillis = parts.idleMillis
@@ -181,20 +184,27 @@ export class Session implements Access {
   /** No lease is granted before a node has said this. */
   readonly clockDriftPercent = (): number => this.#failover.welcome?.clockDriftPercent ?? 0
 
-  /** Connects, checks the connection, and answers the requests whose deadline has passed. */
-  tick(): void {
+  /**
+   * Connects, checks the connection, and answers the requests whose deadline has passed.
+   * `lateMillis` is the time since the moment that `wakeAt` has asked for.
+   */
+  tick(lateMillis: number): void {
     const { nowMillis, timeoutMillis, wakeAt } = this.#parts
     this.#failover.tick()
     const now = nowMillis()
     const { busyMillis, refusal } = this.#failover
-    if (now >= this.#connectByMillis) {
+    const expiredMillis = this.#grace.expiredUpTo(now, lateMillis)
+    if (expiredMillis >= this.#connectByMillis) {
       const message = refusal.message ?? "no node has answered in time. Check the addresses"
       this.#connected({ reason: "NoAnswer", message })
     }
     const parts = [this.#writes, this.#reads, this.#subscriptions]
-    const deadlines = parts.map((part) => part.expire(now - busyMillis, refusal) + busyMillis)
+    const deadlines = parts.map((part) =>
+      part.expire(expiredMillis - busyMillis, refusal) + busyMillis
+    )
     // A request that is made from now on has no earlier deadline, so it need not set the timer.
-    wakeAt(Math.min(now + timeoutMillis, this.#connectByMillis, ...deadlines))
+    const nextMillis = Math.min(now + timeoutMillis, this.#connectByMillis, ...deadlines)
+    wakeAt(Math.max(nextMillis, this.#grace.endMillis))
     if (this.#drained === undefined) return
     if (this.#writes.size + this.#reads.size === 0) this.#drained()
     else wakeAt(now + CLOSING_CHECK_MILLIS)
@@ -272,18 +282,19 @@ export class Session implements Access {
     query: Query,
     asked: (seen: number, withTags: true | undefined) => Asked,
     answer: Answer<unknown>
-  ): void {
+  ): Cancel | void {
     const contents = query._tag === "Fetch" ? [...query.keys, query.lease?.name ?? ""] : []
-    const ask = (withTags: true | undefined, then: Answer<unknown>): void =>
+    const ask = (withTags: true | undefined, then: Answer<unknown>): Cancel | void =>
       this.#read(contents, (seen) => asked(seen, withTags), then, resultIn)
     if (query._tag !== "Fetch" || !query.withTags || this.#lacksTags) return ask(undefined, answer)
-    ask(true, (outcome) => {
+    let cancel = ask(true, (outcome) => {
       if (outcome._tag !== "Rejected") return answer(outcome)
-      ask(undefined, (plain) => {
+      cancel = ask(undefined, (plain) => {
         this.#lacksTags ||= plain._tag === "Answered"
         answer(plain)
       })
     })
+    return () => cancel?.()
   }
 
   #read<A>(
@@ -291,9 +302,9 @@ export class Session implements Access {
     asked: Read["asked"],
     answer: Answer<A>,
     resultOf: (told: Told) => A
-  ): void {
+  ): Cancel | void {
     if (!this.#accepts(contents, this.#reads.hasRoom, answer)) return
-    this.#reads.add({
+    return this.#reads.add({
       asked,
       deadlineAtMillis: this.#deadline(),
       answer: (told) =>

@@ -97,8 +97,8 @@ export class ClientProgram {
     yield* Effect.all([
       ...Array.from({ length: dice.between(1, 3) }, () => repeat(this.#write, writeGapMillis)),
       repeat(this.#publisher(), 2 * writeGapMillis),
-      repeat(this.#read, 300),
-      ...this.#parts.near ? [repeat(this.#readNear, dice.oneOf([40, 300]))] : [],
+      repeat(this.#impatient(this.#read), 300),
+      ...this.#parts.near ? [repeat(this.#impatient(this.#readNear), dice.oneOf([40, 300]))] : [],
       ...this.#parts.near && dice.chance(300) ? [repeat(this.#proveNear, 100)] : [],
       ...dice.chance(600) ? [repeat(this.#hold(keeper), 300)] : [],
       this.#parts.loadUsers.run({ ...this.#parts, leases: keeper })
@@ -124,11 +124,20 @@ export class ClientProgram {
     const { access, calls, dice } = this.#parts
     const mode = readModes[dice.below(readModes.length)]!
     const { ended } = calls.called(this.#caller, () => Counter.read, mode === "stale")
-    access.read(QUERY, { mode, isCurrent: mode === "stale" }, (outcome) => {
+    const cancel = access.read(QUERY, { mode, isCurrent: mode === "stale" }, (outcome) => {
       ended(endingOfRead(outcome))
       resume(Effect.void)
     })
+    return Effect.sync(() => cancel?.())
   })
+
+  /** Gives up some reads. An answer that comes nevertheless is checked like any other. */
+  #impatient(read: Effect.Effect<void>): Effect.Effect<unknown> {
+    const { dice } = this.#parts
+    return Effect.suspend(() =>
+      dice.chance(200) ? Effect.timeoutOption(read, dice.oneOf([1, 10, 300])) : read
+    )
+  }
 
   readonly #readNear: Effect.Effect<void> = Effect.async((resume) => {
     const { calls, near } = this.#parts
@@ -145,13 +154,14 @@ export class ClientProgram {
       resume(Effect.void)
     }
     const result = cache.now(QUERY)
-    if (result === undefined) cache.read(QUERY, answer)
-    else answer({ _tag: "Answered", result })
+    if (result !== undefined) return answer({ _tag: "Answered", result })
+    const cancel = cache.read(QUERY, answer)
+    return Effect.sync(() => cancel?.())
   })
 
   /** As a miss of another key does, this renews the proof without fetching the counter. */
   readonly #proveNear: Effect.Effect<void> = Effect.async((resume) =>
-    this.#parts.near!.cache.read({ ...QUERY, keys: [] }, () => resume(Effect.void))
+    void this.#parts.near!.cache.read({ ...QUERY, keys: [] }, () => resume(Effect.void))
   )
 
   /** Once it is open, the feed must outlive every node. */

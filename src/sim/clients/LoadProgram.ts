@@ -97,7 +97,7 @@ const sendingOf = ({ access, level = () => Infinity }: Host): Sending<Trouble, T
   level,
   read: (query, mode = "linearizable", isCurrent) =>
     Effect.async((resume) =>
-      access.read(
+      void access.read(
         query,
         { mode, isCurrent },
         (outcome) =>
@@ -156,6 +156,7 @@ export class LoadProgram {
       const clock = yield* Effect.clock
       const afterIo = yield* Background.later
       const shared = yield* LoadingProcess.make({ ...host, clock, afterIo, send: sendOf(parts) })
+      const alarms = shared.alarmsOn(clock)
       const loader = new Loader({
         ...shared,
         ...requestsOf(parts),
@@ -163,7 +164,8 @@ export class LoadProgram {
         timeOf: ({ timeMillis }) => timeMillis,
         troubleOf: () => UNAVAILABLE,
         leases: host.leases,
-        alarms: shared.alarmsOn(clock),
+        alarms,
+        callTimer: (millis, work) => alarms.after(millis, work),
         dateMillis: () => clock.unsafeCurrentTimeMillis(),
         nowNanos: () => clock.unsafeCurrentTimeNanos(),
         claimMillis: 800

@@ -115,7 +115,7 @@ it.scoped.each([
       const outages = yield* Outages.make({
         ...given,
         hasLeader: () => hasLeader,
-        access: { read: (_, __, answer) => probes.push(answer) },
+        access: { read: (_, __, answer) => void probes.push(answer) },
         clock: yield* Effect.clock
       })
       outages.watch(() => ended++, given.isQueued)

@@ -101,6 +101,64 @@ describe("a write whose caller stops waiting", () => {
   })
 })
 
+const read = (stage: Stage) =>
+  stage.session.read(
+    { _tag: "Status" },
+    { mode: "stale" },
+    ({ _tag }) => stage.outcomes.push(_tag)
+  )!
+
+describe("a read whose caller stops waiting", () => {
+  it("is never sent, and leaves its place to another one", () => {
+    const stage = new Stage(undefined, 1, { pendingReads: 1 })
+    read(stage)()
+    read(stage)
+    same(stage.run().outcomes, ["Answered"])
+    assert.lengthOf(stage.visit.asked.filter(({ asked }) => asked._tag === "Read"), 1)
+  })
+
+  it("still gets a reply that is on its way", () => {
+    const stage = new Stage().run()
+    read(stage)()
+    same(stage.run().outcomes, ["Answered"])
+  })
+})
+
+describe("a client whose process was frozen", () => {
+  /** The timer runs before the socket is read. */
+  const freeze = (stage: Stage, millis: number): Stage => {
+    stage.nowMillis += millis
+    stage.session.tick(millis)
+    return stage
+  }
+
+  it("reads the waiting replies before their requests expire", () => {
+    const stage = new Stage().increment().run().increment()
+    read(stage)
+    same(freeze(stage, 60_000).run().outcomes, ["1", "2", "Answered"])
+  })
+
+  it("finishes connecting", () => {
+    same(freeze(new Stage(), 60_000).run().connected, [undefined])
+  })
+
+  it("waits for one more timeout at most", () => {
+    const stage = new Stage().run()
+    stage.script = () => {}
+    read(stage)
+    same(freeze(stage, 60_000).run(TIMEOUT_MILLIS - 1).outcomes, [])
+    same(stage.run(1).outcomes, ["Refused"])
+  })
+
+  it("gives up even if its timer is late every time", () => {
+    const stage = new Stage().run()
+    stage.script = () => {}
+    read(stage)
+    for (let millis = 0; millis <= TIMEOUT_MILLIS; millis += 1_000) freeze(stage, 1_000)
+    same(stage.outcomes, ["Refused"])
+  })
+})
+
 it("a client stays with a node while a long message is under way, and no longer", () => {
   const stage = new Stage().run()
   stage.script = () => {}

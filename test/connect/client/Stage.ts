@@ -82,8 +82,9 @@ export class Stage {
       while (this.#tasks.length > 0) this.#tasks.shift()!()
       if (this.#wakeAtMillis > endMillis) break
       this.nowMillis = Math.max(this.nowMillis, this.#wakeAtMillis)
+      const lateMillis = this.nowMillis - this.#wakeAtMillis
       this.#wakeAtMillis = Infinity
-      this.session.tick()
+      this.session.tick(lateMillis)
     }
     this.nowMillis = endMillis
     return this

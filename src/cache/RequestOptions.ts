@@ -1,0 +1,101 @@
+/** The options that an effect has for all of its requests, and the wait that they limit. */
+import { Context, Effect, Either } from "effect"
+import type { Fiber } from "effect"
+import type { Cancel } from "../access/Access.js"
+import type * as Options from "../api/Options.js"
+import * as AsyncContext from "../live/AsyncContext.js"
+import * as CallTimer from "../live/CallTimer.js"
+import * as Arguments from "./Arguments.js"
+import type { DurationInput } from "./CacheService.js"
+
+/** Options for all requests of an effect. */
+export interface RequestOptions extends Options.Request<DurationInput> {}
+
+/** The same, once they are checked. */
+export interface CheckedOptions extends Options.Request<number> {
+  /** The signal of a call with promises, which interrupts the effect. */
+  readonly signal?: { readonly aborted: boolean } | undefined
+}
+
+class CurrentOptions extends Context.Reference<CurrentOptions>()("raftcache/RequestOptions", {
+  defaultValue: (): CheckedOptions => ({})
+}) {}
+
+/** The options that `withRequestOptions` has set for the calling effect. */
+export const currentOptions: Effect.Effect<CheckedOptions> = CurrentOptions
+
+/** The same for a caller that has the fiber, which saves a few steps of it. */
+export const optionsOf = (fiber: Fiber.RuntimeFiber<unknown, unknown>): CheckedOptions =>
+  Context.get(fiber.currentContext, CurrentOptions)
+
+/**
+ * Sets options for all requests of an effect, including the requests of libraries that do not know
+ * these options. If they are invalid, the effect dies with `Invalid`.
+ *
+ * ```ts
+ * const limited = RaftCache.withRequestOptions({ timeout: "200 millis" })(program)
+ * ```
+ */
+export const withRequestOptions =
+  (options: RequestOptions) => <A, E, R>(self: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+    Either.match(Arguments.requestOptions(options), {
+      onLeft: Effect.die,
+      onRight: ({ reads, timeout }) =>
+        Effect.flatMap(CurrentOptions, (outer) =>
+          Effect.provideService(self, CurrentOptions, {
+            reads: reads ?? outer.reads,
+            timeout: timeout ?? outer.timeout,
+            signal: outer.signal
+          }))
+    })
+
+export const withSignal = <A, E, R>(
+  self: Effect.Effect<A, E, R>,
+  signal: CheckedOptions["signal"]
+): Effect.Effect<A, E, R> =>
+  signal === undefined ? self : Effect.flatMap(
+    CurrentOptions,
+    (outer) => Effect.provideService(self, CurrentOptions, { ...outer, signal })
+  )
+
+/** A request whose caller may stop waiting for it. It may be answered even after that. */
+export interface Pending<E> {
+  /** Takes the request back, unless it has been sent. */
+  readonly cancel: () => void
+  /** The error for a caller whose `timeout` has passed, once it has called `cancel`. */
+  readonly late: () => E
+}
+
+/**
+ * Begins a request, and waits for its answer for at most the `timeout` of the calling effect. An
+ * interruption cancels a write only if the call was aborted: the end of a scope also interrupts
+ * fibers, and a client that closes still sends their writes.
+ */
+export const wait = <A, E>(
+  kind: "Read" | "Write",
+  begin: (answer: (result: Effect.Effect<A, E>) => void, options: CheckedOptions) => Pending<E>
+): Effect.Effect<A, E> =>
+  Effect.withFiberRuntime((fiber) =>
+    Effect.async<A, E>((resume) => {
+      const options = optionsOf(fiber)
+      const { signal, timeout } = options
+      let isAnswered = false
+      let stopTimer: Cancel | undefined
+      const answer = AsyncContext.bind((result: Effect.Effect<A, E>) => {
+        isAnswered = true
+        stopTimer?.()
+        resume(result)
+      })
+      const pending = begin(answer, options)
+      if (timeout !== undefined && !isAnswered) {
+        stopTimer = CallTimer.ofFiber(fiber)(timeout, () => {
+          pending.cancel()
+          answer(Effect.fail(pending.late()))
+        })
+      }
+      return Effect.sync(() => {
+        stopTimer?.()
+        if (kind === "Read" || signal?.aborted === true) pending.cancel()
+      })
+    })
+  )

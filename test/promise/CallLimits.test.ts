@@ -1,0 +1,134 @@
+/** The options `timeout` and `signal`: what they cost, and what remains of a call after them. */
+import { describe, expect, it } from "@effect/vitest"
+import { Effect, FiberId, Logger } from "effect"
+import { getEventListeners } from "node:events"
+import { onTestFinished, vi } from "vitest"
+import { Lease, RaftCache } from "../../src/index.js"
+import { connect, openMemory } from "../../src/promise/index.js"
+import type { CallOptions, OpenCache } from "../../src/promise/index.js"
+import { simulate } from "../../src/testing/promise/index.js"
+import { serve } from "../entrances/Connected.js"
+
+const CALLS = 200
+
+const fibers = () => Math.max(...FiberId.ids(Effect.runSync(Effect.fiberId)))
+const codeOf = (call: Promise<unknown>) => call.then(() => "ok", (error) => error.code ?? error)
+const sleep = (millis: number) => new Promise((resolve) => setTimeout(resolve, millis))
+
+const withFakeTimers = async (opening: Promise<OpenCache>) => {
+  const cache = await opening
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] })
+  onTestFinished(() => (vi.useRealTimers(), cache.close()))
+  return cache
+}
+
+const client = async () => withFakeTimers(connect({ at: await serve(), requestTimeout: "1m" }))
+
+describe("calls with a timeout and a signal", () => {
+  it("need no fibers, share one listener, and leave neither it nor a timer", async () => {
+    const cache = await client()
+    const options = { timeout: 60_000, signal: new AbortController().signal }
+    const before = fibers()
+    const calls = Array.from(
+      { length: CALLS },
+      () => [cache.get("a", options), cache.set("b", "1", options)]
+    )
+    expect(fibers() - before).toBe(1)
+    expect(getEventListeners(options.signal, "abort")).toHaveLength(1)
+    await Promise.all([...calls.flat(), cache.increment("c", 1, options)])
+    expect([vi.getTimerCount(), getEventListeners(options.signal, "abort")]).toEqual([0, []])
+  })
+
+  it.live("need no fibers in an effect either", () =>
+    Effect.gen(function*() {
+      const cache = yield* RaftCache.RaftCache
+      const before = fibers()
+      yield* Effect.repeatN(cache.set("a", "1"), CALLS)
+      expect(fibers() - before).toBeLessThan(CALLS)
+    }).pipe(RaftCache.withRequestOptions({ timeout: "1m" }), Effect.provide(RaftCache.layerMemory)))
+
+  it.each(["timeout", "abort"])("leave neither after their %s", async (end) => {
+    const cache = await client()
+    const aborting = new AbortController()
+    const options = { timeout: 60_000, signal: aborting.signal }
+    const calls = [cache.get("a", options), cache.set("b", "1", options), cache.ttl("c", options)]
+    if (end === "abort") aborting.abort("aborted")
+    else vi.advanceTimersByTime(60_000)
+    const code = end === "abort" ? "aborted" : "Unavailable"
+    expect(await Promise.all(calls.map(codeOf))).toEqual([code, code, code])
+    expect([vi.getTimerCount(), getEventListeners(options.signal, "abort")]).toEqual([0, []])
+  })
+
+  it("follow fake timers, each from its own start", async () => {
+    const cache = await withFakeTimers(openMemory())
+    const first = cache.set("a", "1", { timeout: 60_000 })
+    vi.advanceTimersByTime(30_000)
+    const second = cache.set("a", "2", { timeout: 60_000 })
+    vi.advanceTimersByTime(30_000)
+    expect(await Promise.all([first, second].map(codeOf))).toEqual(["UnknownOutcome", "ok"])
+  })
+})
+
+const loading = (cache: OpenCache, ifUnavailable: "fail" | "load") =>
+  cache.cached({ prefix: "p:", ttl: "1m", load: (id: string) => id, ifUnavailable })
+
+const calls: Record<string, (cache: OpenCache, options: CallOptions) => Promise<unknown>> = {
+  "get": (cache, options) => cache.get("a", options),
+  "get past the near cache": (cache, options) => cache.get("a", { ...options, reads: "stale" }),
+  "get behind a write": (cache, options) =>
+    Promise.all([codeOf(cache.set("a", "1", { timeout: 10 })), cache.get("a", options)]),
+  "ttl": (cache, options) => cache.ttl("a", options),
+  "command": (cache, options) => cache.command(["LLEN", "a"], options),
+  "keys.size": (cache, options) => cache.keys.size("", options),
+  "transaction": (cache, options) => cache.transaction((tx) => tx.get("a"), options),
+  "getOrSet": (cache, options) => cache.getOrSet("a", () => "1", { ttl: "1m", ...options }),
+  "cached that fails": (cache, options) => loading(cache, "fail").get("a", options),
+  "cached that loads": (cache, options) => loading(cache, "load").get("a", options),
+  "set": (cache, options) => cache.set("a", "1", options),
+  "increment": (cache, options) => cache.increment("a", 1, options)
+}
+
+describe.each(["timeout", "signal"])("a call that was given up by its %s", (option) => {
+  it.each(Object.keys(calls))(
+    "does not delay close in an outage: %s",
+    (name) =>
+      simulate({ nodes: 1, seed: 1 }, async (cluster) => {
+        const cache = await connect({ at: cluster.url, near: {}, log: () => {} })
+        await cluster.crash("n1")
+        const options = option === "signal" ? { signal: AbortSignal.timeout(50) } : { timeout: 50 }
+        await codeOf(calls[name]!(cache, options))
+        const before = Date.now()
+        await cache.close()
+        expect(Date.now() - before).toBeLessThan(10)
+      })
+  )
+})
+
+describe("the option timeout of a lease", () => {
+  it("does not end the wait, and is warned of once", () =>
+    simulate({ nodes: 1, seed: 1 }, async (cluster) => {
+      const logged: Array<string> = []
+      const { lease } = await connect({ at: cluster.url, log: (_, text) => logged.push(text) })
+      const options: CallOptions = { timeout: 10 }
+      const first = await lease.acquire("a")
+      await lease.acquireIfFree("a", options)
+      expect(logged).toEqual([])
+      const waiting = [
+        lease.hold("a", () => {}, options),
+        lease.acquire("b", options)
+      ]
+      await sleep(1_000).then(first.release)
+      await Promise.all(waiting)
+      expect(logged).toEqual([expect.stringMatching(/timeout does not limit.*signal/)])
+    }))
+
+  it.live("is not warned of if it comes from withRequestOptions", () => {
+    const logged: Array<unknown> = []
+    const logger = Logger.make(({ message }) => logged.push(message))
+    return Lease.hold("a", () => Effect.sync(() => expect(logged).toEqual([]))).pipe(
+      RaftCache.withRequestOptions({ timeout: "1m" }),
+      Effect.provide(Logger.add(logger)),
+      Effect.provide(RaftCache.layerMemory)
+    )
+  })
+})
