@@ -81,21 +81,24 @@ export const wait = <A, E>(
       const { signal, timeout } = options
       let isAnswered = false
       let stopTimer: Cancel | undefined
+      const interrupted = (): void => {
+        stopTimer?.()
+        if (kind === "Read" || signal?.aborted === true) pending.cancel()
+      }
       const answer = AsyncContext.bind((result: Effect.Effect<A, E>) => {
         isAnswered = true
         stopTimer?.()
+        fiber.removeObserver(interrupted)
         resume(result)
       })
       const pending = begin(answer, options)
-      if (timeout !== undefined && !isAnswered) {
-        stopTimer = CallTimer.ofFiber(fiber)(timeout, () => {
-          pending.cancel()
-          answer(Effect.fail(pending.late()))
-        })
-      }
-      return Effect.sync(() => {
-        stopTimer?.()
-        if (kind === "Read" || signal?.aborted === true) pending.cancel()
+      if (isAnswered) return
+      // An interruption ends the fiber. A handler for it would cost as much as the whole request.
+      fiber.addObserver(interrupted)
+      if (timeout === undefined) return
+      stopTimer = CallTimer.ofFiber(fiber)(timeout, () => {
+        pending.cancel()
+        answer(Effect.fail(pending.late()))
       })
     })
   )

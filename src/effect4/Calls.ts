@@ -17,6 +17,7 @@ import * as CacheError from "./CacheError.js"
 import { RaftCache } from "./CacheService.js"
 import * as CacheService from "./CacheService.js"
 import type { DurationInput, WriteOptions } from "./CacheService.js"
+import { Interruption } from "./Interruption.js"
 import * as Spans from "./Spans.js"
 
 /** The codes of the errors of a read. */
@@ -208,13 +209,17 @@ export const single =
   <A>(body: (options: ReadOptions) => Promise<A>, reads?: ReadMode) =>
     Effect.flatMap(optionsOf(reads), (options) => settled<C, A>(body(options)))
 
-const settled = <C extends Code, A>(promise: Promise<A>): Effect.Effect<A, CacheError.Errors[C]> =>
-  Effect.callback((resume) =>
-    void promise.then(
+const settled = <C extends Code, A>(
+  promise: Promise<A>,
+  interruption?: Interruption
+): Effect.Effect<A, CacheError.Errors[C]> =>
+  Effect.callback((resume) => {
+    promise.then(
       (value) => resume(Effect.succeed(value)),
       (error: unknown) => resume(CacheError.fromPromise<C>(error))
     )
-  )
+    return interruption && Effect.sync(() => interruption.abort())
+  })
 
 /** Like `call`, for a read of `raftcache/promise` that may be direct. */
 export const read = <C extends Code = Reading>() =>
@@ -225,9 +230,9 @@ export const read = <C extends Code = Reading>() =>
 ): Effect.Effect<A, CacheError.Errors[C]> =>
   Effect.flatMap(optionsOf(reads), (options) => {
     const direct = method[Direct.sync]?.(keys, options)
-    return direct === undefined
-      ? fromPromise<C>()((signal) => method(keys, { ...options, signal }))
-      : Effect.succeed(direct.value)
+    if (direct !== undefined) return Effect.succeed(direct.value)
+    const interruption = new Interruption()
+    return settled<C, A>(method(keys, { signal: interruption.signal, ...options }), interruption)
   })
 
 /** The cache of `raftcache/promise` to which the service `RaftCache` passes its calls. */

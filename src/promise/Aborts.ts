@@ -8,23 +8,26 @@ interface Waiting {
   readonly listener: () => void
 }
 
-const bySignal = new WeakMap<AbortSignal, Waiting>()
+/** A property of the signal, because an entry in a `WeakMap` costs as much as a whole request. */
+const WAITING = Symbol("raftcache/waiting")
 
-const listen = (signal: AbortSignal): Waiting => {
+type Signal = AbortSignal & { [WAITING]?: Waiting | undefined }
+
+const listen = (signal: Signal): Waiting => {
   const calls = new Set<() => void>()
   const waiting = { calls, listener: () => calls.forEach((abort) => abort()) }
-  bySignal.set(signal, waiting)
+  signal[WAITING] = waiting
   signal.addEventListener("abort", waiting.listener)
   return waiting
 }
 
 /** Calls `abort` when `signal` is aborted. Call the result when the call ends, for any reason. */
-export const watch = (signal: AbortSignal, abort: () => void): () => void => {
-  const { calls, listener } = bySignal.get(signal) ?? listen(signal)
+export const watch = (signal: Signal, abort: () => void): () => void => {
+  const { calls, listener } = signal[WAITING] ?? listen(signal)
   calls.add(abort)
   return () => {
     if (!calls.delete(abort) || calls.size > 0) return
-    bySignal.delete(signal)
+    signal[WAITING] = undefined
     signal.removeEventListener("abort", listener)
   }
 }
