@@ -21,6 +21,9 @@ const run = async (command: string, ...parameters: ReadonlyArray<string>): Promi
 /** Maximum size of the installed package. */
 const LIMIT_BYTES = 12_000_000
 
+/** Maximum size of the files that a client loads. Its start takes time in proportion. */
+const CLIENT_LIMIT_BYTES = 850_000
+
 const NOTICES = "dist/bundle/THIRD-PARTY-NOTICES.txt"
 
 /** What `npm pack` would pack. It does not build, because other tests may use the existing build. */
@@ -159,12 +162,34 @@ describe("the package (built by npm run build)", () => {
         return execute(process.execPath, ["--input-type=module", "--eval", script], { cwd })
       }))
 
-  it.scoped("simulates without Effect, and loads the simulator only for that", () =>
+  it("loads a third of raftcache/promise for a client, and the node at its first use", async () => {
+    const script = `
+      const { connect, json, openMemory, RaftCacheError } = require("raftcache/promise")
+      const loadedBytes = () =>
+        Object.keys(require.cache).reduce((sum, file) => sum + fs.statSync(file).size, 0)
+      connect({ at: "${await serve()}", requestTimeout: "1m" }).then(async (client) => {
+        await client.command(["RPUSH", "list", "1"])
+        await client.collection(json(), { prefix: "c:" }).set("a", 1)
+        const bytes = loadedBytes()
+        // As jest.resetModules does.
+        for (const file in require.cache) delete require.cache[file]
+        const options = { now: () => 1e12 }
+        const opening = openMemory(options)
+        options.now = () => 2e12
+        const node = await opening
+        const isOwn = await node.set("k").catch((error) => error instanceof RaftCacheError)
+        console.log(JSON.stringify({ bytes, isOwn, now: await node.transaction((tx) => tx.now) }))
+        await Promise.all([client.close(), node.close()])
+      })`
+    const { bytes, ...node } = JSON.parse(await run(process.execPath, "--eval", script))
+    assert.isBelow(bytes, CLIENT_LIMIT_BYTES)
+    assert.deepStrictEqual(node, { isOwn: true, now: 1e12 })
+  })
+
+  it.scoped("simulates without Effect", () =>
     Effect.gen(function*() {
       const script = `
         const { connect, open, RaftCacheError } = await import("raftcache/promise")
-        const { cache: loaded } = (await import("node:module")).createRequire(import.meta.url)
-        console.log(Object.keys(loaded).map((path) => path.split("/").at(-1)).join())
         const { simulate } = await import("raftcache/promise/testing")
         console.log(await simulate({ twice: true }, async (cluster) => {
           const cache = await connect(cluster.url)
@@ -173,7 +198,7 @@ describe("the package (built by npm run build)", () => {
           return [await cache.increment("visits"), refused instanceof RaftCacheError].join()
         }))`
       assert.deepStrictEqual(yield* inProject({}, script), {
-        stdout: "promise.cjs,promise-shared.cjs\n1,true\n",
+        stdout: "1,true\n",
         stderr: ""
       })
     }))
@@ -267,9 +292,9 @@ describe("the package (built by npm run build)", () => {
         writeFileSync(`${clone}/${file}`, text)
         return fingerprintOf(clone) !== before
       }
-      assert.isTrue(isChangedBy("src/contract/Key.ts", "1"))
-      assert.isFalse(isChangedBy("src/contract/Key.ts", "1"))
-      assert.isTrue(isChangedBy("src/contract/Key.ts", "2"))
+      assert.isTrue(isChangedBy("src/kv/Key.ts", "1"))
+      assert.isFalse(isChangedBy("src/kv/Key.ts", "1"))
+      assert.isTrue(isChangedBy("src/kv/Key.ts", "2"))
       assert.isTrue(isChangedBy("package.json", "{}"))
       assert.isFalse(isChangedBy("README.md", "text"))
     }))

@@ -442,13 +442,17 @@ const importCycles = (
 /** The folders with code that only a node runs. */
 const OF_NODES = /^(raft|kv|redis|machine|sim)\/|\b(node|server|waiters|memory)\//
 
-/** The imports by which `entry` loads code of nodes, directly or not. */
-const crossings = (all: ReadonlyArray<Source>, entry: string): ReadonlyArray<string> => {
+/** The imports by which `entry` loads `forbidden` files, directly or not. */
+const crossings = (
+  all: ReadonlyArray<Source>,
+  entry: string,
+  forbidden = OF_NODES
+): ReadonlyArray<string> => {
   const loaded = new Set([entry])
   const found: Array<string> = []
   for (const path of loaded) {
     for (const next of importedBy(all.find((each) => each.path === path)!, LOADING_IMPORTS)) {
-      if (OF_NODES.test(next)) found.push(`${path} loads ${next}`)
+      if (forbidden.test(next)) found.push(`${path} loads ${next}`)
       else loaded.add(next)
     }
   }
@@ -463,6 +467,15 @@ describe("the imports of src", () => {
       "access/OwnWrites.ts loads kv/Footprint.ts"
     ])
   })
+
+  it.each(["Program", "Operate", "doctor/Doctor", "backup/Backup"])(
+    "load neither a node nor the commands on keys with cli/%s",
+    (name) => {
+      const heavy = /\/(NodeProgram|CommandTable)\.ts$/
+      assert.isNotEmpty(crossings(sources, "cli/NodeCommand.ts", heavy))
+      assert.deepStrictEqual(crossings(sources, `cli/${name}.ts`, heavy), [])
+    }
+  )
 
   it("form no cycle, except through types", () => {
     const log = source("raft/Log.ts", `import {\n  step\n} from "./election/Vote.js"`)

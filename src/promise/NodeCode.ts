@@ -1,9 +1,15 @@
 /** Loads the code of a node at its first use, so that a process with only a client never does. */
 import type * as Code from "./node/index.js"
 
+const NOT_LOADED = "raftcache cannot load the code of a node. If the package was updated while " +
+  "this process ran, restart the process. Otherwise check that all of dist/bundle is deployed"
+
 let code: typeof Code | undefined
 
-export const load = async (): Promise<typeof Code> => code ??= await import("./node/index.js")
+export const load = async (): Promise<typeof Code> =>
+  code ??= await import("./node/index.js").catch((cause: unknown) => {
+    throw new Error(NOT_LOADED, { cause })
+  })
 
 /** How deeply options are nested, as in `redis.tls.cert`. */
 const OPTIONS_DEPTH = 3

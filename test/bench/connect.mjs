@@ -1,12 +1,14 @@
 /**
- * `npm run bench -- connect` measures `get` and `set` of `connect`, 100 at once, beside those of
- * ioredis at the same node of the same cluster. ioredis runs without and with its own pipelining.
+ * `npm run bench -- connect` compares `connect` with ioredis at the same node of the same cluster.
+ * It measures the start of a new process, and `get` and `set`, 100 at once. For these, ioredis runs
+ * without and with its own pipelining.
  * Then it measures the hits of a near cache, one at a time, beside ioredis at one Redis on the same
  * machine, while another process writes other keys.
  *
- *   npm run bench -- connect [--rounds 3] [--only node,near]
+ *   npm run bench -- connect [--rounds 3] [--only start,node,near]
  */
 import IoRedis from "ioredis"
+import { execFileSync } from "node:child_process"
 import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import { connect } from "raftcache/promise"
@@ -20,7 +22,7 @@ import { median, row } from "./Table.mjs"
 const { values: flags } = parseArgs({
   options: {
     rounds: { type: "string", default: "3" },
-    only: { type: "string", default: "node,near" }
+    only: { type: "string", default: "start,node,near" }
   }
 })
 
@@ -55,6 +57,33 @@ const print = async (name, digits, round) => {
   while (rounds.length < Number(flags.rounds)) rounds.push(await round())
   const cell = (count, at) => median(rounds.map((figures) => figures[at])).toFixed(count)
   console.log(row(name, digits.map(cell)))
+}
+
+/** Prints the CPU time and the memory of the import, and the CPU time up to the first reply. */
+const starting = (name, open) => `
+  const millis = () => Object.values(process.cpuUsage()).reduce((a, b) => a + b) / 1e3
+  const [began, bytes] = [millis(), process.memoryUsage.rss()]
+  const library = require("${name}")
+  const loaded = [millis() - began, (process.memoryUsage.rss() - bytes) / 1e6]
+  Promise.resolve(${open}).then((client) => client.get("k0")).then(() =>
+    process.stdout.write(JSON.stringify([...loaded, millis() - began]), () => process.exit()))`
+
+const start = async () => {
+  const all = cluster.nodes.map(({ redisPort }) => `127.0.0.1:${redisPort}`)
+  const scripts = [
+    starting("raftcache/promise", `library.connect("${all}")`),
+    starting("ioredis", `new library("${at}")`)
+  ]
+  const run = (script) =>
+    JSON.parse(execFileSync(process.execPath, ["--eval", script], { cwd: import.meta.dirname }))
+  console.log(row("a new process", ["connect", "ioredis", "ratio"]))
+  const names = ["import, CPU ms", "import, MB", "first reply, CPU ms"]
+  for (const [figure, name] of names.entries()) {
+    await print(name, [0, 0, 2], () => {
+      const [own, other] = scripts.map((script) => run(script)[figure])
+      return [own, other, own / other]
+    })
+  }
 }
 
 const operations = {
@@ -113,7 +142,7 @@ const near = async () => {
   await redis.stop()
 }
 
-for (const name of flags.only.split(",")) await { near, node }[name]()
+for (const name of flags.only.split(",")) await { near, node, start }[name]()
 
 await cache.close()
 await cluster.stop()

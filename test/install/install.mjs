@@ -5,6 +5,7 @@
  * Effect 3, Effect 4 and neither, where npm must not print a warning, and also runs on Bun and on
  * Deno. The examples of the manual are installed from Git, by the lines above them.
  * publint, @arethetypeswrong/cli and TypeScript 5 check how other tools resolve the package.
+ * webpack, esbuild and Jest must cope with a node that is loaded late.
  * `--short` only installs the archive without Effect, for which npm fetches nothing.
  */
 import assert from "node:assert/strict"
@@ -180,6 +181,42 @@ const checkTypes = async (parent, archive) => {
   console.log("the archive: passes publint and attw, and has types for TypeScript 5 with CommonJS")
 }
 
+const LOADERS = ["esbuild@0.28.2", "jest@29.7.0", "webpack@5.102.1", "webpack-cli@6.0.1"]
+
+const JEST_TEST = `
+  const { openMemory, RaftCacheError } = require("raftcache/promise")
+  test("opens a node", async () => {
+    jest.resetModules()
+    jest.useFakeTimers()
+    const cache = await openMemory()
+    await expect(cache.set("key")).rejects.toBeInstanceOf(RaftCacheError)
+    await cache.close()
+  }, 60_000)`
+
+const checkLoaders = async (parent, archive) => {
+  const cwd = mkdtempSync(join(parent, "loaders-"))
+  writeFileSync(join(cwd, "package.json"), "{}")
+  await npm(cwd, "install", archive, ...LOADERS)
+  const run = (name, ...words) => execute(join(cwd, "node_modules/.bin", name), words, { cwd })
+  writeFileSync(join(cwd, "app.test.js"), JEST_TEST)
+  await run("jest")
+  writeFileSync(join(cwd, "app.cjs"), plain)
+  await run("webpack", "./app.cjs", "--target=node", "--mode=production", "--fail-on-warnings")
+  await run(
+    "esbuild",
+    "app.cjs",
+    "--bundle",
+    "--platform=node",
+    "--format=esm",
+    "--outfile=app.mjs"
+  )
+  rmSync(join(cwd, "node_modules"), { recursive: true })
+  for (const bundle of ["dist/main.js", "app.mjs"]) {
+    assert.equal((await execute(process.execPath, [bundle], { cwd })).stdout, "hello\n")
+  }
+  console.log("the archive: opens a node under Jest, and in bundles of webpack and esbuild")
+}
+
 /** How to run the examples, by the file that their first line names. */
 const RUNNERS = {
   "app.mjs": runMember,
@@ -262,6 +299,7 @@ try {
   if (!short) {
     for (const effect of Object.keys(programs)) await check(parent, archive, effect)
     await checkTypes(parent, archive)
+    await checkLoaders(parent, archive)
     await checkDefaults(parent, archive)
     await checkManual(parent)
     await checkRuntimes(parent, archive)

@@ -2,6 +2,7 @@
  * All bugs that the simulator or a named test must find.
  */
 import { mutants as adapters } from "./AdapterMutants.js"
+import { mutants as calls } from "./CallMutants.js"
 import { mutants as catchUp } from "./CatchUpMutants.js"
 import { mutants as changes } from "./ChangesMutants.js"
 import { mutants as checks } from "./CheckMutants.js"
@@ -55,6 +56,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...holders,
   ...clients,
   ...fleet,
+  ...calls,
   ...loading,
   ...adapters,
   ...simulate,

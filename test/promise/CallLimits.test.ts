@@ -127,8 +127,7 @@ describe("the option timeout of a lease", () => {
     const logger = Logger.make(({ message }) => logged.push(message))
     return Lease.hold("a", () => Effect.sync(() => expect(logged).toEqual([]))).pipe(
       RaftCache.withRequestOptions({ timeout: "1m" }),
-      Effect.provide(Logger.add(logger)),
-      Effect.provide(RaftCache.layerMemory)
+      Effect.provide([Logger.add(logger), RaftCache.layerMemory])
     )
   })
 })

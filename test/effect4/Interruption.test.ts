@@ -1,0 +1,18 @@
+import { Clock, Effect } from "effect-4"
+import { expect, it } from "vitest"
+import { RaftCache } from "../../src/effect4/index.js"
+import { simulate } from "../../src/testing/promise/index.js"
+
+it("an interrupted read does not delay the end of its client in an outage", () =>
+  simulate({ nodes: 1, seed: 1 }, async (cluster) => {
+    const program = Effect.gen(function*() {
+      const cache = yield* RaftCache.RaftCache
+      yield* Effect.promise(() => cluster.crash("n1"))
+      yield* Effect.timeoutOption(cache.get("a"), 50)
+      return yield* Clock.currentTimeMillis
+    })
+    const ended = await Effect.runPromise(
+      Effect.provide(program, RaftCache.layerClient(cluster.url))
+    )
+    expect(Date.now() - ended).toBeLessThan(10)
+  }))
