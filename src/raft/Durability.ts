@@ -89,7 +89,10 @@ const release = (step: Step): void => {
 /** Completes a call of `Raft.step`. The draft of the next state must not be modified afterwards. */
 export const seal = (step: Step): void => {
   const persist = takePersist(step)
-  if (persist !== undefined) step.actions.unshift(persist)
+  if (persist !== undefined) {
+    // It comes first, except after a write with a lower number: a shell reports only the last one.
+    step.actions.splice(step.actions.findLastIndex((action) => "seq" in action) + 1, 0, persist)
+  }
   for (const message of step.durableMessages) sendOrDefer(step, message)
   apply(step)
 }

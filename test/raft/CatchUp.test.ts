@@ -206,6 +206,20 @@ describe("a newer snapshot", () => {
     })
     equal(after(state, tick()).log.base.index, 8)
   })
+
+  it("requests that compaction and a vote of the same step in the order of their numbers", () => {
+    const { config, snapshots } = outlived()
+    const limits = { ...config.limits, trailingBytes: 0 }
+    const state = Raft.boot({ ...config, limits }, {
+      hardState: { term: 1, vote: "n1" },
+      snapshot: snapshots.latest,
+      base: id(1, 5),
+      entries: commands(6, 1, 1, 1)
+    })
+    const alone = { ...state, configuration: { ...state.configuration, voters: ["n1"] } }
+    const writes = Raft.step(alone, tick(100))[1].filter((action) => "seq" in action)
+    equal(writes.map(({ _tag, seq }) => [_tag, seq]), [["Compact", 1], ["Persist", 2]])
+  })
 })
 
 describe("rounds of reads", () => {
