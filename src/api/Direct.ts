@@ -11,3 +11,6 @@ export interface WithSync<Arguments extends ReadonlyArray<unknown>, A> {
   (...given: Arguments): Promise<A>
   readonly [sync]?: (...given: Arguments) => Answer<A>
 }
+
+/** The option that says that `signal` stands for an interruption, which takes no write back. */
+export const interrupts: unique symbol = Symbol.for("raftcache/interrupts")

@@ -187,6 +187,8 @@ export const acquire = <C extends Code>() =>
     })
   )
 
+const INTERRUPTS = { [Direct.interrupts]: true }
+
 /**
  * Runs a call of `raftcache/promise` with the options that `withRequestOptions` has set. `C` are
  * the codes of the errors with which the call can fail.
@@ -198,7 +200,7 @@ export const call = <C extends Code = Writing>() =>
 ) =>
   Effect.flatMap(
     optionsOf(reads),
-    (options) => fromPromise<C>()((signal) => body({ ...options, signal }))
+    (options) => fromPromise<C>()((signal) => body({ ...options, ...INTERRUPTS, signal }))
   )
 
 /**

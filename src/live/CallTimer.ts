@@ -2,9 +2,9 @@
  * The timer for the option `timeout` of a call. Unlike the timers of a node, it goes by the clock
  * of the application, and so follows `TestClock` and fake timers.
  *
- * A timer that fires late shows that the process was frozen or blocked. The reply may then be
- * waiting in the socket, or the request may not have left yet. So the call gets the lost time back,
- * once, and at most as much as its timeout.
+ * The synchronous work that follows a call does not count, because the request leaves only after
+ * it. And a timer that fires late shows that the process was frozen, so the reply may be waiting in
+ * the socket. In both cases the call gets that time back, once, and at most as much as its timeout.
  */
 import { Clock, Context, Duration, Effect, FiberId, Runtime } from "effect"
 import type { Fiber } from "effect"
@@ -15,35 +15,62 @@ import * as SystemTime from "./SystemTime.js"
 /** Calls `work` after `millis`, but never at once, unless the result is called before. */
 export type Timer = (millis: number, work: () => void) => SystemTime.Cancel
 
-const forgiving =
-  (nowMillis: () => number, first: Timer, second: Timer): Timer => (millis, work) => {
-    const dueMillis = nowMillis() + millis
-    let cancel = first(millis, () => {
-      const lateMillis = nowMillis() - dueMillis
-      if (lateMillis > 0) cancel = second(Math.min(lateMillis, millis), work)
-      else work()
-    })
-    return () => cancel()
-  }
+/** Calls `work` when the call has got the lost time back. */
+const makeUp = (
+  after: Timer,
+  lostMillis: number,
+  millis: number,
+  work: () => void
+): SystemTime.Cancel | void =>
+  lostMillis > 0 ? after(Math.min(lostMillis, millis), work) : void work()
 
-/** Does what the default clock of Effect does, without a fiber, which costs more than a request. */
-const globalTimer: Timer = (millis, work) => {
-  if (millis > SystemTime.DELAY_LIMIT_MILLIS) return () => {}
-  const clear = globalThis.clearTimeout
-  const timer = globalThis.setTimeout(work, millis)
-  return () => clear(timer)
+const onOwnClock = (clock: Clock.Clock, after: Timer): Timer => (millis, work) => {
+  const dueMillis = monotonicMillis(clock) + millis
+  let cancel: SystemTime.Cancel | void = after(millis, () => {
+    cancel = makeUp(after, monotonicMillis(clock) - dueMillis, millis, work)
+  })
+  return () => cancel?.()
 }
 
-/** The lost time is real, so a test need not advance its fake timers for it. */
-const standard = forgiving(SystemTime.monotonicMillis, globalTimer, SystemTime.after)
+interface Turn {
+  endMillis: number
+}
+
+let turn: Turn = { endMillis: 0 }
+
+/** The current turn of the event loop. Its end is infinite until it has come. */
+const currentTurn = (): Turn => {
+  if (turn.endMillis === Infinity) return turn
+  SystemTime.afterIo(() => turn.endMillis = SystemTime.monotonicMillis())
+  return turn = { endMillis: Infinity }
+}
+
+/** A real timer counts whole milliseconds, and fires at most so much before its time. */
+const EARLY_MILLIS = 2
+
+/** Waits as the default clock of Effect does, without a fiber, which costs more than a request. */
+const onGlobalTimers: Timer = (millis, work) => {
+  if (millis > SystemTime.DELAY_LIMIT_MILLIS) return () => {}
+  const [set, clear] = [globalThis.setTimeout, globalThis.clearTimeout]
+  const [startMillis, own] = [SystemTime.monotonicMillis(), currentTurn()]
+  let cancel: SystemTime.Cancel | void
+  const timer = set(() => {
+    const lateMillis = SystemTime.monotonicMillis() - startMillis - millis
+    // Real time means nothing under fake timers. Those of Jest, Vitest and Sinon have a `clock`.
+    if ("clock" in set || lateMillis < -EARLY_MILLIS) return work()
+    const lostMillis = Math.max(lateMillis, own.endMillis - startMillis)
+    cancel = makeUp(SystemTime.after, lostMillis, millis, work)
+  }, millis)
+  return () => cancel === undefined ? clear(timer) : cancel()
+}
 
 const { sleep: defaultSleep } = Clock.make()
 
 /** `onClock` must wait on `clock`. It is not used if the clock has the global timers. */
 export const of = (clock: Clock.Clock, onClock: Timer): Timer =>
   clock.sleep === defaultSleep && Simulation.currentProcess() === undefined
-    ? standard
-    : forgiving(() => monotonicMillis(clock), onClock, onClock)
+    ? onGlobalTimers
+    : onOwnClock(clock, onClock)
 
 /** The timer for the clock of a fiber. */
 export const ofFiber = (caller: Fiber.RuntimeFiber<unknown, unknown>): Timer => {

@@ -16,7 +16,8 @@ type Signal = AbortSignal & { [WAITING]?: Waiting | undefined }
 const listen = (signal: Signal): Waiting => {
   const calls = new Set<() => void>()
   const waiting = { calls, listener: () => calls.forEach((abort) => abort()) }
-  signal[WAITING] = waiting
+  // This fails for a frozen signal, whose calls then have a listener each.
+  Reflect.set(signal, WAITING, waiting)
   signal.addEventListener("abort", waiting.listener)
   return waiting
 }
@@ -27,7 +28,7 @@ export const watch = (signal: Signal, abort: () => void): () => void => {
   calls.add(abort)
   return () => {
     if (!calls.delete(abort) || calls.size > 0) return
-    signal[WAITING] = undefined
+    Reflect.set(signal, WAITING, undefined)
     signal.removeEventListener("abort", listener)
   }
 }

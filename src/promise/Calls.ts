@@ -3,6 +3,7 @@
  * call, such as `timeout`, and rejects with the errors of RaftCacheError.ts.
  */
 import { Cause, Effect, Either, Exit, Option, Runtime, Scope, Stream } from "effect"
+import * as Direct from "../api/Direct.js"
 import * as Tracing from "../api/Tracing.js"
 import * as Arguments from "../cache/Arguments.js"
 import { Invalid, Unavailable } from "../cache/CacheError.js"
@@ -104,15 +105,12 @@ export const common = (
 
 const withOptions = <A, E, R>(
   effect: Effect.Effect<A, E, R>,
-  { reads, signal, timeout, [Tracing.observer]: observer }: Common
+  { reads, timeout, [Tracing.observer]: observer }: Common
 ): Effect.Effect<A, E, R> =>
   Traces.observed(
-    RequestOptions.withSignal(
-      reads === undefined && timeout === undefined
-        ? effect
-        : RequestOptions.withRequestOptions({ reads, timeout })(effect),
-      signal
-    ),
+    reads === undefined && timeout === undefined
+      ? effect
+      : RequestOptions.withRequestOptions({ reads, timeout })(effect),
     observer
   )
 
@@ -203,7 +201,14 @@ export const runner =
   <A>(effect: Effect.Effect<A, Failure, R>, given?: ReadOptions, form?: Forms.Form): Promise<A> =>
     Either.match(common(given, form), {
       onLeft: (error) => run(runtime, error),
-      onRight: (options) => run(runtime, withOptions(effect, options), options)
+      onRight: (options) => {
+        const signal = Direct.interrupts in Object(given) ? undefined : options.signal
+        return run(
+          runtime,
+          RequestOptions.withSignal(withOptions(effect, options), signal),
+          options
+        )
+      }
     })
 
 export const make = (runtime: Runtime.Runtime<RaftCache>): Calls => {

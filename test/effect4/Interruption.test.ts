@@ -16,3 +16,15 @@ it("an interrupted read does not delay the end of its client in an outage", () =
     )
     expect(Date.now() - ended).toBeLessThan(10)
   }))
+
+it("a write whose fiber ends with its scope is still sent", () =>
+  simulate({ nodes: 1, seed: 1 }, async (cluster) => {
+    const program = Effect.andThen(
+      Effect.forkScoped(RaftCache.setMany([["a", "1"]])),
+      Effect.yieldNow
+    )
+    const run = <A, E>(effect: Effect.Effect<A, E, RaftCache.RaftCache>) =>
+      Effect.runPromise(Effect.provide(effect, RaftCache.layerClient(cluster.url)))
+    await run(Effect.scoped(program))
+    expect(await run(RaftCache.getMany(["a"]))).toMatchObject([{ value: "1" }])
+  }))

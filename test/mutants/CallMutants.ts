@@ -43,8 +43,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A pause of the process uses up the timeout of a call",
     source: "analysis",
     file: "live/CallTimer.ts",
-    find: "if (lateMillis > 0)",
-    replace: "if (false)",
+    find: "lostMillis > 0",
+    replace: "false",
     test: { file: "promise/Interruptions.test.ts", name: "fails no call, with the timeout 500" }
   },
   {

@@ -59,6 +59,12 @@ describe("calls with a timeout and a signal", () => {
     expect([vi.getTimerCount(), getEventListeners(options.signal, "abort")]).toEqual([0, []])
   })
 
+  it("take a frozen signal", async () => {
+    const cache = await withFakeTimers(openMemory())
+    const signal = Object.freeze(new AbortController().signal)
+    expect(await codeOf(cache.set("a", "1", { signal }))).toBe("ok")
+  })
+
   it("follow fake timers, each from its own start", async () => {
     const cache = await withFakeTimers(openMemory())
     const first = cache.set("a", "1", { timeout: 60_000 })
@@ -84,6 +90,7 @@ const calls: Record<string, (cache: OpenCache, options: CallOptions) => Promise<
   "getOrSet": (cache, options) => cache.getOrSet("a", () => "1", { ttl: "1m", ...options }),
   "cached that fails": (cache, options) => loading(cache, "fail").get("a", options),
   "cached that loads": (cache, options) => loading(cache, "load").get("a", options),
+  "lease": (cache) => cache.lease.acquire("a", { signal: AbortSignal.timeout(50) }),
   "set": (cache, options) => cache.set("a", "1", options),
   "increment": (cache, options) => cache.increment("a", 1, options)
 }

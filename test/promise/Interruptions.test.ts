@@ -4,10 +4,12 @@ import { Clock } from "effect"
 import { onTestFinished, vi } from "vitest"
 import { Connection } from "../../src/connect/client/Connection.js"
 import * as CallTimer from "../../src/live/CallTimer.js"
+import * as SystemTime from "../../src/live/SystemTime.js"
 import { connect } from "../../src/promise/index.js"
 import type { OpenCache, Transaction } from "../../src/promise/index.js"
 import { simulate } from "../../src/testing/promise/index.js"
 import { serve } from "../entrances/Connected.js"
+import { turn } from "../Turn.js"
 
 const PAUSE_MILLIS = 20_000
 
@@ -83,17 +85,30 @@ describe("a pause of the process", () => {
       await cache.get("a")
       expect(await cache.metrics()).toMatch(/near_hits_total 1\n[^]*near_misses_total 2\n/)
     }))
+})
 
-  it("postpones a timeout on the global timers, too", async () => {
-    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] })
-    onTestFinished(() => void vi.useRealTimers())
-    const expire = vi.fn()
-    const expired = new Promise((resolve) => expire.mockImplementation(resolve))
-    CallTimer.of(Clock.make(), () => expect.unreachable())(1, expire)
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5)
-    vi.advanceTimersByTime(1)
-    expect(expire).not.toHaveBeenCalled()
-    await expired
+describe("a timeout of 100 ms on the global timers", () => {
+  it.each([
+    ["ends on time", 0, 100, {}, undefined],
+    ["leaves out the work that follows its call", 95, 100, {}, 95],
+    ["waits again for as long as it is late", 0, 130, {}, 30],
+    ["waits at most twice", 0, 5_000, {}, 100],
+    ["ignores real time under fake timers", 95, 5_000, { clock: {} }, undefined]
+  ])("%s", async (_, turnEndsAt, firesAt, marks, extension) => {
+    await turn()
+    onTestFinished(() => void vi.restoreAllMocks())
+    const now = vi.spyOn(SystemTime, "monotonicMillis").mockReturnValue(0)
+    const after = vi.spyOn(SystemTime, "after").mockReturnValue(() => {})
+    const [set, expire] = [Object.assign(vi.fn(), marks), vi.fn()]
+    vi.stubGlobal("setTimeout", set)
+    CallTimer.of(Clock.make(), () => expect.unreachable())(100, expire)
+    vi.unstubAllGlobals()
+    now.mockReturnValue(turnEndsAt)
+    await turn()
+    now.mockReturnValue(firesAt)
+    set.mock.calls[0]![0]()
+    expect(after.mock.calls.find(([, work]) => work === expire)?.[0]).toBe(extension)
+    expect(expire).toHaveBeenCalledTimes(extension === undefined ? 1 : 0)
   })
 })
 

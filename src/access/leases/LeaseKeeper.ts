@@ -19,7 +19,7 @@ import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { UnknownOutcome } from "../../node/Node.js"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
-import type { Access, Failure, LeaseWatcher, WriteOutcome } from "../Access.js"
+import type { Access, Failure, LeaseWatcher, Withdraw, WriteOutcome } from "../Access.js"
 
 /** How many times a lease is renewed during its TTL. */
 const RENEWALS = 3
@@ -114,6 +114,7 @@ interface Own extends Request {
   readonly ttlMillis: number
   readonly listener: Listener
   isApplied: boolean
+  withdraw?: Withdraw | void
   /** What the last list of all requests has said of this one, while its write was unanswered. */
   listed?: { readonly index: number; readonly token: number | undefined }
   /** The fencing token; 0 until the lease is granted. */
@@ -199,7 +200,7 @@ export class LeaseKeeper {
         onLost?.(isLate)
       }
     })
-    if (command !== undefined) this.#write(command, answered)
+    if (command) this.#own.get(request.number)!.withdraw = this.#write(command, answered)
     return Object.assign(request, { granted, lost })
   }
 
@@ -260,6 +261,10 @@ export class LeaseKeeper {
     if (own === undefined) return done()
     const { nowMillis } = this.#parts
     this.#forget(own)
+    if (own.withdraw?.() !== undefined) {
+      own.listener.refused()
+      return done()
+    }
     this.#released.push(number)
     if (!own.isHeld) own.listener.refused()
     else if (nowMillis() >= this.#endOf(own)) this.#ended(own)
@@ -445,8 +450,8 @@ export class LeaseKeeper {
     this.#withheld.delete(own)
   }
 
-  #write(command: LeaseCommand, answer: (outcome: WriteOutcome) => void): void {
-    this.#parts.access.write(Command.encode(command), answer)
+  #write(command: LeaseCommand, answer: (outcome: WriteOutcome) => void): Withdraw | void {
+    return this.#parts.access.write(Command.encode(command), answer)
   }
 }
 
