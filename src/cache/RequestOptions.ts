@@ -80,7 +80,7 @@ export const wait = <A, E>(
       const options = optionsOf(fiber)
       const { signal, timeout } = options
       let isAnswered = false
-      let stopTimer: Cancel | undefined
+      let stopTimer: Cancel | undefined = undefined
       const interrupted = (): void => {
         stopTimer?.()
         if (kind === "Read" || signal?.aborted === true) pending.cancel()

@@ -25,6 +25,7 @@ import * as Garbage from "../../dist/live/memory/GarbageLimit.js"
 import * as NodeDisk from "../../dist/live/NodeDisk.js"
 import { Node } from "../../dist/node/Node.js"
 import * as NodeProgram from "../../dist/node/NodeProgram.js"
+import * as Timeouts from "../../dist/node/Timeouts.js"
 import { Network } from "../../dist/service/Network.js"
 
 const { values } = parseArgs({
@@ -75,7 +76,7 @@ const TYPES = {
 const type = TYPES[values.type[0]]
 
 const program = Effect.withScheduler(
-  NodeProgram.make({ ...NodeProgram.defaults, requestTimeoutMillis: 600_000 }),
+  NodeProgram.make({ ...Timeouts.defaults, requestTimeoutMillis: 600_000 }),
   ImmediateScheduler.scheduler
 )
 

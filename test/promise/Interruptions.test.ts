@@ -99,7 +99,10 @@ describe("a timeout of 100 ms on the global timers", () => {
     onTestFinished(() => void vi.restoreAllMocks())
     const now = vi.spyOn(SystemTime, "monotonicMillis").mockReturnValue(0)
     const after = vi.spyOn(SystemTime, "after").mockReturnValue(() => {})
-    const [set, expire] = [Object.assign(vi.fn(), marks), vi.fn()]
+    const [set, expire] = [
+      Object.assign(vi.fn<(work: () => void) => void>(), marks),
+      vi.fn<() => void>()
+    ]
     vi.stubGlobal("setTimeout", set)
     CallTimer.of(Clock.make(), () => expect.unreachable())(100, expire)
     vi.unstubAllGlobals()

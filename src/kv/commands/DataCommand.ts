@@ -6,7 +6,7 @@
 import type { Matcher } from "../../base/bytes/Pattern.js"
 import type { Steps } from "../../base/Steps.js"
 import type { Words } from "../../contract/Command.js"
-import * as Key from "../../contract/Key.js"
+import type * as Key from "../../contract/Key.js"
 import type { Keys } from "../../contract/KeyPositions.js"
 import type { Reply } from "../../contract/replies/Reply.js"
 import { fits, quotable } from "../../contract/Words.js"
