@@ -123,8 +123,8 @@ describe("few loads", () => {
         const load = () => Effect.suspend(() => (loads++, source.await))
         const { get, getMany } = cacheOf(load, { ttl: 1, staleFor: "1h" })
         const loadsOfPass = Effect.gen(function*() {
-          yield* Effect.sleep(MAX_WAIT)
           loads = 0
+          yield* Effect.sleep(MAX_WAIT)
           yield* Effect.forEach(ids, get, atOnce)
           yield* Effect.sleep(REQUESTS)
           return loads

@@ -254,7 +254,9 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "refreshes of stale values, in one cache of a process",
       `${Revalidations.REVALIDATION_LOADS} loads with ${number(Revalidations.REVALIDATION_KEYS)} ` +
       `keys, or ${Revalidations.SPARE_LOADS} beside those that have outlasted \`maxWait\``,
-      "the stale value is returned without a refresh"
+      `the stale value is returned, and its refresh waits. When ${
+        number(Revalidations.WAITING_KEYS)
+      } wait, the half with the newer values is dropped`
     ],
     [
       "loads without callers that outlast `maxWait`",

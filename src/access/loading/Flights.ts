@@ -22,6 +22,7 @@ import type { Lookups, Sighting } from "./Lookups.js"
 import { DOWN, LATE } from "./Outages.js"
 import { Pauses } from "./Pauses.js"
 import type { Cluster, Definition, Trouble } from "./Ports.js"
+import type { Stale } from "./Revalidations.js"
 import { Revalidations } from "./Revalidations.js"
 
 /** So many loads of one key may wait for each other, because each asks for that key again. */
@@ -65,11 +66,13 @@ export class Flights {
   }
 
   /** Replaces a stale value in the background, unless that is being done or has just failed. */
-  revalidate(caller: Caller, key: Key, id: unknown, revision: number): void {
-    if (this.#pauses.has(key) || !this.#revalidations.admits(caller)) return
+  revalidate(stale: Stale): void {
+    const { caller, id, key, revision } = stale
+    const line = this.#lines.get(key)
+    if (this.#pauses.has(key) || (line && Lines.hasFlight({ caller, line }))) return
+    if (!this.#revalidations.admits(caller)) return this.#revalidations.defer(stale)
     const looked: Event = { _tag: "Looked", value: "Stale", revision }
-    const waiter = { caller, line: this.#lineOf(key), id, looked }
-    if (!Lines.hasFlight(waiter)) this.#begin(waiter, "Revalidation")
+    this.#begin({ caller, line: this.#lineOf(key), id, looked }, "Revalidation")
   }
 
   /** The caller waits no longer. */
@@ -211,6 +214,12 @@ export class Flights {
     this.#revalidations.count(flight, -1)
     this.#provideAll(line)
     this.#review([line])
+    this.#revalidateNext()
+  }
+
+  #revalidateNext(): void {
+    if (this.#cluster.isClosed()) return
+    for (const stale of this.#revalidations.admitted()) this.revalidate(stale)
   }
 
   #carryOut(flight: Flight, action: Action): void {
@@ -256,6 +265,7 @@ export class Flights {
         return action._tag === "Share" ? claim?.share() : claim?.release()
       case "Yield":
         this.#revalidations.overdue(flight)
+        this.#revalidateNext()
         return claim!.yield()
       case "Isolate":
         return this.#isolate(flight)

@@ -46,7 +46,7 @@ class Part implements Caller {
   dependents = NO_LOADS
   readonly #parts: Parts
   readonly #wanted: ReadonlyArray<Wanted>
-  readonly #answer: (values: Values) => void
+  #answer: ((values: Values) => void) | undefined
   /** The ids whose lookups have no answer yet. */
   readonly #unseen: Map<Key, unknown>
   readonly #copies = new Map<Key, Copy>()
@@ -108,7 +108,10 @@ class Part implements Caller {
   #end(valuesOf: () => Values): void {
     if (this.#isOver) return
     this.leave()
-    this.call.enter(() => this.#answer(valuesOf()))
+    this.call.enter(() => this.#answer!(valuesOf()))
+    // A revalidation that waits keeps its caller, which must not keep the values.
+    this.#answer = undefined
+    this.#copies.clear()
   }
 
   readonly #close = (): void => this.#end(() => Exit.fail(this.#parts.cluster.troubleOf(STOPPING)))
@@ -193,7 +196,9 @@ class Part implements Caller {
           break
         }
         definition.meter(sighting.isFresh ? "hits" : "staleHits", 1)
-        if (!sighting.isFresh) flights.revalidate(this, key, id, sighting.revision)
+        if (!sighting.isFresh) {
+          flights.revalidate({ caller: this, key, id, revision: sighting.revision })
+        }
         return void this.served(key, copy.right)
       }
     }

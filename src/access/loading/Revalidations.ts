@@ -1,7 +1,9 @@
 /**
  * Bounds the revalidations of a cache, so that a miss waits behind few of them at the source. They
- * count by their loads: with `loadMany`, those that one caller begins are one.
+ * count by their loads: with `loadMany`, those that one caller begins are one. The others wait for
+ * a place, or the first keys of a long list would take all places each time that it is read.
  */
+import type { Key } from "../../contract/Key.js"
 import type { Caller, Flight } from "./Lines.js"
 
 export const REVALIDATION_LOADS = 100
@@ -10,12 +12,24 @@ export const REVALIDATION_KEYS = 10_000
 /** So many may run beside any number of overdue ones, which would otherwise stop all others. */
 export const SPARE_LOADS = 10
 
+/** When so many wait, the half with the newer values is dropped. */
+export const WAITING_KEYS = 10_000
+
+/** A stale value, and a caller that has read it. */
+export interface Stale {
+  readonly caller: Caller
+  readonly key: Key
+  readonly id: unknown
+  readonly revision: number
+}
+
 export class Revalidations {
   readonly #loadsMany: boolean
   /** The number of flights of each load. */
   readonly #loads = new Map<Caller | Flight, number>()
   readonly #overdue = new Set<Caller | Flight>()
   #keys = 0
+  #waiting = new Map<Key, Stale>()
 
   constructor(loadsMany: boolean) {
     this.#loadsMany = loadsMany
@@ -26,6 +40,21 @@ export class Revalidations {
     return this.#keys < REVALIDATION_KEYS &&
       (this.#loads.has(caller) || size < REVALIDATION_LOADS ||
         size - this.#overdue.size < SPARE_LOADS)
+  }
+
+  defer(stale: Stale): void {
+    if (this.#waiting.set(stale.key, stale).size < WAITING_KEYS) return
+    const oldest = [...this.#waiting].sort(([, one], [, other]) => one.revision - other.revision)
+    this.#waiting = new Map(oldest.slice(0, WAITING_KEYS / 2))
+  }
+
+  /** Takes those that wait, as long as there are places for them. */
+  *admitted(): Iterable<Stale> {
+    for (const stale of this.#waiting.values()) {
+      if (!this.admits(stale.caller)) return
+      this.#waiting.delete(stale.key)
+      yield stale
+    }
   }
 
   /** Call it with 1 when a flight begins, and with -1 when it ends. */

@@ -74,7 +74,7 @@ describe("the fills of a loading cache", () => {
         return command._tag === "Batch" ? command.commands.length : 0
       })
     }
-    return { alarms, fill, round }
+    return { alarms, fill, round, sent }
   }
 
   it.each([
@@ -86,6 +86,15 @@ describe("the fills of a loading cache", () => {
     const { fill, round } = make()
     fill(count, bytes, tags)
     expect([round(), round()]).toEqual(rounds)
+  })
+
+  it("are guarded by their claims if they leave alone", () => {
+    const { fill, round, sent } = make()
+    fill(1, 1, 0)
+    round({ _tag: "Rejected", message: "ERR" })
+    const store = makeStore()
+    Machine.apply(store, sent[0]![0], 1, NEWEST)
+    expect(store.revision(namesOf(1)[0]!)).toBe(0)
   })
 
   it("leave one by one for a while after a batch was rejected", () => {
