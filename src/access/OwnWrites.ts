@@ -30,12 +30,27 @@ interface Write extends Awaited {
   isAnswered: boolean
 }
 
+interface Deleting extends Awaited {
+  readonly prefix: Key
+  /** Those of the reads that wait. */
+  readonly keys: Set<Key>
+  readonly wake: () => void
+}
+
+export interface Deletion {
+  /**
+   * The keys that reads wait for. Call `done` when they are deleted, and before the next `take`.
+   */
+  readonly take: () => { readonly keys: ReadonlyArray<Key>; readonly done: () => void }
+  readonly end: () => void
+}
+
 export class OwnWrites {
   /** A write ends after those before it, so a read needs to know only the last one of each key. */
   readonly #writes = new Queue<Write>()
   readonly #undecoded = new Queue<Write>()
   readonly #last = new Map<Key | typeof ANY, Write>()
-  readonly #deletions = new Set<Awaited & { readonly prefix: Key }>()
+  readonly #deletions = new Set<Deleting>()
   readonly #afterTimeout: (work: () => void) => Cancel
 
   constructor(afterTimeout: (work: () => void) => Cancel) {
@@ -60,13 +75,22 @@ export class OwnWrites {
     }
   }
 
-  /** Counts as a write of all keys with this prefix, until the result is called. */
-  deleting(prefix: Key): () => void {
-    const deletion = { prefix, readers: [] as Array<() => void> }
+  /** Holds back the reads of keys with this prefix, and calls `wake` for each of them. */
+  deleting(prefix: Key, wake: () => void): Deletion {
+    const deletion = { prefix, wake, keys: new Set<Key>(), readers: [] as Array<() => void> }
+    const release = (count: number): void =>
+      deletion.readers.splice(0, count).forEach((goOn) => goOn())
     this.#deletions.add(deletion)
-    return () => {
-      this.#deletions.delete(deletion)
-      for (const goOn of deletion.readers) goOn()
+    return {
+      take: () => {
+        const [keys, { length }] = [[...deletion.keys], deletion.readers]
+        deletion.keys.clear()
+        return { keys, done: () => release(length) }
+      },
+      end: () => {
+        this.#deletions.delete(deletion)
+        release(Infinity)
+      }
     }
   }
 
@@ -101,6 +125,11 @@ export class OwnWrites {
       if (--left === 0 && !isOver) cancelSent = send(end)
     }
     for (const each of earlier) (each.readers ??= []).push(goOn)
+    for (const deletion of this.#deletions) {
+      if (!earlier.has(deletion)) continue
+      for (const key of keys) if (key.startsWith(deletion.prefix)) deletion.keys.add(key)
+      deletion.wake()
+    }
     return cancel
   }
 

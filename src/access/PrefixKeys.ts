@@ -1,5 +1,5 @@
 /** Lists and deletes the keys that begin with a prefix, page by page. */
-import { Effect } from "effect"
+import { Array as Arrays, Effect, Number as Numbers } from "effect"
 import * as Command from "../contract/Command.js"
 import type * as Key from "../contract/Key.js"
 import * as Levels from "../contract/Levels.js"
@@ -24,6 +24,10 @@ export interface Sending<R, W> {
 /** Maximum total length of the keys in one deletion. A page of long keys exceeds a log entry. */
 const DELETED_AT_ONCE_BYTES = 1024 * 1024
 
+/** Keys that are known are deleted in parts of this size, and so many parts at a time. */
+const KNOWN_AT_ONCE = 500
+const KNOWN_REQUESTS = 16
+
 export type Page = Scanned["found"]
 
 /**
@@ -43,7 +47,7 @@ export const pageFrom = <R, W>(
  * their results, if the feature level allows it. Returns a log index that is not before any result
  * that they have stored, nor before any acknowledged write.
  */
-const invalidate = <R, W>(
+export const invalidate = <R, W>(
   { level, read, write }: Sending<R, W>,
   prefix: Key.Key
 ): Effect.Effect<number, R | W> =>
@@ -57,36 +61,69 @@ const invalidate = <R, W>(
     return (yield* write(Command.encode({ _tag: "EndClaims", prefix }))).index
   })
 
+/** Deletes the keys that `list` returns, unless they are written meanwhile. Returns how many. */
+const removeListed = <R, W>(
+  { write }: Sending<R, W>,
+  list: Effect.Effect<Page, R>
+): Effect.Effect<number, R | W> =>
+  Effect.gen(function*() {
+    let deleted = 0
+    for (let old = yield* list; old.length > 0; old = yield* list) {
+      let bytes = 0
+      const watched = old.filter(({ key }) => (bytes += key.length) <= DELETED_AT_ONCE_BYTES)
+      const words = Command.words("del", ...watched.map(({ key }) => key))
+      const { answer } = yield* write(
+        Command.encode({ _tag: "Transaction", watched, calls: [words] })
+      )
+      // If a key was written after it was listed, nothing was deleted. The next list leaves it out.
+      if (answer._tag !== "List") continue
+      deleted += watched.length
+      if (watched.length === old.length) break
+    }
+    return deleted
+  })
+
 /**
- * Deletes those keys of each page that `select` returns, unless they were written after the start.
- * Returns how many.
+ * Deletes those keys of each page that `select` returns, unless they were written after the index
+ * `latest`. Returns how many.
  */
 export const remove = <R, W>(
   requests: Sending<R, W>,
   prefix: Key.Key,
+  latest: number,
   select: (page: Page) => Effect.Effect<Page, R> = Effect.succeed
 ): Effect.Effect<number, R | W> =>
   Effect.gen(function*() {
-    const { write } = requests
-    const latest = yield* invalidate(requests, prefix)
-    let deleted = 0
-    for (let cursor: number | undefined = 0; cursor !== undefined;) {
+    let [deleted, cursor] = [0, 0]
+    do {
       // A stale read would hide keys that have expired only by the clock of this node.
-      const page: Scanned = yield* pageFrom(requests, prefix, cursor, "linearizable")
-      const old = yield* select(page.found.filter(({ revision }) => revision <= latest))
-      let bytes = 0
-      const watched = old.filter(({ key }) => (bytes += key.length) <= DELETED_AT_ONCE_BYTES)
-      if (watched.length > 0) {
-        const words = Command.words("del", ...watched.map(({ key }) => key))
-        const { answer } = yield* write(
-          Command.encode({ _tag: "Transaction", watched, calls: [words] })
-        )
-        // If a key was written after the page was read, nothing was deleted. So read the page
-        // again. The filter above then leaves that key out.
-        if (answer._tag !== "List") continue
-        deleted += watched.length
-      }
-      if (watched.length === old.length) cursor = page.next === 0 ? undefined : page.next
-    }
+      const page = pageFrom(requests, prefix, cursor, "linearizable")
+      deleted += yield* removeListed(
+        requests,
+        Effect.flatMap(page, ({ found, next }) => {
+          cursor = next
+          return select(found.filter(({ revision }) => revision <= latest))
+        })
+      )
+    } while (cursor !== 0)
     return deleted
   })
+
+/** Like `remove`, for keys that are known. */
+export const removeKeys = <R, W>(
+  requests: Sending<R, W>,
+  all: ReadonlyArray<Key.Key>,
+  latest: number
+): Effect.Effect<number, R | W> =>
+  Effect.forEach(Arrays.chunksOf(all, KNOWN_AT_ONCE), (keys) => {
+    // The node has applied `latest`, so this needs no confirmation by the leader.
+    const peek = requests.read({ _tag: "Fetch", keys, purpose: "Peek" }, "linearizable", true)
+    return removeListed(
+      requests,
+      Effect.map(peek, ({ found }) =>
+        keys.map((key, at) => ({ key, revision: found[at]?.revision ?? Infinity }))
+          .filter(({ revision }) =>
+            revision <= latest
+          ))
+    )
+  }, { concurrency: KNOWN_REQUESTS }).pipe(Effect.map(Numbers.sumAll))

@@ -5,8 +5,10 @@
  */
 import { Effect, Option, Stream } from "effect"
 import type { Scanned } from "../access/Access.js"
+import type { Deletion } from "../access/OwnWrites.js"
 import * as PrefixKeys from "../access/PrefixKeys.js"
 import * as Key from "../contract/Key.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache, ReadError, WriteError } from "./CacheService.js"
@@ -68,9 +70,38 @@ export const deletePrefix = (prefix: string): Effect.Effect<number, WriteError, 
     if (prefix === "") return yield* new Invalid({ message: "the prefix is empty" })
     const checked = yield* Arguments.key(prefix)
     const requests = yield* Requests.ofService
+    const isWanted = Effect.unsafeMakeLatch()
     return yield* Effect.acquireUseRelease(
-      Effect.sync(() => requests.ownWrites.deleting(checked)),
-      () => PrefixKeys.remove(requests, checked),
-      (end) => Effect.sync(end)
+      Effect.sync(() => requests.ownWrites.deleting(checked, () => isWanted.unsafeOpen())),
+      (deletion) => AsyncContext.keep(remove(requests, checked, deletion, isWanted)),
+      ({ end }) => Effect.sync(end)
     )
+  })
+
+/** Scans for the keys, and meanwhile deletes at once those for which a read waits. */
+const remove = (
+  requests: Requests.Requests,
+  prefix: Key.Key,
+  { take }: Deletion,
+  isWanted: Effect.Latch
+): Effect.Effect<number, WriteError> =>
+  Effect.gen(function*() {
+    const latest = yield* PrefixKeys.invalidate(requests, prefix)
+    let [deleted, isScanned] = [0, false]
+    const count = Effect.map((more: number) => deleted += more)
+    const scan = Effect.map(count(PrefixKeys.remove(requests, prefix, latest)), () => {
+      isScanned = true
+      isWanted.unsafeOpen()
+    })
+    const forReads = isWanted.whenOpen(Effect.suspend(() => {
+      isWanted.unsafeClose()
+      const { done, keys } = take()
+      return Effect.map(count(PrefixKeys.removeKeys(requests, keys, latest)), done)
+    })).pipe(
+      Effect.repeat({ until: () => isScanned }),
+      // The user may lack the permission for EXISTS. The reads then wait for the scan.
+      Effect.catchTag("Invalid", () => Effect.void)
+    )
+    yield* Effect.all([scan, Effect.interruptible(forReads)], { concurrency: 2 })
+    return deleted
   })

@@ -39,7 +39,8 @@ export const send = <R extends Trouble, W>(
   Effect.gen(function*() {
     if (invalidation._tag === "Prefix") {
       const { prefix } = invalidation
-      return void (yield* PrefixKeys.remove(requests, prefix, (page) =>
+      const latest = yield* PrefixKeys.invalidate(requests, prefix)
+      return void (yield* PrefixKeys.remove(requests, prefix, latest, (page) =>
         ownOf(requests, prefix, page)))
     }
     const keys = invalidation.keys.values()
