@@ -1,12 +1,14 @@
 /** A client in production: the service `RaftCache` over connections to the Redis ports of nodes. */
 import { Effect, Layer } from "effect"
 import { randomBytes } from "node:crypto"
+import * as AsyncContext from "../live/AsyncContext.js"
 import { nextTurn } from "../live/ImmediateScheduler.js"
 import * as Isolation from "../live/Isolation.js"
 import type * as ClientTable from "../live/options/ClientTable.js"
 import type { Outcome } from "../live/options/OptionCheck.js"
 import type { RedisClientError } from "../live/RedisClient.js"
 import * as RedisLinks from "../live/RedisLinks.js"
+import * as SystemTime from "../live/SystemTime.js"
 import { ClientNetwork } from "../service/ClientNetwork.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache } from "./CacheService.js"
@@ -16,9 +18,11 @@ import * as Simulated from "./Simulated.js"
 type Start = Layer.Layer<RaftCache, Invalid | RedisClientError>
 
 /** What a client needs of its process. */
-interface System extends Pick<Simulated.Process, "afterIo" | "randomBytes"> {
+interface System extends Pick<Simulated.Process, "afterIo" | "hold" | "randomBytes"> {
   readonly links: typeof RedisLinks.make
 }
+
+const hold: System["hold"] = () => AsyncContext.detached(() => SystemTime.after(Infinity, () => {}))
 
 const layerOf = ({ options, warnings }: Outcome<ClientTable.Client>, system: System): Start =>
   Effect.gen(function*() {
@@ -30,6 +34,7 @@ const layerOf = ({ options, warnings }: Outcome<ClientTable.Client>, system: Sys
       requestTimeoutMillis: requestTimeout,
       randomBytes: system.randomBytes,
       wait,
+      hold: system.hold,
       afterIo: system.afterIo,
       near: near && { ...near, reads, afterIo: system.afterIo }
     }
@@ -45,10 +50,15 @@ export const of = (outcome: Outcome<ClientTable.Client>): Start =>
     const simulated = Simulated.current()
     if (simulated === undefined) {
       return Isolation.layer(
-        layerOf(outcome, { afterIo: nextTurn, randomBytes, links: RedisLinks.make })
+        layerOf(outcome, { afterIo: nextTurn, randomBytes, hold, links: RedisLinks.make }),
+        SystemTime.BACKGROUND
       )
     }
     const links: System["links"] = (options) =>
       Effect.map(RedisLinks.check(options), (all) => simulated.network(all.map(({ port }) => port)))
-    return Simulated.within(simulated, layerOf(outcome, { ...simulated, links }))
+    // The client holds its process itself.
+    return Simulated.within(
+      { ...simulated, hold: () => () => {} },
+      layerOf(outcome, { ...simulated, links })
+    )
   })

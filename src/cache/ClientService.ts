@@ -12,6 +12,7 @@ import * as CacheService from "./CacheService.js"
 import { RaftCache } from "./CacheService.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Lifetime from "./Lifetime.js"
+import { ProcessHold } from "./ProcessHold.js"
 import * as Requests from "./Requests.js"
 
 const NO_MEMBER = "a client cannot change the members. Use the command `raftcache members`"
@@ -19,14 +20,25 @@ const NO_MEMBER = "a client cannot change the members. Use the command `raftcach
 /** A client never stops by itself: it keeps looking for a node. */
 const stopped: Effect.Effect<never> = Effect.async<never>(() => {})
 
+export interface Settings extends Requests.Settings, Client.Settings {
+  readonly wait?: boolean | undefined
+  /** Keeps the process alive until the result is called. */
+  readonly hold?: () => () => void
+}
+
 /** Is built when the client is connected, unless `wait` is false. */
 export const layer = (
-  settings: Requests.Settings & Client.Settings & { readonly wait?: boolean | undefined }
+  settings: Settings
 ): Layer.Layer<RaftCache, RedisClientError, ClientNetwork> =>
   Layer.scoped(
     RaftCache,
     Effect.gen(function*() {
-      const { access, connected, hasLeader, near } = yield* Client.make(settings)
+      const hold = new ProcessHold(settings.hold ?? (() => () => {}))
+      yield* Effect.addFinalizer(() => Effect.sync(() => hold.end()))
+      const { access, connected, hasLeader, near, pending } = yield* Client.make({
+        ...settings,
+        used: hold.renew
+      })
       const awaitsStart = settings.wait !== false
       if (awaitsStart) {
         yield* Effect.mapError(connected, (failure) => new RedisClientError(failure))
@@ -38,10 +50,16 @@ export const layer = (
         near,
         hasLeader,
         awaitsStart,
+        unref: () => hold.unref({ ...requests, pending }),
         level: () => Infinity,
         whenSupported: () => Effect.void
       }
-      const requests = yield* Requests.make(backend, stopped, settings, yield* Effect.clock)
+      const requests: Requests.Requests = yield* Requests.make(
+        backend,
+        stopped,
+        settings,
+        yield* Effect.clock
+      )
       const status = Effect.orDie(requests.read({ _tag: "Status" }, "stale"))
       return RaftCache.of({
         ...KeyRequests.make(requests),

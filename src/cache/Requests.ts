@@ -78,6 +78,8 @@ export interface Backend {
   readonly local: Local | undefined
   /** Answers the lookups that name no mode, if a client has a near cache. */
   readonly near?: Pick<NearCache, "now" | "read"> | undefined
+  /** Lets the process of a client end while that has no work (ProcessHold.ts). */
+  readonly unref?: () => void
   /** These two are for access/loading/Outages.ts. */
   readonly hasLeader: () => boolean
   readonly awaitsStart: boolean

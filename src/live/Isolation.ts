@@ -57,17 +57,22 @@ export const exceptClock = <A, E, R>(self: Layer.Layer<A, E, R>): Layer.Layer<A,
  * The clock of a node. Its date is the system's, unless the application has given Effect another
  * clock, such as `TestClock`: then keys expire by that. Timeouts always use the system's time.
  */
-const clockFor = (given: Clock.Clock): Clock.Clock =>
+const clockFor = (given: Clock.Clock, holding?: SystemTime.Holding): Clock.Clock =>
   SystemTime.clockOf(
     given === defaultClock
       ? SystemTime.nowMillis
-      : () => given.unsafeCurrentTimeMillis()
+      : () => given.unsafeCurrentTimeMillis(),
+    holding
   )
 
 /** Builds and runs the layer with a clock, random numbers, a scheduler and a context of its own. */
-export const layer = <A, E, R>(self: Layer.Layer<A, E, R>): Layer.Layer<A, E, R> =>
+export const layer = <A, E, R>(
+  self: Layer.Layer<A, E, R>,
+  holding?: SystemTime.Holding
+): Layer.Layer<A, E, R> =>
   Layer.locallyWith(
     exceptClock(self),
     currentServices,
-    (services) => Context.add(services, Clock.Clock, clockFor(Context.get(services, Clock.Clock)))
+    (services) =>
+      Context.add(services, Clock.Clock, clockFor(Context.get(services, Clock.Clock), holding))
   )

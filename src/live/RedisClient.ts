@@ -199,6 +199,8 @@ export interface Options {
   readonly onBytes?: (() => void) | undefined
   /** Whether the address has served this client before, so that its port and scheme are right. */
   readonly hasServed?: boolean
+  /** Whether the process may end while the connection is open. */
+  readonly isBackground?: boolean
 }
 
 type Reply = Exclude<RespValue.Value, RespValue.ErrorReply>
@@ -297,7 +299,10 @@ export const open = (
   options: Options = {}
 ): Effect.Effect<Connection, RedisClientError, Scope.Scope> =>
   Effect.gen(function*() {
-    const sending = yield* connect(address, (socket) => sender(address, socket, options))
+    const sending = yield* connect(address, (socket) => {
+      if (options.isBackground === true) socket.unref()
+      return sender(address, socket, options)
+    })
     const ask: Connection["ask"] = (command, limitMillis) =>
       Effect.flatMap(sending.send([command], limitMillis), ([value = null]) =>
         RespValue.isError(value) ? errorOf(address, value) : Effect.succeed(value))

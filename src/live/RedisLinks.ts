@@ -33,7 +33,7 @@ const NAME = /^[!-~]*$/
 const BAD_NAME = "name: use only printable ASCII characters, without spaces"
 
 /** The time limits of a connection must not depend on a clock that a test has put in place. */
-const CLOCK = SystemTime.clockOf(SystemTime.nowMillis)
+const CLOCK = SystemTime.clockOf(SystemTime.nowMillis, SystemTime.BACKGROUND)
 
 const COMMAND = ["RAFT", "LINK"]
 
@@ -156,9 +156,9 @@ const open = (
     hasDelivered = false
   }
   const run = Effect.gen(function*() {
-    const hasServed = served.has(at)
+    const options = { takePush, onBytes, hasServed: served.has(at), isBackground: true }
     // Requests wait for the login. After a wrong password they would run as the user "default".
-    const opened = yield* RedisClient.open(address, { takePush, onBytes, hasServed })
+    const opened = yield* RedisClient.open(address, options)
     // Unlike CLIENT SETNAME, this needs no permission.
     if (name !== undefined) yield* opened.ask(["HELLO", "2", "SETNAME", name])
     yield* opened.ask(COMMAND)

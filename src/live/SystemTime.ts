@@ -36,12 +36,19 @@ export const DELAY_LIMIT_MILLIS = 2 ** 31 - 1
 
 export type Cancel = () => void
 
+/** Whether a timer keeps the process alive. By default it does. */
+export interface Holding {
+  readonly ref: boolean
+}
+
+export const BACKGROUND: Holding = { ref: false }
+
 /** Like `setTimeout`, for a delay of any length. */
-export const after = (millis: number, work: () => void): Cancel => {
+export const after = (millis: number, work: () => void, holding?: Holding): Cancel => {
   const cancelled = new AbortController()
   const { signal } = cancelled
   const waitFor = (leftMillis: number): void =>
-    void wait(Math.min(leftMillis, DELAY_LIMIT_MILLIS), { signal }).then(() => {
+    void wait(Math.min(leftMillis, DELAY_LIMIT_MILLIS), { signal, ...holding }).then(() => {
       if (signal.aborted) return
       if (leftMillis > DELAY_LIMIT_MILLIS) waitFor(leftMillis - DELAY_LIMIT_MILLIS)
       else work()
@@ -68,7 +75,7 @@ const ORIGIN_NANOS = toNanos(nowMillis() - monotonicMillis())
 const monotonicNanos = (): bigint => ORIGIN_NANOS + toNanos(monotonicMillis())
 
 /** A clock that takes the date from `dateMillis`, and measures and sleeps by the system's time. */
-export const clockOf = (dateMillis: () => number): Clock.Clock => ({
+export const clockOf = (dateMillis: () => number, holding?: Holding): Clock.Clock => ({
   [Clock.ClockTypeId]: Clock.ClockTypeId,
   currentTimeMillis: Effect.sync(dateMillis),
   unsafeCurrentTimeMillis: dateMillis,
@@ -76,6 +83,6 @@ export const clockOf = (dateMillis: () => number): Clock.Clock => ({
   unsafeCurrentTimeNanos: monotonicNanos,
   sleep: (duration) =>
     Effect.async((resume) =>
-      Effect.sync(after(Duration.toMillis(duration), () => resume(Effect.void)))
+      Effect.sync(after(Duration.toMillis(duration), () => resume(Effect.void), holding))
     )
 })

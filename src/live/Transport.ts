@@ -280,6 +280,10 @@ export class Socket implements Port {
     this.#stream.end()
   }
 
+  unref(): void {
+    this.#stream.unref()
+  }
+
   destroySoon(): void {
     this.#stream.destroySoon()
   }

@@ -232,6 +232,10 @@ export class LeaseKeeper {
     }
   }
 
+  get isInUse(): boolean {
+    return this.#own.size > 0
+  }
+
   /** Whether any process holds this lease, as far as this process knows. */
   isHeld(name: string): boolean {
     return (this.#parts.store?.leases.holders(name).length ?? 0) > 0

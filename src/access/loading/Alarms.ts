@@ -28,7 +28,14 @@ export class Alarms {
     const alarms = this.#byDelay.get(millis) ?? new Set()
     this.#byDelay.set(millis, alarms.add(alarm))
     this.#arm(alarm.atMillis)
-    return () => this.#remove(millis, alarms, alarm)
+    return () => {
+      this.#remove(millis, alarms, alarm)
+      if (this.#byDelay.size > 0) return
+      // A timer on the application's clock would keep its process alive.
+      this.#disarm?.()
+      this.#disarm = undefined
+      this.#armedFor = Infinity
+    }
   }
 
   #remove(millis: number, alarms: Set<Alarm>, alarm: Alarm): void {

@@ -18,6 +18,8 @@ export interface Process {
   /** Are called when the process closes its node or client. */
   readonly closers: Set<() => void>
   readonly isClosed: () => boolean
+  /** Whether no call waits and no load runs. */
+  readonly isIdle: () => boolean
   /** Closing interrupts these, and waits for them. */
   readonly fibers: FiberSet.FiberSet
   /** For the timeouts of a cache, which go by the application's clock. */
@@ -44,11 +46,12 @@ export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =
     })
     const { afterIo, clock, send } = parts
     const unsent = new Unsent({ send, fork: (work) => fork(Effect.withClock(work, clock)) })
-    const closers = new Set([() => unsent.close()])
+    const closers = new Set<() => void>()
     let isClosed = false
     yield* Effect.addFinalizer(() =>
       Effect.sync(() => {
         isClosed = true
+        unsent.close()
         for (const close of closers) close()
       })
     )
@@ -58,6 +61,7 @@ export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =
       unsent,
       closers,
       isClosed: () => isClosed,
+      isIdle: () => closers.size === 0,
       fibers,
       alarmsOn: (own) => new Alarms(timerOf(own))
     }

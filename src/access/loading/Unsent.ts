@@ -35,6 +35,8 @@ const OVERFLOW = "too many invalidations wait for the cluster. Clear the cache w
 
 const CLOSED = "the cache was closed before the cluster had confirmed the invalidation. Repeat it"
 
+const ENDING = "the process may end before the cluster has confirmed the invalidation. Repeat it"
+
 /** The first keys, as many as one write deletes. */
 export const firstPart = (keys: Iterable<Key>, most = DELETED_KEYS): ReadonlyArray<Key> => {
   const part: Array<Key> = []
@@ -54,6 +56,9 @@ const giveUp = ([first, ...others]: ReadonlyArray<Key>, { report }: Debt, why: s
 export class Unsent {
   /** Counts the moments at which invalidations have ceased to be unsent. */
   deliveries = 0
+  /** Whether it has a request pending. It has at most one. */
+  isSending = false
+  #isReported = false
   readonly #parts: Parts
   readonly #keys = new Map<Key, Debt>()
   readonly #prefixes = new Map<Key, Debt>()
@@ -68,6 +73,10 @@ export class Unsent {
     return this.#bytes
   }
 
+  get hasUnreported(): boolean {
+    return this.#bytes > 0 && !this.#isReported
+  }
+
   /** Whether a value of the cache with this prefix is to be invalidated. */
   concerns(prefix: Key, key: Key, tags: ReadonlyArray<Key> = []): boolean {
     return this.#bytes > 0 &&
@@ -79,6 +88,7 @@ export class Unsent {
     const isPrefix = invalidation._tag === "Prefix"
     const debts = isPrefix ? this.#prefixes : this.#keys
     const debt: Debt = { report }
+    this.#isReported = false
     const left = (isPrefix ? [invalidation.prefix] : invalidation.keys).filter((name) => {
       const bytes = debts.has(name) ? 0 : ENTRY_BYTES + name.length
       if (this.#state === "Closed" || this.#bytes + bytes > UNSENT_BYTES) return true
@@ -99,11 +109,17 @@ export class Unsent {
 
   close(): void {
     this.#state = "Closed"
+    this.report(CLOSED)
+  }
+
+  /** Reports all that are unsent, because the process may end. Until then they are repeated. */
+  report(why = ENDING): void {
+    this.#isReported = true
     const names = new Map<Debt, Array<Key>>()
     for (const [name, debt] of [...this.#prefixes, ...this.#keys]) {
       if (names.get(debt)?.push(name) === undefined) names.set(debt, [name])
     }
-    for (const [debt, own] of names) giveUp(own, debt, CLOSED)
+    for (const [debt, own] of names) giveUp(own, debt, why)
   }
 
   /** Keys that the cluster rejects together are tried in halves, to find the one that it means. */
@@ -113,9 +129,11 @@ export class Unsent {
       const debts = this.#keys.size > 0 ? this.#keys : this.#prefixes
       const names = firstPart(debts.keys(), debts === this.#keys ? most : 1)
       const sent = names.map((name) => [name, debts.get(name)!] as const)
+      this.isSending = true
       const result = yield* Effect.either(this.#parts.send(
         debts === this.#keys ? { _tag: "Keys", keys: names } : { _tag: "Prefix", prefix: names[0]! }
       ))
+      this.isSending = false
       if (Either.isLeft(result) && result.left._tag !== "Invalid") yield* Effect.sleep(RETRY_MILLIS)
       else if (Either.isLeft(result) && names.length > 1) most = names.length >> 1
       else {

@@ -13,10 +13,10 @@ import type { LinkFailure } from "../../service/ClientNetwork.js"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { ClientLimits } from "../Limits.js"
 import type { NearCache } from "./NearCache.js"
-import type { Near } from "./Session.js"
+import type { Near, Parts } from "./Session.js"
 import { Session } from "./Session.js"
 
-export interface Settings {
+export interface Settings extends Pick<Parts, "used"> {
   /** The time after which a request fails, however many nodes it has tried. */
   readonly requestTimeoutMillis: number
   /** How long the cluster keeps the row of this client while it neither writes nor has leases. */
@@ -33,6 +33,8 @@ export interface Client {
   readonly near: NearCache | undefined
   /** Whether it is connected to a node that has a leader. */
   readonly hasLeader: () => boolean
+  /** The number of its requests, subscriptions and streams. */
+  readonly pending: () => number
   /**
    * Succeeds when a node serves this client for the first time. Fails if all given addresses refuse
    * it, or none answers within the request timeout. The client keeps trying nevertheless.
@@ -70,6 +72,7 @@ export const make = (
       network: yield* ClientNetwork,
       timeoutMillis: settings.requestTimeoutMillis,
       limits: settings.limits,
+      used: settings.used,
       near: settings.near &&
         { ...settings.near, wallMillis: () => clock.unsafeCurrentTimeMillis() },
       idleMillis: settings.idleMillis ?? ClientCommand.IDLE_MILLIS,
@@ -95,6 +98,6 @@ export const make = (
       Effect.async<void>((resume) => session.close(() => resume(Effect.void)))
     )
     session.tick(0)
-    const { hasLeader, near } = session
-    return { access: session, near, hasLeader, connected: Deferred.await(connected) }
+    const { hasLeader, near, pending } = session
+    return { access: session, near, hasLeader, pending, connected: Deferred.await(connected) }
   })

@@ -62,6 +62,8 @@ export interface Parts extends Omit<FailoverParts, "invalidated" | "lost" | "ref
   readonly name: string
   readonly idleMillis: number
   readonly secret: () => string
+  /** Called for each new request, subscription and stream, and by `close`. */
+  readonly used?: (() => void) | undefined
   /** Calls `task` soon, also after the client has closed. */
   readonly defer: (task: () => void) => void
   /** Called once: a node serves this client, or none has within the timeout. */
@@ -160,6 +162,7 @@ export class Session implements Access {
   }
 
   readonly subscribe: Access["subscribe"] = (channel, subscriber) => {
+    this.#parts.used?.()
     if (!this.#isClosing) {
       return this.#subscriptions.subscribe(channel, subscriber, this.#deadline())
     }
@@ -178,6 +181,8 @@ export class Session implements Access {
     Math.max(this.#failover.seen, this.#failover.welcome?.commitIndex ?? 0)
 
   readonly hasLeader = (): boolean => this.#failover.connection?.hasLeader === true
+
+  readonly pending = (): number => this.#writes.size + this.#reads.size + this.#subscriptions.size
 
   readonly name = (): string => this.#parts.name
 
@@ -217,6 +222,7 @@ export class Session implements Access {
   close(done: () => void): void {
     const { nowMillis, timeoutMillis, wakeAt } = this.#parts
     this.#isClosing = true
+    this.#parts.used?.()
     const finish = (): void => {
       this.#failover.close()
       this.near?.lost()
@@ -271,6 +277,7 @@ export class Session implements Access {
 
   /** Whether a request may be made. If not, it is answered soon. */
   #accepts(contents: Contents, hasRoom: boolean, answer: (failure: Failure) => void): boolean {
+    this.#parts.used?.()
     const isTooLong = sizeOf(contents) > REQUEST_LIMIT_BYTES
     const failure = this.#isClosing ? CLOSED : isTooLong ? TOO_LONG : hasRoom ? undefined : FULL
     if (failure !== undefined) this.#parts.defer(() => answer(failure))

@@ -40,6 +40,10 @@ export class Subscriptions {
     this.#failover = failover
   }
 
+  get size(): number {
+    return this.#all.size
+  }
+
   follow(prefix: Key, start: Start, opened: Answer<Feed>, deadlineAtMillis: number): void {
     let position = start
     let isFollowing = false
