@@ -49,8 +49,6 @@ export type Mishap = "Unavailable" | "Undecodable" | "NotStored" | "NotRefreshed
 
 /** An item that cannot be stored is newer than the value of its key, so that is discarded. */
 export interface Shelf {
-  /** Whether this process is no member of the cluster. */
-  readonly isClient: boolean
   /**
    * Reads the value `name` and other keys by one request. Resolves with undefined if the cluster
    * does not serve that, at once during an outage.

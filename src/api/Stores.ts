@@ -1,15 +1,20 @@
 /**
- * What the stores for Keyv and for sessions need of a cache with promises, beyond its API. Not for
+ * What the adapters need of a cache with promises, beyond its API. Not for
  * applications.
  */
 
 export const bypass: unique symbol = Symbol.for("raftcache/bypass")
 export const stayRegistered: unique symbol = Symbol.for("raftcache/stayRegistered")
+export const unref: unique symbol = Symbol.for("raftcache/unref")
 
 /** How `cached` does without the cluster. */
 export interface Bypass {
-  /** Resolves with undefined if the cluster is unavailable, at once in an outage, and warns. */
-  readonly read: <A>(key: string, request: () => Promise<A>) => Promise<A | undefined>
+  /** If the cluster is unavailable, it warns, calls `missed`, and resolves with undefined. */
+  readonly read: <A>(
+    key: string,
+    request: () => Promise<A>,
+    missed?: (error: unknown) => void
+  ) => Promise<A | undefined>
   /** Lets a request that waits show an outage. */
   readonly watch: <A>(request: Promise<A>) => Promise<A>
   /** A rejection, if there is an outage that is too long for an election. */
@@ -26,4 +31,6 @@ export interface Provider {
   readonly [bypass]?: (prefix: string) => Bypass
   /** Without it, a client's first write after a pause takes three round trips. */
   readonly [stayRegistered]?: () => void
+  /** From now on, a client keeps its process alive only while it has work. A node always does. */
+  readonly [unref]?: () => void
 }

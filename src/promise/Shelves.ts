@@ -31,7 +31,6 @@ const packedOf = (item: Api.Item): Envelope.Packed => ({ ...item, format: FORMAT
 const keyOf = (name: string): Key => orThrow(Arguments.key(name))
 
 class Shelf implements Api.Shelf {
-  readonly isClient: boolean
   readonly meter: Api.Shelf["meter"]
   readonly #requests: Requests.Requests
   readonly #settings: Settings.Settings
@@ -43,7 +42,6 @@ class Shelf implements Api.Shelf {
   constructor({ clock, requests, run }: Parts, { maxWaitMillis, onError, prefix }: Api.Options) {
     const given = { prefix, maxWait: maxWaitMillis, onError: exposing(onError) }
     this.#requests = requests
-    this.isClient = requests.local === undefined
     this.#settings = {
       ...orThrow(Settings.check({ ...given, ttl: 0, load: () => {} })),
       pack: (item) => packedOf(item as Api.Item),

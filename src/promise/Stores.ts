@@ -1,7 +1,8 @@
 /** Offers the stores of adapters what they need (api/Stores.ts). */
 import { Cause, Either } from "effect"
+import type { Cancel } from "../access/Access.js"
 import { DOWN } from "../access/loading/Outages.js"
-import { bypass, stayRegistered } from "../api/Stores.js"
+import { bypass, stayRegistered, unref } from "../api/Stores.js"
 import type { Bypass, Provider } from "../api/Stores.js"
 import * as Arguments from "../cache/Arguments.js"
 import { reportOf } from "../cache/cached/Binding.js"
@@ -13,11 +14,8 @@ import { orThrow, toError } from "./Calls.js"
 import type { Parts } from "./FastPaths.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 
-/** A request is watched after this time, because that costs requests. An outage counts in these. */
+/** Requests are watched after so long without an answer, because that costs further requests. */
 const TICK_MILLIS = 50
-
-/** The same until the first answer, because the client may still be connecting. */
-const START_MILLIS = 800
 
 /** An outage is no election if it has lasted this share of `requestTimeout` since it showed. */
 const ELECTION_SHARE = 0.75
@@ -34,44 +32,43 @@ const down = (): Error => toError(CacheError.ofFailure(DOWN))
 const bypassOf = ({ requests, run }: Parts, prefix: string): Bypass => {
   const { alarms, loading: { outages, turns, unsent }, timeoutMillis } = requests
   const report = reportOf(requests, { label: prefix, onError: undefined }, run)
-  let downMillis = 0
-  const count = (): void => {
+  let [downMillis, pending] = [0, 0]
+  let [isTicking, hasHeard] = [false, false]
+  let unwatch: Cancel | undefined
+  const tick = (): void => {
+    unwatch?.()
+    if (pending > 0 && !hasHeard && !outages.isDown) unwatch = outages.watch(() => {}, true)
     downMillis = outages.isDown ? downMillis + TICK_MILLIS : 0
-    if (downMillis > 0) alarms.after(TICK_MILLIS, count)
+    hasHeard = false
+    isTicking = pending + downMillis > 0
+    if (isTicking) alarms.after(TICK_MILLIS, tick)
   }
-  const isDown = (): boolean => {
-    if (downMillis === 0) count()
-    return outages.isDown
+  const answered = (): void => {
+    pending--
+    hasHeard = true
+    outages.heard()
   }
-  let patienceMillis = START_MILLIS
-  const watch = async <A>(request: Promise<A>, giveUp?: () => void): Promise<A> => {
-    const shows = (): void => void (isDown() && giveUp?.())
-    let cancel = alarms.after(patienceMillis, () => {
-      if (isDown()) shows()
-      else cancel = outages.watch(shows, true)
-    })
-    try {
-      const result = await request
-      patienceMillis = TICK_MILLIS
-      outages.heard()
-      return result
-    } finally {
-      cancel()
-    }
+  const watch: Bypass["watch"] = (request) => {
+    pending++
+    if (!isTicking) alarms.after(TICK_MILLIS, tick)
+    isTicking = true
+    request.then(answered, () => pending--)
+    return request
   }
-  // In a later turn, or a loop of calls would never let the client hear from the cluster again.
-  const refuse = (): Promise<never> => new Promise((_, reject) => turns.first(() => reject(down())))
+  const refusal: Bypass["refusal"] = () =>
+    downMillis >= ELECTION_SHARE * timeoutMillis && outages.isDown
+      // In a later turn, or a loop of calls would never let the client hear from the cluster again.
+      ? new Promise((_, reject) => turns.first(() => reject(down())))
+      : undefined
   return {
-    read: <A>(name: string, request: () => Promise<A>) =>
-      new Promise<A>((resolve, reject) => {
-        const result = isDown() ? refuse() : watch(request(), () => reject(down()))
-        result.then(resolve, reject)
-      }).catch((error: unknown) => {
+    read: (name, request, missed) =>
+      (refusal() ?? watch(request())).catch((error: unknown) => {
         if (!isUnavailable(error)) throw error
-        return void report("Unavailable", orThrow(Arguments.key(name)), Cause.fail(error))
+        report("Unavailable", orThrow(Arguments.key(name)), Cause.fail(error))
+        return void missed?.(error)
       }),
     watch,
-    refusal: () => isDown() && downMillis >= ELECTION_SHARE * timeoutMillis ? refuse() : undefined,
+    refusal,
     unsent: {
       add: (names) => unsent.add({ _tag: "Keys", keys: keysOf(names) }, report),
       delete: (name) => keysOf([name]).forEach((key) => unsent.withdraw(key)),
@@ -91,6 +88,7 @@ export const make = (parts: Parts): Provider => {
   let needsRow = parts.requests.local === undefined
   return {
     [bypass]: (prefix) => bypassOf(parts, prefix),
+    [unref]: () => parts.requests.unref?.(),
     [stayRegistered]: () => {
       if (needsRow) renewRow(parts.requests)
       needsRow = false

@@ -1,4 +1,4 @@
-/** When `raftcache/next` opens and closes its cache, by simulated time. */
+/** When `raftcache/next` opens its cache, by simulated time. */
 import { expect, it } from "vitest"
 import { Connection, UNSENT_KEYS } from "../../src/adapters/next/Connection.js"
 import { keysOf } from "../../src/adapters/next/Tags.js"
@@ -10,29 +10,25 @@ const OPTIONS = { prefix: "next:", maxWaitMillis: 1_000 }
 const isOpen = async (cache: Promise<OpenCache>) =>
   (await cache).get("a").then(() => true, () => false)
 
-it("a process that only invalidates closes its clients, and still repeats what has failed", () =>
+it("a process that only invalidates connects again, and repeats what has failed", () =>
   simulate({ nodes: 1 }, async (cluster) => {
-    const opened: Array<Promise<OpenCache>> = []
-    const connection = new Connection(
-      () => opened[opened.push(connect({ at: cluster.url, wait: false })) - 1]!,
-      OPTIONS
-    )
-    await connection.invalidate(["a"], 0)
+    const [cache, keys] = [await connect(cluster.url), keysOf("next:", ["a"])]
+    await cache.setMany(keys.map((key) => [key, "old"]))
     await cluster.crash("n1")
+    const connection = new Connection(() => connect(cluster.url), OPTIONS)
     await expect(connection.invalidate(["a"], 0)).rejects.toThrow(/./)
     await cluster.sleep(12_000)
     await cluster.restart("n1")
     await cluster.sleep(10_000)
-    expect(await (await connect(cluster.url)).keys.size("next:marks:")).toBe(0)
-    expect(await Promise.all(opened.map(isOpen))).not.toContain(true)
+    expect(await cache.getMany(keys)).toEqual([undefined, undefined])
   }))
 
 it("a client that the application shares stays open", () =>
   simulate({ nodes: 1 }, async (cluster) => {
-    const shared = connect(cluster.url)
-    await new Connection(() => shared, OPTIONS).invalidate(["a"], 0)
+    let shared: Promise<OpenCache>
+    await new Connection(() => shared = connect(cluster.url), OPTIONS).invalidate(["a"], 0)
     await cluster.sleep(2_000)
-    expect(await isOpen(shared)).toBe(true)
+    expect(await isOpen(shared!)).toBe(true)
   }))
 
 it("beyond the tags that can wait for the first connection, pages are still invalidated", () =>

@@ -17,15 +17,19 @@ const timed = async (call: Promise<unknown>) => {
 const all = (cluster: Cluster, act: "crash" | "restart") =>
   Promise.all(cluster.nodes.map((node) => cluster[act](node)))
 
-it("in an outage, Keyv misses at once, and a set that fails ends the old value", () =>
+it("in a long outage, Keyv misses at once, and a set that fails ends the old value", () =>
   run(async (cache, cluster) => {
     const store = new KeyvStore(cache)
     await store.setMany(["a", "b", "c", "d"].map((key) => ({ key, value: "old" })))
     await all(cluster, "crash")
     await cluster.sleep(3_000)
     const first = timed(store.set("a", "new"))
-    expect(await timed(store.getMany(["a", "b"]))).toEqual([[undefined, undefined], 0])
+    expect(await timed(store.getMany(["a", "b"]))).toEqual([[undefined, undefined], 5])
     expect(await first).toEqual(["Unavailable", 5])
+    const errors: Array<unknown> = []
+    expect(await timed(store.get("d"))).toEqual([undefined, 0])
+    await store.on("error", ({ code }) => errors.push(code)).get("d")
+    expect(errors).toEqual(["Unavailable"])
     expect(await timed(store.set("b", "new"))).toEqual(["Unavailable", 0])
     expect(await timed(store.delete("c"))).toEqual(["Unavailable", 5])
     await all(cluster, "restart")
@@ -34,7 +38,7 @@ it("in an outage, Keyv misses at once, and a set that fails ends the old value",
     expect(await other.hasMany(["a", "b", "c", "d"])).toEqual([false, false, false, true])
   }))
 
-it("Keyv waits for a client that connects, and a loop of reads sees an outage end", () =>
+it("Keyv waits for a client that connects and through a pause, and a loop of reads sees an outage end", () =>
   run(async (cache, cluster) => {
     await new KeyvStore(cache).set("a", "1")
     const pauseAll = (millis: number) =>
@@ -42,7 +46,9 @@ it("Keyv waits for a client that connects, and a loop of reads sees an outage en
     await pauseAll(250)
     const store = new KeyvStore(connect({ at: cluster.url, wait: false }))
     expect(await store.get("a")).toBe("1")
-    await pauseAll(5_000)
+    await pauseAll(2_500)
+    expect(await store.get("a")).toBe("1")
+    await pauseAll(10_000)
     expect(await store.get("a")).toBeUndefined()
     let hasTurned = false
     setImmediate(() => hasTurned = true)
@@ -68,7 +74,7 @@ it("elections fail no write of Keyv, however far apart they are", () =>
     for (const _election of [1, 2]) {
       const [leader, sets] = [await cluster.leader(), [] as Array<Promise<boolean>>]
       await store.set("a", "0")
-      // So the election lasts long enough to count as an outage for reads.
+      // So the election lasts long enough to count as an outage.
       await cluster.pause(cluster.nodes.find((node) => node !== leader)!, 2_500)
       await cluster.crash(leader)
       while (sets.push(store.set("a", "1").catch(() => false)) < 60) await cluster.sleep(50)
@@ -105,4 +111,33 @@ it("a distant store saves a session that a near one saves without a pause", () =
     for (let count = 0; count < 300; count++) await save(near, { count })
     expect(await near.get("a")).toEqual({ count: 299, distant: true })
     await saved
+  }))
+
+it.each(["linearizable", "stale"] as const)(
+  "a %s read of Keyv does not wait for the scan of a clear",
+  (reads) =>
+    run(async (other, cluster) => {
+      const store = new KeyvStore(connect({ at: cluster.url, reads }))
+      await other.setMany(Array.from({ length: 10_000 }, (_, at) => [`${at}`, ""]))
+      await store.set("a", "old")
+      const clearing = store.clear().then(() => "cleared")
+      expect(await Promise.race([clearing, store.get("a")])).toBeUndefined()
+      await clearing
+    })
+)
+
+it("reads beside deletePrefix delete their old keys first, which count, and spare new ones", () =>
+  run(async (cache, cluster) => {
+    const other = await connect(cluster.url)
+    const keys = Array.from({ length: 10_000 }, (_, at) => `p:${at}`)
+    await cache.setMany([...keys, "q"].map((key) => [key, "old"]))
+    const deleting = cache.keys.deletePrefix("p:")
+    const first = Promise.all([
+      cache.getMany(["q", "p:1"]),
+      cache.command(["EXISTS", ...keys.slice(0, 1_200)])
+    ])
+    expect(await Promise.race([deleting, first])).toEqual([["old", undefined], 0])
+    expect(await other.setIfAbsent("p:1", "new")).toBe(true)
+    expect(await Promise.race([deleting, cache.get("p:1")])).toBe("new")
+    expect([await deleting, await cache.keys.size("p:")]).toEqual([keys.length, 1])
   }))

@@ -118,14 +118,14 @@ export const mutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "AD11",
-    title: "A script closes the client that its application shares",
+    title: "A script never connects again after a failure",
     source: "analysis",
     file: "adapters/next/Connection.ts",
-    find: "next?.close === cache.close",
-    replace: "false",
+    find: "this.#mayOpen = !this.#isInstance",
+    replace: "",
     test: {
       file: "adapters/Connection.medium.test.ts",
-      name: "a client that the application shares stays open"
+      name: "a process that only invalidates connects again, and repeats what has failed"
     }
   },
   {
@@ -197,7 +197,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "",
     test: {
       file: "adapters/Stores.medium.test.ts",
-      name: "in an outage, Keyv misses at once, and a set that fails ends the old value"
+      name: "in a long outage, Keyv misses at once, and a set that fails ends the old value"
     }
   },
   {

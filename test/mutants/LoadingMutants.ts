@@ -40,8 +40,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Each stale hit begins a load",
     source: "analysis",
     file: "access/loading/Flights.ts",
-    find: " || !this.#revalidations.admits(caller)",
-    replace: "",
+    find: "!this.#revalidations.admits(caller)",
+    replace: "false",
     test: {
       file: "cache/LoadingRules.medium.test.ts",
       name: "refreshes in the background are bounded, and go on beside hung ones"
@@ -156,6 +156,78 @@ export const mutants: ReadonlyArray<Mutant> = [
     test: {
       file: "access/leases/LeaseKeeper.test.ts",
       name: "are yielded again if the cluster has not answered"
+    }
+  },
+  {
+    id: "LD15",
+    title: "A fill that is sent alone is not guarded by its claim",
+    source: "analysis",
+    file: "access/loading/Batches.ts",
+    find: "Command.encode({ _tag: \"Guarded\", name: claimOf(key), token, command: set })",
+    replace: "set",
+    test: {
+      file: "access/loading/Pacing.test.ts",
+      name: "are guarded by their claims if they leave alone"
+    }
+  },
+  {
+    id: "LD16",
+    title: "A caller gets the result of a lookup that was sent before it came",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "? asked.arrival",
+    replace: "? this.arrivals",
+    test: {
+      file: "access/loading/Flights.test.ts",
+      name: "a caller that arrives after a lookup was sent does not get its result"
+    }
+  },
+  {
+    id: "LD17",
+    title: "The first stale keys of a list take all places for refreshes",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "return this.#revalidations.defer(stale)",
+    replace: "return",
+    test: {
+      file: "promise/Starvation.medium.test.ts",
+      name: "each stale key that is read again and again is refreshed"
+    }
+  },
+  {
+    id: "LD18",
+    title: "The same refreshes are dropped whenever too many wait",
+    source: "analysis",
+    file: "access/loading/Revalidations.ts",
+    find: "one.revision - other.revision",
+    replace: "0",
+    test: {
+      file: "access/loading/Flights.test.ts",
+      name: "of more stale keys than can wait, each gets its turn"
+    }
+  },
+  {
+    id: "LD19",
+    title: "A read beside deletePrefix deletes a key that was written meanwhile",
+    source: "analysis",
+    file: "cache/Keys.ts",
+    find: "(requests, keys, latest)",
+    replace: "(requests, keys, Number.MAX_SAFE_INTEGER)",
+    test: {
+      file: "adapters/Stores.medium.test.ts",
+      name: "reads beside deletePrefix delete their old keys first, which count, and spare new ones"
+    }
+  },
+  {
+    id: "LD20",
+    title: "A stale read of Keyv returns a value that a clear is about to delete",
+    source: "analysis",
+    file: "adapters/keyv/OrderedKeys.ts",
+    find: "clearing && { reads: \"linearizable\" }",
+    replace: "undefined",
+    test: {
+      file: "adapters/Stores.medium.test.ts",
+      name: "a stale read of Keyv does not wait for the scan of a clear"
     }
   }
 ]

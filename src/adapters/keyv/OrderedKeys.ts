@@ -3,7 +3,7 @@
  * (docs/adr/0048-stores.md). The cache keeps the order of writes, but a write can overtake a read.
  * So it waits for the reads before it.
  */
-import { bypass } from "../../api/Stores.js"
+import { bypass, unref } from "../../api/Stores.js"
 import type { Bypass, Provider } from "../../api/Stores.js"
 import type { OpenCache } from "../../promise/PromiseCache.js"
 import { isInvalid } from "../Failures.js"
@@ -29,37 +29,28 @@ const NO_BYPASS: Bypass = {
 }
 
 export class OrderedKeys {
-  readonly #cache: OpenCache
+  readonly #cache: OpenCache & Provider
   readonly #bypass: Bypass
+  readonly #missed: (error: unknown) => void
   /** The calls under way, by key: the last write, and the reads since. */
   readonly #writes = new Map<string, Write>()
   readonly #reads = new Map<string, Set<Promise<unknown>>>()
   /** Stands for the last write of all other keys. */
   #clearing: Write | undefined
 
-  constructor(cache: OpenCache & Provider, prefix: string) {
+  constructor(cache: OpenCache & Provider, prefix: string, missed: (error: unknown) => void) {
     this.#cache = cache
+    this.#missed = missed
     this.#bypass = cache[bypass]?.(prefix) ?? NO_BYPASS
   }
 
-  /** Finds nothing during an outage, or if a write before it fails. */
+  /** Finds nothing if the cluster is unavailable, or if a write before it fails. */
   async get(keys: ReadonlyArray<string>): Promise<Array<Text>> {
     if (keys.length === 0) return []
-    const asked: Array<string> = []
-    const earlier = new Set<Promise<boolean>>()
-    const found = new Map<string, Text>()
-    for (const key of keys) {
-      const { succeeded, texts } = this.#lastWriteOf(key) ?? {}
-      if (texts?.has(key)) found.set(key, texts.get(key))
-      else if (!this.#bypass.unsent.has(key)) asked.push(key)
-      if (succeeded !== undefined) earlier.add(succeeded)
-    }
-    const read = this.#bypass.read(keys[0]!, async () => {
-      if (earlier.size > 0 && (await Promise.all(earlier)).includes(false)) return undefined
-      const texts = await textsOf(this.#cache, asked)
-      for (const [at, key] of asked.entries()) found.set(key, texts[at])
-      return keys.map((key) => found.get(key))
-    })
+    const follows = keys.some((key) => this.#lastWriteOf(key) || this.#bypass.unsent.has(key))
+    const asked = follows ? keys.filter(this.#needsRequest) : keys
+    const request = () => follows ? this.#afterWrites(keys, asked) : textsOf(this.#cache, keys)
+    const read = this.#bypass.read(keys[0]!, request, this.#missed)
     for (const key of asked) this.#reads.set(key, (this.#reads.get(key) ?? new Set()).add(read))
     try {
       return await read ?? keys.map(() => undefined)
@@ -81,7 +72,8 @@ export class OrderedKeys {
     await this.#write(
       new Map(entries.map(([key, text]) => [key, text])),
       partsOf(entries, ([key, text]) => key.length + text.length).map((part) => () =>
-        part.length === 1 ? this.#cache.set(...part[0]!) : this.#cache.setMany(part)
+        this.#bypass.refusal() ??
+          (part.length === 1 ? this.#cache.set(...part[0]!) : this.#cache.setMany(part))
       )
     )
   }
@@ -105,11 +97,31 @@ export class OrderedKeys {
     await result
   }
 
+  disconnect(): void {
+    this.#cache[unref]?.()
+  }
+
   async *entries(prefix: string): AsyncGenerator<[string, string], void> {
     await Promise.all([...this.#writes.values(), this.#clearing].map((each) => each?.succeeded))
     for await (const entry of entriesOf(this.#cache, prefix)) {
       if (!this.#bypass.unsent.has(prefix + entry[0])) yield entry
     }
+  }
+
+  readonly #needsRequest = (key: string): boolean =>
+    !this.#writes.get(key)?.texts?.has(key) && !this.#bypass.unsent.has(key)
+
+  /**
+   * Waits only for the start of a `clear`. The cache puts a read after that, unless it is stale.
+   */
+  async #afterWrites(keys: ReadonlyArray<string>, asked: ReadonlyArray<string>) {
+    const found = new Map(keys.map((key) => [key, this.#writes.get(key)?.texts?.get(key)]))
+    const clearing = this.#clearing
+    const earlier = new Set(keys.map((key) => this.#writes.get(key)?.succeeded ?? clearing?.sent))
+    if ((await Promise.all<unknown>(earlier)).includes(false)) return undefined
+    const texts = await textsOf(this.#cache, asked, clearing && { reads: "linearizable" })
+    for (const [at, key] of asked.entries()) found.set(key, texts[at])
+    return keys.map((key) => found.get(key))
   }
 
   #lastWriteOf(key: string): Write | undefined {

@@ -53,13 +53,15 @@ export class KeyvStore extends EventEmitter {
     super()
     checkOptions(options, { prefix: "string" })
     this.#prefix = options.prefix ?? "keyv:"
-    this.#keys = cacheOf(cache).then((opened) => new OrderedKeys(opened, this.#prefix))
+    this.#keys = cacheOf(cache).then((opened) =>
+      new OrderedKeys(opened, this.#prefix, this.#missed)
+    )
     // Each call rejects instead.
     this.#keys.catch(() => {})
   }
 
   async get<Value = string>(key: string): Promise<Value | undefined> {
-    return (await this.getMany<Value>([key]))[0]
+    return (await (await this.#keys).get([this.#start() + key]))[0] as Value | undefined
   }
 
   async getMany<Value = string>(keys: ReadonlyArray<string>): Promise<Array<Value | undefined>> {
@@ -102,6 +104,19 @@ export class KeyvStore extends EventEmitter {
 
   async *iterator<Value = string>(): AsyncGenerator<[string, Awaited<Value>], void> {
     yield* (await this.#keys).entries(this.#start()) as AsyncGenerator<[string, Awaited<Value>]>
+  }
+
+  /** Lets the process end when the client has no work left. The client stays open for others. */
+  async disconnect(): Promise<void> {
+    await this.#keys.then((keys) => keys.disconnect(), () => {})
+  }
+
+  readonly #missed = (error: unknown): void => {
+    try {
+      this.emit("error", error)
+    } catch {
+      // Without a listener, this emitter and Keyv 6 throw. The cache has logged a warning.
+    }
   }
 
   /** The namespace has no colon of its own, so that none begins with another. */

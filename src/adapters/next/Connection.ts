@@ -1,13 +1,13 @@
 /**
- * The store of a process. An instance of Next.js serves requests before its cache is open. Any
- * other process is connected only while it invalidates, so that a script ends by itself.
+ * The store of a process. An instance of Next.js serves requests before its cache is open. In any
+ * other process, an idle client does not keep the process alive, so that a script ends by itself.
  */
 import { setTimeout as sleep } from "node:timers/promises"
 import { TAG_PREFIX } from "../../api/Shelf.js"
 import type { Mishap, Options } from "../../api/Shelf.js"
+import type { Provider } from "../../api/Stores.js"
+import { unref } from "../../api/Stores.js"
 import type { OpenCache } from "../../promise/PromiseCache.js"
-import { isInvalid } from "../Failures.js"
-import { partsOf } from "../ManyKeys.js"
 import { cacheOf } from "../Opening.js"
 import type { Given } from "../Opening.js"
 import { Paths } from "./Paths.js"
@@ -18,8 +18,7 @@ import { keysOf } from "./Tags.js"
 const LOOKUP_MILLIS = 1_000
 const INVALIDATION_MILLIS = 5_000
 
-/** When a process that only invalidates closes its client, and repeats what has failed. */
-const IDLE_MILLIS = 250
+/** When a process that only invalidates tries again to open its cache. */
 const RETRY_MILLIS = 3_000
 
 /** So many keys wait for a connection, and beyond that only the shards, which are few. */
@@ -31,29 +30,28 @@ const OVERFLOW = "too many tags wait for a connection. Their pages will be inval
   "their values of cached. Clear those when the cluster is back"
 
 type State =
-  | { readonly _tag: "Closed" | "Opening" }
-  | { readonly _tag: "Open"; readonly cache: OpenCache; readonly store: Store }
+  | { readonly _tag: "Opening" }
+  | { readonly _tag: "Open"; readonly store: Store }
   | { readonly _tag: "Failed"; readonly error: unknown }
 
 export class Connection {
   readonly invalidated = new Paths()
   readonly #open: () => Given
   readonly #options: Options
-  #state: State = { _tag: "Closed" }
+  #state: State = { _tag: "Opening" }
   /** The first lookups wait until the cache is open, and then for the cluster's first answer. */
   #started: Promise<void> | undefined
   #reached: Promise<void> | undefined
   /** Are called when the state is `Opening` no longer. */
   readonly #waiting = new Set<() => void>()
-  /** The keys of the invalidations that have failed, unless the cache repeats them itself. */
+  /** The keys of the invalidations that have failed because the cache was not open. */
   readonly #unsent = new Set<string>()
   readonly #warned = new Set<string>()
   /** The name of the build, until the store has it. */
   #build: string | undefined
-  #staysOpen = false
-  #mayClose: Promise<boolean> | undefined
-  #uses = 0
-  #idle: NodeJS.Timeout | undefined
+  #isInstance = false
+  /** An instance opens its cache once. Any other process tries again after a failure. */
+  #mayOpen = true
   #isRetryDue = false
 
   constructor(open: () => Given, options: Options) {
@@ -67,19 +65,12 @@ export class Connection {
     return this.#state._tag === "Open" ? this.#state.store : undefined
   }
 
-  /** From now on, the cache stays open. An instance that starts names its build. */
+  /** This process is an instance. One that starts names its build. */
   keep(build = this.#build): void {
-    this.#staysOpen = true
+    this.#isInstance = true
     this.#build = build
     this.#connect()
-    if (this.store === undefined) return
-    // A first deployment would undo these invalidations.
-    if (this.#unsent.size > 0) this.store.shelf.repeat(this.#takeUnsent())
-    else if (build !== undefined) {
-      const late = sleep(LOOKUP_MILLIS, undefined, { ref: false })
-      this.#reached = Promise.race([this.store.tags.start(build), late])
-    }
-    this.#build = undefined
+    this.#handOver()
   }
 
   async storeSoon(): Promise<Store | undefined> {
@@ -89,12 +80,13 @@ export class Connection {
     return this.store
   }
 
-  invalidate(tags: ReadonlyArray<string>, graceMillis: number): Promise<void> {
+  async invalidate(tags: ReadonlyArray<string>, graceMillis: number): Promise<void> {
     for (const tag of tags) this.invalidated.add(tag)
-    return this.#use(
-      ({ store }) => store.tags.invalidate(tags, graceMillis),
-      () => this.#repeat(keysOf(this.#options.prefix, tags))
-    )
+    const store = this.store ?? await this.#opened().catch((error: unknown) => {
+      this.#queue(keysOf(this.#options.prefix, tags))
+      throw error
+    })
+    await store.tags.invalidate(tags, graceMillis)
   }
 
   /** Like that of the shelf, also without one. */
@@ -110,19 +102,21 @@ export class Connection {
   }
 
   #connect(): void {
-    if (this.#state._tag !== "Closed") return
-    void cacheOf(this.#open()).then((cache) => {
-      this.#state = { _tag: "Open", cache, store: new Store(cache, this.#options, this.#repeat) }
-      if (this.#staysOpen) this.keep()
+    if (!this.#mayOpen) return
+    void cacheOf(this.#open()).then((cache: OpenCache & Provider) => {
+      this.#state = { _tag: "Open", store: new Store(cache, this.#options) }
+      if (!this.#isInstance) cache[unref]?.()
+      this.#handOver()
     }).catch((error: unknown) => {
       this.#state = { _tag: "Failed", error }
+      this.#mayOpen = !this.#isInstance
       const message = `Next.js runs without a cache, because that could not be opened: ${error}. ` +
         "With connect, pass wait: false"
       this.#warn("Failed", { message })
     }).finally(() => {
       for (const goOn of this.#waiting) goOn()
-      this.#closeSoon()
     })
+    this.#mayOpen = false
     this.#state = { _tag: "Opening" }
     this.#started = this.#wait(LOOKUP_MILLIS)
   }
@@ -139,72 +133,43 @@ export class Connection {
     })
   }
 
-  async #use(
-    work: (open: State & { _tag: "Open" }) => Promise<void>,
-    notOpen?: () => void
-  ): Promise<void> {
-    this.#uses++
-    try {
-      this.#connect()
-      if (this.#state._tag === "Opening") await this.#wait(INVALIDATION_MILLIS)
-      if (this.#state._tag === "Open") return await work(this.#state)
-      notOpen?.()
-      throw this.#state._tag === "Failed" ? this.#state.error : new Error(NOT_OPEN)
-    } finally {
-      this.#uses--
-      this.#closeSoon()
-    }
+  async #opened(): Promise<Store> {
+    this.#connect()
+    if (this.#state._tag === "Opening") await this.#wait(INVALIDATION_MILLIS)
+    if (this.#state._tag === "Open") return this.#state.store
+    throw this.#state._tag === "Failed" ? this.#state.error : new Error(NOT_OPEN)
   }
 
-  readonly #repeat = (keys: ReadonlyArray<string>): void => {
-    if (this.#staysOpen && this.store !== undefined) return this.store.shelf.repeat(keys)
+  #queue(keys: ReadonlyArray<string>): void {
     let lost: string | undefined
     for (const key of keys) {
       if (this.#unsent.size < UNSENT_KEYS || !key.startsWith(TAG_PREFIX)) this.#unsent.add(key)
       else if (!this.#unsent.has(key)) lost ??= key
     }
     if (lost !== undefined) this.report("NotInvalidated", lost, new Error(OVERFLOW))
-    if (this.#staysOpen || this.#isRetryDue) return
+    this.#handOver()
+    this.#retryLater()
+  }
+
+  #retryLater(): void {
+    if (this.#isInstance || this.#isRetryDue) return
     this.#isRetryDue = true
-    setTimeout(this.#sendAgain, RETRY_MILLIS).unref()
+    setTimeout(() => {
+      this.#isRetryDue = false
+      this.#opened().catch(() => this.#retryLater())
+    }, RETRY_MILLIS).unref()
   }
 
-  readonly #sendAgain = (): void => {
-    const keys = this.#takeUnsent()
-    this.#isRetryDue = false
-    this.#use(async ({ cache }) => {
-      for (const part of partsOf(keys, ({ length }) => length)) await cache.deleteMany(part)
-    }).catch((error: Error) =>
-      isInvalid(error) ? this.report("NotInvalidated", keys[0]!, error) : this.#repeat(keys)
-    )
-  }
-
-  #takeUnsent(): Array<string> {
-    const keys = [...this.#unsent]
+  /** Gives the store what has waited for it. */
+  #handOver(): void {
+    if (this.store === undefined) return
+    // A first deployment would undo these invalidations.
+    if (this.#unsent.size > 0) this.store.shelf.repeat([...this.#unsent])
+    else if (this.#build !== undefined) {
+      const late = sleep(LOOKUP_MILLIS, undefined, { ref: false })
+      this.#reached = Promise.race([this.store.tags.start(this.#build), late])
+    }
     this.#unsent.clear()
-    return keys
-  }
-
-  #closeSoon(): void {
-    clearTimeout(this.#idle)
-    if (!this.#staysOpen) this.#idle = setTimeout(() => void this.#close(), IDLE_MILLIS).unref()
-  }
-
-  async #close(): Promise<void> {
-    const state = this.#state
-    if (this.#staysOpen || state._tag === "Opening") return
-    if (state._tag === "Open" && !await (this.#mayClose ??= this.#isOwn(state))) this.keep()
-    if (this.#staysOpen || this.#uses > 0 || this.#state !== state) return
-    this.#state = { _tag: "Closed" }
-    if (state._tag === "Open") await state.cache.close()
-  }
-
-  /** A node must go on. So must a client that the application shares: it returns that each time. */
-  async #isOwn({ cache, store }: State & { _tag: "Open" }): Promise<boolean> {
-    if (!store.shelf.isClient) return false
-    const next = await Promise.resolve().then(this.#open).catch(() => undefined)
-    if (next?.close === cache.close) return false
-    await next?.close()
-    return true
+    this.#build = undefined
   }
 }

@@ -91,16 +91,12 @@ export class Store {
   /** When each value was last wanted whose last computation has stored nothing. */
   readonly #unstored = new Map<string, number>()
 
-  constructor(
-    cache: OpenCache & Shelves.Provider,
-    options: Shelves.Options,
-    repeat?: Shelf["repeat"]
-  ) {
+  constructor(cache: OpenCache & Shelves.Provider, options: Shelves.Options) {
     const make = cache[Shelves.shelf]
     if (make === undefined) throw new TypeError("the cache is of an older version of raftcache")
     this.shelf = make(options)
     this.#maxWaitMillis = options.maxWaitMillis
-    this.tags = new Tags(cache, repeat ?? this.shelf.repeat, options.prefix)
+    this.tags = new Tags(cache, this.shelf.repeat, options.prefix)
   }
 
   /** Never rejects for the cluster. Without it, only a spare is found. */

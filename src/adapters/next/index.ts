@@ -75,8 +75,8 @@ const make = (
 
 /**
  * Makes both cache handlers of Next.js. Pass a function that opens the cache: it is called once in
- * an instance, and not by `next build` or `next dev`. Any other process calls it as needed, and
- * closes each new client that it returns.
+ * an instance, and not by `next build` or `next dev`. Any other process calls it again after a
+ * failure, and can end while the client is idle.
  *
  * ```ts
  * const pages = nextCache(() => connect({ at: "127.0.0.1:6379", wait: false }))

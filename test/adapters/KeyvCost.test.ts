@@ -1,0 +1,19 @@
+import { promiseHooks } from "node:v8"
+import { expect, it, onTestFinished, vi } from "vitest"
+import { Alarms } from "../../src/access/loading/Alarms.js"
+import { KeyvStore } from "../../src/adapters/keyv/index.js"
+import { openMemory } from "../../src/promise/index.js"
+
+const READS = 1_000
+
+it("reads of Keyv share one alarm, and need few promises", async () => {
+  const cache = await openMemory()
+  const store = new KeyvStore({ ...cache, get: async () => "value" })
+  const alarms = vi.spyOn(Alarms.prototype, "after")
+  let promises = 0
+  const stop = promiseHooks.onInit(() => promises++)
+  onTestFinished(() => (stop(), alarms.mockRestore(), cache.close()))
+  for (let left = READS; left > 0; left--) await store.get("a")
+  expect(alarms).toHaveBeenCalledTimes(1)
+  expect(promises / READS).toBeLessThan(12)
+})
