@@ -41,6 +41,39 @@ it("keeps a session as long as its cookie, or else for a day", async () => {
   expect(await minutesOf("short")).toBe(30)
 })
 
+/** A touch renews the key, and leaves the stored `expires` as it is. */
+const touched = async (leftMillis: number, fields = {}) => {
+  const cookie = { ...cookieFor(leftMillis), originalMaxAge: 30 * MINUTE_MILLIS }
+  await cache.set("sess:a", JSON.stringify({ cookie, ...fields }), { ttl: 20 * MINUTE_MILLIS })
+}
+
+it.each([[-1, 0], [MINUTE_MILLIS, 0], [-1, 5e6]])(
+  "a save keeps the TTL of a touch, with an old expires in %i ms and %i bytes",
+  async (leftMillis, bytes) => {
+    await touched(leftMillis, { text: "x".repeat(bytes) })
+    const all = [await load("a"), await load("a"), await load("a")]
+    const save = (at: number) => store.set("a", Object.assign(all[at]!, { [at]: 1 }))
+    await save(0)
+    expect(await minutesOf("a")).toBe(20)
+    await Promise.all([
+      save(1),
+      store.touch("a", { cookie: cookieFor(9 * MINUTE_MILLIS) }),
+      save(2)
+    ])
+    expect([await minutesOf("a"), await load("a")]).toMatchObject([9, { 0: 1, 1: 1, 2: 1 }])
+  }
+)
+
+it("a past expires ends a session, also if another request has changed its lifetime", async () => {
+  await touched(MINUTE_MILLIS)
+  const [one, other] = [await load("a"), await load("a")]
+  await store.set("a", Object.assign(one, { cookie: cookieFor(60 * MINUTE_MILLIS) }))
+  // Fastify leaves `originalMaxAge` as it is.
+  Object.assign(other.cookie as object, { expires: new Date(0) })
+  await store.set("a", other)
+  expect(await load("a")).toBeNull()
+})
+
 it("neither a save nor a touch brings back a session that was destroyed", async () => {
   await store.set("a", { user: "ann" })
   const loaded = await load("a")

@@ -146,6 +146,48 @@ it.each([[[10]], [[40, 80]]])(
   }
 )
 
+/** What a route does before its save, and who is logged in afterwards. */
+const BEFORE_SAVE = [
+  ["changes a field", "ann", ({ session }) => session.cart = 1],
+  ["changes the cookie", "ann", ({ session }) => session.cookie.sameSite = "lax"],
+  [
+    "touches the store",
+    "ann",
+    ({ session, sessionStore }) => sessionStore.touch(session.id, session)
+  ],
+  ["copies it, as passport's keepSessionInfo does", "ann", async (request) => {
+    const { session } = request
+    await new Promise((resolve) => session.regenerate(resolve))
+    Object.assign(request.session, session)
+  }],
+  ["sets maxAge to 0", "", ({ session }) => session.cookie.maxAge = 0],
+  ["sets a past expires", "", ({ session }) => session.cookie.expires = new Date(0)],
+  ["destroys it", "", ({ session, sessionStore }) => sessionStore.destroy(session.id)]
+]
+
+it.each(BEFORE_SAVE)("a route saves an old rolling session, and %s", async (_, user, work) => {
+  const cache = await (await link()).cache()
+  const options = { secret: SECRET, resave: false, saveUninitialized: false, rolling: true }
+  const store = new SessionStore(cache)
+  const server = express()
+    .use(expressSession({ ...options, store, cookie: { maxAge: 600_000 } }))
+    .get("/login", ({ session }, response) => (session.user = "ann", response.send(session.id)))
+    .get("/save", async (request, response) => {
+      await work(request)
+      request.session.save(() => response.send(request.session.id))
+    })
+    .listen(0, "127.0.0.1")
+  await once(closing(server, (each) => each.close().closeAllConnections()), "listening")
+  const url = `http://127.0.0.1:${server.address().port}`
+  const login = await fetch(`${url}/login`)
+  const [key, [cookie]] = [`sess:${await login.text()}`, login.headers.get("set-cookie").split(";")]
+  // The state after the user has only read pages for longer than `maxAge`.
+  const old = (await cache.get(key)).replace(/"expires":"\d+/, `"expires":"2000`)
+  await cache.set(key, old, { keepTtl: true })
+  const id = await (await fetch(`${url}/save`, { headers: { cookie } })).text()
+  expect((await store.get(id))?.user ?? "").toBe(user)
+})
+
 const fastifyOn = (store) =>
   closing(Fastify())
     .register(fastifyCookie)

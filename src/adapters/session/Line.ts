@@ -13,10 +13,10 @@ const CURRENT = { reads: "linearizable" } as const
 /** The old and the new text fit into one request if they have so many bytes together. */
 const COMPARED_BYTES = 8 * 1024 * 1024
 
-/** A TTL of 0 ends the session. */
+/** A TTL of 0 ends the session. Without a TTL, the key keeps the one that it has. */
 export interface Written {
   readonly text: string
-  readonly ttl: number
+  readonly ttl: number | undefined
 }
 
 /** A `Get` has the text as its result, and an `Update` what it has written, if anything. */
@@ -52,7 +52,7 @@ interface Outcome {
 
 const decoder = new TextDecoder()
 
-const textOf = ({ text, ttl }: Written): Result => ttl > 0 ? text : undefined
+const textOf = ({ text, ttl }: Written): Result => ttl === 0 ? undefined : text
 
 const writes = ({ call }: Waiting): boolean => call._tag === "Update" || call._tag === "Replace"
 
@@ -63,7 +63,7 @@ const carryOut = (batch: ReadonlyArray<Waiting>, stored: Result): Outcome => {
     if (call._tag === "Replace") return (written = call.by).text
     if (call._tag === "Get" || !text) return text || undefined
     const own = call._tag === "Touch" ? { text, ttl: call.ttl } : call.change(text)
-    written = own ?? written
+    if (own !== undefined) written = { text: own.text, ttl: own.ttl ?? written?.ttl }
     return own?.text
   })
   return { results, written }
@@ -165,11 +165,13 @@ export class Line {
 
   /** Compares the text if it can, because a `Touch` of another store raises the revision. */
   async #swap({ revision, value }: Stored, { text, ttl }: Written): Promise<boolean> {
+    const keepTtl = ttl === undefined
     if (value.length + Buffer.byteLength(text) > COMPARED_BYTES) {
       return revision !== undefined &&
-        (await this.#cache.compareAndSet(this.#key, revision, text, { ttl })).succeeded
+        (await this.#cache.compareAndSet(this.#key, revision, text, { keepTtl, ttl })).succeeded
     }
-    const expiry = ttl === Infinity ? [] : ttl > 0 ? ["PX", Math.ceil(ttl)] : ["PXAT", 1]
-    return await this.#cache.command(["SET", this.#key, text, "IFEQ", value, ...expiry]) === "OK"
+    const expiry = ttl === Infinity ? [] : ttl ? ["PX", Math.ceil(ttl)] : ["PXAT", 1]
+    const words = ["IFEQ", value, ...keepTtl ? ["KEEPTTL"] : expiry]
+    return await this.#cache.command(["SET", this.#key, text, ...words]) === "OK"
   }
 }

@@ -36,6 +36,8 @@ const BASELINE = "__raftcacheBaseline"
 const generationOf = (id: string, fields: Fields): unknown =>
   Reflect.get(Object(fields["__fastifySessionMetadata"]), "generation") ?? id
 
+const endAlike = (a: Fields, b: Fields): boolean => cookieOf(a).expires === cookieOf(b).expires
+
 const ended = (): Error =>
   Object.assign(new Error("the session has ended, or was regenerated"), { code: "ENOENT" })
 
@@ -205,7 +207,9 @@ export class SessionStore extends EventEmitter {
   }
 
   #ttlOf(fields: Fields): number {
-    const { expires } = cookieOf(fields)
+    const { expires, originalMaxAge } = cookieOf(fields)
+    // Express renews `expires` only with the response. Any change of it also sets `originalMaxAge`.
+    if ("resetMaxAge" in fields && expires && originalMaxAge) return Math.max(0, originalMaxAge)
     const leftMillis = expires ? new Date(expires).getTime() - Date.now() : NaN
     return Number.isNaN(leftMillis) ? this.#ttlMillis : Math.max(0, leftMillis)
   }
@@ -219,15 +223,17 @@ export class SessionStore extends EventEmitter {
     const changed = before?.changesIn(saved)
     const after = new Baseline(id, text, changed)
     this.#baselines.set(session, after)
-    const whole: Written = { text, ttl: this.#ttlOf(saved) }
+    const whole: Written = { text, ttl: this.#ttlOf(session as Fields) }
     const change = (found: string): Written | undefined => {
       const stored: Fields = JSON.parse(found)
       const current = generationOf(id, stored)
       if (generation !== undefined && current !== generation) return undefined
       if (changed === undefined || generationOf(id, saved) !== current) return whole
-      if (found === before!.text) return whole
-      const merged = merge(stored, changed, saved)
-      return { text: JSON.stringify(merged), ttl: this.#ttlOf(merged) }
+      if (whole.ttl === 0 && !endAlike(saved, JSON.parse(before!.text))) return whole
+      const merged = found === before!.text ? saved : merge(stored, changed, saved)
+      // A touch renews the key, but not the stored `expires`.
+      const ttl = endAlike(merged, stored) ? undefined : whole.ttl
+      return { text: JSON.stringify(merged), ttl: cookieOf(merged).expires ? ttl : this.#ttlMillis }
     }
     const call: Call = changed === undefined && generation === undefined
       ? { _tag: "Replace", by: whole }
