@@ -2,19 +2,21 @@
 import { channel } from "node:diagnostics_channel"
 import { mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { afterAll, beforeEach, expect, it } from "vitest"
+import { afterAll, beforeEach, expect, it, vi } from "vitest"
 import { Connection } from "../../src/adapters/next/Connection.js"
 import * as Edge from "../../src/adapters/next/Edge.js"
 import { classOf, NOT_FOUND_MILLIS } from "../../src/adapters/next/Incremental.js"
 import * as Next from "../../src/adapters/next/index.js"
 import type { Internals } from "../../src/adapters/next/Internals.js"
+import { SHARDS } from "../../src/adapters/next/Marks.js"
 import * as Promised from "../../src/promise/index.js"
 import { cleanUp, temporaryFolder } from "../process/Cluster.js"
 
 const HOUR_MILLIS = 3_600_000
 
 /** The `revalidate` of the pages of a build that began an hour ago. */
-const BUILT = { "/": false, "/tagged": false, "/day": 86_400, "/minute": 60 }
+const BUILT = { "/": false, "/tagged": false, "/day": 86_400, "/minute": 60, "/expired": 60 }
+const EXPIRE: Record<string, number> = { "/minute": 86_400, "/expired": 600 }
 const BEGAN_MILLIS = Date.now() - HOUR_MILLIS
 
 const pageOf = (path: string, html: string) => ({
@@ -39,7 +41,7 @@ mkdirSync(join(serverDistDir, "pages"), { recursive: true })
 writeFileSync(join(serverDistDir, "pages/raftcache-build.txt"), `${BEGAN_MILLIS}`)
 const routes = Object.entries(BUILT).map((
   [path, each]
-) => [path, { initialRevalidateSeconds: each }])
+) => [path, { initialRevalidateSeconds: each, initialExpireSeconds: EXPIRE[path] }])
 writeFileSync(
   join(serverDistDir, "../prerender-manifest.json"),
   JSON.stringify({ routes: Object.fromEntries(routes) })
@@ -57,13 +59,13 @@ beforeEach(async () => {
   return () => cache.close()
 })
 
-const instance = () => {
+const instance = (own = cache) => {
   const options = {
     prefix: "n:",
     maxWaitMillis: 1,
     onError: (error: unknown) => errors.push(error)
   }
-  const connection = new Connection(() => cache, options)
+  const connection = new Connection(() => own, options)
   connection.keep()
   const Handler = classOf(connection, internals)
   const visit = async (path: string, headers = {}) => {
@@ -97,6 +99,11 @@ const deployedBefore = async () => {
   behindMillis = 0
 }
 
+const floorsOf = async () => {
+  const shards = Array.from({ length: SHARDS }, (_, at) => cache.get(`n:marks:${at}`))
+  return new Set((await Promise.all(shards)).map((text) => text?.split("|")[0]))
+}
+
 it("at a first deployment, the static pages of the build count, for all instances", async () => {
   for (const each of [instance(), instance()]) {
     expect(await each.shown("/", "/tagged", "/day")).toEqual(["built", "none", "none"])
@@ -113,9 +120,45 @@ it("a deployment is not the first if any marks are left, or the instance has see
   expect(await running.shown("/")).toEqual(["none"])
 })
 
-it("a page of the build counts only within its revalidate", async () => {
+it("a page of the build counts only until its expire", async () => {
   await deployedBefore()
-  expect(await instance().shown("/tagged", "/day", "/minute")).toEqual(["built", "built", "none"])
+  expect(await instance().shown("/tagged", "/day", "/expired")).toEqual(["built", "built", "none"])
+})
+
+it("a stale page of the build is served until a render succeeds", async () => {
+  await deployedBefore()
+  const { visit } = instance()
+  await (await visit("/minute")).fail()
+  const again = await visit("/minute")
+  expect(again).toMatchObject({ html: "built", isStale: true })
+  await again.render("new")
+  expect(await instance().shown("/minute")).toEqual(["new"])
+  await cache.keys.deletePrefix("n:page:")
+  expect(await instance().shown("/minute")).toEqual(["none"])
+})
+
+it.each(["empty", undefined])("a render in an outage replaces no static page: %s", async (html) => {
+  await deployedBefore()
+  const { connection, shown, visit } = instance()
+  const look = vi.spyOn((await connection.storeSoon())!.shelf, "look").mockResolvedValue(undefined)
+  const visits = [await visit("/"), await visit("/day")]
+  look.mockRestore()
+  for (const { render } of visits) await render(html)
+  expect(await shown("/")).toEqual(["built"])
+  await cache.keys.deletePrefix("n:page:")
+  expect(await instance().shown("/", "/day")).toEqual(["built", "none"])
+})
+
+it("a page of the build that is replaced as an outage begins costs no marks", async () => {
+  await deployedBefore()
+  const command = vi.fn<typeof cache.command>(cache.command)
+  const { shown, visit } = instance({ ...cache, command } as typeof cache)
+  const [{ render }, floors] = [await visit("/day"), await floorsOf()]
+  command.mockRejectedValueOnce(new Error("no leader"))
+  await render("new")
+  await shown("/")
+  await cache.keys.deletePrefix("n:page:")
+  expect([await instance().shown("/day"), await floorsOf()]).toEqual([["none"], floors])
 })
 
 it("a page of the build does not return when a newer one is evicted", async () => {

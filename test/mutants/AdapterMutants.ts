@@ -16,14 +16,14 @@ export const mutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "AD02",
-    title: "A page of the build counts beyond its revalidate",
+    title: "A page of the build counts beyond its expire",
     source: "analysis",
     file: "adapters/next/Prerenders.ts",
     find: "wallMillis() < endsAtMillis && ",
     replace: "",
     test: {
       file: "adapters/Pages.test.ts",
-      name: "a page of the build counts only within its revalidate"
+      name: "a page of the build counts only until its expire"
     }
   },
   {
@@ -32,7 +32,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "adapters/next/Prerenders.ts",
     find: "this.#untold.add(page.ownTag)",
-    replace: "return",
+    replace: "void 0",
     test: {
       file: "adapters/Pages.test.ts",
       name: "a page of the build does not return when a newer one is evicted"

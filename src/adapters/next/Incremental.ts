@@ -225,13 +225,11 @@ class Incremental implements IncrementalHandler {
     if (isRetained || (built.staticIn !== undefined && statusOf(value) >= FAILED)) return false
     visit.isRendered = true
     prerenders.rendered(built)
-    if (found.entry === built || this.#isOnDemand()) {
-      prerenders.replace(built)
-      await prerenders.tell()
-    } else if (found.revision === undefined && !(built.staticIn && statusOf(value) === NOT_FOUND)) {
-      // Rendered in an outage. A static page that is "not found" may only lack the build's files.
-      prerenders.replace(built)
-    }
+    if (found.revision === undefined && !this.#isOnDemand()) {
+      // Rendered in an outage. A static page may differ only because it lacks the build's files.
+      if (built.staticIn !== undefined) return false
+      void prerenders.replace(built)
+    } else if (found.entry === built || this.#isOnDemand()) await prerenders.replace(built)
     return true
   }
 

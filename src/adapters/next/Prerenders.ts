@@ -13,6 +13,8 @@ import type { Found, Seed } from "./Store.js"
 /** A page whose render has failed is tried again after this time, in the background. */
 const RETRY_MILLIS = 60_000
 
+const TELL_AGAIN_MILLIS = 1_000
+
 const FAILED = "the page cannot be rendered again, so that of the build is served. If it is " +
   "outdated, deploy again. Otherwise, give the server what the build had"
 
@@ -35,6 +37,7 @@ export class Prerenders {
   readonly #replaced = new Set<string>()
   readonly #untold = new Set<string>()
   readonly #failedAtMillis = new Map<string, number>()
+  #tellAgain: NodeJS.Timeout | undefined
 
   constructor(build: Build, connection: Connection) {
     this.#build = build
@@ -54,8 +57,8 @@ export class Prerenders {
     if (built === null) return undefined
     const ownTag = `${PATH_TAG}${name}:${key}`
     const tags = [...tagsOf(built.value), ownTag]
-    const endsAtMillis = beganMillis + millisOf(cacheControl?.revalidate)
-    const isStatic = endsAtMillis === Infinity && tags.every((tag) => tag.startsWith(PATH_TAG))
+    const endsAtMillis = beganMillis + millisOf(cacheControl?.expire)
+    const isStatic = !cacheControl?.revalidate && tags.every((tag) => tag.startsWith(PATH_TAG))
     return {
       born: { epoch: undefined, time: beganMillis },
       tags,
@@ -73,18 +76,21 @@ export class Prerenders {
   }
 
   /** A newer page was rendered. Other instances learn of that by `tell`. */
-  replace(page: Prerender): void {
+  replace(page: Prerender): Promise<void> {
     if (this.mayCount(page)) this.#untold.add(page.ownTag)
     this.#replaced.add(page.ownTag)
+    return this.tell()
   }
 
-  /** Not for each page of an outage: an invalidation that fails ends many other pages, too. */
+  /** Does not use `invalidate`, whose failure deletes shards, and so ends static pages. */
   async tell(): Promise<void> {
     if (this.#untold.size === 0) return
-    const told = this.#connection.invalidate([...this.#untold], 0)
+    const tags = [...this.#untold]
     this.#untold.clear()
-    // It is repeated.
-    await told.catch(() => {})
+    if (await this.#connection.store?.tags.mark(tags).catch(() => false)) return
+    for (const tag of tags) this.#untold.add(tag)
+    clearTimeout(this.#tellAgain)
+    this.#tellAgain = setTimeout(() => void this.tell(), TELL_AGAIN_MILLIS).unref()
   }
 
   rendered({ ownTag }: Prerender): void {
@@ -106,7 +112,7 @@ export class Prerenders {
     return { entry: page, isStale }
   }
 
-  #maySpare({ staticIn, tags }: Prerender): boolean {
-    return staticIn !== undefined && !this.#connection.invalidated.hasAny(tags)
+  #maySpare({ ownTag, staticIn, tags }: Prerender): boolean {
+    return !!staticIn && !this.#replaced.has(ownTag) && !this.#connection.invalidated.hasAny(tags)
   }
 }

@@ -62,7 +62,7 @@ export class Tags {
   async start(build: string): Promise<void> {
     this.starting = build
     // If it fails, `mend` repeats it, and reports its own failure.
-    await this.#run(ALL_SHARDS.map(unnamed), 0, [], build)
+    await this.#run(ALL_SHARDS.map(unnamed), 0, [], Marks.FIRST_SCRIPT, Marks.founderOf(build))
       .then(() => this.starting = undefined, () => {})
   }
 
@@ -90,6 +90,15 @@ export class Tags {
     return batch.sent
   }
 
+  /** Invalidates only these tags, also in a full cluster. Must not precede a first deployment. */
+  async mark(tags: Iterable<string>): Promise<boolean> {
+    if (this.starting !== undefined) return false
+    for (const part of partsOf(tags, ({ length }) => length)) {
+      await this.#run(part.map(Marks.placeOf), 0, [], `#!lua flags=allow-oom${Marks.SCRIPT}`)
+    }
+    return true
+  }
+
   async #send(tags: ReadonlySet<string>, graceMillis: number): Promise<void> {
     // A first deployment that came later would undo it.
     this.starting = undefined
@@ -113,19 +122,12 @@ export class Tags {
     places: ReadonlyArray<Marks.Place>,
     graceMillis: number,
     deleted: ReadonlyArray<string>,
-    build?: string
+    script = Marks.SCRIPT,
+    founder = ""
   ): Promise<unknown> {
     const keys = [this.clockKey, ...places.map(({ shard }) => this.keyOf(shard)), ...deleted]
-    const epoch = this.#epoch + (this.#scripts++).toString(36)
+    const epoch = this.#epoch + (this.#scripts++).toString(36) + founder
     const names = places.map(({ name }) => name)
-    return this.#cache.command([
-      "EVAL",
-      build === undefined ? Marks.SCRIPT : Marks.FIRST_SCRIPT,
-      keys.length,
-      ...keys,
-      build === undefined ? epoch : epoch + Marks.founderOf(build),
-      graceMillis,
-      ...names
-    ])
+    return this.#cache.command(["EVAL", script, keys.length, ...keys, epoch, graceMillis, ...names])
   }
 }
