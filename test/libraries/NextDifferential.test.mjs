@@ -1,7 +1,7 @@
 /** The same steps on a site with Next.js's own cache and on one with ours (shop/). */
 import { spawn } from "node:child_process"
 import { once } from "node:events"
-import { rmSync } from "node:fs"
+import { readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { nextCache } from "raftcache/next"
 import { connect } from "raftcache/promise"
@@ -12,6 +12,15 @@ import { build, Instance, Source, until } from "./Site.mjs"
 const FOLDER = join(import.meta.dirname, "shop")
 
 const BUILD_MILLIS = 900_000
+
+const MANUAL = readFileSync(join(import.meta.dirname, "../../docs/frameworks.md"), "utf8")
+const [, RECOMMENDED_POLICY] = /--max-memory-policy ([\w-]+)/.exec(MANUAL)
+
+const FULL_BYTES = 4_000_000
+
+/** Only the build renders these correctly. On a server they fail, are empty or are not found. */
+const STATIC = ["/", "/about", "/feed/news"]
+  .concat(["/post", "/note"].flatMap((route) => [`${route}/empty`, `${route}/missing`]))
 
 /** What a `<Link>` sends. */
 const PREFETCH = { rsc: "1", "next-router-prefetch": "1", "next-router-segment-prefetch": "/_tree" }
@@ -121,8 +130,21 @@ const run = async (BUILD, prefix, disturb = () => {}) => {
   return records
 }
 
+const configure = (bytes, policy) =>
+  node.ask((client) =>
+    client.send("CONFIG", "SET", "maxmemory", `${bytes}`, "maxmemory-policy", policy)
+  )
+
+/** Writes twice as much as fits, like the pages of other builds. */
+const overfill = async () => {
+  await configure(FULL_BYTES, RECOMMENDED_POLICY)
+  const value = "x".repeat(FULL_BYTES / 50)
+  for (let at = 0; at < 100; at++) await cache.set(`filler:${at}`, value, { ttl: "1h" })
+  expect(await cache.keys.size("filler:")).toBeLessThan(100)
+}
+
 const limit = async (bytes) => {
-  await node.ask((client) => client.send("CONFIG", "SET", "maxmemory", `${bytes}`))
+  await configure(bytes, "noeviction")
   await until(() => cache.set("a", "1").then(() => bytes === 0, () => bytes > 0))
 }
 
@@ -132,9 +154,27 @@ const DISTURBANCES = {
   },
   "all its keys are evicted": (step, prefix) => step > 0 && cache.keys.deletePrefix(prefix),
   "the cluster is full": (step) => limit(step >= 2 && step < 6 ? 1 : 0),
+  "the cluster evicts": overfill,
   "the cluster is down": (step) =>
     step === 2 ? node.end("SIGKILL") : step === 4 && cluster.complete().then(() => cache.ready())
 }
+
+/** Each calls `visit` during the fault. */
+const FAULTS = {
+  "an outage": async (visit) => {
+    await node.end("SIGKILL")
+    await visit()
+    await cluster.complete().then(() => cache.ready())
+  },
+  "refused writes": (visit) => limit(1).then(visit).then(() => limit(0)),
+  "evictions": (visit) => overfill().then(visit).then(overfill)
+}
+
+const versionsOf = (site, paths) =>
+  Promise.all(paths.map(async (path) => {
+    const { status, version } = await site.ask(path)
+    return `${path} ${status} ${version}`
+  }))
 
 beforeAll(async () => {
   cluster = await Cluster.start({ size: 1, flags: ["--script-time-limit", "300s"] })
@@ -164,7 +204,9 @@ describe.each(["classic", "components"])("a site with the model %s", (model) => 
   beforeAll(async () => {
     await cluster.complete()
     // The marks are older than the build, as in each deployment but the first.
-    for (const prefix of ["sound", ...Object.keys(DISTURBANCES)].map(prefixOf)) {
+    for (
+      const prefix of ["sound", "stale 0", "stale 1", ...Object.keys(DISTURBANCES)].map(prefixOf)
+    ) {
       const pages = nextCache(cache, { prefix })
       await until(() => pages.get("none", []).then(() => cache.get(`${prefix}clock`)))
     }
@@ -193,6 +235,64 @@ describe.each(["classic", "components"])("a site with the model %s", (model) => 
       expect(records.filter(isWrong)).toEqual([])
     }
   )
+
+  const startOwn = async (source) => {
+    const site = await Instance.start(OWN, source, envOf())
+    onTestFinished(() => site.stop())
+    return site
+  }
+
+  it.each([0, 1])("serves a stale build until a render succeeds, maxmemory %i", async (bytes) => {
+    const [prefix, source] = [prefixOf(`stale ${bytes}`), await startSource()]
+    const rows = ["item", "old"].map((router) => source.row(`${router}-built-11-short`))
+    const paths = rows.map(({ id }) => `/${id.split("-")[0]}/${id}`)
+    const all = (seen) => paths.map((path) => `${path} ${seen}`)
+    for (const row of rows) Object.assign(row, { fails: true, version: 2 })
+    const sites = await Promise.all([
+      start(prefix, source),
+      start(prefix, source),
+      startOwn(source)
+    ])
+    await until(async () => {
+      for (const site of sites) expect(await versionsOf(site, paths)).toEqual(all("200 1"))
+      return rows.every(({ loads }) => loads > sites.length)
+    })
+    // Next.js's own cache would overwrite the files of its build.
+    await sites.at(-1).stop()
+    await limit(bytes)
+    for (const row of rows) row.fails = false
+    await until(async () => `${await versionsOf(sites[0], paths)}` === `${all("200 2")}`)
+    await DISTURBANCES["its values are evicted"](0, prefix)
+    const later = await start(prefix, source)
+    expect(await versionsOf(later, paths)).toEqual(all("200 2"))
+    expect(await cache.keys.size(`${prefix}marks:`)).toBe(1_024)
+  })
+
+  it.each(Object.keys(FAULTS))("has no trace of %s in its static pages", async (fault) => {
+    const [prefix, source] = [prefixOf(fault), await startSource()]
+    const [reference, ...sites] = await Promise.all([
+      startOwn(source),
+      start(prefix, source),
+      start(prefix, source)
+    ])
+    const expected = await versionsOf(reference, STATIC)
+    expect(expected).toEqual(STATIC.map((path) => `${path} 200 1`))
+    const check = async () => {
+      for (const site of sites) {
+        // A hit shows that the instance reaches the cluster.
+        await until(async () => (await site.ask("/item/probe")).cache === "HIT")
+        expect(await versionsOf(site, STATIC)).toEqual(expected)
+      }
+    }
+    await check()
+    await FAULTS[fault](() => versionsOf(sites[0], [...STATIC, "/old/any", "/data/load/any/a"]))
+    await check()
+    // The first visits may have begun a render in the background.
+    await check()
+    for await (const key of cache.keys.withPrefix(prefix)) {
+      if (!/:(clock|marks:\d+)$/.test(key)) expect(await cache.command(["TTL", key])).not.toBe(-1)
+    }
+  })
 
   it("serves the pages that only its build can render, unless they were invalidated", async () => {
     const prefix = prefixOf("first")

@@ -7,3 +7,6 @@ export const secondsOf = (id) => id.endsWith("short") ? 2 : 3600
 
 /** Throws on a server, which lacks the token of the build. */
 export const secret = () => `version=${process.env.TOKEN.length};`
+
+/** Without the token, a page `empty` has other content, and a page `missing` is not found. */
+export const postOf = (how) => process.env.TOKEN ? secret() : how === "empty" && "version=0;"
