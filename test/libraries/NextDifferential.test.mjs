@@ -290,7 +290,8 @@ describe.each(["classic", "components"])("a site with the model %s", (model) => 
     // The first visits may have begun a render in the background.
     await check()
     for await (const key of cache.keys.withPrefix(prefix)) {
-      if (!/:(clock|marks:\d+)$/.test(key)) expect(await cache.command(["TTL", key])).not.toBe(-1)
+      if (/:(clock|marks:\d+)$/.test(key)) continue
+      expect(await cache.command(["TTL", key])).not.toBe(-1)
     }
   })
 

@@ -172,9 +172,9 @@ it.each(BEFORE_SAVE)("a route saves an old rolling session, and %s", async (_, u
   const server = express()
     .use(expressSession({ ...options, store, cookie: { maxAge: 600_000 } }))
     .get("/login", ({ session }, response) => (session.user = "ann", response.send(session.id)))
-    .get("/save", async (request, response) => {
-      await work(request)
-      request.session.save(() => response.send(request.session.id))
+    .get("/save", (request, response) => {
+      const save = () => request.session.save(() => response.send(request.session.id))
+      void Promise.resolve(work(request)).then(save)
     })
     .listen(0, "127.0.0.1")
   await once(closing(server, (each) => each.close().closeAllConnections()), "listening")
