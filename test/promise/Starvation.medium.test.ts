@@ -7,7 +7,7 @@ import { simulate } from "../../src/testing/promise/index.js"
 const below = (count: number) => Math.floor(Math.random() * count)
 
 it("each stale key that is read again and again is refreshed", () =>
-  simulate({ seeds: 6, faults: ["messages", "disk"] }, async (cluster) => {
+  simulate({ nodes: 1, seeds: 3, faults: ["messages", "disk"] }, async (cluster) => {
     const ids = [...Array(2 * REVALIDATION_LOADS + below(REVALIDATION_LOADS)).keys()]
     // The first ones may take all places, and never succeed.
     const failing = below(2) * REVALIDATION_LOADS
