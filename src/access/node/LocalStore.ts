@@ -12,6 +12,7 @@ import { ChangeHistory } from "../../kv/store/ChangeHistory.js"
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
 import * as Store from "../../kv/store/Store.js"
 import * as StoreSnapshot from "../../kv/store/StoreSnapshot.js"
+import { cachedMonotonic } from "../../service/MonotonicTime.js"
 import * as StateMachine from "../../service/StateMachine.js"
 
 /**
@@ -44,8 +45,9 @@ export const layer = (
   shares = MemoryShares.ample
 ): Layer.Layer<LocalStore | StateMachine.StateMachine> =>
   Layer.effectContext(
-    Effect.sync(() => {
+    Effect.map(Effect.clock, (clock) => {
       const store = makeStore(memory)
+      store.ownClock = cachedMonotonic(clock)
       store.shares = shares
       store.messages.limitBytes = shares.messagesBytes
       store.trials.timeLimitMillis = scriptTimeLimitMillis

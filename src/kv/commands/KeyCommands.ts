@@ -127,14 +127,14 @@ const hasFrequencies = ({ index, store }: Context): boolean =>
 const idleTime = ({ usage }: KeyRecord, context: Context): void => {
   const { index, reply, store } = context
   if (hasFrequencies(context)) reply.error(NO_IDLE_TIME)
-  else reply.integer(index === 0 ? Usage.idleSeconds(usage, store.timeMillis) : 0)
+  else reply.integer(index === 0 ? Usage.idleSeconds(usage, store.shared.ownMillis) : 0)
 }
 
 const frequency = ({ usage }: KeyRecord, context: Context): void => {
   const { reply, store } = context
   if (!hasFrequencies(context)) reply.error(NO_FREQUENCY)
   else if (store.shared.order === "weighted") reply.integer(Usage.uses(usage))
-  else reply.integer(Usage.frequency(usage, store.timeMillis))
+  else reply.integer(Usage.frequency(usage, store.shared.ownMillis))
 }
 
 const { read, write } = entriesOf("generic")

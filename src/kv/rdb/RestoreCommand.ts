@@ -136,14 +136,14 @@ const optionsIn = (words: Words): Options | string => {
 /** As in Redis, only the option that suits this node's eviction policy has an effect. */
 const setUsage = (record: KeyRecord, options: Options, { store }: Context): void => {
   const { frequency, idleSeconds } = options
-  const { order, timeMillis, turnover } = store.shared
+  const { order, ownMillis, turnover } = store.shared
   if (order === "frequency" && frequency !== undefined) {
-    record.usage += frequency - Usage.frequency(record.usage, timeMillis)
+    record.usage += frequency - Usage.frequency(record.usage, ownMillis)
   } else if (order !== "frequency" && idleSeconds !== undefined) {
     record.usage = Usage.first({
       order,
       turnover,
-      timeMillis: timeMillis - 1_000 * Math.min(idleSeconds, IDLE_LIMIT_SECONDS)
+      ownMillis: ownMillis - 1_000 * Math.min(idleSeconds, IDLE_LIMIT_SECONDS)
     })
   }
 }

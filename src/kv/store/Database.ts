@@ -38,6 +38,7 @@ import type { Uses } from "./Uses.js"
 /** What the databases of a store have in common. Store.ts describes each member. */
 export interface Shared extends Recipients {
   readonly timeMillis: number
+  readonly ownMillis: number
   readonly timeResetIndex: number
   readonly limitBytes: number
   readonly usedBytes: number

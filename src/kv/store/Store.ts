@@ -102,6 +102,11 @@ export class Store extends Database implements Shared {
   undo: Undo | undefined
   lookups = new HitCounts()
   uses = new Uses()
+  /**
+   * The clock of LRU and LFU (Usage.ts). A node sets its monotonic clock, because the log's clock
+   * stands still while nothing is written. No result of a log entry may depend on it.
+   */
+  ownClock = (): number => this.timeMillis
   /** The clock of the policy LRFU (Usage.ts). */
   turnover = 0
   readonly overdue = new Overdue()
@@ -131,6 +136,10 @@ export class Store extends Database implements Shared {
     super(number, limits, layout, keys)
     this.leases = this.reports.watch(new Leases(limits.leaseBytes))
     this.scripts = new ScriptTable(limits)
+  }
+
+  get ownMillis(): number {
+    return this.ownClock()
   }
 
   get memory(): MemoryPolicy.Settings {
@@ -213,6 +222,7 @@ export class Store extends Database implements Shared {
     frozen.memory = this.#memory
     frozen.lookups = this.lookups
     frozen.uses = this.uses
+    frozen.ownClock = this.ownClock
     frozen.turnover = this.turnover
     for (const listener of this.listeners) frozen.listeners.add(listener)
     return frozen

@@ -172,13 +172,12 @@ export class Loading {
   timeResetIndex = 0
   limitBytes = 0
   featureLevel = Levels.FIRST
-  readonly #now: Omit<Usage.Now, "timeMillis">
   readonly #layout: Layout
   /** The keys of the database that is being loaded. */
   #keys: Keys
   #isFirst = true
   /** The LRU or LFU value (Usage.ts) of a new key. Every loaded key starts with this value. */
-  #usage = 0
+  readonly #usage: number
   /** Cache for `#viewOf`: its last argument and its last result. */
   #bytes: Uint8Array = new Uint8Array()
   #view: DataView = new DataView(this.#bytes.buffer)
@@ -187,12 +186,12 @@ export class Loading {
    * Begins without keys. Snapshots do not contain when or how often keys were used (Usage.ts), so
    * eviction treats all loaded keys as new.
    */
-  constructor({ layout, limits, order, turnover }: Store) {
+  constructor({ layout, limits, order, ownMillis, turnover }: Store) {
     this.#layout = layout
     this.#keys = this.#begin(0)
     this.leases = new Leases(limits.leaseBytes)
     this.scripts = new ScriptTable.ScriptTable(limits)
-    this.#now = { order, turnover }
+    this.#usage = Usage.first({ order, ownMillis, turnover })
   }
 
   #begin(database: number): Keys {
@@ -221,7 +220,6 @@ export class Loading {
     if (this.#isFirst) {
       this.#isFirst = false
       this.timeMillis = FixedIntegers.readInteger(bytes, from)
-      this.#usage = Usage.first({ ...this.#now, timeMillis: this.timeMillis })
       this.limitBytes = FixedIntegers.readInteger(bytes, from + LIMIT_AT)
       if (to - from > LEVEL_AT) {
         this.featureLevel = FixedIntegers.readInteger(bytes, from + LEVEL_AT)

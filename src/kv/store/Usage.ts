@@ -61,7 +61,7 @@ const TICKS_MASK = 2 ** 26 - 1
 /** The policy of a store, and its clocks. */
 export interface Now {
   readonly order: Order | undefined
-  readonly timeMillis: number
+  readonly ownMillis: number
   readonly turnover: number
 }
 
@@ -70,34 +70,34 @@ export const turned = (turnover: number, keys: number): number =>
   (turnover + TURNOVER_TICKS / Math.max(keys, TURNOVER_TICKS)) % (TICKS_MASK + 1)
 
 /** The usage of a new key. */
-export const first = ({ order, timeMillis, turnover }: Now): number => {
+export const first = ({ order, ownMillis, turnover }: Now): number => {
   if (order === "weighted") return turnover << USES_BITS | 1
-  return order === "frequency" ? counted(COUNTER_FIRST, timeMillis) : secondsOf(timeMillis)
+  return order === "frequency" ? counted(COUNTER_FIRST, ownMillis) : secondsOf(ownMillis)
 }
 
 /** The usage of a key after one more access. With LFU, it counts only if `draw` returns 0. */
-export const next = (usage: number, { order, timeMillis, turnover }: Now, draw: Draw): number => {
+export const next = (usage: number, { order, ownMillis, turnover }: Now, draw: Draw): number => {
   if (order === "weighted") {
     const isBurst = ((usage >> USES_BITS) ^ turnover) < BURST_TICKS
     return turnover << USES_BITS | Math.min(USES_MASK, uses(usage) + (isBurst ? 0 : 1))
   }
-  if (order !== "frequency") return secondsOf(timeMillis)
-  const counter = frequency(usage, timeMillis)
+  if (order !== "frequency") return secondsOf(ownMillis)
+  const counter = frequency(usage, ownMillis)
   const arity = Math.max(0, counter - COUNTER_FIRST) * LOG_FACTOR + 1
   const grows = counter < COUNTER_MASK && (arity === 1 || draw(arity) === 0)
-  return grows ? counted(counter + 1, timeMillis) : usage
+  return grows ? counted(counter + 1, ownMillis) : usage
 }
 
 /** The count of uses under LRFU. */
 export const uses = (usage: number): number => Math.max(1, usage & USES_MASK)
 
 /** The key with the highest score is evicted first. */
-export const score = (usage: number, { order, timeMillis, turnover }: Now): number => {
+export const score = (usage: number, { order, ownMillis, turnover }: Now): number => {
   if (order === "weighted") {
     return (1 + ((turnover - (usage >> USES_BITS)) & TICKS_MASK)) / uses(usage)
   }
-  if (order === "frequency") return -frequency(usage, timeMillis)
-  return order === "idle" ? idleSeconds(usage, timeMillis) : 0
+  if (order === "frequency") return -frequency(usage, ownMillis)
+  return order === "idle" ? idleSeconds(usage, ownMillis) : 0
 }
 
 export const idleSeconds = (usage: number, nowMillis: number): number =>

@@ -7,9 +7,9 @@ const MINUTE_MILLIS = 60_000
 /** An arbitrary time, long after 1970. */
 const NOW = 1_800_000_000_000
 
-const under = (order: Usage.Now["order"], timeMillis: number, turnover = 0) => ({
+const under = (order: Usage.Now["order"], ownMillis: number, turnover = 0) => ({
   order,
-  timeMillis,
+  ownMillis,
   turnover
 })
 
