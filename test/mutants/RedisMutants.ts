@@ -151,5 +151,19 @@ export const mutants: ReadonlyArray<Mutant> = [
     "acl/ScriptSettings.ts",
     "{ workBytes, rights, subscriberCounts }",
     "{ workBytes, rights }"
+  ),
+  own(
+    "N22",
+    "A PUBLISH overtakes a SUBSCRIBE that reached the node earlier",
+    "state/WaitingSubscriptions.ts",
+    "        start()\n",
+    ""
+  ),
+  own(
+    "N23",
+    "A write starts a subscription that reached the node later",
+    "state/WaitingSubscriptions.ts",
+    "number > last || ",
+    ""
   )
 ]

@@ -48,6 +48,11 @@ export class Pipeline<A extends { readonly isRead: boolean }> {
     return this.#all[this.#answered]
   }
 
+  /** The unanswered request at this distance from the first. */
+  at(offset: number): A | undefined {
+    return offset < 0 ? undefined : this.#all[this.#answered + offset]
+  }
+
   add(request: A): void {
     this.#all.push(request)
     if (request.isRead) this.#reads++

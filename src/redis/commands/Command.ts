@@ -163,6 +163,8 @@ export interface Read extends CommandDefinition {
    * example SUBSCRIBE, waits like a read but shows no data.
    */
   readonly isNeverRefused?: true
+  /** For SUBSCRIBE and its relatives: subscribes now, and queues the confirmations as pushes. */
+  readonly subscribe?: (words: Words, client: Client, server: Server) => void
 }
 
 /**

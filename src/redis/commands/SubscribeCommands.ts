@@ -6,7 +6,7 @@
  * A subscription waits, like a read, until this node has applied all messages that were published
  * earlier. So the client does not receive old messages, for example while the node catches up after
  * a restart. If the node cannot find out how far it is behind, because there is no leader, the
- * subscription begins nevertheless.
+ * subscription begins nevertheless. A later write ends the wait (WaitingSubscriptions.ts).
  */
 import * as Pattern from "../../base/bytes/Pattern.js"
 import * as Steps from "../../base/Steps.js"
@@ -74,9 +74,19 @@ const begin = (name: string, kind: Subscriptions.Kind, summary: string): RedisCo
   return read(name, syntax, -2, since, subscribe(name, kind), summary, {
     ...keys,
     ...PUSHED,
-    isNeverRefused: true
+    isNeverRefused: true,
+    subscribe: (words, client, { subscriptions }) => {
+      for (const channel of words.slice(1).map(textOf)) {
+        subscriptions.add(client, kind, channel)
+        const count = Subscriptions.countOf(client, kind)
+        client.push((out) => confirm(out, name, channel, count))
+      }
+    }
   })
 }
+
+export const subscribes = (command: Runnable | string | undefined): boolean =>
+  typeof command === "object" && command.kind === "Read" && command.subscribe !== undefined
 
 const end = (name: string, kind: Subscriptions.Kind, summary: string): RedisCommand => {
   const { since, syntax, ...keys } = KINDS[kind]

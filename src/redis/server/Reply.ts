@@ -146,7 +146,7 @@ const writeAll = (
 const isNeverRefused = ({ command }: Request): boolean =>
   command?.kind === "Read" && command.isNeverRefused === true
 
-const refusalOf = (request: Request, client: Client): string | undefined =>
+export const refusalOf = (request: Request, client: Client): string | undefined =>
   isAuthorized(request, client)
     ? request.command && Authorization.refusalOf(client, request.command, request.words)
     : NO_AUTHENTICATION

@@ -9,6 +9,7 @@ import { Pipeline } from "../../node/requests/Pipeline.js"
 import type { Client, Server } from "../commands/Command.js"
 import { pendingReply } from "./PendingReply.js"
 import type { Outcome, PendingReply } from "./PendingReply.js"
+import { refusalOf } from "./Reply.js"
 import type { Request } from "./Request.js"
 
 /**
@@ -49,6 +50,9 @@ export interface Waiting {
  */
 const MISSED: PendingReply = pendingReply({ _tag: "Refused", reason: "Behind" })
 
+/** The outcome of a subscription that has started early. Its confirmations are queued pushes. */
+const SUBSCRIBED: PendingReply = pendingReply({ _tag: "Computed", write: () => {} })
+
 export class UnansweredRequests extends Pipeline<Waiting> {
   readonly #client: Client
   readonly #server: Server
@@ -67,6 +71,8 @@ export class UnansweredRequests extends Pipeline<Waiting> {
   /** Number of unanswered reads that lack `runEarly`. Later writes wait for these reads. */
   #inTurn = 0
   #keptBytes = 0
+  /** Number of subscriptions that no other kind of request precedes. Only these can start early. */
+  #subscriptions = 0
 
   constructor(client: Client, server: Server, pushes: () => number) {
     super()
@@ -118,6 +124,7 @@ export class UnansweredRequests extends Pipeline<Waiting> {
     // While `prepare` runs, a later write must wait, or it would enter the Raft log first.
     this.#isExclusive = kind === "Task" || (kind === "Exec" && plan.prepare !== undefined)
     if (isInTurn(waiting)) this.#inTurn++
+    this.#offerSubscriptions()
   }
 
   resolve(pending: PendingReply, outcome: Outcome): void {
@@ -134,7 +141,11 @@ export class UnansweredRequests extends Pipeline<Waiting> {
 
   /** Ends the frozen views of the replies, which must not be written on afterwards. */
   override clear(): void {
-    for (const { pending } of this.all()) endAll(pending.deferred)
+    for (const each of this.all()) {
+      endAll(each.pending.deferred)
+      this.#server.subscriptions.waiting.delete(each)
+    }
+    this.#subscriptions = 0
     super.clear()
   }
 
@@ -145,15 +156,37 @@ export class UnansweredRequests extends Pipeline<Waiting> {
     this.#otherBytes -= first.overheadBytes + answerBytes(first.pending)
     if (first.request.kind !== "Local") this.#inFlight--
     if (isInTurn(first)) this.#inTurn--
+    if (this.#subscriptions > 0) {
+      this.#subscriptions--
+      this.#server.subscriptions.waiting.delete(first)
+    }
     super.shift()
+    this.#offerSubscriptions()
+  }
+
+  #offerSubscriptions(): void {
+    while (this.#subscriptions < this.#inTurn) {
+      const [previous, next] = [this.at(this.#subscriptions - 1), this.at(this.#subscriptions)!]
+      const { command, words } = next.request
+      if (command?.kind !== "Read" || command.subscribe === undefined) return
+      this.#subscriptions++
+      this.#server.subscriptions.waiting.add(next, words.length, () => {
+        const isNext = next === this.first || previous?.pending === SUBSCRIBED
+        if (!isNext || next.isStarted || refusalOf(next.request, this.#client) !== undefined) return
+        next.pending = SUBSCRIBED
+        command.subscribe!(words, this.#client, this.#server)
+      })
+    }
   }
 
   /**
    * Returns the callback that must run just before the next write is applied. The callback executes
-   * the earlier reads that are still waiting. Undefined if there are none.
+   * the earlier reads that are still waiting, and the subscriptions of all connections. Undefined
+   * if there are none.
    */
   beforeNext(): Before | undefined {
-    return this.before((read, isNow) => this.#runEarly(read, isNow))
+    const runReads = this.before((read, isNow) => this.#runEarly(read, isNow))
+    return this.#server.subscriptions.waiting.before(runReads)
   }
 
   #runEarly(read: Waiting, isNow: boolean): void {

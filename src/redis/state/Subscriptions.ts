@@ -17,6 +17,7 @@ import type { SubscriberCounts, Subscribers } from "../../kv/commands/Subscriber
 import type { Message, Reach } from "../../kv/store/Events.js"
 import type { PeerSubscriptions } from "../../service/Endpoints.js"
 import type { WriteReply } from "../../wire/RespReply.js"
+import { WaitingSubscriptions } from "./WaitingSubscriptions.js"
 
 /** What a subscription names: a channel, a pattern or a shard channel. */
 export type Kind = Reach | "pattern"
@@ -113,6 +114,7 @@ interface Delivery {
 }
 
 export class Subscriptions {
+  readonly waiting = new WaitingSubscriptions()
   /**
    * The subscribers of each channel, pattern and shard channel. Names without subscribers are
    * removed.

@@ -136,13 +136,16 @@ export class ConnectionOracle {
   }
 
   /** A subscription may get earlier messages if it begins without the word of a leader. */
-  #subscribed({ hasMetFullQueue, sent }: Call, { at }: Answer): void {
+  #subscribed({ hasMetFullQueue, precedes = "", sent }: Call, { at }: Answer): void {
     this.#isSubscribed = true
     const { requestTimeoutMillis } = this.#parts.world.scenario
     const isLate = at.micros - sent.micros > 1_000 * requestTimeoutMillis / 2
-    const { habits, hasMetStop } = this.#transcript
+    const { habits, hasMetSnapshot, hasMetStop } = this.#transcript
     const isConfirmed = !isLate && !hasMetStop && !hasMetFullQueue && habits.reads !== "stale"
-    this.#pushes.subscribed(isConfirmed ? sent.committed : 0, at.committed)
+    // A later write does not overtake it.
+    const [later] = hasMetSnapshot ? [] : this.#parts.log.entriesOf(precedes)
+    const latest = Math.min(at.committed, (later?.index ?? Infinity) - 1)
+    this.#pushes.subscribed(isConfirmed ? sent.committed : 0, latest)
   }
 
   #checkRead({ request: { words }, sent }: Call, { at, reply }: Answer): void {

@@ -93,7 +93,8 @@ export class RedisClients {
       if (store === undefined || this.#world.scenario.redisClients === undefined) return
       const listener = new SimListener()
       const read = this.#watchReads(number, node)
-      const services = Context.make(Node, { ...node, read, write: this.#watchWrites(node) }).pipe(
+      const write = this.#watchWrites(number, node)
+      const services = Context.make(Node, { ...node, read, write }).pipe(
         Context.add(LocalStore, store),
         Context.add(Endpoints, ENDPOINTS),
         Context.add(EventLoop, SimEventLoop.make(this.#world, this.#hosts[number]!, this.#dice)),
@@ -148,14 +149,27 @@ export class RedisClients {
   }
 
   /** A client that has left must not take an item, nor have its later requests executed. */
-  #watchWrites(node: Node["Type"]): Node["Type"]["write"] {
+  #watchWrites(number: number, node: Node["Type"]): Node["Type"]["write"] {
     return (command, ...rest) => {
       const tag = RedisRequests.tagIn(command)!
       const { socket, transcript } = this.#senders.get(tag)!
       if (socket.isReleased) {
         this.#world.violate("left-client", `${tag} is proposed after ${transcript.name} has left`)
       }
+      const call = transcript.calls.findLast(({ request }) =>
+        "tag" in request && request.tag === tag
+      )
+      if (call?.request.kind !== "pop") this.#noteSubscriptions(number, tag)
       return node.write(command, ...rest)
+    }
+  }
+
+  #noteSubscriptions(node: number, tag: string): void {
+    for (const { client } of this.#processes.get(node)?.server.connections ?? []) {
+      if (client.command !== "subscribe") continue
+      const sender = this.#all.find(({ socket }) => socket.remoteAddress === client.address())!
+      const call = sender.transcript.calls.find(({ answer }) => answer === undefined)
+      if (call?.request.kind === "subscribe") call.precedes ??= tag
     }
   }
 
@@ -192,7 +206,7 @@ export class RedisClients {
         this.#connectLater()
       }
     })
-    this.#all.push(client)
+    client.socket.remoteAddress = `client:${this.#all.push(client)}`
     this.#connected.set(client, host.number)
     client.socket.client.connect(() => listener.accept(client.socket))
     client.start()

@@ -38,7 +38,7 @@ export class SimSocket implements Socket {
   hasEnded = false
   isClosed = false
   readonly descriptor = -1
-  readonly remoteAddress = "client:1"
+  remoteAddress = "client:1"
   readonly localAddress = "node:6379"
   /** Whether the server has been told that the socket is closed. */
   isReleased = false

@@ -22,6 +22,8 @@ export interface Call {
   answer?: Answer
   /** Whether the node has had no room for a read while the call was open. */
   hasMetFullQueue?: true
+  /** For a subscription: the tag of the first write that reached its node while it waited there. */
+  precedes?: string
 }
 
 export interface Transcript {

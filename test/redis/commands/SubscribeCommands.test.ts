@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
+import * as Command from "../../../src/contract/Command.js"
 import * as Refusals from "../../../src/redis/server/Refusals.js"
 import * as PasswordHash from "../../../src/redis/state/PasswordHash.js"
 import * as Users from "../../../src/redis/state/Users.js"
@@ -272,5 +273,67 @@ describe("keyspace notifications", () => {
           "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.\r\n" +
           push2("notify-keyspace-events", "")
       )
+    }))
+})
+
+describe("a subscription that waits for the leader", () => {
+  const held = Effect.map(pair, (all) => {
+    const { node } = all
+    node.held = true
+    /** Returns the request that the node receives for these lines. */
+    const send = (client: RawClient, lines: string) =>
+      Effect.promise(async () => {
+        client.send(lines.split("; ").map((line) => request(...line.split(" "))).join(""))
+        return (await node.called(node.calls.length + 1)).at(-1)!
+      })
+    const publishOld = () => node.apply(Command.encodeCall(Command.words("PUBLISH", "a", "old")))
+    return { ...all, publishOld, send }
+  })
+
+  for (
+    const [lines, message] of [
+      ["PUBLISH a x", push2("message", "a", "x")],
+      ["PUBLISH bc x", push2("pmessage", "b*", "bc", "x")],
+      ["SPUBLISH c x", push2("smessage", "c", "x")],
+      ["MULTI; PUBLISH a x; EXEC", push2("message", "a", "x")],
+      ["EVAL redis.call('publish','a','x') 0", push2("message", "a", "x")]
+    ] as const
+  ) {
+    it.scopedLive(`gets no old message, but that of a later ${lines}`, () =>
+      Effect.gen(function*() {
+        const { node, publishOld, publisher, send, subscriber } = yield* held
+        const read = yield* send(subscriber, "SUBSCRIBE a; PSUBSCRIBE b*; SSUBSCRIBE c; GET a")
+        const write = yield* send(publisher, lines)
+        node.held = false
+        publishOld()
+        write.answer()
+        read.answer({ _tag: "Refused", reason: "Behind" })
+        expect(yield* say(subscriber)).toBe(
+          confirmed("subscribe", "a", 1) + confirmed("psubscribe", "b*", 2) +
+            confirmed("ssubscribe", "c", 1) + message + refused("get")
+        )
+      }))
+  }
+
+  it.scopedLive("is not started by an earlier write", () =>
+    Effect.gen(function*() {
+      const { connect, publishOld, publisher, send, subscriber } = yield* held
+      yield* send(yield* connect, "SUBSCRIBE other")
+      const write = yield* send(publisher, "PUBLISH a x")
+      const read = yield* send(subscriber, "SUBSCRIBE a")
+      write.answer()
+      publishOld()
+      read.answer()
+      expect(yield* say(subscriber)).toBe(confirmed("subscribe", "a", 1))
+    }))
+
+  it.scopedLive("is not confirmed before an earlier request is answered", () =>
+    Effect.gen(function*() {
+      const { publisher, send, subscriber } = yield* held
+      const read = yield* send(subscriber, "GET a; SUBSCRIBE a")
+      const write = yield* send(publisher, "PUBLISH b x")
+      write.answer()
+      read.answer()
+      expect(yield* say(subscriber)).toBe("$-1\r\n" + confirmed("subscribe", "a", 1))
     }))
 })
