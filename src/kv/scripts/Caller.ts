@@ -24,6 +24,7 @@ import * as Selection from "../commands/Selection.js"
 import { Exhausted } from "../lua/Errors.js"
 import type { Meter } from "../lua/Meter.js"
 import type { Value } from "../lua/Value.js"
+import { ScriptReads } from "../store/ScriptReads.js"
 import { allocate } from "../values/Leaf.js"
 import * as NodeCommands from "./NodeCommands.js"
 import { ReplyToValue } from "./ReplyToValue.js"
@@ -124,6 +125,10 @@ export class Caller {
     // As in Redis, a script that has begun to write can finish.
     if (command.flags.includes("write")) this.#isFull = false
     this.hasWritten ||= command.kind === "Write"
+    if (command.flags.includes("readonly")) {
+      store.shared.scriptReads ??= new ScriptReads()
+      store.shared.scriptReads.add(command, words)
+    }
     EditSeries.endBefore(command, words, store)
     if (command === Selection.SELECT) this.#database = Selection.selectedBy(words, store) ?? store
     return command.run(words, {

@@ -29,6 +29,7 @@ import * as MemoryPolicy from "./MemoryPolicy.js"
 import type { Overdue } from "./Overdue.js"
 import { Reports } from "./Reports.js"
 import type { Recipients } from "./Reports.js"
+import type { ScriptReads } from "./ScriptReads.js"
 import type { ScriptTable } from "./ScriptTable.js"
 import type { Stored } from "./Stored.js"
 import type { Span, Undo } from "./Undo.js"
@@ -56,6 +57,7 @@ export interface Shared extends Recipients {
   readonly trials: Trials
   readonly generation: number
   readonly uses: Uses
+  scriptReads: ScriptReads | undefined
   turnover: number
   evictedKeys: number
   total(counter: "size"): number

@@ -33,6 +33,7 @@ import type { KeysView } from "./KeysView.js"
 import * as MemoryPolicy from "./MemoryPolicy.js"
 import { MessageHistory } from "./MessageHistory.js"
 import { Overdue } from "./Overdue.js"
+import type { ScriptReads } from "./ScriptReads.js"
 import { ScriptTable } from "./ScriptTable.js"
 import { Undo } from "./Undo.js"
 import { Uses } from "./Uses.js"
@@ -112,6 +113,8 @@ export class Store extends Database implements Shared {
   readonly overdue = new Overdue()
   /** Deferred replies of the transaction that was applied last (replies/DeferredReply.ts). */
   deferred: ReadonlyArray<DeferredReply> = NONE
+  /** What the scripts of the last log entry have read. Undefined if nothing. */
+  scriptReads: ScriptReads | undefined
   /** The keys that have frozen views, also those that a flush or a snapshot has replaced. */
   readonly #viewed = new Set<Keys>()
   shares = MemoryShares.ample
@@ -256,6 +259,7 @@ export class Store extends Database implements Shared {
     this.featureLevel = featureLevel
     for (const { edited } of this.databases) edited.begin()
     this.deferred = NONE
+    this.scriptReads = undefined
     this.lookups.begin(index)
   }
 

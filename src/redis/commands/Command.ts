@@ -13,6 +13,7 @@ import type { ScriptSettings, Words } from "../../contract/Command.js"
 import type { BufferedReply } from "../../kv/commands/BufferedReply.js"
 import type { Description } from "../../kv/commands/Description.js"
 import type { Waits } from "../../kv/commands/Wait.js"
+import type { ScriptReads } from "../../kv/store/ScriptReads.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { Bound } from "../../live/metrics/Metric.js"
 import type { Done, Features, Node, ReadMode, Status } from "../../node/Node.js"
@@ -199,7 +200,13 @@ export interface Write extends CommandDefinition {
   /** Returns the reply, if this node knows better than the log entry's. */
   readonly answerOf?: (done: Done, server: Server) => Uint8Array
   /** Called once the reply is written. */
-  readonly replied?: (words: Words, done: Done, client: Client, server: Server) => void
+  readonly replied?: (
+    words: Words,
+    done: Done,
+    client: Client,
+    server: Server,
+    scriptReads: ScriptReads | undefined
+  ) => void
 }
 
 /**

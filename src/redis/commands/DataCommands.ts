@@ -32,13 +32,14 @@ const contextOf = (reply: Reply, client: Client, { draw, store }: Server): Conte
   visibleKeys: client.permissions.visibleKeys
 })
 
-/** Tracks the keys that a script declares, as read and then perhaps written. */
+/** Tracks the keys that a script declares or reads, as read and then perhaps written. */
 const trackScript =
   (positions: KeyPositions): NonNullable<Write["replied"]> =>
-  (words, { index }, client, { tracking }) => {
+  (words, { index }, client, { tracking }, reads) => {
     const { caching } = client
     if (caching === undefined) return
-    const overwritten = new Set(keysOf(positions, words).filter((key) => caching.mayCache(key)))
+    const keys = [...keysOf(positions, words), ...caching.keysOfScripts(reads)]
+    const overwritten = new Set(keys.filter((key) => caching.mayCache(key)))
     tracking.readIn(client, { overwritten, read: new Set() }, index)
   }
 
@@ -57,8 +58,11 @@ const toRunnable = (command: DataCommand): Runnable => {
         ...described,
         kind: "Write",
         encode,
-        replied: (words, { index }, client, { tracking }) =>
-          tracking.readAt(client, keysOf(described, words), index)
+        replied: (words, { index }, client, { tracking }, reads) => {
+          if (client.caching === undefined) return
+          const keys = [...keysOf(described, words), ...client.caching.keysOfScripts(reads)]
+          tracking.readAt(client, new Set(keys), index)
+        }
       }
     case "Read":
       return {

@@ -37,6 +37,11 @@ export class ConnectionWrites {
       const { store, subscriptions, tracking } = this.#shared.server
       pending.receivers = subscriptions.receiversOf(outcome.index)
       pending.deferred = store.deferred
+      // A transaction that turns tracking on is a barrier, and does so when it is answered.
+      const last = this.#unanswered.at(this.#unanswered.length - 1)
+      if (this.#client.caching !== undefined || last?.request.isBarrier === true) {
+        pending.scriptReads = store.scriptReads
+      }
       store.lookups.own(outcome.index)
       tracking.wrote(this.#client, outcome.index)
     }

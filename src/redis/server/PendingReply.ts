@@ -5,6 +5,7 @@
  */
 import type { Steps } from "../../base/Steps.js"
 import type { DeferredReply } from "../../contract/replies/DeferredReply.js"
+import type { ScriptReads } from "../../kv/store/ScriptReads.js"
 import type { ReadMode, ReadOutcome, WriteOutcome } from "../../node/Node.js"
 import type { Writer } from "../../wire/RespReply.js"
 
@@ -18,6 +19,8 @@ export interface PendingReply {
    * (contract/replies/DeferredReply.ts).
    */
   deferred: ReadonlyArray<DeferredReply> | undefined
+  /** For a completed write of a client that may cache: what its scripts have read. */
+  scriptReads: ScriptReads | undefined
   /**
    * Number of push messages queued before the outcome became known. They are written before the
    * reply.
@@ -43,6 +46,7 @@ export const pendingReply = (outcome: Outcome | undefined, pushes = 0): PendingR
   outcome,
   receivers: undefined,
   deferred: undefined,
+  scriptReads: undefined,
   pushes,
   mode: "linearizable"
 })

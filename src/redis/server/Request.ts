@@ -99,7 +99,7 @@ export type Prepare = (client: Client, server: Server, done: () => void) => void
 
 export type WriteLoggedReply = (
   done: Done,
-  pending: Pick<PendingReply, "receivers" | "deferred">,
+  pending: Pick<PendingReply, "receivers" | "deferred" | "scriptReads">,
   out: Writer,
   client: Client,
   server: Server
@@ -214,7 +214,7 @@ const writeReplyOf = (command: Write, words: Words): WriteLoggedReply => {
   if (replied === undefined) return writeAnswer
   return (done, pending, out, client, server) => {
     const steps = writeAnswer(done, pending, out, client, server)
-    const report = () => replied(words, done, client, server)
+    const report = () => replied(words, done, client, server, pending.scriptReads)
     return steps === undefined ? report() : andThen(steps, report)
   }
 }

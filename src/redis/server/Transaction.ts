@@ -436,14 +436,17 @@ const prepare = (tasks: ReadonlyArray<StartedTask>): Requests.Prepare => (client
 function* writeReplies(
   queue: ReadonlyArray<Queued>,
   { answer, index }: Done,
-  { deferred, receivers }: Pick<PendingReply, "receivers" | "deferred">,
+  { deferred, receivers, scriptReads }: Pick<
+    PendingReply,
+    "receivers" | "deferred" | "scriptReads"
+  >,
   out: Writer,
   client: Client,
   server: Server
 ): Steps {
   const answers = new ReplyDecoder(answer, deferred)
   const isDropped = !EncodedReply.isList(answer)
-  const reads = new TransactionReads()
+  const reads = new TransactionReads(scriptReads)
   let message = 0
   out.array(queue.length)
   let bytes = 0

@@ -5,6 +5,7 @@
 import type { Words } from "../../contract/Command.js"
 import type { Key } from "../../contract/Key.js"
 import * as CommandTable from "../../kv/CommandTable.js"
+import type { ScriptReads } from "../../kv/store/ScriptReads.js"
 import { keysOf } from "../commands/DataCommands.js"
 import type { ClientCaching } from "../state/ClientCaching.js"
 
@@ -12,6 +13,12 @@ export class TransactionReads {
   readonly read = new Set<Key>()
   /** Keys that were read and later written. Whether the write has changed anything is not known. */
   readonly overwritten = new Set<Key>()
+  /** The reads of all scripts count for the first one. At worst, that invalidates too much. */
+  #ofScripts: ScriptReads | undefined
+
+  constructor(ofScripts?: ScriptReads) {
+    this.#ofScripts = ofScripts
+  }
 
   /**
    * Records one command of the transaction, when its reply is written. A read adds its keys to
@@ -21,6 +28,12 @@ export class TransactionReads {
     const command = CommandTable.find(words)
     if (command === undefined) return
     const keys = keysOf(command, words)
+    if (command.group === "scripting" && caching.isOptedIn) {
+      for (const key of caching.keysOfScripts(this.#ofScripts)) {
+        if (caching.mayCache(key)) this.read.add(key)
+      }
+      this.#ofScripts = undefined
+    }
     if (command.flags.includes("write")) {
       // A write without keys among its arguments may change any key.
       for (const key of keys.length > 0 ? keys : this.read) this.#overwrite(key)

@@ -208,8 +208,10 @@ export class UnansweredRequests extends Pipeline<Waiting> {
   }
 }
 
-const answerBytes = ({ deferred, outcome }: PendingReply): number =>
-  outcome?._tag === "Done" ? outcome.answer.length + valueBytes(deferred) : 0
+const answerBytes = ({ deferred, outcome, scriptReads }: PendingReply): number =>
+  outcome?._tag === "Done"
+    ? outcome.answer.length + valueBytes(deferred) + (scriptReads?.bytes ?? 0)
+    : 0
 
 const isInTurn = ({ isRead, request: { command } }: Waiting): boolean =>
   isRead && (command?.kind !== "Read" || command.runEarly === undefined)

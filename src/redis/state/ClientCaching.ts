@@ -8,6 +8,7 @@
  */
 import type { Key } from "../../contract/Key.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
+import type { ScriptReads } from "../../kv/store/ScriptReads.js"
 import type { Writer, WriteReply } from "../../wire/RespReply.js"
 import * as Subscriptions from "./Subscriptions.js"
 
@@ -42,6 +43,8 @@ export interface Change {
   /** The client that sent the command, if it is connected to this node and uses tracking. */
   writer: ClientCaching | undefined
 }
+
+export const unknown = (): Change => ({ index: Infinity, writer: undefined })
 
 /** Notification that a key has changed. An undefined key stands for all keys. */
 export interface Notice {
@@ -93,10 +96,23 @@ export class ClientCaching {
    * it reads.
    */
   mayCache(key: Key): boolean {
-    if (this.mode === undefined) return false
-    const { prefixes, reads } = this.mode
+    const prefixes = this.mode?.prefixes
     if (prefixes !== undefined) return [...prefixes].some((prefix) => key.startsWith(prefix))
+    return this.isOptedIn
+  }
+
+  /** Whether tracking applies to the current command. */
+  get isOptedIn(): boolean {
+    if (this.mode === undefined) return false
+    const { reads } = this.mode
     return reads === "all" || (reads === "optin") === this.isCachingSet
+  }
+
+  /** If the keys were too many to record, notifies the client as if all keys had changed. */
+  keysOfScripts(reads: ScriptReads | undefined): Iterable<Key> {
+    if (reads === undefined || !this.isOptedIn) return []
+    if (reads.keys === undefined) this.add(single({ key: undefined, change: unknown() }))
+    return reads.keys ?? []
   }
 
   add(batch: Batch): void {

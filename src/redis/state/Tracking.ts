@@ -19,8 +19,8 @@ import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { EventLoop } from "../../service/EventLoop.js"
 import { Broadcasts } from "./Broadcasts.js"
-import { ClientCaching, single } from "./ClientCaching.js"
-import type { Change, Mode } from "./ClientCaching.js"
+import { ClientCaching, single, unknown } from "./ClientCaching.js"
+import type { Mode } from "./ClientCaching.js"
 import type { Client } from "./ConnectedClient.js"
 import * as Settings from "./Settings.js"
 import type { Setting } from "./Settings.js"
@@ -33,8 +33,6 @@ export const EVICTED_AT_ONCE_LIMIT = 1_000
 
 /** About what V8 takes for a prefix besides its bytes. */
 const PREFIX_BYTES = 450
-
-const unknown = (): Change => ({ index: Infinity, writer: undefined })
 
 /** Maximum number of keys tracked for one request: recording them takes some milliseconds. */
 export const READ_AT_ONCE_LIMIT = 10_000
