@@ -155,6 +155,13 @@ export class Parser {
     this.end += chunk.length
   }
 
+  /** The first bytes of the next request, enough for a short command name. */
+  peek(): string {
+    return String.fromCharCode(
+      ...this.buffer.subarray(this.from, Math.min(this.end, this.from + 32))
+    )
+  }
+
   next(): Progress {
     if (this.broken) return "Broken"
     this.request = NO_REQUEST

@@ -152,18 +152,30 @@ export const mutants: ReadonlyArray<Mutant> = [
     "{ workBytes, rights, subscriberCounts }",
     "{ workBytes, rights }"
   ),
-  own(
-    "N22",
-    "A PUBLISH overtakes a SUBSCRIBE that reached the node earlier",
-    "state/WaitingSubscriptions.ts",
-    "        start()\n",
-    ""
-  ),
-  own(
-    "N23",
-    "A write starts a subscription that reached the node later",
-    "state/WaitingSubscriptions.ts",
-    "number > last || ",
-    ""
-  )
+  {
+    ...own(
+      "N22",
+      "A PUBLISH overtakes a SUBSCRIBE that reached the node earlier",
+      "state/WaitingSubscriptions.ts",
+      "        start()\n",
+      ""
+    ),
+    test: {
+      file: "redis/commands/SubscribeCommands.test.ts",
+      name: "gets no old message, but that of a later PUBLISH a x"
+    }
+  },
+  {
+    ...own(
+      "N23",
+      "A write starts a subscription that reached the node later",
+      "state/WaitingSubscriptions.ts",
+      "number > last || ",
+      ""
+    ),
+    test: {
+      file: "redis/commands/SubscribeCommands.test.ts",
+      name: "is not started by an earlier write"
+    }
+  }
 ]

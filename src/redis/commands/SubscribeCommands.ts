@@ -10,6 +10,7 @@
  */
 import * as Pattern from "../../base/bytes/Pattern.js"
 import * as Steps from "../../base/Steps.js"
+import type { Parser } from "../../wire/Resp.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as Subscriptions from "../state/Subscriptions.js"
 import { container, entriesOf, subcommandSyntaxError, textOf } from "./Command.js"
@@ -85,8 +86,13 @@ const begin = (name: string, kind: Subscriptions.Kind, summary: string): RedisCo
   })
 }
 
-export const subscribes = (command: Runnable | string | undefined): boolean =>
-  typeof command === "object" && command.kind === "Read" && command.subscribe !== undefined
+/**
+ * Whether a request and the next one both subscribe. They then wait together, although the first is
+ * a barrier, so that a later PUBLISH overtakes neither.
+ */
+export const areInRow = ({ command }: { command: Runnable | undefined }, parser: Parser): boolean =>
+  command?.kind === "Read" && command.subscribe !== undefined &&
+  /^(\*\d+\r\n\$\d+\r\n)?[ps]?subscribe\s/i.test(parser.peek())
 
 const end = (name: string, kind: Subscriptions.Kind, summary: string): RedisCommand => {
   const { since, syntax, ...keys } = KINDS[kind]

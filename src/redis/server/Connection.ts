@@ -86,8 +86,6 @@ export class Connection {
    * pauses until this request is answered.
    */
   private barrier: Request | undefined
-  /** What `isBarred` has taken from the parser, and `parse` has yet to handle. */
-  private peeked: ReturnType<Resp.Parser["next"]> = "Incomplete"
   /** Whether the next reply waits for a time slice (TimeSlices.ts), because it may take long. */
   private delayed = false
   /**
@@ -273,7 +271,8 @@ export class Connection {
     let started = false
     this.stalled = false
     while (this.phase === "Open" || this.held !== undefined) {
-      if (this.unanswered.isFull || this.isBarred() || this.client.link?.isFull) {
+      const isBarred = this.barrier && !SubscribeCommands.areInRow(this.barrier, this.parser)
+      if (this.unanswered.isFull || isBarred || this.client.link?.isFull) {
         this.stalled = true
         break
       }
@@ -291,18 +290,6 @@ export class Connection {
       started = true
     }
     return started
-  }
-
-  /** Subscriptions in a row wait together, so that a later PUBLISH overtakes none of them. */
-  private isBarred(): boolean {
-    if (this.barrier === undefined) return false
-    if (this.held !== undefined || !SubscribeCommands.subscribes(this.barrier.command)) return true
-    return this.peek() !== "Request" ||
-      !SubscribeCommands.subscribes(Commands.find(this.parser.request))
-  }
-
-  private peek(): typeof this.peeked {
-    return this.peeked === "Incomplete" ? this.peeked = this.parser.next() : this.peeked
   }
 
   private begin(request: Request): void {
@@ -372,9 +359,7 @@ export class Connection {
 
   private parse(): Held | undefined {
     this.parsedName = undefined
-    const parsed = this.peek()
-    this.peeked = "Incomplete"
-    switch (parsed) {
+    switch (this.parser.next()) {
       case "Incomplete":
         return undefined
       case "Refused":

@@ -155,10 +155,10 @@ describe("a subscription", () => {
     Effect.gen(function*() {
       const { node, publisher, subscriber } = yield* pair
       node.held = true
-      subscriber.send(request("SUBSCRIBE", "a"))
-      yield* Effect.promise(() => node.called(1))
       publisher.send(request("PUBLISH", "a", "before"))
-      const [read, write] = yield* Effect.promise(() => node.called(2))
+      yield* Effect.promise(() => node.called(1))
+      subscriber.send(request("SUBSCRIBE", "a"))
+      const [write, read] = yield* Effect.promise(() => node.called(2))
       write!.answer()
       expect(yield* say(publisher)).toBe(":0\r\n")
       read!.answer()
