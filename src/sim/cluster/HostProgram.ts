@@ -9,6 +9,7 @@ import { Node } from "../../node/Node.js"
 import * as NodeProgram from "../../node/NodeProgram.js"
 import type { defaults } from "../../node/Timeouts.js"
 import * as Assertions from "../../raft/Assertions.js"
+import { monotonicMillis } from "../../service/MonotonicTime.js"
 import { Network } from "../../service/Network.js"
 import type { NetworkError } from "../../service/Network.js"
 import * as StateMachine from "../../service/StateMachine.js"
@@ -112,7 +113,12 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     scrubMillis: scenario.audit?.scrubMillis,
     step: oracles.watchSteps(number, StepOracle.watch(stepOracles, Assertions.step))
   })
-  return Layer.scoped(Node, Effect.map(node, (each) => queues.watch(each))).pipe(
+  const setClock = Effect.map(Effect.clock, (clock) => {
+    const { store } = replica.machine
+    if (store !== undefined) store.ownClock = () => monotonicMillis(clock)
+  })
+  const started = Effect.zipRight(setClock, node)
+  return Layer.scoped(Node, Effect.map(started, (each) => queues.watch(each))).pipe(
     Layer.provide(Layer.merge(ports, machine))
   )
 }
