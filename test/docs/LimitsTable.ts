@@ -48,6 +48,7 @@ import * as ValueToReply from "../../src/kv/scripts/ValueToReply.js"
 import * as SortCommand from "../../src/kv/sort/SortCommand.js"
 import * as LibraryTable from "../../src/kv/store/LibraryTable.js"
 import * as MessageHistory from "../../src/kv/store/MessageHistory.js"
+import * as ScriptReads from "../../src/kv/store/ScriptReads.js"
 import * as ScriptTable from "../../src/kv/store/ScriptTable.js"
 import * as Undo from "../../src/kv/store/Undo.js"
 import { PASS_BYTES } from "../../src/kv/types/list/commands/ListSearches.js"
@@ -374,6 +375,11 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     [
       "keys tracked for one request",
       number(READ_AT_ONCE_LIMIT),
+      "the client receives an invalidation of all keys"
+    ],
+    [
+      "keys tracked for the scripts of one request",
+      `${number(ScriptReads.LIMIT_BYTES)} bytes, with ${ScriptReads.KEY_BYTES} more for each name`,
       "the client receives an invalidation of all keys"
     ],
     [

@@ -4,10 +4,10 @@ import * as Key from "../../contract/Key.js"
 import { indexesOf } from "../../contract/KeyPositions.js"
 import type { KeyPositions } from "../../contract/KeyPositions.js"
 
-const LIMIT_BYTES = 1024 * 1024
+export const LIMIT_BYTES = 1024 * 1024
 
 /** About what V8 takes for a key in a set besides its name. */
-const KEY_BYTES = 64
+export const KEY_BYTES = 64
 
 export class ScriptReads {
   /** Undefined once they have exceeded the limit. */

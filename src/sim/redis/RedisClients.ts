@@ -168,8 +168,8 @@ export class RedisClients {
     for (const { client } of this.#processes.get(node)?.server.connections ?? []) {
       if (client.command !== "subscribe") continue
       const sender = this.#all.find(({ socket }) => socket.remoteAddress === client.address())!
-      const call = sender.transcript.calls.find(({ answer }) => answer === undefined)
-      if (call?.request.kind === "subscribe") call.precedes ??= tag
+      // The requests before it are barriers, so the server has answered them.
+      sender.transcript.calls.find(({ request }) => request.kind === "subscribe")!.precedes ??= tag
     }
   }
 

@@ -22,7 +22,7 @@ export interface Call {
   answer?: Answer
   /** Whether the node has had no room for a read while the call was open. */
   hasMetFullQueue?: true
-  /** For a subscription: the tag of the first write that reached its node while it waited there. */
+  /** For a subscription: the tag of a write that reached its node after it. */
   precedes?: string
 }
 

@@ -12,6 +12,7 @@ import {
   UnansweredRequests
 } from "../../../src/redis/server/UnansweredRequests.js"
 import type { Waiting } from "../../../src/redis/server/UnansweredRequests.js"
+import { WaitingSubscriptions } from "../../../src/redis/state/WaitingSubscriptions.js"
 import * as RespReply from "../../../src/wire/RespReply.js"
 
 const requestOf = (line: string) => {
@@ -42,7 +43,8 @@ const open = (value: string) => {
     caching: undefined,
     permissions: Permissions.ALL
   } as Client
-  const server = { store, draw: () => 0 } as Pick<Server, "draw" | "store"> as Server
+  const subscriptions = { waiting: new WaitingSubscriptions() }
+  const server = { store, subscriptions, draw: () => 0 } as Pick<Server, "draw" | "store"> as Server
   return { store, unanswered: new UnansweredRequests(client, server, () => 0) }
 }
 
