@@ -450,6 +450,7 @@ export class Loop {
       }
     }
     for (const bytes of writes.takeUnsent()) admit(undefined, bytes)
+    const hasOwn = commands.length > 0
     for (const { from, proposal } of forwarded.takeAll()) admit(from, proposal)
     for (const from of incomplete) outbox.add(from, { _tag: "ForwardRefused", reason: "Gap" })
     // New commands make the leader add an entry with its current time (LeaderChores.ts). Duplicates
@@ -461,8 +462,8 @@ export class Loop {
     const items = own.length === 0 ? commands : own.concat(commands)
     // Append the chores only with the first command: alone, they could take its room at every try.
     if (items.length > 0) this.#step({ _tag: "Propose", items, together: own.length + 1 })
-    // If the log had the whole batch already, no write to the disk will cause the next turn.
-    if (commands.length === 0 && writes.hasUnsent) this.#parts.offer({ _tag: "Wake" })
+    // If the log had all own writes of the batch, there may be no disk write to cause a turn.
+    if (!hasOwn && writes.hasUnsent) this.#parts.offer({ _tag: "Wake" })
   }
 
   /** Goes before other commands and by itself, so that it gets the first room in a full log. */

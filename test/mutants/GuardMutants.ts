@@ -139,7 +139,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A leader stops proposing after a batch that its log had already",
     source: "raftcache 96e9922a",
     file: "node/Loop.ts",
-    find: "commands.length === 0 && writes.hasUnsent",
+    find: "!hasOwn && writes.hasUnsent",
     replace: "false",
     test: {
       file: "node/Loop.test.ts",

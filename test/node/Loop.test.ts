@@ -189,3 +189,16 @@ describe("a node", () => {
     expect(answer).toHaveBeenCalledTimes(2 * requests.length)
   })
 })
+
+it("a leader goes on after own writes that its log has, also if it refuses forwarded ones", () => {
+  const { offer, turn, writes, loop } = make(
+    leader({ limits: { ...defaultLimits, uncommittedBytes: 1 } })
+  )
+  turn([write, write])
+  turn([{ _tag: "Persisted", seq: loop.state.seq }])
+  writes.resendAll()
+  vi.mocked(offer).mockClear()
+  const other = Proposal.encode({ client: "00112233445566bb", epoch: 1, sequence: 1, command })
+  expect(turn([from("n3", { _tag: "Forward", proposals: [other] })], 1)).toContain("n3 Overloaded")
+  expect(offer).toHaveBeenCalledWith({ _tag: "Wake" })
+})
