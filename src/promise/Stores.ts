@@ -24,7 +24,7 @@ const ELECTION_SHARE = 0.75
 const keysOf = (names: ReadonlyArray<string>): Array<Key> =>
   names.flatMap((name) => Either.getOrElse(Arguments.key(name), () => []))
 
-const isUnavailable = (error: unknown): boolean =>
+const isUnavailable = (error: unknown): error is RaftCacheError =>
   error instanceof RaftCacheError && error.code === "Unavailable" && error.reason !== "Stopping"
 
 const down = (): Error => toError(CacheError.ofFailure(DOWN))
@@ -61,12 +61,19 @@ const bypassOf = ({ requests, run }: Parts, prefix: string): Bypass => {
       ? new Promise((_, reject) => turns.first(() => reject(down())))
       : undefined
   return {
-    read: (name, request, missed) =>
-      (refusal() ?? watch(request())).catch((error: unknown) => {
+    read: (name, request, missed) => {
+      const refused = refusal()
+      return (refused ?? watch(request())).catch((error: unknown) => {
         if (!isUnavailable(error)) throw error
+        if (refused === undefined && error.reason !== "Overloaded") {
+          // The `set` that follows this miss must not overwrite the value that it has missed.
+          outages.timedOut()
+          downMillis = timeoutMillis
+        }
         report("Unavailable", orThrow(Arguments.key(name)), Cause.fail(error))
         return void missed?.(error)
-      }),
+      })
+    },
     watch,
     refusal,
     unsent: {

@@ -141,3 +141,17 @@ it("reads beside deletePrefix delete their old keys first, which count, and spar
     expect(await Promise.race([deleting, cache.get("p:1")])).toBe("new")
     expect([await deleting, await cache.keys.size("p:")]).toEqual([keys.length, 1])
   }))
+
+it.each([500, 2_000])(
+  "the set after a read that has timed out in %i ms is refused",
+  (requestTimeout) =>
+    run(async (_, cluster) => {
+      const store = new KeyvStore(connect({ at: cluster.url, requestTimeout }))
+      await store.setMany(["cart", "other"].map((key) => ({ key, value: "tea" })))
+      await Promise.all(cluster.nodes.map((node) => cluster.pause(node, 1.3 * requestTimeout)))
+      expect(await store.get("cart")).toBeUndefined()
+      await expect(store.set("cart", "milk")).rejects.toThrow("no leader, or does not answer")
+      await cluster.sleep(3_000)
+      expect(await store.get("other")).toBe("tea")
+    })
+)

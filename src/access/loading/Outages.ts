@@ -82,6 +82,13 @@ export class Outages {
     this.#hasHeard = true
   }
 
+  /** A request has timed out. So the cluster counts as down until it answers a probe. */
+  timedOut(): void {
+    if (this.isDown) return
+    this.#state = "Silent"
+    this.#isNeeded.unsafeOpen()
+  }
+
   /** Makes a request by which silence shows while all others are queued. */
   #ping(): void {
     const end = (): void => void this.#waiting.delete(end)
@@ -103,6 +110,7 @@ export class Outages {
     const tick = clock.sleep(Duration.millis(TICK_MILLIS))
     let [silentMillis, leaderlessMillis] = [0, 0]
     while (silentMillis < SILENCE_MILLIS && leaderlessMillis < LEADERLESS_MILLIS) {
+      if (this.#state === "Silent") break
       if (this.#waiting.size + this.#queued.size === 0) return this.#isNeeded.unsafeClose()
       if (this.#waiting.size === 0) this.#ping()
       const [oldest] = this.#waiting
