@@ -17,6 +17,12 @@ import type { Draft, Step } from "./Step.js"
 /** One read for a follower takes this part of the largest window that it can have. */
 const READ_FRACTION = 1 / 4
 
+/**
+ * A read that has failed is tried again after so many election timeouts. The snapshot that should
+ * replace it may never come: it waits for the current entry, which may wait for that follower.
+ */
+const REREAD_TIMEOUTS = 10
+
 /** By reader. */
 export type ReadBack = Readonly<Record<NodeId, ReadonlyArray<Entry> | "Reading">>
 
@@ -62,7 +68,8 @@ const hold = (next: Draft, reader: NodeId, held: ReadBack[NodeId]): void => {
 }
 
 const request = ({ actions, next }: Step, reader: NodeId, from: Index): void => {
-  const isWanted = from <= next.log.unloaded && from > next.snapshots.unreadable
+  const { rereadAt = Infinity, unreadable } = next.snapshots
+  const isWanted = from <= next.log.unloaded && (from > unreadable || next.now >= rereadAt)
   hold(next, reader, isWanted ? "Reading" : [])
   if (!isWanted) return
   const isFollower = Object.hasOwn(next.progress, reader)
@@ -76,9 +83,10 @@ export const read = (next: Draft, { entries, reader }: EntriesRead): void =>
 /** A snapshot must replace an applied entry that cannot be read (snapshots/LogCompaction.ts). */
 export const notRead = (next: Draft, { from, reader }: EntriesNotRead): void => {
   hold(next, reader, [])
-  if (from > next.snapshots.unreadable && from <= next.applied) {
-    next.snapshots = { ...next.snapshots, unreadable: from }
-  }
+  if (from > next.applied) return
+  const unreadable = Math.max(from, next.snapshots.unreadable)
+  const rereadAt = next.now + REREAD_TIMEOUTS * next.config.electionTimeoutTicks
+  next.snapshots = { ...next.snapshots, unreadable, rereadAt }
 }
 
 /** Forgets what was read, because its reader may have gone. */

@@ -137,6 +137,13 @@ describe("a leader with a follower that is behind", () => {
       .toMatchObject({ _tag: "Compact", upTo: id(1, 5) })
   })
 
+  it("reads them again after a while, if no snapshot has replaced them", () => {
+    const [failed] = run(reading, { _tag: "EntriesNotRead", reader: "n3", from: 2 })
+    const actionsAt = (now: number) => actionsOf({ ...failed, now }, propose(6))
+    expect(actionsAt(failed.now + 1)).not.toContainEqual(asks("n3", 2))
+    expect(actionsAt(failed.now + 1_000)).toContainEqual(asks("n3", 2))
+  })
+
   it("sends it a new snapshot if they cannot be read", () => {
     const [taking, actions] = run(reading, { _tag: "EntriesNotRead", reader: "n3", from: 2 })
     expect(actions).toMatchObject([{ _tag: "TakeSnapshot", id: id(1, 5) }])

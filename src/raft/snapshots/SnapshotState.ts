@@ -59,6 +59,8 @@ export interface Snapshotting {
   readonly retained?: Retained | undefined
   /** The last applied entry that could not be read from the disk; 0 if there is none. */
   readonly unreadable: Index
+  /** The tick from which entries up to `unreadable` are read again. */
+  readonly rereadAt?: number
   readonly waiting: ReadonlyArray<Ref>
   /** Number of consecutive failures to take a snapshot, and when to retry, in ticks. */
   readonly failures: number
