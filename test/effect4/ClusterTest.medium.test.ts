@@ -13,7 +13,7 @@ import {
   Schema
 } from "effect-4"
 import { TestClock } from "effect-4/testing"
-import { readFile } from "node:fs/promises"
+import { mkdir, readFile } from "node:fs/promises"
 import { describe, expect, it, vi } from "vitest"
 import { RaftCache, StateMachine } from "../../src/effect4/index.js"
 import { ClusterTest } from "../../src/effect4/testing/index.js"
@@ -89,10 +89,12 @@ describe("run", () => {
       })
     ))
 
-  it("reaches the real world only by real", async () => {
+  it("reads files, and writes them only by real", async () => {
     const read = Effect.promise(() => readFile(import.meta.filename, "utf8"))
-    expect(await ClusterTest.run({}, ClusterTest.real(read))).toContain("this very text")
-    await expect(ClusterTest.run({}, read)).rejects.toThrow(/a file.*ClusterTest.medium.test/)
+    const write = Effect.promise(() => mkdir(import.meta.dirname, { recursive: true }))
+    expect(await ClusterTest.run({}, read)).toContain("this very text")
+    await ClusterTest.run({}, ClusterTest.real(write))
+    await expect(ClusterTest.run({}, write)).rejects.toThrow(/a file.*ClusterTest.medium.test/)
   })
 })
 

@@ -1,7 +1,7 @@
 /** What fails a simulated test, and what its error says. */
 import { describe, expect, it, vi } from "@effect/vitest"
 import { once } from "node:events"
-import { readFile, stat } from "node:fs/promises"
+import { mkdir, readFile, stat } from "node:fs/promises"
 import { createServer } from "node:http"
 import net from "node:net"
 import timers from "node:timers/promises"
@@ -112,8 +112,7 @@ describe("a test that is stuck", () => {
 
 describe("the real world", () => {
   it.each([
-    ["a file", () => stat(import.meta.filename)],
-    ["a file", () => readFile(import.meta.filename)],
+    ["a file", () => mkdir(import.meta.dirname)],
     ["a connection with TLS", () => fetch("https://127.0.0.1:1").catch(() => {})],
     ["a connection to port 1", () => fetch("http://127.0.0.1:1").catch(() => {})],
     ["a connection to port 1", () => net.connect(1, "127.0.0.1")],

@@ -40,10 +40,12 @@ const replaceFiles = (route: Route): void => {
   }
   // Libraries read a file of their own once, as ioredis does with its package.json. So that the
   // first run is like all others, this takes no turn.
-  route(fs.promises, "readFile", async (process, given: Parameters<typeof fs.readFileSync>) => {
-    if (String(given[0]).includes("node_modules")) return fs.readFileSync(...given)
-    throw process.refuse("a file")
-  })
+  route(
+    fs.promises,
+    "readFile",
+    async (_, given: Parameters<typeof fs.readFileSync>, original) =>
+      String(given[0]).includes("node_modules") ? fs.readFileSync(...given) : original()
+  )
 }
 
 export const replace = (route: Route): void => {

@@ -10,6 +10,7 @@ import * as OwnGlobals from "../entry/OwnGlobals.js"
 import * as Stacks from "../entry/Stacks.js"
 import * as Turns from "../Turns.js"
 import * as Clocks from "./Clocks.js"
+import * as Files from "./Files.js"
 import * as Http from "./Http.js"
 import * as LocalWork from "./LocalWork.js"
 import * as Resources from "./Resources.js"
@@ -20,7 +21,7 @@ import * as Timers from "./Timers.js"
 
 const replaceWaits = (replace: Globals.Replace, define: Globals.Define): () => void => {
   const route = Routing.make(replace)
-  for (const each of [Sockets, Http, LocalWork, Signals]) each.replace(route)
+  for (const each of [Sockets, Http, Files, LocalWork, Signals]) each.replace(route)
   Clocks.replace(route, replace, define)
   // Effect would keep the fibers of each client that is never closed, and with them its whole run.
   for (const roots of DeadFibers.allRoots()) route(roots, "add", () => roots)

@@ -7,6 +7,7 @@ import * as RealWaits from "../../RealWaits.js"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
 import * as EarlyTimers from "./EarlyTimers.js"
+import * as Files from "./Files.js"
 import * as NodeInternals from "./NodeInternals.js"
 
 /** Test runners use timers of their own, for example to collect what a test logs. */
@@ -16,7 +17,7 @@ const RUNNER = /node_modules.@?(vitest|jest)/
 const WAITS_FOR_TEST = /vitest.dist.chunks.(vi|test)\.|\b(waitFor|waitUntil|delay) /
 
 /** The parsers of HTTP are among them, and what some packages make when they are loaded. */
-const HARMLESS = /^(TickObject|HTTP[CI]\w+|TLSWRAP|CustomGC)$/
+const HARMLESS = /^(TickObject|HTTP[CI]\w+|TLSWRAP|CustomGC|DIRHANDLE)$/
 
 const OF_NODE: object = Reflect.get(hooks, "asyncWrapProviders") ?? {}
 
@@ -38,6 +39,10 @@ export const watch = (): () => void => {
     const callers = RealWaits.captureCallers(init)
     const refuse = (what: string): void =>
       void process.refuse(what, RealWaits.programLine(callers()))
+    if (type === "FSREQCALLBACK") {
+      channels.set(id, () => Files.isAwaited(resource) ? channels.delete(id) : refuse("a file"))
+      return Files.requested(process, resource, callers.stack())
+    }
     if (type === "MESSAGEPORT") return void channels.set(id, () => refuse("a MessageChannel"))
     if (type !== "Timeout" && type !== "Immediate") {
       const what = type in OF_NODE ? RealWaits.awaitedBy(type) : `native work (${type})`
