@@ -164,7 +164,12 @@ const builtinModules = {
   name: "builtin-modules",
   setup: ({ onLoad, onResolve }) => {
     const namespace = "builtin"
-    onResolve({ filter: /^node:/ }, ({ path }) => ({ path, namespace }))
+    onResolve({ filter: /^node:/ }, ({ importer, path }) =>
+      // An entry shares modules with its test, so it needs the `createRequire` of the test runner.
+      // Jest 29 provides that only through `require`.
+      path === "node:module" && importer.endsWith("promise-testing.js")
+        ? { path, external: true }
+        : { path, namespace })
     onLoad({ filter: /./, namespace }, ({ path }) => ({
       contents: `module.exports = process.getBuiltinModule("${path}")`
     }))
