@@ -121,13 +121,13 @@ const packages: Readonly<Record<string, RegExp>> = {
   machine: /^effect$/,
   testing: /^(effect|node:.*)$/,
   "testing/effect": /^(effect|node:.*)$/,
-  // Only the types of esbuild.
-  "testing/promise": /^(effect|esbuild|node:.*)$/,
+  // Only the types of esbuild. The build bundles the other packages.
+  "testing/promise": /^(acorn(-walk)?|effect|esbuild|eslint-scope|import-meta-resolve|node:.*)$/,
   "": /^(effect|node:.*)$/
 }
 
 const imported = (line: string): string | undefined =>
-  /^(?:(?:import|export)\b.*|\}) from "([^"]+)"|\bimport\(?\s*"([^"]+)"/.exec(line)
+  /^(?:(?:import|export)\b.*|\}) from "([^"]+)"|(?<!")\bimport\(?\s*"([^"]+)"/.exec(line)
     ?.slice(1).find((each) => each !== undefined)
 
 const importsGoDown: Rule = everyLine(({ lines }) => lines, (line, { floor, path }) => {

@@ -37,7 +37,10 @@ export interface Options {
 export interface EntryOptions {
   /** Variables beside those of the test. `HOSTNAME` is the name of the machine. */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
-  /** Packages that are loaded once for all processes. Native ones always are. */
+  /**
+   * What is loaded once for all processes: names of packages, and files or folders by their URLs or
+   * their paths from the working folder. Native packages are always shared.
+   */
   readonly shared?: ReadonlyArray<string> | undefined
 }
 

@@ -1,29 +1,14 @@
 /** Entry files, and HTTP between their processes. test/planted has real frameworks. */
 import { execFileSync } from "node:child_process"
-import { mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs"
+import { statSync } from "node:fs"
 import { createServer } from "node:http"
-import { dirname, join } from "node:path"
 import { afterAll, describe, expect, it } from "vitest"
 import { entry, simulate } from "../../../src/testing/promise/index.js"
-import { cleanUp, temporaryFolder } from "../../process/Cluster.js"
+import { cleanUp } from "../../process/Cluster.js"
+import { application, ESBUILD } from "./Application.js"
 import { failureOf } from "./Helpers.js"
 
 afterAll(cleanUp)
-
-const ESBUILD = "node_modules/esbuild"
-
-/** Returns the path of the first file. */
-const application = (files: Record<string, string>) => {
-  const folder = temporaryFolder()
-  for (const [name, text] of Object.entries({ ...files, "node_modules/none": "" })) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true })
-    writeFileSync(join(folder, name), text)
-  }
-  if (!(`${ESBUILD}/index.js` in files)) {
-    symlinkSync(join(import.meta.dirname, "../../..", ESBUILD), join(folder, ESBUILD), "junction")
-  }
-  return join(folder, Object.keys(files)[0]!)
-}
 
 const COUNTER = {
   "server.ts": `
@@ -107,9 +92,9 @@ describe("an entry", () => {
     expect(await failureOf(run)).toMatch(/^late/)
   })
 
-  it("is refused a file, with its own line", async () => {
-    const files = { "main.ts": `type A = 1\n\nawait (await import("fs")).promises.stat(".")` }
-    expect(await failureOfEntry(files)).toMatch(/web waits for a file, .*main.ts:3:/)
+  it("is refused a write, with its own line", async () => {
+    const files = { "main.ts": `type A = 1\n\nawait (await import("fs")).promises.mkdir(".")` }
+    expect(await failureOfEntry(files)).toMatch(/web waits for a file that it writes, .*main.ts:3:/)
   })
 
   it.each([
@@ -129,8 +114,8 @@ describe("an entry", () => {
   it.skipIf(process.platform === "win32")(
     "finds a linked esbuild after a stat of a pipe",
     async () => {
-      const file = application({ "main.js": "" })
-      await entry(application({ "main.js": "" }))
+      const file = application({ "main.ts": "" })
+      await entry(application({ "main.ts": "" }))
       execFileSync("mkfifo", [`${file}.pipe`])
       statSync(`${file}.pipe`)
       expect(await entry(file)).toBeTypeOf("function")

@@ -1,6 +1,6 @@
 /**
- * All that a simulation takes from within Node.js, which documents none of it. The step `planted`
- * of .ci/long runs this on the oldest and the newest version.
+ * What a simulation takes from within Node.js, beside Files.ts. Node.js documents none of it. The
+ * step `planted` of .ci/long runs this on the oldest and the newest version.
  */
 import http from "node:http"
 import net from "node:net"
@@ -144,6 +144,15 @@ export const setHandle = (server: net.Server, address: net.AddressInfo, handle: 
       own._connections -= 1
       own._emitCloseIfDrained()
     })
+  }
+}
+
+/** Makes the new handle of a real socket call `used` instead of the system. It never calls back. */
+export const disarmSocket = (handle: object, used: () => void): void => {
+  for (
+    const name of ["bind", "bind6", "connect", "connect6", "listen", "recvStart", "send", "send6"]
+  ) {
+    Reflect.set(handle, name, () => (used(), 0))
   }
 }
 

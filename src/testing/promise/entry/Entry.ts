@@ -1,26 +1,21 @@
 /**
- * Makes a program of the entry file of an application. The file and its packages become one
- * function, once. Each call of that has fresh modules, and its own `process` and `globalThis`.
+ * Makes a program of the entry file of an application. Each process that runs it has fresh modules,
+ * and its own `process` and `globalThis` (docs/adr/0051-module-loader.md).
  */
-import { readFileSync, realpathSync, statSync } from "node:fs"
-import { createRequire } from "node:module"
-import { dirname, resolve } from "node:path"
-import { fileURLToPath, pathToFileURL } from "node:url"
-import { parseEnv, types } from "node:util"
+import { readFileSync, realpathSync } from "node:fs"
+import { resolve } from "node:path"
+import { parseEnv } from "node:util"
 import * as Spelling from "../../../live/options/Spelling.js"
 import type { EntryOptions, Program } from "../Api.js"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
-import * as Bundle from "./Bundle.js"
-import * as OwnGlobals from "./OwnGlobals.js"
-import * as Stacks from "./Stacks.js"
+import { Compiler } from "./Compiler.js"
+import { Loader } from "./Loader.js"
+import { isFile, pathOf } from "./Resolver.js"
 
 const NAMES: ReadonlyArray<string> = ["env", "shared"] satisfies Array<keyof EntryOptions>
 
 const NO_PROCESS = "an entry runs only in a simulated process. Pass it to cluster.launch"
-
-const pathOf = (given: unknown): string =>
-  String(given).startsWith("file:") ? fileURLToPath(String(given)) : String(given)
 
 /** Its other methods are those of builtins/Signals.ts. */
 const processOf = ({ name, pid }: SimProcess, path: string, env: EntryOptions["env"]) => {
@@ -42,59 +37,25 @@ const processOf = ({ name, pid }: SimProcess, path: string, env: EntryOptions["e
   })
 }
 
-/** `import.meta` of a file, and a `require` of what is not bundled. */
-const fileOf = (filename: string, main: boolean, own: NodeJS.Process) => {
-  const [real, url] = [createRequire(filename), pathToFileURL(filename).href]
-  // Only the first run loads such a module, so that must leave no trace in it.
-  const load = (id: string): unknown =>
-    /^(node:)?process$/.test(id) ? own : Turns.inRealWorld(() => real(id))
-  return {
-    url,
-    filename,
-    dirname: dirname(filename),
-    main,
-    require: Object.assign(load, real),
-    resolve: (id: string) =>
-      (id.startsWith(".") ? new URL(id, url) : pathToFileURL(real.resolve(id))).href
-  }
-}
-
-const programOf = async (
-  path: string,
-  { env, shared = [] }: EntryOptions
-): Promise<Program<void>> => {
-  const { code, isModule, map } = await Bundle.make(path, shared)
-  const stacks = Stacks.register(map, dirname(path))
-  // Unlike node:vm, this stays within the sandbox of Jest.
-  const main = new Function(
-    "process, globalThis, global, require, $fileAt, $isModule",
-    `return async () => {${isModule ? `"use strict";` : ""}${code}\n}\n` +
-      `//# sourceURL=${stacks.filename}\n`
-  )
-  const program: Program<void> = ({ stopping }) =>
+const programOf = (path: string, { env, shared = [] }: EntryOptions): Program<void> => {
+  const compiler = new Compiler(path, shared.map(String))
+  return ({ stopping }) =>
     new Promise((done, fail) => {
       const simulated = Turns.current()
       if (simulated === undefined) throw new Error(NO_PROCESS)
-      const own = processOf(simulated, path, env)
-      const globals = OwnGlobals.of(simulated, own)
-      const fileAt = (file = path) => fileOf(file, file === path, own)
-      const computed = new Proxy(fileAt().require, {
-        apply: (_, __, [id]) => fileAt(Stacks.callingFile()).require(pathOf(id))
-      })
       // SIGTERM does not wait for a module that is still being evaluated.
       stopping.addEventListener("abort", () => fail(stopping.reason))
-      main(own, globals, globals, computed, fileAt, types.isModuleNamespaceObject)().then(
+      new Loader(compiler, simulated, processOf(simulated, path, env)).run().then(
         done,
         (error: unknown) =>
           stopping.aborted ? simulated.escaped("uncaughtException", error) : fail(error)
       )
     })
-  return Object.assign(program, { stacks })
 }
 
 /**
  * Makes a program of the entry file of an application, in JavaScript or TypeScript. Each process
- * that runs it has fresh modules and its own environment. It needs the package esbuild.
+ * that runs it has fresh modules and its own environment. TypeScript needs the package esbuild.
  *
  * ```ts
  * const web = await entry("src/server.js", { env: { PORT: "3000" } })
@@ -111,8 +72,7 @@ export const entry = async (
   const wrong = Object.keys(options).find((name) => !NAMES.includes(name))
   if (wrong) throw new RangeError(`entry has no option ${wrong}${Spelling.hint(wrong, NAMES)}`)
   const path = resolve(pathOf(file))
-  // Not existsSync: while the last stat was of a socket or pipe, `require` follows no links.
-  if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) {
+  if (!isFile(path)) {
     throw new Error(`there is no file ${path}. Pass its path from the working folder, or its URL`)
   }
   const make = () => programOf(realpathSync(path), options)

@@ -1,47 +1,44 @@
-/** Makes stack traces name the files of an application, and not the bundle of its entry. */
-import { SourceMap } from "node:module"
-import { resolve } from "node:path"
+/** Makes functions of files, whose stack traces name the places in the application's own files. */
+import { runInThisContext } from "node:vm"
 import type { Replace } from "../../Globals.js"
-import { captureCallers, isOfRaftcache } from "../../RealWaits.js"
+import type { Locate, Source } from "./Source.js"
 
-/** Returns the place of a line and a column, both from 0. */
-export type Locate = (line: number, column: number) => string | undefined
+export type Made = (scope: object) => (...given: Array<unknown>) => unknown
 
 /** Each lives as long as its entry. */
-const bundles: Array<WeakRef<Locate>> = []
+const files: Array<WeakRef<{ readonly name: string; readonly locate: Locate }>> = []
 
-/** `new Function` puts two lines before its code. */
-const FIRST_LINE = 3
+/** The head of the function has a line of its own. */
+const FIRST_LINE = 2
 
-const PLACE = /raftcache-entry-(\d+):(\d+):(\d+)/g
+const PLACE = /^(.*?)\?raftcache-(\d+):(\d+):(\d+)/gm
 
-/** Returns the name under which the bundle must run. The caller keeps `locate`. */
-export const register = (text: string, folder: string): { filename: string; locate: Locate } => {
-  let map: SourceMap | undefined
-  const locate: Locate = (line, column) => {
-    const found = (map ??= new SourceMap(JSON.parse(text))).findEntry(line, column)
-    if (!("originalSource" in found) || /^(<stdin>|outside:|$)/.test(found.originalSource ?? "")) {
-      return undefined
-    }
-    const { originalColumn, originalLine, originalSource } = found
-    return `${resolve(folder, originalSource)}:${originalLine + 1}:${originalColumn + 1}`
-  }
-  return { filename: `raftcache-entry-${bundles.push(new WeakRef(locate)) - 1}`, locate }
+const IS_SANDBOX = runInThisContext("globalThis") !== globalThis
+
+/** `scope` lists the variables that the file sees, and `head` opens its function. */
+export const functionOf = (scope: string, head: string, source: Source): Made => {
+  const { code, isMoved, locate, path } = source
+  // The inner parentheses make V8 compile the function at once, instead of parsing it twice.
+  const text = `(function({${scope}}){return(${head}\n${code}\n})})`
+  if (!isMoved && !IS_SANDBOX) return runInThisContext(text, { filename: path, lineOffset: -1 })
+  // The name begins with the path, because some packages look for the folder of their caller.
+  const file = { name: IS_SANDBOX ? encodeURI(path) : path, locate }
+  const name = `${file.name}?raftcache-${files.push(new WeakRef(file)) - 1}`
+  // Unlike node:vm, `eval` stays within the sandbox of Jest.
+  const made = IS_SANDBOX
+    ? Reflect.get(globalThis, "eval")(`${text}\n//# sourceURL=${name}`)
+    : runInThisContext(text, name)
+  return Object.assign(made, { file })
 }
 
-/** What the bundler has added counts as part of Node.js. */
+/** What a compiler has added counts as part of Node.js. */
 export const mapped = (stack: string): string =>
-  stack.replaceAll(
-    PLACE,
-    (_, at: number, line: number, column: number) =>
-      bundles[at]?.deref()?.(line - FIRST_LINE, column - 1) ?? "node:entry"
-  )
-
-/** The file of the application or of its packages that makes the running call. */
-export const callingFile = (): string | undefined => {
-  const line = captureCallers()().find((each) => !isOfRaftcache(each))
-  return /^at (?:.*? \()?(.*):\d+:\d+\)?$/.exec(line ?? "")?.[1]
-}
+  stack.replaceAll(PLACE, (all, before: string, at: number, line: number, column: number) => {
+    const file = files[at]?.deref()
+    if (file === undefined) return all
+    const place = file.locate(line - FIRST_LINE, column - 1) ?? "node:entry"
+    return before.slice(0, -file.name.length) + place
+  })
 
 const plain = (error: unknown, sites: Array<unknown>): string =>
   [Error.prototype.toString.call(error), ...sites].join("\n    at ")

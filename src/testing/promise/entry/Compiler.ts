@@ -1,0 +1,157 @@
+/**
+ * What the processes of an entry have in common: where each name leads, and the function that is
+ * made of each file. This work is synchronous and happens in the real world, so the first run is
+ * like all later ones.
+ */
+import { readFileSync } from "node:fs"
+import { createRequire } from "node:module"
+import { dirname } from "node:path"
+import { unescape } from "node:querystring"
+import * as Turns from "../Turns.js"
+import { Esbuild, isTyped } from "./Esbuild.js"
+import type { Kind } from "./Esbuild.js"
+import type { Import } from "./ModuleSyntax.js"
+import { ModuleSyntax } from "./ModuleSyntax.js"
+import * as Resolver from "./Resolver.js"
+import * as Source from "./Source.js"
+import * as Stacks from "./Stacks.js"
+import * as Syntax from "./Syntax.js"
+
+const { FUNCTION, IMPORT, LINK, META } = Syntax
+
+/**
+ * A module of Node.js lacks the first three, but bundlers and runners of TypeScript provide them.
+ */
+const SCOPE = `require,__filename,__dirname,process,globalThis,global,${[
+  IMPORT,
+  META,
+  FUNCTION,
+  LINK
+]}`
+
+const COMMON_JS = "function(exports,require,module,__filename,__dirname){"
+
+/** Parsing is skipped if `import(` stands only in the tags of JSDoc. */
+const MAY_IMPORT = /^(?![ \t]*(\/\*)?\* @).*\bimport\s*\(/m
+
+const DATA_URL = /^data:[^,]*?(;base64)?,(.*)/s
+
+export interface Compiled {
+  /** Takes the variables that the file sees, and returns the function of the file. */
+  readonly make: Stacks.Made
+  /** Only an ES module has them. */
+  readonly imports?: ReadonlyArray<Import>
+  readonly awaits?: boolean
+  /** Whether its name or its package declares it an ES module. */
+  readonly isDeclared?: boolean
+}
+
+const once = <A>(known: Map<string, A>, key: string, make: () => A): A => {
+  if (!known.has(key)) known.set(key, Turns.inRealWorld(make))
+  return known.get(key)!
+}
+
+const textOf = (path: string): string => {
+  const [, base64, data] = DATA_URL.exec(path) ?? []
+  if (data === undefined) return readFileSync(path, "utf8").replace(/^\uFEFF/, "")
+  return base64 ? Buffer.from(data, "base64").toString() : unescape(data)
+}
+
+const asCommonJs = (source: Source.Source): Compiled => {
+  const { code } = source
+  const edits = code.includes("import") && MAY_IMPORT.test(code) ? Syntax.ofCommonJs(code) : []
+  return { make: Stacks.functionOf(SCOPE, COMMON_JS, Source.edited(source, edits)) }
+}
+
+const asModule = (source: Source.Source, isDeclared: boolean): Compiled => {
+  const { awaits, edits, head, imports } = new ModuleSyntax(source.code, isTyped(source.path))
+  const scope = isDeclared ? SCOPE : `${SCOPE},module,exports`
+  const make = Stacks.functionOf(scope, head, Source.edited(source, edits))
+  return { make, imports, awaits, isDeclared }
+}
+
+/** Returns the result of the first way that finds no error in the syntax. */
+const firstOf = (first: () => Compiled, second: (error: Error) => Compiled): Compiled => {
+  try {
+    return first()
+  } catch (error) {
+    if (Object(error).name !== "SyntaxError") throw error
+    return second(error as Error)
+  }
+}
+
+export class Compiler {
+  readonly entry: string
+  readonly #esbuild: Esbuild
+  readonly #resolve: ReturnType<typeof Resolver.make>
+  readonly #found = new Map<string, Resolver.Found>()
+  readonly #compiled = new Map<string, Compiled & { readonly text: string }>()
+  readonly #types = new Map<string, unknown>()
+  readonly #requires = new Map<string, NodeJS.Require>()
+
+  /** Compiles the static imports, so that their errors come before any run. */
+  constructor(entry: string, shared: ReadonlyArray<string>) {
+    this.entry = entry
+    this.#esbuild = new Esbuild(entry)
+    this.#resolve = Resolver.make(this.#esbuild, shared)
+    const paths = new Set([entry])
+    for (const path of paths) {
+      for (const { id, type } of this.compile(path).imports ?? []) {
+        const found = this.find("import", id, path)
+        if ("path" in found && type === undefined) paths.add(found.path)
+      }
+    }
+  }
+
+  find(kind: Kind, id: string, importer: string): Resolver.Found {
+    const from = this.#fileFor(importer)
+    const key = `${kind}\0${id}\0${dirname(from)}\0${isTyped(from)}`
+    return once(this.#found, key, () => this.#resolve(kind, id, from))
+  }
+
+  /** The `require` of the test runner. */
+  requireAt(path: string): NodeJS.Require {
+    return once(this.#requires, path, () => createRequire(this.#fileFor(path)))
+  }
+
+  compile(path: string): Compiled {
+    const known = this.#compiled.get(path)
+    // A test may rewrite a file of the application, such as its settings, before a restart.
+    if (known !== undefined && path.includes("node_modules")) return known
+    const text = textOf(path)
+    if (text !== known?.text) this.#compiled.delete(path)
+    return once(this.#compiled, path, () => ({ ...this.#compile(path, text), text }))
+  }
+
+  #fileFor(path: string): string {
+    return path.startsWith("data:") ? this.entry : path
+  }
+
+  #isDeclared(path: string): boolean {
+    if (/^data:|\.m[jt]s$/.test(path)) return true
+    const folder = dirname(path)
+    return !/\.c[jt]s$/.test(path) &&
+      once(this.#types, folder, () => Resolver.packageType(folder)) === "module"
+  }
+
+  #compile(path: string, text: string): Compiled {
+    if (/^data:application\/json|\.json$/.test(path)) {
+      return asCommonJs(Source.plain(path, `module.exports = JSON.parse(${JSON.stringify(text)})`))
+    }
+    if (/\.(txt|css)$/.test(path)) return asCommonJs(Source.plain(path, this.#esbuild.asset(path)))
+    const compile = (code: string): Compiled => {
+      const source = Source.mapped(path, code)
+      if (this.#isDeclared(path)) return asModule(source, true)
+      // As in Node.js, a file that is not valid as CommonJS may be an ES module.
+      return firstOf(() => asCommonJs(source), () => asModule(source, false))
+    }
+    const lowered = (): Compiled => compile(this.#esbuild.lower(path, text))
+    return isTyped(path) ? lowered() : firstOf(() => compile(text), ({ message }) => {
+      try {
+        return lowered()
+      } catch (cause) {
+        throw new SyntaxError(`${path}: ${message}`, { cause })
+      }
+    })
+  }
+}
