@@ -140,8 +140,9 @@ export class ConnectionOracle {
     this.#isSubscribed = true
     const { requestTimeoutMillis } = this.#parts.world.scenario
     const isLate = at.micros - sent.micros > 1_000 * requestTimeoutMillis / 2
-    const { habits, hasMetSnapshot, hasMetStop } = this.#transcript
-    const isConfirmed = !isLate && !hasMetStop && !hasMetFullQueue && habits.reads !== "stale"
+    const { habits, hasMetSnapshot, stopMicros } = this.#transcript
+    const isConfirmed = !isLate && stopMicros === undefined && !hasMetFullQueue &&
+      habits.reads !== "stale"
     // A later write does not overtake it.
     const [later] = hasMetSnapshot ? [] : this.#parts.log.entriesOf(precedes)
     const latest = Math.min(at.committed, (later?.index ?? Infinity) - 1)
@@ -224,10 +225,12 @@ export class ConnectionOracle {
 
   /** A node that stops refuses a request only if a later one may have had an effect. */
   #checkStopping(call: Call): void {
-    const { calls, ending, hasMetStop } = this.#transcript
+    const { calls, ending, stopMicros = Infinity } = this.#transcript
+    // A node that has failed or was removed does refuse, and may be asked to stop afterwards.
+    if (call.answer!.at.micros < stopMicros) return
     const later = calls.slice(calls.indexOf(call) + 1)
     const mayBeBegun = ({ answer }: Call): boolean => answer !== undefined || ending !== "Ended"
-    if (!hasMetStop || later.some((each) => "tag" in each.request && mayBeBegun(each))) return
+    if (later.some((each) => "tag" in each.request && mayBeBegun(each))) return
     this.#violate("planned-stop", "the node should have closed the connection without a reply")
   }
 
@@ -236,11 +239,13 @@ export class ConnectionOracle {
    * refused a SELECT.
    */
   #checkEnding(): void {
-    const { calls, ending, hasMetStop } = this.#transcript
+    const { calls, ending, stopMicros } = this.#transcript
     const last = calls.findLast(({ answer, request }) => answer && request.kind === "select")
     if (last !== undefined && last.answer!.reply !== "OK") return
     const kind = this.#call?.request.kind
-    if (ending !== "Ended" || kind === undefined || kind === "pop" || hasMetStop) return
+    if (ending !== "Ended" || kind === undefined || kind === "pop" || stopMicros !== undefined) {
+      return
+    }
     this.#violate("answered-once", "the server has closed the connection")
   }
 }

@@ -50,7 +50,6 @@ export class RedisClient {
       habits: RedisRequests.drawHabits(parts.dice),
       calls: [],
       pushes: [],
-      hasMetStop: false,
       hasMetSnapshot: false
     }
     this.socket = new SimSocket({

@@ -27,6 +27,7 @@ import { RedisClient } from "./RedisClient.js"
 import * as RedisRequests from "./RedisRequests.js"
 import * as SimEventLoop from "./SimEventLoop.js"
 import { SimListener } from "./SimListener.js"
+import type { Transcript } from "./Transcript.js"
 
 /** The mean time after which a client connects again. */
 const RECONNECT_MICROS = 30_000
@@ -100,11 +101,13 @@ export class RedisClients {
         Context.add(EventLoop, SimEventLoop.make(this.#world, this.#hosts[number]!, this.#dice)),
         Context.add(Listener, listener)
       )
-      const skipped = () => this.#note(number, "hasMetSnapshot")
+      const skipped = () => this.#note(number, { hasMetSnapshot: true })
       store.listeners.add({ published: () => {}, notified: () => {}, skipped })
       const server = yield* Effect.orDie(Effect.provide(Serving.make(OPTIONS), services))
       this.#processes.set(number, { listener, server })
-      yield* Effect.addFinalizer(() => Effect.sync(() => this.#note(number, "hasMetStop")))
+      yield* Effect.addFinalizer(() =>
+        Effect.sync(() => this.#note(number, { stopMicros: this.#world.nowMicros }))
+      )
     })
 
   processEnded(node: number): void {
@@ -130,8 +133,10 @@ export class RedisClients {
     for (const { transcript } of this.#all) new ConnectionOracle(parts, transcript).check()
   }
 
-  #note(node: number, what: "hasMetSnapshot" | "hasMetStop"): void {
-    for (const [{ transcript }, at] of this.#connected) if (at === node) transcript[what] = true
+  #note(node: number, what: Partial<Transcript>): void {
+    for (const [{ transcript }, at] of this.#connected) {
+      if (at === node) Object.assign(transcript, what)
+    }
   }
 
   /** oracles/process/QueueOracle.ts checks that the queue is really full. */

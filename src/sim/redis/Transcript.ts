@@ -34,8 +34,8 @@ export interface Transcript {
   pushes: Array<Reply>
   /** How the server has closed the connection. Undefined if the client has not seen that. */
   ending?: Ending
-  /** Whether the node was asked to stop while the client was connected. */
-  hasMetStop: boolean
+  /** When the node was asked to stop, if the client was connected then. */
+  stopMicros?: number
   /** Whether the node has caught up by a snapshot while the client was connected. */
   hasMetSnapshot: boolean
 }
