@@ -32,6 +32,7 @@ try {
   )
   // Apart from the others, whose programs it would run. Its install script selects the program.
   npm(folder, "install", "--prefix", "newest", "node@latest")
+  npm(folder, "install", "--prefix", "older", "jest@29.7.0")
   const runs = {
     "node:test": [process.execPath, "--test", "node.test.mjs"],
     "services": [process.execPath, "--test", "services.test.mjs"],
@@ -44,7 +45,8 @@ try {
       "node.test.mjs",
       "services.test.mjs"
     ],
-    "Jest": ["npx", "--no", "--", "jest", "--transform={}", "--testRegex=jest.test.cjs$"],
+    "Jest": ["npx", "--no", "--", "jest", "--transform={}", "--testRegex=(jest|entry).test.cjs$"],
+    "Jest 29": ["older/node_modules/.bin/jest", "--transform={}", "--testRegex=entry.test.cjs$"],
     "vitest": ["npx", "--no", "vitest", "run", "vitest.test.mjs"]
   }
   for (const [name, [command, ...words]] of Object.entries(runs)) {
