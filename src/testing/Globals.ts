@@ -63,6 +63,9 @@ export const replacer = (
     const before = Object.getOwnPropertyDescriptor(target, name)
     Object.defineProperty(target, name, { configurable: true, ...descriptor })
     undo.push(() => {
+      // A test may spy on the output within a run, and look at its spy afterwards.
+      const isOutput = [console, process.stdout, process.stderr].some((it) => it === target)
+      if (isOutput && Reflect.get(target, name) !== descriptor.value) return
       if (before === undefined) Reflect.deleteProperty(target, name)
       else Object.defineProperty(target, name, before)
     })
@@ -147,6 +150,9 @@ const replaceChance = (replace: Replace, current: Current): void => {
   for (const target of [globalThis.crypto, crypto]) simulate(target, "randomUUID", uuid)
   simulate(crypto, "randomFillSync", fillPart)
   simulate(crypto, "randomBytes", (word, size: number) => fill(word, Buffer.alloc(size)))
+  for (const alias of ["pseudoRandomBytes", "prng", "rng"].filter((name) => name in crypto)) {
+    replace(crypto, alias, () => (...given: [number]) => crypto.randomBytes(...given))
+  }
   simulate(
     crypto,
     "randomInt",

@@ -2,6 +2,7 @@
 import { PerformanceObserver } from "node:perf_hooks"
 import type { Define, Replace } from "../../Globals.js"
 import * as Turns from "../Turns.js"
+import * as LoopMeasures from "./LoopMeasures.js"
 import type { Route } from "./Routing.js"
 
 type Span = { readonly start?: unknown; readonly end?: unknown; readonly duration?: unknown }
@@ -55,4 +56,5 @@ export const replace = (route: Route, replaceAlways: Replace, define: Define): v
     ({ parts, startedMicros }) => (parts.world.nowMicros - startedMicros) / 1e6
   )
   replacePerformance(route, define)
+  LoopMeasures.replace(route, define)
 }

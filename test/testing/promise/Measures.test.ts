@@ -1,0 +1,44 @@
+/** Random bytes and the measures of the event loop come from the run. */
+import crypto from "node:crypto"
+import hooks from "node:perf_hooks"
+import { promisify } from "node:util"
+import { expect, it } from "vitest"
+import { simulate } from "../../../src/testing/promise/index.js"
+
+it.each(["pseudoRandomBytes", "prng", "rng"])(
+  "crypto.%s depends only on the seed",
+  async (name) => {
+    const alias = () => Reflect.get(crypto, name)
+    const draw = (seed: number) =>
+      simulate({ nodes: 1, seed }, async () => [alias()(8), await promisify(alias())(8)])
+    expect(await draw(1)).toEqual(await draw(1))
+    expect(await draw(1)).not.toEqual(await draw(2))
+    expect(alias()).toBe(crypto.randomBytes)
+  }
+)
+
+it("the event loop is idle for all of the simulated time", () =>
+  simulate({ nodes: 1 }, async ({ sleep }) => {
+    const { eventLoopUtilization } = hooks.performance
+    const [before, histogram] = [eventLoopUtilization(), hooks.createHistogram()]
+    histogram.recordDelta()
+    await sleep("5s")
+    histogram.recordDelta()
+    const idle = { idle: expect.closeTo(5_000, -1), active: 0, utilization: 0 }
+    expect(eventLoopUtilization(before)).toEqual(idle)
+    expect(eventLoopUtilization(eventLoopUtilization(), before)).toEqual(idle)
+    expect(hooks.performance.nodeTiming.idleTime).toBe(eventLoopUtilization().idle)
+    expect(histogram.max / 1e9).toBeCloseTo(5, 1)
+  }))
+
+it("the delay of the event loop shows a pause, until its monitor is disabled", () =>
+  simulate({ nodes: 1 }, async ({ on, pause, sleep }) => {
+    const delay = await on("web", () => hooks.monitorEventLoopDelay({ resolution: 20 }))
+    expect(await on("web", () => [delay.enable(), delay.enable()])).toEqual([true, false])
+    await pause("web", "2s")
+    await sleep("3s")
+    expect(await on("web", () => [delay.disable(), delay.disable()])).toEqual([true, false])
+    await pause("web", "4s")
+    await sleep("5s")
+    expect([delay.min / 1e9, delay.max / 1e9]).toEqual([expect.closeTo(0.02), expect.closeTo(2, 1)])
+  }))
