@@ -4,6 +4,7 @@
  */
 import { isAbsolute, relative } from "node:path"
 import { fileURLToPath } from "node:url"
+import { stripVTControlCharacters } from "node:util"
 import * as ShellCommand from "../live/ShellCommand.js"
 import type { TraceEvent } from "../sim/engine/Trace.js"
 import { COLUMNS_LIMIT } from "../sim/report/Story.js"
@@ -64,13 +65,20 @@ export const replayLines = ({ file, isFixed, only, seed }: Replay): string => {
   return `Seed ${seed}. To repeat it:\n  ${command}`
 }
 
-export const eventLine = ({ atMicros, text }: { atMicros: number; text: string }): string => {
+/** Makes one line of a program's text, without anything that a terminal would interpret. */
+export const printable = (text: string): string =>
+  stripVTControlCharacters(text).replaceAll(/\s+/g, " ").replaceAll(/[\p{Cc}\p{Cf}]/gu, "·")
+
+export const eventLine = (
+  { atMicros, text }: { atMicros: number; text: string },
+  { columns = COLUMNS_LIMIT, indent = "" }: { columns?: number; indent?: string } = {}
+): string => {
   const seconds = (atMicros / 1_000_000).toFixed(3)
-  const line = `${seconds.padStart(10)} s  ${text.replaceAll(/\s+/g, " ")}`
-  return line.length <= COLUMNS_LIMIT ? line : `${line.slice(0, COLUMNS_LIMIT - 4)} ...`
+  const line = `${seconds.padStart(10)} s  ${indent}${printable(text)}`
+  return line.length <= columns ? line : `${line.slice(0, columns - 4)} ...`
 }
 
 /** The last events of a run, one in each line. */
 export const storyLines = (trace: ReadonlyArray<TraceEvent>): string =>
-  StoryEvents.of(trace).filter(({ weight }) => weight > 0).slice(-EVENTS_LIMIT).map(eventLine)
-    .join("\n")
+  StoryEvents.of(trace).filter(({ weight }) => weight > 0).slice(-EVENTS_LIMIT)
+    .map((event) => eventLine(event)).join("\n")

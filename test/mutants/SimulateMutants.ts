@@ -115,5 +115,86 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "testing/promise/Services.medium.test.ts",
       name: "may start after its first client, but a port without any fails the test"
     }
+  },
+  {
+    id: "SI11",
+    title: "A service that waits for another one fails the test",
+    source: "analysis",
+    file: "testing/promise/Supervisor.ts",
+    find: " || this.#run.isBusy()",
+    replace: "",
+    test: {
+      file: "testing/promise/Exits.medium.test.ts",
+      name: "until another service is ready, and is then not blamed"
+    }
+  },
+  {
+    id: "SI12",
+    title: "A start is delayed while the test sleeps",
+    source: "analysis",
+    file: "testing/promise/Supervisor.ts",
+    find: "!isSleeping && ",
+    replace: "",
+    test: {
+      file: "testing/promise/Exits.medium.test.ts",
+      name: "while the test sleeps, and still starts every second"
+    }
+  },
+  {
+    id: "SI13",
+    title: "A job that makes progress is started less often",
+    source: "analysis",
+    file: "testing/promise/Supervisor.ts",
+    find: "[TEST, machine.name]",
+    replace: "[TEST]",
+    test: { file: "testing/promise/Exits.medium.test.ts", name: "with 1 after each piece of work" }
+  },
+  {
+    id: "SI14",
+    title: "A service that has recovered is blamed for a failure",
+    source: "analysis",
+    file: "testing/promise/Supervisor.ts",
+    find: "<= ranMicros + RESTART_MICROS",
+    replace: "<= Infinity",
+    test: {
+      file: "testing/promise/Exits.medium.test.ts",
+      name: "until another service is ready, and is then not blamed"
+    }
+  },
+  {
+    id: "SI15",
+    title: "Shrinking turns a duplicate into a loss",
+    source: "analysis",
+    file: "testing/promise/Shrinking.ts",
+    find: "order, places]",
+    replace: "places]",
+    test: {
+      file: "testing/promise/Reports.test.ts",
+      name: "does not accept too few in place of too many"
+    }
+  },
+  {
+    id: "SI16",
+    title: "A report grows with the requests around its faults",
+    source: "analysis",
+    file: "testing/promise/FaultStory.ts",
+    find: "lines.length > LINES_LIMIT",
+    replace: "false",
+    test: {
+      file: "testing/promise/Reports.test.ts",
+      name: "stays short, and names the variable that shows all events"
+    }
+  },
+  {
+    id: "SI17",
+    title: "The end of a run removes a spy on the console",
+    source: "analysis",
+    file: "testing/Globals.ts",
+    find: "isOutput && ",
+    replace: "false && ",
+    test: {
+      file: "testing/promise/Exits.medium.test.ts",
+      name: "without removing a spy that the test has put on the console"
+    }
   }
 ]

@@ -2,6 +2,7 @@
 import { NO_NODE } from "../../sim/engine/Timeline.js"
 import { captureCallers, programLine } from "../RealWaits.js"
 import type { Cluster, Internals } from "./Api.js"
+import { CLUSTER } from "./History.js"
 import { ProcessEnded } from "./ProcessEnded.js"
 import { HOST } from "./RedisPorts.js"
 import type { Run } from "./Run.js"
@@ -77,7 +78,7 @@ const faultsOf = (
   /** The faults of nodes tell the history themselves. */
   const strike = (machine: SimMachine, what: string, work: () => void): Promise<void> =>
     act(run, () => {
-      if (machine.node === undefined) run.history.addFault(`${machine.name} ${what}`)
+      if (machine.node === undefined) run.history.addFault(`${machine.name} ${what}`, machine.name)
       work()
     })
   const stop = async (name: string): Promise<void> => {
@@ -107,8 +108,9 @@ const faultsOf = (
     partition: async (...names) => {
       const side = names.map((name) => known(run, name))
         .flatMap(({ host, node }) => node === undefined ? [host] : [host, node])
+      const victims = names.map((name) => known(run, name).node === undefined ? name : CLUSTER)
       await act(run, () => {
-        run.history.addFault(`cut off from all others: ${names.join(", ")}`)
+        run.history.addFault(`cut off from all others: ${names.join(", ")}`, ...victims)
         run.core.faults.partition(side)
       })
     },
@@ -150,7 +152,10 @@ export const make = (run: Run): Cluster & Internals => {
       const process = () => run.machines.find((machine) => machine.name === name)?.running
       const look = () =>
         run.servers.portsOf(process()).find((port) => port === Number(wanted ?? port))
-      return `http://${name}:${await until(run, `${name} to listen`, look)}`
+      run.supervisor.awaited.add(name)
+      const port = await until(run, `${name} to listen`, look)
+      run.supervisor.awaited.delete(name)
+      return `http://${name}:${port}`
     },
     leader: () => until(run, "a leader", () => core.faults.leader()?.id),
     sleep: (time) =>

@@ -2,83 +2,129 @@
  * What has happened in a run, in words: its faults, and the requests of its processes. It explains
  * a failure without a second run, which the state of a module could make differ.
  */
+import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { EventDetails } from "../../sim/engine/Recorder.js"
 import type { World } from "../../sim/engine/World.js"
 import { eventLine, EVENTS_LIMIT } from "../FailureReport.js"
+import * as Difference from "./Difference.js"
+import { FaultStory } from "./FaultStory.js"
+import { TEST } from "./SimProcess.js"
 
-interface Line {
+export interface Line {
+  readonly number: number
   readonly atMicros: number
   readonly text: string
   /** The hash of the run up to here. */
   readonly digest: string
+  /** The bytes that processes have sent since the previous line, if the run is compared. */
+  readonly sent: string
 }
 
-/** Maximum number of faults in the description of a failure. */
-const FAULTS_LIMIT = 40
+/** The victim of a fault that can concern the requests of any machine. */
+export const CLUSTER = "the cluster"
 
-/** Number of equal events that are shown before the first difference of two runs. */
-const CONTEXT_EVENTS = 3
+/** With this environment variable, a failure shows all events. */
+const VARIABLE = "RAFTCACHE_HISTORY"
 
-const section = (title: string, lines: ReadonlyArray<Line>): string =>
-  [title, ...lines.map(eventLine)].join("\n")
+/** What a whole history keeps at most: events, characters of each, and bytes that were sent. */
+const WHOLE_EVENTS = 200_000
+const TEXT_CHARACTERS = 1_000
+const SENT_BYTES = 32 * 1024 * 1024
+
+/** Maximum number of requests and replies that are remembered, to recognize a repetition. */
+const KNOWN_LIMIT = 1_000
 
 export class History {
+  testRequestMicros = 0
   readonly #world: World
-  readonly #isComplete: boolean
+  readonly #isCompared: boolean
+  readonly #isShownWhole = process.env[VARIABLE] === "1"
   readonly #nameOf: (machine: number) => string
-  readonly #faults: Array<Line> = []
-  readonly #events: Array<Line> = []
+  readonly #faults = new FaultStory()
+  readonly #whole: Array<Line> = []
+  readonly #last: Array<Line> = []
+  readonly #known = new Set<string>()
+  readonly #progressMicros = new Map<string, number>()
+  /** The machines whose next reply is the number of a new client, which explains nothing. */
+  readonly #opening = new Set<string>()
+  #count = 0
+  #sent = ""
+  #sentBytes = 0
 
-  /** Only a complete history can be compared. Any other keeps the last events. */
-  constructor(world: World, isComplete: boolean, nameOf: (machine: number) => string) {
+  constructor(world: World, isCompared: boolean, nameOf: (machine: number) => string) {
     this.#world = world
-    this.#isComplete = isComplete
+    this.#isCompared = isCompared
     this.#nameOf = nameOf
     world.observer = (details) => this.#observe(details)
   }
 
   get lastMicros(): number {
-    return this.#events.at(-1)?.atMicros ?? 0
+    return this.#last.at(-1)?.atMicros ?? 0
   }
 
   get hasFaults(): boolean {
-    return this.#faults.length > 0
+    return this.#faults.count > 0
   }
 
-  add(text: string): void {
-    const { nowMicros, recorder } = this.#world
-    const count = this.#events.push({ atMicros: nowMicros, text, digest: recorder.hash })
-    if (!this.#isComplete && count > 2 * EVENTS_LIMIT) this.#events.splice(0, EVENTS_LIMIT)
+  /** When one of these machines, by default any, last had a request or reply that was new. */
+  progressMicros(machines = [...this.#progressMicros.keys()]): number {
+    return Math.max(0, ...machines.map((name) => this.#progressMicros.get(name) ?? 0))
   }
 
-  addFault(text: string): void {
-    this.add(text)
-    this.#faults.push(this.#events.at(-1)!)
+  /** A process sends these bytes, which makes them part of the run's hash. */
+  send(bytes: Uint8Array): void {
+    this.#world.recorder.mixBytes(bytes)
+    if (!this.#isCompared || (this.#sentBytes += bytes.length) > SENT_BYTES) return
+    this.#sent += Latin1.decode(bytes, 0, bytes.length)
+  }
+
+  /** A request or a reply names the `machines` whose programs send or receive it. */
+  add(text: string, ...machines: ReadonlyArray<string>): void {
+    const line = this.#append(text)
+    if (machines.length === 0) return
+    const isNew = !this.#known.has(line.text)
+    if (this.#known.add(line.text).size > KNOWN_LIMIT) this.#known.clear()
+    if (isNew) { for (const name of machines) this.#progressMicros.set(name, line.atMicros) }
+    const isOfTest = machines.includes(TEST)
+    if (isOfTest) this.testRequestMicros = line.atMicros
+    // The polls of the test would displace the requests that explain something.
+    this.#faults.addRequest(line, isOfTest && !isNew ? machines : [...machines, CLUSTER])
+  }
+
+  /** The requests of the `victims` are shown around the fault. */
+  addFault(text: string, ...victims: ReadonlyArray<string>): void {
+    this.#faults.addFault(this.#append(text), victims)
   }
 
   describe(): ReadonlyArray<string> {
-    const { length } = this.#faults
-    const title = length > FAULTS_LIMIT
-      ? `The last ${FAULTS_LIMIT} of ${length} faults:`
-      : "Faults:"
+    const title = this.#count > WHOLE_EVENTS ? `The first ${WHOLE_EVENTS} events:` : "All events:"
     return [
-      length === 0 ? "There was no fault." : section(title, this.#faults.slice(-FAULTS_LIMIT)),
-      section("The last events:", this.#events.slice(-EVENTS_LIMIT))
+      this.#faults.describe(),
+      this.#isShownWhole
+        ? [title, ...this.#whole.map((it) => eventLine(it, { columns: Infinity }))].join("\n")
+        : `To see all events, in longer lines, also set ${VARIABLE}=1.`,
+      ["The last events:", ...this.#last.map((it) => eventLine(it))].join("\n")
     ]
   }
 
-  /** Describes the first difference; undefined if there is none. Texts may show real figures. */
+  /** The last line has the hash of the whole run, also of a run that is too long to keep. */
   difference(other: History): string | undefined {
-    const [first, second] = [this.#events, other.#events]
-    const at = first.findIndex(({ atMicros, digest }, at) =>
-      atMicros !== second[at]?.atMicros || digest !== second[at].digest
-    )
-    if (at === -1) return undefined
-    return [
-      section("Both runs:", first.slice(Math.max(0, at - CONTEXT_EVENTS), at)),
-      section("Then, in the first run:", first.slice(at, at + 1)),
-      section("But in the second run:", second.slice(at, at + 1))
-    ].join("\n")
+    return Difference.of(this.#whole, other.#whole) ?? Difference.of(this.#last, other.#last)
+  }
+
+  #append(text: string): Line {
+    const line: Line = {
+      number: this.#count++,
+      atMicros: this.#world.nowMicros,
+      text: text.slice(0, TEXT_CHARACTERS),
+      digest: this.#world.recorder.hash,
+      sent: this.#sent
+    }
+    this.#sent = ""
+    if (this.#last.push(line) > EVENTS_LIMIT) this.#last.shift()
+    const isKept = this.#isCompared || this.#isShownWhole
+    if (isKept && line.number < WHOLE_EVENTS) this.#whole.push(line)
+    return line
   }
 
   #observe(event: EventDetails): void {
@@ -87,16 +133,23 @@ export class History {
         // Partitions have a line of their own, which also names the machines without a node.
         if (event.nodes.length !== 1) return
         const text = event.text.replace("the leader", `the leader ${event.nodes[0]}`)
-        return this.addFault(event.phase === "begins" ? text : `ended: ${text}`)
+        return event.phase === "begins"
+          ? this.addFault(text, CLUSTER)
+          : this.addFault(`ended: ${text}`)
       }
       case "Invoked": {
         // The number under which the cluster knows a client would only confuse beside its name.
         const text = event.text.replace(/^write \d+ of client \d+: /, "")
-        return this.add(`${this.#nameOf(event.client - 1)} asks ${event.node}: ${text}`)
+        const name = this.#nameOf(event.client - 1)
+        const isOpening = text === "open client"
+        if (isOpening) this.#opening.add(name)
+        return this.add(`${name} asks ${event.node}: ${text}`, ...isOpening ? [] : [name])
       }
       case "Answered": {
         const verb = event.outcome === "refused" ? "refuses" : "answers"
-        return this.add(`${event.node} ${verb} ${this.#nameOf(event.client - 1)}: ${event.text}`)
+        const name = this.#nameOf(event.client - 1)
+        const isRoutine = this.#opening.delete(name) || event.text === "granted"
+        return this.add(`${event.node} ${verb} ${name}: ${event.text}`, ...isRoutine ? [] : [name])
       }
       case "Log":
         if (event.text.endsWith("is now the leader")) this.add(`${event.node} ${event.text}`)

@@ -122,14 +122,14 @@ export class RandomFaults {
     if (kind === "disconnect") return this.#run.disconnect(machine)
     if (kind === "pause") {
       const { scheduler } = host.process!
-      history.addFault(`${name} is paused${when}`)
+      history.addFault(`${name} is paused${when}`, name)
       scheduler.pause()
       return this.#lasts("process", micros, () => {
         if (process!.isAlive) history.addFault(`${name} continues`)
         scheduler.resume()
       })
     }
-    history.addFault(`${name} ${kind === "crash" ? "crashes" : "is asked to stop"}${when}`)
+    history.addFault(`${name} ${kind === "crash" ? "crashes" : "is asked to stop"}${when}`, name)
     if (kind === "crash") machine.crash()
     else machine.stopProcess(SHORT_GRACE_MICROS)
     const hasEnded = () => !process!.isAlive || undefined

@@ -166,6 +166,8 @@ export class RedisPorts {
 
   #connect(process: SimProcess, host: Host, handlers: WireHandlers): Wire {
     const { faults, world } = this.#core
+    /** Empty during the handshake, which is left out of the requests around a fault. */
+    let machines: ReadonlyArray<string> = []
     const socket = new SimSocket({
       world,
       // The length of a reply must not change the run: that of INFO has real figures.
@@ -176,7 +178,10 @@ export class RedisPorts {
       received: (text) => {
         connection.unanswered = undefined
         process.post(() => {
-          this.#history.add(`${host.id} answers ${process.name}: ${RespText.ofReplies(text)}`)
+          this.#history.add(
+            `${host.id} answers ${process.name}: ${RespText.ofReplies(text)}`,
+            ...machines
+          )
           handlers.received(text)
         })
       },
@@ -200,9 +205,10 @@ export class RedisPorts {
     return {
       write: (text, taken) => {
         if (!process.isAlive) return taken()
-        world.recorder.mixBytes(Latin1.encode(text))
+        if (!RespText.isOnlyGreeting(text)) machines = [process.name]
+        this.#history.send(Latin1.encode(text))
         connection.unanswered = RespText.ofCommands(text)
-        this.#history.add(`${process.name} asks ${host.id}: ${connection.unanswered}`)
+        this.#history.add(`${process.name} asks ${host.id}: ${connection.unanswered}`, ...machines)
         socket.client.write(text)
         taken()
       },

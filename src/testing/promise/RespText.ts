@@ -7,6 +7,13 @@ const HEAD_BYTES = 8_192
 const WORDS_LIMIT = 24
 const WORD_CHARACTERS = 40
 
+/** What a Redis client sends by itself. A crash after it would show nothing. */
+export const GREETING = /^\*\d+\r\n\$\d+\r\n(auth|client|hello|info|ping|select)\r\n/i
+
+/** Whether a write has no command of the application. A client may send both kinds at once. */
+export const isOnlyGreeting = (text: string): boolean =>
+  text.slice(0, HEAD_BYTES).split(/(?=\*\d+\r\n)/).every((command) => GREETING.test(command))
+
 const printable = (text: string): string => text.replace(/\s+/g, " ").replace(/[^ -~]/g, "·")
 
 /** The name of a script. */
@@ -45,3 +52,11 @@ export const ofCommands = (text: string): string =>
 
 export const ofReplies = (text: string): string =>
   wordsOf(text, (length) => length === 0 ? "(empty)" : "")
+
+/** A string stands for a key that has no bytes: it is "nil", or the type of the key. */
+export const ofValues = (values: ReadonlyArray<Uint8Array | string>): string =>
+  values.slice(0, WORDS_LIMIT).map((it) =>
+    typeof it === "string"
+      ? `(${it})`
+      : quoted(String.fromCharCode(...it.subarray(0, WORD_CHARACTERS + 1)))
+  ).join(" ")

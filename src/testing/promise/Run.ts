@@ -20,10 +20,8 @@ import { SimMachine } from "./SimMachine.js"
 import { outcomeOf, TEST } from "./SimProcess.js"
 import type { Outcome, Parts, SimProcess } from "./SimProcess.js"
 import { Strikes } from "./Strikes.js"
+import { Supervisor } from "./Supervisor.js"
 import * as Turns from "./Turns.js"
-
-/** A process that has exited by itself starts again after this time, as under a supervisor. */
-const RESTART_MICROS = 1_000_000
 
 /** Interval at which a run looks whether it is stuck. */
 const LOOK_MICROS = 1_000_000
@@ -43,7 +41,10 @@ export class Run {
   readonly parts: Parts
   readonly servers: Servers
   readonly faults = new RandomFaults(this)
+  readonly supervisor = new Supervisor(this)
   readonly strikes: Strikes
+  /** The services that kept exiting when the run ended. */
+  problems: ReadonlyArray<string> = []
   /** The calls of `real` for which time stands still. Each gets `resume` when it has ended. */
   readonly #reals: Array<{ resume?: () => void }> = []
   #outcome: Outcome<unknown> | undefined
@@ -82,7 +83,7 @@ export class Run {
       servers: this.servers,
       requested: (process) => this.strikes.requested(process),
       real: (...given) => this.real(...given),
-      exited: (...given) => this.#exited(...given),
+      exited: (...given) => this.supervisor.exited(...given),
       faultOf: (process) => this.#faultOf(process),
       history: this.history,
       warn
@@ -151,7 +152,7 @@ export class Run {
   }
 
   disconnect({ host, name, process }: SimMachine): void {
-    this.history.addFault(`the connections of ${name} break`)
+    this.history.addFault(`the connections of ${name} break`, name)
     this.core.links.reset(host)
     this.ports.reset(process)
     for (const end of this.servers.connectionsOf(process)) {
@@ -174,19 +175,6 @@ export class Run {
     Turns.inRealWorld(() => void outcomeOf(work).then((it) => Turns.next(() => ended(it))))
   }
 
-  #exited({ name }: SimProcess, how: number | string): void {
-    const [machine, { timeline }] = [this.machineOf(name), this.core.world]
-    const { isStopping } = machine
-    if (how !== 0 && !this.history.hasFaults) {
-      this.parts.warn(`${name} has exited with ${how}, before any fault, and is started again`)
-    }
-    this.history.addFault(`${name} exits with ${how}`)
-    machine.host.crash()
-    if (isStopping) return
-    if (machine.node !== undefined) timeline.after(0, NO_NODE, "exit", () => machine.crash())
-    timeline.after(RESTART_MICROS, NO_NODE, "supervisor", () => this.revive(machine))
-  }
-
   #faultOf({ host, isAlive, name }: SimProcess): string | undefined {
     if (!isAlive) return "has ended"
     if (this.machineOf(name).isPaused) return "is paused"
@@ -198,6 +186,7 @@ export class Run {
     if (this.#outcome === undefined) Turns.next(this.#close)
     else if (this.#isOver || "error" in this.#outcome || "value" in outcome) return
     this.#outcome = outcome
+    this.problems = this.supervisor.problems
     this.core.world.recorder.mix("error" in outcome ? 1 : 0)
     this.history.add(how)
   }
@@ -258,13 +247,13 @@ export class Run {
     for (const { running } of this.machines) {
       if (running?.exitCode && running.isIdle && !running.isTest) running.post(() => running.exit())
     }
-    if (this.#isBusy()) this.#busyMicros = nowMicros
+    if (this.isBusy()) this.#busyMicros = nowMicros
     const idleMicros = nowMicros - Math.max(this.#busyMicros, this.history.lastMicros)
     return idleMicros > IDLE_MICROS ? this.#stuck() : undefined
   }
 
   /** Whether waiting may help. Without a leader, or in a partition, requests take their time. */
-  #isBusy(): boolean {
+  isBusy(): boolean {
     const { core, machines, ports } = this
     return machines.some(({ isPaused, process }) => isPaused || process?.hasTimers === true) ||
       core.hosts.some((host) => core.hasTimers(host)) || ports.unanswered().length > 0 ||
@@ -281,6 +270,6 @@ export class Run {
       ...isDown ? [`${name} is down`] : isNodeClosed ? [`${name} has closed its node`] : []
     ])
     const lines = [...new Set([...waits, ...this.ports.unanswered()])].map((line) => `  ${line}`)
-    return new Error([problem, ...lines, OTHER_WAITS].join("\n"))
+    return new Error([...this.supervisor.problems, problem, ...lines, OTHER_WAITS].join("\n"))
   }
 }

@@ -9,6 +9,8 @@ import * as CacheCalls from "../../promise/CacheCalls.js"
 import * as MachineCalls from "../../promise/node/MachineCalls.js"
 import * as Opening from "../../promise/Opening.js"
 import type { ClientNetwork } from "../../service/ClientNetwork.js"
+import { ofCache } from "../Replicas.js"
+import * as RespText from "./RespText.js"
 import type { Run } from "./Run.js"
 import type { SimProcess } from "./SimProcess.js"
 import * as Turns from "./Turns.js"
@@ -23,9 +25,17 @@ const isRequest = (message: Uint8Array): boolean => {
   return asked._tag === "Command" || asked._tag === "Track"
 }
 
+/** The values in the reply to a read. A node records only that it has granted the read. */
+const valuesIn = (message: Uint8Array): string => {
+  const { told } = Protocol.decodeReply(message)!
+  if (told._tag === "Replied") return ofCache.application.describeAnswer(told.answer)
+  if (told._tag !== "Result" || told.result._tag !== "Fetch") return ""
+  return RespText.ofValues(told.result.value.found.map((found) => found?.value ?? "nil"))
+}
+
 /** The port of a node leads to that node, and any other port to all of them. */
 const networkOf = (
-  { core, ports, strikes }: Run,
+  { core, history, ports, strikes }: Run,
   process: SimProcess,
   given: ReadonlyArray<number>
 ): ClientNetwork["Type"] => {
@@ -38,7 +48,12 @@ const networkOf = (
       let isClosed = false
       const post = (work: () => void): void => void process.post(() => isClosed || work())
       const link = open(address, {
-        received: (message) => post(() => handlers.received(message)),
+        received: (message) =>
+          post(() => {
+            const values = valuesIn(message)
+            if (values !== "") history.add(`${process.name} reads: ${values}`, process.name)
+            handlers.received(message)
+          }),
         progressed: () => post(handlers.progressed),
         closed: (failure) => post(() => handlers.closed(failure))
       })
@@ -50,7 +65,7 @@ const networkOf = (
       return {
         send: (message) => {
           if (!process.checkClient()) return
-          core.world.recorder.mixBytes(message)
+          history.send(message)
           link.send(message)
           if (!isRequest(message)) return
           strikes.requested(process)

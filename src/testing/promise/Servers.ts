@@ -100,7 +100,7 @@ export class Servers {
     const named = machines.find(({ name }) => name.toLowerCase() === host.toLowerCase())
     const listener = this.#listenerFor(client, named?.name, port)
     if (listener === undefined) {
-      history.add(`${client.name} finds no server at ${host}:${port}`)
+      history.add(`${client.name} finds no server at ${host}:${port}`, client.name)
       if (!this.#missing.has(port)) this.#missing.set(port, missingAt(client, to))
       const isNear = (): boolean => faults.areNear(client.host, (named ?? client).host)
       const refuse = () => client.post(() => handlers.failed("connect", "ECONNREFUSED"))

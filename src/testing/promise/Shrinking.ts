@@ -1,5 +1,6 @@
 /** Reduces a failed run to the faults that it needs. */
-import { linesOf, programLine } from "../RealWaits.js"
+import { inspect, stripVTControlCharacters } from "node:util"
+import { isOfRaftcache, linesOf } from "../RealWaits.js"
 
 export interface Failed {
   readonly error: unknown
@@ -7,15 +8,38 @@ export interface Failed {
   readonly faults: ReadonlyArray<string>
 }
 
-/** The message without its figures, and the line that has thrown. */
-const traitsOf = (error: unknown): ReadonlyArray<string | undefined> => [
-  String(Object(error).message ?? error).split("\n")[0]!.replaceAll(/\d+/g, ""),
-  /.*:\d+:\d+/.exec(programLine(linesOf(String(Object(error).stack))))?.[0]
-]
+export const messageOf = (error: unknown): string => {
+  const { message = error } = Object(error)
+  return typeof message === "string" ? message : inspect(message)
+}
+
+/** Random identifiers, such as UUIDs, change with the faults. */
+const IDENTIFIER = /\b(?=[\d-]*[a-f])[\da-f][\da-f-]{7,}\b/g
+const FIGURE = /\d+(\.\d+)?/g
+
+/** Indented lines of a message are context, such as the equal parts of two values. */
+const CONTEXT = /\n {2}.*/g
+
+/**
+ * What two errors have in common if they are the same failure: the class, the lines of the program,
+ * and the message. Fewer faults do less harm, so its figures may change, but not their order: "5 is
+ * not 2" is like "3 is not 2", and unlike "1 is not 2".
+ */
+const traitsOf = (error: unknown): string => {
+  const { code, name, stack } = Object(error)
+  const message = stripVTControlCharacters(messageOf(error))
+    .replaceAll(CONTEXT, "").replaceAll(IDENTIFIER, "")
+  const figures = Array.from(message.match(FIGURE) ?? [], Number)
+  const order = figures.map((figure, at) => Math.sign(figure - (figures[at - 1] ?? figure)))
+  const places = linesOf(String(stack)).filter((line) =>
+    /^(at|the test waits) /.test(line) && !isOfRaftcache(line) && !line.includes("node_modules")
+  )
+  return [name, code, message.replaceAll(FIGURE, ""), order, places].map(String).join("\n")
+}
 
 /**
  * Leaves out ever smaller groups of faults, the last ones first, in at most so many runs. `run`
- * runs the seed with these faults only. Its failure counts if it has a trait of the first one.
+ * runs the seed with these faults only. Its failure counts if it has the traits of the first one.
  */
 export const shrink = async <A extends Failed>(
   first: A,
@@ -23,7 +47,6 @@ export const shrink = async <A extends Failed>(
   run: (only: ReadonlyArray<string>) => Promise<A | undefined>
 ): Promise<A> => {
   const [traits, tried] = [traitsOf(first.error), new Set<string>()]
-  const isAlike = ({ error }: A) => traitsOf(error).some((own, at) => own && own === traits[at])
   let best = first
   for (let size = best.faults.length; size > 0;) {
     const before = best
@@ -32,7 +55,7 @@ export const shrink = async <A extends Failed>(
       if (tried.has(only.join())) continue
       if (tried.add(only.join()).size > runs) return best
       const failed = await run(only)
-      if (failed !== undefined && isAlike(failed)) best = failed
+      if (failed !== undefined && traitsOf(failed.error) === traits) best = failed
     }
     size = size > 1 ? Math.ceil(size / 2) : best === before ? 0 : 1
   }

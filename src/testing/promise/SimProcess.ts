@@ -86,6 +86,8 @@ export class SimProcess {
   readonly startedMicros: number
   readonly originMillis: number
   exitCode: typeof process.exitCode
+  /** The end of what it has printed (builtins/Output.ts). */
+  output = ""
   /** Whether it is ending in good order, so that its system closes its connections. */
   isLeaving = false
   /** Each says what the process waits for, for the message of a test that is stuck. */

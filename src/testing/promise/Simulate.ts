@@ -7,7 +7,7 @@ import * as ClusterApi from "./ClusterApi.js"
 import * as Stacks from "./entry/Stacks.js"
 import { Run } from "./Run.js"
 import * as Settings from "./Settings.js"
-import { shrink } from "./Shrinking.js"
+import { messageOf, shrink } from "./Shrinking.js"
 import type { Outcome } from "./SimProcess.js"
 import * as Turns from "./Turns.js"
 
@@ -101,12 +101,14 @@ const reduced = async <A>(
     const tried = await attempt(only)
     return "error" in tried.outcome ? { ...tried, ...tried.outcome } : undefined
   })
-  const { error, faults, run: { history, servers: { missing } } } = least
+  const { error, faults, run: { history, problems, servers: { missing } } } = least
+  const original = messageOf(first.error)
   const count = `It fails with ${faults.length} of its ${first.faults.length} random faults.`
   return explained(error, [
-    ...missing === undefined || missing === Object(error).message ? [] : [missing],
+    ...[...problems, missing ?? ""].filter((each) => !messageOf(error).includes(each)),
     FailureReport.replayLines(least === first ? replay : { ...replay, only: faults }),
     ...mayShrink ? [shrinkRuns === 0 ? MAY_SHRINK : count] : [],
+    ...original === messageOf(error) ? [] : [`With all faults, the error was: ${original}`],
     ...history.describe(),
     ...differs
   ])

@@ -6,6 +6,7 @@
 import type * as Dice from "../../sim/engine/Dice.js"
 import { NO_NODE } from "../../sim/engine/Timeline.js"
 import type { RandomFaults } from "./RandomFaults.js"
+import { GREETING } from "./RespText.js"
 import type { Run } from "./Run.js"
 import type { SimProcess } from "./SimProcess.js"
 import type { Open, Wire, WireHandlers } from "./Wire.js"
@@ -20,9 +21,6 @@ const ODDS_PER_BREAK = 1
 /** The share of replies that arrive in two pieces, and the time between these. */
 const PIECES_PER_MILLE = 500
 const PIECE_MICROS = 50
-
-/** What a Redis client sends by itself. A crash after it would show nothing. */
-const GREETING = /^\*\d+\r\n\$\d+\r\n(auth|client|hello|info|ping|select)\r\n/i
 
 const isOneIn = (dice: Dice.Dice, odds: number): boolean => dice.below(2 ** 30) * odds < 2 ** 30
 
@@ -71,7 +69,7 @@ export class Strikes {
       const odds = this.#breakOdds + age++ + ODDS_PER_BREAK * counts.breaks
       if (!isOneIn(dice, odds) || !this.#faults.allows(`${name}.${age}`)) return false
       counts.breaks++
-      this.#run.history.addFault(`a connection of ${process.name} breaks ${when}`)
+      this.#run.history.addFault(`a connection of ${process.name} breaks ${when}`, process.name)
       return isBroken = true
     }
     return { dice, breaks }

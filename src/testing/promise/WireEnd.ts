@@ -9,8 +9,9 @@ import type { Wire, WireHandlers } from "./Wire.js"
 /** A writer waits while the other end has not read so many bytes. */
 const WINDOW_BYTES = 1024 * 1024
 
-/** The history shows the beginning of the first line of each write. */
-const FIRST_LINE = /^[^\r\n]{0,200}/
+/** The history shows the beginning of each write, without the headers of HTTP. */
+const HEAD_BYTES = 8_192
+const HEADERS = /(\r\n[\w-]+: .*)+\r\n\r\n/
 
 export interface Parts {
   readonly core: ClusterCore
@@ -56,11 +57,15 @@ export class WireEnd implements Wire {
   }
 
   readonly write: Wire["write"] = (text, taken) => {
-    const [{ core, ends, history }, { other, process }] = [this.#parts, this]
+    const [{ ends, history }, { other, process }] = [this.#parts, this]
     if (!process.isAlive || text === "") return taken()
-    core.world.recorder.mixBytes(Latin1.encode(text))
-    const line = FIRST_LINE.exec(text)![0].replaceAll(/[^ -~]+/g, " ")
-    history.add(`${process.name} to ${other.process.name}: ${line}`)
+    history.send(Latin1.encode(text))
+    const line = text.slice(0, HEAD_BYTES).replace(HEADERS, " ").replaceAll(/[^ -~]+/g, " ")
+    history.add(
+      `${process.name} to ${other.process.name}: ${line.trim()}`,
+      process.name,
+      other.process.name
+    )
     this.#sentBytes += text.length
     this.send(() => {
       if (!ends.has(other)) return other.#reset()

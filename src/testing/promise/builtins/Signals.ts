@@ -4,6 +4,7 @@ import { resolve } from "node:path"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
 import * as NodeInternals from "./NodeInternals.js"
+import * as Output from "./Output.js"
 import type { Route } from "./Routing.js"
 
 const LISTENING = [
@@ -58,5 +59,6 @@ export const replace = (route: Route): void => {
     })
   }
   NodeInternals.routeLastExit(route, (own, code) => own.end(code))
+  Output.prepare(route)
   route(os, "hostname", ({ name }) => name)
 }
