@@ -98,12 +98,20 @@ export const ofTls = Flags.ofOptions(TlsOptions.server)
 
 export const node: Flags.Table = Flags.byName(ofOptions, ofJoin, ofProcess, ofServer, ofTls)
 
+const parseUrls = (text: string): Either.Either<RedisUrl.List["urls"], string> =>
+  Either.flatMap(
+    RedisUrl.parseList(text),
+    ({ urls, warnings: [wrong] }) => wrong === undefined ? Either.right(urls) : Either.left(wrong)
+  )
+
 /** For the commands that ask a running node. */
 export const operate = {
   at: {
-    ...redisAddress,
-    ...Flag.refine(Flag.anyText(redisAddress.placeholder!), RedisUrl.parse),
-    help: "where the node serves Redis clients, or a URL: redis://, or rediss:// for TLS"
+    ...Flag.refine(Flag.anyText(redisAddress.placeholder!), parseUrls),
+    default: [redisAddress.default],
+    otherwise: Members.formatAddress(redisAddress.default),
+    help: "where the node serves Redis clients, or a URL: redis://, or rediss:// for TLS. All " +
+      "commands but status and snapshot take several, separated by commas"
   },
   user: { ...user, help: "user to log in as" },
   passwordFile: {
@@ -195,12 +203,7 @@ export const importing = {
   fromTlsKey: { ...file, help: "the key of that certificate" },
   follow: { ...Flag.toggle, help: "go on copying the keys that change, until Ctrl-C" },
   clusters: {
-    ...Flag.refine(Flag.text("LIST"), (text) =>
-      Either.flatMap(
-        RedisUrl.parseList(text),
-        ({ urls, warnings: [wrong] }) =>
-          wrong === undefined ? Either.right(urls) : Either.left(wrong)
-      )),
+    ...Flag.refine(Flag.text("LIST"), parseUrls),
     help: "if --at is Envoy: the address or URL of one node of each cluster behind it"
   },
   ...Struct.omit(operate, "json")

@@ -157,6 +157,8 @@ const requests: Readonly<Record<string, (operands: ReadonlyArray<string>) => Req
     }
 }
 
+const OF_ONE_NODE: ReadonlyArray<string> = ["status", "snapshot"]
+
 export const names: ReadonlyArray<string> = Object.keys(requests)
 
 export const run = (name: string, argv: ReadonlyArray<string>) =>
@@ -165,6 +167,12 @@ export const run = (name: string, argv: ReadonlyArray<string>) =>
     const request = requests[name]!(positionals)
     if (typeof request === "string") return yield* new Flags.UsageError({ message: request })
     const { json, ...options } = yield* Flags.read(CommandFlags.operate, given)
+    if (options.at.length > 1 && OF_ONE_NODE.includes(name)) {
+      return yield* new Flags.UsageError({
+        message: `--at has several addresses, but ${name} acts on one particular node. Give only ` +
+          "the address of that node"
+      })
+    }
     const address = yield* Target.of(options, given)
     const reply = yield* Effect.mapError(
       RedisClient.ask(address, request.command),

@@ -1,39 +1,86 @@
 /** The Redis port that an operator's command talks to, from the flags `CommandFlags.operate`. */
-import { Effect } from "effect"
+import { Array as Arrays, Effect } from "effect"
 import * as RedisClient from "../live/RedisClient.js"
 import * as RedisUrl from "../live/tls/RedisUrl.js"
 import * as TlsFiles from "../live/tls/TlsFiles.js"
+import * as Members from "../service/Members.js"
 import type * as CommandFlags from "./CommandFlags.js"
 import * as Flags from "./Flags.js"
 import * as Secrets from "./Secrets.js"
 
 export type Options = Omit<Flags.Values<typeof CommandFlags.operate>, "json">
 
+export type Addresses = Arrays.NonEmptyReadonlyArray<RedisClient.Address>
+
+/** A node of a list that takes longer to answer is skipped. */
+const PROBE_MILLIS = 3_000
+
 /**
- * The address in `--at`, with the user, the password and the files for TLS. To reach another member
- * in the same way, replace its `host` and `port`. Warnings say that the address is from `flag`.
+ * The addresses in `--at`, with the user, the password and the files for TLS. To reach another
+ * member in the same way, replace `host` and `port`. Warnings say that an address is from `flag`.
  */
-export const of = (
+export const all = (
   options: Options,
   given: Flags.Given,
   flag = "--at"
-): Effect.Effect<RedisClient.Address, Flags.UsageError> =>
+): Effect.Effect<Addresses, Flags.UsageError> =>
   Effect.gen(function*() {
     const { at, caFile, certFile, keyFile } = options
-    const url = at.password === undefined ? at : { user: options.user, ...at }
-    const credentials = yield* Secrets.credentials(options, [url])
+    const urls = Arrays.map(at, (it) =>
+      it.password === undefined ? it : { user: options.user, ...it })
+    const credentials = yield* Secrets.credentials(options, urls)
     const access: RedisUrl.Access = { credentials, tls: { caFile, certFile, keyFile } }
-    for (const why of RedisUrl.unusedOf(url, access)) yield* Effect.logWarning(`${flag}: ${why}`)
+    for (
+      const why of new Set(urls.flatMap((url) => RedisUrl.unusedOf(url, access)))
+    ) {
+      yield* Effect.logWarning(`${flag}: ${why}`)
+    }
     yield* Flags.warnOfUnused(given, ["users"], "only a node reads it")
-    if ((at.password ?? options.passwordFile ?? options.password) !== undefined) {
+    if (at.every((it) => (it.password ?? options.passwordFile ?? options.password) !== undefined)) {
       yield* Flags.warnOfUnused(given, ["requirepass-file"], "another password is given")
     }
-    const address = RedisUrl.addressOf(url, access)
+    const addresses = Arrays.map(urls, (url) => RedisUrl.addressOf(url, access))
     yield* Effect.mapError(
-      TlsFiles.read(address.tls ?? {}),
+      TlsFiles.read(addresses.find(({ tls }) => tls)?.tls ?? {}),
       (message) => new Flags.UsageError({ message })
     )
-    return address
+    return addresses
+  })
+
+export const warnOfSkipped = (address: RedisClient.Address, why: string): Effect.Effect<void> =>
+  Effect.logWarning(`--at: ${Members.formatAddress(address)} cannot serve the command: ${why}`)
+
+/** Why the node does not execute the command. A user's missing permission says nothing about it. */
+const failureOf = (address: RedisClient.Address, command: RedisClient.Command) =>
+  RedisClient.ask(address, command).pipe(
+    Effect.match({
+      onSuccess: () => undefined,
+      onFailure: ({ message, reply }) => reply === "Forbidden" ? undefined : message
+    }),
+    Effect.interruptible,
+    Effect.timeout(PROBE_MILLIS),
+    Effect.orElseSucceed(() => `no answer to ${command.join(" ")} within ${PROBE_MILLIS / 1000} s`)
+  )
+
+/**
+ * The first node in `--at` that reaches a quorum, or else the first that answers. It is found by
+ * reads, so the command itself goes to one node only, and no change can happen twice.
+ */
+export const of = (
+  options: Options,
+  given: Flags.Given
+): Effect.Effect<RedisClient.Address, Flags.UsageError> =>
+  Effect.gen(function*() {
+    const addresses = yield* all(options, given)
+    let answering: RedisClient.Address | undefined
+    for (const address of addresses.length > 1 ? addresses : []) {
+      const silence = yield* failureOf(address, ["PING"])
+      const why = silence ?? (yield* failureOf(address, ["RAFT", "READ", "LINEARIZABLE", "DBSIZE"]))
+      if (why === undefined) return address
+      if (silence === undefined) answering ??= address
+      yield* warnOfSkipped(address, why)
+    }
+    return answering ?? addresses[0]
   })
 
 const LOGIN = "Give the user's password with --password-file or RAFTCACHE_PASSWORD, and the user " +

@@ -8,7 +8,6 @@ import * as FileSystem from "node:fs/promises"
 import * as Path from "node:path"
 import { promisify } from "node:util"
 import * as InputFile from "../../live/InputFile.js"
-import type * as RedisClient from "../../live/RedisClient.js"
 import { failOnSignal } from "../CommandError.js"
 import * as CommandFlags from "../CommandFlags.js"
 import * as Flags from "../Flags.js"
@@ -37,7 +36,7 @@ export const run = (argv: ReadonlyArray<string>) =>
     }
     const path = isOutput ? file : Path.resolve(file)
     const isStream = isOutput || (yield* Effect.promise(() => InputFile.isStream(path)))
-    const head = yield* (isStream ? stream : save)(yield* Target.of(options, given), path)
+    const head = yield* (isStream ? stream : save)(yield* Target.all(options, given), path)
     const report = isOutput ? process.stderr : process.stdout
     report.write(
       json
@@ -48,30 +47,30 @@ export const run = (argv: ReadonlyArray<string>) =>
 
 /** Fetches the backup, passes it to `write`, and verifies it on the way. */
 const copy = (
-  address: RedisClient.Address,
+  addresses: Target.Addresses,
   path: string,
   write: (piece: Uint8Array) => Promise<unknown>
 ) =>
   Effect.gen(function*() {
     const next = Effect.tap(
-      yield* Download.open(address),
+      yield* Download.open(addresses),
       (piece) => piece && OutputFile.attempt(path, () => write(piece))
     )
     return (yield* BackupFile.verify(BackupSource.ofPieces(path, next, "once"))).head
   })
 
-const stream = (address: RedisClient.Address, path: string) =>
+const stream = (addresses: Target.Addresses, path: string) =>
   Effect.scoped(Effect.gen(function*() {
     if (InputFile.isStandardOutput(path)) {
-      return yield* copy(address, path, promisify(process.stdout.write.bind(process.stdout)))
+      return yield* copy(addresses, path, promisify(process.stdout.write.bind(process.stdout)))
     }
     const handle = yield* OutputFile.opened(path, () => FileSystem.open(path, "w"))
-    return yield* copy(address, path, (piece) => handle.appendFile(piece))
+    return yield* copy(addresses, path, (piece) => handle.appendFile(piece))
   }))
 
-const save = (address: RedisClient.Address, path: string) =>
+const save = (addresses: Target.Addresses, path: string) =>
   OutputFile.replace(
     path,
     { name: "a backup file", isAt: BackupFile.isBackup },
-    (handle) => copy(address, path, (piece) => handle.appendFile(piece))
+    (handle) => copy(addresses, path, (piece) => handle.appendFile(piece))
   )

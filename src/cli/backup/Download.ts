@@ -8,8 +8,20 @@ import * as Target from "../Target.js"
 /** Time limit for the node to write its snapshot. */
 const SNAPSHOT_LIMIT_MILLIS = 30 * 60_000
 
-/** Returns an effect that gives the next piece, or undefined after the last. It fetches ahead. */
-export const open = (address: RedisClient.Address) =>
+/**
+ * Uses the first node that takes a backup. Returns an effect that gives the next piece, or
+ * undefined after the last. It fetches ahead.
+ */
+export const open = ([first, next, ...rest]: Target.Addresses): ReturnType<typeof openAt> =>
+  Effect.catchAll(
+    openAt(first),
+    (error) =>
+      next === undefined
+        ? error
+        : Effect.zipRight(Target.warnOfSkipped(first, error.message), open([next, ...rest]))
+  )
+
+const openAt = (address: RedisClient.Address) =>
   Effect.gen(function*() {
     const { ask } = yield* RedisClient.open(address)
     // A node that hangs is noticed here, and not only after the long limit.

@@ -10,7 +10,6 @@ import { FileWriter } from "../../kv/rdb/FileWriter.js"
 import type { Patch, Tally } from "../../kv/rdb/FileWriter.js"
 import { CHECKSUM_BYTES, HEADER_BYTES, MAGIC, VALKEY_MAGIC } from "../../kv/rdb/Format.js"
 import * as InputFile from "../../live/InputFile.js"
-import type * as RedisClient from "../../live/RedisClient.js"
 import * as BackupFile from "../backup/BackupFile.js"
 import * as BackupSource from "../backup/BackupSource.js"
 import * as Download from "../backup/Download.js"
@@ -50,11 +49,11 @@ export const run = (argv: ReadonlyArray<string>) =>
       })
     }
     const path = Path.resolve(file)
-    const address = yield* Target.of(options, given)
+    const addresses = yield* Target.all(options, given)
     const { head, sizeBytes, tally } = yield* OutputFile.replace(
       path,
       RDB_FILE,
-      (handle) => convert(address, path, handle)
+      (handle) => convert(addresses, path, handle)
     )
     const moment = BackupFile.toJson(path, head)
     process.stdout.write(
@@ -66,12 +65,12 @@ export const run = (argv: ReadonlyArray<string>) =>
     if (tally.fieldTtls > 0) return yield* lostTtls(tally)
   }).pipe(failOnSignal("No file was written"))
 
-const convert = (address: RedisClient.Address, path: string, handle: FileHandle) =>
+const convert = (addresses: Target.Addresses, path: string, handle: FileHandle) =>
   Effect.gen(function*() {
     const writer = new FileWriter()
     const flush = OutputFile.attempt(path, () => writeAll(handle, writer.take()))
     // The next piece is taken only when what came before is written, so nothing piles up.
-    const next = Effect.zipRight(flush, yield* Download.open(address))
+    const next = Effect.zipRight(flush, yield* Download.open(addresses))
     let isFirst = true
     const { head } = yield* BackupFile.verify(BackupSource.ofPieces("of the node", next, "once"), {
       verb: "converted",

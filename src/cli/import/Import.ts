@@ -3,7 +3,7 @@
  * cluster. With `--follow`, it then copies each key that changes at the server again, until a
  * signal ends it (docs/adr/0029-backup-and-import.md).
  */
-import { Effect, Fiber, Struct } from "effect"
+import { Array as Arrays, Effect, Fiber, Struct } from "effect"
 import * as RedisUrl from "../../live/tls/RedisUrl.js"
 import * as Members from "../../service/Members.js"
 import { reasonOf } from "../../wire/RespValue.js"
@@ -40,19 +40,17 @@ export const run = (argv: ReadonlyArray<string>) =>
     const given = yield* Flags.given(argv, CommandFlags.importing)
     const options = yield* Flags.read(CommandFlags.importing, given)
     const { at, from } = options
-    if ((at.database ?? 0) !== 0) {
+    if (at.some(({ database = 0 }) => database !== 0)) {
       return yield* new Flags.UsageError({
         message: "--at: an import cannot choose the database that it fills. Leave the number out"
       })
     }
     // One database of a server is copied into database 0, so that number is not ignored.
     const fillsFirst = typeof from !== "string" && from.database !== undefined
-    const url = fillsFirst ? Struct.omit(at, "database") : at
-    const addressOf = (flag: string) => (each: RedisUrl.RedisUrl) =>
-      beforeWrites(Target.of({ ...options, at: each }, given, flag))
+    const urls = fillsFirst ? Arrays.map(at, (url) => Struct.omit(url, "database")) : at
     const ring = options.clusters &&
-      (yield* Effect.forEach(options.clusters, addressOf("--clusters")))
-    const target = { at: yield* addressOf("--at")(url), ring }
+      (yield* beforeWrites(Target.all({ ...options, at: options.clusters }, given, "--clusters")))
+    const target = { at: yield* beforeWrites(Target.of({ ...options, at: urls }, given)), ring }
     if (typeof from !== "string") return yield* fromServer(from, target, options)
     yield* Flags.warnOfUnused(
       given,
