@@ -9,6 +9,7 @@ import type { Flag } from "../live/options/Flag.js"
 import type * as OptionCheck from "../live/options/OptionCheck.js"
 import * as Spelling from "../live/options/Spelling.js"
 import * as TypedText from "../live/options/TypedText.js"
+import * as Suggestions from "./Suggestions.js"
 
 /** The command line is not valid. `message` says why. */
 export class UsageError extends Data.TaggedError("UsageError")<{ readonly message: string }> {}
@@ -52,6 +53,23 @@ interface Parsed {
   readonly given: Given
 }
 
+/** Shortens an error of `parseArgs`, and suggests a flag in place of an unknown one. */
+const explain = (message: string, flags: Table): string => {
+  const [, problem, argument] = /^(Unknown option|Unexpected argument) '([^']*)/.exec(message) ?? []
+  if (argument === undefined) return message.split(". ")[0]!
+  const [typed, named] = [Suggestions.nameIn(argument), byName(flags)]
+  const meant = Suggestions.meantBy(typed.replace(/^-+/, ""), Object.keys(named))
+  const unknown = `${problem} '${typed}${typed === argument ? "" : "..."}'`
+  if (meant === undefined) return unknown
+  if (named[meant]!.isSecret === true) {
+    return `${unknown}. Other users could see a secret on the command line. Use --${meant}-file, ` +
+      `or set ${toVariable(meant)}`
+  }
+  return typed === `--${meant}`
+    ? `${unknown}. Give the flag and its value as two arguments`
+    : `${unknown}. Did you mean --${meant}?`
+}
+
 /** Splits a command line. Fails if a flag is unknown. */
 export const parse = (
   argv: ReadonlyArray<string>,
@@ -82,10 +100,7 @@ export const parse = (
       }
       return { positionals, given }
     },
-    catch: (cause) => {
-      const [sentence] = String((cause as Error).message).split(". ")
-      return new UsageError({ message: sentence ?? "the flags are invalid" })
-    }
+    catch: (cause) => new UsageError({ message: explain(String((cause as Error).message), flags) })
   }).pipe(Either.filterOrLeft(
     ({ given }) => [...given.values()].filter((texts) => texts.at(-1) === "-").length <= 1,
     () => new UsageError({ message: "only one flag can be -, the standard input or output" })

@@ -36,12 +36,16 @@ Simulate
   raftcache demo                    watch a simulated failover, explained
 
 Example: three machines, 10.0.0.1 to 10.0.0.3, one command on each. The file
-"password" contains the password for Redis clients.
+"password" contains the password for Redis clients. The file "secret" protects
+the peer ports. Make it once with "openssl rand -hex 32", and copy it to all.
 
   P=n1=10.0.0.1:7101,n2=10.0.0.2:7101,n3=10.0.0.3:7101
-  raftcache --id n1 --peers $P --redis 0.0.0.0:6379 --requirepass-file password
-  raftcache --id n2 --peers $P --redis 0.0.0.0:6379 --requirepass-file password
-  raftcache --id n3 --peers $P --redis 0.0.0.0:6379 --requirepass-file password
+  raftcache --id n1 --peers $P --redis 0.0.0.0:6379 \\
+    --requirepass-file password --cluster-secret-file secret
+  raftcache --id n2 --peers $P --redis 0.0.0.0:6379 \\
+    --requirepass-file password --cluster-secret-file secret
+  raftcache --id n3 --peers $P --redis 0.0.0.0:6379 \\
+    --requirepass-file password --cluster-secret-file secret
 
 Each node has two ports: one for the other nodes (--peers LIST, here 7101), and
 one for Redis clients (--redis, here 6379).

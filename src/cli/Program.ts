@@ -14,6 +14,7 @@ import * as Flags from "./Flags.js"
 import { UsageError } from "./Flags.js"
 import * as Help from "./Help.js"
 import * as Logs from "./Logs.js"
+import * as Suggestions from "./Suggestions.js"
 
 type Run = (argv: ReadonlyArray<string>) => Effect.Effect<unknown, { readonly message: string }>
 
@@ -42,6 +43,14 @@ const node = interruptible(() => import("./NodeCommand.js"))
 /** The commands that send one request to a node, such as `status`. */
 const operate = Effect.promise(() => import("./Operate.js"))
 
+const unknown = (name: string, known: ReadonlyArray<string>): UsageError => {
+  const meant = /^(node|run|server?|start)$/.test(name)
+    ? "--id ID --peers LIST"
+    : Suggestions.meantBy(name, [...known, "help", "--version"])
+  const hint = meant === undefined ? "" : `. Did you mean "raftcache ${meant}"?`
+  return new UsageError({ message: `there is no command "${name}"${hint}` })
+}
+
 export const command: Run = (argv) => {
   const [first, ...rest] = argv
   if (first === undefined || first.startsWith("-")) return node(argv)
@@ -49,7 +58,7 @@ export const command: Run = (argv) => {
   return Effect.flatMap(operate, ({ names, run }) =>
     names.includes(first)
       ? Effect.interruptible(run(first, rest))
-      : new UsageError({ message: `there is no command "${first}"` }))
+      : unknown(Suggestions.nameIn(first), [...Object.keys(commands), ...names]))
 }
 
 const isUsage = (error: unknown): boolean => error instanceof UsageError || error instanceof Invalid

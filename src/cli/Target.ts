@@ -31,7 +31,9 @@ export const all = (
     const credentials = yield* Secrets.credentials(options, urls)
     const access: RedisUrl.Access = { credentials, tls: { caFile, certFile, keyFile } }
     for (
-      const why of new Set(urls.flatMap((url) => RedisUrl.unusedOf(url, access)))
+      const why of new Set(urls.flatMap((url) =>
+        RedisUrl.unusedOf(url, access)
+      ))
     ) {
       yield* Effect.logWarning(`${flag}: ${why}`)
     }
