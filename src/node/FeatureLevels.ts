@@ -28,8 +28,8 @@ export interface BlockingMember {
 export class FeatureLevels {
   /** Highest feature level that this node supports. */
   readonly highest: number
-  /** Highest feature level that each connected peer supports. */
-  readonly #peers = new Map<NodeId, number>()
+  /** What each connected peer supports. */
+  readonly #peers = new Map<NodeId, Introduction>()
 
   constructor(highest: number) {
     this.highest = highest
@@ -40,14 +40,19 @@ export class FeatureLevels {
    * election timeout to the Raft core.
    */
   introduced(peer: NodeId, introduction: Introduction): PeerIntroduced {
-    const { electionTimeoutMillis: millis, featureLevel } = introduction
-    this.#peers.set(peer, featureLevel)
+    const { electionTimeoutMillis: millis } = introduction
+    this.#peers.set(peer, introduction)
     const electionTimeoutTicks = millis === undefined ? undefined : Ticker.toTicks(millis)
     return { _tag: "PeerIntroduced", peer, electionTimeoutTicks }
   }
 
   lost(peer: NodeId): void {
     this.#peers.delete(peer)
+  }
+
+  /** Whether the peer is connected, with at least this version of the protocol. */
+  speaks(peer: NodeId, version: number): boolean {
+    return (this.#peers.get(peer)?.protocol ?? 0) >= version
   }
 
   /** The members that are connected to this node, and this node if it is a member. */
@@ -61,7 +66,7 @@ export class FeatureLevels {
     const inForce = Configurations.featureLevel(configuration)
     return Configurations.members(configuration).filter((id) =>
       id !== config.id &&
-      Math.max(inForce, Math.min(this.highest, this.#peers.get(id) ?? 0)) >= level
+      Math.max(inForce, Math.min(this.highest, this.#peers.get(id)?.featureLevel ?? 0)) >= level
     )
   }
 
@@ -89,7 +94,7 @@ export class FeatureLevels {
   }
 
   #highestOf(id: NodeId, { config }: State): number | undefined {
-    return id === config.id ? this.highest : this.#peers.get(id)
+    return id === config.id ? this.highest : this.#peers.get(id)?.featureLevel
   }
 }
 

@@ -14,6 +14,7 @@ import type { Snapshot } from "../raft/snapshots/Snapshot.js"
 import * as SnapshotSending from "../raft/snapshots/SnapshotSending.js"
 import type { State } from "../raft/State.js"
 import { DIVERGED } from "../service/RequestRules.js"
+import { isCheckupMessage } from "../wire/CheckupMessage.js"
 import * as PeerMessage from "../wire/PeerMessage.js"
 import type { Applier } from "./Applier.js"
 import type { ApplySteps } from "./ApplySteps.js"
@@ -280,7 +281,7 @@ export class Loop {
         this.#parts.memberships.requested(from, message, this.#state, this.#core)
       } else if (message._tag === "MembershipResponse") {
         this.#parts.memberships.answered(message.id, message.outcome, this.#state.now)
-      } else if (message._tag === "Checkup" || message._tag === "ClockReading") {
+      } else if (isCheckupMessage(message)) {
         this.#parts.checkups.receive(from, message, this.#state, this.#core)
       } else if (message._tag === "Moved") {
         this.#step({ _tag: "ChangeAddress", id: from, address: message.address })

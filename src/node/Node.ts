@@ -349,6 +349,11 @@ export class Node extends Context.Tag("raftcache/Node")<Node, {
   readonly status: () => Status
   /** `Status.clockErrorMillis`, at little cost. */
   readonly clockErrorMillis?: () => number
+  /**
+   * The voters that the leader is connected to, and this node is not. Empty if there is no leader,
+   * or if the leader's version does not report its connections.
+   */
+  readonly missingVoters?: () => ReadonlyArray<NodeId>
   /** What the node has counted and timed, for its metrics. */
   readonly meters?: Meters
   readonly features: Features

@@ -143,6 +143,7 @@ const statusOf = (shell: Shell, clusterId: string, { localReads }: DirectReads):
 
 /** State that the fibers of one node share. */
 interface Shell extends Replica.Replica {
+  readonly checkups: Checkups
   readonly comparisons: Comparisons
   readonly slowFollowers: SlowFollowers
   readonly slowLeader: SlowLeader
@@ -241,7 +242,7 @@ const makeChecks = (
   comparable: Comparable | undefined,
   booted: State,
   state: () => State
-): { checkups: Checkups } & Pick<Shell, "comparisons" | "slowFollowers" | "slowLeader"> => {
+): Pick<Shell, "checkups" | "comparisons" | "slowFollowers" | "slowLeader"> => {
   const comparisons = new Comparisons(booted, {
     ...parts,
     mode: options.comparisons ?? "passive",
@@ -450,6 +451,7 @@ export const make = (
       historyId: () => storage.recovered.identity.clusterId + shell.applier.firstClient,
       status: () => statusOf(shell, storage.recovered.identity.clusterId, direct),
       clockErrorMillis: () => shell.time.errorMillis(),
+      missingVoters: () => shell.checkups.missingVoters(shell.loop.state),
       syncedCopies: SyncedCopies.make(storage, () => shell.loop.state),
       meters,
       state: () => shell.loop.state,

@@ -16,6 +16,8 @@ export interface Introduction {
    * peer's version does not report this time.
    */
   readonly electionTimeoutMillis: number | undefined
+  /** The protocol version that both nodes speak, if the network knows it. */
+  readonly protocol?: number
 }
 
 /** The callbacks of the node. They are called synchronously, and must neither block nor throw. */

@@ -51,7 +51,16 @@ export interface ClockReading {
   readonly millis: number
 }
 
-export type CheckupMessage = Checkup | ClockReading
+/** Sent with each `Checkup`, since protocol 12: the members to which the sender is connected. */
+export interface Connections {
+  readonly _tag: "Connections"
+  readonly members: ReadonlyArray<NodeId>
+}
+
+export type CheckupMessage = Checkup | ClockReading | Connections
+
+export const isCheckupMessage = (it: { readonly _tag: string }): it is CheckupMessage =>
+  it._tag === "Checkup" || it._tag === "ClockReading" || it._tag === "Connections"
 
 const { list, number, optional, struct, text } = Layout
 
@@ -73,7 +82,8 @@ const kinds = Layout.kinds<CheckupMessage>({
     compareAfter: optional(number),
     progress: optional(struct<Progress>({ applied: number, commit: number }))
   }],
-  ClockReading: [2, { id: number, millis: number }]
+  ClockReading: [2, { id: number, millis: number }],
+  Connections: [3, { members: ids }]
 })
 
 export const write = (writer: Writer, message: CheckupMessage): void =>

@@ -24,6 +24,9 @@ export const VERSION_MAX = 12
  */
 export const CONGESTION_VERSION = 12
 
+/** From this version on, nodes tell each other their connections (CheckupMessage.ts). */
+export const CONNECTIONS_VERSION = 12
+
 /** A range of protocol versions, both ends included. */
 export interface Versions {
   readonly min: number

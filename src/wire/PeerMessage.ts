@@ -151,9 +151,10 @@ const tags = {
   ReadLeaseGranted: 33,
   ReadLeaseRecalled: 34,
   ReadLeaseReturned: 35,
-  // CheckupMessage.ts tells these two apart.
+  // CheckupMessage.ts tells these three apart.
   Checkup: 36,
-  ClockReading: 36
+  ClockReading: 36,
+  Connections: 36
 } as const satisfies Record<PeerMessage["_tag"], number>
 
 /**
@@ -279,6 +280,7 @@ const writeOperatorMessage = (writer: Bytes.Writer, message: OperatorMessage): v
       return MembershipMessage.writeResponse(writer, message)
     case "Checkup":
     case "ClockReading":
+    case "Connections":
       return CheckupMessage.write(writer, message)
   }
 }

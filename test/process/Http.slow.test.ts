@@ -2,8 +2,7 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { once } from "node:events"
 import * as Net from "node:net"
-import { cleanUp, Cluster, freePorts } from "./Cluster.js"
-import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.js"
 import { answers, ANY_PORT, get, urlOf } from "./Http.js"
 
 afterEach(cleanUp)
@@ -25,6 +24,38 @@ describe("a node with --http", () => {
     await second.end("SIGKILL")
     assert.strictEqual((await get(first, "/readyz"))[0], 503)
     assert.deepStrictEqual(await get(first, "/livez"), [200, "ok\n"])
+  })
+
+  it("waits for a voter that only the leader reaches, unless that voter is dead", async () => {
+    const ports = await freePorts(6)
+    const peers = [0, 1, 2].map((at) => `n${at}=n${at}.test:${ports[at]}`).join()
+    const nodes = [0, 1, 2].map((at) => {
+      // For a follower, the name of the other follower leads to an address without a node.
+      const resolver = `import dns from "node:dns"; const { lookup } = dns
+        dns.lookup = (host, ...rest) => lookup(host === "n${
+        3 - at
+      }.test" ? "127.0.0.2" : "127.0.0.1", ...rest)
+        process.getBuiltinModule("node:module").syncBuiltinESMExports()`
+      const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(resolver)}`
+      const flags = [
+        ...ANY_PORT,
+        "--peers",
+        peers,
+        "--election-timeout",
+        at === 0 ? "1000" : "8000"
+      ]
+      return new Node(`n${at}`, ports[3 + at]!, temporaryFolder(), flags, {
+        environment: { NODE_OPTIONS }
+      })
+    })
+    const [leader, old, fresh] = nodes as [Node, Node, Node]
+    await Promise.all([leader.start(), old.start()])
+    await answers(old, "/readyz", "ok\n")
+    await fresh.start()
+    await answers(fresh, "/readyz", "waits for a connection to n1, which the leader reaches")
+    assert.deepStrictEqual(await get(old, "/readyz"), [200, "ok\n"])
+    await old.end("SIGKILL")
+    await answers(fresh, "/readyz", "ok\n")
   })
 
   it("is alive but not ready while it starts", async () => {

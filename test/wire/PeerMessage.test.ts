@@ -93,6 +93,7 @@ const arbitraries: Arbitraries = {
     progress: maybe(fc.record({ applied: index, commit: index }))
   }),
   ClockReading: fc.record({ id, millis: fc.maxSafeNat() }),
+  Connections: fc.record({ members: ids }),
   Moved: fc.record({ address: fc.string() }),
   Dismissed: fc.record({ term, index }),
   TransferRequest: fc.record({ id, to: fc.option(fc.string(), { nil: undefined }) }),

@@ -16,6 +16,7 @@ import type { Endpoint } from "../../service/Endpoints.js"
 import * as Members from "../../service/Members.js"
 import * as NodeReports from "../NodeReports.js"
 import { History, SAMPLE_MILLIS } from "./History.js"
+import * as Readiness from "./Readiness.js"
 import * as Routes from "./Routes.js"
 
 /** More are closed at once: this port must not take the descriptors that the log needs. */
@@ -89,7 +90,8 @@ export const open = (address: Endpoint): Effect.Effect<HttpPort, HttpPortError, 
       const [node, monitor] = [yield* Node, yield* Monitor.current]
       const catchingUp = yield* Effect.forkScoped(NodeReports.caughtUp(node))
       const hasServed = (): boolean => catchingUp.unsafePoll() !== null
-      running = { node, monitor, hasServed, history: yield* record(node, monitor) }
+      const obstacle = yield* Readiness.make(node, hasServed)
+      running = { node, monitor, obstacle, history: yield* record(node, monitor) }
     })
     return { attach }
   })

@@ -2,9 +2,13 @@
 import { Effect, Option } from "effect"
 import * as ComparisonRules from "../../node/checks/ComparisonRules.js"
 import type { Node, ReadOutcome, Refused } from "../../node/Node.js"
+import { monotonicMillis } from "../../service/MonotonicTime.js"
 
 /** A ready node serves a linearizable read in this time. */
 export const READ_MILLIS = 1_000
+
+/** How long a node that has started waits for other voters. CoreDNS keeps an address for 30 s. */
+export const VOTERS_WAIT_MILLIS = 40_000
 
 const refusals: Readonly<Record<Refused["reason"], string>> = {
   NoLeader: "there is no leader",
@@ -17,7 +21,7 @@ const refusals: Readonly<Record<Refused["reason"], string>> = {
  * Why the node is not ready, or nothing if it is. All nodes run a long script at the same time, so
  * one that `hasServed` since its start stays ready while the replies to its requests will come.
  */
-export const obstacle = (
+const obstacle = (
   node: Pick<Node["Type"], "read" | "status">,
   hasServed: boolean
 ): Effect.Effect<Option.Option<string>> =>
@@ -41,4 +45,27 @@ export const obstacle = (
     }
     const read = outcome.value
     return read._tag === "Readable" ? Option.none() : Option.some(refusals[read.reason])
+  })
+
+/**
+ * Makes the check for a node that has just started. A rollout stops the next node when this one is
+ * ready. If that is the leader, the quorum needs the connections between the other voters.
+ */
+export const make = (
+  node: Pick<Node["Type"], "missingVoters" | "read" | "status">,
+  hasServed: () => boolean
+): Effect.Effect<Effect.Effect<Option.Option<string>>> =>
+  Effect.map(Effect.clock, (clock) => {
+    const untilMillis = monotonicMillis(clock) + VOTERS_WAIT_MILLIS
+    let wasReady = false
+    const awaited = (): Option.Option<string> => {
+      const seconds = Math.ceil((untilMillis - monotonicMillis(clock)) / 1_000)
+      const missing = node.missingVoters?.() ?? []
+      wasReady ||= missing.length === 0 || seconds <= 0
+      return wasReady ? Option.none() : Option.some(
+        `this node waits for a connection to ${missing.join(", ")}, which the leader reaches, ` +
+          `for at most ${seconds} s more`
+      )
+    }
+    return Effect.suspend(() => Effect.map(obstacle(node, hasServed()), Option.orElse(awaited)))
   })

@@ -9,7 +9,6 @@ import type { Monitor } from "../../live/metrics/Monitor.js"
 import type { Node } from "../../node/Node.js"
 import type { History } from "./History.js"
 import * as PageAssets from "./PageAssets.js"
-import * as Readiness from "./Readiness.js"
 import * as StatusPage from "./StatusPage.js"
 
 /** What the routes need of a node that has started. */
@@ -17,19 +16,16 @@ export interface Running {
   readonly node: Node["Type"]
   readonly monitor: Monitor["Type"]
   readonly history: History
-  /** Whether the node has caught up since its start. */
-  readonly hasServed: () => boolean
+  /** Why the node is not ready, or nothing if it is. */
+  readonly obstacle: Effect.Effect<Option.Option<string>>
 }
 
 const ok = Response.text("ok\n")
 
 const unavailable = (reason: string) => Response.text(`${reason}\n`, { status: 503 })
 
-const readiness = ({ hasServed, node }: Running) =>
-  Effect.map(
-    Readiness.obstacle(node, hasServed()),
-    Option.match({ onNone: () => ok, onSome: unavailable })
-  )
+const readiness = ({ obstacle }: Running) =>
+  Effect.map(obstacle, Option.match({ onNone: () => ok, onSome: unavailable }))
 
 const metrics = ({ monitor }: Running) =>
   Response.text(monitor.metrics(), { contentType: "text/plain; version=0.0.4; charset=utf-8" })

@@ -261,6 +261,7 @@ const makeIntroductions = (state: NetworkState, { introduced }: Receiver) => {
     acceptedFrom: (peer: string, version: number): void =>
       introduce(peer, {
         featureLevel: Handshake.featureLevelOf(version),
+        protocol: version,
         electionTimeoutMillis: undefined
       }),
     /**
@@ -270,6 +271,7 @@ const makeIntroductions = (state: NetworkState, { introduced }: Receiver) => {
     dialled: (peer: string, version: number): void =>
       introduce(peer, {
         featureLevel: Handshake.featureLevelOf(version),
+        protocol: version,
         electionTimeoutMillis: version < Note.VOTE_PROMISE_VERSION
           ? undefined
           : known.get(peer)?.electionTimeoutMillis
@@ -281,8 +283,8 @@ const makeIntroductions = (state: NetworkState, { introduced }: Receiver) => {
         if (endpoint !== undefined) state.endpoints.set(peer, endpoint)
       } else if (note?._tag === "VotePromise") {
         const { electionTimeoutMillis } = note
-        const { featureLevel } = known.get(peer) ?? { featureLevel: FeatureLevel.FIRST }
-        introduce(peer, { featureLevel, electionTimeoutMillis })
+        const before = known.get(peer) ?? { featureLevel: FeatureLevel.FIRST }
+        introduce(peer, { ...before, electionTimeoutMillis })
       } else if (note?._tag === "Subscriptions") {
         state.subscriptions.received(peer, note.counts)
       } else if (note?._tag === "Uses") {

@@ -1,6 +1,7 @@
 /**
- * About once a second, a node tells each peer what it knows of the replicas (Comparisons.ts), and
- * asks for the peer's clock (ClusterClock.ts). A lost message is made up for by the next one.
+ * About once a second, a node tells each peer what it knows of the replicas (Comparisons.ts) and to
+ * which members it is connected, and asks for the peer's clock (ClusterClock.ts). A lost message is
+ * made up for by the next one.
  */
 import type { Clock } from "effect"
 import * as Configurations from "../../raft/Configuration.js"
@@ -9,6 +10,7 @@ import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { State } from "../../raft/State.js"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { CheckupMessage, Progress } from "../../wire/CheckupMessage.js"
+import { CONNECTIONS_VERSION } from "../../wire/Handshake.js"
 import type { ApplySteps } from "../ApplySteps.js"
 import type { CorePort } from "../CorePort.js"
 import type { FeatureLevels } from "../FeatureLevels.js"
@@ -23,7 +25,7 @@ export interface Parts {
   readonly time: ClusterClock
   readonly comparisons: Comparisons
   readonly applying: Pick<ApplySteps, "hasDiverged" | "leaderPassed">
-  readonly featureLevels: Pick<FeatureLevels, "peersWith">
+  readonly featureLevels: Pick<FeatureLevels, "connected" | "peersWith" | "speaks">
 }
 
 /**
@@ -39,6 +41,8 @@ export class Checkups {
   #sent = { id: -1, atMillis: 0 }
   /** In ticks. */
   #dueAt = 0
+  /** What each member has reported last. Any of them may become the leader. */
+  readonly #connections = new Map<NodeId, ReadonlyArray<NodeId>>()
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -60,12 +64,31 @@ export class Checkups {
     if (peers.length === 0) return
     const [id, progress] = [core.newRef(), progressOf(state)]
     this.#sent = { id, atMillis: monotonicMillis(clock) }
-    for (const peer of peers) core.send(peer, { _tag: "Checkup", id, progress, ...standing })
+    const members = featureLevels.connected(state)
+    for (const peer of this.#connections.keys()) {
+      if (!members.includes(peer)) this.#connections.delete(peer)
+    }
+    for (const peer of peers) {
+      core.send(peer, { _tag: "Checkup", id, progress, ...standing })
+      if (featureLevels.speaks(peer, CONNECTIONS_VERSION)) {
+        core.send(peer, { _tag: "Connections", members })
+      }
+    }
+  }
+
+  /** See `Node.missingVoters`. */
+  missingVoters(state: State): ReadonlyArray<NodeId> {
+    const [{ featureLevels }, { configuration: { voters }, leader }] = [this.#parts, state]
+    if (leader === undefined || !featureLevels.speaks(leader, CONNECTIONS_VERSION)) return []
+    // Until its first report has arrived, the leader may reach any voter.
+    const [reached = voters, own] = [this.#connections.get(leader), featureLevels.connected(state)]
+    return voters.filter((id) => reached.includes(id) && !own.includes(id))
   }
 
   receive(from: NodeId, message: CheckupMessage, { configuration }: State, core: CorePort): void {
     const { applying, clock, comparisons, time } = this.#parts
     if (!Configurations.isMember(configuration, from)) return
+    if (message._tag === "Connections") return void this.#connections.set(from, message.members)
     if (message._tag === "ClockReading") {
       if (message.id !== this.#sent.id) return
       return time.heard(from, message.millis, this.#sent.atMillis)

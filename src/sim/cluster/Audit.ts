@@ -64,6 +64,11 @@ export class Audit {
     const { hosts, world: { chooser, marks, scenario: { audit } } } = this.#parts
     this.#members = members.map((node) => hosts[node]!)
     const victim = this.#members[chooser.pick("process", members.length)]!
+    yield* this.#until(
+      "ready-in-time",
+      "a member keeps waiting for a voter",
+      () => !this.#members.some((host) => this.#isKeptUnready(host))
+    )
     if (audit?.drill === "rot") yield* this.#rot(victim)
     if (!this.#members.every(canCompare)) return
     if (audit?.drill === "difference" && members.length > 1) yield* this.#differ(victim)
@@ -74,6 +79,17 @@ export class Audit {
         suspects.length === 0 && this.#members.every(({ id }) => members.includes(id))
     )
     marks.hit("replicas compared")
+  }
+
+  /** Whether it waits for a voter that it can reach, or that is known to be down. */
+  #isKeptUnready({ node }: Host): boolean {
+    const { hosts, world: { scenario } } = this.#parts
+    const missing = node?.missingVoters?.() ?? []
+    return hosts.some((host) =>
+      missing.includes(host.id) &&
+      (this.#members.includes(host) ||
+        (host.node === undefined && scenario.network.tellsUnreachable))
+    )
   }
 
   *#differ(victim: Host): Course {

@@ -89,6 +89,8 @@ const describeOperatorMessage = (message: PeerMessage.OperatorMessage): string =
     }
     case "Checkup":
       return `checkup: digest ${message.finding?.digest ?? "none"}; what is your clock?`
+    case "Connections":
+      return `connected to ${message.members.join(", ")}`
     case "ClockReading":
       return `clock: ${message.millis} ms`
     case "MembershipResponse":

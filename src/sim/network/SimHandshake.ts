@@ -172,5 +172,9 @@ const introductionOf = ({ introduction }: Endpoint, by: Endpoint): Introduction 
   const featureLevel = Math.min(introduction.featureLevel, by.introduction.featureLevel)
   return featureLevel === FeatureLevel.FIRST
     ? { featureLevel, electionTimeoutMillis: undefined }
-    : { ...introduction, featureLevel }
+    : {
+      ...introduction,
+      featureLevel,
+      protocol: Handshake.versionsFor(featureLevel, featureLevel).max
+    }
 }

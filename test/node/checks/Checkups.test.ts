@@ -1,24 +1,27 @@
 import { describe, expect, it, vi } from "@effect/vitest"
 import { Clock } from "effect"
 import { Checkups } from "../../../src/node/checks/Checkups.js"
+import { FeatureLevels } from "../../../src/node/FeatureLevels.js"
 import type { State } from "../../../src/raft/State.js"
 import { elected, follower, leader } from "../../raft/Fixtures.js"
 
 /** After its first checkup, which has the id 7. */
-const checked = (state: State, hasDiverged = false) => {
+const checked = (state: State, hasDiverged = false, protocol = 12) => {
   const [heard, confess, leaderPassed] = [1, 2, 3].map(() => vi.fn<() => void>())
   const sent: Array<object> = []
   const core = { step: () => {}, send: (_: string, it: object) => sent.push(it), newRef: () => 7 }
+  const featureLevels = new FeatureLevels(10)
+  featureLevels.introduced("n2", { featureLevel: 10, electionTimeoutMillis: 150, protocol })
   const checkups = new Checkups({
     clock: Clock.make(),
     time: { heard },
     comparisons: { confess, heard: () => {}, standing: () => ({}) },
     applying: { hasDiverged, leaderPassed },
-    featureLevels: { peersWith: () => ["n2"] }
+    featureLevels
   } as never)
   checkups.turn(state, core)
   const receive = (from: string, it: object) => checkups.receive(from, it as never, state, core)
-  return { confess, heard, leaderPassed, receive, sent }
+  return { checkups, confess, heard, leaderPassed, receive, sent }
 }
 
 describe("a checkup", () => {
@@ -40,5 +43,26 @@ describe("a checkup", () => {
 
   it.each([false, true])("raises the alarm if the node has diverged: %s", (hasDiverged) => {
     expect(checked(follower(), hasDiverged).confess).toHaveBeenCalledTimes(Number(hasDiverged))
+  })
+})
+
+describe("a follower that is connected only to its leader", () => {
+  const state = { ...follower(), leader: "n2" }
+
+  it("misses the voters that the leader reaches, and no others", () => {
+    const { checkups, receive, sent } = checked(state)
+    const missingAfter = (from: string, ...members: Array<string>) => {
+      receive(from, { _tag: "Connections", members })
+      return checkups.missingVoters(state)
+    }
+    expect(sent).toContainEqual({ _tag: "Connections", members: ["n1", "n2"] })
+    expect(missingAfter("n3", "n1")).toEqual(["n3"])
+    expect(missingAfter("n2", "n1", "n2")).toEqual([])
+    expect(missingAfter("n2", "n1", "n2", "n3", "learner")).toEqual(["n3"])
+  })
+
+  it("neither tells a leader of 0.6.0 its connections, nor waits for its report", () => {
+    const { checkups, sent } = checked(state, false, 11)
+    expect([sent.length, checkups.missingVoters(state)]).toEqual([1, []])
   })
 })
