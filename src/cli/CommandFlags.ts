@@ -146,6 +146,16 @@ export const dev = {
     otherwise: "first free from 6379",
     help: "port for Redis clients of the first node. Each further node uses the next port"
   },
+  http: {
+    ...Flag.restrict(
+      Flag.address("HOST:PORT"),
+      `a port up to ${LAST_FIRST_PORT}`,
+      ({ port }) => port <= LAST_FIRST_PORT
+    ),
+    sharesVariable: true,
+    otherwise: "off",
+    help: "serve the status page of the first node here. Each further node uses the next port"
+  },
   data: { ...folder, default: "./data/dev", help: "the data of all nodes" },
   memory: { ...Flag.toggle, help: "keep the data in memory only" },
   logLevel: { ...Flag.logLevel, default: LogLevel.Error }

@@ -4,6 +4,7 @@
  */
 import { Clock, Duration, Effect, Option, Schedule } from "effect"
 import * as Version from "../live/Version.js"
+import * as Members from "../service/Members.js"
 import * as CommandFlags from "./CommandFlags.js"
 import * as DevCluster from "./DevCluster.js"
 import * as DevKeys from "./DevKeys.js"
@@ -66,7 +67,7 @@ const warnOfOtherSize = (data: string, nodes: number): Effect.Effect<void> =>
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
     const given = yield* Flags.given(argv, CommandFlags.dev)
-    const { data, logLevel, memory, nodes, port } = yield* Flags.read(CommandFlags.dev, given)
+    const { data, http, logLevel, memory, nodes, port } = yield* Flags.read(CommandFlags.dev, given)
     if (memory) yield* Flags.warnOfUnused(given, ["data"], "--memory uses no folder")
     else yield* warnOfOtherSize(data, nodes)
     yield* Effect.gen(function*() {
@@ -74,7 +75,9 @@ export const run = (argv: ReadonlyArray<string>) =>
       const cluster = yield* DevCluster.make({
         nodes,
         data: memory ? undefined : data,
-        redisPort: port
+        redisPort: port,
+        // RAFTCACHE_HTTP is meant for a node, which may already use that port.
+        http: given.has("http") ? http : undefined
       })
       yield* Effect.forEach(cluster.members, cluster.start, {
         concurrency: "unbounded",
@@ -99,10 +102,14 @@ const banner = (
   const [first, ...others] = cluster.members
   const ports = others.map(({ redisPort }) => redisPort).join(", ")
   const rest = ports === "" ? "" : `  (${ports}: any node will do)`
+  const pages = cluster.members.flatMap(({ http }) =>
+    http ? `http://${Members.formatAddress(http)}` : []
+  )
   return [
     `raftcache ${Version.VERSION}  ${cluster.members.length} nodes  ready in ${tookMillis} ms  ` +
     `leader ${leaderId} (term ${term})`,
     `  redis  ${first === undefined ? "" : DevCluster.redisUrl(first)}${rest}`,
+    ...pages.length === 0 ? [] : [`  page   ${pages.join("  ")}`],
     `  data   ${data}`,
     `  try    redis-cli -p ${first?.redisPort} set greeting hello`,
     process.stdin.isTTY ? DevKeys.help : "  stop   Ctrl-C"

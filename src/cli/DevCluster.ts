@@ -9,9 +9,11 @@ import * as Transport from "../live/Transport.js"
 import * as WriteAheadLog from "../node/log/WriteAheadLog.js"
 import type { Status } from "../node/Node.js"
 import * as RedisServer from "../redis/server/Server.js"
+import type { Endpoint } from "../service/Endpoints.js"
 import * as Members from "../service/Members.js"
 import { Storage } from "../service/Storage.js"
 import * as MemoryDisk from "../sim/disk/MemoryDisk.js"
+import type { HttpPortError } from "./http/HttpPort.js"
 import * as Logs from "./Logs.js"
 
 const HOST = "127.0.0.1"
@@ -29,6 +31,8 @@ export interface Options {
    * use does not start. If `undefined`, the nodes use the first free ports from 6379 on.
    */
   readonly redisPort: number | undefined
+  /** Where the first node serves HTTP. Each further node uses the next port. */
+  readonly http?: Endpoint | undefined
 }
 
 interface Running {
@@ -41,11 +45,13 @@ interface Member {
   readonly redisPort: number
   /** The node's services; undefined while the node is down. */
   running: Running | undefined
+  /** A port of 0 is replaced at the first start. */
+  http: Endpoint | undefined
   isCutOff: boolean
   readonly disk: MemoryDisk.MemoryDisk
 }
 
-export type StartError = RaftCache.StartError | RedisServer.RedisServerError
+export type StartError = RaftCache.StartError | RedisServer.RedisServerError | HttpPortError
 
 export interface DevCluster {
   readonly members: ReadonlyArray<Member>
@@ -93,7 +99,7 @@ const freePorts = (
 
 export const make = (options: Options): Effect.Effect<DevCluster, never, Scope.Scope> =>
   Effect.gen(function*() {
-    const { data, nodes, redisPort: wanted } = options
+    const { data, http, nodes, redisPort: wanted } = options
     const redisPorts = wanted === undefined
       ? yield* freePorts(FIRST_REDIS_PORT, nodes)
       : Array.from({ length: nodes }, (_, at) => wanted + at)
@@ -103,6 +109,7 @@ export const make = (options: Options): Effect.Effect<DevCluster, never, Scope.S
       id: `n${i + 1}`,
       redisPort,
       running: undefined,
+      http: http && { ...http, port: http.port && http.port + i },
       isCutOff: false,
       disk: MemoryDisk.make()
     }))
@@ -124,7 +131,10 @@ export const make = (options: Options): Effect.Effect<DevCluster, never, Scope.S
         if (member.running !== undefined) return
         if (yield* isServed(member.redisPort)) return yield* portTaken(member.redisPort)
         const scope = yield* Scope.make()
-        const services = yield* Layer.buildWithScope(layerOf(member), scope).pipe(
+        const services = yield* Layer.buildWithScope(
+          Layer.provideMerge(httpOf(member), layerOf(member)),
+          scope
+        ).pipe(
           Effect.onError((cause) => Scope.close(scope, Exit.failCause(cause)))
         )
         member.running = { scope, cache: Context.get(services, RaftCache.RaftCache) }
@@ -155,6 +165,15 @@ export const make = (options: Options): Effect.Effect<DevCluster, never, Scope.S
         )
     }
   })
+
+const httpOf = (member: Member) =>
+  Layer.scopedDiscard(Effect.gen(function*() {
+    if (member.http === undefined) return
+    const { open } = yield* Effect.promise(() => import("./http/HttpPort.js"))
+    const { address, attach } = yield* open(member.http)
+    member.http = address
+    yield* attach
+  }))
 
 /**
  * Keeps a node's data on a simulated disk in memory. The disk outlives the node, so a restarted

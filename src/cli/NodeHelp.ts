@@ -33,6 +33,7 @@ for clients. Use three or five nodes: the cluster works while a majority runs.
 Example, for the first of three machines:
 
   raftcache --id n1 --redis 0.0.0.0:6379 --requirepass-file password \\
+    --cluster-secret-file secret \\
     --peers n1=10.0.0.1:7101,n2=10.0.0.2:7101,n3=10.0.0.3:7101
 
 ${lists.join("\n\n")}

@@ -56,7 +56,10 @@ describe("flags", () => {
         yield* refusal(["--data", "x", "--heartbeat", "0"]),
         "--heartbeat: Expected a number from 1 to 100"
       )
-      assert.strictEqual(yield* refusal(["--dat", "x"]), "Unknown option '--dat'")
+      assert.strictEqual(
+        yield* refusal(["--dat", "x"]),
+        "Unknown option '--dat'. Did you mean --data?"
+      )
       assert.strictEqual(
         yield* refusal(["--data"]),
         "Option '--data <value>' argument missing"
@@ -155,6 +158,6 @@ describe("the flags of a node", () => {
 
   it.each(["--password", "--requirepass"])("do not include %s, which others could see", (flag) => {
     const { message } = Either.getOrThrow(Either.flip(Flags.parse([flag, "x"], CommandFlags.node)))
-    assert.strictEqual(message, `Unknown option '${flag}'`)
+    assert.match(message, new RegExp(`^Unknown option '${flag}'.* Use ${flag}-file, or set RAFT`))
   })
 })

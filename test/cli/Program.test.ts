@@ -49,6 +49,14 @@ describe("the command line", () => {
       ["import", "--from", "redis://a:1,redis://:p@b:1", "--at", ""],
       /several addresses/
     ],
+    ["a list for one node", ["snapshot", "--at", "a:1,b:1"], /acts on one particular node/],
+    ["a flag of Redis", ["--maxmemory", "1gb"], /Did you mean --max-memory\?/],
+    ["a flag of etcd", ["--data-dir=x"], /'--data-dir'. Did you mean --data\?/],
+    ["a flag of etcdctl", ["status", "--endpoints", "a:1"], /Did you mean --at\?/],
+    ["a command of etcdctl", ["member", "list"], /Did you mean "raftcache members"\?/],
+    ["a flag as a command", ["version"], /Did you mean "raftcache --version"\?/],
+    ["a password in a flag", ["--requirepass s3"], /^(?!.*s3).*Use --requirepass-file/s],
+    ["a password for redis-cli", ["status", "-as3"], /^(?!.*s3).*Use --password-file/s],
     ["too many nodes", ["dev", "--nodes", "10"], /--nodes: Expected a number from 1 to 9/]
   ])("refuses %s with exit code 2 and a reason", ([, words, why]) =>
     Effect.gen(function*() {

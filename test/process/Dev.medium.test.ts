@@ -47,6 +47,14 @@ describe("raftcache dev", () => {
     }
   })
 
+  it("serves the status page of each node with --http, and prints the addresses", async () => {
+    const program = new Program(["dev", "--memory", "--nodes", "2", "--http", "127.0.0.1:0"])
+    const [, ...urls] = await program.said(/page +(\S+) +(\S+)\n/)
+    for (const [at, url] of urls.entries()) {
+      assert.match(await (await fetch(url)).text(), new RegExp(`node n${at + 1} [^]*keys: \\d`))
+    }
+  })
+
   it("quits on q, and does not report the loss of the leader that this causes", async () => {
     const environment = { NODE_OPTIONS: `--import=${PRESSES_Q}` }
     const program = new Program(["dev"], { environment, workingFolder: temporaryFolder() })

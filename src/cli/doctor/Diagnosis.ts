@@ -1,6 +1,7 @@
 /** Judges what the members have reported, and says what is wrong and what to do. */
 import { Record } from "effect"
 import * as ComparisonRules from "../../node/checks/ComparisonRules.js"
+import type { Status } from "../../node/Node.js"
 import type { Member, Report } from "./Examination.js"
 import * as MetricChecks from "./MetricChecks.js"
 
@@ -102,7 +103,11 @@ const ofEach =
     cluster.examined.map((member) => check(member, cluster)).filter((found) => found !== false)
 
 const ofMetrics = (checks: typeof MetricChecks.problems): Readonly<Record<string, Check>> =>
-  Record.map(checks, (check) => ofEach(({ id, report }) => check(id, report.info)))
+  Record.map(checks, (check) =>
+    ofEach((member, { examined }) => {
+      const main = examined.find(({ report }) => report.info["state"] === "leader") ?? examined[0]
+      return check(member.id, member.report.info, member === main)
+    }))
 
 /** Finds members that differ in a field of `INFO`. */
 const differing = (field: string, what: string, advice: string): Check => ({ examined }) => {
@@ -211,4 +216,21 @@ export const of = (members: ReadonlyArray<Member>, uncompared?: string): Diagnos
   }))
   const findings = [...found, ...find(notes, "note")]
   return { summary, leader, findings, members: states, comparison }
+}
+
+/** What a node finds without asking another one. */
+export const ofNode = (
+  { connected, id: own, membership }: Status,
+  info: MetricChecks.Info
+): ReadonlyArray<Finding> => {
+  const ids = [...new Set([own, ...membership.members.map(({ id }) => id)])]
+  const unconnected = ids.filter((id) => id !== own && connected?.includes(id) === false)
+  const report = { info, unconnected, clockOffset: { min: 0, max: 0 }, readFailure: undefined }
+  return of(ids.map((id) => ({
+    id,
+    isVoter: membership.members.some((each) => each.id === id && each.role !== "Learner"),
+    address: undefined,
+    report: id === own ? report : undefined,
+    failure: unconnected.includes(id) ? `${own} has no connection to it` : undefined
+  }))).findings.filter(({ check }) => check !== "unexamined")
 }

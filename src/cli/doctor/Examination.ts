@@ -52,10 +52,7 @@ const membersAt = (at: Address) =>
   })
 
 export const infoAt = (at: Address) =>
-  Effect.map(ask(at, ["INFO"]), (reply): Info =>
-    Object.fromEntries(
-      [...String(reply).matchAll(/^([^#:\s]+):(.*)$/gm)].map(([, name, value]) => [name, value])
-    ))
+  Effect.map(ask(at, ["INFO"]), (reply) => MetricChecks.infoOf(String(reply)))
 
 /** From 0.5.0 on, TIME gives the majority's time if that has overruled the node's clock. */
 const clockOffsetAt = (at: Address, info: Info) =>

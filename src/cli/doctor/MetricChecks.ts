@@ -8,7 +8,8 @@ import * as SlowLeader from "../../node/checks/SlowLeader.js"
 
 export type Info = Readonly<Record<string, string>>
 
-export type MetricCheck = (id: string, info: Info) => string | false
+/** What holds for all members is judged at the main one: the leader, if it was examined. */
+export type MetricCheck = (id: string, info: Info, isMain: boolean) => string | false
 
 export const LAG_ENTRIES = 10_000
 export const DISK_FREE_SHARE = 0.1
@@ -17,6 +18,11 @@ export const SCRIPT_SECONDS = 2
 export const SLOW_MILLIS = 100
 export const CERTIFICATE_DAYS = 14
 export const ELECTIONS = { count: 5, seconds: 15 * 60 }
+
+export const infoOf = (text: string): Info =>
+  Object.fromEntries(
+    [...text.matchAll(/^([^#:\s]+):(.*)$/gm)].map(([, name, value]) => [name, value])
+  )
 
 /** Reads a part of a field such as `p50=1.000,p99=2.000`. */
 const textOf = (field: string | undefined, name: string): string | undefined =>
@@ -70,10 +76,10 @@ export const problems: Readonly<Record<string, MetricCheck>> = {
     return free < DISK_FREE_SHARE &&
       `the disk of ${id} is ${percent(1 - free)} full. Free space: a full disk stops the node`
   },
-  memory: (id, info) => {
+  memory: (id, info, isMain) => {
     const limitBytes = Number(info["maxmemory_effective"] ?? info["maxmemory"])
     const used = Number(info["used_memory"]) / (limitBytes || Infinity)
-    return info["state"] === "leader" && info["maxmemory_policy"] === "noeviction" &&
+    return isMain && info["maxmemory_policy"] === "noeviction" &&
       used > MEMORY_SHARE &&
       `the keys take ${percent(used)} of the memory limit of ${id}, and none can be evicted. ` +
         (limitBytes === Number(info["maxmemory"]) ? "Raise --max-memory" : "Give it more memory") +

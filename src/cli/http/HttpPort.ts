@@ -1,5 +1,5 @@
 /**
- * The HTTP port of `raftcache --id ... --http`. It opens before the node starts and closes after
+ * The HTTP port of `--http`. It opens before the node starts and closes after
  * the node has stopped, so that a probe finds the process alive while it loads or hands over. This
  * module and its packages are loaded only with the flag.
  */
@@ -72,6 +72,7 @@ const record = (
   })
 
 export interface HttpPort {
+  readonly address: Endpoint
   /** Makes the routes answer for a node that has started. */
   readonly attach: Effect.Effect<void, never, Node | LocalStore | Scope.Scope>
 }
@@ -93,5 +94,5 @@ export const open = (address: Endpoint): Effect.Effect<HttpPort, HttpPortError, 
       const obstacle = yield* Readiness.make(node, hasServed)
       running = { node, monitor, obstacle, history: yield* record(node, monitor) }
     })
-    return { attach }
+    return { address: bound, attach }
   })

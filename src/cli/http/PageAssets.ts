@@ -21,7 +21,7 @@ body {
   font: 15px/1.45 system-ui, sans-serif; font-variant-numeric: tabular-nums;
 }
 main { display: grid; gap: 16px; grid-template-columns: repeat(auto-fit, minmax(320px, 1fr)) }
-header, #members, footer { grid-column: 1 / -1 }
+header, #health, #members, footer { grid-column: 1 / -1 }
 h1 { margin: 0; font-size: 24px }
 h2 { margin: 0; font-size: 15px }
 p { margin: 2px 0 }

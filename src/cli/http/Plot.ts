@@ -27,7 +27,7 @@ const scaleOf = (value: number, { names, step }: Unit): { size: number; name: st
   return { size: step ** power, name: names[power]! }
 }
 
-const format = (value: number, unit: Unit): string => {
+export const format = (value: number, unit: Unit): string => {
   const { name, size } = scaleOf(value, unit)
   return `${Number((value / size).toPrecision(3))}${name}`
 }

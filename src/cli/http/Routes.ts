@@ -7,6 +7,7 @@ import * as Response from "@effect/platform/HttpServerResponse"
 import { Effect, Option } from "effect"
 import type { Monitor } from "../../live/metrics/Monitor.js"
 import type { Node } from "../../node/Node.js"
+import { infoOf } from "../doctor/MetricChecks.js"
 import type { History } from "./History.js"
 import * as PageAssets from "./PageAssets.js"
 import * as StatusPage from "./StatusPage.js"
@@ -30,8 +31,8 @@ const readiness = ({ obstacle }: Running) =>
 const metrics = ({ monitor }: Running) =>
   Response.text(monitor.metrics(), { contentType: "text/plain; version=0.0.4; charset=utf-8" })
 
-const page = ({ history, node }: Running) =>
-  Response.text(StatusPage.render(node.status(), history.samples), {
+const page = ({ history, monitor, node }: Running) =>
+  Response.text(StatusPage.render(node.status(), infoOf(monitor.info()), history.samples), {
     contentType: "text/html; charset=utf-8",
     headers: { "content-security-policy": PageAssets.POLICY, "cache-control": "no-store" }
   })

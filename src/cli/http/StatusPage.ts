@@ -4,6 +4,8 @@
  */
 import { VERSION } from "../../live/Version.js"
 import type { MemberStatus, Status } from "../../node/Node.js"
+import * as Diagnosis from "../doctor/Diagnosis.js"
+import type { Info } from "../doctor/MetricChecks.js"
 import type { Sample } from "./History.js"
 import { html } from "./Html.js"
 import type { Html } from "./Html.js"
@@ -11,6 +13,8 @@ import * as PageAssets from "./PageAssets.js"
 import * as Plot from "./Plot.js"
 
 const COUNT: Plot.Unit = { step: 1000, names: ["", " k", " M"] }
+
+const BYTES: Plot.Unit = { step: 1024, names: [" B", " KiB", " MiB", " GiB", " TiB"] }
 
 const plots: ReadonlyArray<Plot.Plot> = [
   {
@@ -25,7 +29,7 @@ const plots: ReadonlyArray<Plot.Plot> = [
   },
   {
     title: "Memory",
-    unit: { step: 1024, names: [" B", " KiB", " MiB", " GiB", " TiB"] },
+    unit: BYTES,
     lines: { "keys": (it) => it.usedBytes, "process": (it) => it.residentBytes }
   },
   {
@@ -64,7 +68,19 @@ const rowOf = (member: MemberStatus, status: Status): Html => {
     <td>${address}</td></tr>`
 }
 
-export const render = (status: Status, samples: ReadonlyArray<Sample>): string => {
+const memoryOf = (info: Info): string => {
+  const [used, limit] = [Number(info["used_memory"]), Number(info["maxmemory_effective"])]
+  return `Memory of the keys: ${Plot.format(used, BYTES)}` + (limit > 0
+    ? ` of a limit of ${Plot.format(limit, BYTES)}, policy ${info["maxmemory_policy"]}`
+    : ", without a limit")
+}
+
+const findingOf = ({ message, severity }: Diagnosis.Finding): Html =>
+  severity === "problem"
+    ? html`<p class="bad"><b>✕ Problem:</b> ${message}</p>`
+    : html`<p class="dim"><b>Note:</b> ${message}</p>`
+
+export const render = (status: Status, info: Info, samples: ReadonlyArray<Sample>): string => {
   const { appliedIndex, id, leader, membership, term } = status
   const headline = leader === undefined ? "No leader" : `${leader} is the leader`
   return html`<!doctype html>
@@ -81,6 +97,10 @@ export const render = (status: Status, samples: ReadonlyArray<Sample>): string =
     <p class="dim">raftcache ${VERSION} · node ${id} · term ${term} ·
       applied index ${appliedIndex.toLocaleString("en")}</p>
   </header>
+  <section id="health">
+    ${Diagnosis.ofNode(status, info).map(findingOf)}
+    <p>${memoryOf(info)}</p>
+  </section>
   <section id="members"><table>
     <thead><tr><th>member</th><th>role</th><th>state</th><th>lag</th><th>peer address</th></thead>
     <tbody>${membership.members.map((member) => rowOf(member, status))}</tbody>

@@ -8,6 +8,7 @@ import { LocalStore } from "../../access/node/LocalStore.js"
 import type { Store } from "../../kv/store/Store.js"
 import { Meters } from "../../node/Meters.js"
 import { Node } from "../../node/Node.js"
+import * as InfoText from "./InfoText.js"
 import * as Metric from "./Metric.js"
 import * as NodeMetrics from "./NodeMetrics.js"
 import * as Prometheus from "./Prometheus.js"
@@ -17,6 +18,8 @@ export class Monitor extends Context.Tag("raftcache/Monitor")<Monitor, {
   readonly own: () => Metric.Bound
   /** All metrics, in the text format of Prometheus. */
   readonly metrics: () => string
+  /** The text of `INFO`. */
+  readonly info: () => string
   /** The values of one metric, by its name without the prefix: one for each label. */
   readonly valuesOf: (metric: string) => ReadonlyArray<Metric.Value>
   /**
@@ -37,6 +40,7 @@ export const make = (
   return {
     own,
     metrics: () => Prometheus.render(all()),
+    info: () => InfoText.render(all(), []),
     valuesOf: (metric) => Metric.valuesOf(all(), metric),
     addServer: (metrics) =>
       Effect.acquireRelease(

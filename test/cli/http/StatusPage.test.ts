@@ -45,29 +45,36 @@ const sample: Sample = {
   newLeader: undefined
 }
 
+const render = (status: Status, samples: Array<Sample>, more = {}) =>
+  StatusPage.render(
+    status,
+    { leader_id: status.leader ?? "", used_memory: "1000", ...more },
+    samples
+  )
+
 const textOf = (page: string): string =>
   page.slice(page.indexOf("<main>")).replace(/(<[^>]*>|\s)+/g, " ")
 
 describe("the status page", () => {
   it("of a leader shows the lag of each member, and a dead one as dead", () => {
     assert.include(
-      textOf(StatusPage.render(statusOf("n1", "n2", "n1"), [])),
+      textOf(render(statusOf("n1", "n2", "n1"), [])),
       "n1 this node leader ● up none n1:7101 n2 voter ✕ dead or cut off 1,200 entries n2:7101"
     )
   })
 
   it("of a new leader does not take the whole log for the lag of a dead member", () => {
     const status = { ...statusOf("n1", "n2", "n1"), lastIndex: 1_200 }
-    assert.include(textOf(StatusPage.render(status, [])), "dead or cut off unknown n2:7101")
+    assert.include(textOf(render(status, [])), "dead or cut off unknown n2:7101")
   })
 
   it("of another node shows only its own lag", () => {
-    const text = textOf(StatusPage.render(statusOf("n1", "n2", undefined), []))
+    const text = textOf(render(statusOf("n1", "n2", undefined), []))
     assert.match(text, /^ No leader .* up 1 entry n1:7101 n2 .* known to the leader n2:7101/)
   })
 
   it("shows the latest values with their units, and axes that end at round values", () => {
-    const text = textOf(StatusPage.render(statusOf("n1", "n2", "n1"), [sample]))
+    const text = textOf(render(statusOf("n1", "n2", "n1"), [sample]))
     assert.include(text, "commands/s 12.3 k errors/s 0 0 10 k 20 k")
     assert.include(text, "median – 99th percentile 2.05 ms 0 µs 2 ms 4 ms")
     assert.include(text, "keys 3 MiB process 1 GiB 0 B 512 MiB 1 GiB")
@@ -81,14 +88,34 @@ describe("the status page", () => {
       newLeader: `at${second}`
     }))
     assert.include(
-      textOf(StatusPage.render(statusOf("n1", "n2", "n1"), samples)),
+      textOf(render(statusOf("n1", "n2", "n1"), samples)),
       "k at0 at62 3 min"
+    )
+  })
+
+  it.each(["leader", "follower"])("of a %s shows that the store is full", (state) => {
+    const pageWith = (maxmemory_policy: string) =>
+      textOf(
+        render(statusOf("n1", "n2", "n1"), [], {
+          state,
+          maxmemory_effective: "1024",
+          maxmemory_policy
+        })
+      )
+    assert.match(pageWith("noeviction"), /Problem: the keys take 98% .* of a limit of 1 KiB/)
+    assert.notInclude(pageWith("allkeys-lru"), "the keys take")
+  })
+
+  it("says why there is no leader", () => {
+    assert.include(
+      textOf(render(statusOf("n1", "n2", undefined), [])),
+      "Problem: no leader: n2 cannot be reached"
     )
   })
 
   it("shows names as text", () => {
     const name = `"'><b-old>&`
-    const page = StatusPage.render(statusOf(name, name, name), [{ ...sample, newLeader: name }])
+    const page = render(statusOf(name, name, name), [{ ...sample, newLeader: name }])
     assert.notInclude(page, "<b-old")
     assert.include(page, "<title>&#34;&#39;&#62;&#60;b-old&#62;&#38;: ")
   })
