@@ -82,6 +82,8 @@ export default defineConfig({
     minWorkers: WORKERS,
     // A worker loads Effect and the sources once, not for each file. Tests restore what they change.
     isolate: false,
+    // Nodes log much. Only a test that fails shows its logs.
+    silent: "passed-only",
     globalSetup: "test/Installed.ts",
     projects: [
       quick,

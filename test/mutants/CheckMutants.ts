@@ -125,5 +125,31 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "node/checks/ClusterClock.test.ts",
       name: "stays so without a majority, wherever it jumps next"
     }
+  },
+  {
+    id: "RY01",
+    title: "A node waits for a dead voter before it is ready",
+    source: "analysis",
+    file: "node/checks/Checkups.ts",
+    find: "reached.includes(id) && ",
+    replace: ""
+  },
+  {
+    id: "RY02",
+    title: "A leader of 0.6.0 is expected to report its connections",
+    source: "analysis",
+    file: "node/checks/Checkups.ts",
+    find: " || !featureLevels.speaks(leader, CONNECTIONS_VERSION)",
+    replace: "",
+    test: { file: "node/checks/Checkups.test.ts", name: "nor waits for its report" }
+  },
+  {
+    id: "RY03",
+    title: "A node that has been ready waits for voters again",
+    source: "analysis",
+    file: "cli/http/Readiness.ts",
+    find: "wasReady ||=",
+    replace: "wasReady =",
+    test: { file: "cli/http/Readiness.test.ts", name: "stays ready when it loses a voter later" }
   }
 ]

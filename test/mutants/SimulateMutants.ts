@@ -196,5 +196,26 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "testing/promise/Exits.medium.test.ts",
       name: "without removing a spy that the test has put on the console"
     }
+  },
+  {
+    id: "SI18",
+    title: "A shared package connects to the real network",
+    source: "analysis",
+    file: "testing/promise/entry/Shared.ts",
+    find: "SOCKET.test(type)",
+    replace: "false",
+    test: {
+      file: "testing/promise/Loading.medium.test.ts",
+      name: "is refused to a native package, also after the run"
+    }
+  },
+  {
+    id: "SI19",
+    title: "A program may open a file for writing",
+    source: "analysis",
+    file: "testing/promise/builtins/Files.ts",
+    find: "& WRITING_FLAGS",
+    replace: "& 0",
+    test: { file: "testing/promise/Files.test.ts", name: "is refused a write before it happens" }
   }
 ]

@@ -126,7 +126,7 @@ describe.concurrent("transfer requests", () => {
     let ref = 100
     const core: CorePort = {
       step: (event) => events.push(event._tag === "TransferLeadership" ? `core ${event.ref}` : "?"),
-      send: (to, message) => events.push(`${to} ${message._tag} ${message.id}`),
+      send: (to, message) => events.push(`${to} ${message._tag} ${Reflect.get(message, "id")}`),
       newRef: () => ref++
     }
     const add = (id: number) => transfers.add(id, undefined, (outcome) => answers.push(outcome), 10)

@@ -4,7 +4,7 @@
  * the benchmarks start their nodes with this, too, so nothing here may need vitest.
  */
 import { spawnSync } from "node:child_process"
-import { randomInt } from "node:crypto"
+import { once } from "node:events"
 import { mkdtempSync, rmSync } from "node:fs"
 import * as Net from "node:net"
 import { tmpdir } from "node:os"
@@ -59,18 +59,27 @@ export const cleanUp = async (): Promise<void> => {
  * usually from 32,768 on). Such a connection could take the port of a node that is down.
  */
 const PORTS_FROM = 10_000
-const PORTS_PER_WORKER = 1_000
+/** The folders of earlier releases have their fixed ports above this one. */
+const PORTS_TO = 17_000
+const PORTS_PER_WORKER = 250
 
 /** The Fetch standard blocks this one, and some tests send HTTP. */
 const BLOCKED_PORT = 10_080
 
-const worker = process.env["VITEST_POOL_ID"]
+/**
+ * A process owns a block of ports while it listens on the first one. So no other worker or test run
+ * takes the port of a node that has not started yet, or is down.
+ */
+const claimBlock = async (): Promise<number> => {
+  for (let first = PORTS_FROM; first < PORTS_TO; first += PORTS_PER_WORKER) {
+    const claim = Net.createServer((socket) => socket.destroy()).unref().listen(first, "127.0.0.1")
+    if (await once(claim, "listening").then(() => true, () => false)) return first
+  }
+  throw new Error("other test runs have all blocks of ports. Wait until one of them has ended")
+}
 
-/** Each vitest worker has its own range of ports. */
-const firstPort = PORTS_FROM + PORTS_PER_WORKER * Number(worker ?? 0)
-
-/** Scripts share a range, so two that start together must not begin at the same port. */
-let taken = worker === undefined ? randomInt(PORTS_PER_WORKER) : 0
+let block: Promise<number> | undefined
+let taken = 0
 
 /** On macOS and Windows, listening succeeds beside a server that listens on all addresses. */
 const isServed = (port: number): Promise<boolean> =>
@@ -91,6 +100,7 @@ const canListen = (port: number): Promise<boolean> =>
 
 /** Ports that no process listens on. */
 export const freePorts = async (count: number): Promise<ReadonlyArray<number>> => {
+  const firstPort = await (block ??= claimBlock())
   const ports: Array<number> = []
   for (let tried = 0; ports.length < count; tried++) {
     if (tried === PORTS_PER_WORKER) throw new Error(`no ${count} ports are free at ${firstPort}`)

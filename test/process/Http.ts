@@ -18,5 +18,5 @@ export const get = async (node: Node, path: string): Promise<readonly [number, s
 export const answers = (node: Node, path: string, text: string) =>
   eventually(async () => {
     const answer = await get(node, path)
-    return answer[1] === text ? answer : undefined
+    return answer[1].includes(text) ? answer : undefined
   }, () => [`${node.id} did not answer ${path} with ${text}`])

@@ -1,0 +1,91 @@
+/**
+ * The commands that an operator needs in a disaster, one after the other on real processes. Each
+ * also has a slow test of its own.
+ */
+import { createServer } from "node:net"
+import { afterEach, expect, it } from "vitest"
+import { cleanUp, Cluster, freePorts, Node, raftInfo, temporaryFolder } from "./Cluster.js"
+import { eventually } from "./Eventually.js"
+import { Program } from "./Program.js"
+
+afterEach(cleanUp)
+
+const run = async (expectedCode: number, ...words: Array<string>) => {
+  const program = new Program(words)
+  expect((await program.ended).code, program.output).toBe(expectedCode)
+  return program.output
+}
+
+const at = (
+  ...nodes: Array<Node>
+) => ["--at", nodes.map((it) => `127.0.0.1:${it.redisPort}`).join()]
+
+const send = async (node: Node, ...commands: Array<string>) => {
+  const client = await node.connect()
+  const replies = []
+  for (const each of commands) replies.push(await client.send(...each.split(" ")))
+  client.close()
+  return replies
+}
+
+const dataAt = (node: Node) =>
+  send(node, "GET a", "HGET h f", "LRANGE l 0 -1", "EXPIRETIME a", "GET late")
+
+const EARLY = ["1", "v", ["x", "y"], 9_000_000_000]
+
+/** Starts a cluster of one node from the folder that the command makes. */
+const startFrom = async (id: string, ...command: Array<string>) => {
+  const [[port, redisPort], folder] = [await freePorts(2), temporaryFolder()]
+  await run(0, ...command, folder, "--listen", `127.0.0.1:${port}`)
+  const node = new Node(id, redisPort!, folder, ["--peers", `${id}=127.0.0.1:${port}`])
+  await node.start()
+  return node
+}
+
+it("rescues the data of a cluster that loses one node, and then its quorum", async () => {
+  const cluster = await Cluster.start({ flags: ["--election-timeout", "1000"] })
+  const [n1, n2, n3] = cluster.nodes as [Node, Node, Node]
+  const [all, folder] = [at(n1, n2, n3), temporaryFolder()]
+  await n2.raised()
+  await send(n2, "SET a 1 EXAT 9000000000", "HSET h f v", "RPUSH l x y")
+
+  await n1.end("SIGKILL")
+  await cluster.agreed([n2, n3])
+  expect(await run(1, "doctor", ...all)).toContain("is the leader, but n1 is down")
+  expect(await run(0, "backup", `${folder}/backup`, ...all)).toContain("cannot serve the command")
+  await run(0, "export", `${folder}/dump.rdb`, ...all)
+  await send(n3, "SET late 2")
+
+  await n2.end("SIGKILL")
+  await eventually(async () => (await n3.ask(raftInfo))?.["leader_id"] === "" || undefined)
+  expect(await run(1, "doctor", ...all)).toContain("no leader: n1 and n2 cannot be reached")
+  const restored = await startFrom("r1", "restore", `${folder}/backup`, "--id", "r1", "--data")
+  expect(await dataAt(restored)).toEqual([...EARLY, null])
+
+  // The first of these nodes is down, and the second has no quorum.
+  await send(restored, "FLUSHALL")
+  await run(0, "import", "--from", `${folder}/dump.rdb`, ...at(n1, n3, restored))
+  expect(await dataAt(restored)).toEqual([...EARLY, null])
+
+  await n3.end("SIGTERM")
+  const recovered = await startFrom("n3", "recover", "--force", "--data", n3.folder, "--to")
+  expect(await dataAt(recovered)).toEqual([...EARLY, "2"])
+  await run(0, "import", "--from", `redis://127.0.0.1:${recovered.redisPort}`, ...at(restored))
+  expect(await dataAt(restored)).toEqual([...EARLY, "2"])
+}, 240_000)
+
+it("does not repeat a change at another node if its outcome is unknown", async () => {
+  let changes = 0
+  const [port] = await freePorts(1)
+  const server = createServer((socket) =>
+    socket.on("error", () => {}).on("data", (request) => {
+      if (!request.includes("TRANSFER")) return void socket.write("+OK\r\n")
+      changes++
+      socket.end()
+    })
+  ).listen(port, "127.0.0.1")
+  await run(1, "transfer", "--at", `127.0.0.1:${port},redis://127.0.0.1:${port}`).finally(() =>
+    server.close()
+  )
+  expect(changes).toBe(1)
+})
