@@ -216,6 +216,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "testing/promise/builtins/Files.ts",
     find: "& WRITING_FLAGS",
     replace: "& 0",
-    test: { file: "testing/promise/Files.test.ts", name: "is refused a write before it happens" }
+    test: {
+      file: "testing/promise/Files.test.ts",
+      name: "is refused a write before it happens: writeFile"
+    }
   }
 ]

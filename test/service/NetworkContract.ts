@@ -141,7 +141,10 @@ export const contract = (name: string, world: World): unknown =>
           Effect.gen(function*() {
             n2.send("n1", Uint8Array.of(2))
             yield* Queue.take(n1.received)
-            return [...(yield* Queue.takeAll(n1.introduced))].at(-1)
+            const [peer, { protocol: _, ...told }] = [...(yield* Queue.takeAll(n1.introduced))].at(
+              -1
+            )!
+            return [peer, told]
           })
         const newest = { featureLevel: FeatureLevel.NEWEST, electionTimeoutMillis: 700 }
         const first = yield* join(network("n2"), addresses, newest)
