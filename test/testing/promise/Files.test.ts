@@ -52,6 +52,8 @@ describe("a program", () => {
   it("leaves no file open", async () => {
     const handle = await simulate({ nodes: 1 }, () => open(file))
     await expect.poll(() => handle.stat().catch(({ code }) => code)).toBe("EBADF")
+    const descriptor = await simulate({ nodes: 1 }, () => promisify(fs.open)(file, "r"))
+    expect(() => fs.fstatSync(descriptor)).toThrow("EBADF")
   })
 
   it.each<[string, () => unknown]>([
@@ -59,7 +61,7 @@ describe("a program", () => {
     ["unlink", () => unlink(file)],
     ["open", () => open(file, "r+")],
     ["open with a number", () => promisify(fs.open)(file, fs.constants.O_TRUNC)],
-    ["readFile with a flag", () => readFile(file, { flag: "w+" })],
+    ["readFile with a flag", () => fs.promises.readFile(file, { flag: "w+" })],
     [
       "a stream",
       () => new Promise((done) => fs.createWriteStream(file).on("error", done).end(done))

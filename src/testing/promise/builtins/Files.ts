@@ -5,7 +5,7 @@
  * streams, file handles, and functions that a module has taken before the run. Like
  * NodeInternals.ts, it uses what Node.js does not document.
  */
-import { constants } from "node:fs"
+import fs, { closeSync, constants, fstatSync } from "node:fs"
 import { types } from "node:util"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
@@ -53,30 +53,51 @@ const read = <A>(process: SimProcess, work: () => A | Promise<A>): Promise<A> =>
 const copyOf = (result: unknown): unknown =>
   types.isFloat64Array(result) || types.isBigInt64Array(result) ? result.slice() : result
 
+/** The descriptors that each process has open, with the inodes of their files. */
+const opened = new WeakMap<SimProcess, Map<number, number>>()
+
+/** A descriptor ends with its process, as that of a stream which a crash has interrupted. */
+const adoptDescriptor = (process: SimProcess, descriptor: number): void => {
+  const open = opened.get(process) ?? new Map<number, number>()
+  const free = (): void => {
+    for (const [each, inode] of open) {
+      open.delete(each)
+      try {
+        if (fstatSync(each).ino === inode) closeSync(each)
+      } catch {
+        // Code outside of the process has closed it.
+      }
+    }
+  }
+  if (!opened.has(process)) process.resources.add(free)
+  opened.set(process, open.set(descriptor, fstatSync(descriptor).ino))
+}
+
 /** Moves the callback of a request that has been sent into a turn of the process. */
-const awaitCallback = (process: SimProcess, request: Request): void => {
+const awaitCallback = (process: SimProcess, request: Request, opens = false): void => {
   if (awaited.has(request)) return
   awaited.add(request)
   const name = request.ondone === undefined ? "oncomplete" : "ondone"
   const callback = request[name]!.bind(request)
   const ended = new Promise<Array<unknown>>((resolve) => {
-    request[name] = (...results) => resolve(results.map(copyOf))
+    request[name] = (...results) => {
+      if (opens && results[0] === null) adoptDescriptor(process, Number(results[1]))
+      resolve(results.map(copyOf))
+    }
   })
   void read(process, () => ended).then((results) => Turns.realNextTick(callback, ...results))
 }
 
 /** Call this while Node.js makes a request with a callback. `stack` is that of the hook. */
 export const requested = (process: SimProcess, request: object, stack: string): void => {
-  // Newer versions of Node.js read or write a small file in one job.
-  const { name } = request.constructor
-  if (name === "WriteFileJob") process.refuse(WRITE)
-  else if (name === "ReadFileJob" || READERS.test(stack)) {
+  // Newer versions of Node.js read a small file in one job.
+  if (request.constructor.name === "ReadFileJob" || READERS.test(stack)) {
     Turns.realNextTick(awaitCallback, process, request)
   }
 }
 
 /** A file handle ends with its process. Node.js would complain when it collects an open one. */
-const adopt = (process: SimProcess, resource: object): object => {
+export const adopt = (process: SimProcess, resource: object): object => {
   const handle = resource as Handle
   const close = handle.close.bind(handle)
   const free = (): void => void Turns.inRealWorld(() => handle.fd >= 0 && close())
@@ -88,16 +109,31 @@ const adopt = (process: SimProcess, resource: object): object => {
 
 export const replace = (route: Route): void => {
   const binding = Reflect.get(Turns.realProcess, "binding")("fs")
+  route(binding.WriteFileJob?.prototype ?? {}, "run", (process) => {
+    throw process.refuse(WRITE)
+  })
+  // The job that reads a whole file does not show its flags.
+  for (const target of [fs, fs.promises]) {
+    route(target, "readFile", (process, [, options], original) => {
+      const { flag } = Object(options)
+      if (/[aw+]/.test(flag ?? "") || flag & WRITING_FLAGS) throw process.refuse(WRITE)
+      return original()
+    })
+  }
   for (const name of Object.keys(binding).filter((each) => /^[a-z]/.test(each))) {
     route(binding, name, (process, given, original) => {
-      const request = given.at(-1)
-      const hasCallback = Object(request).oncomplete !== undefined
-      if (!hasCallback && typeof request !== "symbol") return original()
+      if (name === "close") opened.get(process)?.delete(Number(given[0]))
+      const request = given.find((it): it is Request => Object(it).oncomplete !== undefined)
+      if (request === undefined && !given.includes(binding.kUsePromises)) return original()
       const isRead = name.startsWith("open")
         ? (Number(given[1]) & WRITING_FLAGS) === 0
         : READS.test(name)
       if (!isRead) throw process.refuse(WRITE)
-      if (hasCallback) return (original(), awaitCallback(process, request as Request))
+      if (request !== undefined) {
+        original()
+        // A request with a context is part of `readFile`, which closes its own file.
+        return awaitCallback(process, request, name === "open" && !("context" in request))
+      }
       return read(process, async () => {
         const result = await original()
         return name === "openFileHandle" ? adopt(process, result as object) : result
