@@ -202,7 +202,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A shared package connects to the real network",
     source: "analysis",
     file: "testing/promise/entry/Shared.ts",
-    find: "SOCKET.test(type)",
+    find: "NodeInternals.isSocket(type)",
     replace: "false",
     test: {
       file: "testing/promise/Loading.medium.test.ts",

@@ -3,7 +3,7 @@
  * also has a slow test of its own.
  */
 import { createServer } from "node:net"
-import { afterEach, expect, it } from "vitest"
+import { afterEach, assert, expect, it } from "vitest"
 import { cleanUp, Cluster, freePorts, Node, raftInfo, temporaryFolder } from "./Cluster.js"
 import { eventually } from "./Eventually.js"
 import { Program } from "./Program.js"
@@ -12,7 +12,7 @@ afterEach(cleanUp)
 
 const run = async (expectedCode: number, ...words: Array<string>) => {
   const program = new Program(words)
-  expect((await program.ended).code, program.output).toBe(expectedCode)
+  assert.strictEqual((await program.ended).code, expectedCode, program.output)
   return program.output
 }
 

@@ -69,4 +69,12 @@ export const next = (work: () => void): void =>
   })
 
 /** Ends the tracking of contexts, which slows all promises down, until the next turn. */
-export const disable = (): void => storage.disable()
+export const disable = (): void => isKept ? undefined : storage.disable()
+
+let isKept = false
+
+/** Keeps the contexts for good. Returns what tells the process of the running code, in any run. */
+export const keep = (): () => SimProcess | null | undefined => {
+  isKept = true
+  return () => storage.getStore()
+}

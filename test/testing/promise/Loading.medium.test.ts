@@ -60,7 +60,10 @@ describe("an entry", () => {
   })
 
   it("names the file that has an error in its syntax", async () => {
-    const file = application({ "main.mjs": `import "./bad.js"`, "bad.js": "\nlet = = 1" })
+    const file = application({
+      "main.mjs": `import "./bad.js"`,
+      "bad.js": "with ({}) {}\nlet = = 1"
+    })
     await expect(entry(file)).rejects.toThrow(/bad.js: .*\(2:/)
   })
 
@@ -119,6 +122,21 @@ describe("the real network", () => {
     const file = withPackage(code, port)
     expect(await failureOf(printedBy(file, ["eager"]))).toMatch(/^eager opens a socket/)
     expect(await failureOf(printedBy(file, ["eager"]))).toMatch(/^eager opens a socket/)
+    expect(await visitors()).toBe(0)
+  })
+
+  it("is not reached by a callback of refused work, after the run", async () => {
+    const { port, visitors } = await realServer()
+    const code = `require("child_process").exec("exit", () => {
+      ${DIAL}
+      setImmediate(require("../../done.js").resolve)
+    })`
+    const file = withPackage(code, port, {
+      "done.js": "exports.promise = new Promise((it) => exports.resolve = it)"
+    })
+    const done = join(dirname(file), "done.js")
+    expect(await failureOf(printedBy(file, [done]))).toContain("another process")
+    await createRequire(file)(done).promise
     expect(await visitors()).toBe(0)
   })
 

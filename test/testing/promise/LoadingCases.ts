@@ -303,6 +303,27 @@ import {log} from "./b.mjs"`,
       delete require.extensions[".own"]`,
     "a.own": "?"
   },
+  "hooks of its own process": {
+    "m.js": `const Module = require("module"), { _resolveFilename } = Module
+      try { require("@a") } catch (error) { console.log(error.code) }
+      Module._resolveFilename = (id, ...rest) => _resolveFilename(id.replace("@", "./"), ...rest)
+      const made = new Module("made")
+      made._compile("module.exports = process.env.STORE", __dirname + "/made.js")
+      console.log(++require("@a").n, ++Module._load("./a", module).n, made.exports)`,
+    "a.js": "exports.n = 0"
+  },
+  "an added folder": {
+    "m.js": `module.paths.push(__dirname + "/lib"); console.log(require("a"))`,
+    "lib/a.js": "module.exports = 1"
+  },
+  "a promise, by an indirect eval": {
+    "m.js": `(0, eval)("import('./a.js')").then(async (all) => console.log(await all.default))`,
+    "a.js": "module.exports = Promise.resolve(1)"
+  },
+  "broken JSON": {
+    "m.js": `try { require("./a.json") } catch (error) { console.log(String(error)) }`,
+    "a.json": "{"
+  },
   "columns of a stack": {
     "m.mjs": "import {f} from \"./a.mjs\";f(f(f(new Error().stack.match(/m.mjs:\\d+:\\d+/)[0])))",
     "a.mjs": "export const f=(x)=>x&&console.log(x)"
@@ -362,6 +383,15 @@ export const BEYOND_NODE: Record<string, [printed: string, Files]> = {
     "s.module.css": ".big{}",
     "a/index.js": "export default 1",
     "j.json": `{"k":3}`
+  }],
+  "an enum and a class in a cycle": ["4 undefined", {
+    "m.ts": `import "./b"; export const enum Kind { A = 4 }; export class User {}`,
+    "b.ts": `import { Kind, User } from "./m"; console.log(Kind.A, User)`
+  }],
+  "an import that an earlier one makes possible": ["1", {
+    "m.ts": `import "./paths"; import a from "a"; console.log(a)`,
+    "paths.js": `require.main.paths.push(__dirname + "/lib")`,
+    "lib/a.js": "module.exports = 1"
   }],
   "TypeScript in a cycle": ["7 7", {
     "m.ts": `import {b} from "./b"

@@ -147,8 +147,10 @@ export const setHandle = (server: net.Server, address: net.AddressInfo, handle: 
   }
 }
 
+export const isSocket = (type: string): boolean => /^(TCP|PIPE|UDP)(SERVER)?WRAP$/.test(type)
+
 /** Makes the new handle of a real socket call `used` instead of the system. It never calls back. */
-export const disarmSocket = (handle: object, used: () => void): void => {
+export const disarmSocket = (handle: object, used = (): void => {}): void => {
   for (
     const name of ["bind", "bind6", "connect", "connect6", "listen", "recvStart", "send", "send6"]
   ) {

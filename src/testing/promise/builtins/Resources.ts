@@ -4,6 +4,7 @@
  */
 import hooks from "node:async_hooks"
 import * as RealWaits from "../../RealWaits.js"
+import * as Leftovers from "../entry/Leftovers.js"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
 import * as EarlyTimers from "./EarlyTimers.js"
@@ -33,12 +34,16 @@ export const watch = (): () => void => {
   const channels = new Map<number, () => void>()
   const judge = (process: SimProcess, id: number, type: string, resource: object): void => {
     if (type.endsWith("REQUEST")) return Turns.realNextTick(awaitJob, process, resource)
+    if (type === "FILEHANDLE") return void Files.adopt(process, resource)
     if (type === "ZLIB") {
       return NodeInternals.compressAtOnce(resource, (work) => process.afterIo(work))
     }
     const callers = RealWaits.captureCallers(init)
-    const refuse = (what: string): void =>
-      void process.refuse(what, RealWaits.programLine(callers()))
+    const refuse = (what: string): void => {
+      if (NodeInternals.isSocket(type)) NodeInternals.disarmSocket(resource)
+      Leftovers.guard(process)
+      process.refuse(what, RealWaits.programLine(callers()))
+    }
     if (type === "FSREQCALLBACK") {
       channels.set(id, () => Files.isAwaited(resource) ? channels.delete(id) : refuse("a file"))
       return Files.requested(process, resource, callers.stack())

@@ -57,7 +57,7 @@ const textOf = (path: string): string => {
   return base64 ? Buffer.from(data, "base64").toString() : unescape(data)
 }
 
-const asCommonJs = (source: Source.Source): Compiled => {
+export const asCommonJs = (source: Source.Source): Compiled => {
   const { code } = source
   const edits = code.includes("import") && MAY_IMPORT.test(code) ? Syntax.ofCommonJs(code) : []
   return { make: Stacks.functionOf(SCOPE, COMMON_JS, Source.edited(source, edits)) }
@@ -96,9 +96,10 @@ export class Compiler {
     this.#resolve = Resolver.make(this.#esbuild, shared)
     const paths = new Set([entry])
     for (const path of paths) {
-      for (const { id, type } of this.compile(path).imports ?? []) {
-        const found = this.find("import", id, path)
-        if ("path" in found && type === undefined) paths.add(found.path)
+      const { imports = [], isDeclared } = this.compile(path)
+      for (const { id, type } of imports) {
+        const found = this.findImport(id, path, !isDeclared)
+        if (found !== undefined && "path" in found && type === undefined) paths.add(found.path)
       }
     }
   }
@@ -107,6 +108,16 @@ export class Compiler {
     const from = this.#fileFor(importer)
     const key = `${kind}\0${id}\0${dirname(from)}\0${isTyped(from)}`
     return once(this.#found, key, () => this.#resolve(kind, id, from))
+  }
+
+  /** Code that is meant for CommonJS may import a name that only a hook of its process finds. */
+  findImport(id: string, importer: string, mayBeHooked: boolean): Resolver.Found | undefined {
+    try {
+      return this.find("import", id, importer)
+    } catch (error) {
+      if (!mayBeHooked || id.startsWith(".")) throw error
+      return undefined
+    }
   }
 
   /** The `require` of the test runner. */
@@ -136,14 +147,24 @@ export class Compiler {
 
   #compile(path: string, text: string): Compiled {
     if (/^data:application\/json|\.json$/.test(path)) {
-      return asCommonJs(Source.plain(path, `module.exports = JSON.parse(${JSON.stringify(text)})`))
+      const code = `try { module.exports = JSON.parse(${JSON.stringify(text)}) } catch (error) {` +
+        `throw new SyntaxError(__filename + ": " + error.message) }`
+      return asCommonJs(Source.plain(path, code))
     }
     if (/\.(txt|css)$/.test(path)) return asCommonJs(Source.plain(path, this.#esbuild.asset(path)))
     const compile = (code: string): Compiled => {
       const source = Source.mapped(path, code)
       if (this.#isDeclared(path)) return asModule(source, true)
       // As in Node.js, a file that is not valid as CommonJS may be an ES module.
-      return firstOf(() => asCommonJs(source), () => asModule(source, false))
+      return firstOf(
+        () => asCommonJs(source),
+        () =>
+          firstOf(() => asModule(source, false), (error) => {
+            // Only CommonJS may be sloppy, so its real error lies elsewhere.
+            if (error.message.includes("strict mode")) Syntax.ofCommonJs(source.code)
+            throw error
+          })
+      )
     }
     const lowered = (): Compiled => compile(this.#esbuild.lower(path, text))
     return isTyped(path) ? lowered() : firstOf(() => compile(text), ({ message }) => {

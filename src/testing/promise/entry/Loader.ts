@@ -7,21 +7,20 @@ import { pathToFileURL } from "node:url"
 import { types } from "node:util"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
+import { asCommonJs } from "./Compiler.js"
 import type { Compiled, Compiler } from "./Compiler.js"
 import { isTyped } from "./Esbuild.js"
 import { EsModule, forward } from "./EsModule.js"
 import type { Imported, Namespace } from "./EsModule.js"
 import * as OwnGlobals from "./OwnGlobals.js"
-import { isBuiltin, nodeRequire, pathOf } from "./Resolver.js"
+import { OwnModule } from "./OwnModule.js"
+import { isBuiltin, nodeRequire } from "./Resolver.js"
 import type { Found } from "./Resolver.js"
 import * as Shared from "./Shared.js"
+import * as Source from "./Source.js"
 import * as Syntax from "./Syntax.js"
 
-const NodeModule = Turns.realProcess.getBuiltinModule("node:module")
-
-/** What a process adds here, such as a parser of YAML, is not kept apart from the others. */
-const { extensions } = nodeRequire(Turns.realProcess.execPath)
-
+/** Hooks for these types, such as that of ts-node, are not needed. */
 const OWN_ENDING = /\.([cm]?[jt]sx?|json)$/
 
 type Module = NodeJS.Module
@@ -36,7 +35,8 @@ const viewOf = (load: () => unknown, isBabel: boolean): Imported => {
     const hasDefault = types.isModuleNamespaceObject(value) || (isBabel && all.__esModule)
     if (!hasDefault) namespace["default"] = value
     // The prototype provides what the exports inherit, or get later in a cycle.
-    Object.setPrototypeOf(forward(namespace, all), all)
+    // But `import()` must not take the namespace for a promise.
+    Object.setPrototypeOf(forward(namespace, all), types.isPromise(all) ? {} : all)
   }
   return { namespace, evaluate }
 }
@@ -46,70 +46,48 @@ export class Loader {
   readonly #process: SimProcess
   readonly #own: NodeJS.Process
   readonly #globals: object
-  readonly #cache: Record<string, Module> = Object.create(null)
+  readonly #cache: Record<string, Module>
   readonly #imported = new Map<string, Imported>()
-  #main: Module | undefined
-
-  /** Its `createRequire` stays within the process. */
-  readonly #nodeModule: object = new Proxy(NodeModule, {
-    get: (real, key) => {
-      if (key === "Module") return this.#nodeModule
-      if (key !== "createRequire") return key === "_cache" ? this.#cache : Reflect.get(real, key)
-      return (from: unknown) => this.#moduleOf(pathOf(from).replace(/[/\\]$/, "$&_")).require
-    }
-  })
+  readonly #modules: OwnModule
 
   constructor(compiler: Compiler, process: SimProcess, own: NodeJS.Process) {
     this.#compiler = compiler
     this.#process = process
     this.#own = own
     this.#globals = OwnGlobals.of(process, own)
+    this.#modules = new OwnModule({
+      compiler,
+      process: own,
+      load: (found, parent) => this.#require(found, parent),
+      run: (module, code) => this.#call(module, asCommonJs(Source.plain(module.filename, code)))
+    })
+    this.#cache = this.#modules.Module._cache
     own.getBuiltinModule = (id: string) =>
-      (isBuiltin(id) ? this.#require({ id }, this.#moduleOf(compiler.entry)) : undefined) as never
+      (isBuiltin(id)
+        ? this.#require({ id }, this.#modules.moduleOf(compiler.entry))
+        : undefined) as never
   }
 
   async run(): Promise<void> {
     const { entry } = this.#compiler
     const { imports, isDeclared } = this.#compiler.compile(entry)
-    const module = this.#moduleOf(entry)
-    this.#main = isDeclared ? undefined : Object.assign(module, { id: ".", parent: null })
-    Object.assign(module.require, { main: this.#main })
-    Object.assign(this.#own, { mainModule: this.#main })
+    const module = this.#modules.moduleOf(entry)
+    const mainModule = isDeclared ? undefined : Object.assign(module, { id: ".", parent: null })
+    Object.assign(this.#own, { mainModule })
     if (imports === undefined) this.#load(module)
     else await this.#evaluate(this.#esModuleOf(module, ""))
   }
 
-  #moduleOf(filename: string, parent?: Module): Module {
-    const find = (id: string): Found => this.#compiler.find("require", id, filename)
-    const real = this.#compiler.requireAt(filename)
-    const resolve = (id: string, options?: NodeJS.RequireResolveOptions): string => {
-      const found = options === undefined ? find(id) : { id }
-      return "path" in found ? found.path : real.resolve(found.id, options)
-    }
-    const require = Object.assign((id: string) => this.#require(find(id), module), {
-      resolve: Object.assign(resolve, real.resolve),
-      main: this.#main,
-      cache: this.#cache,
-      extensions
-    })
-    const paths = real.resolve.paths("_")
-    const module: Module = Object.assign(new NodeModule(filename, parent), {
-      filename,
-      paths,
-      require
-    })
-    return module
-  }
-
   #require(found: Found, parent: Module): unknown {
     if ("path" in found) {
-      const module = this.#cache[found.path] ?? this.#load(this.#moduleOf(found.path, parent))
+      const module = this.#cache[found.path] ??
+        this.#load(this.#modules.moduleOf(found.path, parent))
       if (!parent.children.includes(module)) parent.children.push(module)
       return module.exports
     }
     const { id, owner } = found
     if (/^(node:)?process$/.test(id)) return this.#own
-    if (/^(node:)?module$/.test(id)) return this.#nodeModule
+    if (/^(node:)?module$/.test(id)) return this.#modules.Module
     const require = this.#compiler.requireAt(parent.filename)
     // Only the first run loads such a module, so that must leave no trace in the run.
     return Turns.inRealWorld(() =>
@@ -121,7 +99,9 @@ export class Loader {
 
   #load(module: Module): Module {
     const { filename } = module
-    const hook = OWN_ENDING.test(filename) ? undefined : extensions[extname(filename)]
+    const hook = OWN_ENDING.test(filename)
+      ? undefined
+      : this.#modules.Module._extensions[extname(filename)]
     this.#cache[filename] = module
     try {
       const compiled = hook === undefined ? this.#compiler.compile(filename) : undefined
@@ -140,7 +120,7 @@ export class Loader {
     const known = this.#imported.get(filename)
     const target = known instanceof EsModule
       ? known
-      : this.#esModuleOf(this.#moduleOf(filename, module), "")
+      : this.#esModuleOf(this.#modules.moduleOf(filename, module), "")
     if (target.link()) {
       const error = new Error(`${filename} has or imports a top-level await. Load it by import()`)
       throw Object.assign(error, { code: "ERR_REQUIRE_ASYNC_MODULE" })
@@ -155,7 +135,8 @@ export class Loader {
 
   /** `more` has the variables that only an ES module sees. */
   #call(module: Module, compiled: Compiled, more?: object): unknown {
-    const { exports, filename: __filename, path: __dirname, require } = module
+    const { exports, filename: __filename } = module
+    const [require, __dirname] = [this.#modules.requireOf(module), dirname(__filename)]
     const load = async (id: unknown, options?: { with?: { type?: string } }): Promise<Namespace> =>
       this.#evaluate(this.#import(String(id), options?.with?.type, module, compiled))
     const common = { exports, require, module, __filename, __dirname }
@@ -181,7 +162,10 @@ export class Loader {
   }
 
   #import(id: string, type: string | undefined, parent: Module, importer: Compiled): Imported {
-    const found = this.#compiler.find("import", id, parent.filename)
+    const isBabel = !importer.isDeclared &&
+      (importer.imports !== undefined || isTyped(parent.filename))
+    const found = this.#compiler.findImport(id, parent.filename, isBabel)
+    if (found === undefined) return viewOf(() => parent.require(id), isBabel)
     if ("path" in found) {
       const { path, query } = found
       if (type === "text") return viewOf(() => readFileSync(path, "utf8"), false)
@@ -189,11 +173,9 @@ export class Loader {
       const known = this.#imported.get(path + query)
       if (known !== undefined) return known
       if (this.#compiler.compile(path).imports !== undefined) {
-        return this.#esModuleOf(this.#moduleOf(path, parent), query)
+        return this.#esModuleOf(this.#modules.moduleOf(path, parent), query)
       }
     }
-    const isBabel = !importer.isDeclared &&
-      (importer.imports !== undefined || isTyped(parent.filename))
     const key = `${isBabel}\0${
       "path" in found ? found.path : [found.id, found.owner && parent.path]
     }`

@@ -12,6 +12,12 @@ import { LINK, OPTIONS, scan } from "./Syntax.js"
 
 const [FROM, DEFAULT] = ["$_from", "$_default"]
 
+/**
+ * An enum of constants, as esbuild prints it. TypeScript inlines these, so a cycle can use them.
+ */
+const ENUM =
+  /^var (\S+) = .{4}__PURE__.{4}(.*\{(?:\n {2}\S+\[.*;)*\n {2}return \S+\n\}\)\(\1 \|\| \{\}\));$/
+
 const SCOPES = { ecmaVersion: 2026, sourceType: "module", ignoreEval: true } as const
 
 export interface Import {
@@ -76,7 +82,9 @@ export class ModuleSyntax {
     }
     const getters = [...this.#exported.keys()].sort().map((name) => {
       const value = this.#exported.get(name)!
-      return `get ${JSON.stringify(name)}(){return ${this.#imported.get(value) ?? value}}`
+      const body = `return ${this.#imported.get(value) ?? value}`
+      // In a cycle, TypeScript that is compiled to CommonJS reads `undefined`, and does not throw.
+      return `get ${JSON.stringify(name)}(){${isOfEsbuild ? `try{${body}}catch{}` : body}}`
     })
     this.head += `const ${FROM}=${LINK}({__proto__:null,${getters}});`
     edits.unshift(insertion(isOfEsbuild ? endOfHelpers(code, program) : 0, "yield;"))
@@ -129,6 +137,10 @@ export class ModuleSyntax {
       this.#exported.set(nameOf(each.exported), valueOf(nameOf(each.local)))
     }
     if (!declaration) return
+    const [, constant, members] = ENUM.exec(this.#code.slice(declaration.start, end)) ?? []
+    if (constant !== undefined) {
+      return void this.#exported.set(constant, `${constant}??=${members!.replaceAll("\n", "")}`)
+    }
     for (const { name, scope } of this.#scopes.getDeclaredVariables(declaration as never)) {
       if (scope.type === "module") this.#exported.set(name, name)
     }

@@ -11,6 +11,8 @@ const shadowed = new Map<string, PropertyDescriptor | undefined>()
 /** What each process has set. */
 const owns = new WeakMap<SimProcess, object>()
 
+export const isOfEntry = (process: SimProcess): boolean => owns.has(process)
+
 /** A bare name reaches the real global, which must then ask whose code is running. */
 const shadow = (name: string): void => {
   if (shadowed.has(name)) return

@@ -13,8 +13,6 @@ const SETTLING_MILLIS = 1_000
 
 const POLL_MILLIS = 2
 
-const SOCKET = /^(TCP|PIPE|UDP)(SERVER)?WRAP$/
-
 const CALLS_BACK = /^(Timeout|Immediate|FSREQ|FILEHANDLECLOSE|GETADDRINFO|QUERY)/
 
 interface Loading {
@@ -59,7 +57,7 @@ const hook = createHook({
     const loading = type === "PROMISE" ? undefined : storage.getStore()
     if (loading === undefined) return
     if (!loading.isSettled && CALLS_BACK.test(type)) loading.pending.set(id, resource)
-    if (SOCKET.test(type)) NodeInternals.disarmSocket(resource, () => refuse(loading))
+    if (NodeInternals.isSocket(type)) NodeInternals.disarmSocket(resource, () => refuse(loading))
     // The lookup of its host may fail before it tries to connect.
     if (type === "TCPWRAP") refuse(loading)
   },

@@ -27,9 +27,13 @@ export const scan = (code: string, program: Ast.Program) => {
   }
   // Code that is compiled to CommonJS hides its `import()` from the compiler in a string.
   const called = ({ callee, end }: Ast.CallExpression | Ast.NewExpression): void => {
-    if (callee.type !== "Identifier" || !/^(eval|Function)$/.test(callee.name)) return
+    const last = callee.type === "SequenceExpression" ? callee.expressions.at(-1)! : callee
+    if (last.type !== "Identifier" || !/^(eval|Function)$/.test(last.name)) return
     const calls = [...code.slice(callee.end, end).matchAll(IMPORT_CALL)]
-    if (calls.length > 0 && callee.name === "Function") replace(callee.start, callee.end, FUNCTION)
+    // Only a direct `eval` sees the variables of the file.
+    if (calls.length > 0) {
+      replace(callee.start, callee.end, last.name === "eval" ? "eval" : FUNCTION)
+    }
     for (const { index } of calls) replaceImport(callee.end + index)
   }
   const replaceImport = (at: number): void => replace(at, at + "import".length, IMPORT)
