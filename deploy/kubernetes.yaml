@@ -83,8 +83,9 @@ spec:
             - --id=$(POD)
             - --listen=$(POD).raftcache-peers:7101
             - --bind=0.0.0.0:7101
-            # For a pod with an empty volume that is not an initial member.
-            - --join=raftcache-0.raftcache-peers:6379,raftcache-1.raftcache-peers:6379,raftcache-2.raftcache-peers:6379
+            # For a pod with an empty volume that is not an initial member. The list has five pods,
+            # because after quorum loss the only member can be any pod of a cluster that has grown.
+            - --join=raftcache-0.raftcache-peers:6379,raftcache-1.raftcache-peers:6379,raftcache-2.raftcache-peers:6379,raftcache-3.raftcache-peers:6379,raftcache-4.raftcache-peers:6379
             - --cluster-secret-file=/etc/raftcache/cluster-secret
             - --redis=0.0.0.0:6379
             - --announce=$(POD).raftcache-peers.$(NAMESPACE).svc:6379
@@ -114,7 +115,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           resources:
-            # No limit for the processor: a node that is throttled misses heartbeats.
+            # No CPU limit: a node that is throttled misses heartbeats.
             requests: { cpu: 500m, memory: 1Gi }
             limits: { memory: 1Gi }
           securityContext:
