@@ -21,9 +21,11 @@ const variablesOf = (text: string, prefix: string): Record<string, string> =>
 describe("the image", () => {
   const dockerfile = readDeployFile("Dockerfile")
 
-  it("has the version of the package, also in the manifest", () => {
+  it("has the version of the package, also in the manifests", () => {
     assert.include(dockerfile, `--tag raftcache:${VERSION} `)
-    assert.include(readDeployFile("kubernetes.yaml"), `image: raftcache:${VERSION}\n`)
+    for (const name of ["compose", "kubernetes", "kubernetes-backup", "kubernetes-backup-reader"]) {
+      assert.include(readDeployFile(`${name}.yaml`), ` raftcache:${VERSION}\n`)
+    }
   })
 
   it("is healthy while its node runs, even without a majority, and verifies its data", async () => {

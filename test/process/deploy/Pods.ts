@@ -18,7 +18,7 @@ const manifest = readDeployFile("kubernetes.yaml")
 const pairs = (text: string, pattern: RegExp): Record<string, string> =>
   Object.fromEntries(Array.from(text.matchAll(pattern), ([, key, value]) => [key, value]))
 
-const args = Array.from(manifest.matchAll(/^ +- (--\S+)$/gm), ([, argument]) => argument!)
+export const args = Array.from(manifest.matchAll(/^ +- (--\S+)$/gm), ([, argument]) => argument!)
 const variables = pairs(manifest, /- \{ name: (\w+), value: (\S+) \}/g)
 const fields = pairs(manifest, /- \{ name: (\w+), valueFrom: .* fieldPath: (\S+) /g)
 const mounts = pairs(manifest, /- \{ name: (\w+), mountPath: ([^\s,]+)/g)
@@ -33,6 +33,8 @@ const PASSWORD = "the password of clients"
 export class Pods {
   /** Whether the ConfigMap of kubernetes-first-start.yaml exists. */
   isFirstStart = true
+  /** The `command` of new pods, which replaces the entry point of the image. */
+  command: ReadonlyArray<string> = []
   readonly #folder = temporaryFolder()
   readonly #ports: ReadonlyArray<number>
   readonly #programs = new Map<number, Program>()
@@ -57,30 +59,33 @@ export class Pods {
 
   /** Starts the container of a pod. Its volume is created like a new file system of ext4. */
   start(pod: number): Program {
-    mkdirSync(Path.join(this.#volume(pod), "lost+found"), { recursive: true })
-    const environment = this.#environment(pod)
+    mkdirSync(Path.join(this.volume(pod), "lost+found"), { recursive: true })
+    const environment = this.environment(pod)
     const words = args.map((argument) =>
-      this.#translate(pod, argument.replace(/\$\((\w+)\)/g, (_, name) => environment[name]!))
+      this.translate(pod, argument.replace(/\$\((\w+)\)/g, (_, name) => environment[name]!))
     )
-    const program = new Program(words, { environment })
+    const [command, ...first] = this.command.map((word) =>
+      word.replace(/(\d+), '0\.0\.0\.0'/, (_, port) => `${this.#port(pod, port)}, '127.0.0.1'`)
+    )
+    const program = new Program([...first, ...words], { environment, ...command && { command } })
     this.#programs.set(pod, program)
     return program
   }
 
   async stop(pod: number): Promise<void> {
-    await this.#programs.get(pod)!.signal("SIGTERM")
+    await this.#programs.get(pod)?.signal("SIGTERM")
   }
 
   /** Deletes the pod and its volume. */
   async destroy(pod: number): Promise<void> {
     await this.#programs.get(pod)!.signal("SIGKILL")
-    rmSync(this.#volume(pod), { recursive: true })
+    rmSync(this.volume(pod), { recursive: true })
   }
 
   /** `kubectl exec POD -- raftcache ...`, for a command that asks the pod's node. */
   async exec(pod: number, ...words: ReadonlyArray<string>): Promise<string> {
     const at = ["--at", `127.0.0.1:${this.#port(pod, "6379")}`]
-    const program = new Program([...words, ...at], { environment: this.#environment(pod) })
+    const program = new Program([...words, ...at], { environment: this.environment(pod) })
     if ((await program.ended).code !== 0) throw new Error(program.output)
     return program.standardOutput
   }
@@ -105,15 +110,11 @@ export class Pods {
     return client.send(...command).finally(() => client.close())
   }
 
-  #volume(pod: number): string {
+  volume(pod: number): string {
     return Path.join(this.#folder, `data-${pod}`)
   }
 
-  #port(pod: number, containerPort: string): number {
-    return this.#ports[pod * PORTS.length + PORTS.indexOf(containerPort)]!
-  }
-
-  #environment(pod: number): Record<string, string> {
+  environment(pod: number): Record<string, string> {
     const metadata: Record<string, string> = {
       "metadata.name": `raftcache-${pod}`,
       "metadata.namespace": "default"
@@ -121,14 +122,14 @@ export class Pods {
     return Object.fromEntries([
       ...Object.entries(fields).map(([name, path]) => [name, metadata[path]]),
       ...Object.entries({ ...variables, ...this.isFirstStart ? firstStart : {} })
-        .map(([name, value]) => [name, this.#translate(pod, value)])
+        .map(([name, value]) => [name, this.translate(pod, value)])
     ])
   }
 
   /** Replaces the addresses and paths that a pod has by those of this machine. */
-  #translate(pod: number, text: string): string {
+  translate(pod: number, text: string): string {
     const translated = text
-      .replace(mounts["data"]!, this.#volume(pod))
+      .replace(mounts["data"]!, this.volume(pod))
       .replace(mounts["secrets"]!, Path.join(this.#folder, "secrets"))
       .replace(
         /(?:0\.0\.0\.0|raftcache-(\d)\.raftcache-peers(?:\.default\.svc)?):(\d+)/g,
@@ -136,5 +137,9 @@ export class Pods {
       )
     if (/(?<!127\.0\.0\.1):\d/.test(translated)) throw new Error(`no pod has an address in ${text}`)
     return translated
+  }
+
+  #port(pod: number, containerPort: string): number {
+    return this.#ports[pod * PORTS.length + PORTS.indexOf(containerPort)]!
   }
 }
