@@ -23,6 +23,7 @@ x-node: &node
     - sh
     - -c
     - |
+      if [ -e /data/node/identity ]; then rm -f /data/first-start; fi
       if [ -e /data/first-start ]; then export RAFTCACHE_PEERS=n1=n1:7101,n2=n2:7101,n3=n3:7101; fi
       exec raftcache "$$@"
     - raftcache
