@@ -1,17 +1,12 @@
 /** The Dockerfile under Docker. Each test goes on where the one before has ended. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest"
 import { VERSION } from "../../src/live/Version.js"
+import { START_DOCKER } from "./Docker.js"
 import { Guest } from "./Guest.js"
-import { blocksOf, CLI, fill, IN_PACKAGE, MAKE_SECRETS, TIMEOUTS } from "./Manual.js"
+import { blocksOf, CLI, fill, IN_PACKAGE, MAKE_SECRETS } from "./Manual.js"
 
-/** The guest pulls no image, so its own programs stand in for the base image. */
-const MAKE_BASE = `programs="/usr/local/bin/node /usr/bin/env /bin/sh /bin/ln /bin/mkdir /bin/chown"
-  tar -ch $programs $(ldd $programs | grep -oE '/lib\\S+' | sort -u) | docker import - localhost/base`
-
-const FOR_GUEST = [
-  "--pull never --network host --memory 256m --health-interval 45s --health-timeout 120s",
-  ...[...TIMEOUTS, "RAFTCACHE_MAX_MEMORY_POLICY=allkeys-lru"].map((pair) => `--env ${pair}`)
-].join(" ")
+const FOR_GUEST = "--memory 256m --health-interval 45s --health-timeout 120s " +
+  "--env RAFTCACHE_MAX_MEMORY_POLICY=allkeys-lru"
 
 const ON_VOLUME = "docker run --pull never --rm --no-healthcheck --network none " +
   `--volume raftcache:/data raftcache:${VERSION}`
@@ -26,10 +21,9 @@ afterAll(() => guest.remove())
 describe("the image", () => {
   it("is built and run by the lines of the manual, and becomes healthy", async () => {
     const lines = blocksOf("In containers")[0]!
-      .replace("docker build", "$& --build-arg BASE=localhost/base --network host")
       .replace("docker run", `$& ${FOR_GUEST}`)
-      .replace(/--publish \S+|,n[23]=[\d.:]+/g, "")
-    await guest.run(MAKE_SECRETS, "chown 1000 /etc/raftcache/*; systemctl start docker", MAKE_BASE)
+      .replace(/,n[23]=[\d.:]+/g, "")
+    await guest.run(MAKE_SECRETS, "chown 1000 /etc/raftcache/*", START_DOCKER)
     await guest.run(IN_PACKAGE, lines)
     await guest.until(`${CLI} set greeting hello`)
     await guest.until(`${inspect(".State.Health.Status")} | grep -x healthy`)

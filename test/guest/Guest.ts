@@ -1,5 +1,5 @@
 /**
- * A virtual machine with one emulated processor and no network device. Each boot has the system as
+ * A virtual machine with emulated CPUs and no network device. Each boot has the system as
  * make-image.sh has made it. The disks /dev/vdb and /dev/vdc keep their data.
  */
 import { execFileSync } from "node:child_process"
@@ -21,9 +21,11 @@ const KERNEL = "root=/dev/vda rootfstype=ext4 rw console=ttyS0 quiet panic=-1 " 
 
 export class Guest {
   readonly #folder = mkdtempSync(join(tmpdir(), "raftcache-guest-"))
+  readonly #cpus: number
   #qemu: Program | undefined
 
-  constructor() {
+  constructor(cpus = 1) {
+    this.#cpus = cpus
     for (const disk of DISKS) {
       const words = `create -q -f qcow2 -o cluster_size=4096 ${disk} 2G`
       execFileSync("qemu-img", words.split(" "), { cwd: this.#folder })
@@ -40,6 +42,8 @@ export class Guest {
       ..."-accel tcg -cpu Nehalem -m 3072 -nic none -nodefaults -display none".split(" "),
       ..."-serial stdio -serial unix:shell,server=on,wait=off -serial file:reports".split(" "),
       ...drives.flatMap((drive) => ["-drive", `file=${drive},if=virtio`]),
+      "-smp",
+      String(this.#cpus),
       "-no-reboot",
       "-kernel",
       `${image}/vmlinuz`,

@@ -1,14 +1,8 @@
 /** What an operator types, word for word, but with 127.0.0.x in place of the addresses. */
-import { read } from "../docs/Markdown.js"
+import { recipesOf } from "../process/deploy/Recipes.js"
 
-/** The blocks of code between a heading and the next one, without their prompts. */
-export const blocksOf = (heading: string, page = "deployment"): ReadonlyArray<string> => {
-  const sections = read(`docs/${page}.md`).split(/^#+ /m)
-  const section = sections.find((text) => text.startsWith(`${heading}\n`))
-  if (section === undefined) throw new Error(`${page}.md has no section "${heading}"`)
-  return [...section.matchAll(/^```\w+\n([^]*?)\n```/gm)]
-    .map(([, code]) => code!.replace(/^\$ /gm, "").replaceAll("10.0.0.", "127.0.0."))
-}
+export const blocksOf = (heading: string, page?: string): ReadonlyArray<string> =>
+  recipesOf(heading, page).map((code) => code.replaceAll("10.0.0.", "127.0.0."))
 
 export const IN_PACKAGE = "cd /usr/local/lib/node_modules/raftcache"
 

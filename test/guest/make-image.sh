@@ -7,7 +7,7 @@ cd "$1"
 
 packages=(
   systemd-sysv libnss-systemd udev dbus kmod tiny-initramfs-core procps iproute2 e2fsprogs xfsprogs
-  docker.io apparmor openssl redis-tools libstdc++6 libatomic1
+  docker.io docker-compose apparmor openssl redis-tools libstdc++6 libatomic1
 )
 mmdebstrap --quiet --variant=essential --dpkgopt=force-unsafe-io --include="${packages[*]}" \
   "${2:-bookworm}" root
@@ -31,8 +31,6 @@ chroot root systemctl --quiet enable /opt/shell.service
 # What no test needs at the boot would only take the time of the emulated processor.
 chroot root systemctl --quiet mask getty.target timers.target e2scrub_reap.service
 rm root/etc/systemd/system/multi-user.target.wants/{docker,containerd}.service
-mkdir -p root/etc/docker
-echo '{ "bridge": "none", "iptables": false }' >root/etc/docker/daemon.json
 echo guest >root/etc/hostname
 printf '127.0.0.1 localhost\n127.0.1.1 guest\n' >root/etc/hosts
 : >root/etc/resolv.conf
