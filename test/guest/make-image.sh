@@ -25,6 +25,8 @@ mv root/initrd .
 cp "$(node -p process.execPath)" root/usr/local/bin/node
 npm pack --silent "$here/../.."
 npm install --silent --global --legacy-peer-deps --prefix root/usr/local ./raftcache-*.tgz
+# Only a clone needs this file. The builds in the guest show that it excludes no file of the image.
+cp "$here/../../.dockerignore" root/usr/local/lib/node_modules/raftcache
 
 cp "$here"/files/* root/opt/
 chroot root systemctl --quiet enable /opt/shell.service
