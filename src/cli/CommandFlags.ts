@@ -176,7 +176,7 @@ export const recover = {
     ...folder,
     isRequired: true,
     help: "data of a surviving node, which must be stopped. The folder is only read. If several " +
-      "nodes survive, take the folder of the node that has the most entries"
+      "nodes survive, take the one whose last entry has the highest term, then the highest index"
   },
   to: { ...folder, isRequired: true, help: "data of the new cluster: an empty or a new folder" },
   listen: {

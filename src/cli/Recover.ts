@@ -103,7 +103,7 @@ const describe = (
 ): string =>
   [
     `${location}: node ${nodeId} of ${Configurations.describe(configuration)}, entries up to ` +
-    `${last.index}`,
+    `${last.index} (term ${last.term})`,
     ...others.map(({ address, failure, id }) =>
       failure === undefined
         ? `${id} at ${address} answers`
@@ -155,7 +155,8 @@ const requireLostMajority = (
   return new RecoverError({
     message: "nothing was changed, because --force is missing. If a member that does not answer " +
       "can be started with its data, start it instead. If all unreachable members are " +
-      "permanently lost, run this again with --force, on the survivor that has the most entries"
+      "permanently lost, run this again with --force, on the survivor that has the newest log: " +
+      "the highest term, and among those the most entries"
   })
 }
 

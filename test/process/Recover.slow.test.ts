@@ -37,7 +37,7 @@ describe("raftcache recover", () => {
 
     const told = await recover(n1, to)
     assert.strictEqual(told.code, 1)
-    assert.match(told.text, /node n1 of n1 n2 n3, entries up to \d+\n/)
+    assert.match(told.text, /node n1 of n1 n2 n3, entries up to \d+ \(term \d+\)\n/)
     assert.match(told.text, /n2 at 127\.0\.0\.1:\d+ does not answer: .*ECONNREFUSED/)
     assert.match(told.text, /raftcache: nothing was changed, .* with --force/)
 
