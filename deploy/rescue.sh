@@ -12,8 +12,9 @@ set -eu
 USAGE='Usage: sh deploy/rescue.sh compose|kubernetes ACTION [options of docker compose or kubectl]
 
   restore FILE  replace the cluster with a new cluster that has the data of a backup
-  inspect       after quorum loss: stop all nodes, and show the last log entry of each node
-  recover NODE  after quorum loss: replace the cluster with a new cluster that has the data of NODE
+  inspect       after quorum loss: stop all nodes, and show the last log entry of each data folder
+  recover NODE  after quorum loss: replace the cluster with a new cluster that has the data of NODE.
+                NODE:FOLDER takes any folder that inspect lists, even if another has a newer log
   stop          stop all nodes
   start         start all nodes with the data that they have'
 
@@ -35,7 +36,10 @@ compose() {
 }
 compose_nodes() { echo n1 n2 n3; }
 compose_address() { echo "$node:7101"; }
-compose_has_quorum() { compose "$@" ps n1 n2 n3 | grep -q '(healthy)'; }
+compose_has_quorum() {
+  states=$(compose "$@" ps n1 n2 n3) || exit
+  echo "$states" | grep -q '(healthy)'
+}
 compose_run() { compose "$@" run --rm -T --no-deps --entrypoint sh "$node" -ec "$script"; }
 compose_stop() { compose "$@" stop n1 n2 n3; }
 compose_start() { compose "$@" up --detach --no-deps n1 n2 n3; }
@@ -54,7 +58,10 @@ kubernetes_address() {
     fail "the other pods could not join $node. Add its address to --join in the StatefulSet"
   echo "$node.raftcache-peers:7101"
 }
-kubernetes_has_quorum() { statefulset .status.readyReplicas "$@" | grep -q '[1-9]'; }
+kubernetes_has_quorum() {
+  ready=$(statefulset .status.readyReplicas "$@") || exit
+  [ "${ready:-0}" -gt 0 ]
+}
 kubernetes_run() { kubectl "$@" exec --stdin --container raftcache "$node" -- sh -ec "$script"; }
 kubernetes_stop() {
   replace_pods "[\"node\", \"-e\", \"$IDLE\", \"--\"]" "$@"
@@ -105,6 +112,38 @@ require_quorum_loss() {
   fi
 }
 
+# A corrupt backup must not stop a cluster that works. Any node that runs can verify the backup.
+require_valid_backup() {
+  "${platform}_has_quorum" "$@" || return 0
+  script="raftcache restore - --check"
+  for node in $nodes; do
+    if "${platform}_run" "$@" <"$argument"; then return; fi
+  done
+  fail "nothing was changed, because no node could verify $argument"
+}
+
+# Prints a line for each folder that matches $folders, on each volume.
+list_logs() {
+  for node in $nodes; do
+    script="for folder in $folders; do
+      echo $node: \"\$(raftcache recover --data \"\$folder\" --to $new 2>&1 | head -n 1)\"
+    done"
+    "${platform}_run" "$@" </dev/null || exit
+  done
+}
+
+# As in an election, logs are compared by the term of their last entry, and then by its index.
+require_newest_log() {
+  folders=$data
+  logs=$(list_logs "$@")
+  echo "$logs"
+  ends=$(echo "$logs" | sed -n 's/^\([^:]*\):.* up to \([0-9]*\) (term \([0-9]*\)).*/\3 \2 \1/p')
+  [ -n "$ends" ] || fail "no node has current data. Choose a folder that the action \"inspect\" lists"
+  newest=$(echo "$ends" | sort -n -k 1,1 -k 2,2 | tail -n 1)
+  echo "$ends" | grep -qx "${newest% *} $source" ||
+    fail "${newest##* } has a newer log than $source. Recover from ${newest##* }"
+}
+
 # Renames the old data folders, and starts the new cluster from $new on the volume of $source. That
 # volume comes last, so that an interrupted recovery can be repeated from the same folder.
 switch() {
@@ -116,6 +155,8 @@ switch() {
     script="name=$node; $retire; $sync"
     if [ "$node" != "$source" ]; then "${platform}_run" "$@" </dev/null; fi
   done
+  advice="$advice If the old data of $source was already renamed, \"recover\" needs its new name:"
+  advice="$advice $source:node.old-$stamp"
   node=$source script="name=$source; $retire; mv $new $data; $sync"
   "${platform}_run" "$@" </dev/null
   advice="The new cluster is in place. Start its nodes with the action \"start\"."
@@ -148,29 +189,34 @@ case $action in
     [ -f "$argument" ] && [ -r "$argument" ] || fail "$argument is not a file that you can read"
     source=${nodes%% *} && node=$source
     address=$("${platform}_address" "$@")
+    require_valid_backup "$@"
     stop "$@"
+    node=$source
     # After a failure, the new folder keeps Compose from treating empty volumes as a first start.
     script="mkdir -m 700 $new; raftcache restore - --data $new --id $node --listen $address"
     "${platform}_run" "$@" <"$argument" >/dev/null
     switch "$@"
     ;;
   recover)
-    source=$argument node=$argument
+    source=${argument%%:*} && node=$source
     case " $nodes " in *" $node "*) ;; *) fail "there is no node $node. Choose from: $nodes" ;; esac
     address=$("${platform}_address" "$@")
     require_quorum_loss "$@"
     stop "$@"
-    script="raftcache recover --data $data --to $new --listen $address --force"
+    case $argument in
+      *:*[!A-Za-z0-9.-]*) fail "give only the name of the folder, as in $source:node.old-TIME" ;;
+      *:*) from='"${RAFTCACHE_DATA%/*}"'/${argument#*:} ;;
+      *) from=$data && require_newest_log "$@" ;;
+    esac
+    script="raftcache recover --data $from --to $new --listen $address --force"
     "${platform}_run" "$@" </dev/null >/dev/null
     switch "$@"
     ;;
   inspect)
     require_quorum_loss "$@"
     stop "$@"
-    for node in $nodes; do
-      script="echo $node: \"\$(raftcache recover --data $data --to $new 2>&1 | head -n 1)\""
-      "${platform}_run" "$@" </dev/null
-    done
+    folders="$data*"
+    list_logs "$@"
     ;;
   stop) stop "$@" ;;
   start) "${platform}_start" "$@" ;;

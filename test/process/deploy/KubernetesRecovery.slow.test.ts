@@ -15,6 +15,7 @@ const [restore = "", inspect = "", recover = "", check = ""] = recipesOf(
 
 const BACK_UP = "kubectl exec raftcache-0 -- raftcache backup - > cache.backup"
 const START = "sh deploy/rescue.sh kubernetes start"
+const STOP = "sh deploy/rescue.sh kubernetes stop"
 const THREE = [0, 1, 2]
 
 /** Repeats the command during an election. */
@@ -90,11 +91,24 @@ describe("a restore", () => {
     }
   })
 
+  it("can be undone", async () => {
+    const { expectEverywhere, kubectl, pods } = await install()
+    await kubectl.run(BACK_UP)
+    await ask(pods, 1, "SET", "greeting", "later")
+    await kubectl.run(restore, STOP)
+    const [folder] = /node\.old-[\w-]+/.exec(await kubectl.run(inspect))!
+    await kubectl.run(`${recover}:${folder}`)
+    await expectEverywhere("later")
+  })
+
   it("changes no data if the backup is missing or corrupt", async () => {
     const { expectEverywhere, kubectl, pods } = await install()
     await expect(kubectl.run(restore)).rejects.toThrow(/cache\.backup is not a file/)
     await kubectl.run(BACK_UP, "truncate --size -1 cache.backup")
     await ask(pods, 0, "SET", "greeting", "later")
+    await expect(kubectl.run(restore)).rejects.toThrow(/Use another backup[^]*nothing was changed/)
+    await expectEverywhere("later")
+    await kubectl.run(STOP)
     await expect(kubectl.run(restore)).rejects.toThrow(/Use another backup[^]*No data was changed/)
     await kubectl.run(START)
     await expectEverywhere("later")
@@ -105,7 +119,7 @@ describe("a recovery from quorum loss", () => {
   it("uses the data of the survivor, and is refused when it is run again", async () => {
     const { expectEverywhere, kubectl, pods } = await install()
     for (const pod of [0, 2]) await pods.destroy(pod)
-    expect(await kubectl.run(inspect)).toMatch(/^raftcache-1: .* entries up to \d+$/m)
+    expect(await kubectl.run(inspect)).toMatch(/^raftcache-1: .* entries up to \d+ \(term \d+\)$/m)
     await expect(kubectl.run(recover.replace("-1", "-0"))).rejects.toThrow(
       /does not contain the data/
     )
@@ -115,10 +129,22 @@ describe("a recovery from quorum loss", () => {
     expect(countOldFolders(pods)).toEqual([0, 1, 0])
   })
 
-  it("can be repeated after an interruption", async () => {
+  it("stops no node if it cannot tell whether there is a quorum", async () => {
+    const { kubectl, pods } = await install()
+    kubectl.failing = /readyReplicas/
+    await expect(kubectl.run(recover)).rejects.toThrow(/unreachable/)
+    expect(pods.command).toEqual([])
+  })
+
+  it("refuses a node that is behind, and can be repeated after an interruption", async () => {
     const { expectEverywhere, kubectl, pods } = await install()
-    for (const pod of [0, 2]) await pods.stop(pod)
-    kubectl.failing = /^exec .* raftcache-2 --/
+    await pods.stop(0)
+    await ask(pods, 1, "SET", "other", "later")
+    await pods.stop(2)
+    await expect(kubectl.run(recover.replace("-1", "-0"))).rejects.toThrow(
+      /has a newer log than raftcache-0/
+    )
+    kubectl.failing = /name=raftcache-2;/
     await expect(kubectl.run(recover)).rejects.toThrow(/The recovery is incomplete/)
     expect(countOldFolders(pods)).toEqual([1, 0, 0])
     kubectl.failing = undefined
