@@ -18,13 +18,14 @@ x-node: &node
   restart: unless-stopped
   depends_on:
     first-start: { condition: service_completed_successfully }
-  # A node can create a cluster only if first-start has marked its volume. Otherwise it can only join.
+  # A node can create a cluster only once after first-start has marked its volume. Otherwise it can
+  # only join.
   entrypoint:
     - sh
     - -c
     - |
-      if [ -e /data/node/identity ]; then rm -f /data/first-start; fi
       if [ -e /data/first-start ]; then export RAFTCACHE_PEERS=n1=n1:7101,n2=n2:7101,n3=n3:7101; fi
+      rm -f /data/first-start
       exec raftcache "$$@"
     - raftcache
   # /readyz, so that other services can wait for a quorum. Compose restarts no unhealthy container.

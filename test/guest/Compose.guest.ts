@@ -74,6 +74,7 @@ describe("the Compose file", () => {
     ])
     const ports = await run("docker ps --format '{{.Ports}}'")
     expect(ports.match(/\S+(?=:\d+->)/g)).toEqual(Array(6).fill("127.0.0.1"))
+    expect(await run("ls /var/lib/docker/volumes/*/_data")).not.toContain("first-start")
   })
 
   it("serves clients on the host and in another service while each node fails", async () => {
