@@ -1,4 +1,4 @@
-/** The failure of a command that copies data: `backup`, `restore`, `import` or `export`. */
+/** The failure of an operator's command, such as `backup` or `import`. */
 import { Cause, Data, Effect } from "effect"
 
 /** `message` says what happened, why and what to do. */

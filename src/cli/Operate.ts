@@ -143,13 +143,15 @@ const requests: Readonly<Record<string, (operands: ReadonlyArray<string>) => Req
     },
   members,
   snapshot: (operands) =>
-    operands.length > 0 ? unexpectedArguments("snapshot", operands) : {
-      command: ["RAFT", "SNAPSHOT"],
-      format: (reply) => ({
-        text: `wrote a snapshot up to log entry ${String(reply)}\n`,
-        json: { index: reply }
-      })
-    },
+    operands.length > 0 ?
+      `${unexpectedArguments("snapshot", operands)}. To save the data in a file, use backup` :
+      {
+        command: ["RAFT", "SNAPSHOT"],
+        format: (reply) => ({
+          text: `wrote a snapshot up to log entry ${String(reply)}\n`,
+          json: { index: reply }
+        })
+      },
   "reset-time": (operands) =>
     operands.length > 0 ? unexpectedArguments("reset-time", operands) : {
       command: ["RAFT", "RESETTIME"],

@@ -1,7 +1,7 @@
 /**
- * Runs one `raftcache` command and prints its error if it fails. Exit codes: 0 success, or stopped
- * by a signal; 1 an error, such as a failed disk, a failed simulation or a damaged log; 2 wrong
- * usage; 3 the cluster has removed the node.
+ * Runs one `raftcache` command and prints its error if it fails. Exit codes: 0 success, or a node
+ * that was stopped by a signal; 1 an error, such as a failed disk, a failed simulation or a damaged
+ * log; 2 wrong usage; 3 the cluster has removed the node.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Cause, Effect, Either, Exit, LogLevel } from "effect"
@@ -9,6 +9,7 @@ import { Invalid } from "../cache/CacheError.js"
 import * as TypedText from "../live/options/TypedText.js"
 import { VERSION } from "../live/Version.js"
 import { Removed } from "../node/Node.js"
+import { failOnSignal } from "./CommandError.js"
 import * as CommandFlags from "./CommandFlags.js"
 import * as Flags from "./Flags.js"
 import { UsageError } from "./Flags.js"
@@ -24,18 +25,22 @@ const lazy = (load: () => Promise<{ readonly run: Run }>): Run => (argv) =>
 
 const interruptible: typeof lazy = (load) => (argv) => Effect.interruptible(lazy(load)(argv))
 
+/** For a command that ends by itself, and does not handle signals. */
+const finite: typeof lazy = (load) => (argv) =>
+  lazy(load)(argv).pipe(failOnSignal("Run the command again"))
+
 const commands: Readonly<Record<string, Run>> = {
   "backup": lazy(() => import("./backup/Backup.js")),
   "demo": lazy(() => import("./sim/Demo.js")),
   "dev": interruptible(() => import("./Dev.js")),
-  "doctor": interruptible(() => import("./doctor/Doctor.js")),
+  "doctor": finite(() => import("./doctor/Doctor.js")),
   "export": lazy(() => import("./export/Export.js")),
-  "hash-password": interruptible(async () => ({ run: (await import("./Secrets.js")).hash })),
+  "hash-password": finite(async () => ({ run: (await import("./Secrets.js")).hash })),
   "import": lazy(() => import("./import/Import.js")),
-  "recover": interruptible(() => import("./Recover.js")),
+  "recover": finite(() => import("./Recover.js")),
   "restore": lazy(() => import("./backup/Restore.js")),
   "sim": lazy(() => import("./sim/SimLive.js")),
-  "wal": interruptible(() => import("./Wal.js"))
+  "wal": finite(() => import("./Wal.js"))
 }
 
 const node = interruptible(() => import("./NodeCommand.js"))
@@ -57,7 +62,7 @@ export const command: Run = (argv) => {
   if (Object.hasOwn(commands, first)) return commands[first]!(rest)
   return Effect.flatMap(operate, ({ names, run }) =>
     names.includes(first)
-      ? Effect.interruptible(run(first, rest))
+      ? run(first, rest).pipe(failOnSignal("A change that was requested may still take effect"))
       : unknown(Suggestions.nameIn(first), [...Object.keys(commands), ...names]))
 }
 

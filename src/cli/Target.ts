@@ -52,16 +52,36 @@ export const all = (
 export const warnOfSkipped = (address: RedisClient.Address, why: string): Effect.Effect<void> =>
   Effect.logWarning(`--at: ${Members.formatAddress(address)} cannot serve the command: ${why}`)
 
-/** Why the node does not execute the command. A user's missing permission says nothing about it. */
-const failureOf = (address: RedisClient.Address, command: RedisClient.Command) =>
-  RedisClient.ask(address, command).pipe(
+const isForbidden = ({ reply }: RedisClient.RedisClientError): boolean => reply === "Forbidden"
+
+/** Why the node reaches no quorum. A user who may not read asks whether a leader is known. */
+const quorumFailureAt = (address: RedisClient.Address) =>
+  RedisClient.ask(address, ["RAFT", "READ", "LINEARIZABLE", "DBSIZE"]).pipe(
+    Effect.as(undefined),
+    Effect.catchIf(isForbidden, () =>
+      Effect.map(
+        RedisClient.ask(address, ["RAFT", "MEMBERS"]),
+        (reply) =>
+          RedisClient.fieldsOf(reply)["leader_id"] === "" ? "it knows no leader" : undefined
+      )),
+    Effect.catchAll((error) => Effect.succeed(isForbidden(error) ? undefined : error.message)),
+    orSilence("a read")
+  )
+
+/** Why the node does not answer. An error reply is an answer, too. */
+const silenceAt = (address: RedisClient.Address) =>
+  RedisClient.ask(address, ["PING"]).pipe(
     Effect.match({
       onSuccess: () => undefined,
-      onFailure: ({ message, reply }) => reply === "Forbidden" ? undefined : message
+      onFailure: ({ message, reply }) => reply === undefined ? message : undefined
     }),
-    Effect.interruptible,
+    orSilence("PING")
+  )
+
+const orSilence = (request: string) => (probe: Effect.Effect<string | undefined>) =>
+  Effect.interruptible(probe).pipe(
     Effect.timeout(PROBE_MILLIS),
-    Effect.orElseSucceed(() => `no answer to ${command.join(" ")} within ${PROBE_MILLIS / 1000} s`)
+    Effect.orElseSucceed(() => `no answer to ${request} within ${PROBE_MILLIS / 1000} s`)
   )
 
 /**
@@ -76,8 +96,8 @@ export const of = (
     const addresses = yield* all(options, given)
     let answering: RedisClient.Address | undefined
     for (const address of addresses.length > 1 ? addresses : []) {
-      const silence = yield* failureOf(address, ["PING"])
-      const why = silence ?? (yield* failureOf(address, ["RAFT", "READ", "LINEARIZABLE", "DBSIZE"]))
+      const silence = yield* silenceAt(address)
+      const why = silence ?? (yield* quorumFailureAt(address))
       if (why === undefined) return address
       if (silence === undefined) answering ??= address
       yield* warnOfSkipped(address, why)

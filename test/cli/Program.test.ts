@@ -57,6 +57,8 @@ describe("the command line", () => {
     ["a flag as a command", ["version"], /Did you mean "raftcache --version"\?/],
     ["a password in a flag", ["--requirepass s3"], /^(?!.*s3).*Use --requirepass-file/s],
     ["a password for redis-cli", ["status", "-as3"], /^(?!.*s3).*Use --password-file/s],
+    ["a password with a comma", ["members", "--at", "a:s3,x@b:1"], /^(?!.*s3).*is not like/s],
+    ["a backup as with etcdctl", ["snapshot", "save", "x.db"], /use backup/],
     ["too many nodes", ["dev", "--nodes", "10"], /--nodes: Expected a number from 1 to 9/]
   ])("refuses %s with exit code 2 and a reason", ([, words, why]) =>
     Effect.gen(function*() {

@@ -3,7 +3,7 @@
  * also has a slow test of its own.
  */
 import { createServer } from "node:net"
-import { afterEach, assert, expect, it } from "vitest"
+import { afterEach, assert, expect, it, onTestFinished } from "vitest"
 import { cleanUp, Cluster, freePorts, Node, raftInfo, temporaryFolder } from "./Cluster.js"
 import { eventually } from "./Eventually.js"
 import { Program } from "./Program.js"
@@ -74,18 +74,45 @@ it("rescues the data of a cluster that loses one node, and then its quorum", asy
   expect(await dataAt(restored)).toEqual([...EARLY, "2"])
 }, 240_000)
 
-it("does not repeat a change at another node if its outcome is unknown", async () => {
-  let changes = 0
+/** A stand-in for a node. It closes the connection if `reply` returns nothing. */
+const serve = async (reply: (request: string) => string | void) => {
   const [port] = await freePorts(1)
   const server = createServer((socket) =>
     socket.on("error", () => {}).on("data", (request) => {
-      if (!request.includes("TRANSFER")) return void socket.write("+OK\r\n")
-      changes++
-      socket.end()
+      const text = reply(String(request))
+      if (text === undefined) socket.end()
+      else socket.write(text)
     })
   ).listen(port, "127.0.0.1")
-  await run(1, "transfer", "--at", `127.0.0.1:${port},redis://127.0.0.1:${port}`).finally(() =>
-    server.close()
-  )
+  onTestFinished(() => void server.close())
+  return `127.0.0.1:${port}`
+}
+
+it("does not repeat a change at another node if its outcome is unknown", async () => {
+  let changes = 0
+  const node = await serve((request) => request.includes("TRANSFER") ? void changes++ : "+OK\r\n")
+  await run(1, "transfer", "--at", `${node},redis://${node}`)
   expect(changes).toBe(1)
+})
+
+it("skips a node without a leader for a user who may not read", async () => {
+  const nodes = await Promise.all(["", "n2"].map((leader) =>
+    serve((request) => {
+      if (request.includes("MEMBERS")) return `*2\r\n+leader_id\r\n+${leader}\r\n`
+      return request.includes("TRANSFER") && leader ? "+n3\r\n" : "-NOPERM no\r\n"
+    })
+  ))
+  expect(await run(0, "transfer", "--at", nodes.join())).toContain("it knows no leader")
+})
+
+it("reports a missing password rather than a node that is down", async () => {
+  const nodes = [await serve(() => {}), await serve(() => "-NOAUTH Authentication required.\r\n")]
+  expect(await run(1, "members", "--at", nodes.join())).toContain("--password-file")
+})
+
+it.each(["doctor", "members remove n4"])("%s fails if it is interrupted", async (command) => {
+  const node = await serve(() => (void program.signal("SIGINT"), ""))
+  const program: Program = new Program([...command.split(" "), "--at", node])
+  expect((await program.ended).code).toBe(1)
+  expect(program.output).toContain("interrupted")
 })

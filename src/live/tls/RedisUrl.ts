@@ -95,7 +95,9 @@ export interface List {
 export const parseList = (text: string): Either.Either<List, string> => {
   const texts = split(text)
   if (texts.length === 0) return Either.left("give an address, such as cache-0:6379")
-  const wrong = texts.find((each) => Option.isNone(read(each)))
+  const unreadable = texts.filter((each) => Option.isNone(read(each)))
+  // The parts before an "@" may be pieces of a password that has a comma.
+  const wrong = unreadable.find((each) => each.includes("@")) ?? unreadable[0]
   if (wrong !== undefined) return Either.left(problemOf(wrong))
   const [warnings, [first = Option.getOrThrow(read(texts[0]!)), ...rest]] = Arrays.separate(
     texts.map(parse)
