@@ -13,6 +13,7 @@ import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import { NO_NODE } from "../engine/Timeline.js"
 import type { World } from "../engine/World.js"
 import { longestElectionTimeoutMillis } from "../faults/Scenario.js"
+import type { SimNetwork } from "../network/SimNetwork.js"
 import type { Oracles } from "../oracles/Oracles.js"
 import type { Host } from "./Host.js"
 
@@ -27,6 +28,7 @@ type Course<A = void> = Generator<undefined, A>
 export interface Parts {
   readonly world: World
   readonly hosts: ReadonlyArray<Host>
+  readonly network: SimNetwork
   readonly oracles: Oracles
 }
 
@@ -64,11 +66,11 @@ export class Audit {
     const { hosts, world: { chooser, marks, scenario: { audit } } } = this.#parts
     this.#members = members.map((node) => hosts[node]!)
     const victim = this.#members[chooser.pick("process", members.length)]!
-    yield* this.#until(
-      "ready-in-time",
-      "a member keeps waiting for a voter",
-      () => !this.#members.some((host) => this.#isKeptUnready(host))
-    )
+    yield* this.#until("ready-in-time", "a member keeps waiting for a voter", () => {
+      const isWaiting = this.#members.some((host) => this.#isKeptUnready(host))
+      if (isWaiting) this.#parts.network.reportConnections()
+      return !isWaiting
+    })
     if (audit?.drill === "rot") yield* this.#rot(victim)
     if (!this.#members.every(canCompare)) return
     if (audit?.drill === "difference" && members.length > 1) yield* this.#differ(victim)

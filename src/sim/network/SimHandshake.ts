@@ -111,6 +111,14 @@ export class SimHandshake {
     if (!other[1].handshakes.has(one[1])) this.#start(one, other, [])
   }
 
+  /** Like `dial`, but also introduces a process again whose connection was reported as lost. */
+  redial(one: Party, other: Party): void {
+    const [[node, sender], [, endpoint]] = [one, other]
+    if (!endpoint.handshakes.has(sender)) return this.dial(one, other)
+    if (endpoint.handshakes.get(sender) !== undefined) return
+    endpoint.receiver.introduced(nodeId(node), introductionOf(sender, endpoint))
+  }
+
   /** Makes the next message between the two processes, in either direction, need a handshake. */
   disconnect(one: Endpoint, other: Endpoint): void {
     one.handshakes.delete(other)

@@ -216,6 +216,21 @@ export class SimNetwork {
     }
   }
 
+  /**
+   * Tells each process which peers are connected, and which are down. A real network does that by
+   * itself, because it dials again and times out. Here a process may keep an outdated view.
+   */
+  reportConnections(): void {
+    for (let link = 0; link < this.#nodes * this.#nodes; link++) {
+      const [node, peer] = [Math.floor(link / this.#nodes), link % this.#nodes]
+      const other = this.#sockets.endpointOf(peer)
+      if (other === undefined) this.#unreachable(node, peer)()
+      else if (peer !== node && !this.isCut(node, peer) && !this.isCut(peer, node)) {
+        this.#sockets.arrive(node, (own) => this.#handshakes.redial([peer, other], [node, own]))
+      }
+    }
+  }
+
   clog(links: ReadonlyArray<Link>): void {
     for (const [from, to] of links) this.#clogs[this.#link(from, to)]! += 1
   }

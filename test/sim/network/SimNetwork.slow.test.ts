@@ -103,6 +103,7 @@ interface Member {
   readonly send: (to: number, byte: number) => void
   readonly received: Array<readonly [from: string, byte: number, atMicros: number]>
   readonly unreachable: Array<readonly [peer: string, atMicros: number]>
+  readonly connected: Set<string>
   readonly leave: () => void
 }
 
@@ -133,18 +134,23 @@ class Bench {
     setPeers(addresses, 1)
     const received: Member["received"] = []
     const unreachable: Member["unreachable"] = []
+    const connected = new Set<string>()
     const receiver = {
       received: (from: string, payload: Uint8Array) =>
         void received.push([from, payload[0]!, this.world.nowMicros]),
-      introduced: () => {},
+      introduced: (peer: string) => void connected.add(peer),
       refused: () => {},
-      unreachable: (peer: string) => void unreachable.push([peer, this.world.nowMicros])
+      unreachable: (peer: string) => {
+        connected.delete(peer)
+        unreachable.push([peer, this.world.nowMicros])
+      }
     }
     Effect.runSync(Scope.extend(run(receiver, self), scope))
     return {
       send: (to, byte) => send(nodeId(to), Uint8Array.of(byte)),
       received,
       unreachable,
+      connected,
       leave: () => Effect.runSync(Scope.close(scope, Exit.void))
     }
   }
@@ -184,6 +190,18 @@ describe("the simulated network", () => {
     assert.deepStrictEqual(bench.n2.received, [["n1", 7, 1_000]])
     assert.deepStrictEqual(bench.sent, [[0, 1, 7]])
     assert.strictEqual(bench.network.sentMessages, 1)
+  })
+
+  it("corrects on request what a node believes about its connections", () => {
+    const bench = new Bench({ tellsUnreachable: true })
+    bench.sendAll()
+    bench.network.reset([[0, 1]])
+    bench.network.cut([[2, 0]])
+    bench.n3.leave()
+    bench.sendAll()
+    assert.deepStrictEqual([...bench.n1.connected], ["n3"])
+    bench.network.reportConnections()
+    assert.deepStrictEqual([...bench.n1.connected], ["n2"])
   })
 
   it("gives each receiver its own copy of a message", () => {
