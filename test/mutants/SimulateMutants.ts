@@ -214,8 +214,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A program may open a file for writing",
     source: "analysis",
     file: "testing/promise/builtins/Files.ts",
-    find: "& WRITING_FLAGS",
-    replace: "& 0",
+    find: "& WRITING_FLAGS) ===",
+    replace: "& 0) ===",
     test: {
       file: "testing/promise/Files.test.ts",
       name: "is refused a write before it happens: writeFile"
