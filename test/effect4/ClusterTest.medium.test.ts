@@ -89,6 +89,14 @@ describe("run", () => {
       })
     ))
 
+  it("reports a service that exits at each start", async () => {
+    const broken = (): never => (console.error("PORT is not set"), process.exit(3))
+    const test = Effect.andThen(ClusterTest.launch("web", broken), ClusterTest.listening("web"))
+    await expect(ClusterTest.run({ nodes: 1 }, test)).rejects.toThrow(
+      /web exits with 3 at its start.*\nIts last output:\n.*PORT is not set/
+    )
+  })
+
   it("reads files, and writes them only by real", async () => {
     const read = Effect.promise(() => readFile(import.meta.filename, "utf8"))
     const write = Effect.promise(() => mkdir(import.meta.dirname, { recursive: true }))

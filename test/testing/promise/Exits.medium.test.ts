@@ -1,9 +1,7 @@
 /** A service that keeps exiting at its start is reported, unless it is only waiting. */
-import { Effect } from "effect-4"
 import fs from "node:fs"
 import { createServer } from "node:http"
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest"
-import { ClusterTest } from "../../../src/effect4/testing/index.js"
 import { connect } from "../../../src/promise/index.js"
 import { type Cluster, simulate } from "../../../src/testing/promise/index.js"
 import { failureOf } from "./Helpers.js"
@@ -65,11 +63,6 @@ describe("a service that always exits", () => {
       throw new Error("no orders")
     }))
     expect(report).toMatch(/^no orders\n\nweb exits with 1 [^]{0,2500}\| no·port\n/)
-  })
-
-  it("is reported by ClusterTest of Effect 4", async () => {
-    const test = Effect.andThen(ClusterTest.launch("web", broken), ClusterTest.listening("web"))
-    expect(await failureOf(ClusterTest.run({ nodes: 1 }, test))).toMatch(REPORT)
   })
 })
 
