@@ -27,6 +27,8 @@ it.each([
     const options = { cwd: folder, encoding: "utf8" } as const
     const words = ["dist/main.js", "data", ...ports.map(String)]
     const { stderr, stdout } = spawnSync(process.execPath, words, options)
-    assert.deepStrictEqual([stdout, stderr], ["passed\n", ""])
+    // On a busy machine, a script can take long enough to cause this warning.
+    const warnings = stderr.replace(/^raftcache: requests wait, because a script .*\n/gm, "")
+    assert.deepStrictEqual([stdout, warnings], ["passed\n", ""])
   })
 })
