@@ -7,19 +7,18 @@ afterEach(() => void vi.restoreAllMocks())
 describe("npm run mutants", () => {
   it.each(
     [
-      ["passes if all are found", ["Found", "Found"], false, 0],
-      ["passes if the time is up before the last one", ["Found"], false, 0],
-      ["fails if a search does", ["Found", "NotFound"], false, 1],
-      ["passes with a stale file if it may not search", ["Found", "NotFound"], true, 0],
-      ["fails if nothing is found", ["NotFound", "NotFound"], true, 1],
-      ["fails if the program without an edit does", ["Found", "OriginalFails"], true, 1],
-      ["fails if a named test misses its bug", ["Found", "TestMisses"], true, 1],
-      ["fails if the simulator throws", ["Found", "Threw"], true, 1]
+      ["passes if all are found", ["Found", "Found"], 0],
+      ["passes if the time is up before the last one", ["Found"], 0],
+      ["fails if a search does", ["Found", "NotFound"], 1],
+      ["fails if nothing is found", [], 1],
+      ["fails if the program without an edit does", ["Found", "OriginalFails"], 1],
+      ["fails if a named test misses its bug", ["Found", "TestMisses"], 1],
+      ["fails if the simulator throws", ["Found", "Threw"], 1]
     ] as const
-  )("%s", (_, verdicts, noSearch, code) => {
+  )("%s", (_, verdicts, code) => {
     vi.spyOn(console, "log").mockImplementation(() => {})
     const byId = new Map(verdicts.map((verdict, at) => [`A0${at}`, verdict]))
-    assert.strictEqual(summarize(byId, 2, noSearch), code)
+    assert.strictEqual(summarize(byId, 2), code)
   })
 
   it("counts a test only if it passes without the edit, and fails with it", () => {

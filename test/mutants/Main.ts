@@ -1,16 +1,13 @@
 /** The command `npm run mutants` (docs/mutants.md): checks mutants, and reports each in a line. */
 import { createHash } from "node:crypto"
-import { existsSync } from "node:fs"
 import { availableParallelism } from "node:os"
-import { join } from "node:path"
 import { parseArgs } from "node:util"
 import { hunt, SEEDS } from "./Hunt.js"
 import type { Options, Outcome } from "./Hunt.js"
-import { replayFileOf, REPLAYS } from "./Mutant.js"
 import type { Mutant } from "./Mutant.js"
 import { mutants } from "./Mutants.js"
 import { withSimulator } from "./Simulator.js"
-import type { Run, Simulator } from "./Simulator.js"
+import type { Simulator } from "./Simulator.js"
 import { withTestRunner } from "./TestRunner.js"
 import type { Result, TestRunner } from "./TestRunner.js"
 
@@ -29,35 +26,22 @@ export const main = async (root: string, args: ReadonlyArray<string>): Promise<n
       "minutes": { type: "string" },
       "no-search": { type: "boolean", default: false },
       "only": { type: "string" },
-      "replays": { type: "boolean", default: false },
-      "save": { type: "boolean", default: false },
       "seeds": { type: "string", default: String(SEEDS) },
       "workers": { type: "string", default: String(availableParallelism()) }
     }
   }).values
   const [seeds, workers] = [countOf("seeds", flags.seeds), countOf("workers", flags.workers)]
   const minutes = flags.minutes === undefined ? undefined : countOf("minutes", flags.minutes)
-  const noSearch = flags["no-search"]
-  const replays = join(root, REPLAYS)
-  const hasFile = (mutant: Mutant): boolean => existsSync(replayFileOf(mutant, replays))
-  const chosen = named(flags.only).filter((mutant) =>
-    hasFile(mutant) || (!flags.replays && (mutant.test !== undefined || !noSearch))
-  )
-  const checked = new Map([
-    ...await testAll(chosen.filter(({ test }) => test), root, workers),
-    ...await huntAll(chosen.filter(hasFile), { root, replays, seeds: undefined }, workers)
-  ])
-  if (noSearch) return summarize(checked, chosen.length, noSearch)
-
-  const settled = new Map([...checked].filter(([, verdict]) => verdict !== "NotFound"))
-  const open = chosen.filter(({ id }) => !settled.has(id))
+  const chosen = named(flags.only).filter(({ test }) => test || !flags["no-search"])
+  const tested = await testAll(chosen.filter(({ test }) => test), root, workers)
+  const open = chosen.filter(({ test }) => !test)
   const signal = minutes === undefined ? undefined : AbortSignal.timeout(60_000 * minutes)
   const hunted = await huntAll(
     minutes === undefined ? open : shuffled(open, new Date()),
-    { root, replays, seeds, signal, saves: flags.save },
+    { root, seeds, signal },
     workers
   )
-  return summarize(new Map([...settled, ...hunted]), chosen.length, noSearch)
+  return summarize(new Map([...tested, ...hunted]), chosen.length)
 }
 
 const countOf = (flag: string, text: string): number => {
@@ -147,42 +131,20 @@ const huntAll = async (
   return verdicts
 }
 
-const nameOf = (run: Run): string => {
-  switch (run._tag) {
-    case "Seed":
-      return `seed ${run.seed} of ${run.application}`
-    case "Replay":
-      return "its replay file"
-    case "Rescheduled":
-      return `schedule ${run.seed} of its replay file`
-  }
-}
-
 const describe = (outcome: Outcome): string => {
   if (outcome._tag === "NotFound") return "NOT FOUND"
   const { finding: { message, oracle }, run } = outcome
+  const name = `seed ${run.seed} of ${run.application}`
   const violation = `${oracle}: ${message.split("\n")[0]}`
   if (outcome._tag === "OriginalFails") {
-    return `THE PROGRAM WITHOUT AN EDIT FAILS ${nameOf(run)}: ${violation}`
+    return `THE PROGRAM WITHOUT AN EDIT FAILS ${name}: ${violation}`
   }
-  const isLate = run._tag === "Seed" && run.seed > QUICK_SEEDS
-  const note = outcome.isSaved
-    ? ", and saved"
-    : isLate
-    ? ", so late that it should name a test"
-    : ""
-  return `found by ${nameOf(run)}${note}: ${violation}`
+  const note = run.seed > QUICK_SEEDS ? ", so late that it should name a test" : ""
+  return `found by ${name}${note}: ${violation}`
 }
 
-/**
- * Returns the exit code. Only a search can show that a mutant is lost, so a stale file is no
- * failure. That nothing at all was found is one.
- */
-export const summarize = (
-  verdicts: ReadonlyMap<string, Verdict>,
-  chosen: number,
-  noSearch: boolean
-): number => {
+/** Returns the exit code. It is a failure, too, if the time was up before any mutant was found. */
+export const summarize = (verdicts: ReadonlyMap<string, Verdict>, chosen: number): number => {
   const idsOf = (wanted: Verdict): ReadonlyArray<string> =>
     [...verdicts].flatMap(([id, verdict]) => verdict === wanted ? [id] : []).sort()
   const [found, lost] = [idsOf("Found"), idsOf("NotFound")]
@@ -190,19 +152,12 @@ export const summarize = (
   console.log(`${found.length} of ${verdicts.size} mutants were found.`)
   if (verdicts.size < chosen) console.log(`The time was up before ${chosen - verdicts.size} more.`)
   if (failed.length > 0) console.log(`These checks have failed: ${failed.join()}`)
-  if (lost.length > 0) {
-    const command = `npm run mutants -- --only ${lost.join()}`
-    console.log(
-      noSearch
-        ? `Some replay files no longer find their bugs. Write them again: ${command}`
-        : `The simulator has not found these: ${lost.join()}`
-    )
-  }
+  if (lost.length > 0) console.log(`The simulator has not found these: ${lost.join()}`)
   if (lost.length + idsOf("TestMisses").length > 0) {
     console.log(
       "A harmful mutant is never retired: name a test that fails with it (docs/mutants.md)."
     )
   }
   const isIdle = chosen > 0 && found.length === 0
-  return !isIdle && failed.length === 0 && (noSearch || lost.length === 0) ? 0 : 1
+  return !isIdle && failed.length === 0 && lost.length === 0 ? 0 : 1
 }

@@ -32,12 +32,6 @@ export interface NamedTest {
   readonly name: string
 }
 
-/** The folder of the replay files, within the project. */
-export const REPLAYS = "test/mutants/replays"
-
-/** The path of a shrunk run that shows the bug. It exists only if no test can show the bug. */
-export const replayFileOf = ({ id }: Mutant, folder: string): string => join(folder, `${id}.json`)
-
 /**
  * Returns the file's text with the bug in it. Throws if `find` does not occur exactly once. Then
  * the source has changed, and the mutant must be updated.

@@ -1,7 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { transformSync } from "esbuild"
-import { existsSync, readdirSync } from "node:fs"
-import { basename, join } from "node:path"
+import { join } from "node:path"
 import * as Mutant from "./Mutant.js"
 import { mutants } from "./Mutants.js"
 
@@ -10,20 +9,10 @@ const root = join(import.meta.dirname, "../..")
 /** The fewest mutants that the table may have. */
 const LEAST = 40
 
-/** Each may have to be written again when the order of events changes. */
-const REPLAYS_LIMIT = 20
-
 describe("the table of mutants", () => {
   it(`has at least ${LEAST} mutants with unique ids`, () => {
     assert.isAtLeast(mutants.length, LEAST)
     assert.strictEqual(new Set(mutants.map(({ id }) => id)).size, mutants.length)
-  })
-
-  it(`has at most ${REPLAYS_LIMIT} replay files, of mutants that name no test`, () => {
-    const folder = join(root, Mutant.REPLAYS)
-    const ids = existsSync(folder) ? readdirSync(folder).map((name) => basename(name, ".json")) : []
-    assert.isAtMost(ids.length, REPLAYS_LIMIT)
-    assert.includeMembers(mutants.filter(({ test }) => !test).map(({ id }) => id), ids)
   })
 
   it.each(mutants.map((mutant) => [mutant.id, mutant] as const))(

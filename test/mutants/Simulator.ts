@@ -14,35 +14,22 @@ import type { ApplicationName } from "../../src/sim/faults/Scenario.js"
 import { edited } from "./Mutant.js"
 import type { Mutant } from "./Mutant.js"
 
-export type Run =
-  | { readonly _tag: "Seed"; readonly seed: number; readonly application: ApplicationName }
-  /** The text of a replay file. */
-  | { readonly _tag: "Replay"; readonly text: string }
-  /** The scenario of a replay file, with the random choices of a seed instead of its own. */
-  | { readonly _tag: "Rescheduled"; readonly text: string; readonly seed: number }
-
-export interface Task {
-  readonly run: Run
-  readonly shrinks: boolean
+export interface Run {
+  readonly seed: number
+  readonly application: ApplicationName
 }
 
 /** A run that violates an invariant. */
 export interface Finding {
   readonly oracle: string
   readonly message: string
-  /** The text of its replay file. */
-  readonly text: string
 }
 
-export interface Simulator {
-  /** Resolves to undefined if the run violates no invariant. */
-  readonly run: (run: Run) => Promise<Finding | undefined>
-  /** Like `run`, but for a smaller run that violates the same invariant. */
-  readonly shrink: (run: Run) => Promise<Finding | undefined>
-}
+/** Resolves to undefined if the run violates no invariant. */
+export type Simulator = (run: Run) => Promise<Finding | undefined>
 
-/** Far longer than a run or its shrinking takes, unless it is endless. */
-const TASK_LIMIT_MILLIS = 600_000
+/** Far longer than a run takes, unless it is endless. */
+const RUN_LIMIT_MILLIS = 600_000
 
 /** Makes esbuild bundle the sources with the edit. */
 export const mutation = (mutant: Mutant, root: string): Plugin => ({
@@ -57,7 +44,7 @@ export const mutation = (mutant: Mutant, root: string): Plugin => ({
 })
 
 /**
- * Calls `use` with a simulator, which takes one task at a time. A task fails if the simulator
+ * Calls `use` with a simulator, which takes one run at a time. A run fails if the simulator
  * throws, or when `signal` is aborted.
  */
 export const withSimulator = async <A>(
@@ -68,16 +55,16 @@ export const withSimulator = async <A>(
   const folder = mkdtempSync(join(tmpdir(), "raftcache-mutant-"))
   const outfile = join(folder, "Simulator.mjs")
   let worker: Worker | undefined
-  const ask = async (task: Task): Promise<Finding | undefined> => {
+  const ask: Simulator = async (run) => {
     const thread = worker ??= new Worker(outfile, { resourceLimits })
-    const endless = new Error(`a run did not end within ${TASK_LIMIT_MILLIS / 1_000} s`)
-    const timer = setTimeout(() => thread.emit("error", endless), TASK_LIMIT_MILLIS)
-    thread.postMessage(task)
+    const endless = new Error(`a run did not end within ${RUN_LIMIT_MILLIS / 1_000} s`)
+    const timer = setTimeout(() => thread.emit("error", endless), RUN_LIMIT_MILLIS)
+    thread.postMessage(run)
     try {
       const [finding] = await once(thread, "message", { signal })
       return finding
     } catch (cause) {
-      // The next task gets a new thread.
+      // The next run gets a new thread.
       worker = undefined
       await thread.terminate()
       throw cause
@@ -96,10 +83,7 @@ export const withSimulator = async <A>(
       logLevel: "error",
       plugins: mutant === undefined ? [] : [mutation(mutant, root)]
     })
-    return await use({
-      run: (run) => ask({ run, shrinks: false }),
-      shrink: (run) => ask({ run, shrinks: true })
-    })
+    return await use(ask)
   } finally {
     await worker?.terminate()
     rmSync(folder, { recursive: true, force: true })

@@ -2,8 +2,7 @@
  * `npm run mutants`: puts each of the bugs of test/mutants into the program, one at a time, and
  * lets the simulator or a named test find it. Exits with 1 if that fails (docs/mutants.md).
  *
- *   npm run mutants -- [--only ID,ID] [--replays] [--no-search] [--seeds N] [--minutes N]
- *                      [--save] [--workers N]
+ *   npm run mutants -- [--only ID,ID] [--no-search] [--seeds N] [--minutes N] [--workers N]
  *
  * The rest of it is TypeScript, which Node 20 does not run: it is bundled first.
  */
