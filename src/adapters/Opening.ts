@@ -1,7 +1,10 @@
 /** How the adapters with promises are given their cache, and their options. */
 import type { OpenCache } from "../promise/PromiseCache.js"
 
-/** A cache of `connect`, `open` or `openMemory`. With a promise, a module need not wait for it. */
+/**
+ * A cache of `connect`, `open` or `openMemory`. You can also pass a promise of the cache, so that
+ * your module needs no top-level `await`.
+ */
 export type Given = OpenCache | PromiseLike<OpenCache>
 
 const NO_CACHE = "this is no cache of raftcache. Pass one of connect, open or openMemory"

@@ -4,10 +4,10 @@ import type { Pem, TlsClientSettings } from "./Tls.js"
 
 /** Each of `ca`, `cert` and `key` may be a file instead, which is read for each connection. */
 export interface Tls<S = string> extends TlsClientSettings<S> {
-  /** The authorities by which the client verifies the nodes. Default: those of Node.js. */
+  /** The CA certificates with which the client verifies the nodes. Default: the CAs of Node.js. */
   readonly ca?: Pem | ReadonlyArray<Pem> | undefined
   readonly caFile?: string | undefined
-  /** The certificate that the client shows, if the nodes ask for one. */
+  /** The certificate that the client presents, if the nodes ask for one. */
   readonly cert?: Pem | undefined
   readonly certFile?: string | undefined
   /** The private key of that certificate. */
@@ -16,7 +16,10 @@ export interface Tls<S = string> extends TlsClientSettings<S> {
   /** A certificate with its key in the format PKCS #12, instead of `cert` and `key`. */
   readonly pfx?: Uint8Array | undefined
   readonly secureProtocol?: string | undefined
-  /** A result of `tls.createSecureContext`. It replaces all options that this function takes. */
+  /**
+   * A result of `tls.createSecureContext`. It replaces all options that `tls.createSecureContext`
+   * takes.
+   */
   readonly secureContext?: { readonly context: unknown } | undefined
 }
 
@@ -24,8 +27,9 @@ export interface Tls<S = string> extends TlsClientSettings<S> {
 export interface Connection<D, S = string> {
   /**
    * Where members serve Redis clients: `host:port`, or a URL such as
-   * `rediss://user:password@host:port`. Several, in an array or with commas, let the client start
-   * while one is down. It learns the other members by itself.
+   * `rediss://user:password@host:port`. Give several addresses, in an array or separated by commas,
+   * so that the client can start while one node is down. The client discovers the other members by
+   * itself.
    */
   readonly at: S | ReadonlyArray<S>
   /** Default `"default"`. The user and the password of a URL take precedence. */
@@ -38,9 +42,9 @@ export interface Connection<D, S = string> {
   /** How current the result of a read must be. Default `linearizable`. */
   readonly reads?: ReadMode | undefined
   /**
-   * Keeps the keys that were read in the memory of this process. A read that names no mode may then
-   * return a state that was current up to `maxAge` before its call, but none that lacks a write of
-   * this client, or is older than one that it has seen. Default: no near cache.
+   * Keeps the keys that were read in the memory of this process. A read without an explicit read
+   * mode may then return data that is up to `maxAge` out of date. The client still sees all its own
+   * writes, and never sees an older state than it has seen before. Default: no near cache.
    */
   readonly near?: {
     /** The limit for the keys and their values, such as `"100mb"`. Default 64 MB. */

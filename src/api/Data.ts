@@ -29,17 +29,18 @@ export interface CompareAndSet {
 /**
  * Consistency of a read. `linearizable`: shows every write that was acknowledged anywhere before
  * the read, at the cost of one heartbeat round, which concurrent reads share. `lease`: gives the
- * same guarantee while clock drift stays within the configured bound (`Limits.clockDriftPercent`),
- * and needs no heartbeat round if this node is the leader. `local`: like `lease`, but on every
- * member, at the cost of writes that wait for it (docs/consistency.md). `stale`: shows what this
- * node has applied so far, even if there is no leader.
+ * same guarantee as long as the rates of the nodes' clocks differ by at most 25%,
+ * and needs no heartbeat round if this node is the leader. `local`: like `lease`, but needs no
+ * heartbeat round on followers either. In exchange, writes wait for each follower that serves such
+ * reads (docs/consistency.md). `stale`: shows what this node has applied so far, even if there is
+ * no leader.
  */
 export type ReadMode = "linearizable" | "lease" | "local" | "stale"
 
 /** Identifies a lease that this process holds. */
 export interface Grant {
   readonly name: string
-  /** The fencing token: higher than that of every lease that was granted before. */
+  /** The fencing token. It is higher than the token of every lease that was granted before. */
   readonly token: number
 }
 
@@ -75,7 +76,7 @@ export type Change<A = Uint8Array> =
    */
   | { readonly _tag: "Synced"; readonly revision: Revision; readonly position: Position }
 
-/** A word of a command. Text is sent as UTF-8, and a number in decimal. */
+/** The name or an argument of a command. Text is sent as UTF-8, and a number in decimal. */
 export type Word = Value | number | bigint
 
 /**

@@ -59,8 +59,8 @@ export interface Service<T extends Types> {
   /** Like `get`, but returns the value as bytes, with the revision that `compareAndSet` expects. */
   readonly getEntry: (key: string, reads?: ReadMode) => Effect<T, Option<T, Entry>, T["ReadError"]>
   /**
-   * Sets the value of a key, whatever it held. Returns the new revision. A key may have up to 64
-   * KiB, a value up to 8 MiB.
+   * Sets the value of a key, and replaces any old value, regardless of its type. Returns the new
+   * revision. A key may have up to 64 KiB, a value up to 8 MiB.
    *
    * ```ts
    * yield* cache.set("session:1", "ann", { ttl: "30 minutes" })
@@ -112,9 +112,9 @@ export interface Service<T extends Types> {
    */
   readonly status: Effect<T, T["Status"]>
   /**
-   * The metrics of this node, in the text format of Prometheus. Only a mock lacks them: in
-   * TypeScript, `RaftCache.metrics` spares the check. A client has only those of its near cache
-   * and of `cached`.
+   * The metrics of this node, in the text format of Prometheus. The field is optional only for
+   * mocks, and `RaftCache.metrics` saves you the check. A client has only the metrics of its near
+   * cache and of `cached`.
    */
   readonly metrics?: Effect<T, string>
   /** The members of the cluster, as known to this node. */
@@ -126,7 +126,7 @@ export interface Service<T extends Types> {
    *
    * Returns the `Membership.index` at which the change takes effect. Fails with `Invalid` if the
    * change was refused; the members are then unchanged, and `message` says why. A client cannot
-   * change them.
+   * change the members.
    */
   readonly changeMembers: (change: T["MembersChange"]) => Effect<T, number, T["WriteError"]>
   /**
@@ -163,7 +163,7 @@ export interface Collection<T extends Types, A, Tx, GetOrSetOptions> {
   readonly set: (key: string, value: A, options?: T["WriteOptions"]) => Write<T, Revision>
   /** Sets a key only if it does not exist. Returns whether it was set. */
   readonly setIfAbsent: (key: string, value: A, options?: T["TtlOption"]) => Write<T, boolean>
-  /** Sets several keys, all or none, and returns their common revision. At most 9 MiB. */
+  /** Sets several keys atomically, and returns their common revision. At most 9 MiB. */
   readonly setMany: (
     entries: Iterable<readonly [key: string, value: A, options?: T["WriteOptions"]]>
   ) => Write<T, Revision>
@@ -188,7 +188,7 @@ export interface Collection<T extends Types, A, Tx, GetOrSetOptions> {
   /**
    * Returns a value, or computes and stores it, as `RaftCache.getOrSet` does. The default of `ttl`
    * is the TTL of the collection. If the stored value cannot be decoded, a new value is computed
-   * and returned. It replaces the stored one only if that has a lower version.
+   * and returned. The new value is stored only if the stored value has a lower version.
    */
   readonly getOrSet: <E, R>(
     key: string,
@@ -243,14 +243,17 @@ export interface Cached<T extends Types, Id, A, E, R> {
   readonly getMany: (
     ids: Iterable<Id>
   ) => Effect<T, Array<A>, E | T["ReadError"], R | T["RaftCache"]>
-  /** Run it after the source has changed. If it fails, the process repeats it in the background. */
+  /**
+   * Invalidates one value. Run this after the source has changed. If the call fails, this process
+   * retries the invalidation in the background.
+   */
   readonly invalidate: (id: Id) => Effect<T, void, T["WriteError"], T["RaftCache"]>
 }
 
 export interface LoadingCache<T extends Types, Id, A, E, R> extends Cached<T, Id, A, E, R> {
-  /** Loads the value anew and returns it. Until then, other callers get the stored one. */
+  /** Reloads the value and returns it. During the load, other callers get the stored value. */
   readonly refresh: (id: Id) => Effect<T, A, E | T["ReadError"], R | T["RaftCache"]>
   readonly invalidateMany: (ids: Iterable<Id>) => Effect<T, void, T["WriteError"], T["RaftCache"]>
-  /** Invalidates all values. It looks at every key of the cluster. */
+  /** Invalidates all values of this loading cache. This scans every key of the cluster. */
   readonly clear: () => Effect<T, void, T["WriteError"], T["RaftCache"]>
 }

@@ -5,7 +5,9 @@ export type Codec<A, Decoded = A> =
   | { readonly encode: (value: A) => string; readonly decode: (text: string) => Decoded }
   | { readonly encode: (value: A) => Uint8Array; readonly decode: (bytes: Uint8Array) => Decoded }
 
-/** A string, a number, or an object with a `toString` of its own, such as the id of a database. */
+/**
+ * A string, a number, or an object with a `toString` of its own, such as an `ObjectId` of MongoDB.
+ */
 export type KeyPart = string | number | bigint | object
 
 /** How the instances of one class are stored. */
@@ -24,32 +26,61 @@ export interface Type {
 export interface Options<D, Schema, Id, A, Found = Exclude<A, undefined>> {
   /** The key of a value is this text, such as `"product:"`, followed by its id. */
   readonly prefix: string
-  /** Names an id of any type, by one part or by several. Ids with one name share a value. */
+  /**
+   * Converts an id of any type to the part of the key after the prefix, or to a list of parts. Ids
+   * with the same result share one cached value.
+   */
   readonly key?: ((id: Id) => KeyPart | ReadonlyArray<KeyPart>) | undefined
   /**
-   * For how long a value is fresh. Zero: it is not stored. A function also gets `undefined`, which
-   * is cached as "not found".
+   * For how long a value is fresh. With zero, the value is not stored. If `ttl` is a function, it
+   * is also called for the value `undefined`, which is cached as "not found".
    */
   readonly ttl: D | ((value: A, id: Id) => D)
-  /** For how long after `ttl` a value is still returned, while it is loaded anew. Default zero. */
+  /**
+   * For how long after `ttl` a value is still returned, while it is reloaded in the background.
+   * Default zero.
+   */
   readonly staleFor?: D | undefined
-  /** The names by which `invalidateTags` invalidates a value. It is not called for `undefined`. */
+  /**
+   * Returns the tags of a value, for `invalidateTags`. This function is not called for `undefined`.
+   */
   readonly tags?: ((value: Found, id: Id) => Iterable<string>) | undefined
-  /** The tags of "not found": of `undefined` and of `null`. */
+  /** Returns the tags of a "not found" result, which is `undefined` or `null`. */
   readonly notFoundTags?: ((id: Id) => Iterable<string>) | undefined
-  /** Stores values as JSON, as a collection does. One that does not fit is loaded anew. */
+  /**
+   * Stores values as JSON, as a collection does. A stored value that does not match the schema is
+   * loaded again.
+   */
   readonly schema?: Schema | undefined
-  /** Without this and `schema`, plain data with dates, bigints, maps, sets and bytes is stored. */
+  /**
+   * Your own encoding of the values. Without `codec` and `schema`, the cache stores plain data,
+   * which may contain dates, bigints, maps, sets and bytes.
+   */
   readonly codec?: Codec<Found, Found | undefined> | undefined
-  /** The classes whose instances may be in plain data, by the names under which they are stored. */
+  /**
+   * Additional classes whose instances the default encoding can store. Each key of this object is
+   * the name under which the instances of a class are stored.
+   */
   readonly types?: Readonly<Record<string, Type>> | undefined
-  /** What `get` does while the cluster is down or full. Default `load`: it asks the source. */
+  /**
+   * What `get` does while the cluster is down or full. With the default, `load`, it calls the
+   * loader.
+   */
   readonly ifUnavailable?: "load" | "fail" | undefined
-  /** How long to wait for an earlier load before another begins beside it. Default 5 seconds. */
+  /**
+   * How long callers wait for a load in flight before a second load of the same key starts. Default
+   * 5 seconds.
+   */
   readonly maxWait?: D | undefined
-  /** For how long a stale value is not refreshed after that has failed. Default 1 second. */
+  /**
+   * How long to wait after a failed refresh of a stale value before the next attempt. Default 1
+   * second.
+   */
   readonly retryAfter?: D | undefined
-  /** Receives the errors that no caller sees. Default: a warning a minute for each kind. */
+  /**
+   * Receives the errors that are not passed to any caller, such as a failed refresh. By default,
+   * each kind of error is logged as a warning, at most once a minute.
+   */
   readonly onError?: ((error: unknown, context: { readonly key: string }) => unknown) | undefined
 }
 

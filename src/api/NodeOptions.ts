@@ -11,11 +11,11 @@ export interface Peer {
 
 /** The paths of the PEM files for TLS. */
 export interface TlsFiles {
-  /** The certificate that this node shows, followed by those of intermediate authorities. */
+  /** The certificate that this node presents, followed by the certificates of intermediate CAs. */
   readonly certFile?: string | undefined
   /** The private key of that certificate. */
   readonly keyFile?: string | undefined
-  /** The authorities by which this node verifies the other end. */
+  /** The CA certificates with which this node verifies the other end. */
   readonly caFile?: string | undefined
 }
 
@@ -47,7 +47,8 @@ export interface Join<S = string> {
   /** The user and password with which the node asks to join, if the cluster requires them. */
   readonly credentials?: { readonly user: string; readonly password: S } | undefined
   /**
-   * Makes the node ask with TLS: the authority of the members, and a certificate if they want one.
+   * Makes the node use TLS for its request to join. Give the CA of the members, and a client
+   * certificate if the members require one.
    */
   readonly tls?: TlsFiles & TlsClientSettings<S> | undefined
 }
@@ -71,7 +72,7 @@ export interface NodeOptions<D, S = string> {
   readonly bind?: string | undefined
   /**
    * The secret that all nodes share, of at least 32 characters. It encrypts and authenticates the
-   * traffic between them. Of two secrets, the node uses the first and accepts both.
+   * traffic between them. If you give two secrets, the node uses the first and accepts both.
    */
   readonly secret?: S | ReadonlyArray<S> | undefined
   /**
@@ -108,13 +109,13 @@ export interface NodeOptions<D, S = string> {
   readonly reads?: ReadMode | undefined
   /**
    * Approximate memory limit for the keys, in force while this node is the leader
-   * (docs/operations.md). Use the same value on all nodes. Default: what fits the machine or
-   * container if the application needs nothing.
+   * (docs/operations.md). Use the same value on all nodes. The default is as much as fits into the
+   * machine or container, and reserves no memory for the application.
    */
   readonly maxMemoryBytes?: number | undefined
   /**
-   * The memory that this process can use, which the node divides (docs/limits.md). Default: that of
-   * the machine, or the limit of the container.
+   * The memory that this process can use, which the node divides (docs/limits.md). Default: the
+   * memory of the machine, or the limit of the container.
    */
   readonly machineMemoryBytes?: number | undefined
   /**
@@ -127,6 +128,9 @@ export interface NodeOptions<D, S = string> {
    * (docs/scripts.md). Default 60 seconds.
    */
   readonly scriptTimeLimit?: D | undefined
-  /** Whether this node compares its data with the others' (docs/operations.md). Default true. */
+  /**
+   * Whether this node compares its data with the data of the other nodes (docs/operations.md).
+   * Default true.
+   */
   readonly compareReplicas?: boolean | undefined
 }

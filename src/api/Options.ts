@@ -108,7 +108,7 @@ export interface Transaction {
   readonly lease?: Grant | undefined
   /**
    * Keys that the function reads, by their full names. A client fetches them with one request, and
-   * needs one more request for each other key. A node has no use for them.
+   * needs one more request for each other key. An embedded node does not need this option.
    */
   readonly keys?: ReadonlyArray<string> | undefined
 }

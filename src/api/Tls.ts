@@ -40,7 +40,7 @@ export interface TlsSettings<S = string> {
   readonly crl?: Pem | ReadonlyArray<Pem> | undefined
 }
 
-/** For the end that connects. */
+/** TLS settings of the side that opens the connection. */
 export interface TlsClientSettings<S = string> extends TlsSettings<S> {
   /** The name that the certificates of all nodes must have. Default: the host of each address. */
   readonly servername?: string | undefined
@@ -48,7 +48,9 @@ export interface TlsClientSettings<S = string> extends TlsSettings<S> {
   readonly checkServerIdentity?:
     | ((host: string, certificate: PeerCertificate) => Error | undefined)
     | undefined
-  /** The authority of a node is always verified, so `false` only causes a warning. */
+  /**
+   * The certificate of a node is always verified against the CAs, so `false` only causes a warning.
+   */
   readonly rejectUnauthorized?: boolean | undefined
   readonly ALPNProtocols?: ReadonlyArray<string> | undefined
   readonly minDHSize?: number | undefined

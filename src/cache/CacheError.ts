@@ -36,7 +36,8 @@ export class UnknownOutcome extends Data.TaggedError("UnknownOutcome")<{
 }> {}
 
 /**
- * The request or the options cannot be carried out as given. Nothing was done; `message` says why.
+ * The request or the options cannot be carried out as given, and `message` says why. Nothing was
+ * written, except that a script keeps the writes that it made before its error.
  *
  * ```ts
  * const saved = cache.set(id, "ann").pipe(

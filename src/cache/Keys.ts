@@ -59,7 +59,7 @@ export const size = (prefix = ""): Effect.Effect<number, ReadError, RaftCache> =
 /**
  * Deletes the keys that begin with `prefix`, in steps, and returns how many were deleted. A key
  * that is written after the deletion has begun is not deleted. As after `delete`, a `getOrSet` that
- * is under way for such a key does not store its result. Fails with `Invalid` if `prefix` is empty.
+ * is in flight for such a key does not store its result. Fails with `Invalid` if `prefix` is empty.
  *
  * ```ts
  * const deleted = yield* Keys.deletePrefix("session:")

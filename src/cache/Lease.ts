@@ -314,8 +314,9 @@ export const hold = <A, E, R>(
  * job, and another one takes over when that process has stopped, died or was cut off. When a
  * process has lost the lease, it waits for the lease again, and then starts the job anew.
  *
- * It keeps asking through an outage of the cluster, however long. Returns the result of the job, or
- * undefined if the node is closed first. Fails if the job does, or if the node stops by itself.
+ * It keeps requesting the lease during an outage of the cluster, however long the outage lasts.
+ * Returns the result of the job, or undefined if the node is closed first. Fails if the job does,
+ * or if the node stops by itself.
  *
  * ```ts
  * const RemindersLive = Layer.scopedDiscard(

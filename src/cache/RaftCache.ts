@@ -203,8 +203,9 @@ export interface ClientOptions extends Connection<DurationInput, string | Redact
 
 /**
  * A client of a cluster of servers: the same service, in a process that is not a member. Each write
- * is applied once, through any failover. The layer is built when the client is connected. A string,
- * such as a URL, stands for the option `at`.
+ * is applied only once, even if the client sends it again after a failover. The layer is built when
+ * the client is connected. Passing a string, such as a URL, is the same as passing it in the option
+ * `at`.
  *
  * ```ts
  * const CacheLive = RaftCache.layerClient({ at: "cache-0:6379,cache-1:6379" })
@@ -237,7 +238,8 @@ export const launch = <A, E, R>(
 
 /**
  * A single node without network or disk, for tests and experiments. It keeps its data in memory
- * only. Under `TestClock` it answers before that clock moves, and keys expire by it.
+ * only. Under `TestClock`, requests complete without the clock being advanced, and keys expire by
+ * the time of that clock.
  */
 export const layerMemory: Layer.Layer<Services> = Effect.map(Effect.clock, (clock) =>
   // Leave out `LeaderWatch`, which checks several times a second whether there is a leader. A test

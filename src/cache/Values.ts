@@ -25,8 +25,8 @@ import * as RequestOptions from "./RequestOptions.js"
 import * as Requests from "./Requests.js"
 
 /**
- * Returns the values of keys at one moment, in the order of `keys`. `None` stands for an absent
- * key. Fails with `Invalid` if one of them is not a string.
+ * Reads several keys atomically, and returns their values in the order of `keys`. `None` stands for
+ * an absent key. Fails with `Invalid` if one of them is not a string.
  *
  * ```ts
  * const [name, plan] = yield* RaftCache.getMany(["user:1:name", "user:1:plan"])
@@ -39,8 +39,8 @@ export const getMany = (
   Lookup.ofService(() => KeyRequests.textsLookup(keys), reads)
 
 /**
- * Sets several keys, all or none, and returns their common revision. The keys and values may have 9
- * MiB together. If a key is listed twice, its last value counts.
+ * Sets several keys atomically, and returns their common revision. The keys and values may have 9
+ * MiB together. If a key is listed twice, its last value is stored.
  *
  * ```ts
  * yield* RaftCache.setMany([["a", "1"], ["b", "2", { ttl: "1 hour" }]])
@@ -59,7 +59,7 @@ export const setMany: (
 }
 
 /**
- * Deletes several keys at one moment. Returns how many of them existed.
+ * Deletes several keys atomically. Returns how many of them existed.
  *
  * ```ts
  * const deleted = yield* RaftCache.deleteMany(["user:1", "user:2"])
@@ -101,7 +101,7 @@ export const setIfAbsent = (
   })
 
 /**
- * Sets the TTL of a key, whatever it holds. An infinite TTL means that the key does not expire.
+ * Sets the TTL of a key of any type. An infinite TTL means that the key does not expire.
  * With a TTL of zero or less, the key is deleted. Returns false if the key does not exist.
  *
  * ```ts

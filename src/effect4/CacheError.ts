@@ -42,7 +42,8 @@ export class Unavailable extends Data.TaggedError("Unavailable")<{
 export class UnknownOutcome extends Data.TaggedError("UnknownOutcome")<Fields> {}
 
 /**
- * The request or the options cannot be carried out as given. Nothing was done.
+ * The request or the options cannot be carried out as given. Nothing was written, except that a
+ * script keeps the writes that it made before its error.
  *
  * ```ts
  * const saved = cache.set(id, "ann").pipe(

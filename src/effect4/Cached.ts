@@ -23,11 +23,14 @@ export interface CachedOptions<Id, A, E = never, R = never, Absent = never> exte
   >
 {
   readonly load?: ((id: Id) => Effect.Effect<A, E, R>) | undefined
-  /** An id that the map lacks has the value `undefined`. */
+  /** An id that is missing from the returned map has the value `undefined`. */
   readonly loadMany?: ((ids: Array<Id>) => Effect.Effect<ReadonlyMap<Id, A>, E, R>) | undefined
 }
 
-/** The calls of a loading cache that a mock needs. `E` and `R` are those of its source. */
+/**
+ * The basic methods of a loading cache, which a mock must implement. `E` and `R` are the errors and
+ * the requirements of the loader.
+ */
 export interface Cached<Id, A, E = never, R = never>
   extends Interfaces.Cached<Types, Id, A, E, R>
 {}
@@ -149,8 +152,9 @@ const optionsOf = <Id, A, E, R>(
   }))
 
 /**
- * Makes a loading cache. A `get` that begins after an invalidation has returned, in any process,
- * gets no value whose load began before that invalidation. Make it once: its callers share loads.
+ * Makes a loading cache. Once an invalidation has returned, no later `get` in any process returns a
+ * value whose load began before the invalidation. Create the loading cache once and reuse it, so
+ * that its callers share their loads.
  *
  * ```ts
  * const pages = RaftCache.cached({
@@ -217,8 +221,9 @@ export const cached: {
 }
 
 /**
- * Invalidates the values of all loading caches that have one of these tags, also those that are
- * being loaded, by one write. If it fails, the process repeats it in the background.
+ * Invalidates every value that has one of these tags, in all loading caches, with a single write.
+ * This includes values that are still being loaded. If the call fails, this process retries the
+ * invalidation in the background.
  *
  * ```ts
  * yield* RaftCache.invalidateTags(["shop:3"])

@@ -130,8 +130,8 @@ export const hold = <A, E, R>(
  * job, and another one takes over when that process has stopped or died. A process that has lost
  * the lease waits until it gets the lease again, and then starts the job anew.
  *
- * It keeps asking through an outage of the cluster, however long. Returns the result of the job, or
- * undefined if the node is closed first.
+ * It keeps requesting the lease during an outage of the cluster, however long the outage lasts.
+ * Returns the result of the job, or undefined if the node is closed first.
  *
  * ```ts
  * const RemindersLive = Layer.effectDiscard(

@@ -91,7 +91,7 @@ export const getMany = (
   )
 
 /**
- * Sets several keys, all or none, and returns their common revision. The entries may have 9 MiB
+ * Sets several keys atomically, and returns their common revision. The entries may have 9 MiB
  * together.
  *
  * ```ts
@@ -108,7 +108,7 @@ export const setMany: (
 }
 
 /**
- * Deletes several keys at one moment. Returns how many of them existed.
+ * Deletes several keys atomically. Returns how many of them existed.
  *
  * ```ts
  * const deleted = yield* RaftCache.deleteMany(["user:1", "user:2"])
@@ -183,7 +183,7 @@ export const getAndTouch = (
   )
 
 /**
- * Runs a command of Redis on keys of any type, or a script, and returns its reply. A blocking
+ * Runs a Redis command on keys of any type, or a script, and returns its reply. A blocking
  * command does not wait. Fails with `Invalid` if the reply is an error or contains one; a script
  * may have written before its error.
  *
@@ -285,8 +285,9 @@ export interface ClientOptions extends Connection<DurationInput, Secrets.Secret>
 
 /**
  * A client of a cluster of servers: the same service, in a process that is not a member. Each write
- * is applied once, through any failover. The layer is built when the client is connected. A string,
- * such as a URL, stands for the option `at`.
+ * is applied only once, even if the client sends it again after a failover. The layer is built when
+ * the client is connected. Passing a string, such as a URL, is the same as passing it in the option
+ * `at`.
  *
  * ```ts
  * const CacheLive = RaftCache.layerClient({ at: "cache-0:6379,cache-1:6379" })
@@ -314,8 +315,8 @@ export const layerClient = (
   )
 
 /**
- * A single node without network or disk, for tests. Under `TestClock` it answers before that clock
- * moves, and keys expire by it.
+ * A single node without network or disk, for tests. Under `TestClock`, requests complete without
+ * the clock being advanced, and keys expire by the time of that clock.
  */
 export const layerMemory: Layer.Layer<RaftCache> = Layer.effect(
   RaftCache,

@@ -52,8 +52,9 @@ const subscribe =
     })
 
 /**
- * The service `Redis` of `effect/persistence`. It runs what `RaftCache.command` does, and blocking
- * commands wait. The `cause` of a `RedisError` is the error of the cache.
+ * The service `Redis` of `effect/persistence`. It supports the same commands as
+ * `RaftCache.command`, but here blocking commands do wait. The `cause` of a `RedisError` is the
+ * error of the cache.
  *
  * ```ts
  * const RedisLive = layerRedis.pipe(Layer.provide(CacheLive))

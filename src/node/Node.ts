@@ -207,8 +207,8 @@ export interface Status {
   readonly members: ReadonlyArray<NodeId>
   readonly membership: Membership
   /**
-   * Ids of the members that this node has a connection with, and its own. The others are down, or
-   * cut off from this node.
+   * Ids of the members to which this node is connected, including its own id. The others are down,
+   * or cut off from this node.
    */
   readonly connected?: ReadonlyArray<NodeId>
   /**
@@ -234,9 +234,14 @@ export interface Status {
    * how to end it.
    */
   readonly busy?: string | undefined
-  /** Whether the timeouts of these requests stand still, because their replies will come. */
+  /**
+   * Whether the timeouts of the waiting requests are suspended, because their replies will come.
+   */
   readonly suspendsTimeouts?: boolean
-  /** Whether this node has counted a script otherwise than the leader, and refuses requests. */
+  /**
+   * Whether this node has counted the work of a script differently from the leader, and therefore
+   * refuses requests.
+   */
   readonly hasDiverged?: boolean
   readonly comparing?: Comparing
   /** The members that cannot catch up. Only the leader knows them. */
@@ -245,7 +250,10 @@ export interface Status {
   readonly heartbeatDelayMillis?: number
   /** The time by which this node expires keys, in milliseconds since 1970. */
   readonly nowMillis?: number
-  /** By how much its own clock is ahead of that: 0, unless a majority of the voters contradicts. */
+  /**
+   * How far this node's own clock is ahead of `nowMillis`. It is 0 unless a majority of the voters
+   * agrees on a different time.
+   */
   readonly clockErrorMillis?: number
   /** Number of requests in progress. */
   readonly pending: number

@@ -5,8 +5,9 @@ import type { CallOptions, Duration, ReadOptions, Schema } from "./Requests.js"
 /** The second argument of `load` and `loadMany`. */
 export interface LoadContext {
   /**
-   * Is aborted when all callers that wait for the load have gone, or the cache is closed. The
-   * result then counts for nothing. That of a load that never reads this is still stored.
+   * Is aborted when all callers have stopped waiting for the load, or when the cache is closed. The
+   * result of the load is then discarded. But if the loader never accesses `signal`, its result is
+   * still cached.
    */
   readonly signal: AbortSignal
 }
@@ -23,7 +24,10 @@ export interface CachedOptions<Id, A, Absent = never> extends
 {
   /** Gets a value from the source. `undefined` is cached as "not found". */
   readonly load?: ((id: Id, context: LoadContext) => A | PromiseLike<A>) | undefined
-  /** Loads up to 1,000 missing ids at once. An id that the map lacks has the value `undefined`. */
+  /**
+   * Loads up to 1,000 missing ids at once. An id that is missing from the returned map has the
+   * value `undefined`.
+   */
   readonly loadMany?:
     | ((
       ids: Array<Id>,
@@ -32,13 +36,19 @@ export interface CachedOptions<Id, A, Absent = never> extends
     | undefined
 }
 
-/** The calls of a loading cache that a mock needs. */
+/** The basic methods of a loading cache, which a mock must implement. */
 export interface Cached<Id, A> {
-  /** Returns the value, from the cache or else from the source. Rejects as the source does. */
+  /**
+   * Returns the value, from the cache or else from the source. If the loader fails, the call
+   * rejects with the loader's error.
+   */
   get(id: Id, options?: ReadOptions): Promise<A>
   /** Returns the values in the order of the ids. */
   getMany(ids: Iterable<Id>, options?: ReadOptions): Promise<Array<A>>
-  /** Call it after the source has changed. If it rejects, the process repeats it later. */
+  /**
+   * Invalidates one value. Call this after the source has changed. If the call rejects, this
+   * process retries the invalidation in the background.
+   */
   invalidate(id: Id, options?: CallOptions): Promise<void>
 }
 
@@ -47,9 +57,9 @@ export interface Cached<Id, A> {
  * `toString` of its own.
  */
 export interface LoadingCache<Id, A> extends Cached<Id, A> {
-  /** Loads the value anew and returns it. Until then, other callers get the stored one. */
+  /** Reloads the value and returns it. During the load, other callers get the stored value. */
   refresh(id: Id, options?: CallOptions): Promise<A>
   invalidateMany(ids: Iterable<Id>, options?: CallOptions): Promise<void>
-  /** Invalidates all values. It looks at every key of the cluster. */
+  /** Invalidates all values of this loading cache. This scans every key of the cluster. */
   clear(options?: CallOptions): Promise<void>
 }

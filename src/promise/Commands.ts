@@ -3,7 +3,8 @@ import type { Reply, Word } from "../api/Data.js"
 import type { CommandOptions, RaftCache } from "./PromiseCache.js"
 
 /**
- * Calls `cache.command`, which the type `RaftCache` has as optional because a mock may lack it.
+ * Calls `cache.command`. That method is optional in the type `RaftCache`, because a mock may not
+ * implement it. This function saves you the check.
  *
  * ```ts
  * const length = await command(cache, ["RPUSH", "jobs", "1"])

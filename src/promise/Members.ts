@@ -46,10 +46,13 @@ export interface Status {
   /** Index of the last entry in the latest snapshot; 0 if there is no snapshot. */
   readonly snapshotIndex: number
   readonly membership: Membership
-  /** Ids of the members that this node has a connection with, and its own. */
+  /** Ids of the members to which this node is connected, including its own id. */
   readonly connected?: ReadonlyArray<string>
   /** The followers that hold a read lease. The leader knows all of them, a follower only itself. */
   readonly readLeaseHolders?: ReadonlyArray<string>
-  /** The reads in the mode `local` since the node started, and those that needed no other node. */
+  /**
+   * The reads in the mode `local` since the node started, and how many of them needed no other
+   * node.
+   */
   readonly localReads?: { readonly total: number; readonly fromMemory: number }
 }

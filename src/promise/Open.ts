@@ -36,9 +36,10 @@ export const open: Opens<[options: Options, waiting?: Waiting]> = (
 ) => NodeCode.use(options, (code, options) => code.open(options, waiting))
 
 /**
- * Connects to a cluster of servers, without becoming a member. Resolves when it is connected, and
- * rejects with what is wrong otherwise. Each write is applied once, through any failover. The
- * process cannot exit before `close`. A string, such as a URL, stands for the option `at`.
+ * Connects to a cluster of servers, without becoming a member. Resolves when the client is
+ * connected, or rejects with an error that says why it cannot connect. Each write is applied only
+ * once, even if the client sends it again after a failover. The process cannot exit before `close`.
+ * Passing a string, such as a URL, is the same as passing it in the option `at`.
  *
  * ```ts
  * const cache = await connect({ at: "cache-0:6379,cache-1:6379", password: process.env.PASSWORD })

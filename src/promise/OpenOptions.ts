@@ -14,8 +14,9 @@ export interface TlsOptions extends TlsFiles, TlsSettings {
   readonly certFile: string
   readonly keyFile: string
   /**
-   * Whether clients must show a certificate from an authority in `caFile`. With `optional`, only a
-   * certificate that is shown must be from there. Default `yes` with `caFile`, otherwise `no`.
+   * Whether clients must present a certificate from a CA in `caFile` (mTLS). With `optional`,
+   * clients need no certificate, but a certificate that a client presents is verified. Default
+   * `yes` with `caFile`, otherwise `no`.
    */
   readonly authClients?: "yes" | "no" | "optional" | undefined
   /** With `optional`, clients without TLS are served, too. Default `required`. */
@@ -31,7 +32,10 @@ export interface RedisOptions {
   readonly port: number
   /** Address on which the server listens. Default `"127.0.0.1"`. */
   readonly host?: string | undefined
-  /** The password of the user "default". Clients of other machines need it, or a user. */
+  /**
+   * The password of the user "default". To serve clients on other machines, set this password or
+   * `usersFile`.
+   */
   readonly password?: string | undefined
   /** Makes the server speak TLS. By default, nothing is encrypted. */
   readonly tls?: TlsOptions | undefined

@@ -57,14 +57,14 @@ export interface GetOrSetOptions<A> extends Options.GetOrSet<Duration, A>, ReadO
 /** Reads and writes the values of a collection. Pass keys without the collection's prefix. */
 export interface Collection<A> {
   get(key: string, options?: ReadOptions): Promise<A | undefined>
-  /** Returns the values of several keys at one moment, in the order of `keys`. */
+  /** Reads several keys atomically, and returns their values in the order of `keys`. */
   getMany(keys: ReadonlyArray<string>, options?: ReadOptions): Promise<Array<A | undefined>>
-  /** Returns the value and sets its TTL again, by default to that of the collection. */
+  /** Returns the value and sets its TTL again, by default to the TTL of the collection. */
   getAndTouch(key: string, ttl?: Duration, options?: CallOptions): Promise<A | undefined>
   set(key: string, value: A, options?: WriteOptions): Promise<number>
   /** Sets a key only if it does not exist. Returns whether it was set. */
   setIfAbsent(key: string, value: A, options?: TtlOption & CallOptions): Promise<boolean>
-  /** Sets several keys, all or none, and returns their common revision. At most 9 MiB in total. */
+  /** Sets several keys atomically, and returns their common revision. At most 9 MiB in total. */
   setMany(
     entries: Iterable<readonly [key: string, value: A, options?: WriteOption]>,
     options?: CallOptions
@@ -77,8 +77,8 @@ export interface Collection<A> {
    */
   modify(key: string, change: (value: A) => A, options?: CallOptions): Promise<A | undefined>
   /**
-   * Returns a value, or computes and stores it, like `RaftCache.getOrSet`. By default, `ttl` is
-   * that of the collection.
+   * Returns a value, or computes and stores it, like `RaftCache.getOrSet`. The default of `ttl` is
+   * the TTL of the collection.
    */
   getOrSet(
     key: string,
@@ -207,25 +207,29 @@ export interface Lease {
   ): Promise<ReadonlyArray<{ readonly node: string; readonly token: number }>>
 }
 
-/** A cache, or a mock of one. Only a mock lacks the optional methods: see `OpenCache`. */
+/**
+ * The methods of a cache. Some methods are optional, so that a mock need not implement them. A real
+ * cache has all of them, and has the type `OpenCache`.
+ */
 export interface RaftCache extends AsyncDisposable {
   /** Returns the value of a key as text, or undefined if the key does not exist. */
   get(key: string, options?: ReadOptions): Promise<string | undefined>
   /** Like `get`, but returns bytes, with the revision that `compareAndSet` expects. */
   getEntry(key: string, options?: ReadOptions): Promise<Entry | undefined>
-  /** Returns the values of several keys at one moment, in the order of `keys`. */
+  /** Reads several keys atomically, and returns their values in the order of `keys`. */
   getMany(keys: ReadonlyArray<string>, options?: ReadOptions): Promise<Array<string | undefined>>
   /** Returns the value of a key and sets its TTL, in one write. */
   getAndTouch(key: string, ttl: Duration, options?: CallOptions): Promise<string | undefined>
   /**
-   * Sets the value of a key, whatever it held. Returns the new revision.
+   * Sets the value of a key, and replaces any old value, regardless of its type. Returns the new
+   * revision.
    *
    * ```ts
    * await cache.set("session:1", "ann", { ttl: "30 minutes" })
    * ```
    */
   set(key: string, value: Value, options?: WriteOptions): Promise<number>
-  /** Sets several keys, all or none, and returns their common revision. At most 9 MiB in total. */
+  /** Sets several keys atomically, and returns their common revision. At most 9 MiB in total. */
   setMany(
     entries: Iterable<readonly [key: string, value: Value, options?: WriteOption]>,
     options?: CallOptions
@@ -259,7 +263,7 @@ export interface RaftCache extends AsyncDisposable {
     key: string,
     options?: CallOptions & { readonly ifRevision?: number | undefined }
   ): Promise<boolean>
-  /** Deletes several keys at one moment. Returns how many of them existed. */
+  /** Deletes several keys atomically. Returns how many of them existed. */
   deleteMany(keys: Iterable<string>, options?: CallOptions): Promise<number>
   /** Sets the TTL of a key; `Infinity` means no expiry. Returns false if the key does not exist. */
   expire(key: string, ttl: Duration, options?: CallOptions): Promise<boolean>
@@ -307,14 +311,16 @@ export interface RaftCache extends AsyncDisposable {
     options: GetOrSetOptions<string>
   ): Promise<string>
   /**
-   * Makes a loading cache. A `get` that begins after an invalidation has returned, in any process,
-   * gets no value whose load began before that invalidation. Make it once: its callers share loads.
+   * Makes a loading cache. Once an invalidation has returned, no later `get` in any process returns
+   * a value whose load began before the invalidation. Create the loading cache once and reuse it,
+   * so that its callers share their loads.
    */
   cached?<Id, A>(options: CachedOptions<Id, A> & { readonly loadMany?: undefined }): Cached<Id, A>
   cached?<Id, A>(options: CachedOptions<Id, A, undefined>): Cached<Id, A | undefined>
   /**
-   * Invalidates the values of all loading caches that have one of these tags, also those that are
-   * being loaded, by one write. If it rejects, the process repeats it in the background.
+   * Invalidates every value that has one of these tags, in all loading caches, with a single write.
+   * This includes values that are still being loaded. If the call rejects, this process retries the
+   * invalidation in the background.
    */
   invalidateTags?(tags: Iterable<string>, options?: CallOptions): Promise<void>
   /**
@@ -326,7 +332,7 @@ export interface RaftCache extends AsyncDisposable {
    */
   collection<A>(schema: Schema<A>, options: CollectionOptions<A>): Collection<A>
   /**
-   * Runs a command of Redis on keys of any type, or a script, and returns its reply. A blocking
+   * Runs a Redis command on keys of any type, or a script, and returns its reply. A blocking
    * command does not wait. Rejects with `Invalid` if the reply is an error or contains one; a
    * script may have written before its error.
    */
@@ -337,7 +343,7 @@ export interface RaftCache extends AsyncDisposable {
   readonly keys: Keys
   readonly messages: Messages
   readonly lease: Lease
-  /** Resolves when this node can serve requests: for a readiness check. */
+  /** Resolves when this node can serve requests. Use it for a readiness check. */
   ready(options?: CallOptions): Promise<void>
   /** The state of this node. */
   status(): Promise<Status>
@@ -353,13 +359,13 @@ export interface RaftCache extends AsyncDisposable {
    */
   readonly stopped: Promise<never>
   /**
-   * Ends leases, computations and loops over changes and messages, answers the accepted requests,
-   * hands over the leadership, and stops the node.
+   * Shuts down gracefully: ends leases, computations and loops over changes and messages, answers
+   * the accepted requests, hands over the leadership, and stops the node.
    */
   close(): Promise<void>
 }
 
-/** What `open`, `connect` and `openMemory` return: a cache that lacks no method. */
+/** What `open`, `connect` and `openMemory` return: a `RaftCache` in which no method is optional. */
 export interface OpenCache extends RaftCache {
   cached<Id, A>(
     options: CachedOptions<Id, A> & { readonly loadMany?: undefined }

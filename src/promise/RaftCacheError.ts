@@ -7,7 +7,8 @@
  *
  * - `Unavailable`: the request was not carried out; `reason` says why. Try again later.
  * - `UnknownOutcome`: the write may have been applied, or may be applied later.
- * - `Invalid`: the request or the options cannot be carried out as given. Nothing was done.
+ * - `Invalid`: the request or the options cannot be carried out as given. Nothing was written,
+ *   except that a script keeps the writes that it made before its error.
  * - `Undecodable`: a stored value does not fit the schema of its collection, or has an unknown
  *   version.
  * - `LeaseLost`: this process does not hold the lease any more. Acquire it again.

@@ -11,13 +11,18 @@ import { filesIn, linksOf, read, root, textOf } from "./Markdown.js"
 const pages = ["README.md", "CHANGELOG.md", ...filesIn("docs", ".md")]
 
 /** The anchors that GitHub creates for headings. It numbers those that are repeated. */
-const anchorsOf = (page: string): ReadonlyArray<string> =>
+const headingsOf = (page: string): ReadonlyArray<string> =>
   [...textOf(page).matchAll(/^#+ (.*)$/gm)].map(([, title = ""]) =>
     title.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, "").replace(/\s/g, "-")
   ).map((anchor, at, all) => {
     const earlier = all.slice(0, at).filter((each) => each === anchor).length
     return earlier === 0 ? anchor : `${anchor}-${earlier}`
   })
+
+const anchorsOf = (page: string): ReadonlyArray<string> => [
+  ...headingsOf(page),
+  ...[...page.matchAll(/<a id="([^"]+)">/g)].map(([, id]) => id!)
+]
 
 const anchors = new Map(pages.map((page) => [normalize(page), anchorsOf(read(page))]))
 
@@ -44,6 +49,13 @@ it("every link in the documentation leads to a page and a heading", () => {
   )
   assert.isNotEmpty(links)
   assert.deepStrictEqual(links.flatMap(([page, target]) => problemOf(page, target) ?? []), [])
+})
+
+it("no page has an anchor twice", () => {
+  const repeated = [...anchors].flatMap(([page, all]) =>
+    all.filter((anchor, at) => all.indexOf(anchor) < at).map((anchor) => `${page}#${anchor}`)
+  )
+  assert.deepStrictEqual(repeated, [])
 })
 
 it("every page that the code names exists", () => {

@@ -68,7 +68,12 @@ const fieldsOf = ({ parameters = [], signatures = [], type }) => {
   return [...fields, ...[...signatures, ...parameters].flatMap(fieldsOf)]
 }
 
-const memberOf = (member) => {
+export const isMethod = (member) => signaturesOf(member) !== undefined
+
+/** `owner` is the anchor of the declaration or of the member to which this member belongs. */
+export const anchorOfMember = (owner, { name }) => `${owner}-${name.toLowerCase()}`
+
+const memberOf = (owner) => (member) => {
   const isConstructor = member.kindOf(ReflectionKind.Constructor)
   const name = isConstructor ? `new ${member.parent.name}` : member.name
   const nameIn = (signature) =>
@@ -79,7 +84,9 @@ const memberOf = (member) => {
   const forms = signaturesOf(member)?.map((each) => callOf(nameIn(each), each)) ??
     [typed({ flags: member.flags, name, type })]
   const head = [corrected(forms.map(code).join(" or ")), commentOf(member)].filter(Boolean)
-  return indented([`- ${head.join(" – ")}`, ...fieldsOf(member).map(memberOf)].join("\n"))
+  const anchor = anchorOfMember(owner, member)
+  const line = `- ${isMethod(member) ? `<a id="${anchor}"></a>` : ""}${head.join(" – ")}`
+  return indented([line, ...fieldsOf(member).map(memberOf(anchor))].join("\n"))
 }
 
 const casesOf = ({ elementSummaries = [], types }) =>
@@ -108,14 +115,14 @@ const formsOf = (reflection) => {
 const basesOf = ({ extendedTypes = [] }) =>
   extendedTypes.filter(({ name }) => /^(Async\w+|Error|EventEmitter)$/.test(name))
 
-/** Describes a declaration with these of its members. */
-export const describe = (reflection, members) => {
+/** Describes the declaration of an item, with these of its members. */
+export const describe = ({ anchor, reflection }, members) => {
   const forms = isDerived(reflection) ? [] : formsOf(reflection)
   const bases = basesOf(reflection).map(({ name }) => code(name))
   return paragraphs(
     forms.length > 0 && ["```ts", ...forms, "```"].join("\n"),
     commentOf(reflection),
     bases.length > 0 && `It extends ${bases.join(" and ")}.`,
-    [...fieldsOf(reflection), ...members].map(memberOf).join("\n")
+    [...fieldsOf(reflection), ...members].map(memberOf(anchor)).join("\n")
   )
 }

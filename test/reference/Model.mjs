@@ -15,6 +15,18 @@ const root = normalizePath(join(import.meta.dirname, "../.."))
 /** What several entry points share stands on the page of the first. The others follow these. */
 const FIRST = ["./promise", ".", "./effect4", "./promise/testing", "./testing"]
 
+/** The most used exports, which begin a page or a namespace in this order. */
+const MOST_USED = [
+  "connect",
+  "open",
+  "openMemory",
+  "RaftCache",
+  "OpenCache",
+  "simulate",
+  "layer",
+  "layerClient"
+]
+
 /** The namespaces and types that come before the others. */
 const MAIN = /^(RaftCache|Service|Cluster|Raft|Check)$/
 
@@ -135,8 +147,13 @@ export const namedBy = (reflection) => {
   return [...named, ...parts.flatMap(namedBy)]
 }
 
+export const isValue = ({ reflection }) =>
+  reflection.kindOf([ReflectionKind.Function, ReflectionKind.Variable])
+
 const rankOf = ({ reflection }) => {
-  if (reflection.kindOf([ReflectionKind.Function, ReflectionKind.Variable])) return 0
+  const at = MOST_USED.indexOf(reflection.name)
+  if (at >= 0) return at - MOST_USED.length
+  if (isValue({ reflection })) return 0
   return MAIN.test(reflection.name) ? 1 : 2
 }
 

@@ -1,13 +1,13 @@
 /** Makes the page of each entry point. A declaration or a member is described in one place only. */
-import { code, describe, paragraphs } from "./Declarations.mjs"
-import { membersOf, namedBy, placeOf } from "./Model.mjs"
+import { anchorOfMember, code, describe, isMethod, paragraphs } from "./Declarations.mjs"
+import { isValue, membersOf, namedBy, placeOf } from "./Model.mjs"
 
-const PREFACE = `\`npm run docs\` makes this page from the declarations. What several
-[entry points](../README.md#entry-points) share is described once.`
+const PREFACE = `\`npm run docs\` generates this page from the declarations. A type that several
+[entry points](../README.md#entry-points) share is described on one page only.`
 
 const WITH_EFFECT =
-  `Where an option links to the page for promises, it takes the durations and schemas of Effect here,
-and a secret may be a \`Redacted\`.`
+  `Some options link to the reference of the Promise API. Here, these options take the durations and
+schemas of Effect, and a secret may be a \`Redacted\`.`
 
 const NOTES = {
   "raftcache.md": WITH_EFFECT,
@@ -62,7 +62,13 @@ const homesOf = (pages) => {
 const linkTo = ({ anchor, name, page }, from) =>
   `[${name.split(".").at(-1)}](${page === from ? "" : page}#${anchor})`
 
-const codeIn = ({ reflection }) => describe(reflection, []).match(/```[^]*?```/g)?.join()
+/** The name of a member that `home` describes, with a link if the member is a method. */
+const mentionOf = (member, { anchor, page }, from) =>
+  isMethod(member)
+    ? `[${code(member.name)}](${page === from ? "" : page}#${anchorOfMember(anchor, member)})`
+    : code(member.name)
+
+const codeIn = (item) => describe(item, []).match(/```[^]*?```/g)?.join()
 
 /**
  * The function for Effect 3 with the name, the signature and the examples of one for Effect 4.
@@ -84,15 +90,37 @@ const bodyOf = (item, homeOf, all) => {
   const groups = groupBy(membersOf(reflection), (member) => homeOf(member) ?? item)
   const own = groups.find(([home]) => home === item)?.[1] ?? []
   const shared = groups.filter(([home]) => home !== item).map(([home, members]) =>
-    `${members.map(({ name }) => code(name)).join(", ")} of ${linkTo(home, page)}`
+    `${members.map((each) => mentionOf(each, home, page)).join(", ")} from ${linkTo(home, page)}`
   )
   const named = new Set([reflection, ...own].flatMap(namedBy).flatMap((it) => homeOf(it) ?? []))
   named.delete(item)
   return paragraphs(
-    describe(reflection, own),
+    describe(item, own),
     shared.length > 0 && `It has ${shared.join("; ")}.`,
     named.size > 0 && `Types: ${[...named].map((home) => linkTo(home, page)).join(", ")}`
   )
+}
+
+/** Lists the functions of each group, then each type that has methods, and then the other types. */
+const contentsOf = (items, homeOf) => {
+  const methodsOf = ({ name, reflection }) =>
+    /Options$|Settings$|^Tls$|Error$/.test(name) ? [] : membersOf(reflection).filter(isMethod)
+  const links = (list) => list.map((item) => linkTo(item, item.page)).join(", ")
+  return groupBy(items, ({ group }) => group).flatMap(([group, all]) => {
+    const values = all.filter(isValue)
+    const owners = all.filter((item) => methodsOf(item).some((it) => homeOf(it) === item))
+    const types = all.filter((item) => !values.includes(item) && !owners.includes(item))
+    return [
+      `- **${group}**${values.length > 0 ? `: ${links(values)}` : ""}`,
+      ...owners.map((item) => {
+        const methods = methodsOf(item).filter((it) => homeOf(it) === item)
+        return `  - ${links([item])}: ${
+          methods.map((it) => mentionOf(it, item, item.page)).join(", ")
+        }`
+      }),
+      ...types.length > 0 ? [`  - Types: ${links(types)}`] : []
+    ]
+  }).join("\n")
 }
 
 /** Returns the name and the text of each page. */
@@ -105,6 +133,8 @@ export const pagesOf = (entries) => {
       `# Reference of ${code(name)}`,
       PREFACE,
       NOTES[page],
+      "## Contents",
+      contentsOf(located[at], homeOf),
       groupBy(located[at], ({ group }) => group).flatMap(([group, items]) => [
         `## ${group}`,
         ...items.flatMap((item) => [`### ${item.name}`, bodyOf(item, homeOf, located.flat())])

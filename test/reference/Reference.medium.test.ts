@@ -18,3 +18,11 @@ it.each([
 ])("%s.md has %s, of which TypeDoc's own text drops a part", (page, text) => {
   assert.include(read(`docs/reference/${page}.md`), text)
 })
+
+it("a page begins with its contents and its most used functions, and links to each method", () => {
+  const page = read("docs/reference/promise.md")
+  const headings = page.match(/(?<=^##+ ).*/gm)!.slice(0, 4)
+  assert.deepStrictEqual(headings, ["Contents", "Exports", "connect", "open"])
+  assert.include(page.split("## Exports")[0], "[`acquire`](#lease-acquire)")
+  assert.notMatch(page, /^ *- `\w+\??[<(]/m)
+})

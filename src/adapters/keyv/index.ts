@@ -9,7 +9,7 @@ import { OrderedKeys } from "./OrderedKeys.js"
 import type { Entry } from "./OrderedKeys.js"
 
 export interface KeyvStoreOptions {
-  /** The beginning of all its keys. Default `keyv:`. */
+  /** The prefix of all keys. Default `keyv:`. */
   readonly prefix?: string | undefined
 }
 
@@ -81,7 +81,9 @@ export class KeyvStore extends EventEmitter {
     return true
   }
 
-  /** Keyv 5 declares no result, but passes this one on. */
+  /**
+   * Sets several keys. Keyv 5 returns the result to its caller, although its types declare none.
+   */
   async setMany<Result = Array<boolean>>(entries: ReadonlyArray<KeyvEntry>): Promise<Result> {
     const [keys, start] = [await this.#keys, this.#start()]
     await keys.set(entries.map(({ key, ttl, value }) => [start + key, textOf(value), lifeOf(ttl)]))

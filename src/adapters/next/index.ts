@@ -9,20 +9,23 @@ import type { IncrementalClass, UseCacheHandler } from "./Internals.js"
 import * as UseCache from "./UseCache.js"
 
 export interface NextCacheOptions {
-  /** The beginning of all its keys. Each application needs its own. Default `next:`. */
+  /** The prefix of all keys. Each application needs its own prefix. Default `next:`. */
   readonly prefix?: string | undefined
   /** For how many milliseconds a request waits for another instance's render. Default 3,000. */
   readonly maxWait?: number | undefined
-  /** Receives the errors that no request sees. Default: a warning a minute for each kind. */
+  /**
+   * Receives the errors that no request sees. By default, each kind of error is logged as a
+   * warning, at most once a minute.
+   */
   readonly onError?: ((error: unknown, context: { readonly key: string }) => unknown) | undefined
 }
 
 /** The default export of the file that the options `cacheHandler` and `cacheHandlers` name. */
 export interface NextCache extends IncrementalClass, UseCacheHandler {
   /**
-   * After it has resolved, no instance serves a stored page or value with one of these tags whose
-   * computation began earlier. It also ends the values of `cached` with these tags. If it rejects,
-   * the process repeats it in the background.
+   * Invalidates tags. After the call has resolved, no instance serves a stored page or value with
+   * one of these tags whose computation began earlier. Values of `cached` with these tags are
+   * invalidated, too. If the call rejects, this process retries the invalidation in the background.
    */
   invalidate(tags: Iterable<string>): Promise<void>
 }
@@ -74,9 +77,9 @@ const make = (
 }
 
 /**
- * Makes both cache handlers of Next.js. Pass a function that opens the cache: it is called once in
- * an instance, and not by `next build` or `next dev`. Any other process calls it again after a
- * failure, and can end while the client is idle.
+ * Makes both cache handlers of Next.js. Pass a function that opens the cache: each instance of the
+ * server calls the function once, and `next build` and `next dev` never call it. Other processes,
+ * such as scripts, call the function again after a failure, and can exit while the client is idle.
  *
  * ```ts
  * const pages = nextCache(() => connect({ at: "127.0.0.1:6379", wait: false }))

@@ -16,13 +16,13 @@ import { Line } from "./Line.js"
 import type { Call, Written } from "./Line.js"
 
 export interface SessionStoreOptions {
-  /** The beginning of all its keys. Default `sess:`, as in connect-redis. */
+  /** The prefix of all keys. Default `sess:`, as in connect-redis. */
   readonly prefix?: string | undefined
   /** The lifetime of a session whose cookie has none, in milliseconds. Default one day. */
   readonly ttl?: number | undefined
 }
 
-/** Without one, a method returns a promise of the result. */
+/** If no callback is given, a method returns a promise of the result. */
 export type Callback<A = void> = (error: Error | null, result?: A) => void
 
 const DAY_MILLIS = 24 * 60 * 60 * 1_000
@@ -103,7 +103,7 @@ export class SessionStore extends EventEmitter {
     })
   }
 
-  /** Does nothing if the session was loaded, and has ended since. */
+  /** Saves a session. Does nothing if the session has ended since the request loaded it. */
   set(id: string, session: object, callback?: Callback): Promise<void> {
     return answer(this.#save(id, session).then(() => {}), callback)
   }
@@ -133,7 +133,10 @@ export class SessionStore extends EventEmitter {
     return answer(this.#call(id, DESTROY).then(() => {}), callback)
   }
 
-  /** This and the next three look at every key of the cluster. Each session also has its `id`. */
+  /**
+   * Returns all sessions, each with its `id`. `all`, `ids`, `length` and `clear` scan every key of
+   * the cluster.
+   */
   all<S = Array<Fields>>(callback?: Callback<S>): Promise<S> {
     return this.#run(callback, async (cache) => {
       const sessions: Array<Fields> = []
@@ -160,7 +163,7 @@ export class SessionStore extends EventEmitter {
 
   /**
    * Deletes all sessions. `deletePrefix` leaves the keys that are written meanwhile, and a request
-   * under way may write its session.
+   * in flight may write its session.
    */
   clear(callback?: Callback): Promise<void> {
     return this.#run(callback, async (cache) => {
@@ -169,7 +172,7 @@ export class SessionStore extends EventEmitter {
     })
   }
 
-  /** This and the next two are those of Express's own `Store`. */
+  /** `createSession`, `load` and `regenerate` work as in the `Store` of express-session. */
   createSession<S>(request: object, data: object): S {
     const session = express().createSession.call(this, request, data)
     const baseline = this.#baselines.get(data)

@@ -28,7 +28,7 @@ const wordsOf = (given: ReadonlyArray<Word>): Either.Either<Words, CacheError.In
     : Arguments.invalid(`the command is not a list of words. Pass ["RPUSH", "jobs", "1"]`)
 
 /**
- * Runs a command of Redis on keys of any type, or a script, and returns its reply. A blocking
+ * Runs a Redis command on keys of any type, or a script, and returns its reply. A blocking
  * command does not wait. Fails with `Invalid` if the reply is an error or contains one; a script
  * may have written before its error.
  *

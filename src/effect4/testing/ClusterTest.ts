@@ -34,7 +34,8 @@ export interface AnyMachine {
 export interface Options extends Pick<Simulated.Options, "faults" | "nodes" | "port" | "seed"> {
   /**
    * Number of processes that have no node, and use the cache as with `RaftCache.layerClient`. They
-   * are named `c1`, `c2` and so on. `on` and `launch` make one for any other name. Default 0.
+   * are named `c1`, `c2` and so on. `on` and `launch` create another client if they get an unknown
+   * name. Default 0.
    */
   readonly clients?: number | undefined
   /**
@@ -183,8 +184,8 @@ const start = <A, E, R>(name: string, program: Effect.Effect<A, E, R>, isLaunche
   )
 
 /**
- * Runs a program in a process, as soon as that runs, and returns its result. Fails with
- * `ProcessEnded` if the process ends first.
+ * Runs a program in a process, as soon as the process is running, and returns the program's result.
+ * Fails with `ProcessEnded` if the process ends first.
  *
  * ```ts
  * yield* ClusterTest.on("n1", placeOrder("1"))
@@ -233,8 +234,8 @@ export const listening = (name: string, port?: number): Effect.Effect<string, ne
 export const leader: Effect.Effect<string, never, ClusterTest> = act(({ leader }) => leader())
 
 /**
- * Ends all partitions and, for the rest of the test, the random faults of the option `faults`. What
- * the test has crashed or stopped stays down.
+ * Ends all partitions and, for the rest of the test, the random faults of the option `faults`.
+ * Processes that the test has crashed or stopped stay down.
  */
 export const heal: Effect.Effect<void, never, ClusterTest> = act(({ heal }) => heal())
 
@@ -281,7 +282,8 @@ export const stop = (name: string): Effect.Effect<void, never, ClusterTest> =>
   act(({ stop }) => stop(name))
 
 /**
- * Starts a new process, and waits until it runs. One that runs is stopped first.
+ * Starts a new process, and waits until it runs. If a process is already running on that machine,
+ * it is stopped first.
  *
  * ```ts
  * yield* ClusterTest.restart("n1")
@@ -301,7 +303,7 @@ export const pause = (name: string, time: DurationInput): Effect.Effect<void, ne
   act(({ pause }) => pause(name, Calls.toMillis(time)))
 
 /**
- * Runs an effect in the real world, for example to read a file. Simulated time stands still.
+ * Runs an effect in the real world, for example to write a file. Simulated time stands still.
  *
  * ```ts
  * const text = yield* ClusterTest.real(Effect.promise(() => readFile("orders.json", "utf8")))

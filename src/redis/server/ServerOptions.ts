@@ -44,7 +44,10 @@ export interface Options {
   readonly password?: string | Redacted.Redacted | undefined
   /** The path of a file of users and their rules (docs/permissions.md). ACL LOAD reads it again. */
   readonly usersFile?: string | undefined
-  /** Users that are already read, as by the command. `password` and `usersFile` replace them. */
+  /**
+   * Users that have already been loaded, as the `raftcache` command passes them. `password` and
+   * `usersFile` replace them.
+   */
   readonly users?: Users.Users
   /**
    * Whether the server refuses to start if clients need no password and `host` is not a loopback

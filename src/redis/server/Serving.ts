@@ -42,7 +42,8 @@ import { TimeSlices } from "./TimeSlices.js"
 
 /**
  * How long a closing server keeps its connections open after the node has handed over, so that
- * clients of Sentinel learn of the new leader, and those of `connect` can leave first.
+ * clients of Sentinel learn of the new leader, and clients of `connect` can move to another node
+ * first.
  */
 export const LINGER_MILLIS = 250
 

@@ -23,9 +23,14 @@ export interface Options {
   readonly faults?: boolean | ReadonlyArray<Fault> | undefined
   /** Runs each seed twice, and fails with the first difference between the runs. Default false. */
   readonly twice?: boolean | undefined
-  /** Reduces a failure to the faults that it needs, in at most so many runs. Default 0. */
+  /**
+   * Reduces a failure to the faults that it needs, in at most this number of additional runs.
+   * Default 0.
+   */
   readonly shrinkRuns?: number | undefined
-  /** The simulated port that leads to any running node. `n1` has the next one. Default 6379. */
+  /**
+   * The simulated port that leads to any running node. `n1` has the next higher port. Default 6379.
+   */
   readonly port?: number | undefined
   /** The definition of a state machine, which the nodes then replicate instead of the cache. */
   readonly machine?: { readonly name: string } | undefined
@@ -35,11 +40,15 @@ export interface Options {
 
 /** The options of `entry`. */
 export interface EntryOptions {
-  /** Variables beside those of the test. `HOSTNAME` is the name of the machine. */
+  /**
+   * Environment variables in addition to the variables of the test. `HOSTNAME` is the name of the
+   * machine.
+   */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
   /**
-   * What is loaded once for all processes: names of packages, and files or folders by their URLs or
-   * their paths from the working folder. Native packages are always shared.
+   * Modules that are loaded only once, and shared by all processes. Give a package by its name.
+   * Give a file or a directory by its URL, or by its path relative to the working directory. Native
+   * packages are always shared.
    */
   readonly shared?: ReadonlyArray<string> | undefined
 }
@@ -56,20 +65,24 @@ export interface Process {
 export type Program<A> = (process: Process) => A | PromiseLike<A>
 
 /**
- * The simulated cluster of one seed. Each machine has one process at a time. A name is that of a
- * node, or any other: `on` and `launch` make a machine without a node for it.
+ * The simulated cluster of one seed. Each machine has one process at a time. The methods identify a
+ * machine by its name. If `on` or `launch` gets a name that is not the name of a node, it creates a
+ * machine that runs no node.
  */
 export interface Cluster {
   readonly seed: number
   /** The names of the nodes. */
   readonly nodes: ReadonlyArray<string>
-  /** Leads to any running node, as a load balancer does. For `connect` and for Redis clients. */
+  /**
+   * A URL that connects to any running node, as a load balancer does. For `connect` and for Redis
+   * clients.
+   */
   readonly url: string
-  /** Leads to this node. */
+  /** Returns a URL that connects to this node only. */
   readonly urlOf: (node: string) => string
   /**
-   * Runs a program in a process, as soon as that runs, and returns its result. Rejects with
-   * `ProcessEnded` if the process ends first.
+   * Runs a program in a process, as soon as the process is running, and returns the program's
+   * result. Rejects with `ProcessEnded` if the process ends first.
    */
   readonly on: <A>(name: string, program: Program<A>) => Promise<A>
   /** Runs a program in a process, and again after each restart. If it fails, the test fails. */
@@ -83,8 +96,8 @@ export interface Cluster {
   /** Breaks the connections of a process. */
   readonly disconnect: (name: string) => Promise<void>
   /**
-   * Ends all partitions and, for the rest of the test, the random faults. What the test has crashed
-   * or stopped stays down.
+   * Ends all partitions and, for the rest of the test, the random faults. Processes that the test
+   * has crashed or stopped stay down.
    */
   readonly heal: () => Promise<void>
   /**
@@ -97,7 +110,10 @@ export interface Cluster {
    * It stays down until `restart`.
    */
   readonly stop: (name: string) => Promise<void>
-  /** Starts a new process, and waits until it runs. One that runs is stopped first. */
+  /**
+   * Starts a new process, and waits until it runs. If a process is already running on that machine,
+   * it is stopped first.
+   */
   readonly restart: (name: string) => Promise<void>
   /** Suspends a process, as SIGSTOP or a long garbage collection does. Returns at once. */
   readonly pause: (name: string, time: Duration) => Promise<void>

@@ -54,8 +54,9 @@ const programOf = (path: string, { env, shared = [] }: EntryOptions): Program<vo
 }
 
 /**
- * Makes a program of the entry file of an application, in JavaScript or TypeScript. Each process
- * that runs it has fresh modules and its own environment. TypeScript needs the package esbuild.
+ * Turns the JavaScript or TypeScript entry file of an application into a program for `launch`. Each
+ * process that runs it has fresh modules and its own environment. TypeScript needs the package
+ * esbuild.
  *
  * ```ts
  * const web = await entry("src/server.js", { env: { PORT: "3000" } })
