@@ -16,6 +16,7 @@ const FILES = new Map([
   ["connect", "connect.mjs"],
   ["connections", "connections.mjs"],
   ["counts", "counts.mjs"],
+  ["cpu", "cpu.mjs"],
   ["encryption", "encryption.mjs"],
   ["envoy", "envoy.mjs"],
   ["eviction", "eviction.mjs"],

@@ -50,6 +50,8 @@ static size_t request_bytes, second_frame_at, key_at;
 
 static double *latencies;
 static size_t answered, latency_limit, failed;
+/* Unlike `answered`, this includes the requests of the warm-up. */
+static size_t total;
 
 static void fail(const char *what) {
   perror(what);
@@ -171,6 +173,7 @@ static void open_connection(Connection *connection, int port) {
 /* The response to the current request is complete. */
 static void note_answer(Connection *connection, int is_good, double start_at) {
   double at = now();
+  total++;
   if (!is_good) failed++;
   if (!is_good || at < start_at) return;
   if (answered == latency_limit) {
@@ -260,7 +263,7 @@ int main(int count, char **words) {
     }
   }
   qsort(latencies, answered, sizeof *latencies, compare);
-  printf("{\"rate\":%.1f,\"p50\":%.3f,\"p99\":%.3f,\"failed\":%zu}\n", answered / seconds,
-    percentile(0.5), percentile(0.99), failed);
+  printf("{\"rate\":%.1f,\"p50\":%.3f,\"p99\":%.3f,\"failed\":%zu,\"total\":%zu}\n",
+    answered / seconds, percentile(0.5), percentile(0.99), failed, total);
   return 0;
 }
