@@ -103,14 +103,18 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "the write is refused, with the same error as in Redis"
     ],
     [
-      "arguments of one command together",
+      "total size of the arguments of one command",
       `${bytes(Resp.REQUEST_LIMIT_BYTES)}, where each argument counts as its length plus ` +
       `${Resp.ARGUMENT_OVERHEAD_BYTES} bytes`,
       "the command is refused: split it into several"
     ],
-    ["commands queued by `MULTI` together", bytes(Command.LIMIT_BYTES), "`EXEC` is refused"],
     [
-      "all keys together",
+      "total size of the commands queued by `MULTI`",
+      bytes(Command.LIMIT_BYTES),
+      "`EXEC` is refused"
+    ],
+    [
+      "total size of all keys and values",
       `\`--max-memory\`, and ${bytes(Layout.standard.capacityBytes)} of memory for keys with ` +
       `values of up to ${bytes(Layout.standard.packedBytes)} ` +
       "([operations](operations.md#limit-the-memory))",
@@ -119,7 +123,8 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
   ],
   "Reads": [
     [
-      "names and values in one reply, as of `KEYS`, `MGET`, `HGETALL` or `LRANGE`",
+      "size of the names and values in one reply, such as from `KEYS`, `MGET`, `HGETALL` or " +
+      "`LRANGE`",
       bytes(repliedBytes),
       "an error is returned instead: request less, or use `SCAN` or `HSCAN`"
     ],
@@ -139,14 +144,16 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "an error is returned"
     ],
     [
-      "values that `GET` of one `SORT` refers to, and those of `BY` beyond " +
-      `${VISIT_BYTES} bytes each`,
+      "total size of the values that one `SORT` fetches with `GET`, or with `BY`. For `BY`, " +
+      "the first " +
+      `${VISIT_BYTES} bytes of each value are not counted`,
       bytes(repliedBytes),
       "an error is returned, and nothing is stored"
     ],
     [
       `patterns of a \`SORT\` that costs more than ${bytes(copied.one)}`,
-      `${SortCommand.GETS_LIMIT} of \`GET\`, and ${bytes(SortCommand.PATTERNS_LIMIT_BYTES)} in all`,
+      `${SortCommand.GETS_LIMIT} \`GET\` patterns, and ` +
+      `${bytes(SortCommand.PATTERNS_LIMIT_BYTES)} for all patterns together`,
       "the command is refused: use `SORT_RO`, or `LIMIT`"
     ],
     [
@@ -155,9 +162,9 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       `${number(Math.floor(Math.sqrt(LcsCommand.CELLS_LIMIT)) - 1)} bytes`,
       "the command is refused, as in Redis"
     ],
-    ["length of a pattern", bytes(Pattern.LIMIT_BYTES), "the pattern matches nothing"],
+    ["length of a glob pattern", bytes(Pattern.LIMIT_BYTES), "the pattern matches nothing"],
     [
-      "steps to compare a pattern with one name",
+      "steps to match a glob pattern against one name",
       number(Pattern.STEPS_LIMIT),
       "the name does not match"
     ],
@@ -172,23 +179,26 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
   ],
   "Cost of a write or transaction": [
     [
-      "bytes of existing values that are copied: by `APPEND` and `BITOP`, by the first " +
-      "`SETRANGE`, `SETBIT` or `BITFIELD` of a key and the first after each read of its value, " +
-      "and an eighth of the value by `COPY`",
-      `${bytes(copied.one)} for the largest write, ${bytes(copied.others)} for all others together`,
+      "bytes copied from existing values. `APPEND` and `BITOP` copy their values. So does the " +
+      "first " +
+      "`SETRANGE`, `SETBIT` or `BITFIELD` on a key, and the first after each read of its value. " +
+      "`COPY` costs an eighth of the value's size",
+      `${bytes(copied.one)} for the most expensive write, and ${bytes(copied.others)} for all ` +
+      `other writes of the transaction together`,
       "the command or the whole transaction is refused: use several transactions"
     ],
     [
-      "digits that `INCRBYFLOAT` and `HINCRBYFLOAT` add, including those that an exponent stands for",
-      `part of the same limit, where each digit after the first ${number(FREE_DIGITS)} of a sum ` +
+      "digits that `INCRBYFLOAT` and `HINCRBYFLOAT` add, including the zeros that an exponent " +
+      "such as `1e300` implies",
+      `part of the cost limit, where each digit after the first ${number(FREE_DIGITS)} of a sum ` +
       `counts as ${DIGIT_BYTES} bytes`,
-      "the same"
+      "as in the previous row"
     ],
     [
-      "items that are visited: popped with a count, combined by `SUNIONSTORE` and its like, or " +
-      "searched by `LREM` and `LINSERT`, which count the whole list",
-      `part of the same limit, where an element or a member of a set counts as its length plus ` +
-      `${ITEM_VISIT_BYTES} bytes, and in a search as at most its length plus ${PASS_BYTES}`,
+      "items that are popped with a count, combined by commands such as `SUNIONSTORE`, or " +
+      "searched by `LREM` and `LINSERT`. A search is charged for the whole list",
+      `part of the cost limit, where an element or a member of a set counts as its length plus ` +
+      `${ITEM_VISIT_BYTES} bytes, and in a search as at most its length plus ${PASS_BYTES} bytes`,
       EXCEPT_LARGE
     ]
   ],
@@ -196,19 +206,20 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     [
       "length of a score, a weight, a coordinate or a distance",
       bytes(SortedSetAccess.NUMBER_LIMIT_BYTES),
-      "it is refused as not a float"
+      "the argument is refused as an invalid float"
     ],
     [
       "members that a write pops, removes as a range, or combines and stores",
       "part of the cost of a write, where each counts as its length plus about " +
-      `${SortedSetAccess.MEMBER_BYTES} bytes. A removal counts the members that stay if they are fewer`,
+      `${SortedSetAccess.MEMBER_BYTES} bytes. If a removal leaves fewer members than it ` +
+      `removes, only the remaining members are charged`,
       EXCEPT_LARGE
     ],
     [
       "members in and near the area of `GEOSEARCHSTORE`, `GEORADIUS` or `GEORADIUSBYMEMBER`",
       "part of the cost of a write, where each counts as its length plus about " +
       `${SortedSetAccess.MEMBER_BYTES + GeoSearch.POSITION_BYTES} bytes`,
-      "the same"
+      "as in the previous row"
     ],
     ["values that `HGETEX` or `HGETDEL` returns", bytes(copied.one), "the command is refused"]
   ],
@@ -217,7 +228,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ["streams in one `XREAD` or `XREADGROUP`", number(NAMED_LIMIT), "the command is refused"],
     ["ids in one `XCLAIM`", number(NAMED_LIMIT), "the command is refused"],
     [
-      "entries that one `XREADGROUP` or `XAUTOCLAIM` takes",
+      "entries that one `XREADGROUP` or `XAUTOCLAIM` delivers",
       `about ${bytes(GroupAccess.DELIVERED_LIMIT_BYTES)}, where each counts as its length plus ` +
       bytes(GroupAccess.PENDING_BYTES),
       "fewer entries are returned, and the next request continues"
@@ -225,13 +236,14 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     [
       "pending entries that `XPENDING` returns, or that `XGROUP DELCONSUMER` removes",
       `part of the cost of a write, where each counts as about ${VISIT_BYTES} bytes`,
-      "the command is refused: give `XPENDING` a lower count. The removal may be a " +
+      "the command is refused: give `XPENDING` a lower count. `XGROUP DELCONSUMER` may be " +
+      "allowed as a " +
       "[large write](#large-writes)"
     ]
   ],
   "Leases": [
     [
-      "all leases and requests for leases together",
+      "total size of all held leases and waiting lease requests",
       `${bytes(Limits.standard.leaseBytes)}, where each counts as the length of its name plus ` +
       `${REQUEST_BYTES} bytes`,
       "the request fails with `Unavailable`; `getOrSet` computes without storing the value"
@@ -241,29 +253,30 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
   "`cached`": [
     ["tags of one value", number(TAGS_LIMIT), "the value is returned, but not stored"],
     [
-      "`ttl` and `staleFor` of a value with tags together",
+      "`ttl` plus `staleFor` of a value that has tags",
       `${TAGGED_LIMIT_MILLIS / 86_400_000} days`,
-      "the value expires then"
+      "the value expires when it reaches this age"
     ],
-    ["ids in one call of `loadMany`", number(BATCH_KEYS), "it is called again for the next ones"],
+    ["ids in one call of `loadMany`", number(BATCH_KEYS), "the ids are split over several calls"],
     [
-      "invalidations that a process repeats",
+      "failed invalidations that a process keeps for retrying",
       `${bytes(UNSENT_BYTES)}, about 200,000 keys`,
-      "further ones that fail are reported, and not repeated"
+      "further failed invalidations are reported, but not retried"
     ],
     [
-      "refreshes of stale values, in one cache of a process",
-      `${Revalidations.REVALIDATION_LOADS} loads with ${number(Revalidations.REVALIDATION_KEYS)} ` +
-      `keys, or ${Revalidations.SPARE_LOADS} beside those that have outlasted \`maxWait\``,
-      `the stale value is returned, and its refresh waits. When ${
+      "concurrent background refreshes of stale values, per cache and process",
+      `${Revalidations.REVALIDATION_LOADS} loads and ${number(Revalidations.REVALIDATION_KEYS)} ` +
+      `keys. If loads hang for longer than \`maxWait\`, ${Revalidations.SPARE_LOADS} other ` +
+      `loads can still run, within the limit on keys`,
+      `the stale value is returned, and its refresh is queued. When ${
         number(Revalidations.WAITING_KEYS)
-      } wait, the half with the newer values is dropped`
+      } refreshes are queued, only the half with the oldest values stays in the queue`
     ],
     [
-      "loads without callers that outlast `maxWait`",
-      `${number(OVERDUE_KEYS)} keys of a cache, ${OVERDUE_LOADS} loads of a key, for ` +
+      "loads that are still running after `maxWait`, and for which no caller is waiting",
+      `${number(OVERDUE_KEYS)} keys per cache and ${OVERDUE_LOADS} loads per key, each for up to ` +
       `${OVERDUE_MILLIS / 60_000} minutes`,
-      "the signal is aborted, and the result is dropped"
+      "the load's `signal` is aborted, and its result is discarded"
     ]
   ],
   "Clients of `connect`": [
@@ -273,53 +286,54 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "the writes of further clients are refused"
     ],
     [
-      "time for which the cluster remembers a client without writes and leases",
+      "time for which the cluster keeps the session of a client that neither writes nor has leases",
       `${ClientCommand.IDLE_MILLIS / 1_000} seconds`,
-      "its next write registers it again"
+      "the client's next write opens a new session"
     ],
     [
-      "writes of one client that are under way",
+      "writes of one client that are in flight",
       `${number(ClientCommand.UNANSWERED_LIMIT)}; fewer just after a failover`,
-      "the next ones wait in the client"
+      "further writes wait in the client"
     ],
     [
       "requests that wait in one client",
       `${number(ClientReads.PENDING_READS)} reads; ${number(PENDING_WRITES)} writes of ` +
       `${bytes(PENDING_BYTES)} together`,
-      "further ones fail with `Unavailable`"
+      "further requests fail with `Unavailable`"
     ],
     [
-      "arguments of one write, where an entry of `setMany` has up to 5",
+      "arguments of one write. Each entry of `setMany` uses up to 5 arguments",
       number(ARGUMENTS_LIMIT),
       "the write is refused: split it into several"
     ],
     [
-      "reply that is kept for a write that may be sent again",
+      "size of a reply that the cluster keeps in case the client retries the write",
       bytes(ClientEntry.REPLY_LIMIT_BYTES),
       "if the connection breaks before the reply arrives, the write has happened, but its reply " +
       "is lost"
     ],
     [
-      "all kept replies together",
+      "total size of the replies that are kept for retries",
       `${bytes(ClientTable.KEPT_LIMIT_BYTES)}, where each counts as its length plus about ` +
       `${ClientTable.OVERHEAD_BYTES} bytes`,
-      "a write that is sent again is not applied twice, but fails with `UnknownOutcome`"
+      "a retried write is not applied twice, but fails with `UnknownOutcome`"
     ],
     [
-      "keys or arguments of one read, and the values in its reply",
-      `${number(ARGUMENTS_LIMIT)}, and ${bytes(Protocol.REPLY_LIMIT_BYTES)}`,
+      "size of one read and its reply",
+      `${number(ARGUMENTS_LIMIT)} keys or arguments, and ${bytes(Protocol.REPLY_LIMIT_BYTES)} ` +
+      `of returned values`,
       "the read is refused: split it into several"
     ],
     [
       "unanswered requests of one client at a node",
       `${number(ClientConnection.UNANSWERED_LIMIT)}, and ` +
       bytes(ClientConnection.UNANSWERED_LIMIT_BYTES),
-      "the next requests are read when earlier ones have been answered"
+      "the node stops reading from the connection until it has answered earlier requests"
     ],
     [
-      "subscriptions and streams of changes of one client",
+      "subscriptions and change streams of one client",
       number(Pushes.OPEN_LIMIT),
-      "the next one is refused"
+      "further subscriptions and streams are refused"
     ],
     [
       "messages and replies that a client has not read",
@@ -327,10 +341,10 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "a subscription that gets a further message fails with `MessagesLost`"
     ],
     [
-      "messages that a node keeps for clients that change their node",
+      "recent messages that a node keeps for subscribers that fail over from another node",
       `at most ${bytes(MemoryShares.ample.messagesBytes)}, ` +
-      `with ${MessageHistory.OVERHEAD_BYTES} bytes for each`,
-      "a subscription that has missed older ones fails with `MessagesLost`"
+      `including ${MessageHistory.OVERHEAD_BYTES} bytes of overhead for each message`,
+      "a subscription that has missed older messages fails with `MessagesLost`"
     ]
   ],
   "Clients of one node": [
@@ -342,7 +356,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     [
       "unanswered requests of one connection",
       `${number(UNANSWERED_LIMIT)}, and ${bytes(UNANSWERED_LIMIT_BYTES)} of arguments`,
-      "the next requests are read when earlier ones have been answered"
+      "the node stops reading from the connection until it has answered earlier requests"
     ],
     [
       "keys that one blocking command waits for",
@@ -352,17 +366,17 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     [
       "keys that all blocking commands wait for together",
       number(Waiters.TOTAL_KEYS_LIMIT),
-      "further ones are refused with `-TRYAGAIN`"
+      "further blocking commands are refused with `-TRYAGAIN`"
     ],
     [
       "replies that a client has not read",
       bytes(ServerContext.OUTPUT_LIMIT_BYTES),
-      "the next replies are written when the client has read some"
+      "the node stops writing replies until the client reads"
     ],
     [
       "published messages and invalidations that a client has not read",
       bytes(ServerContext.PUSHED_LIMIT_BYTES),
-      "its connection is closed"
+      "the client's connection is closed"
     ]
   ],
   "Client-side caching": [
@@ -379,7 +393,8 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "keys tracked for the scripts of one request",
-      `${number(ScriptReads.LIMIT_BYTES)} bytes, with ${ScriptReads.KEY_BYTES} more for each name`,
+      `${number(ScriptReads.LIMIT_BYTES)} bytes, where each key name counts as its length plus ` +
+      `${ScriptReads.KEY_BYTES} bytes`,
       "the client receives an invalidation of all keys"
     ],
     [
@@ -395,55 +410,62 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "the users file is refused"
     ],
     [
-      "steps to compare names with the patterns of a user, where a pattern such as `app:*` takes one",
+      "steps to compare names with the patterns of a user, where a pattern such as `app:*` " +
+      "takes one step",
       `${number(Pattern.STEPS_LIMIT)} for one name, ${number(Denials.STEPS_LIMIT)} for one request`,
       "the request is refused with `-NOPERM`"
     ]
   ],
   "Scripts": [
     [
-      "time of the scripts of one request or transaction",
+      "running time of the scripts of one request or transaction",
       `\`--script-time-limit\`: ${DEFAULT_TIME_LIMIT_MILLIS / 1_000} s`,
       "the script is stopped with an error, and has changed nothing"
     ],
     [
-      "their work, which includes their memory and replies",
-      `\`--script-work-limit\`: none, or at most ${bytes(ScriptBudget.MOST_WORK_BYTES)}`,
-      "the same"
+      "work of these scripts, measured in bytes like the cost of a write, including their " +
+      "memory and replies",
+      `\`--script-work-limit\`: unlimited by default, and can be set to at most ` +
+      `${bytes(ScriptBudget.MOST_WORK_BYTES)}`,
+      "as in the previous row"
     ],
     [
       "memory in use on the leader while a script runs",
-      `${100 * ScriptMemory.FULL}% of its heap or of its machine`,
-      "the same"
+      `${100 * ScriptMemory.FULL}% of the leader's heap or of its machine's memory`,
+      "as in the previous row"
     ],
     [
-      "length of a string of Lua, and of a script's reply",
+      "length of a Lua string, and of a script's reply",
       bytes(ALLOCATION_LIMIT_BYTES),
-      "the same"
+      "as in the previous row"
     ],
     [
       "keys of a Lua table outside its array part, and keys that one script changes",
       `${number(ENTRIES_LIMIT)} and ${number(Undo.KEYS_LIMIT)}`,
-      "the same"
+      "as in the previous row"
     ],
-    ["bytes that one call copies, as by `BITOP`", bytes(copied.one), "the same"],
+    [
+      "bytes copied by one command in a script, such as `BITOP`",
+      bytes(copied.one),
+      "as in the previous row"
+    ],
     ["length of a script or a library", bytes(ScriptTable.TEXT_LIMIT_BYTES), "it is refused"],
     [
-      "all libraries of functions together",
-      `${bytes(LibraryTable.LIMIT_BYTES)}, where each library and each function counts ` +
-      `${LibraryTable.OVERHEAD_BYTES} bytes more`,
+      "total size of all function libraries",
+      `${bytes(LibraryTable.LIMIT_BYTES)}, where each library and each function adds ` +
+      `${LibraryTable.OVERHEAD_BYTES} bytes of overhead`,
       "the next library is refused"
     ],
     [
-      "scripts of `EVAL` that `EVALSHA` finds",
+      "scripts that `EVAL` adds to the script cache",
       number(Limits.standard.recentScripts),
-      "the least recently used one is forgotten"
+      "the least recently used script is evicted"
     ],
     [
-      "all scripts together",
+      "total size of the script cache",
       `${bytes(ScriptTable.LIMIT_BYTES)}, where each counts as its length plus ` +
       `${ScriptTable.OVERHEAD_BYTES} bytes`,
-      "scripts of `EVAL` are forgotten, then `SCRIPT LOAD` is refused"
+      "scripts that `EVAL` added are evicted. If that is not enough, `SCRIPT LOAD` is refused"
     ],
     [
       "nesting of blocks and expressions",
@@ -457,7 +479,8 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "nesting of calls",
-      `${number(CALLS_LIMIT)}, of which ${TASKS_LIMIT} by \`pcall\`, metamethods and libraries`,
+      `${number(CALLS_LIMIT)}, of which ${TASKS_LIMIT} may be calls through \`pcall\`, ` +
+      `metamethods and libraries`,
       "the error `stack overflow` or `C stack overflow`"
     ],
     [
@@ -466,15 +489,19 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "the error `stack overflow` or `too many results to unpack`"
     ],
     ["length of a Lua pattern", bytes(PATTERN_LIMIT_BYTES), "a Lua error"],
-    ["levels of tables in JSON and MessagePack", number(Nesting.NESTING_LIMIT), "a Lua error"],
+    ["nesting of tables in JSON and MessagePack", number(Nesting.NESTING_LIMIT), "a Lua error"],
     [
-      "levels of tables in a reply",
+      "nesting of tables in a reply",
       number(ValueToReply.DEPTH_LIMIT),
       "an error is returned instead"
     ],
-    ["length of an error or a status", bytes(ValueToReply.LINE_LIMIT_BYTES), "it is cut off"],
     [
-      "rules of a user that runs scripts",
+      "length of an error or status reply",
+      bytes(ValueToReply.LINE_LIMIT_BYTES),
+      "the text is truncated"
+    ],
+    [
+      "size of the ACL rules of a user that runs scripts",
       bytes(EncodedRights.LIMIT_BYTES),
       "the script is refused with `-NOPERM`"
     ]
@@ -488,7 +515,7 @@ export const limits = (): string =>
   Object.entries(sections).map(([title, rows]) =>
     [
       `## ${title}\n`,
-      row("what", "limit", "above the limit"),
+      row("what", "limit", "when the limit is exceeded"),
       "|---|---|---|",
       ...rows.map((cells) => row(...cells))
     ].join("\n")

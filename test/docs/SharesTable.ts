@@ -10,20 +10,35 @@ const SIZES = [[256, 128], [512, 256], [1024, 512], [4096, 2048], [16_384, 4096]
 type Share = Exclude<keyof MemoryShares.Shares, keyof MemoryShares.Sizes>
 
 const holders: Readonly<Record<Share, readonly [string, string]>> = {
-  keysBytes: ["keys", "keys are evicted, or writes are refused with `-OOM`"],
+  keysBytes: ["keys and values", "keys are evicted, or writes are refused with `-OOM`"],
   queueBytes: ["each queue of writes", "writes are refused with `-TRYAGAIN`, or wait"],
-  logBytes: ["latest entries of the log", "older ones are read from the disk"],
-  windowsBytes: ["bytes on their way to all followers", "the leader waits; each may have 1 MiB"],
-  snapshotBufferBytes: ["each of two buffers of a snapshot", "the snapshot waits for the disk"],
-  clientsBytes: ["all connections together", "the largest may be closed"],
-  replyBytes: ["one reply, beyond the size of the keys", "it is [dropped](#large-replies)"],
-  viewsBytes: ["views of long reads that wait", "further ones are refused"],
+  logBytes: ["latest entries of the log", "older entries are read from the disk"],
+  windowsBytes: [
+    "data in flight to all followers",
+    "the leader waits, but may always have 1 MiB in flight to each follower"
+  ],
+  snapshotBufferBytes: [
+    "each of the two write buffers of a snapshot",
+    "the snapshot waits for the disk"
+  ],
+  clientsBytes: [
+    "all connections together",
+    "the connections that use the most memory may be closed"
+  ],
+  replyBytes: [
+    "amount by which one reply may exceed the size of all data",
+    "the reply is [replaced by an error](#large-replies)"
+  ],
+  viewsBytes: [
+    "[views](#large-replies) held by long reads",
+    "further reads that need a view are refused"
+  ],
   trackingBytes: [
-    "keys tracked for Redis clients, and as much for near caches",
+    "keys tracked for Redis clients. Near caches have a separate share of the same size",
     "some keys are invalidated"
   ],
-  messagesBytes: ["latest messages", "the oldest are dropped"],
-  slowLogBytes: ["slow log", "the older half is dropped"]
+  messagesBytes: ["recent pub/sub messages", "the oldest messages are dropped"],
+  slowLogBytes: ["slow log", "the older half of the entries is dropped"]
 }
 
 const columns = SIZES.map(([machine, heap]) =>
@@ -32,7 +47,7 @@ const columns = SIZES.map(([machine, heap]) =>
 
 export const shares = (): string =>
   [
-    row("machine / heap", ...SIZES.map((sizes) => sizes.join(" / ")), "above the share"),
+    row("machine / heap", ...SIZES.map((sizes) => sizes.join(" / ")), "when the share is exceeded"),
     row("---", ...SIZES.map(() => "--:"), "---"),
     ...Object.entries(holders).map(([name, [what, above]]) =>
       row(
