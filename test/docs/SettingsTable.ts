@@ -14,22 +14,24 @@ interface Meaning {
 
 /** In the order of the table. */
 const meanings: Readonly<Record<string, Meaning>> = {
-  "maxmemory": { flag: "max-memory", text: "limit for the keys, in bytes" },
+  "maxmemory": { flag: "max-memory", text: "memory limit for the keys, in bytes" },
   "maxmemory-policy": { flag: "max-memory-policy", text: "eviction policy" },
   "script-time-limit": {
     flag: "script-time-limit",
     text: "milliseconds after which this node, as the leader, stops a script"
   },
-  "maxmemory-samples": { text: "keys that are compared to find one to evict" },
+  "maxmemory-samples": { text: "number of keys that are sampled for each eviction" },
   "notify-keyspace-events": {
     flag: "notify-keyspace-events",
     text: "keyspace notifications that this node publishes"
   },
   "slowlog-log-slower-than": {
-    text: "microseconds from which on a request is in the slow log; -1: none is"
+    text: "threshold of the slow log, in microseconds; -1 disables the slow log"
   },
-  "slowlog-max-len": { text: "number of entries of the slow log" },
-  "tracking-table-max-keys": { text: "keys tracked for client-side caching; 0: no limit" }
+  "slowlog-max-len": { text: "maximum number of entries in the slow log" },
+  "tracking-table-max-keys": {
+    text: "maximum number of keys tracked for client-side caching; 0 means no limit"
+  }
 }
 
 /** These cannot change. They repeat a flag, a limit or what other pages say, so they get no row. */
@@ -63,11 +65,11 @@ const row = (...cells: ReadonlyArray<string>): string => `|${cells.join("|")}|`
 const rangeOf = (refusal: string, hasFlag: boolean): string | undefined => {
   const [, least, most] = /must be between (\S+) and (\S+) inclusive/.exec(refusal) ?? []
   if (least !== undefined && most !== undefined) {
-    return BigInt(most) > Number.MAX_SAFE_INTEGER ? `from ${least}` : `${least} to ${most}`
+    return BigInt(most) > Number.MAX_SAFE_INTEGER ? `${least} or more` : `${least} to ${most}`
   }
   if (!hasFlag) return refusal.includes("memory value") ? "bytes" : undefined
   return /one of the following|memory value|event class character|a time such as/.test(refusal)
-    ? "as the flag"
+    ? "same as the flag"
     : undefined
 }
 
