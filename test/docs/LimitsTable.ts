@@ -117,7 +117,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       "total size of all keys and values",
       `\`--max-memory\`, and ${bytes(Layout.standard.capacityBytes)} of memory for keys with ` +
       `values of up to ${bytes(Layout.standard.packedBytes)} ` +
-      "([operations](operations.md#limit-the-memory))",
+      "([operations](operations.md#memory-limit-and-eviction))",
       "keys are evicted, or writes are refused with `-OOM`"
     ]
   ],
