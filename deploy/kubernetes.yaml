@@ -90,7 +90,7 @@ spec:
             - --redis=0.0.0.0:6379
             - --announce=$(POD).raftcache-peers.$(NAMESPACE).svc:6379
             - --http=0.0.0.0:7180
-            # The memory below exceeds 1.5 times this and 350 MB (docs/performance.md).
+            # The memory below exceeds 1.7 times this and 350 MB (docs/performance.md).
             - --max-memory=256mb
             - --log-format=json
           env:

@@ -68,7 +68,7 @@ const REDACTED = "<redacted"
 
 /**
  * The text of a key of a collection, or of the name of a channel. Besides a string, it may be a
- * number, or an object with a `toString` of its own, such as an `ObjectId` of MongoDB.
+ * number, or an object with a `toString` of its own, such as the id of a database.
  */
 export const name = (what: string, given: unknown): Checked<string> => {
   if (typeof given === "string") return Either.right(given)

@@ -6,8 +6,8 @@ import type { CallOptions, Duration, ReadOptions, Schema } from "./Requests.js"
 export interface LoadContext {
   /**
    * Is aborted when all callers have stopped waiting for the load, or when the cache is closed. The
-   * result of the load is then discarded. But if the loader never accesses `signal`, its result is
-   * still cached.
+   * result of the load is then discarded. But if the loader never accesses `signal` and the cache
+   * is still open, its result is still cached.
    */
   readonly signal: AbortSignal
 }

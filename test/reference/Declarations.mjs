@@ -68,7 +68,9 @@ const fieldsOf = ({ parameters = [], signatures = [], type }) => {
   return [...fields, ...[...signatures, ...parameters].flatMap(fieldsOf)]
 }
 
-export const isMethod = (member) => signaturesOf(member) !== undefined
+/** In the APIs for Effect, an operation without arguments is a field. */
+export const isMethod = (member) =>
+  signaturesOf(member) !== undefined || member.type?.name === "Effect"
 
 /** `owner` is the anchor of the declaration or of the member to which this member belongs. */
 export const anchorOfMember = (owner, { name }) => `${owner}-${name.toLowerCase()}`

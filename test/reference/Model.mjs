@@ -23,6 +23,7 @@ const MOST_USED = [
   "RaftCache",
   "OpenCache",
   "simulate",
+  "run",
   "layer",
   "layerClient"
 ]

@@ -108,15 +108,13 @@ const contentsOf = (items, homeOf) => {
   const links = (list) => list.map((item) => linkTo(item, item.page)).join(", ")
   return groupBy(items, ({ group }) => group).flatMap(([group, all]) => {
     const values = all.filter(isValue)
-    const owners = all.filter((item) => methodsOf(item).some((it) => homeOf(it) === item))
+    const owners = all.filter((item) => methodsOf(item).length > 0)
     const types = all.filter((item) => !values.includes(item) && !owners.includes(item))
     return [
       `- **${group}**${values.length > 0 ? `: ${links(values)}` : ""}`,
       ...owners.map((item) => {
-        const methods = methodsOf(item).filter((it) => homeOf(it) === item)
-        return `  - ${links([item])}: ${
-          methods.map((it) => mentionOf(it, item, item.page)).join(", ")
-        }`
+        const methods = methodsOf(item).map((it) => mentionOf(it, homeOf(it) ?? item, item.page))
+        return `  - ${links([item])}: ${methods.join(", ")}`
       }),
       ...types.length > 0 ? [`  - Types: ${links(types)}`] : []
     ]

@@ -57,7 +57,7 @@ export interface Work<A, E, R> {
   readonly compute: (claim: number | undefined) => Effect.Effect<Computed<A>, E, R>
   /** The error of a client that may not claim the key, and so could never store a value. */
   readonly rejected?: (rejected: Rejected) => E
-  /** Receives the errors that are not passed to any caller, such as a failed refresh. */
+  /** Receives the errors that no caller sees. */
   readonly report?: (mishap: Mishap, cause: Cause.Cause<unknown>) => Effect.Effect<void>
   /** Converts the text that another caller has computed to a value for this caller. */
   readonly decode: (text: string) => A

@@ -44,7 +44,7 @@ export interface Cluster
 
 /** Ids and values mean nothing to a loader, so they have no types here. */
 export interface Definition {
-  /** The prefix of all keys. */
+  /** The beginning of all its keys. */
   readonly prefix: Key
   /** These three may throw. `keyNow` is the key of an id that gave `key`, and may have changed. */
   readonly keyNow: (id: unknown, key: Key) => Key | undefined

@@ -162,8 +162,8 @@ export class SessionStore extends EventEmitter {
   }
 
   /**
-   * Deletes all sessions. `deletePrefix` leaves the keys that are written meanwhile, and a request
-   * in flight may write its session.
+   * Deletes all sessions. Unlike `deletePrefix`, this also deletes an existing session that a
+   * request in flight saves in the meantime.
    */
   clear(callback?: Callback): Promise<void> {
     return this.#run(callback, async (cache) => {

@@ -15,9 +15,8 @@ export interface ServerTls<S = string> extends Files, TlsSettings<S> {
   readonly certFile: string
   readonly keyFile: string
   /**
-   * Whether clients must present a certificate from a CA in `caFile` (mTLS). With `optional`,
-   * clients need no certificate, but a certificate that a client presents is verified. Default
-   * `yes` with `caFile`, otherwise `no`.
+   * Whether clients must show a certificate from an authority in `caFile`. With `optional`, only a
+   * certificate that is shown must be from there. Default `yes` with `caFile`, otherwise `no`.
    */
   readonly authClients?: "yes" | "no" | "optional" | undefined
   /** With `optional`, clients without TLS are served, too. Default `required`. */

@@ -355,7 +355,7 @@ const subcommands: ReadonlyArray<RedisCommand> = [
     {
       ...ADMIN,
       differs:
-        "Finds only the clients of this node. One whose pop is under way still gets its reply."
+        "Finds only the clients of this node. A client whose pop is in flight gets its reply."
     }
   ),
   local("client|unpause", "", 2, "6.2.0", ok, "Does nothing.", {

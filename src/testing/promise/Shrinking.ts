@@ -38,9 +38,8 @@ const traitsOf = (error: unknown): string => {
 }
 
 /**
- * Leaves out ever smaller groups of faults, the last ones first, in at most this number of
- * additional runs. `run` runs the seed with these faults only. Its failure counts if it has the
- * traits of the first one.
+ * Leaves out ever smaller groups of faults, the last ones first, in at most so many runs. `run`
+ * runs the seed with these faults only. Its failure counts if it has the traits of the first one.
  */
 export const shrink = async <A extends Failed>(
   first: A,
