@@ -2,7 +2,7 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { once } from "node:events"
 import * as Net from "node:net"
-import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.js"
+import { cleanUp, Cluster, freePorts, Node, raftInfo, temporaryFolder } from "./Cluster.js"
 import { eventually } from "./Eventually.js"
 import { answers, ANY_PORT, get, urlOf } from "./Http.js"
 
@@ -53,9 +53,10 @@ describe("a node with --http", () => {
     await Promise.all([leader.start(), old.start()])
     await answers(old, "/readyz", "ok\n")
     // Either node can win the first election.
-    await eventually(async () =>
-      await leader.ask((client) => client.send("RAFT", "TRANSFER", "n0")) === "n0" || undefined
-    )
+    await eventually(async () => {
+      await leader.ask((client) => client.send("RAFT", "TRANSFER", "n0"))
+      return (await leader.ask(raftInfo))?.["leader_id"] === "n0" || undefined
+    })
     await fresh.start()
     await answers(fresh, "/readyz", "waits for a connection to n1, which the leader reaches")
     assert.deepStrictEqual(await get(old, "/readyz"), [200, "ok\n"])
