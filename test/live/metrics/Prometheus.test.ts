@@ -126,7 +126,7 @@ describe("the alert rules", () => {
     for (const rule of rules) {
       const [, page, anchor] = /runbook: (\S+)#(\S+)/.exec(rule)!
       expect(readFileSync(join(ROOT, page!), "utf8").toLowerCase())
-        .toContain(`# ${anchor!.replaceAll("-", " ")}\n`)
+        .toMatch(new RegExp(`# ${anchor!.replaceAll("-", " ")}\n|<a id="${anchor}">`))
     }
   })
 

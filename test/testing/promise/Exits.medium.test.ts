@@ -42,7 +42,7 @@ describe("a service that always exits", () => {
   ])("is started less and less often by a test that %s", async (_, wait) => {
     const web = vi.fn<() => never>(broken)
     const report = await failureOf(run((cluster) => (cluster.launch("web", web), wait(cluster))))
-    expect(report.search(REPORT)).toBe(0)
+    expect(report).toMatch(new RegExp(`^${REPORT.source}`))
     expect(web.mock.calls.length).toBeLessThanOrEqual(40)
     expect(console.warn).toHaveBeenCalledWith(expect.stringMatching(REPORT))
   })
