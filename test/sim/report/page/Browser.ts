@@ -57,6 +57,8 @@ class ResizeObserver {
 }
 
 export const open = async (html: string): Promise<Page> => {
+  // The teardown deletes these globals of Node.js, which later test files need.
+  const globals = { fetch, MessagePort, Request, Response }
   const environment = await builtinEnvironments["happy-dom"].setup(globalThis, {})
   const written: Array<string> = []
   document.write(html)
@@ -82,6 +84,9 @@ export const open = async (html: string): Promise<Page> => {
         input!.value = text
         input!.dispatchEvent(new Event("input"))
       }),
-    close: async () => environment.teardown(globalThis)
+    close: async () => {
+      await environment.teardown(globalThis)
+      Object.assign(globalThis, globals)
+    }
   }
 }
