@@ -122,11 +122,13 @@ require_valid_backup() {
   fail "nothing was changed, because no node could verify $argument"
 }
 
-# Prints a line for each folder that matches $folders, on each volume.
+# Prints a line for each folder that matches $folders, on each volume. Log messages are skipped.
 list_logs() {
   for node in $nodes; do
     script="for folder in $folders; do
-      echo $node: \"\$(raftcache recover --data \"\$folder\" --to $new 2>&1 | head -n 1)\"
+      raftcache recover --data \"\$folder\" --to $new 2>&1 | while read -r line; do
+        case \$line in timestamp=* | '{'*) ;; *) echo $node: \"\$line\" && break ;; esac
+      done
     done"
     "${platform}_run" "$@" </dev/null || exit
   done

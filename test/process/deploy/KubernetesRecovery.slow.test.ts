@@ -119,7 +119,8 @@ describe("a recovery from quorum loss", () => {
   it("uses the data of the survivor, and is refused when it is run again", async () => {
     const { expectEverywhere, kubectl, pods } = await install()
     for (const pod of [0, 2]) await pods.destroy(pod)
-    expect(await kubectl.run(inspect)).toMatch(/^raftcache-1: .* entries up to \d+ \(term \d+\)$/m)
+    const withWarning = await kubectl.run("export RAFTCACHE_MISTYPED=1", inspect)
+    expect(withWarning).toMatch(/^raftcache-1: .* entries up to \d+ \(term \d+\)$/m)
     await expect(kubectl.run(recover.replace("-1", "-0"))).rejects.toThrow(
       /does not contain the data/
     )
