@@ -8,7 +8,7 @@ const src = join(import.meta.dirname, "../../src")
 export const load = async () => {
   const { outputFiles } = await build({
     stdin: {
-      contents: `export * as Command from "./kv/Command.js"
+      contents: `export * as Command from "./contract/Command.js"
         export * as CommandTable from "./kv/CommandTable.js"
         export * as Machine from "./kv/Machine.js"
         export * as FeatureLevel from "./raft/FeatureLevel.js"

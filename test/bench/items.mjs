@@ -5,7 +5,7 @@
  *
  *   npm run bench -- items [--items N] [--rounds N]
  */
-import { spawnSync } from "node:child_process"
+import { execFileSync } from "node:child_process"
 import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import { load, used } from "./BareStore.mjs"
@@ -104,6 +104,6 @@ if (values.type !== undefined) {
   for (const type of Object.keys(TYPES)) {
     const flags = ["--items", values.items, "--rounds", values.rounds, "--type", type]
     const args = ["--expose-gc", "--single-threaded", fileURLToPath(import.meta.url), ...flags]
-    spawnSync(process.execPath, args, { stdio: "inherit" })
+    execFileSync(process.execPath, args, { stdio: "inherit" })
   }
 }

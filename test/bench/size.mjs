@@ -5,7 +5,7 @@
  *
  *   npm run bench -- size [--keys N]
  */
-import { spawnSync } from "node:child_process"
+import { execFileSync } from "node:child_process"
 import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import { load, used } from "./BareStore.mjs"
@@ -62,6 +62,6 @@ if (values.kind !== undefined) {
   for (const kind of Object.keys(KINDS)) {
     const self = fileURLToPath(import.meta.url)
     const args = ["--expose-gc", "--max-old-space-size=8192", self, "--keys", values.keys]
-    spawnSync(process.execPath, [...args, "--kind", kind], { stdio: "inherit" })
+    execFileSync(process.execPath, [...args, "--kind", kind], { stdio: "inherit" })
   }
 }
