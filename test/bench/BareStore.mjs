@@ -1,4 +1,4 @@
-/** A store without a node, for benchmarks of its memory and its commands. Needs `--expose-gc`. */
+/** A store without a node, for benchmarks of its memory and its commands. */
 import { build } from "esbuild"
 import { join } from "node:path"
 
@@ -9,6 +9,7 @@ export const load = async () => {
   const { outputFiles } = await build({
     stdin: {
       contents: `export * as Command from "./contract/Command.js"
+        export * as EncodedReply from "./contract/replies/EncodedReply.js"
         export * as CommandTable from "./kv/CommandTable.js"
         export * as Machine from "./kv/Machine.js"
         export * as FeatureLevel from "./raft/FeatureLevel.js"
@@ -26,6 +27,7 @@ export const load = async () => {
   )
 }
 
+/** Needs `--expose-gc`. */
 export const used = () => {
   for (let round = 0; round < 4; round++) globalThis.gc()
   const { arrayBuffers, heapUsed, rss } = process.memoryUsage()

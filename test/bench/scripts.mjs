@@ -2,31 +2,14 @@
  * `npm run bench -- scripts`: the processor time that a replica takes to apply a script, against
  * its commands as entries of their own. The script moves a job through a queue.
  */
-import { build } from "esbuild"
-import { join } from "node:path"
+import { load } from "./BareStore.mjs"
 import { median, row } from "./Table.mjs"
 
 const JOBS = 10_000
 const WARM_UP_ROUNDS = 2
 const ROUNDS = 7
 
-const { outputFiles: [bundle] } = await build({
-  stdin: {
-    contents: `
-      export * as Command from "./kv/Command.js"
-      export * as Machine from "./kv/Machine.js"
-      export * as EncodedReply from "./kv/replies/EncodedReply.js"
-      export { Store } from "./kv/store/Store.js"
-      export { NEWEST } from "./raft/FeatureLevel.js"`,
-    resolveDir: join(import.meta.dirname, "../../src")
-  },
-  bundle: true,
-  format: "esm",
-  write: false
-})
-const { Command, EncodedReply, Machine, NEWEST, Store } = await import(
-  `data:text/javascript,${encodeURIComponent(bundle.text)}`
-)
+const { Command, EncodedReply, FeatureLevel, Machine, Store } = await load()
 
 const SCRIPT = `
 local id, data = ARGV[1], ARGV[2]
@@ -57,7 +40,7 @@ const commandsOf = (id) =>
 const store = new Store()
 let index = 0
 const encode = (words) => Command.encodeCall(Command.words(...words))
-const apply = (entry) => Machine.apply(store, entry, ++index, NEWEST)
+const apply = (entry) => Machine.apply(store, entry, ++index, FeatureLevel.NEWEST)
 
 const sha = Buffer.from(EncodedReply.read(apply(encode(["SCRIPT", "LOAD", SCRIPT]))).value)
 const ids = Array.from({ length: JOBS }, (_, id) => String(id))
