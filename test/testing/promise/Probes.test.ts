@@ -116,6 +116,23 @@ const PROBES: Record<string, (one: Taken, other: Taken) => Promise<unknown>> = {
         timer.ref().hasRef()
       ])
     }),
+  "immediates, intervals and promised timers have their arguments": (one, other) =>
+    Promise.all([
+      new Promise((resolve) => one.setImmediate(resolve, "immediate")),
+      one.sleep(1, "promised"),
+      new Promise((resolve) => {
+        const seen: Array<string> = []
+        const timer = one.setInterval(
+          (word) => {
+            if (seen.push(word) < 2) return
+            other.clearInterval(timer)
+            resolve(seen)
+          },
+          1,
+          "interval"
+        )
+      })
+    ]),
   "an interval repeats until it is cleared": (one, other) =>
     new Promise((resolve) => {
       let count = 0

@@ -27,8 +27,8 @@ interface Timeout {
   _idleTimeout: number
   readonly _repeat: number | null
   readonly _timerArgs: Array<unknown> | undefined
-  /** Null once the timer is cleared. */
-  _onTimeout: Callback | null
+  /** Null or undefined once the timer is cleared. */
+  _onTimeout: Callback | null | undefined
 }
 
 /** A real timer that will do nothing by itself. */
@@ -47,14 +47,15 @@ export interface DisarmedTimeout {
 /** Call this and the next while Node.js makes the timer. */
 export const disarmTimeout = (real: NodeJS.Timeout): DisarmedTimeout => {
   const own = fitting<Timeout>(real, "_idleTimeout", "_repeat", "_timerArgs", "_onTimeout")
-  const millis = own._idleTimeout
+  // Newer versions of Node.js drop the arguments when the real timer ends.
+  const { _idleTimeout: millis, _timerArgs: given = [] } = own
   own._idleTimeout = NEVER_MILLIS
   return {
     millis,
     repeats: own._repeat !== null,
     isOfServer: own._onTimeout?.name === "bound checkConnections",
-    call: () => own._onTimeout?.apply(real, own._timerArgs ?? []),
-    isCleared: () => own._onTimeout === null,
+    call: () => own._onTimeout?.apply(real, given),
+    isCleared: () => !own._onTimeout,
     unlist: () => {
       const work = own._onTimeout
       real.close()
@@ -72,23 +73,26 @@ interface Immediate {
 /** Returns what calls it, unless it was cleared. */
 export const disarmImmediate = (real: NodeJS.Immediate): () => void => {
   const own = fitting<Immediate>(real, "_onImmediate", "_argv", "_destroyed")
-  const work = own._onImmediate
+  const { _argv: given = [], _onImmediate: work } = own
   let isCleared = (): boolean => own._destroyed
   // Once the real one has run, only `clearImmediate` still looks at it.
   own._onImmediate = () => {
     isCleared = () => false
     Turns.realNextTick(onClearImmediate, real, () => isCleared = () => true)
   }
-  return () => void (isCleared() || work.apply(real, own._argv ?? []))
+  return () => void (isCleared() || work.apply(real, given))
 }
 
 /** Makes the real `clearImmediate` call `clear`, and otherwise ignore the object. */
 export const onClearImmediate = <A>(target: A, clear: (self: A) => void): void =>
-  void Object.defineProperty(target, "_destroyed", {
-    enumerable: false,
-    get(this: A) {
-      clear(this)
-      return true
+  void Object.defineProperties(target, {
+    _onImmediate: { value: clear },
+    _destroyed: {
+      enumerable: false,
+      get(this: A) {
+        clear(this)
+        return true
+      }
     }
   })
 
