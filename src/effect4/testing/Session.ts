@@ -4,6 +4,7 @@
  * processes of `simulate` need nothing special for them.
  */
 import { Clock, Context, Data, Deferred, Effect, Exit, Layer } from "effect-4"
+import * as TestClocks from "../../api/TestClocks.js"
 import * as Promised from "../../promise/index.js"
 import * as Simulated from "../../testing/promise/index.js"
 import type { Cluster, Internals, Process } from "../../testing/promise/index.js"
@@ -29,14 +30,11 @@ export class ProcessEnded extends Data.TaggedError("ProcessEnded")<{ readonly no
 /** A process that could not connect tries again, as if a supervisor restarted it. */
 const RECONNECT_MILLIS = 1_000
 
-const notTestClock = (): Effect.Effect<never> =>
-  Effect.die(new Error("a simulated cluster has no TestClock. Effect.sleep lets its time pass"))
-
 /** The usual clock, in place of a `TestClock`, under which no timer of a program would fire. */
 const clockWith = (wait: (sleep: Effect.Effect<void>) => Effect.Effect<void>): Clock.Clock => {
   const usual = Clock.Clock.defaultValue()
   const sleep: Clock.Clock["sleep"] = (time) => wait(usual.sleep(time))
-  return Object.assign(Object.create(usual), { sleep, adjust: notTestClock, setTime: notTestClock })
+  return Object.assign(Object.create(usual), { sleep }, TestClocks.refusals(Effect.die))
 }
 
 const PROGRAM_CLOCK = clockWith((sleep) => sleep)

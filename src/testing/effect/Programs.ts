@@ -5,6 +5,7 @@
  */
 import { Context, Effect, Exit, Random, Runtime, RuntimeFlags, Scope } from "effect"
 import type { Duration } from "effect"
+import * as TestClocks from "../../api/TestClocks.js"
 import type { ClientHost } from "../../sim/clients/ClientHost.js"
 import type { Host } from "../../sim/cluster/Host.js"
 import type { World } from "../../sim/engine/World.js"
@@ -15,6 +16,8 @@ const runtimeFlags = RuntimeFlags.disable(
   Runtime.defaultRuntimeFlags,
   RuntimeFlags.RuntimeMetrics
 )
+
+export const NO_TEST_CLOCK: object = TestClocks.refusals(Effect.die)
 
 export interface Options extends Omit<OutsideWorld.Surroundings, "clock"> {
   /** Called when a new process is ready to run programs. */
@@ -120,6 +123,7 @@ export class Programs {
     const count = (by: number) => Effect.sync(() => void (this.#sleeping += by))
     const clock = {
       ...service,
+      ...NO_TEST_CLOCK,
       sleep: (duration: Duration.Duration) =>
         Effect.acquireUseRelease(count(1), () => service.sleep(duration), () => count(-1))
     }

@@ -19,7 +19,7 @@ import * as Globals from "../Globals.js"
 import type { Provided } from "../Replicas.js"
 import * as TestScenario from "../TestScenario.js"
 import * as OutsideWorld from "./OutsideWorld.js"
-import { Programs } from "./Programs.js"
+import { NO_TEST_CLOCK, Programs } from "./Programs.js"
 import type { Setting } from "./Programs.js"
 import * as TestClient from "./TestClient.js"
 
@@ -89,7 +89,7 @@ export class TestCluster {
     faults.startSeeded(options.faults)
     this.scheduler = Scheduler.make((task) => this.#schedule(task))
     const { service } = new SimClock(this.world.timeline, NO_NODE, TestScenario.EXACT_CLOCK)
-    this.clock = { ...service, sleep: (time) => this.#sleep(time) }
+    this.clock = { ...service, ...NO_TEST_CLOCK, sleep: (time) => this.#sleep(time) }
     const surroundings = { clock: this.clock, chance: this.#chance, refused: undefined }
     OutsideWorld.surround(this.scheduler, surroundings)
   }
