@@ -32,7 +32,7 @@ const recordDelta = ({ parts }: SimProcess, histogram: hooks.RecordableHistogram
   if (micros > 0) histogram.record(Math.ceil(1_000 * micros))
 }
 
-const monitor = (own: SimProcess, millis = RESOLUTION_MILLIS): hooks.Histogram => {
+const monitor = (own: SimProcess, millis: number): hooks.Histogram => {
   const histogram = hooks.createHistogram()
   let cancel: Cancel | undefined
   const sample = (): void => {
@@ -53,9 +53,12 @@ export const replace = (route: Route, define: Define): void => {
     route(target, "eventLoopUtilization", utilization)
   }
   route(hooks, "monitorEventLoopDelay", (own, [given]: [{ resolution?: number }?], original) => {
-    // Node.js checks the options.
-    Turns.inRealWorld(original)
-    return monitor(own, given?.resolution)
+    const { resolution = RESOLUTION_MILLIS } = given ?? {}
+    const isValid = (given === undefined || Object(given) === given) &&
+      Number.isSafeInteger(resolution) && resolution >= 1
+    // The original is called only for its error. Node.js aborts if a program lists the active
+    // handles just after an unused real monitor was garbage collected.
+    return isValid ? monitor(own, resolution) : original()
   })
   route(
     hooks.createHistogram().constructor.prototype,
