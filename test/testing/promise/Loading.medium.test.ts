@@ -67,6 +67,31 @@ describe("an entry", () => {
     await expect(entry(file)).rejects.toThrow(/bad.js: .*\(2:/)
   })
 
+  describe.each(["module", "commonjs"])("in a package of the type %s", (type) => {
+    it.each([
+      ["m.ts", "OLD", "export const NEW = 1"],
+      ["m.mjs", "OLD", "export const NEW = 1"],
+      ["m.ts", "default", "export const NEW = 1"],
+      ["m.ts", "OLD", "export type OLD = 1"],
+      ["m.ts", "OLD", `export { OLD } from "./b.js"`],
+      ["m.ts", "OLD", `export { OLD } from "./a.js"`],
+      ["m.ts", "OLD", `import { OLD } from "./b.js"; export { OLD }`],
+      ["m.ts", "default", `import { OLD } from "./b.js"; export default OLD`],
+      ["m.ts", "OLD", `export * from "./types.js"; export * from "./stale.js"`]
+    ])("fails if %s uses %s of: %s", async (main, name, code) => {
+      const file = application({
+        [main]: `import { ${name} as value } from "./a.ts"; console.log(value)`,
+        "a.ts": code,
+        "b.js": "export const NEW = 1",
+        "types.ts": "export type T = 1",
+        "stale.ts": `export { OLD } from "./b.js"`,
+        "tsconfig.json": `{"compilerOptions":{"strict":true}}`,
+        "package.json": JSON.stringify({ type })
+      })
+      expect(await failureOf(printedBy(file))).toContain(`not provide an export named ${name},`)
+    })
+  })
+
   it("shares a file or a folder that the option names", async () => {
     const file = application({
       "main.js": `console.log(++require("./lib/a").n)`,

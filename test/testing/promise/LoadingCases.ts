@@ -351,6 +351,25 @@ export const BEYOND_NODE: Record<string, [printed: string, Files]> = {
       exports.default = 5`,
     "node_modules/p/sub.ts": "throw 1"
   }],
+  "types that are imported and re-exported, beside CommonJS": ["1 2 3 4 undefined", {
+    "m.ts": `import D, { a, b, T, U } from "./all"
+      import { c } from "./c"
+      import { d } from "./d"
+      import { none } from "./b.cjs"
+      console.log(a as T | U | D, b, c, d, none)`,
+    "all.ts": `import { T } from "./a"
+      export { T as U }
+      export default T
+      export { a, T } from "./a"
+      export { V } from "./types"
+      export * from "./b.cjs"`,
+    "a.ts": "export type T = 1; export const a = 1",
+    "types.ts": "export interface V {}",
+    "b.cjs": "exports.b = 2",
+    "c.ts": `import "./a"; export = { c: 3 }`,
+    "d.js": `import "./a"; exports.d = 4`,
+    "tsconfig.json": `{"compilerOptions":{"verbatimModuleSyntax":true}}`
+  }],
   "decorators": ["A", {
     "m.ts": `import {d} from "./d"
       @d export class A{static x = A.name

@@ -10,7 +10,7 @@ import { unescape } from "node:querystring"
 import * as Turns from "../Turns.js"
 import { Esbuild, isTyped } from "./Esbuild.js"
 import type { Kind } from "./Esbuild.js"
-import type { Import } from "./ModuleSyntax.js"
+import type { Exports, Import } from "./ModuleSyntax.js"
 import { ModuleSyntax } from "./ModuleSyntax.js"
 import * as Resolver from "./Resolver.js"
 import * as Source from "./Source.js"
@@ -22,17 +22,13 @@ const { FUNCTION, IMPORT, LINK, META } = Syntax
 /**
  * A module of Node.js lacks the first three, but bundlers and runners of TypeScript provide them.
  */
-const SCOPE = `require,__filename,__dirname,process,globalThis,global,${[
-  IMPORT,
-  META,
-  FUNCTION,
-  LINK
-]}`
-
-const COMMON_JS = "function(exports,require,module,__filename,__dirname){"
+const SCOPE = ["require", "__filename", "__dirname", "process", "globalThis", "global"]
+  .concat(IMPORT, META, FUNCTION, LINK)
 
 /** Parsing is skipped if `import(` stands only in the tags of JSDoc. */
 const MAY_IMPORT = /^(?![ \t]*(\/\*)?\* @).*\bimport\s*\(/m
+
+const EMPTY = /^("use strict";)?\s*$/
 
 const DATA_URL = /^data:[^,]*?(;base64)?,(.*)/s
 
@@ -41,6 +37,7 @@ export interface Compiled {
   readonly make: Stacks.Made
   /** Only an ES module has them. */
   readonly imports?: ReadonlyArray<Import>
+  readonly exports?: Exports | undefined
   readonly awaits?: boolean
   /** Whether its name or its package declares it an ES module. */
   readonly isDeclared?: boolean
@@ -53,21 +50,27 @@ const once = <A>(known: Map<string, A>, key: string, make: () => A): A => {
 
 const textOf = (path: string): string => {
   const [, base64, data] = DATA_URL.exec(path) ?? []
-  if (data === undefined) return readFileSync(path, "utf8").replace(/^\uFEFF/, "")
+  if (data === undefined) return readFileSync(path, "utf8")
   return base64 ? Buffer.from(data, "base64").toString() : unescape(data)
 }
 
 export const asCommonJs = (source: Source.Source): Compiled => {
   const { code } = source
   const edits = code.includes("import") && MAY_IMPORT.test(code) ? Syntax.ofCommonJs(code) : []
-  return { make: Stacks.functionOf(SCOPE, COMMON_JS, Source.edited(source, edits)) }
+  return { make: Stacks.commonJsOf(SCOPE, Source.edited(source, edits)) }
 }
 
+const generated = (path: string, code: string): Compiled =>
+  asCommonJs({ ...Source.plain(path, code), isMoved: true })
+
 const asModule = (source: Source.Source, isDeclared: boolean): Compiled => {
-  const { awaits, edits, head, imports } = new ModuleSyntax(source.code, isTyped(source.path))
-  const scope = isDeclared ? SCOPE : `${SCOPE},module,exports`
+  const { awaits, edits, exports, head, imports } = new ModuleSyntax(
+    source.code,
+    isTyped(source.path)
+  )
+  const scope = isDeclared ? SCOPE : [...SCOPE, "module", "exports"]
   const make = Stacks.functionOf(scope, head, Source.edited(source, edits))
-  return { make, imports, awaits, isDeclared }
+  return { make, imports, exports, awaits, isDeclared }
 }
 
 /** Returns the result of the first way that finds no error in the syntax. */
@@ -147,14 +150,17 @@ export class Compiler {
 
   #compile(path: string, text: string): Compiled {
     if (/^data:application\/json|\.json$/.test(path)) {
-      const code = `try { module.exports = JSON.parse(${JSON.stringify(text)}) } catch (error) {` +
+      const json = JSON.stringify(text.replace(/^\uFEFF/, ""))
+      const code = `try { module.exports = JSON.parse(${json}) } catch (error) {` +
         `throw new SyntaxError(__filename + ": " + error.message) }`
-      return asCommonJs(Source.plain(path, code))
+      return generated(path, code)
     }
-    if (/\.(txt|css)$/.test(path)) return asCommonJs(Source.plain(path, this.#esbuild.asset(path)))
+    if (/\.(txt|css)$/.test(path)) return generated(path, this.#esbuild.asset(path))
     const compile = (code: string): Compiled => {
       const source = Source.mapped(path, code)
       if (this.#isDeclared(path)) return asModule(source, true)
+      // Nothing is left of an ES module that exports only types.
+      if (EMPTY.test(source.code) && /^\s*export\s/m.test(text)) return asModule(source, false)
       // As in Node.js, a file that is not valid as CommonJS may be an ES module.
       return firstOf(
         () => asCommonJs(source),

@@ -1,6 +1,6 @@
 /** Links and evaluates the ES modules of a process, in the order that the language prescribes. */
 import { isTyped } from "./Esbuild.js"
-import type { Import } from "./ModuleSyntax.js"
+import type { Exports, Import, Origin } from "./ModuleSyntax.js"
 
 export type Namespace = Record<string, unknown>
 
@@ -14,6 +14,7 @@ export interface Imported {
 export interface Parts {
   readonly path: string
   readonly imports: ReadonlyArray<Import>
+  readonly exports: Exports | undefined
   readonly awaits: boolean
   /** Calls the generator that ModuleSyntax.ts has made. */
   readonly start: (link: (own: Namespace) => Array<Namespace>) => Generator | AsyncGenerator
@@ -136,14 +137,32 @@ export class EsModule implements Imported {
     }
   }
 
+  /** Follows re-exports, because TypeScript may re-export a type, which leaves no value. */
+  #mayProvide(name: string, seen = new Set<Origin>()): boolean {
+    const { exports } = this.#parts
+    if (exports === undefined) return true
+    if (!exports.has(name)) {
+      return this.#stars().some((each) =>
+        !(each instanceof EsModule) ||
+        (name !== "default" && each.#parts.exports?.has(name) !== false &&
+          each.#mayProvide(name, seen))
+      )
+    }
+    const origin = exports.get(name)
+    if (origin === undefined) return true
+    if (seen.has(origin)) return false
+    const other = this.#dependencies[origin[0]]!
+    return !(other instanceof EsModule) || other.#mayProvide(origin[1], seen.add(origin))
+  }
+
   #checkNames(): void {
     const { imports, path } = this.#parts
-    imports.forEach(({ id, names }, at) => {
+    imports.forEach(({ id, names, values }, at) => {
       const other = this.#dependencies[at]!
-      const missing = names.find((name) => !(name in other.namespace))
-      if (missing === undefined || !(other instanceof EsModule) || !other.#knowsNames()) return
-      // TypeScript may import a type, or export by `export =`.
-      if (isTyped(path) || isTyped(other.#parts.path)) return
+      if (!(other instanceof EsModule)) return
+      const mayBeTypes = isTyped(path) || isTyped(other.#parts.path)
+      const missing = (mayBeTypes ? values : names).find((name) => !other.#mayProvide(name))
+      if (missing === undefined) return
       throw new SyntaxError(`${id} does not provide an export named ${missing}, for ${path}`)
     })
   }

@@ -190,6 +190,7 @@ export class Loader {
     const made = new EsModule({
       path,
       imports: compiled.imports!,
+      exports: compiled.exports,
       awaits: compiled.awaits!,
       start: (link) =>
         this.#call(module, compiled, {

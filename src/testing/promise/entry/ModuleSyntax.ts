@@ -18,6 +18,8 @@ const [FROM, DEFAULT] = ["$_from", "$_default"]
 const ENUM =
   /^var (\S+) = .{4}__PURE__.{4}(.*\{(?:\n {2}\S+\[.*;)*\n {2}return \S+\n\}\)\(\1 \|\| \{\}\));$/
 
+const ASSIGNS = /^(module\W+)?exports\b/
+
 const SCOPES = { ecmaVersion: 2026, sourceType: "module", ignoreEval: true } as const
 
 export interface Import {
@@ -25,9 +27,17 @@ export interface Import {
   /** As in `with { type: "json" }`. */
   readonly type: string | undefined
   readonly names: Array<string>
+  /** The names that the code uses as values. In TypeScript, the other names may be types. */
+  readonly values: Array<string>
   /** As in `export * from`. */
   readonly isStar: boolean
 }
+
+/** Where a re-exported name comes from: the index of an import, and the name in that module. */
+export type Origin = readonly [at: number, name: string]
+
+/** The names that a module exports, without those of `export *`. */
+export type Exports = ReadonlyMap<string, Origin | undefined>
 
 const insertion = (at: number, text: string): Edit => ({ start: at, end: at, text })
 
@@ -46,9 +56,16 @@ const endOfToken = (code: string, { end, start }: Ast.Node, label: string): numb
 const endOfHelpers = (code: string, { body }: Ast.Program): number =>
   body[body.findIndex(({ start }) => !code.startsWith("var __", start)) - 1]?.end ?? 0
 
+const exportedBy = (node: Ast.Program["body"][number]): ReadonlyArray<Ast.Node> => {
+  if (node.type === "ExportDefaultDeclaration") return [node.declaration]
+  return node.type === "ExportNamedDeclaration" ? node.specifiers.map(({ local }) => local) : []
+}
+
 export class ModuleSyntax {
   readonly edits: Array<Edit>
   readonly imports: Array<Import> = []
+  /** Undefined if the module may also set `module.exports`, as `export =` of TypeScript does. */
+  readonly exports: Exports | undefined
   readonly awaits: boolean
   /** Opens the generator, in one line. */
   head: string
@@ -58,6 +75,10 @@ export class ModuleSyntax {
   /** The expression for each name. */
   readonly #exported = new Map<string, string>()
   readonly #imported = new Map<string, string>()
+  /** By the expression that reads the import. */
+  readonly #origins = new Map<string, Origin>()
+  /** The identifiers that are only exported, as in `export { a }` and `export default a`. */
+  readonly #passed: ReadonlySet<Ast.Node>
 
   constructor(code: string, isOfEsbuild: boolean) {
     const program = parse(code, { ...OPTIONS, sourceType: "module" })
@@ -68,6 +89,7 @@ export class ModuleSyntax {
     this.#code = code
     this.#scopes = analyze(program as never, SCOPES)
     this.#shorthands = shorthands
+    this.#passed = new Set(program.body.flatMap(exportedBy))
     for (const node of program.body) {
       if (node.type === "ImportDeclaration") this.#addImport(node)
       else if (node.type === "ExportNamedDeclaration") this.#addExports(node)
@@ -80,9 +102,15 @@ export class ModuleSyntax {
     for (const node of program.body) {
       if (node.type === "ExportDefaultDeclaration") this.#addDefault(node)
     }
+    const exports = new Map<string, Origin | undefined>()
+    const mayAssign = this.#scopes.globalScope!.through
+      .some(({ identifier }) => ASSIGNS.test(code.slice(identifier.range![0])))
+    this.exports = mayAssign ? undefined : exports
     const getters = [...this.#exported.keys()].sort().map((name) => {
-      const value = this.#exported.get(name)!
-      const body = `return ${this.#imported.get(value) ?? value}`
+      const local = this.#exported.get(name)!
+      const value = this.#imported.get(local) ?? local
+      exports.set(name, this.#origins.get(value))
+      const body = `return ${value}`
       // In a cycle, TypeScript that is compiled to CommonJS reads `undefined`, and does not throw.
       return `get ${JSON.stringify(name)}(){${isOfEsbuild ? `try{${body}}catch{}` : body}}`
     })
@@ -105,11 +133,17 @@ export class ModuleSyntax {
     isStar = false
   ): (name?: string) => string {
     const type = node.attributes.find(({ key }) => nameOf(key) === "type")?.value
-    const [names, from] = [[] as Array<string>, `${FROM}[${this.imports.length}]`]
-    this.imports.push({ id: nameOf(node.source!), type: type && nameOf(type), names, isStar })
+    const [names, at] = [[] as Array<string>, this.imports.length]
+    const id = nameOf(node.source!)
+    this.imports.push({ id, type: type && nameOf(type), names, values: [], isStar })
     this.#remove(node.start, node.end)
-    return (name) =>
-      name === undefined ? from : (names.push(name), `${from}[${JSON.stringify(name)}]`)
+    return (name) => {
+      if (name === undefined) return `${FROM}[${at}]`
+      const value = `${FROM}[${at}][${JSON.stringify(name)}]`
+      names.push(name)
+      this.#origins.set(value, [at, name])
+      return value
+    }
   }
 
   #addImport(node: Ast.ImportDeclaration): void {
@@ -121,7 +155,12 @@ export class ModuleSyntax {
         : valueOf("imported" in each ? nameOf(each.imported) : "default")
       this.#imported.set(name, value)
       this.head += `const ${name}=()=>${value};`
-      for (const use of this.#scopes.getDeclaredVariables(each as never)[0]!.references) {
+      const { references } = this.#scopes.getDeclaredVariables(each as never)[0]!
+      const origin = this.#origins.get(value)
+      if (origin && references.some(({ identifier }) => !this.#passed.has(identifier as never))) {
+        this.imports[origin[0]]!.values.push(origin[1])
+      }
+      for (const use of references) {
         const at = use.identifier as Ast.Identifier
         if (use.isWrite()) continue
         this.edits.push(insertion(at.end, (this.#shorthands.has(at) ? `:${name}` : "") + "``"))
@@ -155,6 +194,8 @@ export class ModuleSyntax {
     this.#remove(start, afterKeywords)
     this.#exported.set("default", name ?? DEFAULT)
     if (name !== undefined) return
+    const origin = value.type === "Identifier" && this.#origins.get(this.#imported.get(value.name)!)
+    if (origin) this.#origins.set(DEFAULT, origin)
     if (value.type === "FunctionDeclaration") {
       this.edits.push(insertion(endOfToken(this.#code, node, "(") - 1, ` ${DEFAULT}`))
       this.head += `({}).constructor.defineProperty(${DEFAULT},"name",{value:"default"});`

@@ -6,7 +6,7 @@ import { realProcess } from "../Turns.js"
 /** That of Jest lacks this class. */
 const { SourceMap } = realProcess.getBuiltinModule("node:module")
 
-const MAP_URL = /\n\/\/# sourceMappingURL=(?:data:.*base64,(\S*)|(\S+))\s*$/
+const MAP_URL = /(?:^|\n)\/\/# sourceMappingURL=(?:data:.*base64,(\S*)|(\S+))\s*$/
 
 /** Takes a line and a column of the code, both from 0. Undefined for what a compiler has added. */
 export type Locate = (line: number, column: number) => string | undefined
@@ -31,7 +31,7 @@ const placeOf = (path: string, line: number, column: number): string =>
 
 export const plain = (path: string, code: string): Source => ({
   path,
-  code: code.replace(/^#!/, "//"),
+  code: code.replace(/^(\uFEFF?)#!/, "$1//"),
   locate: (line, column) => placeOf(path, line, column),
   isMoved: false
 })

@@ -1,5 +1,5 @@
 /** Makes functions of files, whose stack traces name the places in the application's own files. */
-import { runInThisContext } from "node:vm"
+import { compileFunction, runInThisContext } from "node:vm"
 import type { Replace } from "../../Globals.js"
 import type { Locate, Source } from "./Source.js"
 
@@ -15,12 +15,14 @@ const PLACE = /^(.*?)\?raftcache-(\d+):(\d+):(\d+)/gm
 
 const IS_SANDBOX = runInThisContext("globalThis") !== globalThis
 
-/** `scope` lists the variables that the file sees, and `head` opens its function. */
-export const functionOf = (scope: string, head: string, source: Source): Made => {
-  const { code, isMoved, locate, path } = source
+/**
+ * `scope` lists the variables that the file sees, and `head` opens its function. The script does
+ * not get the name of the file, because coverage tools would apply its offsets to that file.
+ */
+export const functionOf = (scope: ReadonlyArray<string>, head: string, source: Source): Made => {
+  const { code, locate, path } = source
   // The inner parentheses make V8 compile the function at once, instead of parsing it twice.
   const text = `(function({${scope}}){return(${head}\n${code}\n})})`
-  if (!isMoved && !IS_SANDBOX) return runInThisContext(text, { filename: path, lineOffset: -1 })
   // The name begins with the path, because some packages look for the folder of their caller.
   const file = { name: IS_SANDBOX ? encodeURI(path) : path, locate }
   const name = `${file.name}?raftcache-${files.push(new WeakRef(file)) - 1}`
@@ -29,6 +31,26 @@ export const functionOf = (scope: string, head: string, source: Source): Made =>
     ? Reflect.get(globalThis, "eval")(`${text}\n//# sourceURL=${name}`)
     : runInThisContext(text, name)
   return Object.assign(made, { file })
+}
+
+const COMMON_JS = ["exports", "require", "module", "__filename", "__dirname"]
+
+/** Compiles an unchanged file without a wrapper, as Node.js does, so that its coverage is right. */
+export const commonJsOf = (scope: ReadonlyArray<string>, source: Source): Made => {
+  if (source.isMoved || IS_SANDBOX) return functionOf(scope, `function(${COMMON_JS}){`, source)
+  const names = [...new Set([...COMMON_JS, ...scope])]
+  try {
+    const body = compileFunction(source.code, names, { filename: source.path })
+    return (values) =>
+      function(this: unknown) {
+        return body.apply(this, names.map((name) => Reflect.get(values, name)))
+      }
+  } catch (error) {
+    // The file may declare one of the names, as in `const process = require("node:process")`.
+    const others = scope.filter((name) => !String(error).includes(`'${name}'`))
+    if (others.length === scope.length) throw error
+    return commonJsOf(others, source)
+  }
 }
 
 /** What a compiler has added counts as part of Node.js. */
