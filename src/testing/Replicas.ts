@@ -2,15 +2,16 @@
  * What the nodes of a test's cluster replicate: the cache, or a state machine of the application
  * (MachineReplicas.ts).
  */
-import { Context, Effect, Layer } from "effect"
-import type { Scope } from "effect"
+import { Effect, Layer } from "effect"
+import type { Context, Scope } from "effect"
 import * as LocalStore from "../access/node/LocalStore.js"
 import type { RaftCache } from "../cache/CacheService.js"
 import * as NodeService from "../cache/node/NodeService.js"
 import type { Settings } from "../cache/Requests.js"
 import * as CacheMachine from "../kv/Machine.js"
+import * as Monitor from "../live/metrics/Monitor.js"
 import type { Replicated } from "../machine/MachineService.js"
-import { Node } from "../node/Node.js"
+import type { Node } from "../node/Node.js"
 import type { Application, Machine } from "../sim/Application.js"
 import * as CacheApplication from "../sim/cache/CacheApplication.js"
 import { REQUEST_TIMEOUT_MILLIS } from "./TestScenario.js"
@@ -52,7 +53,7 @@ export const ofCache: Replicas = {
   },
   provide: (node, { store }, settings = SETTINGS) =>
     Layer.build(NodeService.layer(settings)).pipe(
-      Effect.provide(Context.make(Node, node).pipe(Context.add(LocalStore.LocalStore, store!)))
+      Effect.provide(Monitor.simulated(node, store!))
     ),
   isAwake: ({ store }) => CacheMachine.dueMillis(store!) < Infinity || !store!.leases.isEmpty
 }

@@ -12,8 +12,10 @@ import * as InfoText from "./InfoText.js"
 import * as Metric from "./Metric.js"
 import * as NodeMetrics from "./NodeMetrics.js"
 import * as Prometheus from "./Prometheus.js"
+import * as System from "./System.js"
 
 export class Monitor extends Context.Tag("raftcache/Monitor")<Monitor, {
+  readonly system: System.System
   /** The node's own metrics, as they are now. */
   readonly own: () => Metric.Bound
   /** All metrics, in the text format of Prometheus. */
@@ -32,12 +34,15 @@ export class Monitor extends Context.Tag("raftcache/Monitor")<Monitor, {
 export const make = (
   { meters = new Meters(), status }: Pick<Node["Type"], "meters" | "status">,
   store: Store,
-  setup: NodeMetrics.Setup = {}
+  setup: NodeMetrics.Setup = {},
+  system: System.System = System.real
 ): Monitor["Type"] => {
   const servers = new Set<Metric.Bound>()
-  const own = () => Metric.bind(NodeMetrics.table, { ...setup, status: status(), meters, store })
+  const own = () =>
+    Metric.bind(NodeMetrics.table, { ...setup, status: status(), meters, store, system })
   const all = () => [own(), ...[...servers].slice(0, 1)]
   return {
+    system,
     own,
     metrics: () => Prometheus.render(all()),
     info: () => InfoText.render(all(), []),
@@ -53,9 +58,16 @@ export const make = (
 export const layer = (setup: NodeMetrics.Setup): Layer.Layer<Monitor, never, Node | LocalStore> =>
   Layer.effect(Monitor, Effect.zipWith(Node, LocalStore, (node, store) => make(node, store, setup)))
 
+/** The services of a simulated node, whose monitor reports nothing of the real machine. */
+export const simulated = (node: Node["Type"], store: Store): Context.Context<Node | LocalStore> =>
+  Context.make(Node, node).pipe(
+    Context.add(LocalStore, store),
+    Context.add(Monitor, make(node, store, {}, System.simulated))
+  )
+
 /**
  * The monitor that `RaftCache.layer` provides beside its node. It is no requirement, so that a
- * simulated or mocked node needs none: such a node gets a new one.
+ * mocked node needs none: such a node gets a new one.
  */
 export const current: Effect.Effect<Monitor["Type"], never, Node | LocalStore> = Effect.contextWith(
   (

@@ -6,11 +6,11 @@ import { statfsSync } from "node:fs"
 import type { Store } from "../../kv/store/Store.js"
 import type { Meters } from "../../node/Meters.js"
 import type { MemberStatus, Status } from "../../node/Node.js"
-import * as Measurements from "../Measurements.js"
 import { VERSION } from "../Version.js"
 import * as CheckMetrics from "./CheckMetrics.js"
 import { counter, decimals, gauge, group, histogram, text } from "./Metric.js"
 import type { Row, Table } from "./Metric.js"
+import type { System } from "./System.js"
 
 /** What the node was started with. A simulated or mocked node has none of it. */
 export interface Setup {
@@ -24,6 +24,7 @@ export interface Source extends Setup {
   readonly status: Status
   readonly meters: Meters
   readonly store: Store
+  readonly system: System
 }
 
 type Rows = ReadonlyArray<Row<Source>>
@@ -68,7 +69,7 @@ const memory: Rows = [
     "used_memory_rss",
     "memory_rss_bytes",
     "Memory of the whole process.",
-    Measurements.processBytes
+    ({ system }) => system.processBytes()
   ),
   ...size(
     "used_memory_peak",
@@ -80,7 +81,7 @@ const memory: Rows = [
     "total_system_memory",
     "system_memory_bytes",
     "Memory of the machine.",
-    Measurements.systemBytes
+    ({ system }) => system.systemBytes()
   ),
   gauge(
     "allocator_allocated",
@@ -100,7 +101,7 @@ const memory: Rows = [
     "mem_fragmentation_ratio",
     "",
     "`used_memory_rss` divided by `used_memory`: high with few keys, 0 with none.",
-    ({ store: { usedBytes } }) => usedBytes === 0 ? 0 : Measurements.processBytes() / usedBytes,
+    ({ store: { usedBytes }, system }) => usedBytes === 0 ? 0 : system.processBytes() / usedBytes,
     decimals(2)
   ),
   ...size(
@@ -350,10 +351,10 @@ export const fromMemoryPercent = ({ localReads }: Status): number =>
 export const table: Table<Source> = {
   Server: [
     text("raftcache_version", "Version of raftcache.", () => VERSION),
-    text("node_version", "Version of Node.js.", () => process.versions.node),
-    text("os", "Operating system and processor.", () => `${process.platform} ${process.arch}`),
+    text("node_version", "Version of Node.js.", ({ system }) => system.nodeVersion),
+    text("os", "Operating system and processor.", ({ system }) => system.os),
     text("arch_bits", "Always 64.", () => 64),
-    text("process_id", "Id of the process.", () => process.pid)
+    text("process_id", "Id of the process.", ({ system }) => system.pid)
   ],
   Clients: [
     gauge(
@@ -416,14 +417,14 @@ export const table: Table<Source> = {
       "used_cpu_sys",
       "cpu_system_seconds_total",
       "Processor time of the process in the kernel.",
-      () => Measurements.cpuUsage().system / 1e6,
+      ({ system }) => system.cpuUsage().system / 1e6,
       decimals(6)
     ),
     counter(
       "used_cpu_user",
       "cpu_user_seconds_total",
       "Processor time of the process outside the kernel.",
-      () => Measurements.cpuUsage().user / 1e6,
+      ({ system }) => system.cpuUsage().user / 1e6,
       decimals(6)
     ),
     histogram(

@@ -16,6 +16,7 @@ import type { Waits } from "../../kv/commands/Wait.js"
 import type { ScriptReads } from "../../kv/store/ScriptReads.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { Bound } from "../../live/metrics/Metric.js"
+import type { System } from "../../live/metrics/System.js"
 import type { Done, Features, Node, ReadMode, Status } from "../../node/Node.js"
 import type { Endpoint, Endpoints } from "../../service/Endpoints.js"
 import type { EventLoop } from "../../service/EventLoop.js"
@@ -94,6 +95,7 @@ export interface Server {
   readonly certificate?: { readonly expiresAtMillis: number } | undefined
   /** The metrics of the node, for INFO. */
   readonly nodeMetrics: () => Bound
+  readonly system: System
   readonly warn: (message: string) => void
   /** Logs advice for the operator, each message only once. */
   readonly advise: (message: string) => void

@@ -2,7 +2,6 @@
  * `MEMORY`: the size of the keys, by the estimate that eviction uses (kv/values/Size.ts), and the
  * memory of the process.
  */
-import * as Measurements from "../../live/Measurements.js"
 import { container, entriesOf } from "./Command.js"
 import type { RedisCommand, Run, Server } from "./Command.js"
 import { subcommandsOf } from "./DataCommands.js"
@@ -18,9 +17,9 @@ const describe = ({ store }: Server): string => {
 
 const doctor: Run = (_words, out, _client, server) => out.verbatim(describe(server))
 
-const stats: Run = (_words, out, _client, { store }) => {
+const stats: Run = (_words, out, _client, { store, system }) => {
   const [keyCount, usedBytes] = [store.total("size"), store.usedBytes]
-  const { arrayBuffers, heapUsed, rss } = Measurements.memoryUsage()
+  const { arrayBuffers, heapUsed, rss } = system.memoryUsage()
   const fields = {
     "total.allocated": heapUsed + arrayBuffers,
     "keys.count": keyCount,

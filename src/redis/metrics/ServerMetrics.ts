@@ -3,7 +3,6 @@
  * names that tools and client libraries look for. Fields of Redis that do not apply are omitted.
  */
 import { trackersOf } from "../../connect/server/Invalidations.js"
-import * as Measurements from "../../live/Measurements.js"
 import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Metric.js"
 import type { Row, Table } from "../../live/metrics/Metric.js"
 import type { Client, Server } from "../commands/Command.js"
@@ -33,10 +32,10 @@ const trackingBytes = ({ server }: Source): number =>
   server.tracking.bytes + trackersOf(server.store).table.bytes
 
 const otherBytes = (source: Source): number => {
-  const { clientMemory, status, store } = source.server
+  const { clientMemory, status, store, system } = source.server
   const knownBytes = store.usedBytes + store.frozenBytes + trackingBytes(source) +
     clientMemory.bytes + (status().logMemoryBytes ?? 0)
-  return Math.max(0, Measurements.processBytes() - knownBytes)
+  return Math.max(0, system.processBytes() - knownBytes)
 }
 
 const stats: Rows = [

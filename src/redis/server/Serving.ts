@@ -107,6 +107,7 @@ export const make = (options: Options): Effect.Effect<Server, ListenError, Needs
       rates: new Totals.Rates(totals, loop.monotonicMillis()),
       stats: new CommandStats(),
       nodeMetrics: monitor.own,
+      system: monitor.system,
       slowLog: new SlowLog(loop.nowMillis, store.shares.slowLogBytes),
       find: Commands.find,
       encodings: EncodingSettings.make(),

@@ -5,11 +5,11 @@
  */
 import { Context, Effect } from "effect"
 import type { Scope } from "effect"
-import { LocalStore } from "../../access/node/LocalStore.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Store } from "../../kv/store/Store.js"
 import { ClusterSubscriptions } from "../../live/ClusterSubscriptions.js"
-import { Node } from "../../node/Node.js"
+import * as Monitor from "../../live/metrics/Monitor.js"
+import type { Node } from "../../node/Node.js"
 import * as Serving from "../../redis/server/Serving.js"
 import { Endpoints } from "../../service/Endpoints.js"
 import { EventLoop } from "../../service/EventLoop.js"
@@ -82,8 +82,7 @@ export class RedisPorts {
     const port = { listener: new SimListener(), own: new Map(), others: new ClusterSubscriptions() }
     const endpoints = this.#endpointsOf(host, port)
     const loop = SimEventLoop.make(this.#core.world, host, this.#dice)
-    const services = Context.make(Node, node).pipe(
-      Context.add(LocalStore, store),
+    const services = Monitor.simulated(node, store).pipe(
       Context.add(Endpoints, endpoints),
       Context.add(EventLoop, loop),
       Context.add(Listener, port.listener)
@@ -170,7 +169,7 @@ export class RedisPorts {
     let machines: ReadonlyArray<string> = []
     const socket = new SimSocket({
       world,
-      // The length of a reply must not change the run: that of INFO has real figures.
+      // The length of a reply must not change the run: INFO grows from version to version.
       dice: undefined,
       scheduler: host.process!.scheduler,
       delayMicros: () => this.#delayMicros(),

@@ -6,6 +6,7 @@ import * as Permissions from "../../../src/kv/acl/Permissions.js"
 import { ClusterSubscriptions } from "../../../src/live/ClusterSubscriptions.js"
 import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
 import * as Monitor from "../../../src/live/metrics/Monitor.js"
+import * as System from "../../../src/live/metrics/System.js"
 import { VERSION } from "../../../src/live/Version.js"
 import type { Client, Server } from "../../../src/redis/commands/Command.js"
 import * as Commands from "../../../src/redis/commands/Commands.js"
@@ -62,6 +63,7 @@ const connection = () => {
     rates: new Totals.Rates(totals, 0),
     stats: new CommandStats(),
     nodeMetrics: Monitor.make(node, node.store).own,
+    system: System.real,
     clientMemory: new ClientMemory(node.store),
     slowLog: new SlowLog(Date.now),
     find: Commands.find,
