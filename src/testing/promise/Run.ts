@@ -8,6 +8,7 @@ import { NO_NODE } from "../../sim/engine/Timeline.js"
 import { ClusterCore, IDLE_MICROS, TURN_EVENTS } from "../ClusterCore.js"
 import { EXACT_CLOCK } from "../TestScenario.js"
 import type { Program } from "./Api.js"
+import { FileQueue } from "./builtins/FileQueue.js"
 import { replaceGlobals } from "./builtins/Replacements.js"
 import { EmbeddedNodes } from "./EmbeddedNodes.js"
 import { History } from "./History.js"
@@ -81,6 +82,7 @@ export class Run {
       isOver: () => this.#isOver,
       seamOf: (process) => Seam.make(this, process),
       servers: this.servers,
+      files: new FileQueue(),
       requested: (process) => this.strikes.requested(process),
       real: (...given) => this.real(...given),
       exited: (...given) => this.supervisor.exited(...given),
@@ -120,8 +122,8 @@ export class Run {
           process?.discard()
         }
         this.#isOver = true
-        restore()
-        resolve(this.#outcome as Outcome<A>)
+        // No write of this run may reach a file during the next run.
+        resolve(this.parts.files.drain().then(restore).then(() => this.#outcome as Outcome<A>))
       }
       Turns.inRealWorld(() =>
         this.machineOf(TEST).process!.start(
@@ -167,7 +169,8 @@ export class Run {
     this.#reals.push(call)
     const ended = (outcome: Outcome<A>): void => {
       call.resume = () => caller.post(() => end(outcome))
-      if (this.#reals.some(({ resume }) => resume === undefined)) return
+      // Search from the end, because calls mostly end in their order.
+      if (this.#reals.findLast(({ resume }) => resume === undefined)) return
       for (const { resume } of this.#reals.splice(0)) resume!()
       this.#arm()
     }

@@ -16,6 +16,7 @@ import type { World } from "../../sim/engine/World.js"
 import * as Globals from "../Globals.js"
 import { currentLine, NEVER_MILLIS } from "../RealWaits.js"
 import type { Process, Program } from "./Api.js"
+import type { FileQueue } from "./builtins/FileQueue.js"
 import type { History } from "./History.js"
 import { ProcessEnded } from "./ProcessEnded.js"
 import type { Servers } from "./Servers.js"
@@ -36,6 +37,7 @@ export interface Parts {
   readonly isOver: () => boolean
   readonly seamOf: (process: SimProcess) => Simulated.Process
   readonly servers: Pick<Servers, "dial" | "freePort" | "listen">
+  readonly files: FileQueue
   readonly requested: (process: SimProcess) => void
   readonly real: <A>(
     process: SimProcess,
@@ -274,8 +276,15 @@ export class SimProcess {
     }
   }
 
+  /** Adds to `resources`, or calls `free` at once if the process has ended. */
+  adopt(free: () => void): Cancel {
+    if (this.isAlive && !this.parts.isOver()) this.resources.add(free)
+    else free()
+    return () => void this.resources.delete(free)
+  }
+
   discard(): void {
-    for (const free of this.resources) free()
+    for (const free of this.resources) if (this.resources.delete(free)) free()
   }
 
   /** Fails the test because the process waits for something real. Returns the error. */

@@ -3,6 +3,7 @@ import * as NodeCode from "../../promise/NodeCode.js"
 import * as FailureReport from "../FailureReport.js"
 import * as TestOptions from "../TestOptions.js"
 import type { Cluster, Options } from "./Api.js"
+import * as Assumptions from "./builtins/Assumptions.js"
 import * as ClusterApi from "./ClusterApi.js"
 import * as Stacks from "./entry/Stacks.js"
 import { Run } from "./Run.js"
@@ -140,6 +141,7 @@ export const simulate = async <A>(
   const warn = warner()
   // A run cannot wait for real I/O, and the first run must be like the later ones.
   await NodeCode.load()
+  await Assumptions.check()
   let calm = 0
   for (let seed = from;; seed++) {
     const replay = {

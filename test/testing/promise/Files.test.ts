@@ -1,4 +1,5 @@
-/** A program reads files as under Node.js, and writes none asynchronously. */
+/** A program reads and writes files as under Node.js, in a repeatable order. */
+import { once } from "node:events"
 import fs from "node:fs"
 import { join } from "node:path"
 import { text } from "node:stream/consumers"
@@ -15,7 +16,8 @@ const [file, content] = [join(folder, "page"), "line\n".repeat(200_000)]
 fs.writeFileSync(file, content)
 
 // These are taken before the run, as the modules of a test take them.
-const { open, opendir, readdir, readFile, unlink, writeFile } = fs.promises
+const { appendFile, cp, mkdir, open, opendir, readdir, readFile, rename, rm, writeFile } =
+  fs.promises
 const [stat, readWithCallback] = [promisify(fs.stat), promisify(fs.readFile)]
 
 describe("a program", () => {
@@ -51,23 +53,100 @@ describe("a program", () => {
 
   it("leaves no file open", async () => {
     const handle = await simulate({ nodes: 1 }, () => open(file))
-    await expect.poll(() => handle.stat().catch(({ code }) => code)).toBe("EBADF")
+    await expect(handle.stat()).rejects.toMatchObject({ code: "EBADF" })
     const descriptor = await simulate({ nodes: 1 }, () => promisify(fs.open)(file, "r"))
     expect(() => fs.fstatSync(descriptor)).toThrow("EBADF")
   })
+})
 
-  it.each<[string, () => unknown]>([
-    ["writeFile", () => writeFile(file, "")],
-    ["unlink", () => unlink(file)],
-    ["open", () => open(file, "r+")],
-    ["open with a number", () => promisify(fs.open)(file, fs.constants.O_TRUNC)],
-    ["readFile with a flag", () => fs.promises.readFile(file, { flag: "w+" })],
+describe("a program that writes", () => {
+  const newPath = () => join(temporaryFolder(), "log")
+  const contentOf = (path: string) => fs.readFileSync(path, "utf8")
+  const [append, write] = [promisify(fs.appendFile), promisify(fs.write)]
+
+  it.each<[string, (path: string) => Promise<unknown>]>([
+    ["a file", (path) => writeFile(path, content)],
+    ["a file with a callback", (path) => append(path, content)],
+    ["a stream", (path) => once(fs.createWriteStream(path).end(content), "close")],
     [
-      "a stream",
-      () => new Promise((done) => fs.createWriteStream(file).on("error", done).end(done))
-    ]
-  ])("is refused a write before it happens: %s", async (_, write) => {
-    expect(await failureOf(simulate({ nodes: 1 }, write))).toContain("a file that it writes")
-    expect(fs.statSync(file).size).toBe(content.length)
+      "a handle",
+      async (path) => once((await open(path, "w")).createWriteStream().end(content), "close")
+    ],
+    ["folders", async (path) => {
+      await mkdir(`${path}s/a`, { recursive: true })
+      await cp(folder, `${path}s/a/b`, { recursive: true })
+      await rename(`${path}s/a/b/page`, path)
+      await rm(`${path}s`, { recursive: true })
+    }]
+  ])("%s takes no time", (_, work) =>
+    simulate({ nodes: 1, twice: true }, async () => {
+      const [path, began] = [newPath(), performance.now()]
+      await work(path)
+      expect([contentOf(path), performance.now()]).toEqual([content, began])
+    }))
+
+  it("gets the errors of the system", () =>
+    simulate({ nodes: 1 }, async () => {
+      for (const each of [append, appendFile]) {
+        await expect(each(join(newPath(), "a"), "")).rejects.toMatchObject({ code: "ENOENT" })
+      }
+    }))
+
+  it.each([["promises", appendFile], ["callbacks", append]])(
+    "keeps the order of concurrent %s",
+    (_, add) =>
+      simulate({ nodes: 1 }, async () => {
+        const [path, ended] = [newPath(), [] as Array<number>]
+        const all = Array.from({ length: 100 }, (__, n) => n)
+        await Promise.all(
+          all.map((n) => add(path, `${n}`.padEnd(n % 2 ? 4 : 100_000)).then(() => ended.push(n)))
+        )
+        expect([contentOf(path).trim().split(/ +/).map(Number), ended]).toEqual([all, all])
+      })
+  )
+
+  it("never sees a request take effect within the turn that has made it", () =>
+    simulate({ nodes: 1 }, async () => {
+      const path = newPath()
+      const made = mkdir(path)
+      for (let look = 0; look < 2_000; look++) expect(await fs.existsSync(path)).toBe(false)
+      await made
+    }))
+
+  it("completes the requests that nobody awaits before the run ends", async () => {
+    const path = newPath()
+    const descriptor = await simulate({ nodes: 1 }, async () => {
+      const own = await promisify(fs.open)(path, "w")
+      for (const letter of "abc") void write(own, letter)
+      return own
+    })
+    expect(() => fs.fstatSync(descriptor)).toThrow("EBADF")
+    expect(contentOf(path)).toBe("abc")
+  })
+
+  it("changes nothing after its exit", async () => {
+    const path = newPath()
+    const program = () => Promise.resolve().then(() => process.exit()).finally(() => mkdir(path))
+    await simulate({ nodes: 1 }, ({ on }) => on("web", program).catch(() => {}))
+    expect(fs.existsSync(path)).toBe(false)
+  })
+
+  it("can use a stream from before the simulation in every run", async () => {
+    const path = newPath()
+    const log = fs.createWriteStream(path)
+    await once(log, "ready")
+    await simulate({ nodes: 1, seeds: 3 }, ({ seed }) => log.write(`${seed}`))
+    expect(contentOf(path)).toBe("123")
+    log.close()
+  })
+
+  it("is refused a stream that was closed with an earlier process", async () => {
+    let log: fs.WriteStream | undefined
+    const run = simulate({ nodes: 1, seeds: 2 }, ({ sleep }) => {
+      log ??= fs.createWriteStream(newPath())
+      log.write("a")
+      return sleep(1)
+    })
+    expect(await failureOf(run)).toMatch(/writes to .*log, .*Files.test.*has ended.*Seed 2/s)
   })
 })

@@ -92,9 +92,9 @@ describe("an entry", () => {
     expect(await failureOf(run)).toMatch(/^late/)
   })
 
-  it("is refused a write, with its own line", async () => {
-    const files = { "main.ts": `type A = 1\n\nawait (await import("fs")).promises.mkdir(".")` }
-    expect(await failureOfEntry(files)).toMatch(/web waits for a file that it writes, .*main.ts:3:/)
+  it("is refused a watcher of files, with its own line", async () => {
+    const files = { "main.ts": `type A = 1;\n\n(await import("fs")).watch(".").close()` }
+    expect(await failureOfEntry(files)).toMatch(/web waits for a file, .*main.ts:3:/)
   })
 
   it.each([

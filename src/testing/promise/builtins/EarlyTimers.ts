@@ -4,6 +4,7 @@
  * then. This module disarms it, and calls its callback itself.
  */
 import type { SimProcess } from "../SimProcess.js"
+import * as Assumptions from "./Assumptions.js"
 import * as NodeInternals from "./NodeInternals.js"
 import { Timeout } from "./Timers.js"
 
@@ -24,7 +25,12 @@ const takeTimeout = (process: SimProcess, real: NodeJS.Timeout): void => {
 }
 
 /** Call this while Node.js makes the timer, which is the resource of `node:async_hooks`. */
-export const takeOver = (process: SimProcess, type: "Timeout" | "Immediate", real: object): void =>
-  type === "Timeout"
-    ? takeTimeout(process, real as NodeJS.Timeout)
-    : void process.afterIo(NodeInternals.disarmImmediate(real as NodeJS.Immediate))
+export const takeOver = (
+  process: SimProcess,
+  type: "Timeout" | "Immediate",
+  real: object
+): void => {
+  Assumptions.relyOn(type === "Timeout" ? "timeouts" : "immediates")
+  if (type === "Timeout") takeTimeout(process, real as NodeJS.Timeout)
+  else process.afterIo(NodeInternals.disarmImmediate(real as NodeJS.Immediate))
+}

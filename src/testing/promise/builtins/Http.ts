@@ -1,6 +1,7 @@
 /** `node:http` runs as it is on simulated sockets. This replaces what all processes would share. */
 import http from "node:http"
 import type { SimProcess } from "../SimProcess.js"
+import * as Assumptions from "./Assumptions.js"
 import { fetchIn } from "./Fetch.js"
 import * as NodeInternals from "./NodeInternals.js"
 import type { Route } from "./Routing.js"
@@ -12,6 +13,7 @@ const agents = new WeakMap<SimProcess, http.Agent>()
 
 export const replace = (route: Route): void => {
   route(globalThis, "fetch", fetchIn)
+  Assumptions.guard(route, http.globalAgent, "getName", "HTTP agents")
   NodeInternals.routeAgent(route, (process) => {
     if (!agents.has(process)) agents.set(process, new http.Agent(AGENT_OPTIONS))
     return agents.get(process)!

@@ -9,9 +9,8 @@ import { isIP } from "node:net"
 import { HOST } from "../RedisPorts.js"
 import * as Turns from "../Turns.js"
 import type { Callback } from "./NodeInternals.js"
+import * as OpenFiles from "./OpenFiles.js"
 import type { Route } from "./Routing.js"
-
-const OUTPUTS: ReadonlyArray<unknown> = [1, 2]
 
 /** The arguments of a callback. */
 const resultOf = (work: () => unknown): Array<unknown> => {
@@ -32,10 +31,13 @@ const lookUp = (name: string): dns.LookupAddress =>
 
 const replaceFiles = (route: Route): void => {
   for (const name of ["write", "writev", "fsync"]) {
-    route(fs, name, (_, given, original) => {
-      if (!OUTPUTS.includes(given[0])) return original()
-      // In this turn: a logger that processes share must not wait for one that has crashed.
-      Turns.realNextTick(given.at(-1) as Callback, ...resultOf(() => atOnce(fs, name, given)))
+    route(fs, name, (process, given, original) => {
+      const done = given.at(-1)
+      if (OpenFiles.has(process, given[0]) || typeof done !== "function") return original()
+      // The descriptor is shared, as the standard output is. It is written in this turn, because a
+      // logger that processes share must not wait for one that has crashed.
+      const [error, bytes] = resultOf(() => atOnce(fs, name, given))
+      Turns.realNextTick(done, error, ...name === "fsync" ? [] : [bytes ?? 0, given[1]])
     })
   }
   // Libraries read a file of their own once, as ioredis does with its package.json. So that the

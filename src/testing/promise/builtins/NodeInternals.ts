@@ -1,7 +1,8 @@
 /**
- * What a simulation takes from within Node.js, beside Files.ts. Node.js documents none of it. The
- * step `planted` of .ci/long runs this on the oldest and the newest version.
+ * What a simulation takes from within Node.js, beside Files.ts. Node.js documents none of it.
+ * Assumptions.ts checks that it works on the running version.
  */
+import { channel } from "node:diagnostics_channel"
 import http from "node:http"
 import net from "node:net"
 import { NEVER_MILLIS } from "../../RealWaits.js"
@@ -11,16 +12,24 @@ import type { Route } from "./Routing.js"
 
 export type Callback = (...given: Array<unknown>) => void
 
+export const misfit = (difference: string): Error =>
+  new Error(
+    `simulate does not fit Node.js ${process.version}, whose ${difference}. Run the tests on an ` +
+      "earlier Node.js, or use a newer raftcache"
+  )
+
+/** Also fails the test, because the program may catch the error. */
+export const throwMisfit = (difference: string): never => {
+  const error = misfit(difference)
+  Turns.current()?.parts.fail(error)
+  throw error
+}
+
 /** Fails the test, and throws, if the object lacks one of the fields. */
 const fitting = <A>(object: object, ...names: ReadonlyArray<keyof A & string>): A => {
   const lacking = names.find((name) => !(name in object))
   if (lacking === undefined) return object as A
-  const error = new Error(
-    `simulate does not fit Node.js ${process.version}, whose ${object.constructor.name} has no ` +
-      `${lacking}. Run the tests on an earlier Node.js, or use a newer raftcache`
-  )
-  Turns.current()?.parts.fail(error)
-  throw error
+  return throwMisfit(`${object.constructor.name} has no ${lacking}`)
 }
 
 interface Timeout {
@@ -183,10 +192,13 @@ export const routeAgent = (route: Route, agentOf: (process: SimProcess) => http.
     fitting<{ addRequest: Callback }>(given[0].agent, "addRequest").addRequest(...given)
   })
 
+/** Node.js runs no more ticks once an exit has begun. */
+export const cancelExit = (): void => void Reflect.set(Turns.realProcess, "_exiting", false)
+
 /** Stops a `process.exit` that was taken before the run, at its last step. */
 export const routeLastExit = (route: Route, exit: (process: SimProcess, code: number) => never) =>
   route(Turns.realProcess, "reallyExit", (process, [code]: [number]) => {
-    Reflect.set(Turns.realProcess, "_exiting", false)
+    cancelExit()
     exit(process, code)
   })
 
@@ -215,3 +227,17 @@ export const compressAtOnce = (handle: object, later: (work: () => void) => void
 
 /** Whether a stack is of the client of HTTP and WebSockets within Node.js. */
 export const isOfOwnClient = (stack: string): boolean => stack.includes("node:internal/deps/undici")
+
+/** The functions by which `node:fs` makes its requests to the system. */
+export type FileBinding = Record<string, unknown> & { readonly kUsePromises: symbol }
+
+export const fileBinding = (): FileBinding => Reflect.get(Turns.realProcess, "binding")("fs")
+
+/** The prototype that a diagnostics channel gets for its first subscriber. */
+export const activeChannel = (): object => {
+  const own = channel(Symbol())
+  own.subscribe(Boolean)
+  const prototype: object = Object.getPrototypeOf(own)
+  own.unsubscribe(Boolean)
+  return prototype
+}

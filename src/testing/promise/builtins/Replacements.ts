@@ -12,6 +12,7 @@ import * as Turns from "../Turns.js"
 import * as Clocks from "./Clocks.js"
 import * as Files from "./Files.js"
 import * as Http from "./Http.js"
+import * as Listeners from "./Listeners.js"
 import * as LocalWork from "./LocalWork.js"
 import * as Resources from "./Resources.js"
 import * as Routing from "./Routing.js"
@@ -23,6 +24,7 @@ const replaceWaits = (replace: Globals.Replace, define: Globals.Define): () => v
   const route = Routing.make(replace)
   for (const each of [Sockets, Http, Files, LocalWork, Signals]) each.replace(route)
   Clocks.replace(route, replace, define)
+  Listeners.replace(route, define)
   // Effect would keep the fibers of each client that is never closed, and with them its whole run.
   for (const roots of DeadFibers.allRoots()) route(roots, "add", () => roots)
   Stacks.replace(replace)

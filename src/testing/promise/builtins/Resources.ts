@@ -7,6 +7,7 @@ import * as RealWaits from "../../RealWaits.js"
 import * as Leftovers from "../entry/Leftovers.js"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
+import * as Assumptions from "./Assumptions.js"
 import * as EarlyTimers from "./EarlyTimers.js"
 import * as Files from "./Files.js"
 import * as NodeInternals from "./NodeInternals.js"
@@ -28,14 +29,23 @@ const awaitJob = (process: SimProcess, job: object): void => {
   if (ended !== undefined) void process.real(() => ended).then(Turns.realNextTick)
 }
 
+/** The real work goes on, and may call the program back after the run. */
+const fail = (process: SimProcess, error: unknown): void => {
+  Leftovers.guard(process)
+  process.parts.fail(error)
+}
+
 /** Returns a function that ends it. */
 export const watch = (): () => void => {
   /** Whether the program waits for these shows only when they call back. */
   const channels = new Map<number, () => void>()
   const judge = (process: SimProcess, id: number, type: string, resource: object): void => {
+    if (type.endsWith("REQUEST")) Assumptions.relyOn("crypto jobs")
+    if (type.startsWith("FSREQ")) Assumptions.relyOn("files")
     if (type.endsWith("REQUEST")) return Turns.realNextTick(awaitJob, process, resource)
-    if (type === "FILEHANDLE") return void Files.adopt(process, resource)
+    if (type === "FILEHANDLE") return Files.adopt(process, resource)
     if (type === "ZLIB") {
+      Assumptions.relyOn("zlib")
       return NodeInternals.compressAtOnce(resource, (work) => process.afterIo(work))
     }
     const callers = RealWaits.captureCallers(init)
@@ -45,7 +55,10 @@ export const watch = (): () => void => {
       process.refuse(what, RealWaits.programLine(callers()))
     }
     if (type === "FSREQCALLBACK") {
-      channels.set(id, () => Files.isAwaited(resource) ? channels.delete(id) : refuse("a file"))
+      channels.set(id, () => {
+        if (Files.isAwaited(resource)) channels.delete(id)
+        else fail(process, NodeInternals.misfit("implementation of files has changed"))
+      })
       return Files.requested(process, resource, callers.stack())
     }
     if (type === "MESSAGEPORT") return void channels.set(id, () => refuse("a MessageChannel"))
@@ -68,7 +81,7 @@ export const watch = (): () => void => {
       if (process !== undefined) judge(process, id, type, resource)
     } catch (error) {
       // An error in a hook would end the real process.
-      process!.parts.fail(error)
+      fail(process!, error)
     }
   }
   const hook = hooks.createHook({ init, before: (id) => channels.get(id)?.() }).enable()

@@ -3,6 +3,7 @@ import os from "node:os"
 import { resolve } from "node:path"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
+import * as Assumptions from "./Assumptions.js"
 import * as NodeInternals from "./NodeInternals.js"
 import * as Output from "./Output.js"
 import type { Route } from "./Routing.js"
@@ -44,6 +45,11 @@ export const replace = (route: Route): void => {
       })
     }
     route(target, "emit", (own, [event, ...rest]: [string, unknown], original) => {
+      // A `process.exit` that was taken before the run emits this event.
+      if (event === "exit") {
+        NodeInternals.cancelExit()
+        Assumptions.relyOn("process.exit")
+      }
       if (!OWN_EVENT.test(String(event))) return (own.events.emit(event, ...rest), original())
       // The runner would report these without the seed, and perhaps for another test.
       if (event === "uncaughtException" || event === "unhandledRejection") {

@@ -11,6 +11,7 @@ import { HOST } from "../RedisPorts.js"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
 import type { Wire, WireHandlers } from "../Wire.js"
+import * as Assumptions from "./Assumptions.js"
 import * as NodeInternals from "./NodeInternals.js"
 import type { Route } from "./Routing.js"
 import { Timeout } from "./Timers.js"
@@ -138,7 +139,10 @@ const connect = (process: SimProcess, socket: net.Socket, given: ReadonlyArray<u
   if (NodeInternals.isOfOwnClient(captureCallers().stack())) {
     throw process.refuse("a WebSocket of Node.js, or a fetch that was taken before the run")
   }
-  if (socket.destroyed) NodeInternals.revive(socket)
+  if (socket.destroyed) {
+    Assumptions.relyOn("closed sockets")
+    NodeInternals.revive(socket)
+  }
   const { servers } = process.parts
   const from = servers.freePort()
   attach(process, socket, [from, port], (it) => servers.dial(process, { from, host, port }, it))
@@ -200,4 +204,5 @@ export const replace = (route: Route): void => {
     throw process.refuse("a connection with TLS")
   })
   NodeInternals.routeBind(route, bind)
+  Assumptions.guard(route, net.Server.prototype, "listen", "servers")
 }

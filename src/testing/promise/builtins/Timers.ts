@@ -6,6 +6,7 @@ import type { Replace } from "../../Globals.js"
 import { NEVER_MILLIS } from "../../RealWaits.js"
 import type { Cancel, SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
+import * as Assumptions from "./Assumptions.js"
 import * as NodeInternals from "./NodeInternals.js"
 import type { Callback } from "./NodeInternals.js"
 import type { Route } from "./Routing.js"
@@ -94,6 +95,7 @@ export class Timeout extends Timer {
 class Immediate extends Timer {
   constructor(process: SimProcess, work: Callback, given: Array<unknown>) {
     super()
+    Assumptions.relyOn("clearImmediate")
     this.cancel = process.afterIo(() => work.apply(this.close(), given))
   }
 
@@ -160,8 +162,12 @@ const replaceCallbacks = (target: object, route: Route, replaceAlways: Replace):
     route(
       target,
       name,
-      (process, [work, millis, ...rest]: Given, original) =>
-        typeof work === "function" ? new Timeout(process, millis, work, repeats, rest) : original()
+      (process, [work, millis, ...rest]: Given, original) => {
+        Assumptions.relyOn("clearTimeout")
+        return typeof work === "function"
+          ? new Timeout(process, millis, work, repeats, rest)
+          : original()
+      }
     )
   }
   route(

@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs"
 import { dirname, extname } from "node:path"
 import { pathToFileURL } from "node:url"
 import { types } from "node:util"
+import * as Assumptions from "../builtins/Assumptions.js"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
 import { asCommonJs } from "./Compiler.js"
@@ -89,6 +90,7 @@ export class Loader {
     if (/^(node:)?process$/.test(id)) return this.#own
     if (/^(node:)?module$/.test(id)) return this.#modules.Module
     const require = this.#compiler.requireAt(parent.filename)
+    if (owner !== undefined) Assumptions.relyOn("socket handles")
     // Only the first run loads such a module, so that must leave no trace in the run.
     return Turns.inRealWorld(() =>
       owner === undefined

@@ -3,6 +3,7 @@
  * functions, and that must affect neither the other processes nor the test.
  */
 import { delimiter, dirname, resolve } from "node:path"
+import * as Assumptions from "../builtins/Assumptions.js"
 import { realProcess } from "../Turns.js"
 import type { Compiler } from "./Compiler.js"
 import { isBuiltin, pathOf } from "./Resolver.js"
@@ -42,6 +43,7 @@ export class OwnModule {
   readonly #found = new Map<string, Found>()
 
   constructor(parts: Parts) {
+    Assumptions.relyOn("modules")
     this.#parts = parts
     const Module: ModuleClass = class extends NodeModule {
       override require(id: string): unknown {
