@@ -1,58 +1,69 @@
 /**
- * The data folders and the backup of a33fc930. They have loads of `cached` that overlapped, and
- * sessions. The keys `s:` were written before a snapshot, which n2 lacks, `x:` by loads that span
- * the snapshot, and `l:` after it. n3 was killed.
+ * The data folders and the backup of c4e1350b. They have values of `"use cache"`, sessions that
+ * were touched and then saved, a `deletePrefix`, and scripts. The keys `s:` were written before a
+ * snapshot, which n2 lacks, and `l:` after it. n3 was killed.
  */
 import { afterEach, assert, expect } from "@effect/vitest"
+import { isDeepStrictEqual } from "node:util"
+import { nextCache } from "../../src/adapters/next/index.js"
 import { SessionStore } from "../../src/adapters/session/index.js"
 import { connect } from "../../src/promise/index.js"
+import type { OpenCache } from "../../src/promise/PromiseCache.js"
 import { cleanUp } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { eventually } from "./Eventually.js"
 import { testDataOf } from "./ReleasedFolders.js"
 import type { Held } from "./ReleasedFolders.js"
 
 const held: Held = [
-  ["DBSIZE", 30],
+  ["DBSIZE", 23],
   ["GET last", "write"],
   ...["s", "l"].flatMap((part): Held => [
-    [`MGET ${part}:text370 ${part}:text390`, ["abcde".repeat(74), "abcde".repeat(78)]],
-    // The first four bytes of the checksums that `DUMP` computed for these two strings.
-    [`BITFIELD_RO ${part}:checksums GET u32 0 GET u32 64`, [0xbcaaba40, 0x0b060656]]
+    // Of four keys, only this one was written again during `deletePrefix`.
+    [`KEYS ${part}:cleared:*`, [`${part}:cleared:2`]],
+    // A script of a tracking client copied that key without declaring it.
+    [`MGET ${part}:cleared:2 ${part}:copied`, ["new", "new"]],
+    // In a full cluster, only the script with `allow-oom` could write.
+    [`MGET ${part}:allowed ${part}:refused`, ["1", null]]
   ]),
-  ["PEXPIRETIME x:load:overtaken", 4_071_513_624_695],
-  ["PEXPIRETIME sess:ann", 6_374_587_129_987]
+  ["PEXPIRETIME s:next:use:fresh", 4_072_908_804_167],
+  // A touch set these deadlines, and two later saves kept them.
+  ["PEXPIRETIME sess:ann", 6_375_529_792_467],
+  ["PEXPIRETIME l:sess:ann", 6_375_529_792_461]
 ]
 
-/** What a loading cache returns if it finds no valid value. */
-const MISS = "miss"
+/** The `revalidate` with which the values were stored, in seconds. */
+const FRESH = 1_000_000
 
-/** For each id, the process whose load was stored. */
-const STORED = {
-  slow: "ann",
-  deleted: MISS,
-  tagged: MISS,
-  // For `x:`, this needs the yielded claims of the snapshot.
-  overtaken: "bob",
-  both: "bob",
-  failed: "bob",
-  refreshed: "ann",
-  batch1: "ann",
-  batch2: "bob"
+/** The `revalidate` that makes Next.js compute a value again. */
+const STALE = -1
+
+const assertNextValues = async (cache: OpenCache, prefix: string): Promise<void> => {
+  const errors: Array<unknown> = []
+  const next = nextCache(cache, { prefix, onError: (error) => errors.push(error) })
+  /** The handler takes a slow reply for an outage. Only then is the lookup repeated. */
+  const assertFinds = async (key: string, revalidate: number | undefined): Promise<void> => {
+    const expected = revalidate && [`Größe ${key}`, [key], revalidate]
+    await eventually(async () => {
+      const before = errors.length
+      const entry = await next.get(key, [])
+      const found = entry && [await new Response(entry.value).text(), entry.tags, entry.revalidate]
+      if (errors.length === 0) assert.deepStrictEqual(found, expected, prefix + key)
+      return errors.length === before && isDeepStrictEqual(found, expected) || undefined
+    }, () => [prefix + key, ...new Set(errors.map(String))])
+  }
+  await assertFinds("fresh", FRESH)
+  await assertFinds("stale", STALE)
+  await assertFinds("gone", undefined)
+  await next.invalidate(["fresh"])
+  await assertFinds("fresh", undefined)
 }
 
 const assertCached = async ({ redisPort }: Node): Promise<void> => {
   const at = `127.0.0.1:${redisPort}`
   const cache = await connect({ at, requestTimeout: "1 minute", log: () => {} })
-  const options = { ttl: 0, ifUnavailable: "fail", load: () => MISS, tags: () => [] } as const
-  const find = (prefix: string, ids: ReadonlyArray<string>) =>
-    cache.cached({ ...options, prefix }).getMany(ids)
   try {
-    for (const prefix of ["s:load:", "x:load:", "l:load:"]) {
-      assert.deepStrictEqual(await find(prefix, Object.keys(STORED)), Object.values(STORED), prefix)
-    }
-    // A load of this key hung while the backup was taken. Its claim must not block a new load.
-    await cache.cached({ ...options, prefix: "l:load:", ttl: "1h", load: () => "new" }).get("hung")
-    assert.deepStrictEqual(await find("l:load:", ["hung"]), ["new"])
+    for (const prefix of ["s:next:", "l:next:"]) await assertNextValues(cache, prefix)
     for (const prefix of ["sess:", "l:sess:"]) {
       const session = await new SessionStore(cache, { prefix }).get("ann")
       expect(session).toMatchObject({ user: "Änn", cart: [1], visits: 1 })
@@ -64,4 +75,4 @@ const assertCached = async ({ redisPort }: Node): Promise<void> => {
 
 afterEach(cleanUp)
 
-testDataOf("a33fc930", held, assertCached)
+testDataOf("c4e1350b", held, assertCached)

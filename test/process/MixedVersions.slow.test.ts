@@ -8,7 +8,7 @@ import type { Node } from "./Cluster.js"
 import { eventually } from "./Eventually.js"
 import * as ReleasedProgram from "./ReleasedProgram.js"
 
-const COMMIT = "a33fc930"
+const COMMIT = "c4e1350b"
 
 const CLIENTS_PER_NODE = 3
 const PIPELINES = 4

@@ -200,3 +200,4 @@ describe("a rolling upgrade from a08cf7f7", () => {
 
 testUpgradeFrom("0b98ee61")
 testUpgradeFrom("96e9922a")
+testUpgradeFrom("a33fc930")

@@ -5,4 +5,4 @@ import { testUpgradeFrom } from "./UpgradeWithClients.js"
 
 afterEach(cleanUp)
 
-testUpgradeFrom("a33fc930")
+testUpgradeFrom("c4e1350b")
