@@ -130,7 +130,7 @@ describe("a replay file", () => {
     assert.strictEqual(written, text)
   })
 
-  it.each([4, 5, 6, 7, 8, 9, 10, 11])("of version %i can still be read and run", (version) => {
+  it.each([4, 5, 6, 7, 8, 9, 10, 11, 12])("of version %i can still be read and run", (version) => {
     const text = readFileSync(new URL(`replays/version-${version}.json`, import.meta.url), "utf8")
     const { decisions, scenario } = decoded(text)
     assert.isUndefined(Simulation.run(scenario, { decisions }).violation?.message)
