@@ -25,8 +25,11 @@ const CLIENT_TESTS = [
 const OTHERS_FILES = "**/node_modules/**"
 const EXAMPLE_TESTS = "docs/examples/**/*.test.mjs"
 
+/** Each worker takes hundreds of megabytes, and loads all sources again. */
+const WORKERS_LIMIT = 4
+
 /** One more than cores: processes are waited for, and files are loaded, while another runs. */
-const WORKERS = availableParallelism() + 1
+const WORKERS = Math.min(availableParallelism() + 1, WORKERS_LIMIT)
 
 /** Loads the module that the build generates: unit tests run the sources without a build. */
 const page = {

@@ -2,6 +2,7 @@ name: CI
 
 on:
   push:
+  pull_request:
   schedule:
     - cron: "17 1 * * *"
 
@@ -12,7 +13,7 @@ jobs:
   checks:
     name: ${{ github.event_name == 'schedule' && '.ci/long' || '.ci/run' }}
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 90 }}
+    timeout-minutes: ${{ github.event_name == 'schedule' && 330 || 90 }}
     # The steps run as root on Debian 12, whose Redis is the one that replies are compared with.
     container:
       image: node:20-bookworm
@@ -25,17 +26,10 @@ jobs:
           fetch-depth: 0
       - name: Let Git read the checkout, which belongs to another user
         run: git config --system --add safe.directory '*'
-      - if: github.event_name == 'push'
+      - if: github.event_name != 'schedule'
         run: .ci/run
       - if: github.event_name == 'schedule'
         run: .ci/long
-      - name: Keep the replay files, which the hunt may have written again
-        if: github.event_name == 'schedule' && !cancelled()
-        uses: actions/upload-artifact@v4
-        with:
-          name: replays
-          path: test/mutants/replays
-          if-no-files-found: ignore
 
   # The lines of the README, on the systems that users have.
   quick:

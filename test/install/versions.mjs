@@ -1,25 +1,29 @@
 /**
- * Runs a short form of the tests on each version of Node.js that the package supports: on the
- * oldest, on the later ones with long-term support, and on the newest. `npm run test:versions`, or
- * `npm run test:versions -- 22` for one of them.
+ * Runs `npm test` and some longer tests on each version of Node.js that the package supports: on the
+ * oldest, on the later ones with long-term support, and on the newest. The npm package `node`
+ * brings them.
  *
- * The npm package `node` brings them. Tests that depend on Node.js itself are chosen: sockets and
- * their private fields, files, the embedded API, and the built program.
+ *   npm run test:versions -- [--quick] [VERSION...]     with --quick, only `npm test`
  */
 import { execFileSync, spawnSync } from "node:child_process"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { join } from "node:path"
+import { delimiter, dirname, join } from "node:path"
+import { parseArgs } from "node:util"
 
-const VERSIONS = process.argv.length > 2 ? process.argv.slice(2) : ["20.19", "22", "24", "latest"]
+const { positionals, values: { quick } } = parseArgs({
+  allowPositionals: true,
+  options: { quick: { type: "boolean" } }
+})
 
+const VERSIONS = positionals.length > 0 ? positionals : ["20.19", "22", "24", "latest"]
+
+/** The longer tests that depend on Node.js itself: sockets, files, modules and the built program. */
 const TESTS = [
-  "test/live/Transport.test.ts",
   "test/live/tcp/TcpNetwork.medium.test.ts",
-  "test/live/tcp/ClusterSecret.test.ts",
   "test/live/NodeDisk.medium.test.ts",
-  "test/live/DiskThread.test.ts",
   "test/promise",
+  "test/testing/promise",
   "test/process/Tools.slow.test.ts",
   "test/process/Dev.medium.test.ts"
 ]
@@ -27,10 +31,21 @@ const TESTS = [
 const root = join(import.meta.dirname, "../..")
 const vitest = join(root, "node_modules/vitest/vitest.mjs")
 
+const LONGER = [
+  "node",
+  vitest,
+  "run",
+  "--project=medium",
+  "--project=slow",
+  "--project=client",
+  ...TESTS
+]
+const COMMANDS = [["npm", "test"], ...quick ? [] : [LONGER]]
+
 const install = (folder, version) => {
   writeFileSync(join(folder, "package.json"), "{}")
   // Its install script selects the program for this machine.
-  execFileSync("npm", ["install", `node@${version}`], { cwd: folder, stdio: "ignore" })
+  execFileSync("npm", ["install", `node@${version}`], { cwd: folder, stdio: "pipe" })
   return join(folder, "node_modules/node/bin/node")
 }
 
@@ -40,16 +55,16 @@ const failed = VERSIONS.filter((wanted) => {
     const node = install(folder, wanted)
     const version = execFileSync(node, ["--version"], { encoding: "utf8" }).trim()
     const began = performance.now()
-    const { status, stderr, stdout } = spawnSync(node, [vitest, "run", ...TESTS], {
-      cwd: root,
-      encoding: "utf8"
-    })
+    const env = { ...process.env, PATH: dirname(node) + delimiter + process.env.PATH }
+    const hasFailed = COMMANDS
+      .map(([command, ...words]) => spawnSync(command, words, { cwd: root, env, stdio: "inherit" }))
+      .some(({ status }) => status !== 0)
     const seconds = ((performance.now() - began) / 1000).toFixed(1)
-    console.log(`Node.js ${version}: ${status === 0 ? "passed" : "failed"} in ${seconds} s`)
-    if (status !== 0) console.log(stdout + stderr)
-    return status !== 0
+    console.log(`Node.js ${version}: ${hasFailed ? "failed" : "passed"} in ${seconds} s`)
+    return hasFailed
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
 })
+if (failed.length > 0) console.error(`Tests failed on Node.js ${failed.join(", ")}`)
 process.exitCode = failed.length === 0 ? 0 : 1
