@@ -4,9 +4,9 @@
  */
 import { Context, Effect } from "effect"
 import type { Scope } from "effect"
+import { LocalStore } from "../../access/node/LocalStore.js"
 import type { Store } from "../../kv/store/Store.js"
-import * as Monitor from "../../live/metrics/Monitor.js"
-import type { Node } from "../../node/Node.js"
+import { Node } from "../../node/Node.js"
 import type { Server } from "../../redis/commands/Command.js"
 import * as ServerOptions from "../../redis/server/ServerOptions.js"
 import * as Serving from "../../redis/server/Serving.js"
@@ -95,7 +95,8 @@ export class RedisClients {
       const listener = new SimListener()
       const read = this.#watchReads(number, node)
       const write = this.#watchWrites(number, node)
-      const services = Monitor.simulated({ ...node, read, write }, store).pipe(
+      const services = Context.make(Node, { ...node, read, write }).pipe(
+        Context.add(LocalStore, store),
         Context.add(Endpoints, ENDPOINTS),
         Context.add(EventLoop, SimEventLoop.make(this.#world, this.#hosts[number]!, this.#dice)),
         Context.add(Listener, listener)
