@@ -16,7 +16,7 @@ type Signal = AbortSignal & { [WAITING]?: Waiting | undefined }
 const listen = (signal: Signal): Waiting => {
   const calls = new Set<() => void>()
   const waiting = { calls, listener: () => calls.forEach((abort) => abort()) }
-  // This fails for a frozen signal, whose calls then have a listener each.
+  // This fails for a sealed signal, whose calls then have a listener each.
   Reflect.set(signal, WAITING, waiting)
   signal.addEventListener("abort", waiting.listener)
   return waiting

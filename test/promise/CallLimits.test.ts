@@ -59,10 +59,15 @@ describe("calls with a timeout and a signal", () => {
     expect([vi.getTimerCount(), getEventListeners(options.signal, "abort")]).toEqual([0, []])
   })
 
-  it("take a frozen signal", async () => {
+  // Not a frozen one: Node.js cannot abort it, and version 24 cannot even add a listener to it.
+  it("take a sealed signal", async () => {
     const cache = await withFakeTimers(openMemory())
-    const signal = Object.freeze(new AbortController().signal)
+    const aborting = new AbortController()
+    const signal = Object.seal(aborting.signal)
     expect(await codeOf(cache.set("a", "1", { signal }))).toBe("ok")
+    const aborted = cache.set("a", "2", { signal })
+    aborting.abort("aborted")
+    expect([await codeOf(aborted), getEventListeners(signal, "abort")]).toEqual(["aborted", []])
   })
 
   it("follow fake timers, each from its own start", async () => {
