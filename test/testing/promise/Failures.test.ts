@@ -139,11 +139,14 @@ describe("the real world", () => {
     }))
 
   it("fails a test that a promise from outside wakes", async () => {
-    let wake = (): void => {}
+    let [wake, startWaiting] = [(): void => {}, (): void => {}]
+    const waiting = new Promise<void>((resolve) => startWaiting = resolve)
     const outside = new Promise<void>((resolve) => wake = resolve)
     const test = async ({ real }: Cluster) => {
       setInterval(() => {}, 1)
-      await real(() => void setTimeout(wake, 20))
+      // The real callback runs between two turns of the simulation, after the test has begun to wait.
+      await real(() => void waiting.then(() => setImmediate(wake)))
+      startWaiting()
       await outside
     }
     expect(await failure(test, { timeLimit: "1d" })).toContain(
