@@ -72,7 +72,7 @@ export const connect = ({ host, port }: Address, found: Found, tls?: ConnectTls)
 }
 
 /** Limits the wait for a connection to a port, which a firewall may drop instead of refusing it. */
-const PROBE_MILLIS = 500
+export const PROBE_MILLIS = 500
 
 /** Whether a server on this machine accepts a connection. Sends it nothing. */
 export const isServed = (address: Address): Effect.Effect<boolean> =>
@@ -80,9 +80,10 @@ export const isServed = (address: Address): Effect.Effect<boolean> =>
     Effect.sync(() => new Net.Socket().setTimeout(PROBE_MILLIS)),
     (socket) =>
       Effect.async<boolean>((resume) => {
-        for (const event of ["connect", "error", "timeout"]) {
-          socket.on(event, () => resume(Effect.succeed(event === "connect")))
-        }
+        const fail = (): void => resume(Effect.succeed(false))
+        socket.on("connect", () => resume(Effect.succeed(true))).on("error", fail)
+        // After a pause of this process, the timer fires before an open connection is reported.
+        socket.on("timeout", () => SystemTime.afterIo(fail))
         socket.connect(address)
       }),
     (socket) => Effect.sync(() => socket.destroy())

@@ -6,6 +6,7 @@ import * as Net from "node:net"
 import type { Refusal } from "../../src/live/tcp/TlsAcceptor.js"
 import * as Transport from "../../src/live/Transport.js"
 import { freePorts } from "../process/Cluster.js"
+import { turn } from "../Turn.js"
 
 const host = "127.0.0.1"
 
@@ -63,6 +64,15 @@ it("a port is served only if a server listens on it", async () => {
   const isServed = (port: number) => Effect.runPromise(Transport.isServed({ host, port }))
   const [free] = await freePorts(1)
   expect([await isServed(await listen(echo)), await isServed(free!)]).toEqual([true, false])
+})
+
+it("a port is served also if the process pauses for longer than the probe waits", async () => {
+  const port = await listen(echo)
+  // From here, the event loop runs its timers before it polls the sockets.
+  await turn()
+  const isServed = Effect.runPromise(Transport.isServed({ host, port }))
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Transport.PROBE_MILLIS + 10)
+  expect(await isServed).toBe(true)
 })
 
 it("a paused connection delivers nothing until it is resumed", async () => {
