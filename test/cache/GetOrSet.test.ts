@@ -4,6 +4,7 @@ import { LocalTurns } from "../../src/access/leases/LocalTurns.js"
 import * as Keys from "../../src/cache/Keys.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import { turn, until } from "../Turn.js"
+import { layerFixedDate } from "./FixedDate.js"
 
 const { getOrSet } = RaftCache
 
@@ -32,7 +33,7 @@ const forkOverdue = <A, E, R>(count: number, call: Effect.Effect<A, E, R>) =>
     return callers
   })
 
-layer(RaftCache.layerMemory, { excludeTestServices: true })("getOrSet", (it) => {
+layer(layerFixedDate(), { excludeTestServices: true })("getOrSet", (it) => {
   it.effect("computes a value once for all callers, and stores it with its TTL", () =>
     Effect.gen(function*() {
       const { begun, make, result, state } = yield* controlled
@@ -46,7 +47,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("getOrSet", (it) => 
       assert.strictEqual(state.runs, 1)
       assert.strictEqual(yield* getOrSet("a", Effect.die("must not run"), { ttl }), "1")
       const left = Option.getOrThrow(yield* RaftCache.ttl("a"))
-      assert.strictEqual(Math.ceil(Duration.toSeconds(left)), 60)
+      assert.strictEqual(Duration.toSeconds(left), 60)
     }))
 
   it.effect("shares a value that is not stored with all that asked before its computation", () =>

@@ -1,13 +1,14 @@
 import { assert, layer } from "@effect/vitest"
 import { Duration, Effect, Either, Option } from "effect"
 import * as RaftCache from "../../src/cache/RaftCache.js"
+import { layerFixedDate } from "./FixedDate.js"
 
 const { RaftCache: Cache, transaction } = RaftCache
 
 const numberAt = (tx: RaftCache.Transaction, key: string) =>
   Number(Option.getOrElse(tx.get(key), () => "0"))
 
-layer(RaftCache.layerMemory, { excludeTestServices: true })("a transaction", (it) => {
+layer(layerFixedDate(), { excludeTestServices: true })("a transaction", (it) => {
   it.effect("writes all or nothing, and returns the result of its function", () =>
     Effect.gen(function*() {
       const move = (amount: number) =>
@@ -49,9 +50,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("a transaction", (it
         tx.set("b", "3", { ttl: "10 seconds" })
         tx.set("c", "4")
         tx.delete("c")
-        const seconds = ["a", "b", "c"].map((key) =>
-          Option.map(tx.ttl(key), (ttl) => Math.ceil(Duration.toSeconds(ttl)))
-        )
+        const seconds = ["a", "b", "c"].map((key) => Option.map(tx.ttl(key), Duration.toSeconds))
         return Either.right({ entry, seconds, values: ["a", "b", "c"].map(tx.get) })
       })
       assert.strictEqual(seen.entry.revision, revision)

@@ -3,20 +3,22 @@ import { Cause, Duration, Effect, Exit, Option } from "effect"
 import * as NodeRequests from "../../src/cache/node/NodeRequests.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as Requests from "../../src/cache/Requests.js"
+import { layerFixedDate } from "./FixedDate.js"
 
 const { RaftCache: Cache } = RaftCache
 
 const none = Option.none()
 const some = Option.some
 
-/** The remaining TTL in seconds, rounded up. */
-const seconds = (key: string) =>
-  Effect.map(RaftCache.ttl(key), Option.map((ttl) => Math.ceil(Duration.toSeconds(ttl))))
+/** The remaining TTL in seconds. */
+const seconds = (key: string) => Effect.map(RaftCache.ttl(key), Option.map(Duration.toSeconds))
 
 const messageOf = <A, E extends Error, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.map(Effect.flip(effect), (error) => `${error.name}: ${error.message}`)
 
-layer(RaftCache.layerMemory, { excludeTestServices: true })("the TTL of a key", (it) => {
+const date = { millis: 1_000 }
+
+layer(layerFixedDate(date), { excludeTestServices: true })("the TTL of a key", (it) => {
   it.effect("is set by a write, removed by the next one, or kept if the write says so", () =>
     Effect.gen(function*() {
       const cache = yield* Cache
@@ -33,7 +35,9 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the TTL of a key", 
     Effect.gen(function*() {
       const cache = yield* Cache
       yield* cache.set("short", "1", { ttl: 50 })
-      yield* Effect.sleep(100)
+      date.millis += 49
+      assert.deepStrictEqual(yield* cache.get("short"), some("1"))
+      date.millis += 1
       assert.deepStrictEqual(yield* cache.get("short"), none)
       for (const ttl of [0, -5]) {
         yield* cache.set("past", "1")
@@ -106,7 +110,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the TTL of a key", 
     }))
 })
 
-layer(RaftCache.layerMemory, { excludeTestServices: true })("a condition", (it) => {
+layer(layerFixedDate(), { excludeTestServices: true })("a condition", (it) => {
   it.effect("on the revision decides whether a key is written, with its TTL, or deleted", () =>
     Effect.gen(function*() {
       const cache = yield* Cache
@@ -131,7 +135,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("a condition", (it) 
     }))
 })
 
-layer(RaftCache.layerMemory, { excludeTestServices: true })("several keys", (it) => {
+layer(layerFixedDate(), { excludeTestServices: true })("several keys", (it) => {
   it.effect("are written in one log entry, read at one moment, and deleted together", () =>
     Effect.gen(function*() {
       const cache = yield* Cache

@@ -1,16 +1,21 @@
-import { assert, describe, it } from "@effect/vitest"
+import { assert, beforeEach, describe, it, vi } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import * as ImmediateScheduler from "../../src/live/ImmediateScheduler.js"
+import * as SystemTime from "../../src/live/SystemTime.js"
 import * as Background from "../../src/service/Background.js"
 
 /** Longer than the time limit of a turn. */
 const LONG_MILLIS = 5
 
-const work = (millis: number) =>
-  Effect.sync(() => {
-    const endsAt = performance.now() + millis
-    while (performance.now() < endsAt);
-  })
+/** The clock of the scheduler. Only `work` advances it. */
+let nowMillis = 0
+
+beforeEach(() => {
+  const clock = vi.spyOn(SystemTime, "monotonicMillis").mockImplementation(() => nowMillis)
+  return () => clock.mockRestore()
+})
+
+const work = (millis: number) => Effect.sync(() => void (nowMillis += millis))
 
 /** Counts the turns of the event loop while a fiber works `times` times and yields in between. */
 const turnsDuring = async (

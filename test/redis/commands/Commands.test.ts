@@ -1,4 +1,4 @@
-import { describe, expect, it } from "@effect/vitest"
+import { describe, expect, it, vi } from "@effect/vitest"
 import { Waiters } from "../../../src/access/waiters/Waiters.js"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Steps from "../../../src/base/Steps.js"
@@ -84,9 +84,9 @@ const connection = () => {
     descriptor: () => 9,
     address: () => "127.0.0.1:1000",
     localAddress: () => "127.0.0.1:6379",
-    connectedAtMillis: Date.now(),
+    connectedAtMillis: 0,
     isClosed: () => false,
-    lastReceivedAtMillis: Date.now(),
+    lastReceivedAtMillis: 2_000,
     command: "client|info",
     replies: "on",
     kill: () => {},
@@ -238,6 +238,7 @@ describe("CONFIG GET", () => {
 
 describe("CLIENT", () => {
   it("INFO reports the id, the name and the library of a connection", () => {
+    using _ = vi.spyOn(EventLoopLive.service, "nowMillis").mockReturnValue(3_000)
     const { ask, client } = connection()
     expect(ask("CLIENT", "ID")).toBe(":5\r\n")
     expect(ask("CLIENT", "GETNAME")).toBe("$-1\r\n")
@@ -247,7 +248,7 @@ describe("CLIENT", () => {
     expect(ask("CLIENT", "SETINFO", "lib-ver", "1.2")).toBe("+OK\r\n")
     client.protocol = 3
     const told =
-      "id=5 addr=127.0.0.1:1000 laddr=127.0.0.1:6379 fd=9 name=me age=0 idle=0 flags=N db=0 " +
+      "id=5 addr=127.0.0.1:1000 laddr=127.0.0.1:6379 fd=9 name=me age=3 idle=1 flags=N db=0 " +
       "sub=0 psub=0 ssub=0 multi=4 qbuf=1 qbuf-free=2 argv-mem=3 multi-mem=5 " +
       "rbs=0 rbp=0 obl=0 oll=1 omem=6 tot-mem=17 events=rw " +
       "cmd=client|info user=default redir=-1 resp=3 lib-name=library lib-ver=1.2\n"
