@@ -35,7 +35,11 @@ const start = (id: string, setting: Setting, peers = {}, limits = {}) =>
   Effect.gen(function*() {
     const port = yield* RawPeer.freePort
     const logged = yield* Queue.unbounded<string>()
-    const options = { listen: { host, port }, protection: settings[setting], limits }
+    const options = {
+      listen: { host, port },
+      protection: settings[setting],
+      limits: { ...RawPeer.longLimits, ...limits }
+    }
     const network = TcpNetwork.layer({ ...RawPeer.options(id), ...options })
     const member = yield* Effect.provide(join(network, peers), logTo(logged))
     return { ...member, port, address: `${host}:${port}`, logged }

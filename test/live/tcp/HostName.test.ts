@@ -36,7 +36,11 @@ const resolver = Effect.gen(function*() {
 })
 
 const network = (host = RawPeer.host) =>
-  TcpNetwork.layer({ ...RawPeer.options("n1"), listen: { host, port: 0 } })
+  TcpNetwork.layer({
+    ...RawPeer.options("n1"),
+    listen: { host, port: 0 },
+    limits: RawPeer.longLimits
+  })
 
 /** Advances the clock in steps until `effect` is done. */
 const whileTimePasses = <A, E>(effect: Effect.Effect<A, E>) =>

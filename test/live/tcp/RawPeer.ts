@@ -22,6 +22,9 @@ export const identity = (nodeId: string): Handshake.Identity => ({
 
 export const lineage: Lineage = { start: 1, processes: ["first"] }
 
+/** Time limits that no test reaches: a pause of the process causes no ping and no timeout. */
+export const longLimits = { dialMillis: 600_000, handshakeMillis: 600_000, pingMillis: 600_000 }
+
 /** Options of a node that knows no peers. */
 export const options = (nodeId: string) => ({
   identity: identity(nodeId),

@@ -16,7 +16,12 @@ const dialling = (
     const port = yield* RawPeer.freePort
     const listen = { host: RawPeer.host, port }
     const n1 = yield* join(
-      TcpNetwork.layer({ ...RawPeer.options("n1"), listen, limits, ...options }),
+      TcpNetwork.layer({
+        ...RawPeer.options("n1"),
+        listen,
+        limits: { ...RawPeer.longLimits, ...limits },
+        ...options
+      }),
       { n2: `${RawPeer.host}:${n2.port}` }
     )
     return { n1, n2, port }
@@ -73,7 +78,7 @@ describe("a node that dials a peer", () => {
 
   it.scopedLive("closes both connections with a peer on request, and dials again", () =>
     Effect.gen(function*() {
-      const { n1, n2, port } = yield* dialling({ pingMillis: 60_000 })
+      const { n1, n2, port } = yield* dialling()
       const outgoing = yield* next(n2)
       accept(outgoing)
       yield* Queue.take(n1.introduced)
@@ -147,7 +152,7 @@ describe("a node that dials a peer", () => {
 
   it.scoped("reports no refusal until the peer's own connection has ended, too", () =>
     Effect.gen(function*() {
-      const { n1, n2, port } = yield* dialling({ pingMillis: 60_000 })
+      const { n1, n2, port } = yield* dialling()
       const first = yield* next(n2)
       const incoming = yield* RawPeer.dial(port)
       yield* RawPeer.introduce(incoming, Handshake.hello(RawPeer.identity("n2"), "n1"))
@@ -239,7 +244,7 @@ describe("a node that dials a peer", () => {
 
   it.scopedLive("drops the oldest payloads for a slow peer, and keeps the order", () =>
     Effect.gen(function*() {
-      const slow = { queueLimitBytes: 1 << 20, pingMillis: 60_000 }
+      const slow = { queueLimitBytes: 1 << 20 }
       const { n1, n2 } = yield* dialling(slow)
       const connection = yield* next(n2)
       accept(connection)
@@ -260,7 +265,7 @@ describe("a node that dials a peer", () => {
 
   it.scopedLive("drops queued payloads when the connection is lost", () =>
     Effect.gen(function*() {
-      const { n1, n2 } = yield* dialling({ pingMillis: 60_000 })
+      const { n1, n2 } = yield* dialling()
       const connection = yield* next(n2)
       accept(connection)
       n1.send("n2", Uint8Array.of(0))

@@ -21,7 +21,11 @@ const lonely = (limits: Partial<TcpNetwork.Limits> = {}) =>
       if (reason !== "Unreachable") reasons.unsafeOffer(String(reason))
     })
     const listen = { host: RawPeer.host, port }
-    const network = TcpNetwork.layer({ ...RawPeer.options("n1"), listen, limits })
+    const network = TcpNetwork.layer({
+      ...RawPeer.options("n1"),
+      listen,
+      limits: { ...RawPeer.longLimits, ...limits }
+    })
     const nowhere = `${RawPeer.host}:${NOWHERE}`
     const n1 = yield* Effect.provide(
       join(network, { n2: nowhere, n3: nowhere }),

@@ -23,7 +23,9 @@ const node = (peerPort: number) =>
   Effect.gen(function*() {
     const port = yield* RawPeer.freePort
     const listen = { host: RawPeer.host, port }
-    const context = yield* Layer.build(TcpNetwork.layer({ ...RawPeer.options("n1"), listen }))
+    const context = yield* Layer.build(
+      TcpNetwork.layer({ ...RawPeer.options("n1"), listen, limits: RawPeer.longLimits })
+    )
     const member = yield* join(
       Layer.succeedContext(context),
       { n2: `${RawPeer.host}:${peerPort}` }

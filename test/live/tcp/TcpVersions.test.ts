@@ -23,7 +23,12 @@ const pair = (ofN1: Handshake.Versions, ofN2: Handshake.Versions) =>
     const n2 = { id: "n2", host, port: yield* RawPeer.freePort }
     const joined = (self: typeof n1, peer: typeof n1, versions: Handshake.Versions) =>
       join(
-        TcpNetwork.layer({ ...RawPeer.options(self.id), listen: self, versions }),
+        TcpNetwork.layer({
+          ...RawPeer.options(self.id),
+          listen: self,
+          versions,
+          limits: RawPeer.longLimits
+        }),
         Members.addressesOf([peer])
       ).pipe(
         Effect.provide(Logger.replace(Logger.defaultLogger, logger)),
