@@ -1,13 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as TimerAlarm from "../../src/live/TimerAlarm.js"
+import { until } from "../Turn.js"
 
 const make = Effect.gen(function*() {
   const rung = { count: 0 }
   return { rung, set: yield* TimerAlarm.alarm(() => void rung.count++) }
 })
 
-/** Timers run in the order of their times, so this ends after all that were set to less. */
+/** Gives a wrong alarm time to ring. After a pause, it may end before a shorter timer does. */
 const later = Effect.sleep(20)
 
 describe("the alarm of a node", () => {
@@ -20,6 +21,7 @@ describe("the alarm of a node", () => {
       assert.strictEqual(rung.count, 0)
       set(1)
       set(2)
+      yield* until(() => rung.count > 0)
       yield* later
       assert.strictEqual(rung.count, 1)
     }))

@@ -11,6 +11,7 @@ import * as Spelling from "../../src/live/options/Spelling.js"
 import { connect, openMemory } from "../../src/promise/index.js"
 import * as PasswordHash from "../../src/redis/state/PasswordHash.js"
 import { serve } from "../entrances/Connected.js"
+import { turn } from "../Turn.js"
 
 const messageOf = (call: Promise<unknown>) => call.then(() => "", (error: Error) => error.message)
 
@@ -77,7 +78,8 @@ it("a refusal reaches the caller, or else the log", async () => {
   await expect(reader.getOrSet("a", () => "1", { ttl: "1 hour" }))
     .rejects.toMatchObject({ code: "Invalid", message: expect.stringContaining("NOPERM") })
   expect(await reader.getOrSet("n", () => "2", { ttl: 1, staleFor: Infinity })).toBe("1")
-  await expect.poll(() => lines.join()).toContain("may not refresh a stale value: NOPERM")
+  while (!lines.join().includes("may not refresh")) await turn()
+  expect(lines.join()).toContain("may not refresh a stale value: NOPERM")
   expect(await counter.increment("n", 1, { ttl: "1 hour" })).toBe(2)
   expect(lines.join()).toContain("increment has not set the TTL: NOPERM")
 })
