@@ -92,6 +92,8 @@ export class SimProcess {
   output = ""
   /** Whether it is ending in good order, so that its system closes its connections. */
   isLeaving = false
+  /** Whether its entry has loaded a module that all processes share. */
+  hasSharedModules = false
   /** Each says what the process waits for, for the message of a test that is stuck. */
   readonly waits = new Set<() => string>()
   /** What must be done when the process has ended. */

@@ -5,9 +5,9 @@ import { join } from "node:path"
 import { text } from "node:stream/consumers"
 import { promisify } from "node:util"
 import { afterAll, describe, expect, it } from "vitest"
-import { simulate } from "../../../src/testing/promise/index.js"
+import { entry, simulate } from "../../../src/testing/promise/index.js"
 import { cleanUp, temporaryFolder } from "../../process/Cluster.js"
-import { failureOf } from "./Helpers.js"
+import { application } from "./Application.js"
 
 afterAll(cleanUp)
 
@@ -113,15 +113,21 @@ describe("a program that writes", () => {
       await made
     }))
 
-  it("completes the requests that nobody awaits before the run ends", async () => {
+  it("completes the requests that nobody awaits, and then closes the files of an entry", async () => {
     const path = newPath()
-    const descriptor = await simulate({ nodes: 1 }, async () => {
-      const own = await promisify(fs.open)(path, "w")
-      for (const letter of "abc") void write(own, letter)
-      return own
+    const code = `const fs = require("fs")
+      fs.open(process.env.LOG, "w", (_, own) => {
+        for (const text of [own, ".", 0]) fs.write(own, String(text), () => {})
+        process.exit()
+      })`
+    const web = await entry(application({ "web.cjs": code }), { env: { LOG: path } })
+    await simulate({ nodes: 1 }, async ({ launch, sleep }) => {
+      launch("web", web)
+      await sleep(10)
+      void rename(path, `${path}s`)
     })
-    expect(() => fs.fstatSync(descriptor)).toThrow("EBADF")
-    expect(contentOf(path)).toBe("abc")
+    expect(contentOf(`${path}s`)).toMatch(/^\d+\.0$/)
+    expect(() => fs.fstatSync(Number(contentOf(`${path}s`)))).toThrow("EBADF")
   })
 
   it("changes nothing after its exit", async () => {
@@ -140,13 +146,24 @@ describe("a program that writes", () => {
     log.close()
   })
 
-  it("is refused a stream that was closed with an earlier process", async () => {
+  it("can keep a file that it has opened for later runs, as a shared logger does", async () => {
+    const path = newPath()
     let log: fs.WriteStream | undefined
-    const run = simulate({ nodes: 1, seeds: 2 }, ({ sleep }) => {
-      log ??= fs.createWriteStream(newPath())
-      log.write("a")
-      return sleep(1)
+    let handle: fs.promises.FileHandle | undefined
+    await simulate({ nodes: 1, seeds: 3 }, async ({ seed }) => {
+      log ??= fs.createWriteStream(path, { flags: "a" })
+      await (handle ??= await open(path, "a")).write("-")
+      log.write(`${seed}`)
     })
-    expect(await failureOf(run)).toMatch(/writes to .*log, .*Files.test.*has ended.*Seed 2/s)
+    expect(contentOf(path)).toBe("-1-2-3")
+    await Promise.all([once(log!.end(), "close"), handle!.close()])
   })
+
+  it("cannot stop the clock by a loop", () =>
+    simulate({ nodes: 1 }, async () => {
+      const [began, own] = [Date.now(), fs.openSync(newPath(), "w")]
+      for (let writes = 0; writes < 2_000; writes++) await write(own, "a")
+      fs.closeSync(own)
+      expect(Date.now()).toBeGreaterThan(began)
+    }))
 })

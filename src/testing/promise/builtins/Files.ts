@@ -82,13 +82,16 @@ export const requested = (process: SimProcess, request: object, stack: string): 
   })
 }
 
-/** A file handle ends with its process. Node.js would complain when it collects an open one. */
-export const adopt = (process: SimProcess, resource: unknown): void => {
+/** Node.js would complain when it collects an open handle. */
+const sharedHandles = new Set<Handle>()
+
+/** A file handle ends with its process, unless it is shared. */
+export const adopt = (process: SimProcess, resource: unknown, isShared = false): void => {
   const handle = resource as Handle
   const close = handle.close.bind(handle)
-  const forget = process.adopt(() =>
-    void process.parts.files.add(async () => handle.fd >= 0 && close())
-  )
+  const free = (): void => void process.parts.files.add(async () => handle.fd >= 0 && close())
+  const forget = isShared ? () => sharedHandles.delete(handle) : process.adopt(free)
+  if (isShared) sharedHandles.add(handle)
   handle.close = () => {
     const caller = Turns.current()
     forget()
@@ -108,7 +111,7 @@ const replaceRequest = (route: Route, binding: NodeInternals.FileBinding, name: 
       return perform(process, async () => {
         const result = await original()
         const handle = openedBy(name, result)
-        if (handle !== undefined) adopt(process, handle)
+        if (handle !== undefined) adopt(process, handle, OpenFiles.isShared(process, given[1]))
         return result
       })
     }
@@ -117,7 +120,9 @@ const replaceRequest = (route: Route, binding: NodeInternals.FileBinding, name: 
       const descriptor = openedBy(name, result)
       // A request with a context is part of `readFile`, which closes its own file.
       const closes = request !== undefined && !("context" in request)
-      if (descriptor !== undefined) OpenFiles.add(process, descriptor, closes)
+      if (descriptor !== undefined && !OpenFiles.isShared(process, given[1])) {
+        OpenFiles.add(process, descriptor, closes)
+      }
       return result
     }
     if (request === undefined) return noteOpened(original())
@@ -145,5 +150,4 @@ export const replace = (route: Route): void => {
         })
     )
   }
-  OpenFiles.replace(route)
 }

@@ -7,6 +7,7 @@ import dns from "node:dns"
 import fs from "node:fs"
 import { isIP } from "node:net"
 import { HOST } from "../RedisPorts.js"
+import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
 import type { Callback } from "./NodeInternals.js"
 import * as OpenFiles from "./OpenFiles.js"
@@ -29,15 +30,31 @@ const atOnce = (target: object, name: string, given: ReadonlyArray<unknown>): un
 const lookUp = (name: string): dns.LookupAddress =>
   isIP(name) ? { address: name, family: isIP(name) } : { address: HOST, family: 4 }
 
+const OUTPUTS: ReadonlyArray<unknown> = [1, 2]
+
+/** After so many writes at one simulated moment, time passes, so a loop cannot stop the clock. */
+const WRITES_AT_ONCE = 1_000
+const WRITES_MILLIS = 20
+
+const writes = new WeakMap<SimProcess, { readonly micros: number; readonly count: number }>()
+
+/** In this turn, because a logger that processes share must not wait for one that has crashed. */
+const callBack = (process: SimProcess, descriptor: unknown, done: () => void): void => {
+  const [last, micros] = [writes.get(process), process.parts.world.nowMicros]
+  const count = last?.micros === micros ? last.count + 1 : 1
+  writes.set(process, { micros, count })
+  if (count <= WRITES_AT_ONCE || OUTPUTS.includes(descriptor)) Turns.realNextTick(done)
+  else process.after(WRITES_MILLIS, done)
+}
+
 const replaceFiles = (route: Route): void => {
   for (const name of ["write", "writev", "fsync"]) {
     route(fs, name, (process, given, original) => {
       const done = given.at(-1)
       if (OpenFiles.has(process, given[0]) || typeof done !== "function") return original()
-      // The descriptor is shared, as the standard output is. It is written in this turn, because a
-      // logger that processes share must not wait for one that has crashed.
       const [error, bytes] = resultOf(() => atOnce(fs, name, given))
-      Turns.realNextTick(done, error, ...name === "fsync" ? [] : [bytes ?? 0, given[1]])
+      const values = name === "fsync" ? [] : [bytes ?? 0, given[1]]
+      callBack(process, given[0], () => done(error, ...values))
     })
   }
   // Libraries read a file of their own once, as ioredis does with its package.json. So that the

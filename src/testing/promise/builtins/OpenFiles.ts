@@ -1,13 +1,18 @@
 /** The files that a process has opened asynchronously are closed when the process ends. */
-import fs, { closeSync, fstatSync } from "node:fs"
-import { currentLine } from "../../RealWaits.js"
+import { closeSync, constants, fstatSync } from "node:fs"
+import * as OwnGlobals from "../entry/OwnGlobals.js"
 import type { SimProcess } from "../SimProcess.js"
-import type { Route } from "./Routing.js"
 
 /** The open descriptors of each process. One that ends with the process has its file's inode. */
 const opened = new WeakMap<SimProcess, Map<unknown, number | undefined>>()
 
-const endedStreams = new WeakSet<fs.WriteStream>()
+/**
+ * Whether a file with these flags stays open after its process. A shared module, such as a logger,
+ * may keep the descriptor, and would write to whichever file got that number next.
+ */
+export const isShared = (process: SimProcess, flags: unknown): boolean =>
+  (typeof flags !== "number" || (flags & (constants.O_WRONLY | constants.O_RDWR)) !== 0) &&
+  (process.hasSharedModules || !OwnGlobals.isOfEntry(process))
 
 const closeAll = (process: SimProcess): void => {
   for (const [descriptor, inode] of opened.get(process)!) {
@@ -34,24 +39,3 @@ export const remove = (process: SimProcess, descriptor: unknown): void =>
 
 export const has = (process: SimProcess, descriptor: unknown): boolean =>
   opened.get(process)?.has(descriptor) === true
-
-/** A module may keep a stream past its process, when its descriptor belongs to another file. */
-export const replace = (route: Route): void => {
-  const { prototype } = fs.WriteStream
-  route(prototype, "_construct", (process, _, original, stream: fs.WriteStream) => {
-    if (stream.pending) {
-      const end = (): void => void endedStreams.add(Object.assign(stream, { fd: null }))
-      stream.once("close", process.adopt(end))
-    }
-    return original()
-  })
-  route(prototype, "write", (process, _, original, stream: fs.WriteStream) => {
-    if (!endedStreams.has(stream) || !process.isAlive) return original()
-    const error = new Error(
-      `${process.name} writes to ${stream.path}, ${currentLine()}, but the process that opened ` +
-        "the stream has ended. Open the stream in each program, or once before the simulation"
-    )
-    process.parts.fail(error)
-    throw error
-  })
-}

@@ -76,6 +76,7 @@ const settle = async (loading: Loading): Promise<void> => {
 
 /** Call this in the real world. */
 export const load = <A>(process: SimProcess, owner: string, path: string, require: () => A): A => {
+  process.hasSharedModules = true
   const user = new WeakRef(process)
   const loading: Loading = loadings.get(path) ??
     { owner, pending: new Map(), isSettled: false, isRefused: false, user }
