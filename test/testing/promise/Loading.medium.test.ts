@@ -83,7 +83,7 @@ describe("an entry", () => {
         [main]: `import { ${name} as value } from "./a.ts"; console.log(value)`,
         "a.ts": code,
         "b.js": "export const NEW = 1",
-        "types.ts": "export type T = 1",
+        "types.ts": "/*! licence */\nexport type T = 1",
         "stale.ts": `export { OLD } from "./b.js"`,
         "tsconfig.json": `{"compilerOptions":{"strict":true}}`,
         "package.json": JSON.stringify({ type })

@@ -33,9 +33,9 @@ it("coverage is that of Node.js for unchanged CommonJS, and absent for other fil
     "main.cjs": Object.keys(all).map((name) => `require("./${name}")`).join("\n"),
     ...all
   })
-  const coverageOf = (file: string, files: object) => {
+  const coverageOf = (file: string, files: object, env = {}) => {
     const folder = temporaryFolder()
-    printedBy(file, { NODE_V8_COVERAGE: folder })
+    printedBy(file, { ...env, NODE_V8_COVERAGE: folder })
     return readdirSync(folder)
       .flatMap((name) => JSON.parse(readFileSync(join(folder, name), "utf8")).result)
       .map(({ functions, url }) => [basename(url), functions])
@@ -44,6 +44,7 @@ it("coverage is that of Node.js for unchanged CommonJS, and absent for other fil
   const real = coverageOf(join(test, "../main.cjs"), covered)
   expect(real).toHaveLength(5)
   expect(coverageOf(test, all)).toEqual(real)
+  expect(coverageOf(test, all, { VITEST: "true" })).toEqual([])
 })
 
 it("a program that monitors the event loop can list the handles after a collection", () => {

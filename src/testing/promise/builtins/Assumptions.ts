@@ -14,7 +14,7 @@ import { realProcess } from "../Turns.js"
 import * as NodeInternals from "./NodeInternals.js"
 import type { Route } from "./Routing.js"
 
-/** Nothing can listen on this path, so a probe that fails opens no socket. */
+/** This path cannot exist, so a probe that fails opens no socket and changes no file. */
 const NO_PATH = join(realProcess.execPath, "none")
 
 const ignore = (): void => {}
@@ -139,9 +139,10 @@ const PROBES = {
   },
   "files": () => {
     const [fs, binding] = [realProcess.getBuiltinModule("node:fs"), NodeInternals.fileBinding()]
-    const given = argumentsOf(binding, "statfs", () => {
-      fs.statfs(".", ignore)
-      fs.promises.statfs(".").catch(ignore)
+    // Tests have no reason to mock this function.
+    const given = argumentsOf(binding, "lutimes", () => {
+      fs.lutimes(NO_PATH, 0, 0, ignore)
+      fs.promises.lutimes(NO_PATH, 0, 0).catch(ignore)
     })
     return typeof binding.kUsePromises === "symbol" && given.includes(binding.kUsePromises) &&
       given.some((each) => Object(each).oncomplete !== undefined)

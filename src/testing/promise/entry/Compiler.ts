@@ -28,7 +28,7 @@ const SCOPE = ["require", "__filename", "__dirname", "process", "globalThis", "g
 /** Parsing is skipped if `import(` stands only in the tags of JSDoc. */
 const MAY_IMPORT = /^(?![ \t]*(\/\*)?\* @).*\bimport\s*\(/m
 
-const EMPTY = /^("use strict";)?\s*$/
+const NO_CODE = /"use strict";|\/\*[^]*?\*\/|\/\/.*|\s+/g
 
 const DATA_URL = /^data:[^,]*?(;base64)?,(.*)/s
 
@@ -160,7 +160,8 @@ export class Compiler {
       const source = Source.mapped(path, code)
       if (this.#isDeclared(path)) return asModule(source, true)
       // Nothing is left of an ES module that exports only types.
-      if (EMPTY.test(source.code) && /^\s*export\s/m.test(text)) return asModule(source, false)
+      const isEmpty = isTyped(path) && source.code.replaceAll(NO_CODE, "") === ""
+      if (isEmpty && /^\s*export\s/m.test(text)) return asModule(source, false)
       // As in Node.js, a file that is not valid as CommonJS may be an ES module.
       return firstOf(
         () => asCommonJs(source),

@@ -5,8 +5,13 @@ import type { Locate, Source } from "./Source.js"
 
 export type Made = (scope: object) => (...given: Array<unknown>) => unknown
 
+interface File {
+  readonly name: string
+  readonly locate: Locate
+}
+
 /** Each lives as long as its entry. */
-const files: Array<WeakRef<{ readonly name: string; readonly locate: Locate }>> = []
+const files: Array<WeakRef<File>> = []
 
 /** The head of the function has a line of its own. */
 const FIRST_LINE = 2
@@ -14,6 +19,16 @@ const FIRST_LINE = 2
 const PLACE = /^(.*?)\?raftcache-(\d+):(\d+):(\d+)/gm
 
 const IS_SANDBOX = runInThisContext("globalThis") !== globalThis
+
+/** Vitest would merge the offsets with those of its own, wrapped copy of a file. */
+const HIDES_COVERAGE = process.env["VITEST"] !== undefined
+
+/** A `sourceURL` may contain neither spaces nor quotes. */
+const urlOf = (path: string): string => encodeURI(path).replaceAll("'", "%27")
+
+/** The name begins with the path, because some packages look for the folder of their caller. */
+const register = (file: File): string =>
+  `${file.name}?raftcache-${files.push(new WeakRef(file)) - 1}`
 
 /**
  * `scope` lists the variables that the file sees, and `head` opens its function. The script does
@@ -23,9 +38,8 @@ export const functionOf = (scope: ReadonlyArray<string>, head: string, source: S
   const { code, locate, path } = source
   // The inner parentheses make V8 compile the function at once, instead of parsing it twice.
   const text = `(function({${scope}}){return(${head}\n${code}\n})})`
-  // The name begins with the path, because some packages look for the folder of their caller.
-  const file = { name: IS_SANDBOX ? encodeURI(path) : path, locate }
-  const name = `${file.name}?raftcache-${files.push(new WeakRef(file)) - 1}`
+  const file = { name: IS_SANDBOX ? urlOf(path) : path, locate }
+  const name = register(file)
   // Unlike node:vm, `eval` stays within the sandbox of Jest.
   const made = IS_SANDBOX
     ? Reflect.get(globalThis, "eval")(`${text}\n//# sourceURL=${name}`)
@@ -39,12 +53,16 @@ const COMMON_JS = ["exports", "require", "module", "__filename", "__dirname"]
 export const commonJsOf = (scope: ReadonlyArray<string>, source: Source): Made => {
   if (source.isMoved || IS_SANDBOX) return functionOf(scope, `function(${COMMON_JS}){`, source)
   const names = [...new Set([...COMMON_JS, ...scope])]
+  const { code, locate, path } = source
+  const file: File = { name: urlOf(path), locate: (line, column) => locate(line + 1, column) }
+  const text = HIDES_COVERAGE ? `${code}\n//# sourceURL=${register(file)}` : code
   try {
-    const body = compileFunction(source.code, names, { filename: source.path })
-    return (values) =>
+    const body = compileFunction(text, names, { filename: path })
+    const made: Made = (values) =>
       function(this: unknown) {
         return body.apply(this, names.map((name) => Reflect.get(values, name)))
       }
+    return Object.assign(made, { file })
   } catch (error) {
     // The file may declare one of the names, as in `const process = require("node:process")`.
     const others = scope.filter((name) => !String(error).includes(`'${name}'`))
