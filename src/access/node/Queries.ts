@@ -63,9 +63,10 @@ export const count = ({ lookups }: Store, { purpose }: Fetch, { found }: Fetched
 }
 
 export const scan = (store: Store, { cursor, prefix }: Scan): Scanned => {
-  const { found, next } = store.keys.scan(cursor, PAGE)
-  const matching = found.filter(({ held, name }) =>
-    name.startsWith(prefix) && !store.isExpired(held)
-  )
-  return { next, found: matching.map(({ held, name }) => ({ key: name, revision: held.revision })) }
+  const found: Array<Scanned["found"][number]> = []
+  const next = store.keys.withPrefix(prefix, cursor, PAGE, (held) => {
+    if (!store.isExpired(held)) found.push({ key: held.name, revision: held.revision })
+    return true
+  })
+  return { next, found }
 }

@@ -25,6 +25,9 @@ export interface Settings {
 /** 4 MiB, which hold about 130,000 changes of keys with 20 characters. */
 export const standard: Settings = { blockBytes: 256 * 1024, blocks: 16, readAtOnce: 500 }
 
+/** Passing the change of a key without the prefix costs this fraction of reading one. */
+const PASSING = 1 / 64
+
 const CHANGES: ReadonlyArray<Change> = ["Set", "Deleted", "Expired", "Evicted"]
 
 /** Readers deliver only strings, and the many writes of a queue must not displace their changes. */
@@ -59,6 +62,9 @@ export const LOST: Place = { block: -1, at: 0 }
 /** Called for each change that is found. Returns whether to go on to the next change. */
 export type Found = (key: Key, change: Change, index: number) => boolean
 
+/** Called with the position before which no change concerns the reader. */
+type Sleeper = (from: Place) => void
+
 export class ChangeHistory {
   readonly settings: Settings
   readonly #blocks: Array<Block> = []
@@ -69,6 +75,8 @@ export class ChangeHistory {
   #lastIndex = 0
   #hasChanged = false
   readonly #waiting = new Set<() => void>()
+  /** The readers that wait for a key with their prefix, by the prefix's length and the prefix. */
+  readonly #sleeping = new Map<number, Map<string, Set<Sleeper>>>()
 
   constructor(settings = standard) {
     this.settings = settings
@@ -113,12 +121,12 @@ export class ChangeHistory {
 
   /**
    * Calls `found` for each change from `place` on whose key begins with `prefix`. Stops when
-   * `found` returns false, or after examining `readAtOnce` changes, with or without the prefix.
+   * `found` returns false, or after `readAtOnce` changes. Those without the prefix count less.
    * Returns the position from which to continue.
    */
   read(place: Place, prefix: Uint8Array, found: Found): Place {
     let { at, block } = place
-    for (let count = 0; count < this.settings.readAtOnce; count++) {
+    for (let count = 0; count < this.settings.readAtOnce; count += PASSING) {
       let held = this.#blocks[block - this.#firstBlock]
       if (held === undefined) break
       if (at === held.takenBytes) {
@@ -132,6 +140,7 @@ export class ChangeHistory {
       const from = at
       at = endOf(bytes, from)
       if (!beginsWith(bytes, from + NAME_AT, at, prefix)) continue
+      count += 1 - PASSING
       const key = Keys.slice(bytes, from + NAME_AT, at)
       const index = FixedIntegers.readInteger(bytes, from + INDEX_AT)
       if (!found(key, CHANGES[bytes[from]!]!, index)) break
@@ -145,8 +154,45 @@ export class ChangeHistory {
     return () => void this.#waiting.delete(wake)
   }
 
+  /**
+   * Like `wait`, but only a key with this prefix or a new block wakes the reader, which must be at
+   * the end. So a write costs nothing for the readers of other keys.
+   */
+  waitFor(prefix: Key, skipTo: Sleeper, wake: () => void): () => void {
+    const groups = this.#sleeping.get(prefix.length) ?? new Map<string, Set<Sleeper>>()
+    const group = groups.get(prefix) ?? new Set()
+    const leave = (): void => {
+      if (!group.delete(sleeper) || group.size > 0) return
+      groups.delete(prefix)
+      if (groups.size === 0) this.#sleeping.delete(prefix.length)
+    }
+    const sleeper: Sleeper = (from) => {
+      leave()
+      skipTo(from)
+      this.#waiting.add(wake)
+    }
+    this.#sleeping.set(prefix.length, groups.set(prefix, group.add(sleeper)))
+    return () => {
+      leave()
+      this.#waiting.delete(wake)
+    }
+  }
+
+  /** Makes the readers of this key, or all readers, go on from the current end. */
+  #rouse(key?: Key): void {
+    for (const [length, groups] of this.#sleeping) {
+      const found = key === undefined ? groups.values() : [groups.get(key.slice(0, length))]
+      for (const group of found) for (const sleeper of group ?? []) sleeper(this.end)
+    }
+  }
+
   /** Calls the `wake` functions of all waiting readers, even if there is no change. */
   wakeAll(): void {
+    this.#rouse()
+    this.#wakeWaiting()
+  }
+
+  #wakeWaiting(): void {
     const waiting = [...this.#waiting]
     this.#waiting.clear()
     for (const wake of waiting) wake()
@@ -178,6 +224,7 @@ export class ChangeHistory {
     const lengthBytes = NAME_AT + key.length
     const block = this.#blockFor(lengthBytes)
     const { bytes, takenBytes } = block
+    if (this.#sleeping.size > 0) this.#rouse(takenBytes === 0 ? undefined : key)
     bytes[takenBytes] = CHANGES.indexOf(change)
     FixedIntegers.writeInteger(index, bytes, takenBytes + INDEX_AT)
     FixedIntegers.writeWord(key.length, bytes, takenBytes + LENGTH_AT)
@@ -193,6 +240,8 @@ export class ChangeHistory {
    * must then begin again with a list of all keys.
    */
   cleared(index: number): void {
+    // First, so that the readers that skip to the end get a position that is lost.
+    this.#rouse()
     // The `+ 1` is for a history without blocks. A reader may then be waiting at the start of block
     // number `#firstBlock`, and that position must become invalid, too.
     this.#firstBlock += this.#blocks.length + 1
@@ -210,7 +259,7 @@ export class ChangeHistory {
     this.#lastIndex = index
     if (!this.#hasChanged) return
     this.#hasChanged = false
-    if (this.#waiting.size > 0) this.wakeAll()
+    if (this.#waiting.size > 0) this.#wakeWaiting()
   }
 
   #blockFor(lengthBytes: number): Block {

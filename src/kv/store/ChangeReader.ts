@@ -100,7 +100,12 @@ export class ChangeReader {
    * cancels this.
    */
   wait(wake: () => void): () => void {
-    if (this.isWaiting) return this.#history.wait(wake)
+    if (this.isWaiting) {
+      // A `Synced` that is still owed waits for the removal of any expired key.
+      return this.#synced?.block === this.#place.block
+        ? this.#history.waitFor(this.#prefix, (place) => this.#place = place, wake)
+        : this.#history.wait(wake)
+    }
     wake()
     return () => {}
   }
@@ -163,16 +168,11 @@ export class ChangeReader {
   }
 
   #list(from: number): void {
-    let count = 0
-    let last = from
-    for (const { name, place } of this.#store.keys.inOrder(from)) {
-      // Do not stop between two keys with the same hash (`place`). The list resumes from a hash, so
-      // it would repeat the first of them.
-      const isFull = ++count > this.#history.settings.readAtOnce || !this.#hasRoom()
-      if (isFull && place !== last) return void (this.#listFrom = place)
-      last = place
-      if (name.startsWith(this.#prefix)) this.#add(name)
-    }
-    this.#listFrom = undefined
+    const { readAtOnce } = this.#history.settings
+    // At least one key is listed, so that the list ends even if changes fill each read.
+    this.#listFrom = this.#store.keys.withPrefix(this.#prefix, from, readAtOnce, ({ name }) => {
+      this.#add(name)
+      return this.#hasRoom()
+    }) || undefined
   }
 }

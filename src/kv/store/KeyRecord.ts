@@ -306,6 +306,15 @@ export class KeyRecord {
     return outside === undefined ? 0 : this.#owner.memory.outside.at(outside).heapBytes
   }
 
+  beginsWith(prefix: string): boolean {
+    if (this.nameBytes < prefix.length) return false
+    const from = this.#nameAt()
+    for (let at = 0; at < prefix.length; at++) {
+      if (this.#bytes[from + at] !== prefix.charCodeAt(at)) return false
+    }
+    return true
+  }
+
   /** Compares the name of this key with `name`. The result is negative if this key sorts first. */
   compare(name: string): number {
     const { nameBytes } = this
@@ -316,6 +325,18 @@ export class KeyRecord {
       if (order !== 0) return order
     }
     return nameBytes - name.length
+  }
+
+  /** Like `compare`, without decoding the other name. */
+  sortsBefore(other: KeyRecord): boolean {
+    const from = this.#nameAt()
+    const otherFrom = other.#nameAt()
+    const end = Math.min(this.nameBytes, other.nameBytes)
+    for (let at = 0; at < end; at++) {
+      const order = this.#bytes[from + at]! - other.#bytes[otherFrom + at]!
+      if (order !== 0) return order < 0
+    }
+    return this.nameBytes < other.nameBytes
   }
 
   /**

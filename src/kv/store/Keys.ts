@@ -89,7 +89,7 @@ export class Keys extends KeysView {
     const owner = { memory, leastRevision: 0 }
     super(memory, new Index(layout.tables, (ref, name) => new KeyRecord(owner, ref).compare(name)))
     this.#packedLimitBytes = Math.min(PACKED_LIMIT, layout.packedBytes)
-    const isBefore = (one: Ref, other: Ref) => this.#at(one).compare(this.#at(other).name) < 0
+    const isBefore = (one: Ref, other: Ref) => this.#at(one).sortsBefore(this.#at(other))
     this.#expiryQueue = new ExpiryQueue(layout.pieceMoments, {
       isBefore,
       placed: (ref, place) => void (this.#at(ref).queuePlace = place)

@@ -13,6 +13,9 @@ export type Sizes = Array<number>
 /** Longer names are decoded only when they are used: a page of them could fill the heap. */
 const DECODED_BYTES = 1024
 
+/** So many keys without a prefix are passed in the time that one key with it takes. */
+const PASSED_PER_VISIT = 4
+
 const undecoded = (held: KeyRecord): Placed<Key, KeyRecord> => ({
   place: held.place,
   held,
@@ -69,6 +72,27 @@ export class KeysView {
    */
   scan(place: number, count: number): Page<Key, KeyRecord> {
     return pageOf([this.inOrder(place)], count)
+  }
+
+  /**
+   * Visits about `count` keys with this prefix from the hash `from` on, or until `visit` returns
+   * false. Other keys count less, as their names are not decoded. Returns the next hash, or 0.
+   */
+  withPrefix(
+    prefix: Key,
+    from: number,
+    count: number,
+    visit: (held: KeyRecord) => boolean
+  ): number {
+    let [left, last] = [count * PASSED_PER_VISIT, from]
+    for (const record of this.all(from)) {
+      // Do not stop between two keys with the same hash: the next call would repeat the first.
+      if (left <= 0 && record.place !== last) return record.place
+      last = record.place
+      if (!record.beginsWith(prefix)) left--
+      else left = visit(record) ? left - PASSED_PER_VISIT : 0
+    }
+    return 0
   }
 }
 

@@ -233,3 +233,49 @@ describe("the history of changes", () => {
     assert.strictEqual(woken, 2)
   })
 })
+
+describe("a reader beside unrelated keys", () => {
+  const roomy = { blockBytes: 2 ** 16, blocks: 3, readAtOnce: 4 }
+
+  const waiting = (replica: Replica, prefixes: ReadonlyArray<string>) => {
+    const woken: Array<string> = []
+    const readers = prefixes.map((prefix) => replica.follow(prefix))
+    const cancels = readers.map((
+      reader,
+      at
+    ) => (all(reader), reader.wait(() => woken.push(prefixes[at]!))))
+    return { cancels, readers, woken }
+  }
+
+  it("is woken only by its prefix, and then needs one read", () => {
+    const replica = new Replica(roomy).apply("set first 1")
+    const { cancels, readers, woken } = waiting(replica, ["a:", "a:1", "a:12", "b:", "a"])
+    cancels[4]!()
+    replica.apply(...Array(1_000).fill("set other 1"))
+    assert.isEmpty(woken)
+    replica.apply("set a:1 x")
+    assert.deepStrictEqual(woken, ["a:", "a:1"])
+    assert.deepStrictEqual(readers[0]!.read().map(describeOne), ["a:1=x @1002", "synced 1002"])
+  })
+
+  it.each([
+    ["a new block", ["set other:with:a:name:that:fills:the:next:block 1"], ["synced 2"]],
+    ["a flush", ["flushall"], ["reset", "synced 2"]]
+  ])("is woken by %s", (_, requests, expected) => {
+    const replica = new Replica().apply("set first 1")
+    const { readers, woken } = waiting(replica, ["a:"])
+    replica.apply(...requests)
+    assert.deepStrictEqual([woken, all(readers[0]!)], [["a:"], expected])
+  })
+
+  it("ends its list although changes fill each read", () => {
+    const replica = new Replica(roomy).apply("set a 1", "set b 1", "set c 1")
+    const reader = replica.follow("", LOST)
+    replica.apply("set d 1", "set e 1", "set f 1", "set g 1")
+    const tags = Array.from({ length: 9 }, () => {
+      replica.apply(`setrange large ${2 ** 20} a`)
+      return reader.read().map(({ _tag }) => _tag)
+    })
+    assert.include(tags.flat(), "Synced")
+  })
+})
