@@ -8,12 +8,11 @@ import type { Key } from "../../contract/Key.js"
 import { indexesOf, namesAllKeys } from "../../contract/KeyPositions.js"
 import { keyAt } from "../../contract/Words.js"
 import * as CommandTable from "../../kv/CommandTable.js"
-import type { Listener } from "../../kv/store/Events.js"
-import { isOn } from "../../kv/store/MessageHistory.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { Node, ReadMode } from "../../node/Node.js"
 import * as Log from "../../raft/Log.js"
 import type { Access, Answer, Cancel, Fetch, Fetched, Query, Results } from "../Access.js"
+import { listen } from "./Audience.js"
 import * as Feeds from "./Feeds.js"
 import * as Queries from "./Queries.js"
 import * as StoreReads from "./StoreReads.js"
@@ -115,12 +114,6 @@ export const readCommand =
     )
   }
 
-export const listen = ({ listeners }: Store, given: Partial<Listener>): Cancel => {
-  const listener: Listener = { published: () => {}, notified: () => {}, ...given }
-  listeners.add(listener)
-  return () => void listeners.delete(listener)
-}
-
 /** Returns a function that tells by its index whether an entry is in the node's log now. */
 const loggedNow = (node: Source): (index: number) => boolean => {
   const last = Log.lastId(node.state().log)
@@ -139,9 +132,9 @@ const subscribe = (node: Source, store: Store): Access["subscribe"] => (wanted, 
   node.read(({ _tag }) => {
     if (isCancelled) return
     const isOld = _tag === "Refused" || isUrgent ? loggedNow(node) : () => false
-    cancel = listen(store, {
+    cancel = listen(store, wanted, {
       published: (message) => {
-        if (isOn(message, wanted) && !isOld(message.index)) subscriber.message(message.payload)
+        if (!isOld(message.index)) subscriber.message(message.payload)
       },
       skipped: subscriber.lost
     })
@@ -158,10 +151,8 @@ export const tokensOf = ({ leases }: Store, process: number): ReadonlyMap<number
   new Map(Array.from(leases.requestsOf(process), ({ number, token }) => [number, token]))
 
 const watchLeases = (store: Store): Access["watchLeases"] => (process, watcher) =>
-  listen(store, {
-    leased: ({ number, process: { id }, token }, isOver) => {
-      if (id === process) watcher.changed(number, token, isOver)
-    },
+  listen(store, process, {
+    leased: ({ number, token }, isOver) => watcher.changed(number, token, isOver),
     isRenewing: watcher.isRenewing,
     skipped: () => watcher.listed(tokensOf(store, process), store.history?.lastIndex ?? 0)
   })

@@ -1,10 +1,10 @@
 /** The feeds, subscriptions and watches of leases that one client has open on a node. */
 import type { Access, Cancel, Feed, Freshness, Start } from "../../access/Access.js"
+import * as Audience from "../../access/node/Audience.js"
 import * as NodeAccess from "../../access/node/NodeAccess.js"
 import type { Key } from "../../contract/Key.js"
 import type { Rights } from "../../kv/acl/Permissions.js"
 import type { Change } from "../../kv/store/ChangeReader.js"
-import { isOn } from "../../kv/store/MessageHistory.js"
 import type { Position } from "../../kv/store/MessageHistory.js"
 import type { Store } from "../../kv/store/Store.js"
 import * as Protocol from "../Protocol.js"
@@ -118,10 +118,8 @@ export class Pushes {
       for (const { index, payload } of missed) {
         this.#replies.add(id, { _tag: "Message", payload }, index)
       }
-      open.cancel = NodeAccess.listen(this.#store, {
-        published: (message) => {
-          if (isOn(message, channel)) this.#push(id, { _tag: "Message", payload: message.payload })
-        },
+      open.cancel = Audience.listen(this.#store, channel, {
+        published: ({ payload }) => this.#push(id, { _tag: "Message", payload }),
         skipped: () => this.#end(id, { _tag: "Lost" })
       })
       this.#replies.add(id, { _tag: "Subscribed" })

@@ -1,0 +1,54 @@
+/**
+ * The subscriptions and the watches of leases of a node, by channel and by process. The store sees
+ * them as one listener, so an event costs nothing for unrelated channels and processes.
+ */
+import * as Latin1 from "../../base/bytes/Latin1.js"
+import type { Listener } from "../../kv/store/Events.js"
+import type { Store } from "../../kv/store/Store.js"
+import type { Cancel } from "../Access.js"
+
+type Member = Partial<Omit<Listener, "notified">>
+
+const nameOf = (channel: Uint8Array): string => Latin1.decode(channel, 0, channel.length)
+
+class Audience implements Listener {
+  /** By the name of a channel, or the id of a process. */
+  readonly groups = new Map<string | number, Set<Member>>()
+  readonly renewers = new Set<Member>()
+
+  readonly notified = (): void => {}
+
+  readonly published: Listener["published"] = (message) => {
+    if (message.reach !== "channel") return
+    for (const each of this.groups.get(nameOf(message.channel)) ?? []) each.published?.(message)
+  }
+
+  readonly leased: NonNullable<Listener["leased"]> = (request, isOver) => {
+    for (const each of this.groups.get(request.process.id) ?? []) each.leased?.(request, isOver)
+  }
+
+  readonly isRenewing = (): boolean => [...this.renewers].some((each) => each.isRenewing?.())
+
+  readonly skipped = (): void => {
+    for (const group of this.groups.values()) for (const each of group) each.skipped?.()
+  }
+}
+
+const byStore = new WeakMap<Store, Audience>()
+
+/** Listens to the messages of a channel, or to the leases of a process. */
+export const listen = (store: Store, to: Uint8Array | number, member: Member): Cancel => {
+  const audience = byStore.get(store) ?? new Audience()
+  byStore.set(store, audience)
+  const { groups, renewers } = audience
+  const name = typeof to === "number" ? to : nameOf(to)
+  const group = groups.get(name) ?? new Set()
+  groups.set(name, group.add(member))
+  if (member.isRenewing !== undefined) renewers.add(member)
+  store.listeners.add(audience)
+  return () => {
+    renewers.delete(member)
+    if (group.delete(member) && group.size === 0) groups.delete(name)
+    if (groups.size === 0) store.listeners.delete(audience)
+  }
+}

@@ -1,0 +1,19 @@
+import { expect, it, vi } from "vitest"
+import { listen } from "../../../src/access/node/Audience.js"
+import { ScriptReplica } from "../../kv/scripts/ScriptReplica.js"
+
+it("an event visits only the listeners of its channel or process", () => {
+  const replica = new ScriptReplica()
+  const { store } = replica
+  const member = { published: vi.fn(), leased: vi.fn(), skipped: vi.fn() }
+  const cancels = Array.from({ length: 1_000 }, (_, id) => [id, Buffer.from(`${id}`)])
+    .flat().map((to) => listen(store, to, { ...member }))
+  expect(store.listeners.size).toBe(1)
+  const [audience] = store.listeners
+  replica.exec(["publish", "7", "a"], ["spublish", "7", "a"], ["publish", "other", "a"])
+  audience!.leased!({ process: { id: 7 } } as never, true)
+  audience!.skipped!()
+  expect(Object.values(member).map(({ mock }) => mock.calls.length)).toEqual([1, 1, 2_000])
+  for (const cancel of cancels) cancel()
+  expect(store.listeners.size).toBe(0)
+})
