@@ -19,6 +19,15 @@ type Token = number | Uint32Array
 const ANY = -1
 const STAR = -2
 
+/** Any other pattern is plain: each of its characters is one token. */
+const NEEDS_PARSING = /[[\\]|\*\*/
+
+const plainTokenAt = (source: string, at: number): Token | undefined => {
+  if (at === source.length) return undefined
+  const code = source.charCodeAt(at)
+  return code === 0x2a ? STAR : code === 0x3f ? ANY : code
+}
+
 const SET_WORDS = 256 / 32
 
 /** Selects texts, and reports how much work that took. */
@@ -31,11 +40,12 @@ export interface Matcher {
 export class Pattern implements Matcher {
   steps = 0
   readonly #source: string
-  readonly #tokens: ReadonlyArray<Token>
+  /** Undefined for a plain pattern. */
+  readonly #tokens: ReadonlyArray<Token> | undefined
 
-  constructor(source: string) {
+  constructor(source: string, isPlain = !NEEDS_PARSING.test(source)) {
     this.#source = source
-    this.#tokens = tokensOf(source)
+    this.#tokens = isPlain ? undefined : tokensOf(source)
   }
 
   /** Whether the pattern matches all of `text`. */
@@ -50,8 +60,8 @@ export class Pattern implements Matcher {
     let starNext = -1
     let starAt = 0
     while (this.steps++ < STEPS_LIMIT) {
-      if (next === tokens.length && at === text.length) return true
-      const token = tokens[next]
+      const token = tokens === undefined ? plainTokenAt(this.#source, next) : tokens[next]
+      if (token === undefined && at === text.length) return true
       if (token === STAR) {
         starNext = ++next
         starAt = at
@@ -103,21 +113,33 @@ export const fromWord = (word: Uint8Array): Pattern =>
 const KEPT_LIMIT = 10_000
 const KEPT_BYTES = 256
 
+/**
+ * A full cache replaces a pattern only at one of so many misses. Patterns are used in a cycle, so
+ * replacing one at each miss would drop every pattern before its next use.
+ */
+const MISSES_PER_REPLACEMENT = 64
+
 /** A set such as `[a-z]` takes about as much memory as a whole pattern, so it counts as one. */
+const countOf = (source: string): number => source.split("[").length
+
 let keptCount = 0
+let misses = 0
 const kept = new Map<string, Pattern>()
 
 const keep = (source: string, pattern: Pattern): void => {
-  if (keptCount >= KEPT_LIMIT) {
-    kept.clear()
-    keptCount = 0
+  if (keptCount < KEPT_LIMIT) {
+    kept.set(source, pattern)
+    keptCount += countOf(source)
+  } else if (++misses % MISSES_PER_REPLACEMENT === 0) {
+    const [oldest] = kept.keys()
+    kept.delete(oldest!)
+    keptCount -= countOf(oldest!)
   }
-  kept.set(source, pattern)
-  keptCount += source.split("[").length
 }
 
 /** The parsed pattern, from the cache if possible. */
 export const parsed = (source: string): Pattern => {
+  if (!NEEDS_PARSING.test(source)) return new Pattern(source, true)
   let pattern = kept.get(source)
   if (pattern === undefined) {
     pattern = new Pattern(source)

@@ -1,4 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
+import { FastCheck as fc } from "effect"
 import * as Pattern from "../../../src/base/bytes/Pattern.js"
 
 describe("a pattern", () => {
@@ -18,6 +19,26 @@ describe("a pattern", () => {
   ])("%s matches the same names as in Redis", (pattern, matched, others) => {
     for (const text of matched) assert.isTrue(Pattern.isMatch(pattern, text), text)
     for (const text of others) assert.isFalse(Pattern.isMatch(pattern, text), text)
+  })
+
+  it("that is plain has the result and the steps of its parsed form", () => {
+    const texts = fc.string({ unit: fc.constantFrom(..."ab*?"), maxLength: 6 })
+    fc.assert(
+      fc.property(texts, texts, (source, text) => {
+        const [plain, parsed] = [new Pattern.Pattern(source), new Pattern.Pattern(source, false)]
+        assert.deepStrictEqual([plain.isMatch(text), plain.steps], [
+          parsed.isMatch(text),
+          parsed.steps
+        ])
+      }),
+      { numRuns: 1_000 }
+    )
+  })
+
+  it("mostly stays parsed if a few more are in use than the cache holds", () => {
+    const parseAll = () => Array.from({ length: 5_500 }, (_, id) => Pattern.parsed(`[ab]:${id}`))
+    const [first, second] = [parseAll(), parseAll()]
+    assert.isAbove(second.filter((pattern, at) => pattern === first[at]).length, 4_000)
   })
 
   it("that needs too many comparisons does not match", () => {
