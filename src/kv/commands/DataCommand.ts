@@ -67,6 +67,11 @@ export interface Context {
    * throws at the script's limit, so only reads may call it. `bytes` must be the same on all nodes.
    */
   readonly charge?: (bytes: number) => void
+  /**
+   * Counts what a search in a script has really examined (scripts/Surcharges.ts). It never throws.
+   * `bytes` must be the same on all nodes.
+   */
+  readonly examined?: ((bytes: number) => void) | undefined
 }
 
 /**

@@ -271,8 +271,13 @@ export abstract class Database {
   /** Sets or removes the TTL of a key that exists. A series of edits of its string goes on. */
   expire(key: Key, revision: number, expiresAtMillis: number | undefined): void {
     const edited = this.edited.ofEntry(key, 0)
-    if (edited === undefined) this.put(key, this.get(key)!.value, revision, expiresAtMillis)
-    else this.#putEdited(key, edited, revision, expiresAtMillis)
+    if (edited !== undefined) return this.#putEdited(key, edited, revision, expiresAtMillis)
+    this.rewrite(key, () => this.put(key, this.get(key)!.value, revision, expiresAtMillis))
+  }
+
+  /** Runs a write that keeps the key's value or appends to it (`EditedStrings.keeping`). */
+  rewrite(key: Key, write: () => void): void {
+    this.edited.keeping(key, write, () => this.find(key)?.borrowed)
   }
 
   /** Deletes the key. Returns whether it existed and had not expired. */

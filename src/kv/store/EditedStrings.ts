@@ -13,14 +13,20 @@ import * as Key from "../../contract/Key.js"
 import * as Levels from "../../contract/Levels.js"
 import { allocate } from "../values/Leaf.js"
 
+/** The copy of a long string, with the number of commands that are reading it in steps. */
+interface Copy {
+  value: Uint8Array
+  readers: number
+}
+
 export class EditedStrings {
   /** The string copies made by the current log entry. This map is the same on all nodes. */
   readonly #ofEntry = new Map<Key.Key, Uint8Array>()
   /**
    * The copies of long strings that this log entry or earlier ones have made. They differ between
-   * nodes, because a copy is removed when a command on this node reads the string.
+   * nodes, because a copy is removed when a command on this node keeps the string.
    */
-  readonly #long = new Map<Key.Key, Uint8Array>()
+  readonly #long = new Map<Key.Key, Copy>()
   readonly #longBytes: number
 
   constructor(longBytes: number) {
@@ -34,7 +40,7 @@ export class EditedStrings {
 
   add(key: Key.Key, value: Uint8Array): void {
     this.#ofEntry.set(key, value)
-    if (value.length > this.#longBytes) this.#long.set(key, value)
+    if (value.length > this.#longBytes) this.#long.set(key, { value, readers: 0 })
   }
 
   /**
@@ -51,19 +57,45 @@ export class EditedStrings {
   }
 
   /**
-   * Returns the bytes for an edit that does not fit into a copy of this log entry. Reuses the copy
-   * of an earlier log entry if that copy is unread and has at least `leastBytes`. Otherwise pads
-   * the entry's copy with zeros to `leastBytes`, or a new copy of `held`, the key's value.
+   * Returns the bytes for an edit that does not fit into a copy of this log entry. `held` is the
+   * key's value. Reuses a copy if no reader has it, and pads the bytes with zeros to `leastBytes`.
    */
   toEdit(key: Key.Key, held: unknown, leastBytes: number): Uint8Array {
-    const earlier = longEnough(this.#long.get(key), leastBytes)
-    if (earlier !== undefined) return earlier
-    const own = this.#ofEntry.get(key)
-    if (own !== undefined) return GrowingString.append(own, new Uint8Array(leastBytes - own.length))
+    const copy = this.#long.get(key)
+    // A key that has expired holds nothing, although its copy stays until the key is removed.
+    const earlier = copy?.readers === 0 && copy.value === held ? copy.value : undefined
+    const own = this.#ofEntry.get(key) ?? earlier
+    if (own !== undefined) {
+      return longEnough(own, leastBytes) ??
+        GrowingString.append(own, new Uint8Array(leastBytes - own.length))
+    }
     const value = ArrayBuffer.isView(held) ? held as Uint8Array : NOTHING
-    const copy = allocate(Math.max(leastBytes, value.length))
-    copy.set(value)
-    return copy
+    const padded = allocate(Math.max(leastBytes, value.length))
+    padded.set(value)
+    return padded
+  }
+
+  /**
+   * Until the returned function is called, an edit leaves the present bytes of the string alone.
+   * The next edit counts as a copy in any case, as after `forget`.
+   */
+  lend(key: Key.Key): () => void {
+    this.#ofEntry.delete(key)
+    const copy = this.#long.get(key) ?? { readers: 0 }
+    copy.readers++
+    return () => void copy.readers--
+  }
+
+  /**
+   * Runs `write`, which stores the key's string again or appends to it, and shows it to no reader.
+   * `stored` returns the key's value. The next edit counts as a copy, but need not make one.
+   */
+  keeping(key: Key.Key, write: () => void, stored: () => unknown): void {
+    const copy = this.#long.get(key)
+    const isCurrent = copy !== undefined && copy.value === stored()
+    write()
+    const value = isCurrent ? stored() : undefined
+    if (value instanceof Uint8Array) this.#long.set(key, Object.assign(copy!, { value }))
   }
 
   /**

@@ -35,6 +35,7 @@ import {
   borrowString,
   isNoString,
   lengthOf,
+  readInSteps,
   readString,
   REDIS_LIMIT_BYTES,
   toEdit
@@ -97,7 +98,7 @@ const rangeOf = (
 }
 
 const count: Run = (words, context) => {
-  const { reply, store } = context
+  const { reply } = context
   const key = keyAt(words, 1)
   const value = borrowString(context, key)
   if (typeof value === "string") return reply.error(value)
@@ -114,10 +115,9 @@ const count: Run = (words, context) => {
   const range = rangeOf(Number(start), Number(end), 8 * value.length / unit)
   if (range === undefined) return reply.integer(0)
   const [from, to] = [range[0] * unit, (range[1] + 1) * unit]
-  if (to - from <= 8 * Steps.STEP_BYTES) return Steps.finish(countBits(value, from, to, reply))
-  // Later steps still read `value`. `retain` makes a write between the steps modify a copy.
-  store.retain(key)
-  return countBits(value, from, to, reply)
+  context.examined?.((to - from) >> 3)
+  const steps = countBits(value, from, to, reply)
+  return to - from <= 8 * Steps.STEP_BYTES ? Steps.finish(steps) : readInSteps(context, key, steps)
 }
 
 /**
@@ -138,7 +138,7 @@ function* countBits(value: Uint8Array, from: number, to: number, reply: Reply): 
 }
 
 const findBit: Run = (words, context) => {
-  const { reply, store } = context
+  const { reply } = context
   const bit = Integer.parse(words[2]!)
   if (bit === undefined) return reply.error(NOT_AN_INTEGER)
   if (bit !== 0 && bit !== 1) return reply.error("ERR The bit argument must be 1 or 0.")
@@ -159,10 +159,11 @@ const findBit: Run = (words, context) => {
   const [from, to] = [range[0] * unit, (range[1] + 1) * unit]
   // As in Redis, if the request gives no end, the value counts as followed by zeros.
   const otherwise = bit === 0 && words.length < 5 ? to : -1
-  const steps = firstBit(value, bit, from, to, (at) => reply.integer(at ?? otherwise))
-  if (to - from <= 8 * Steps.STEP_BYTES) return Steps.finish(steps)
-  store.retain(key)
-  return steps
+  const steps = firstBit(value, bit, from, to, (at) => {
+    context.examined?.(((at ?? to) - from) >> 3)
+    reply.integer(at ?? otherwise)
+  })
+  return to - from <= 8 * Steps.STEP_BYTES ? Steps.finish(steps) : readInSteps(context, key, steps)
 }
 
 /**

@@ -7,6 +7,7 @@ import type { Words } from "../../../../contract/Command.js"
 import type { Reply } from "../../../../contract/replies/Reply.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
 import {
+  lookUp,
   NOT_AN_INTEGER,
   ofLimit,
   READS_AND_CHANGES,
@@ -16,7 +17,7 @@ import {
 } from "../../../commands/DataCommand.js"
 import type { Run } from "../../../commands/DataCommand.js"
 import type { Span } from "../../../store/Undo.js"
-import { isNoString, lengthOf, readString, REDIS_LIMIT_BYTES } from "./StringAccess.js"
+import { isNoString, lengthOf, readInSteps, REDIS_LIMIT_BYTES, stringIn } from "./StringAccess.js"
 
 export const BAD_OFFSET = "ERR bit offset is not an integer or out of range"
 
@@ -181,13 +182,15 @@ export const readFields: Run = (words, context) => {
   if (fieldEndOf(operations) > 0) {
     return reply.error("ERR BITFIELD_RO only supports the GET subcommand")
   }
-  const value = readString(context, keyAt(words, 1))
+  const key = keyAt(words, 1)
+  const value = stringIn(lookUp(context, key))
   if (typeof value === "string") return reply.error(value)
   reply.array(operations.length)
-  return Steps.over([operations], (operation) => {
+  const steps = Steps.over([operations], (operation) => {
     replyField(reply, fieldIn(value, operation))
     return 0
   })
+  return readInSteps(context, key, steps)
 }
 
 export const changeFields: Run = (words, context) => {

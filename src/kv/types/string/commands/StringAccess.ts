@@ -1,4 +1,5 @@
 /** How commands read and set the string at a key, and what that costs (commands/CommandCost.ts). */
+import * as Steps from "../../../../base/Steps.js"
 import type { Words } from "../../../../contract/Command.js"
 import * as Key from "../../../../contract/Key.js"
 import { access, lookUp, WRONG_TYPE } from "../../../commands/DataCommand.js"
@@ -12,7 +13,7 @@ export const REDIS_LIMIT_BYTES = 512 * 1024 * 1024
 
 type Text = Uint8Array | undefined
 
-const stringIn = (record: KeyRecord | undefined): Text | string =>
+export const stringIn = (record: KeyRecord | undefined): Text | string =>
   record !== undefined && record.type !== strings ? WRONG_TYPE : record?.value as Text
 
 /** Like `stringIn`, without a copy. The string is valid only until the next write. */
@@ -44,6 +45,19 @@ export const readString = (context: Context, key: Key.Key): Text | string => {
  */
 export const borrowString = (context: Context, key: Key.Key): Text | string =>
   borrowedFrom(lookUp(context, key))
+
+/**
+ * Runs steps that read the key's string. A write between them modifies a copy. The first step runs
+ * at once, because it is often the only one.
+ */
+export const readInSteps = (
+  { store }: Context,
+  key: Key.Key,
+  steps: Steps.Steps
+): Steps.Steps | void => {
+  const giveBack = store.edited.lend(key)
+  return steps.next().done === true ? giveBack() : Steps.andThen(steps, giveBack)
+}
 
 /**
  * Sets the key to an argument of the request. The key expires at `due`. Without `due`, it has no

@@ -144,7 +144,10 @@ const setManyIfAbsent: Run = (words, context) => {
   return putMany(words, context, () => reply.integer(1))
 }
 
-const append: Run = (words, context) => {
+const append: Run = (words, context) =>
+  context.store.rewrite(keyAt(words, 1), () => appendTo(words, context))
+
+const appendTo: Run = (words, context) => {
   const { index, reply, store } = context
   const key = keyAt(words, 1)
   const before = stringAt(context, key)
