@@ -122,3 +122,6 @@ export const BATCHES = 9
 
 /** From this level on, claims can be yielded, and a fill ends no later one (leases/Leases.ts). */
 export const OVERLAPPING_CLAIMS = 10
+
+/** From this level on, a script is not long merely for large keys (scripts/Surcharges.ts). */
+export const EXAMINED_WORK = 11

@@ -35,6 +35,7 @@
  *   (reads/LeaderLease.ts).
  * - 10: the holder of a claim can yield it, and a fill leaves younger claims alone
  *   (kv/leases/Leases.ts).
+ * - 11: a short search or edit of a large key makes no script long (kv/scripts/Surcharges.ts).
  */
 export const FIRST = 1
 
@@ -69,4 +70,4 @@ export const WAIVERS = 9
 export const SNAPSHOT_FORMAT_8 = 10
 
 /** The highest level that this version supports. */
-export const NEWEST = 10
+export const NEWEST = 11

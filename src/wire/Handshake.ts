@@ -16,7 +16,7 @@ import * as Lineage from "./Lineage.js"
 
 /** The oldest and the newest protocol version that this build supports. */
 export const VERSION_MIN = 1
-export const VERSION_MAX = 12
+export const VERSION_MAX = 13
 
 /**
  * From this version on, a node drops the data that it has queued for a leadership that has ended.
@@ -39,7 +39,7 @@ export const VERSIONS: Versions = { min: VERSION_MIN, max: VERSION_MAX }
  * The protocol version that introduced each feature level (raft/FeatureLevel.ts): level 2 came with
  * version 3. The handshake can thus refuse a node that is too old for the cluster's feature level.
  */
-const PROTOCOLS_OF_LEVELS: ReadonlyArray<number> = [VERSION_MIN, 3, 4, 5, 6, 7, 8, 9, 10, 11]
+const PROTOCOLS_OF_LEVELS: ReadonlyArray<number> = [VERSION_MIN, 3, 4, 5, 6, 7, 8, 9, 10, 11, 13]
 
 /**
  * The protocol versions of a node that supports feature levels up to `highest`, in a cluster whose

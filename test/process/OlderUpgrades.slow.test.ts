@@ -35,7 +35,7 @@ const ALWAYS_ANSWERED = [
 /** Each release, a command that it lacks, and why it refuses the folder of an upgraded cluster. */
 const releases = [
   { commit: "fcb4abf", command: "BITOP NOT new counter", level: 2, refusal: /format 4/ },
-  { commit: "6a32a0df", command: "RATELIMIT new WINDOW 5 3600000 1", level: 6, refusal: /level 10/ }
+  { commit: "6a32a0df", command: "RATELIMIT new WINDOW 5 3600000 1", level: 6, refusal: /level 11/ }
 ]
 
 /** Asks for every command that needs `level` or more, and expects a refusal that names it. */

@@ -16,6 +16,7 @@ import { keyAt } from "../../contract/Words.js"
 import { RefStack } from "../memory/RefStack.js"
 import type { Database } from "../store/Database.js"
 import { KeyRecord } from "../store/KeyRecord.js"
+import type { Page } from "../values/HashOrderedMap.js"
 import type { Context, Run } from "./DataCommand.js"
 import { onFrozen } from "./FrozenSteps.js"
 import * as Scanning from "./Scanning.js"
@@ -58,17 +59,32 @@ export const type: Run = (words, { reply, store }) => {
 
 const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 
+/** The work of making a frozen view, and of passing the tables of an index with few keys. */
+const FREEZING_BYTES = 8 * 1024
+
+const examine = ({ examined }: Context, record: KeyRecord): void =>
+  examined?.(Steps.VISIT_BYTES + record.nameBytes)
+
+const pageAt = (context: Context, place: number, size: number): Page<Key, KeyRecord> => {
+  const page = context.store.keys.scan(place, size)
+  for (const { held } of page.found) examine(context, held)
+  return page
+}
+
 /** Returns the keys in the order of their hash codes, which is the same on every node. */
 export const keys: Run = (words, context) => {
   const pattern = Patterns.both(Patterns.fromWord(words[1]!), context.visibleKeys)
   return onFrozen(context.store, (store) => findKeys(pattern, { ...context, store }))
 }
 
-function* findKeys(pattern: Matcher, { charge, reply, store }: Context): Steps.Steps {
+function* findKeys(pattern: Matcher, context: Context): Steps.Steps {
+  const { charge, reply, store } = context
+  context.examined?.(FREEZING_BYTES)
   // The names would take ten times the memory of the references, or far more.
   const found = new RefStack()
   let lengthBytes = 0
   yield* Steps.over([store.keys.inOrder()], ({ held, name }) => {
+    examine(context, held)
     if (pattern.isMatch(name) && !store.isExpired(held)) {
       found.push(held.ref)
       lengthBytes += name.length
@@ -86,7 +102,8 @@ function* findKeys(pattern: Matcher, { charge, reply, store }: Context): Steps.S
   })
 }
 
-export const scan: Run = (words, { charge, reply, store, visibleKeys }) => {
+export const scan: Run = (words, context) => {
+  const { charge, reply, store, visibleKeys } = context
   const cursor = Scanning.cursorOf(words[1]!)
   if (cursor === undefined) return reply.error(Scanning.INVALID_CURSOR)
   const options = Scanning.options(words, 2, "type")
@@ -94,7 +111,7 @@ export const scan: Run = (words, { charge, reply, store, visibleKeys }) => {
   const { count, pattern } = options
   const wanted = options.type === undefined ? undefined : textOf(options.type).toLowerCase()
   const { found, next, workBytes } = Scanning.select(
-    store.keys.scan(cursor, count),
+    pageAt(context, cursor, count),
     pattern === undefined ? visibleKeys : Patterns.both(pattern, visibleKeys),
     (record) => {
       const isWanted = !store.isExpired(record) &&
@@ -120,19 +137,20 @@ export const randomKey: Run = (_, context) => {
     return onFrozen(store, (frozen) => findVisible(visibleKeys, { ...context, store: frozen }))
   }
   for (const [place, count] of [[draw, 1], [draw, CANDIDATES], [0, CANDIDATES]] as const) {
-    const found = store.keys.scan(place, count).found.find(({ held }) => !store.isExpired(held))
+    const found = pageAt(context, place, count).found.find(({ held }) => !store.isExpired(held))
     if (found !== undefined) return reply.text(found.name)
   }
   if (store.keys.size === 0) return reply.nil()
-  return onFrozen(store, (frozen) => findAny(frozen, reply))
+  return onFrozen(store, (frozen) => findAny(frozen, context))
 }
 
 /** Like `randomKey`, for a client that sees only some keys. They may be few among many. */
-function* findVisible(visible: Matcher, { charge, draw, reply, store }: Context): Steps.Steps {
+function* findVisible(visible: Matcher, context: Context): Steps.Steps {
+  const { charge, draw, reply, store } = context
   for (let place of [draw, 0]) {
     do {
       const { found, next, workBytes } = Scanning.select(
-        store.keys.scan(place, CANDIDATES),
+        pageAt(context, place, CANDIDATES),
         visible,
         (record) => store.isExpired(record) ? undefined : 0
       )
@@ -149,9 +167,11 @@ function* findVisible(visible: Matcher, { charge, draw, reply, store }: Context)
  * Looks through all keys for one that has not expired. Needed if the store has many expired keys
  * that are not removed yet.
  */
-function* findAny(store: Database, reply: Reply): Steps.Steps {
+function* findAny(store: Database, context: Context): Steps.Steps {
+  const { reply } = context
   let passed = 0
   for (const record of store.keys.all()) {
+    examine(context, record)
     if (!store.isExpired(record)) return reply.text(record.name)
     if (++passed % CANDIDATES === 0) yield
   }

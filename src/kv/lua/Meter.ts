@@ -43,7 +43,7 @@ export class Meter {
     if (this.spent > this.limit) throw new Exhausted()
   }
 
-  /** Counts work that takes longer than `charge` was told. It never ends the run. */
+  /** Corrects what `charge` was told, upwards or downwards. It never ends the run. */
   surcharge(work: number): void {
     this.surcharged += work
     this.pauseAt -= work

@@ -83,6 +83,7 @@ export class Caller {
   /** Changed by SELECT, until the script ends. */
   #database: Context["store"]
   readonly #charge = (bytes: number): void => this.#meter.charge(bytes)
+  readonly #surcharge = (bytes: number): void => this.#meter.surcharge(bytes)
 
   /** `context` is that of the command that runs the script. */
   constructor(context: Context, find: Find, meter: Meter, { isFull, isReadOnly }: Mode) {
@@ -120,7 +121,7 @@ export class Caller {
       if (command.ifLarge === undefined) throw new Exhausted()
     }
     this.#meter.charge(bytes)
-    const surcharge = featureLevel < Levels.TRIALS ? undefined : Surcharges.of(command)
+    const surcharge = Surcharges.of(command, featureLevel)
     if (surcharge !== undefined) this.#meter.surcharge(surcharge(words, store, bytes))
     // As in Redis, a script that has begun to write can finish.
     if (command.flags.includes("write")) this.#isFull = false
@@ -141,7 +142,8 @@ export class Caller {
       budget,
       isScripted: true,
       subscriberCounts: scripts!.settings.subscriberCounts,
-      charge: this.#charge
+      charge: this.#charge,
+      examined: surcharge === Surcharges.searching ? this.#surcharge : undefined
     })
   }
 

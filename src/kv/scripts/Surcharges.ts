@@ -1,16 +1,23 @@
 /**
  * What a script's call counts beyond the cost of its command (commands/CommandCost.ts), where that
- * cost is far too low. A script can be ended only on trial, and its count decides when that begins.
- * So a count that is too high merely costs a verdict. `npm run bench -- counts` finds the commands.
+ * cost is far from its real work. The count decides when a trial begins. Too low a count delays
+ * SCRIPT KILL, and `npm run bench -- counts` finds such commands. Too high a count costs a commit,
+ * for which all requests wait, so some surcharges are negative.
  *
- * The costs themselves cannot be raised, because they decide what is refused.
+ * The costs themselves cannot be changed, because they decide what is refused. A surcharge never
+ * takes back more than the cost of its call: replicas look at the total at different moments, so
+ * the total must only grow.
  */
+import * as Integer from "../../base/bytes/Integer.js"
 import { VISIT_BYTES } from "../../base/Steps.js"
 import type { Words } from "../../contract/Command.js"
+import * as Levels from "../../contract/Levels.js"
 import { keyAt } from "../../contract/Words.js"
 import { ofKey } from "../commands/CommandCost.js"
 import type { DataCommand } from "../commands/DataCommand.js"
 import type { Database } from "../store/Database.js"
+import { Hash } from "../types/hash/Hash.js"
+import { PART_LIMIT } from "../values/HashOrderedMap.js"
 
 /** `bytes` is the cost of the command. Like that, the result must be the same on all replicas. */
 type Surcharge = (words: Words, store: Database, bytes: number) => number
@@ -53,16 +60,74 @@ const ofBoth: Surcharge = (words, store) =>
 
 const twice: Surcharge = (_, __, bytes) => 2 * bytes
 
-const BY_NAME: ReadonlyMap<string, Surcharge> = new Map(
-  ([
-    [["hrandfield", "hscan", "hvals"], ofItems(1)],
-    [["object|encoding"], ofItems(2)],
-    [["keys", "randomkey", "scan"], ofKeyNames],
-    [["flushall", "flushdb"], () => FLUSH_BYTES],
-    [["lcs"], ofBoth],
-    [["xgroup|delconsumer", "zdiffstore", "zinterstore", "zunionstore"], twice]
-  ] as const).flatMap(([names, surcharge]) => names.map((name) => [name, surcharge] as const))
+/** The most that a search counts before it has examined anything. */
+const SEARCH_BYTES = 4 * 1024
+
+/** The cost of a search is that of its worst case. It reports its work by `Context.examined`. */
+export const searching: Surcharge = (_, __, bytes) => Math.min(0, SEARCH_BYTES - bytes)
+
+/**
+ * An edit copies a string up to this length, but a longer one only after a read. Reads differ
+ * between replicas, so each edit counts a fraction of that copy. Added bytes count in full.
+ */
+const COPIED_BYTES = 16 * 1024
+const SPARED = 63 / 64
+
+const editing: Surcharge = (words, store, bytes) => {
+  const heldBytes = ofKey(store, keyAt(words, 1))
+  // The cost of a further edit in a series has only the added bytes.
+  return bytes < heldBytes ? 0 : -Math.floor(SPARED * Math.max(0, heldBytes - COPIED_BYTES))
+}
+
+/** Passing the fields of a part is much faster than the visits that `passing` counts. */
+const PASSED = 1 / 16
+
+const passingQuickly: Surcharge = (...given) => Math.ceil(PASSED * passing(...given))
+
+/** The most that the names of a hash count, besides those that are too long to be packed. */
+const PACKED_NAMES_BYTES = 512 * 1024
+
+/** Like `ofItems`, which takes long values for long names. */
+const ofFields = (at: number): Surcharge => (words, store, bytes) => {
+  const estimate = ofItems(at)(words, store, bytes)
+  if (estimate <= PACKED_NAMES_BYTES) return estimate
+  const value = store.find(keyAt(words, at))?.borrowed
+  const longBytes = value instanceof Hash ? value.longNameBytes : 0
+  return Math.min(estimate, PACKED_NAMES_BYTES + NAME_WORK * longBytes)
+}
+
+/** Each draw of HRANDFIELD may sort one part of the hash. The other fields count 1 each. */
+const drawing: Surcharge = (words, store, bytes) => {
+  const draws = words[2] === undefined ? 1 : Math.abs(Number(Integer.parse(words[2]) ?? 0))
+  const workBytes = Math.ceil(bytes / VISIT_BYTES) + draws * PART_LIMIT * VISIT_BYTES
+  return Math.min(0, workBytes - bytes) + ofFields(1)(words, store, bytes)
+}
+
+const byName = (...rows: Array<[Array<string>, Surcharge]>): ReadonlyMap<string, Surcharge> =>
+  new Map(rows.flatMap(([names, surcharge]) => names.map((name) => [name, surcharge] as const)))
+
+const SINCE_TRIALS = byName(
+  [["hrandfield", "hscan", "hvals"], ofItems(1)],
+  [["object|encoding"], ofItems(2)],
+  [["keys", "randomkey", "scan"], ofKeyNames],
+  [["flushall", "flushdb"], () => FLUSH_BYTES],
+  [["lcs"], ofBoth],
+  [["xgroup|delconsumer", "zdiffstore", "zinterstore", "zunionstore"], twice]
 )
 
-export const of = ({ group, kind, name }: DataCommand): Surcharge | undefined =>
-  group === "hash" && kind === "Write" ? passing : BY_NAME.get(name)
+const SINCE_EXAMINED_WORK = byName(
+  [["bitcount", "bitpos", "keys", "linsert", "lpos", "lrem", "randomkey", "scan"], searching],
+  [["geosearch", "georadius_ro", "georadiusbymember_ro"], searching],
+  [["sintercard", "xpending", "zintercard"], searching],
+  [["append", "bitfield", "setbit", "setrange"], editing],
+  [["hrandfield"], drawing],
+  [["hscan"], ofFields(1)],
+  [["object|encoding"], ofFields(2)]
+)
+
+export const of = ({ group, kind, name }: DataCommand, level: number): Surcharge | undefined => {
+  if (level < Levels.TRIALS) return undefined
+  const isHashWrite = group === "hash" && kind === "Write"
+  if (level < Levels.EXAMINED_WORK) return isHashWrite ? passing : SINCE_TRIALS.get(name)
+  return isHashWrite ? passingQuickly : SINCE_EXAMINED_WORK.get(name) ?? SINCE_TRIALS.get(name)
+}

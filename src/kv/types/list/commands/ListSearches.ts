@@ -25,10 +25,12 @@ interface Search {
   /** Number of matches to leave out, before those that are wanted. */
   readonly skipped: number
   readonly wanted: number
+  readonly examined?: Context["examined"]
 }
 
-const first = (element: Uint8Array): Search => ({
+const first = (element: Uint8Array, context?: Context): Search => ({
   element,
+  examined: context?.examined,
   isReversed: false,
   passes: Infinity,
   skipped: 0,
@@ -36,7 +38,10 @@ const first = (element: Uint8Array): Search => ({
 })
 
 /** The cost of a search that finds nothing. Only elements of the same length are compared. */
-const workOf = ({ lengthBytes, size }: Tree, { element, passes }: Search): number => {
+const workOf = (
+  { lengthBytes, size }: Tree,
+  { element, passes }: Pick<Search, "element" | "passes">
+): number => {
   const count = Math.min(size, passes)
   return count * PASS_BYTES + Math.min(lengthBytes, count * element.length)
 }
@@ -59,7 +64,7 @@ const find = (
 
 function* findIn(
   elements: Tree,
-  { element, isReversed, passes, skipped, wanted }: Search,
+  { element, examined, isReversed, passes, skipped, wanted }: Search,
   atOnce: number,
   found: (ranks: ReadonlyArray<number>) => void
 ): Steps {
@@ -75,6 +80,12 @@ function* findIn(
       if (seen++ >= skipped) ranks.push(rank)
       if (seen === skipped + wanted) break
     }
+    if (examined !== undefined) {
+      const last = seen === skipped + wanted ? ranks.at(-1) : undefined
+      const reached = last === undefined ? end : isReversed ? size - last : last + 1
+      const workUpTo = (count: number): number => workOf(elements, { element, passes: count })
+      examined(workUpTo(reached) - workUpTo(passed))
+    }
     if (ranks.length > 0) found(ranks)
   }
 }
@@ -87,8 +98,11 @@ const searchWork = (parse: (words: Words) => Search | string): CommandCost => (w
 const ZERO_RANK = "ERR RANK can't be zero: use 1 to start from the first match, 2 from the " +
   "second ... or use negative to start from the end of the list"
 
-const positionsOf = (words: Words): Search & { readonly hasCount: boolean } | string => {
-  const search = { ...first(words[2]!), hasCount: false }
+const positionsOf = (
+  words: Words,
+  context?: Context
+): Search & { readonly hasCount: boolean } | string => {
+  const search = { ...first(words[2]!, context), hasCount: false }
   for (let at = 3; at < words.length; at += 2) {
     const [name, value] = [words[at]!, words[at + 1]]
     if (value === undefined) return SYNTAX_ERROR
@@ -131,7 +145,7 @@ const replyAll = (elements: Tree, search: Search, { reply }: Context): Steps | v
 
 export const position: Run = (words, context) => {
   const { reply } = context
-  const search = positionsOf(words)
+  const search = positionsOf(words, context)
   if (typeof search === "string") return reply.error(search)
   return Items.reading(lists, (list) => {
     if (list === undefined) return search.hasCount ? reply.array(0) : reply.nil()
@@ -143,15 +157,19 @@ export const position: Run = (words, context) => {
 
 export const positionWork = searchWork(positionsOf)
 
-const removalOf = (words: Words): Search | string => {
+const removalOf = (words: Words, context?: Context): Search | string => {
   const count = Integer.parse(words[2]!)
   if (count === undefined) return NOT_AN_INTEGER
-  return { ...first(words[3]!), isReversed: count < 0, wanted: Math.abs(Number(count)) || Infinity }
+  return {
+    ...first(words[3]!, context),
+    isReversed: count < 0,
+    wanted: Math.abs(Number(count)) || Infinity
+  }
 }
 
 export const remove: Run = (words, context) => {
   const { index, reply, store } = context
-  const search = removalOf(words)
+  const search = removalOf(words, context)
   if (typeof search === "string") return reply.error(search)
   const key = keyAt(words, 1)
   let removed = 0
@@ -187,7 +205,9 @@ export const insert: Run = (words, context) => {
   return Items.writing(
     lists,
     (list) =>
-      list === undefined ? reply.integer(0) : findOne(list.elements, first(words[3]!), insertAt)
+      list === undefined
+        ? reply.integer(0)
+        : findOne(list.elements, first(words[3]!, context), insertAt)
   )(words, context)
 }
 

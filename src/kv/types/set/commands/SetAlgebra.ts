@@ -123,6 +123,7 @@ function* compute(
     if (record !== undefined && record.type.code !== sets.code) return WRONG_TYPE
     if (costs.push(record?.workBytes ?? 0) % Steps.WORDS_AT_ONCE === 0) yield
   }
+  context.examined?.(keys.length * Steps.VISIT_BYTES)
   const treeAt = (at: number): Tree =>
     Items.peek(context.store, sets, keyAt(keys, at))?.members.tree ?? new Tree()
   const first = firstOf(operation, costs)
@@ -133,7 +134,12 @@ function* compute(
   const outgrows = (tree: Tree) => isTooLarge ||= Growth.outgrows(context, sizeOfTrees([tree]))
   for (let at = 0; at <= last && !isTooLarge; at++) {
     if (at === first) continue
-    const isEnough: IsEnough = (tree) => (at === last && tree.size >= limit) || outgrows(tree)
+    const memberBytes = Math.ceil(costOf(result) / Math.max(1, result.size))
+    // It is asked once for each member.
+    const isEnough: IsEnough = (tree) => {
+      context.examined?.(2 * memberBytes)
+      return (at === last && tree.size >= limit) || outgrows(tree)
+    }
     result = yield* operation.combine(result, treeAt(at), isEnough)
     bytes += Steps.VISIT_BYTES + operation.workOf(costs[first]!, costs[at]!)
     if (bytes < Steps.STEP_BYTES) continue

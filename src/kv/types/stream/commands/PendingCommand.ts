@@ -2,7 +2,6 @@
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Steps from "../../../../base/Steps.js"
 import type { Words } from "../../../../contract/Command.js"
-import type { Reply } from "../../../../contract/replies/Reply.js"
 import { matches } from "../../../../contract/Words.js"
 import { NOT_AN_INTEGER, SYNTAX_ERROR, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
@@ -72,9 +71,15 @@ function* eachFound(
   return found
 }
 
-function* replyFiltered({ reply, store }: Context, group: Group, filter: Filter): Steps.Steps {
-  const idleOf = ({ deliveredMillis }: Pending): number =>
-    idleSince(deliveredMillis, store.timeMillis)
+function* replyFiltered(
+  { examined, reply, store }: Context,
+  group: Group,
+  filter: Filter
+): Steps.Steps {
+  const idleOf = ({ consumer, deliveredMillis }: Pending): number => {
+    examined?.(Steps.VISIT_BYTES + consumer.length)
+    return idleSince(deliveredMillis, store.timeMillis)
+  }
   // The entries are counted first, so that they are not kept in memory.
   reply.array(yield* eachFound(group, filter, idleOf, () => {}))
   yield* eachFound(group, filter, idleOf, (pending) => {
@@ -86,7 +91,8 @@ function* replyFiltered({ reply, store }: Context, group: Group, filter: Filter)
   })
 }
 
-function* replySummary(reply: Reply, group: Group): Steps.Steps {
+function* replySummary({ examined, reply }: Context, group: Group): Steps.Steps {
+  examined?.(group.consumers.workBytes)
   const { first, last, size } = group.pending()
   reply.array(4)
   reply.integer(size)
@@ -114,7 +120,7 @@ const run = parsed(parse, ({ filter }, context, words) => {
   const found = lookUpGroup(context, words)
   if (typeof found === "string") return fail(context, found)
   return filter === undefined
-    ? replySummary(context.reply, found.group)
+    ? replySummary(context, found.group)
     : replyFiltered(context, found.group, filter)
 })
 

@@ -114,13 +114,15 @@ const weighted = ({ weight }: Input, value: Uint8Array): number =>
 function* combine(
   operation: Operation,
   { aggregate, inputs }: Request,
-  found: (member: Uint8Array, score: number) => boolean
+  found: (member: Uint8Array, score: number) => boolean,
+  examined?: Context["examined"]
 ): Steps.Steps {
   // Redis takes the smallest input first, and the rounding of a sum depends on that order.
   if (operation !== "diff") inputs.sort((one, other) => one.members.size - other.members.size)
   const [visited, others] = operation === "union" ? [inputs, []] : [[inputs[0]!], inputs.slice(1)]
   let spentBytes = 0
   const isStepOver = ({ length }: Uint8Array): boolean => {
+    examined?.(MEMBER_BYTES + length)
     spentBytes = (spentBytes < Steps.STEP_BYTES ? spentBytes : 0) + MEMBER_BYTES + length
     return spentBytes >= Steps.STEP_BYTES
   }
@@ -153,7 +155,7 @@ function* execute(
   if (typeof request === "string") return reply.error(request)
   if (outcome === "card") {
     let count = 0
-    yield* combine(operation, request, () => ++count < request.limit)
+    yield* combine(operation, request, () => ++count < request.limit, context.examined)
     return reply.integer(count)
   }
   const result = Access.create(store)

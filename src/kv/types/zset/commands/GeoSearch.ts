@@ -65,12 +65,14 @@ function* candidates(byScore: Tree, search: Search, isDone: () => boolean): Gene
  * sort like scores: its distance, negated for DESC and 0 without an order, and how many were found
  * before it. A tree sorts them in steps, and holds no more than COUNT.
  */
-function* find(byScore: Tree, search: Search): Steps.StepsTo<Tree> {
+function* find(byScore: Tree, search: Search, { examined }: Context): Steps.StepsTo<Tree> {
   const { center, count, endsEarly, order, shape } = search
   const hits = new Tree()
   let found = 0
   const isDone = (): boolean => endsEarly === true && found === count
+  examined?.(CELLS_BYTES)
   yield* Items.each(candidates(byScore, search, isDone), (item) => {
+    examined?.(POSITION_BYTES + Access.MEMBER_BYTES + item.length)
     const meters = GeoArea.metersWithin(center, shape, Geohash.positionOf(scoreIn(item)))
     if (meters === undefined) return POSITION_BYTES
     const hit = itemOf(order * meters, itemOf(found++, item))
@@ -95,7 +97,7 @@ function* replyAll(byScore: Tree, search: Search, context: Context): Steps.Steps
   const { reply, store } = context
   const { withcoord, withdist, withhash } = search
   const { repliedBytes } = store.limits
-  const hits = yield* find(byScore, search)
+  const hits = yield* find(byScore, search, context)
   if (hits.lengthBytes > repliedBytes) return reply.error(ofLimit(context, tooLong(repliedBytes)))
   const extras = [withdist, withhash, withcoord].filter(Boolean).length
   reply.array(hits.size)
@@ -118,7 +120,7 @@ function* storeAll(
   event: string,
   context: Context
 ): Steps.Steps {
-  const hits = yield* find(byScore, search)
+  const hits = yield* find(byScore, search, context)
   const result = Access.create(context.store)
   yield* Items.each(hits.items(), (hit) => {
     const item = itemIn(hit)
