@@ -16,7 +16,7 @@ import { keyAt } from "../../contract/Words.js"
 import { ofKey } from "../commands/CommandCost.js"
 import type { DataCommand } from "../commands/DataCommand.js"
 import type { Database } from "../store/Database.js"
-import { Hash } from "../types/hash/Hash.js"
+import { Hash, ORDERED_LIMIT } from "../types/hash/Hash.js"
 import { PART_LIMIT } from "../values/HashOrderedMap.js"
 
 /** `bytes` is the cost of the command. Like that, the result must be the same on all replicas. */
@@ -71,7 +71,7 @@ export const searching: Surcharge = (_, __, bytes) => Math.min(0, SEARCH_BYTES -
  * between replicas, so each edit counts a fraction of that copy. Added bytes count in full.
  */
 const COPIED_BYTES = 16 * 1024
-const SPARED = 63 / 64
+const SPARED = 31 / 32
 
 const editing: Surcharge = (words, store, bytes) => {
   const heldBytes = ofKey(store, keyAt(words, 1))
@@ -79,13 +79,16 @@ const editing: Surcharge = (words, store, bytes) => {
   return bytes < heldBytes ? 0 : -Math.floor(SPARED * Math.max(0, heldBytes - COPIED_BYTES))
 }
 
-/** Passing the fields of a part is much faster than the visits that `passing` counts. */
-const PASSED = 1 / 16
+/** The shares of `passing` that a write really takes. A large hash is divided into small parts. */
+const PASSED = { whole: 1 / 4, divided: 1 / 16 }
 
-const passingQuickly: Surcharge = (...given) => Math.ceil(PASSED * passing(...given))
+const passingQuickly: Surcharge = (words, store, bytes) => {
+  const isDivided = (store.find(keyAt(words, 1))?.items ?? 0) > ORDERED_LIMIT
+  return Math.ceil(passing(words, store, bytes) * (isDivided ? PASSED.divided : PASSED.whole))
+}
 
 /** The most that the names of a hash count, besides those that are too long to be packed. */
-const PACKED_NAMES_BYTES = 512 * 1024
+const PACKED_NAMES_BYTES = 1024 * 1024
 
 /** Like `ofItems`, which takes long values for long names. */
 const ofFields = (at: number): Surcharge => (words, store, bytes) => {
