@@ -3,9 +3,12 @@
  * version, so writes are forwarded and replicated between all pairs of versions.
  */
 import { afterEach, assert, it } from "@effect/vitest"
+import type { TestContext } from "vitest"
+import * as Levels from "../../src/contract/Levels.js"
 import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
 import { eventually } from "./Eventually.js"
+import { Program } from "./Program.js"
 import * as ReleasedProgram from "./ReleasedProgram.js"
 
 const COMMIT = "c4e1350b"
@@ -50,25 +53,61 @@ const assertWritten = async (node: Node, name: string): Promise<void> => {
   client.close()
 }
 
+/** `version` is the version of the leader. */
+const mixedCluster = async (context: TestContext, version: string) => {
+  const released = ReleasedProgram.build(context, COMMIT)
+  const cluster = await Cluster.make({ flags: FLAGS })
+  const [leader, oldFollower] = cluster.nodes as [Node, Node, Node]
+  oldFollower.script = released
+  if (version === COMMIT) leader.script = released
+  await cluster.complete()
+  await leader.raised()
+  const operator = await leader.connect()
+  await eventually(async () => {
+    await operator.send("RAFT", "TRANSFER", leader.id)
+    return await cluster.agreed() === leader || undefined
+  })
+  return { cluster, leader }
+}
+
+const LARGE_KEYS = `redis.call("setbit", "seen", 19200000, 0)
+  for job = 1000000, 1120000 do redis.call("rpush", "waiting", job) end
+  for field = 1, 2000 do redis.call("hset", "counts", field, 0) end
+  return 1`
+
+/** These scripts are long below feature level 11, and short from that level on. */
+const SCRIPTS = [
+  "for k = 1, 7 do redis.call('setbit', 'seen', k * ARGV[1], 1) end return 1",
+  "return redis.call('lrem', 'waiting', 1, ARGV[1])",
+  "for field = 1, 300 do redis.call('hincrby', 'counts', field, 1) end return 1",
+  "return redis.call('bitpos', 'seen', 0) + 1"
+]
+
+/** Runs the scripts at each node, and compares the replicas. */
+const runScripts = async ({ nodes }: Cluster, firstJob: number): Promise<void> => {
+  for (const [at, node] of nodes.entries()) {
+    const client = await node.connect()
+    const requests = SCRIPTS.map((script) => ["EVAL", script, "0", String(firstJob + at)])
+    assert.deepStrictEqual(await client.sendAll(requests), SCRIPTS.map(() => 1), node.id)
+    client.close()
+  }
+  const doctor = new Program(["doctor", "--compare", "--at", `127.0.0.1:${nodes[0]!.redisPort}`])
+  await doctor.ended
+  assert.match(doctor.output, /n1, n2, n3 .* the data agree/)
+}
+
+const levelAt = async (node: Node): Promise<number> => {
+  const status = await eventually(() => node.ask((client) => client.send("RAFT", "STATUS")))
+  return Number(/feature_level\W+(\d+)/.exec(String(status))![1])
+}
+
 afterEach(cleanUp)
 
 it.for([COMMIT, "this version"])(
   "a mixed cluster with a leader of %s loses no pipelined write of any node",
   { timeout: LIMIT_MILLIS },
   async (version, context) => {
-    const released = ReleasedProgram.build(context, COMMIT)
-    const cluster = await Cluster.make({ flags: FLAGS })
-    const [leader, oldFollower] = cluster.nodes as [Node, Node, Node]
-    oldFollower.script = released
-    if (version === COMMIT) leader.script = released
-    await cluster.complete()
-    await leader.raised()
-    const operator = await leader.connect()
-    await eventually(async () => {
-      await operator.send("RAFT", "TRANSFER", leader.id)
-      return await cluster.agreed() === leader || undefined
-    })
-
+    const { cluster, leader } = await mixedCluster(context, version)
     const writers = cluster.nodes.flatMap((node) =>
       Array.from({ length: CLIENTS_PER_NODE }, (_, at) => ({ node, name: `${node.id}:${at}` }))
     )
@@ -79,5 +118,29 @@ it.for([COMMIT, "this version"])(
       for (const { name } of writers) await assertWritten(node, name)
     }
     await cluster.compare()
+  }
+)
+
+it.for([COMMIT, "this version"])(
+  "a mixed cluster with a leader of %s agrees on short scripts on large keys",
+  { timeout: LIMIT_MILLIS },
+  async (version, context) => {
+    const { cluster, leader } = await mixedCluster(context, version)
+    const client = await leader.connect()
+    assert.strictEqual(await client.send("EVAL", LARGE_KEYS, "0"), 1)
+    client.close()
+    await runScripts(cluster, 1_000_000)
+    assert.strictEqual((await cluster.agreed()).id, leader.id)
+    assert.isBelow(await levelAt(leader), Levels.EXAMINED_WORK)
+
+    // The upgraded nodes replay these scripts, and must count them by the old level.
+    for (const node of cluster.nodes.filter(({ script }) => script !== undefined).toReversed()) {
+      await node.end("SIGTERM")
+      node.script = undefined
+      await node.start()
+      await cluster.agreed()
+    }
+    await eventually(async () => await levelAt(leader) >= Levels.EXAMINED_WORK || undefined)
+    await runScripts(cluster, 1_000_010)
   }
 )
