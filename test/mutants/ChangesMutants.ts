@@ -44,8 +44,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "H05",
     "Changes that are made while all keys are listed are skipped",
     "ChangeReader.ts",
-    "    this.#listFrom = undefined\n",
-    "    this.#listFrom = undefined\n    this.#place = this.#history.end\n"
+    "    }) || undefined\n",
+    "    }) || undefined\n    if (this.#listFrom === undefined) this.#place = this.#history.end\n"
   ),
   own(
     "H06",

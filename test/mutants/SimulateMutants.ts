@@ -211,14 +211,14 @@ export const mutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "SI19",
-    title: "A program may open a file for writing",
+    title: "A program changes a file after its exit",
     source: "analysis",
     file: "testing/promise/builtins/Files.ts",
-    find: "& WRITING_FLAGS) ===",
-    replace: "& 0) ===",
+    find: "if (!process.isAlive) return new Promise(() => {})",
+    replace: "",
     test: {
       file: "testing/promise/Files.test.ts",
-      name: "is refused a write before it happens: writeFile"
+      name: "changes nothing after its exit"
     }
   }
 ]

@@ -526,7 +526,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Keys that expire in the same millisecond are ordered by their place in memory",
     source: "analysis",
     file: "kv/store/Keys.ts",
-    find: "this.#at(one).compare(this.#at(other).name) < 0",
+    find: "this.#at(one).sortsBefore(this.#at(other))",
     replace: "one < other",
     test: {
       file: "kv/store/Keys.slow.test.ts",
