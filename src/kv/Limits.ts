@@ -13,7 +13,17 @@ export interface Sum {
   readonly others: number
 }
 
-export interface Limits {
+/** Lower limits for work that is done in batches, so that a few keys leave a backlog. */
+export interface Batches {
+  /** Replaces `REMOVALS_LIMIT` (store/Expiry.ts). */
+  readonly removals?: number
+  /** Replaces `EVICTIONS_LIMIT` (store/Eviction.ts). */
+  readonly evictions?: number
+  /** Replaces `SETTLED_AT_ONCE` (store/Undo.ts). */
+  readonly settledAtOnce?: number
+}
+
+export interface Limits extends Batches {
   /** Maximum total size of the names and values in the reply to one read command. */
   readonly repliedBytes: number
   /**

@@ -34,7 +34,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "I04",
     "The writes of a stopped script stay in the databases other than 0",
     "kv/store/Store.ts",
-    "new Undo(this.databases.map(({ ownKeys }) => ownKeys)",
+    "new Undo(covered",
     "new Undo([this.ownKeys]"
   ),
   inServer(

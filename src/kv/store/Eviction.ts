@@ -168,10 +168,11 @@ export const choose = (store: Store, wanted: Excess): ReadonlyArray<Command.Watc
   /** Keys that use no V8 heap. They are skipped when only heap memory is left to free. */
   const passed: Array<Command.Watched> = []
   let [freedBytes, freedHeapBytes, namesBytes] = [0, 0, 0]
+  const { evictions = EVICTIONS_LIMIT } = store.limits
   const candidates = candidatesOf(store)
   while (
     (freedBytes < wanted.bytes || freedHeapBytes < wanted.heapBytes) &&
-    chosen.length + passed.length < EVICTIONS_LIMIT && namesBytes < NAMES_LIMIT_BYTES
+    chosen.length + passed.length < evictions && namesBytes < NAMES_LIMIT_BYTES
   ) {
     const { done, value: candidate } = candidates.next()
     if (done === true) break

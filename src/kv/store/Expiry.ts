@@ -5,6 +5,7 @@
  * removed. The others remain in memory until later, but commands do not see them.
  */
 import type { Key } from "../../contract/Key.js"
+import type { Batches } from "../Limits.js"
 import type { Value } from "../values/Value.js"
 import type { Class } from "./Events.js"
 import type { KeyRecord } from "./KeyRecord.js"
@@ -42,6 +43,7 @@ export const isExpired = (record: KeyRecord, timeMillis: number): boolean =>
 
 /** The database from which expired keys and fields are removed (Database.ts). */
 interface Database {
+  readonly limits: Batches
   readonly ownKeys: Keys
   readonly timeMillis: number
   notify(kind: Class, event: string, key: Key): void
@@ -57,7 +59,7 @@ export const announce = (store: Database, key: Key, record: KeyRecord): void => 
 }
 
 export const removeKeys = (store: Database): void => {
-  for (let removals = 0; removals < REMOVALS_LIMIT; removals++) {
+  for (let left = store.limits.removals ?? REMOVALS_LIMIT; left > 0; left--) {
     const first = store.ownKeys.firstToExpire
     if (first === undefined || !isDue(first, store.timeMillis)) return
     store.removeExpired(first.name)
@@ -69,7 +71,7 @@ export const removeKeys = (store: Database): void => {
  * of each hash that loses fields.
  */
 export const removeFields = (store: Database, revision: number): void => {
-  for (let left = REMOVALS_LIMIT; left > 0;) {
+  for (let left = store.limits.removals ?? REMOVALS_LIMIT; left > 0;) {
     const first = store.ownKeys.firstWithExpiringItem
     if (first === undefined || !hasExpiredFields(first, store.timeMillis)) return
     const { name, type, value } = first

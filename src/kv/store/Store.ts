@@ -235,7 +235,8 @@ export class Store extends Database implements Shared {
   beginUndo(): Undo {
     this.generation++
     for (const { edited } of this.databases) edited.begin()
-    return this.undo = new Undo(this.databases.map(({ ownKeys }) => ownKeys), this.undo)
+    const covered = this.databases.map(({ ownKeys }) => ownKeys)
+    return this.undo = new Undo(covered, this.undo, this.limits.settledAtOnce)
   }
 
   /** Keeps the writes since `beginUndo` and reports them, or takes them back. */

@@ -39,8 +39,10 @@ export class Undo {
   readonly #wholes = new Map<object, () => void>()
   readonly #patches: Array<() => void> = []
   readonly #reports: Array<() => void> = []
+  readonly #atOnce: number
 
-  constructor(covered: ReadonlyArray<Keys>, outer: Undo | undefined) {
+  constructor(covered: ReadonlyArray<Keys>, outer: Undo | undefined, atOnce = SETTLED_AT_ONCE) {
+    this.#atOnce = atOnce
     this.outer = outer
     for (const keys of covered) this.#before.set(keys, new Map())
     if (outer === undefined) return
@@ -100,20 +102,20 @@ export class Undo {
   /** Makes the reports that were held, and frees what was saved. */
   *commit(): Steps {
     if (this.outer !== undefined) return yield* this.#passTo(this.outer)
-    yield* each(this.#reports, (report) => report())
+    yield* this.#each(this.#reports, (report) => report())
     for (const [keys, before] of this.#before) {
-      yield* each(before.values(), (ref) => ref === undefined || keys.unpin(ref))
+      yield* this.#each(before.values(), (ref) => ref === undefined || keys.unpin(ref))
     }
   }
 
   *#passTo(outer: Undo): Steps {
     for (const [database, giveBack] of this.#wholes) outer.saveWhole(database, giveBack)
-    yield* each(this.#patches, (patch) => outer.#patches.push(patch))
-    yield* each(this.#reports, (report) => outer.#reports.push(report))
+    yield* this.#each(this.#patches, (patch) => outer.#patches.push(patch))
+    yield* this.#each(this.#reports, (report) => outer.#reports.push(report))
     outer.#savedItems = this.#savedItems
     for (const [keys, before] of this.#before) {
       const earlier = outer.#before.get(keys)
-      yield* each(before, ([key, ref]) => {
+      yield* this.#each(before, ([key, ref]) => {
         if (earlier?.has(key) === false) {
           outer.#savedKeys++
           earlier.set(key, ref)
@@ -125,9 +127,9 @@ export class Undo {
   /** Puts back what was saved. */
   *rollBack(): Steps {
     for (const giveBack of this.#wholes.values()) giveBack()
-    yield* each(this.#patches.toReversed(), (patch) => patch())
+    yield* this.#each(this.#patches.toReversed(), (patch) => patch())
     for (const [keys, before] of this.#before) {
-      yield* each(before, ([key, ref]) => {
+      yield* this.#each(before, ([key, ref]) => {
         if (ref === undefined) return void keys.delete(key)
         const { expiresAtMillis, usage, value, writtenAt: revision } = new KeyRecord(keys, ref)
         keys.set(key, value, { revision, expiresAtMillis, usage })
@@ -135,12 +137,12 @@ export class Undo {
       })
     }
   }
-}
 
-function* each<A>(items: Iterable<A>, visit: (item: A) => void): Steps {
-  let count = 0
-  for (const item of items) {
-    visit(item)
-    if (++count % SETTLED_AT_ONCE === 0) yield
+  *#each<A>(items: Iterable<A>, visit: (item: A) => void): Steps {
+    let count = 0
+    for (const item of items) {
+      visit(item)
+      if (++count % this.#atOnce === 0) yield
+    }
   }
 }
