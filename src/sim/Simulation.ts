@@ -30,6 +30,7 @@ import { TtlOracle } from "./oracles/TtlOracle.js"
 import { RedisClients } from "./redis/RedisClients.js"
 import type { Report } from "./report/Report.js"
 import { QueueUsers } from "./types/QueueUsers.js"
+import { withBatches } from "./types/TypesApplication.js"
 
 export { EVENTS_LIMIT } from "./cluster/NextEvent.js"
 
@@ -98,7 +99,8 @@ const strategyOf = ({ schedule, seed }: Scenario): Chooser.Strategy => {
  */
 export const run = (scenario: Scenario, options: RunOptions = {}): Report => {
   const { decisions, record = "nothing" } = options
-  const application = options.application ?? Applications.byName[scenario.application ?? "cache"]
+  const given = options.application ?? Applications.byName[scenario.application ?? "cache"]
+  const application = withBatches(given, scenario.batches)
   const strategy = decisions === undefined ? strategyOf(scenario) : Chooser.replay(decisions)
   const range = record === "everything" ? EVERYTHING : record === "nothing" ? undefined : record
   const world = new World(scenario, strategy, range)

@@ -97,7 +97,7 @@ const leaseUsers = (all: ReadonlyArray<LeaseUser>): string =>
 
 /** Describes a scenario in several lines, without a line break at the end. */
 export const describe = (self: Scenario): string => {
-  const limits = Object.entries({ ...self.limits, ...self.bounds })
+  const limits = Object.entries({ ...self.limits, ...self.bounds, ...self.batches })
     .map(([name, value]) => `${name} ${count(value)}`)
   return [
     `seed ${self.seed}${self.application === undefined ? "" : ` of ${self.application}`}: ` +

@@ -7,6 +7,7 @@
  *
  * Times are whole microseconds of simulated time since the start. Nodes are numbered from 0.
  */
+import type { Batches } from "../../kv/Limits.js"
 import type { Settings } from "../../kv/store/MemoryPolicy.js"
 import type { Bounds } from "../../node/Bounds.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
@@ -322,6 +323,8 @@ export interface Scenario {
   readonly limits: Limits
   /** The bounds of the nodes that differ from those of production. */
   readonly bounds?: Bounds & { readonly queueBytes?: number }
+  /** Smaller batches for the stores of the applications `types`, `clients` and `redis`. */
+  readonly batches?: Batches
   /** By node: how long it takes to apply an entry, until the liveness phase. Default no time. */
   readonly applyMicros?: ReadonlyArray<number>
   readonly segmentLimitBytes: number

@@ -26,6 +26,7 @@ import type {
   Schedule
 } from "./Scenario.js"
 import * as SwarmAudits from "./SwarmAudits.js"
+import * as SwarmBatches from "./SwarmBatches.js"
 import * as SwarmBounds from "./SwarmBounds.js"
 import * as SwarmCatchUp from "./SwarmCatchUp.js"
 import * as SwarmElections from "./SwarmElections.js"
@@ -195,7 +196,8 @@ const vary = (scenario: Scenario, isLeaseTest: boolean, application: Application
   // The machine of a user may have commands and snapshots of any size, so it gets no slow links.
   const isBuiltIn = [cache, types, clients, redis].includes(application)
   const linked = isBuiltIn ? SwarmLinks.allow(Dice.make(seed, "links"), served) : served
-  return SwarmBounds.tune(Dice.make(seed, "bounds"), linked, application)
+  const batched = SwarmBatches.tune(Dice.make(seed, "batches"), linked, application)
+  return SwarmBounds.tune(Dice.make(seed, "bounds"), batched, application)
 }
 
 const withDriftBound = (scenario: Scenario): Scenario => ({

@@ -116,6 +116,11 @@ const Limits = Schema.Struct({
   })
 })
 
+const Batches = Schema.partialWith(
+  Schema.Struct({ removals: Positive, evictions: Positive, settledAtOnce: Positive }),
+  { exact: true }
+)
+
 const Bounds = Schema.partialWith(
   Schema.Struct({
     queueBytes: Positive,
@@ -282,6 +287,7 @@ export const Scenario = Schema.Struct({
   isFailoverTest: Schema.optionalWith(Schema.Literal(true), { exact: true }),
   limits: Limits,
   bounds: Schema.optionalWith(Bounds, { exact: true }),
+  batches: Schema.optionalWith(Batches, { exact: true }),
   applyMicros: Schema.optionalWith(Schema.Array(Micros), { exact: true }),
   segmentLimitBytes: Positive,
   snapshotBlockBytes: Positive,

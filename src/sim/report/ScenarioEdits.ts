@@ -86,6 +86,7 @@ const conditions: ReadonlyArray<Edit> = [
   (scenario) => Struct.omit(scenario, "loadUsers"),
   (scenario) => Struct.omit(scenario, "audit"),
   (scenario) => Struct.omit(scenario, "bounds"),
+  (scenario) => Struct.omit(scenario, "batches"),
   (scenario) => Struct.omit(scenario, "applyMicros"),
   (scenario) => Struct.omit(scenario, "redisClients"),
   (scenario) => ({ ...scenario, starts: [] }),

@@ -4,7 +4,7 @@
  * replies are right. So its model is not written a second time. It is the same code without faults,
  * pauses and snapshots, and with another layout of memory, on which no reply may depend.
  */
-import type { Limits } from "../../kv/Limits.js"
+import type { Batches, Limits } from "../../kv/Limits.js"
 import * as Layout from "../../kv/memory/Layout.js"
 import { Store } from "../../kv/store/Store.js"
 import type { Application } from "../Application.js"
@@ -26,10 +26,21 @@ export const limits: Limits = {
 /** A value of a few items is packed, and one of a dozen has several leaves. */
 export const layout: Layout.Layout = { ...Layout.small, packedBytes: 48 }
 
+const storesWith = (limits: Limits): Pick<Application, "machine" | "model"> => ({
+  machine: (memory) => CacheApplication.machineWith(new Store(limits, layout), memory),
+  model: () => TypesModel.make(new Store(limits))
+})
+
 export const application: Application = {
   ...CacheApplication.application,
   name: "types",
-  machine: (memory) => CacheApplication.machineWith(new Store(limits, layout), memory),
-  model: () => TypesModel.make(new Store(limits)),
+  ...storesWith(limits),
   request: TypesRequests.draw
 }
+
+/** Only these stores get smaller batches: the model of `cache` removes all expired keys at once. */
+export const takesBatches = ({ machine, model }: Application): boolean =>
+  machine === application.machine && model === application.model
+
+export const withBatches = (given: Application, batches: Batches | undefined): Application =>
+  takesBatches(given) ? { ...given, ...storesWith({ ...limits, ...batches }) } : given

@@ -130,11 +130,14 @@ describe("a replay file", () => {
     assert.strictEqual(written, text)
   })
 
-  it.each([4, 5, 6, 7, 8, 9, 10, 11, 12])("of version %i can still be read and run", (version) => {
-    const text = readFileSync(new URL(`replays/version-${version}.json`, import.meta.url), "utf8")
-    const { decisions, scenario } = decoded(text)
-    assert.isUndefined(Simulation.run(scenario, { decisions }).violation?.message)
-  })
+  it.each([4, 5, 6, 7, 8, 9, 10, 11, 12, 13])(
+    "of version %i can still be read and run",
+    (version) => {
+      const text = readFileSync(new URL(`replays/version-${version}.json`, import.meta.url), "utf8")
+      const { decisions, scenario } = decoded(text)
+      assert.isUndefined(Simulation.run(scenario, { decisions }).violation?.message)
+    }
+  )
 
   it("has one line per fault and request, with readable bytes as text", () => {
     const lines = Replay.encode(report()).split("\n")
@@ -152,8 +155,8 @@ describe("a replay file", () => {
     assert.match(refusal("[]"), /This is not a replay file/)
     assert.match(refusal(`{"format":"something else","version":1}`), /format/)
     assert.match(
-      refusal(edited(`"version": 1`, `"version": 13`)),
-      /has version 13 of the format, and this program reads versions 1 to 12/
+      refusal(edited(`"version": 1`, `"version": 14`)),
+      /has version 14 of the format, and this program reads versions 1 to 13/
     )
     assert.match(refusal(edited(`"decisions": ""`, `"decisions": "?"`)), /decisions: not base 64/)
     assert.match(

@@ -1,0 +1,77 @@
+import { describe, expect, it } from "@effect/vitest"
+import { Either } from "effect"
+import * as Command from "../../../src/contract/Command.js"
+import * as MemoryPolicy from "../../../src/kv/store/MemoryPolicy.js"
+import { NEWEST } from "../../../src/raft/FeatureLevel.js"
+import type { Application } from "../../../src/sim/Application.js"
+import { byName } from "../../../src/sim/Applications.js"
+import * as Dice from "../../../src/sim/engine/Dice.js"
+import type { Scenario } from "../../../src/sim/faults/Scenario.js"
+import * as SwarmBatches from "../../../src/sim/faults/SwarmBatches.js"
+import * as Replay from "../../../src/sim/report/Replay.js"
+import * as Simulation from "../../../src/sim/Simulation.js"
+import { withBatches } from "../../../src/sim/types/TypesApplication.js"
+import { calm, operation, scenario } from "../Scenarios.js"
+
+const transaction = (...requests: ReadonlyArray<string>): Uint8Array => {
+  const calls = requests.map((each) => Command.words(...each.split(" ")))
+  return Command.encode({ _tag: "Transaction", watched: [], calls })
+}
+
+const SETS = [..."abcdefgh"].map((key) => `set ${key} 1 px 1`)
+
+/** Runs the writes one after another. `log` describes each applied command with its answer. */
+const run = (changes: Partial<Scenario>, ...writes: ReadonlyArray<Uint8Array>) => {
+  const { types } = byName
+  const log: Array<string> = []
+  const markOf: Application["markOf"] = (bytes, answer) =>
+    void log.push(`${types.describe({ kind: "write", bytes })}: ${types.describeAnswer(answer)}`)
+  const operations = writes.map((bytes, at) =>
+    operation(at + 1, { atMicros: 1_000_000, request: { kind: "write", bytes } })
+  )
+  const report = Simulation.run(
+    scenario({ application: "types", safetyMicros: 1_500_000, operations, ...changes }),
+    { application: { ...types, markOf } }
+  )
+  expect(report.violation?.message).toBeUndefined()
+  return { log: log.join("\n"), report }
+}
+
+describe("smaller batches", () => {
+  it("let an edit meet a long string that has expired, but is not yet removed", () => {
+    const writes = [
+      transaction(...SETS, "set map 1 px 1", "setrange map 99 a"),
+      transaction("dbsize", "setrange map 0 b")
+    ]
+    expect(run({}, ...writes).log).toContain("[0, 1]")
+    expect(run({ batches: { removals: 1 } }, ...writes).log).toMatch(/\[[1-9], 1\]/)
+  })
+
+  it("spread evictions over several entries", () => {
+    const full = { ...MemoryPolicy.defaults, limitBytes: 1, policy: "allkeys-lru" } as const
+    const changes = { nodes: 1, memory: [full], batches: { evictions: 1 } }
+    expect(run(changes, transaction("mset a 1 b 1 c 1")).log.match(/evict [abc]: 1/g)).toHaveLength(
+      3
+    )
+  })
+
+  it("pause the undoing of writes", () => {
+    const machine = withBatches(byName.types, { settledAtOnce: 1 }).machine()
+    machine.store!.beginUndo()
+    machine.apply(Command.encodeCall(Command.words("mset", "a", "1", "b", "1")), 1, NEWEST)
+    expect([...machine.store!.endUndo(false)]).toHaveLength(2)
+  })
+
+  it("are kept in a replay file of version 13", () => {
+    const batches = { removals: 1, evictions: 2, settledAtOnce: 3 }
+    const text = Replay.encode(run({ nodes: 1, batches }).report)
+    expect(text).toContain(`"version": 13`)
+    expect(Either.getOrThrow(Replay.decode(text)).scenario.batches).toEqual(batches)
+  })
+
+  it("are drawn only for the stores of `types`", () => {
+    const always = { ...Dice.make(1, "batches"), chance: () => true }
+    const tuned = Object.values(byName).filter((it) => SwarmBatches.tune(always, calm, it) !== calm)
+    expect(tuned.map(({ name }) => name)).toEqual(["types", "clients", "redis"])
+  })
+})
