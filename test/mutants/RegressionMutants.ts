@@ -28,5 +28,18 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "node/FeatureLevels.test.ts",
       name: "is not raised while a removed node with an older version still receives the log"
     }
+  },
+  {
+    id: "G12",
+    title: "An edit reuses the local copy of a string that has expired",
+    source: "raftcache c4e1350b",
+    application: "types",
+    file: "kv/store/EditedStrings.ts",
+    find: " && copy.value === held",
+    replace: "",
+    test: {
+      file: "kv/store/EditedStrings.test.ts",
+      name: "that has expired stays gone while it waits for removal, at level 1: setbit map 7 1"
+    }
   }
 ]

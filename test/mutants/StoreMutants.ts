@@ -532,5 +532,41 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "kv/store/Keys.slow.test.ts",
       name: "are ordered by their expiry, and then by their names"
     }
+  },
+  {
+    id: "K70",
+    title: "A string is edited in place while a read in steps has it",
+    source: "analysis",
+    file: "kv/store/EditedStrings.ts",
+    find: "copy?.readers === 0",
+    replace: "copy !== undefined",
+    test: {
+      file: "kv/store/EditedStrings.test.ts",
+      name: "does not change under a read in steps, after: strlen map"
+    }
+  },
+  {
+    id: "K71",
+    title: "EXPIRE forgets the readers of a lent string",
+    source: "analysis",
+    file: "kv/store/EditedStrings.ts",
+    find: "Object.assign(copy!, { value })",
+    replace: "{ value, readers: 0 }",
+    test: {
+      file: "kv/store/EditedStrings.test.ts",
+      name: "does not change under a read in steps, after: expire map 99"
+    }
+  },
+  {
+    id: "K72",
+    title: "A lent string is never given back, so each edit copies it",
+    source: "analysis",
+    file: "kv/store/EditedStrings.ts",
+    find: "() => void copy.readers--",
+    replace: "() => {}",
+    test: {
+      file: "kv/store/EditedStrings.test.ts",
+      name: "is copied at most once for 50 edits that each follow: bitcount map"
+    }
   }
 ]

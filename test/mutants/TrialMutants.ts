@@ -202,5 +202,17 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "redis/state/Audiences.test.ts",
       name: "enter the log only from their feature level on"
     }
+  },
+  {
+    id: "J22",
+    title: "A script's search counts less before all members support that",
+    source: "analysis",
+    file: "kv/scripts/Surcharges.ts",
+    find: "level < Levels.EXAMINED_WORK",
+    replace: "false",
+    test: {
+      file: "kv/scripts/Surcharges.test.ts",
+      name: "is short from level 11 on, with 50 times: bitpos bits 0"
+    }
   }
 ]
