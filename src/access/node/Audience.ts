@@ -24,7 +24,8 @@ class Audience implements Listener {
   }
 
   readonly leased: NonNullable<Listener["leased"]> = (request, isOver) => {
-    for (const each of this.groups.get(request.process.id) ?? []) each.leased?.(request, isOver)
+    const { process: { id } } = request
+    for (const each of this.groups.get(id) ?? []) each.leased?.(request, isOver)
   }
 
   readonly isRenewing = (): boolean => [...this.renewers].some((each) => each.isRenewing?.())

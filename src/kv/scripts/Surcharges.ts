@@ -16,7 +16,6 @@ import { keyAt } from "../../contract/Words.js"
 import { ofKey } from "../commands/CommandCost.js"
 import type { DataCommand } from "../commands/DataCommand.js"
 import type { Database } from "../store/Database.js"
-import { Hash, ORDERED_LIMIT } from "../types/hash/Hash.js"
 import { PART_LIMIT } from "../values/HashOrderedMap.js"
 
 /** `bytes` is the cost of the command. Like that, the result must be the same on all replicas. */
@@ -81,23 +80,18 @@ const editing: Surcharge = (words, store, bytes) => {
 
 /** The shares of `passing` that a write really takes. A large hash is divided into small parts. */
 const PASSED = { whole: 1 / 4, divided: 1 / 16 }
+const UNDIVIDED_FIELDS = 512
 
 const passingQuickly: Surcharge = (words, store, bytes) => {
-  const isDivided = (store.find(keyAt(words, 1))?.items ?? 0) > ORDERED_LIMIT
+  const isDivided = (store.find(keyAt(words, 1))?.items ?? 0) > UNDIVIDED_FIELDS
   return Math.ceil(passing(words, store, bytes) * (isDivided ? PASSED.divided : PASSED.whole))
 }
 
-/** The most that the names of a hash count, besides those that are too long to be packed. */
-const PACKED_NAMES_BYTES = 1024 * 1024
+/** `ofItems` takes long values for long names. Really long names are charged by their reads. */
+const NAMES_LIMIT_BYTES = 1024 * 1024
 
-/** Like `ofItems`, which takes long values for long names. */
-const ofFields = (at: number): Surcharge => (words, store, bytes) => {
-  const estimate = ofItems(at)(words, store, bytes)
-  if (estimate <= PACKED_NAMES_BYTES) return estimate
-  const value = store.find(keyAt(words, at))?.borrowed
-  const longBytes = value instanceof Hash ? value.longNameBytes : 0
-  return Math.min(estimate, PACKED_NAMES_BYTES + NAME_WORK * longBytes)
-}
+const ofFields = (at: number): Surcharge => (...given) =>
+  Math.min(ofItems(at)(...given), NAMES_LIMIT_BYTES)
 
 /** Each draw of HRANDFIELD may sort one part of the hash. The other fields count 1 each. */
 const drawing: Surcharge = (words, store, bytes) => {

@@ -95,7 +95,7 @@ export class EditedStrings {
     const isCurrent = copy !== undefined && copy.value === stored()
     write()
     const value = isCurrent ? stored() : undefined
-    if (value instanceof Uint8Array) this.#long.set(key, Object.assign(copy!, { value }))
+    if (ArrayBuffer.isView(value)) this.#long.set(key, Object.assign(copy!, { value }))
   }
 
   /**

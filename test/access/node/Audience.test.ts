@@ -5,7 +5,11 @@ import { ScriptReplica } from "../../kv/scripts/ScriptReplica.js"
 it("an event visits only the listeners of its channel or process", () => {
   const replica = new ScriptReplica()
   const { store } = replica
-  const member = { published: vi.fn(), leased: vi.fn(), skipped: vi.fn() }
+  const member = {
+    published: vi.fn<() => void>(),
+    leased: vi.fn<() => void>(),
+    skipped: vi.fn<() => void>()
+  }
   const cancels = Array.from({ length: 1_000 }, (_, id) => [id, Buffer.from(`${id}`)])
     .flat().map((to) => listen(store, to, { ...member }))
   expect(store.listeners.size).toBe(1)

@@ -37,7 +37,7 @@ it.each<Way>([
 
 it("a function or a store that two processes use stays for the process that still runs", () =>
   simulate({ nodes: 1 }, async ({ crash, on }) => {
-    const [own, listener, store] = [channel(Symbol()), vi.fn(), new AsyncLocalStorage()]
+    const [own, listener, store] = [channel(Symbol()), vi.fn<() => void>(), new AsyncLocalStorage()]
     for (const name of ["a", "b"]) {
       await on(name, () => [own.subscribe(listener), own.bindStore(store)])
     }

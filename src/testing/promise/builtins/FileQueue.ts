@@ -22,7 +22,9 @@ export class FileQueue {
 
   /** Resolves when all requests have ended, including those that are added meanwhile. */
   async drain(): Promise<void> {
-    for (let seen; seen !== this.#last;) await (seen = this.#last)
+    const last = this.#last
+    await last
+    if (last !== this.#last) await this.drain()
   }
 
   /** Makes the requests wait for a read that Node.js has started by itself. */
