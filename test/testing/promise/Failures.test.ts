@@ -1,7 +1,8 @@
 /** What fails a simulated test, and what its error says. */
 import { describe, expect, it, vi } from "@effect/vitest"
 import { once } from "node:events"
-import { mkdir, readFile, stat } from "node:fs/promises"
+import { watch } from "node:fs"
+import { readFile, stat } from "node:fs/promises"
 import { createServer } from "node:http"
 import net from "node:net"
 import timers from "node:timers/promises"
@@ -112,7 +113,7 @@ describe("a test that is stuck", () => {
 
 describe("the real world", () => {
   it.each([
-    ["a file", () => mkdir(import.meta.dirname)],
+    ["a file", () => watch(import.meta.dirname).close()],
     ["a connection with TLS", () => fetch("https://127.0.0.1:1").catch(() => {})],
     ["a connection to port 1", () => fetch("http://127.0.0.1:1").catch(() => {})],
     ["a connection to port 1", () => net.connect(1, "127.0.0.1")],
