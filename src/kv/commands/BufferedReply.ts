@@ -20,14 +20,32 @@ export const TOO_MANY_VIEWS = "ERR too many long reads wait for their replies at
 
 const REFUSED: DeferredRead = { reply: (reply) => reply.error(TOO_MANY_VIEWS), end: () => {} }
 
-type Reading = Pick<DataCommand, "run" | "work">
+type Reading = Pick<DataCommand, "beginsAtOnce" | "run" | "work">
+
+/** Begins a read whose reply is an integer or an error. `reply` does the remaining steps. */
+const begin = (
+  run: Reading["run"],
+  words: Words,
+  context: Context
+): Pick<DeferredRead, "reply"> & { readonly isDone: boolean } => {
+  let give: (reply: Reply) => void
+  const recorder: Pick<Reply, "error" | "integer"> = {
+    error: (text) => void (give = (reply) => reply.error(text)),
+    integer: (value) => void (give = (reply) => reply.integer(value))
+  }
+  const rest = run(words, { ...context, reply: recorder as Reply })
+  return {
+    isDone: rest === undefined,
+    reply: (reply) => rest === undefined ? give(reply) : Steps.andThen(rest, () => give(reply))
+  }
+}
 
 /**
  * Executes a short read at once, and freezes the store for a long one. `bytes` is the cost of the
  * read (CommandCost.ts).
  */
 export const read = (
-  { run }: Pick<Reading, "run">,
+  { beginsAtOnce, run }: Reading,
   words: Words,
   bytes: number,
   context: Context,
@@ -37,6 +55,12 @@ export const read = (
   const { store } = context
   const isShort = bytes <= store.limits.lookedAtOnceBytes && words.length <= Steps.WORDS_AT_ONCE
   if (isShort) return run(words, context)
+  const begun = beginsAtOnce === true ? begin(run, words, context) : undefined
+  if (begun?.isDone === true) {
+    // A view would make the next edit of each long string copy it. Later costs are as with a view.
+    store.edited.begin()
+    return writer.deferRead({ reply: begun.reply, end: () => {} })
+  }
   const frozen = store.freeze()
   if (store.shared.hasTooManyViews) {
     // All replicas must freeze and defer: later costs and the table of clients depend on it.
@@ -44,7 +68,7 @@ export const read = (
     return writer.deferRead(REFUSED)
   }
   writer.deferRead({
-    reply: (reply) => run(words, { ...context, store: frozen, reply }),
+    reply: begun?.reply ?? ((reply) => run(words, { ...context, store: frozen, reply })),
     end: frozen.end
   })
 }

@@ -104,6 +104,11 @@ export interface DataCommand extends Description {
   readonly edits?: boolean
   /** Whether it neither keeps nor replaces a string, so that a series of edits goes on after it. */
   readonly sparesEdits?: boolean
+  /**
+   * Whether this read replies only an integer or an error, and does at most one step when it is
+   * called. It can then begin at once, whatever its cost (BufferedReply.ts).
+   */
+  readonly beginsAtOnce?: boolean
   /** For a blocking command: what a request waits for. `run` itself never waits. */
   readonly waits?: Waits
   /** Below this feature level, the command had no optional arguments. */

@@ -58,6 +58,21 @@ describe("a long string", () => {
     expect(buffers.size).toBeLessThanOrEqual(2)
   })
 
+  it("is copied in a transaction only for a read that takes several steps", () => {
+    const { buffer, replica } = withBitmap()
+    const exec = (...requests: Array<string>) =>
+      replica.exec(...requests.map((it) => it.split(" ")))
+    const before = buffer()
+    expect(exec("bitpos map 0", "setbit map 0 1", "bitcount map 0 9", "setbit map 1 1")).toEqual([
+      0,
+      0,
+      1,
+      0
+    ])
+    expect(buffer() === before).toBe(true)
+    expect(exec("bitcount map", `setbit map ${BITS} 0`)).toEqual([3, 1])
+  })
+
   it.each(["strlen map", "expire map 99", "append map a"])(
     "does not change under a read in steps, after: %s",
     (request) => {

@@ -247,7 +247,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "2.6.0",
     count,
     "Counts the set bits of a string value.",
-    { flags: ["readonly"] }
+    { flags: ["readonly"], beginsAtOnce: true }
   ),
   read(
     "bitpos",
@@ -256,7 +256,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "2.8.7",
     findBit,
     "Returns the offset of the first bit with the given value, 0 or 1.",
-    { flags: ["readonly"], values: { bit: ["0", "1"] }, featureLevel: 4 }
+    { flags: ["readonly"], values: { bit: ["0", "1"] }, beginsAtOnce: true, featureLevel: 4 }
   ),
   write(
     "setbit",
