@@ -79,7 +79,7 @@ const editing: Surcharge = (words, store, bytes) => {
 }
 
 /** The shares of `passing` that a write really takes. A large hash is divided into small parts. */
-const PASSED = { whole: 1 / 4, divided: 1 / 16 }
+const PASSED = { whole: 1 / 4, divided: 1 / 32 }
 const UNDIVIDED_FIELDS = 512
 
 const passingQuickly: Surcharge = (words, store, bytes) => {
@@ -115,6 +115,7 @@ const SINCE_TRIALS = byName(
 const SINCE_EXAMINED_WORK = byName(
   [["bitcount", "bitpos", "keys", "linsert", "lpos", "lrem", "randomkey", "scan"], searching],
   [["geosearch", "georadius_ro", "georadiusbymember_ro"], searching],
+  [["geosearchstore", "georadius", "georadiusbymember"], searching],
   [["sintercard", "xpending", "zintercard"], searching],
   [["append", "bitfield", "setbit", "setrange"], editing],
   [["hrandfield"], drawing],

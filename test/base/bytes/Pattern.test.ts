@@ -35,8 +35,10 @@ describe("a pattern", () => {
     )
   })
 
-  it("mostly stays parsed if a few more are in use than the cache holds", () => {
-    const parseAll = () => Array.from({ length: 5_500 }, (_, id) => Pattern.parsed(`[ab]:${id}`))
+  it("mostly stays parsed if a few more are in use than the cache holds", async () => {
+    // A copy of the module, because other tests fill the cache.
+    const fresh: typeof Pattern = await import("../../../src/base/bytes/Pattern.js?fresh" as string)
+    const parseAll = () => Array.from({ length: 5_500 }, (_, id) => fresh.parsed(`[ab]:${id}`))
     const [first, second] = [parseAll(), parseAll()]
     assert.isAbove(second.filter((pattern, at) => pattern === first[at]).length, 4_000)
   })

@@ -263,7 +263,7 @@ describe("a node's connection with a client", () => {
       send({ _tag: "Next" }, OPENED.length)
       grant()
     }
-    expect(store.listeners.size).toBe(2)
+    expect(store.listeners.size).toBe(1)
     send(OPENED[1]!)
     connection.close()
     grant()

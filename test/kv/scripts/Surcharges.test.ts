@@ -46,13 +46,14 @@ describe("a script", () => {
     [50, `lrem list 1 ${job(10_001)}, lpush list ${job(10_001)}`],
     [50, `lpos list ${job(12_000)} rank -1`],
     [50, `linsert list before ${job(10_001)} a, lpop list`],
-    [300, "hincrby hash 1 1"],
+    [600, "hincrby hash 1 1"],
     [5, "hrandfield hash"],
     [1, "hscan pages 0 count 1"],
     [1, "object encoding pages"],
     [50, "sintercard 2 set set limit 1"],
     [50, "zintercard 2 places places limit 1"],
     [50, "geosearch places frommember 1 byradius 99 km count 1 any"],
+    [50, "georadius places 9 50 99 km count 1 any"],
     [50, "xpending stream all idle 1 - + 1"],
     [50, "randomkey"],
     [50, "scan 0"],
@@ -75,6 +76,11 @@ describe("a script", () => {
     [3, "xpending stream all idle 99999 - + 1"]
   ])("is long if it does the work, with %i times: %s", (times, requests) => {
     expect(isLong(11, times, requests)).toBe(true)
+  })
+
+  it("is long if it removes thousands of elements", () => {
+    replica.send("RPUSH", "equal", ...Array(5_000).fill("a"))
+    expect(isLong(11, 5, "lrem equal 1000 a")).toBe(true)
   })
 
   it("meets its limit of work by the full cost, at every level", () => {

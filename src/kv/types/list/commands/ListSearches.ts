@@ -17,6 +17,9 @@ import { lists } from "../Lists.js"
 /** The cost of passing an element (commands/CommandCost.ts), besides comparing its bytes. */
 export const PASS_BYTES = 16
 
+/** The work of removing an element, for the count of a script. */
+const REMOVAL_BYTES = 512
+
 interface Search {
   readonly element: Uint8Array
   readonly isReversed: boolean
@@ -176,6 +179,7 @@ export const remove: Run = (words, context) => {
   const removeSome = (ranks: ReadonlyArray<number>) =>
     store.change(lists, key, index, ({ elements }) => {
       if (removed === 0) store.notify("list", "lrem", key)
+      context.examined?.(ranks.length * REMOVAL_BYTES)
       for (const rank of ranks) {
         elements.remove(search.isReversed ? rank : rank - removed)
         removed++
