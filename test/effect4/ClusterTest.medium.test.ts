@@ -13,6 +13,7 @@ import {
   Schema
 } from "effect-4"
 import { TestClock } from "effect-4/testing"
+import { watch } from "node:fs"
 import { mkdir, readFile } from "node:fs/promises"
 import { describe, expect, it, vi } from "vitest"
 import { RaftCache, StateMachine } from "../../src/effect4/index.js"
@@ -97,12 +98,13 @@ describe("run", () => {
     )
   })
 
-  it("reads files, and writes them only by real", async () => {
+  it("reads and writes files, and watches them only by real", async () => {
     const read = Effect.promise(() => readFile(import.meta.filename, "utf8"))
     const write = Effect.promise(() => mkdir(import.meta.dirname, { recursive: true }))
     expect(await ClusterTest.run({}, read)).toContain("this very text")
-    await ClusterTest.run({}, ClusterTest.real(write))
-    await expect(ClusterTest.run({}, write)).rejects.toThrow(/a file.*ClusterTest.medium.test/)
+    const watching = Effect.sync(() => watch(import.meta.dirname).close())
+    await ClusterTest.run({}, Effect.andThen(write, ClusterTest.real(watching)))
+    await expect(ClusterTest.run({}, watching)).rejects.toThrow(/a file.*ClusterTest.medium.test/)
   })
 })
 

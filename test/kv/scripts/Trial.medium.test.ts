@@ -128,6 +128,7 @@ describe("calls whose cost is far too low", () => {
   ])("are soon on trial, but a limit of work counts them as before: %s", (call) => {
     const replica = impatient()
     replica.send("HSET", "h", ...names.flatMap((name) => [name, "1"]))
+    replica.send("MSET", ...names.flatMap((name) => [name, "1"]))
     const script = `for _ = 1, 20 do redis.call(${call}) end return 1`
     expect(replica.eval(script)).toMatch(KILLED)
     replica.featureLevel = Levels.TRIALS - 1
