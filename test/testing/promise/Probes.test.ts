@@ -222,12 +222,14 @@ const PROBES: Record<string, (one: Taken, other: Taken) => Promise<unknown>> = {
       const post = { method: "POST", body: "ä", headers: { cookie: "c" } }
       const ask = async (path: string, options: RequestInit) => {
         const it = await fetch(`http://${HOST}:${port}${path}`, options)
-        const head = [it.status, it.statusText, it.redirected, new URL(it.clone().url).pathname]
+        const copy = it.clone()
+        const head = [it.status, it.statusText, it.redirected, new URL(copy.url).pathname]
         return [
           head,
           it.headers.getSetCookie(),
           await errorOf(() => it.headers.set("a", "1")),
-          await it.text()
+          await it.text(),
+          await copy.text()
         ]
       }
       return Promise.all([
@@ -237,8 +239,14 @@ const PROBES: Record<string, (one: Taken, other: Taken) => Promise<unknown>> = {
         ask("/302", { redirect: "manual" }),
         errorOf(() => ask("/302", { redirect: "error" })),
         errorOf(() => ask("/loop", {})),
-        errorOf(() => ask("/hangs", { signal: AbortSignal.timeout(20) })),
-        ask("/breaks", {}).catch(({ name }) => name)
+        errorOf(async () => {
+          const aborting = new AbortController()
+          const it = await fetch(`http://${HOST}:${port}/hangs`, { signal: aborting.signal })
+          const body = it.text()
+          aborting.abort(new DOMException("too late", "TimeoutError"))
+          return await body
+        }),
+        fetch(`http://${HOST}:${port}/breaks`).then((it) => it.text()).catch(({ name }) => name)
       ])
     })
 }
