@@ -82,9 +82,18 @@ const editing: Surcharge = (words, store, bytes) => {
 const PASSED = { whole: 1 / 4, divided: 1 / 32 }
 const UNDIVIDED_FIELDS = 512
 
+/** The work of dividing a hash that outgrows `UNDIVIDED_FIELDS`. */
+const DIVIDING_BYTES = 256 * 1024
+
+/** Fields of this average size are not packed together, and take longer to pass. */
+const LONG_FIELD_BYTES = 4 * 1024
+
 const passingQuickly: Surcharge = (words, store, bytes) => {
-  const isDivided = (store.find(keyAt(words, 1))?.items ?? 0) > UNDIVIDED_FIELDS
-  return Math.ceil(passing(words, store, bytes) * (isDivided ? PASSED.divided : PASSED.whole))
+  const [record, full] = [store.find(keyAt(words, 1)), passing(words, store, bytes)]
+  if (record === undefined || store.sizeOf(record) > LONG_FIELD_BYTES * record.items) return full
+  if (record.items > UNDIVIDED_FIELDS) return Math.ceil(full * PASSED.divided)
+  const mayDivide = record.items + (words.length >> 1) - 1 > UNDIVIDED_FIELDS
+  return Math.ceil(full * PASSED.whole) + (mayDivide ? DIVIDING_BYTES : 0)
 }
 
 /** `ofItems` takes long values for long names. Really long names are charged by their reads. */

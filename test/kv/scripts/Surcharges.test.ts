@@ -83,6 +83,16 @@ describe("a script", () => {
     expect(isLong(11, 5, "lrem equal 1000 a")).toBe(true)
   })
 
+  it("counts the write that makes a hash large, which sorts all its fields", () => {
+    replica.featureLevel = 11
+    replica.eval(`for at = 1, 511 do redis.call("hset", "growing", at, 1) end`)
+    const [before, dividing] = ["a", "b"].map((field) => {
+      isLong(11, 1, `hset growing ${field} 1`)
+      return replica.store.lastWorkBytes
+    })
+    expect(dividing).toBeGreaterThan(10 * before!)
+  })
+
   it("meets its limit of work by the full cost, at every level", () => {
     const limited = replica.reloaded()
     limited.settings = { workBytes: 2 ** 20, rights: new Uint8Array() }
