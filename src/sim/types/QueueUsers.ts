@@ -85,13 +85,27 @@ export class QueueUsers {
         this.#oracle.proposed(watched)
         node.write(pop, (outcome) => this.#oracle.popped(watched, outcome, () => answer(outcome)))
       }
-      const waiters = yield* Waiters.make({ read: node.read, write }, store)
+      const read: Node["Type"]["read"] = (answer, ...rest) =>
+        node.read((outcome) => {
+          if (outcome._tag === "Readable") this.#noteSwaps(store)
+          answer(outcome)
+        }, ...rest)
+      const waiters = yield* Waiters.make({ read, write }, store)
       const host: Process = { number, node, store, waiters, watched: new WeakMap(), pops: 0 }
       for (let started = 0; started < queueUsers; started++) {
         const dice = Dice.make(seed, `queue user ${this.#programs++}`)
         yield* Effect.forkScoped(this.#run(host, dice, started === 0))
       }
     })
+
+  /** Only SWAPDB takes the stream to another database. */
+  #noteSwaps(store: Store): void {
+    for (const { keys, number } of store.databases) {
+      if (number === 0 || keys.get(STREAM as Key) === undefined) continue
+      const all = Command.inDatabase(callOf("xrange", STREAM, "-", "+"), number)
+      for (const item of itemsIn(Machine.read(store, all))) this.#oracle.swapped(item)
+    }
+  }
 
   #isOver(): boolean {
     return this.#world.nowMicros >= this.#world.scenario.safetyMicros

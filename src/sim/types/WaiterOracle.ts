@@ -41,6 +41,7 @@ export class WaiterOracle {
   /** By item: how many were acknowledged before it. */
   readonly #acknowledged = new Map<string, number>()
   readonly #received = new Set<string>()
+  readonly #swapped = new Set<string>()
 
   constructor(world: Pick<World, "violate">) {
     this.#world = world
@@ -48,6 +49,11 @@ export class WaiterOracle {
 
   acknowledged(item: string): void {
     this.#acknowledged.set(item, this.#acknowledged.size)
+  }
+
+  /** SWAPDB has moved the item away. If the item returns, it is new for a waiter, as in Redis. */
+  swapped(item: string): void {
+    this.#swapped.add(item)
   }
 
   arrived(node: number, keys: ReadonlyArray<Key>, hasTimeout: boolean): Watched {
@@ -130,7 +136,9 @@ export class WaiterOracle {
 
   /** An item that was acknowledged before the request arrived. */
   #oldAmong(items: ReadonlyArray<string>, { acknowledged }: Watched): string | undefined {
-    return items.find((item) => (this.#acknowledged.get(item) ?? Infinity) < acknowledged)
+    return items.find((item) =>
+      !this.#swapped.has(item) && (this.#acknowledged.get(item) ?? Infinity) < acknowledged
+    )
   }
 
   #violate(invariant: string, { keys, node }: Watched, what: string): void {
