@@ -26,6 +26,9 @@ export const STEP_BYTES = 64 * 1024
 /** Visiting a key of the store or a field of a hash costs as much as reading this many bytes. */
 export const VISIT_BYTES = 256
 
+/** Decoding and hashing one byte of a name costs as much as reading this many bytes. */
+export const NAME_WORK = 2
+
 /**
  * Maximum number of arguments of a request that is executed at once. A request with more arguments
  * is executed in steps.

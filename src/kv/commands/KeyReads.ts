@@ -62,11 +62,8 @@ const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length)
 /** The work of making a frozen view, and of passing the tables of an index with few keys. */
 const FREEZING_BYTES = 8 * 1024
 
-/** The work of decoding one byte of a name. */
-const NAME_WORK = 2
-
 const examine = ({ examined }: Context, record: KeyRecord): void =>
-  examined?.(Steps.VISIT_BYTES + NAME_WORK * record.nameBytes)
+  examined?.(Steps.VISIT_BYTES + Steps.NAME_WORK * record.nameBytes)
 
 const pageAt = (context: Context, place: number, size: number): Page<Key, KeyRecord> => {
   const page = context.store.keys.scan(place, size)

@@ -9,7 +9,7 @@
  * the total must only grow.
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import { VISIT_BYTES } from "../../base/Steps.js"
+import { NAME_WORK, VISIT_BYTES } from "../../base/Steps.js"
 import type { Words } from "../../contract/Command.js"
 import * as Levels from "../../contract/Levels.js"
 import { keyAt } from "../../contract/Words.js"
@@ -29,9 +29,6 @@ const SORTED_NAMES = 512
 
 /** Names are counted by the average size of their items, but as no longer than this. */
 const NAME_BYTES = 64 * 1024
-
-/** The work of decoding and hashing one byte of a name. */
-const NAME_WORK = 2
 
 /** The work of setting up an empty store. */
 const FLUSH_BYTES = 64 * 1024
