@@ -69,10 +69,12 @@ const SCRIPT = "for _ = 1, KEYS[1] do redis.pcall(unpack(ARGV)) end"
 /** Runs the request so often in one script, and undoes that. Returns the time and the work. */
 const run = (store, words, calls) => {
   const entry = encode("EVAL", SCRIPT, "1", String(calls), ...words)
-  const beganAt = performance.now()
+  const [beganAt, used] = [performance.now(), process.cpuUsage()]
   const steps = Machine.begin(store, entry, ++index, NEWEST)
   while (store.trials.current?.isWaiting !== true) steps.next()
-  const micros = 1_000 * (performance.now() - beganAt)
+  const { system, user } = process.cpuUsage(used)
+  // The elapsed time includes other processes, and the CPU time includes V8's other threads.
+  const micros = Math.min(1_000 * (performance.now() - beganAt), system + user)
   store.trials.current.dismiss()
   Steps.finish(steps)
   return { micros, work: store.lastWorkBytes }
