@@ -80,6 +80,12 @@ export type Asked =
    * use for them. Nodes before 0.4.0 reject it, too.
    */
   | { readonly _tag: "Used"; readonly hits: ReadonlyArray<Hits> }
+  /**
+   * Answers `PROGRESS`, so nodes before 0.8.0 never get it. From now on, the node may shed late
+   * writes, or let them wait if the client `isPatient`. The client itself has `refused` so many
+   * writes for overload since its last report. It has the id `NOTICE`, and there is no reply.
+   */
+  | { readonly _tag: "Load"; readonly isPatient: boolean; readonly refused: number }
 
 export interface Hits {
   readonly key: Key
@@ -144,6 +150,11 @@ export type Told =
    * that shows the change or a later one, and after each that has the old value.
    */
   | { readonly _tag: "Invalidated"; readonly keys?: ReadonlyArray<Key> | undefined }
+  /**
+   * Has the id `NOTICE`, and precedes the reply to the `Submit` of this write. The node logs this
+   * copy of the write without its command. An earlier copy may still take effect.
+   */
+  | { readonly _tag: "Shed"; readonly sequence: number }
 
 export interface LeaseRequest {
   readonly number: number
@@ -159,6 +170,12 @@ export interface Reply {
 
 /** The id of a reply to no request. */
 export const NOTICE = 0
+
+/**
+ * Has the id `NOTICE`, and precedes a `Welcome`. The node is making progress on the client's slow
+ * requests, so another node would only repeat the work. Clients before 0.8.0 ignore it.
+ */
+export const PROGRESS: Told = { _tag: "Replied", answer: new Uint8Array() }
 
 export const rejected = (message: string): Access.Rejected => ({ _tag: "Rejected", message })
 
@@ -207,7 +224,8 @@ const request = struct<Request>({
     Cancel: {},
     Track: { ...fetched, withTags },
     Resume: { channel: bytes, position: struct<Position>({ index: number, count: number }) },
-    Used: { hits: list(struct<Hits>({ key, count: number }), USED_KEYS) }
+    Used: { hits: list(struct<Hits>({ key, count: number }), USED_KEYS) },
+    Load: { isPatient: boolean, refused: number }
   })
 })
 
@@ -287,7 +305,8 @@ const reply = struct<Reply>({
     LeaseChanged: { number, token: number, isOver: boolean },
     Lost: {},
     Leaving: {},
-    Invalidated: { keys: optional(list(key)) }
+    Invalidated: { keys: optional(list(key)) },
+    Shed: { sequence: number }
   })
 })
 

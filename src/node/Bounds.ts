@@ -6,6 +6,8 @@ export interface Bounds {
   /** requests/Writes.ts */
   readonly pendingWrites?: number
   readonly batchBytes?: number
+  /** base/Admission.ts */
+  readonly firstWindowBytes?: number
   /** requests/Reads.ts */
   readonly pendingReads?: number
   readonly askedRefs?: number

@@ -11,6 +11,7 @@ import type { Introduction } from "../service/Network.js"
 import type { Before } from "./Node.js"
 import type { Answer as MembershipAnswer, Change } from "./requests/Memberships.js"
 import type { Answer as ReadAnswer, Mode } from "./requests/Reads.js"
+import type { Sender } from "./requests/Sender.js"
 import type { Answer as SnapshotAnswer } from "./requests/SnapshotRequests.js"
 import type { Answer as TransferAnswer } from "./requests/Transfers.js"
 import type { Answer as WriteAnswer } from "./requests/Writes.js"
@@ -22,6 +23,7 @@ export type Request =
     readonly command: Uint8Array
     readonly answer: WriteAnswer
     readonly before?: Before | undefined
+    readonly sender?: Sender | undefined
   }
   | { readonly _tag: "Read"; readonly answer: ReadAnswer; readonly mode: Mode }
   | {

@@ -221,7 +221,7 @@ export class Loop {
         return this.#step({ _tag: "PeerUnreachable", peer: input.peer })
       case "Write":
         if (this.#parts.applying.hasDiverged) return input.answer(DIVERGED)
-        return writes.add(input.command, input.answer, dataDeadlineAt, input.before)
+        return writes.add(input.command, input.answer, dataDeadlineAt, input.before, input.sender)
       case "Read":
         if (this.#parts.applying.hasDiverged) return input.answer(DIVERGED)
         return reads.add(input.answer, dataDeadlineAt, input.mode)

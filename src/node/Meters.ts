@@ -11,6 +11,8 @@ export class Meters {
   /** How often this node has learned of a leader of a new term, itself included. */
   leaderChanges = 0
   unknownWrites = 0
+  /** The writes that this node, or a client of `connect` at this node, has refused for overload. */
+  overloadRefusals = 0
   snapshotsTaken = 0
   snapshotsReceived = 0
   snapshotsFailed = 0

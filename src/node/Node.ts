@@ -23,6 +23,7 @@ import type { SlowFollower } from "./checks/SlowFollowers.js"
 import type { BlockingMember } from "./FeatureLevels.js"
 import type { Meters } from "./Meters.js"
 import type { Change } from "./requests/Memberships.js"
+import type { Sender } from "./requests/Sender.js"
 import type { SyncedCopies } from "./SyncedCopies.js"
 
 /**
@@ -259,6 +260,8 @@ export interface Status {
   readonly pending: number
   /** Number of writes among them. */
   readonly pendingWrites?: number
+  /** Number of writes that this node has proposed and applied since its start. */
+  readonly appliedWrites?: number
   /**
    * Number of read requests that the Raft core has neither confirmed nor refused. One such request
    * may serve many client reads.
@@ -293,12 +296,14 @@ export class Node extends Context.Tag("raftcache/Node")<Node, {
    * Replicates `command` through the log. Commands written through one node are applied in the
    * order of the calls of `write`, even across leader changes, and each at most once. `answer` is
    * called exactly once, never before `write` returns. Only a command that the state machine calls
-   * urgent, such as the renewal of a lease, may pass earlier ones.
+   * urgent, such as the renewal of a lease, may pass earlier ones. Commands with a `sender` keep
+   * their order only among the commands of that sender.
    */
   readonly write: (
     command: Uint8Array,
     answer: (outcome: WriteOutcome) => void,
-    before?: Before
+    before?: Before,
+    sender?: Sender
   ) => void
   /**
    * Calls `answer` when the caller may read the local state machine, or when the read is refused.

@@ -137,6 +137,7 @@ const statusOf = (shell: Shell, clusterId: string, { localReads }: DirectReads):
     clockErrorMillis: time.errorMillis(),
     pending: loop.pending,
     pendingWrites: writes.pending,
+    appliedWrites: writes.ended,
     questions: loop.questions
   }
 }
@@ -425,8 +426,8 @@ export const make = (
     const direct = yield* makeDirectReads(shell, options)
     const { clock, meters } = shell
     return Node.of({
-      write: (command, answer, before) =>
-        submit({ _tag: "Write", command, answer: meters.timed(answer, clock), before }),
+      write: (command, answer, before, sender) =>
+        submit({ _tag: "Write", command, answer: meters.timed(answer, clock), before, sender }),
       read: (answer, mode = "linearizable", keys) =>
         mode === "timed" ? submit({ _tag: "Read", answer, mode }) : direct.soon(answer, mode, keys),
       readNow: (mode, keys) => direct.now(mode, keys),

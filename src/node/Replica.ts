@@ -24,6 +24,7 @@ import * as SnapshotWorker from "./SnapshotWorker.js"
 
 /** See `NodeProgram.Options`. */
 interface Options {
+  readonly requestTimeoutMillis: number
   readonly limits?: States.Limits
   readonly queueBytes?: number
   readonly afterIo?: AfterIo

@@ -60,7 +60,7 @@ export const make = (
   }
   return {
     ...node,
-    write: (command, answer, before) => {
+    write: (command, answer, ...rest) => {
       const answered = ask(
         () => application.describe({ kind: "write", bytes: command }),
         (reply) => describeReply(application, command, reply)
@@ -68,7 +68,7 @@ export const make = (
       node.write(command, (outcome) => {
         answered(outcome)
         answer(outcome)
-      }, before)
+      }, ...rest)
     },
     // A direct read would not be recorded, and would succeed on a paused or crashed node.
     readNow: () => undefined,

@@ -22,6 +22,7 @@ import type { Database } from "../../kv/store/Database.js"
 import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { Node, Refused, WriteOutcome } from "../../node/Node.js"
+import { Sender } from "../../node/requests/Sender.js"
 import * as Background from "../../service/Background.js"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
 import * as StoreReads from "../node/StoreReads.js"
@@ -123,6 +124,8 @@ export class Waiters {
   readonly #parts: Parts
   readonly #all = new Set<Waiter>()
   readonly #lines = new WaitQueues<Waiter>()
+  /** In overload, a few pops at a time pass the writes of busy connections. */
+  readonly #sender = new Sender()
   #keyCount = 0
   #arrivals = 0
   /** The waiters up to this arrival have seen all that was acknowledged before they arrived. */
@@ -273,12 +276,13 @@ export class Waiters {
     }
     waiter.busySinceMillis = nowMillis()
     const pop = words && Command.inDatabase(Command.encodeCall(words), waiter.database)
-    node.write(pop ?? waiter.pop, (given) => {
+    const popped = (given: WriteOutcome): void => {
       const outcome = this.#endOf(waiter, given)
       if (outcome !== undefined) return this.#finish(waiter, outcome)
       this.#examineAgain(waiter)
       this.#waitOn(waiter)
-    })
+    }
+    node.write(pop ?? waiter.pop, popped, undefined, this.#sender)
   }
 
   /** How the outcome of a pop ends the wait; undefined if it does not. */

@@ -39,6 +39,9 @@ export interface Events {
   readonly saw: (index: number) => void
   readonly welcomed: (welcome: Welcome, index: number) => void
   readonly invalidated: (keys: ReadonlyArray<Key> | undefined) => void
+  /** `Protocol.PROGRESS`. */
+  readonly progressed?: (() => void) | undefined
+  readonly shed?: ((sequence: number) => void) | undefined
   /** The last call. There is none after `close`. */
   readonly ended: (trouble: Trouble) => void
 }
@@ -66,7 +69,7 @@ export class Connection {
   /** Whether a reply has come since the last check, and the oldest request at that check. */
   #wasHeard = false
   #oldestId: number | undefined
-  /** Whether a long message was under way since the last check. The others wait behind it. */
+  /** Whether a long message was under way since the last check, or the node has told of progress. */
   #hasProgressed = false
   /** For how long each state has lasted, in milliseconds, as `check` has counted. */
   readonly #lasted = { silent: 0, stalled: 0, leaderless: 0, idle: 0, sound: 0 }
@@ -219,6 +222,11 @@ export class Connection {
     else if (told._tag === "Invalidated") this.#events.invalidated(told.keys)
     else if (told._tag === "Leaving") this.leave("Stopping")
     else if (told._tag === "Rejected" && id === Protocol.NOTICE) this.#notice = told.message
+    else if (told._tag === "Shed") this.#events.shed?.(told.sequence)
+    else if (told._tag === Protocol.PROGRESS._tag && id === Protocol.NOTICE) {
+      this.#hasProgressed = true
+      this.#events.progressed?.()
+    }
     const handler = this.#awaited.take(id)?.handler ?? this.#streams.get(id)
     handler?.(told, index)
     if (this.#trouble !== undefined && this.#awaited.size === 0) this.end(this.#trouble)

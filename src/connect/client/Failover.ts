@@ -34,7 +34,7 @@ const MOST_EAGER_CHECK_MILLIS = 50
 const FIRST_BACKOFF_MILLIS = 25
 const MOST_BACKOFF_MILLIS = 1_000
 
-export interface Parts extends Pick<Events, "invalidated"> {
+export interface Parts extends Pick<Events, "invalidated" | "progressed" | "shed"> {
   readonly network: ClientNetwork["Type"]
   readonly timeoutMillis: number
   readonly limits?: ClientLimits | undefined
@@ -189,6 +189,8 @@ export class Failover {
         if (this.#isReady) this.#learn(address, welcome, index)
       },
       invalidated: this.#parts.invalidated,
+      progressed: this.#parts.progressed,
+      shed: this.#parts.shed,
       ended: (trouble) => this.#ended(address, trouble)
     })
     this.#current = connection

@@ -101,6 +101,8 @@ export class Session implements Access {
         this.#subscriptions.send(index)
       },
       invalidated: (keys) => this.near?.invalidate(keys),
+      progressed: () => this.#writes.reportLoad(),
+      shed: (sequence) => this.#writes.shed(sequence),
       lost: () => {
         this.#lacksTags = false
         this.near?.lost()
@@ -117,7 +119,10 @@ export class Session implements Access {
       advanced: () => this.#writes.send(),
       refused: (failure) => this.#writes.refuse(failure)
     })
-    this.#writes = new Writes(failover, this.#registration, parts.limits)
+    this.#writes = new Writes(failover, this.#registration, {
+      ...parts,
+      nowMillis: () => this.#deadline(0)
+    })
     this.#reads = new Reads(failover, parts.limits)
     this.#subscriptions = new Subscriptions(failover)
     this.#grace = new Grace(parts.timeoutMillis)

@@ -9,15 +9,24 @@
  * Each copy is an entry of the log, and a slow node looks like a broken one. If clients sent their
  * whole windows again and again, a backlog would never clear. So, like TCP, a client halves what it
  * has under way whenever it must send again, and adds one for each answer.
+ *
+ * In overload, the window also holds only the writes that will end in time, and waiting writes are
+ * refused when they are late (base/Admission.ts).
  */
 import type { Failure, WriteOutcome } from "../../access/Access.js"
 import { UNANSWERED_RENEWALS } from "../../access/leases/LeaseKeeper.js"
+import { Admission, ENTRY_BYTES } from "../../base/Admission.js"
 import { SequenceMap } from "../../base/SequenceMap.js"
 import * as ClientCommand from "../../contract/ClientCommand.js"
 import { isUrgent } from "../../contract/LeaseCommand.js"
 import * as Outcome from "../../contract/Outcome.js"
-import { PENDING_BYTES, PENDING_WRITES } from "../../service/RequestRules.js"
+import {
+  PENDING_BYTES,
+  PENDING_WRITES,
+  REQUEST_TIMEOUT_MILLIS
+} from "../../service/RequestRules.js"
 import type { ClientLimits } from "../Limits.js"
+import { NOTICE } from "../Protocol.js"
 import type { Told } from "../Protocol.js"
 import type { Failover } from "./Failover.js"
 import type { Registration } from "./Registration.js"
@@ -25,14 +34,29 @@ import type { Registration } from "./Registration.js"
 /** While the commands in the window have this many bytes, no further write enters it. */
 const WINDOW_BYTES = 4 << 20
 
+/** Far less than that of a node, because a cluster has many clients. */
+const FIRST_WINDOW_BYTES = 16 << 10
+
+/** From this request timeout on, a client would rather wait than have a node shed its writes. */
+const PATIENT_MILLIS = 2 * REQUEST_TIMEOUT_MILLIS
+
 const NO_COMMAND = new Uint8Array(0)
 
 const UNKNOWN: WriteOutcome = { _tag: "UnknownOutcome" }
+
+const OVERLOADED: WriteOutcome = { _tag: "Refused", reason: "Overloaded" }
 
 const SKIPPED: WriteOutcome = {
   _tag: "Rejected",
   message: "ERR a node has rejected the write, and its reason was lost with the connection. " +
     "Send it again"
+}
+
+interface Parts {
+  /** The clock of the deadlines. */
+  readonly nowMillis: () => number
+  readonly timeoutMillis: number
+  readonly limits?: ClientLimits | undefined
 }
 
 interface Write {
@@ -42,12 +66,20 @@ interface Write {
   readonly deadlineAtMillis: number
   /** The copies that were sent with the command, and of which it is not known that they failed. */
   copies: number
+  /** Whether `copies` counts the last one that was sent. Only that one can be in flight. */
+  isCounted: boolean
+  /** When the write entered the window, and what the window held then. */
+  sentAtMillis: number
+  aheadBytes: number
   /** `Settled`: the cluster has said what became of its sequence number. */
   place: "Waiting" | "Window" | "Settled"
 }
 
 export class Writes {
   readonly #failover: Pick<Failover, "connection">
+  readonly #admission: Admission
+  readonly #nowMillis: () => number
+  readonly #isPatient: boolean
   readonly #registration: Registration
   readonly #limits: Readonly<Record<"pendingWrites" | "windowBytes" | "windowWrites", number>>
   /** The writes without a sequence number, from `#firstWaiting` on in the order of the calls. */
@@ -68,12 +100,20 @@ export class Writes {
   #unanswered = 0
   #bytes = 0
   #windowBytes = 0
+  /** Whether any node has been allowed to shed writes. */
+  #allowsShedding = false
+  #unreportedRefusals = 0
 
   constructor(
     failover: Pick<Failover, "connection">,
     registration: Registration,
-    limits?: ClientLimits
+    { limits, nowMillis, timeoutMillis }: Parts
   ) {
+    // With a longer timeout, writes wait longer in the client, where renewals can pass them.
+    const admittedMillis = Math.min(timeoutMillis, REQUEST_TIMEOUT_MILLIS)
+    this.#admission = new Admission(admittedMillis, FIRST_WINDOW_BYTES)
+    this.#nowMillis = nowMillis
+    this.#isPatient = timeoutMillis >= (limits?.patientMillis ?? PATIENT_MILLIS)
     this.#limits = {
       pendingWrites: limits?.pendingWrites ?? PENDING_WRITES,
       windowBytes: limits?.windowBytes ?? WINDOW_BYTES,
@@ -97,9 +137,19 @@ export class Writes {
 
   /** Returns a function that ends the write without an answer, if it surely has had no effect. */
   add(command: Uint8Array, answer: Write["answer"], deadlineAtMillis: number): () => boolean {
+    if (this.#unanswered + this.#window.length === 0) this.#admission.reset()
     this.#unanswered++
     this.#bytes += command.length
-    const write: Write = { command, answer, deadlineAtMillis, copies: 0, place: "Waiting" }
+    const write: Write = {
+      command,
+      answer,
+      deadlineAtMillis,
+      copies: 0,
+      isCounted: false,
+      sentAtMillis: 0,
+      aheadBytes: 0,
+      place: "Waiting"
+    }
     if (isUrgent(command)) this.#urgent.push(write)
     else this.#waiting.add(this.#firstWaiting + this.#waiting.size, write)
     this.send()
@@ -129,8 +179,8 @@ export class Writes {
       if (this.#sent === this.#window.length && !this.#admit()) return
       const write = this.#window[this.#sent++]!
       if (write.place === "Settled") continue
-      const isCopy = write.command !== NO_COMMAND
-      if (isCopy) write.copies++
+      write.isCounted = write.command !== NO_COMMAND
+      if (write.isCounted) write.copies++
       this.#inFlight++
       const command = ClientCommand.encode({
         _tag: "Once",
@@ -140,7 +190,7 @@ export class Writes {
         answered: this.#settled,
         command: write.command
       })
-      connection.ask({ _tag: "Submit", command }, (told) => this.#told(write, isCopy, told))
+      connection.ask({ _tag: "Submit", command }, (told) => this.#told(write, told))
     }
   }
 
@@ -150,6 +200,24 @@ export class Writes {
    */
   retireRow(): void {
     if (this.#registration.row !== undefined && this.#window.length === 0) this.#rowEnded()
+  }
+
+  reportLoad(): void {
+    const { connection } = this.#failover
+    if (connection === undefined) return
+    const refused = this.#unreportedRefusals
+    this.#unreportedRefusals = 0
+    this.#allowsShedding = true
+    connection.send(NOTICE, { _tag: "Load", isPatient: this.#isPatient, refused })
+  }
+
+  /** The node has dropped the command of the copy in flight. If there are others, the row decides. */
+  shed(sequence: number): void {
+    this.#admission.noteOverload(this.#nowMillis())
+    const write = this.#window[sequence - this.#settled - 1]
+    if (write?.isCounted !== true) return
+    write.isCounted = false
+    if (--write.copies === 0) this.#giveUp(write, OVERLOADED)
   }
 
   lost(): void {
@@ -193,12 +261,35 @@ export class Writes {
   #admit(): boolean {
     // Without places of their own, renewals would wait for a further round trip.
     const reserved = this.#registration.usesLeases ? UNANSWERED_RENEWALS : 0
-    const hasRoom = this.#urgent.length > 0 ||
-      (this.#windowBytes < this.#limits.windowBytes &&
-        this.#window.length + reserved < this.#limits.windowWrites)
-    const write = hasRoom ? this.#takeWaiting() : undefined
-    if (write !== undefined) this.#window.push(write)
-    return write !== undefined
+    const isUrgent = this.#urgent.length > 0
+    const hasRoom = this.#windowBytes < this.#limits.windowBytes &&
+      this.#window.length + reserved < this.#limits.windowWrites
+    if (!isUrgent && (!hasRoom || this.#waiting.size === 0)) return false
+    const now = this.#nowMillis()
+    // Behind a long script, writes go to the log, so that SCRIPT KILL stops those that are scripts.
+    const isHeld = this.#loadBytes >= this.#admission.windowBytes &&
+      this.#admission.isOverloaded(now) && this.#failover.connection?.isBusy !== true
+    const write = isUrgent || !isHeld ? this.#takeWaiting() : undefined
+    if (write === undefined) return false
+    this.#window.push(write)
+    write.sentAtMillis = now
+    write.aheadBytes = this.#loadBytes
+    return true
+  }
+
+  get #loadBytes(): number {
+    return this.#windowBytes + ENTRY_BYTES * this.#window.length
+  }
+
+  /** No node has got a waiting write, so its refusal is certain. */
+  #refuseLate(nowMillis: number): void {
+    for (let left = this.#waiting.size; left > 0; left--) {
+      const write = this.#waiting.get(this.#firstWaiting)
+      if (write === undefined || !this.#admission.isLate(write.deadlineAtMillis, nowMillis)) return
+      this.#waiting.take(this.#firstWaiting++)
+      if (write.answer !== undefined) this.#unreportedRefusals++
+      this.#giveUp(write, OVERLOADED)
+    }
   }
 
   #takeWaiting(): Write | undefined {
@@ -213,12 +304,15 @@ export class Writes {
     return undefined
   }
 
-  #told(write: Write, isCopy: boolean, told: Told): void {
+  #told(write: Write, told: Told): void {
     const outcome = told._tag === "Applied" ? Outcome.decode(told.answer) : undefined
     const tag = outcome?._tag ?? told._tag
     const hasFailed = tag === "Refused" || tag === "Gap" ||
       tag === "UnknownClient"
-    if (hasFailed && isCopy) write.copies--
+    if (hasFailed && write.isCounted) write.copies--
+    if (told._tag === "Refused" && told.reason === "Overloaded") {
+      this.#admission.noteOverload(this.#nowMillis())
+    }
     if (outcome?._tag === "Applied") {
       const { index, reply: answer, revision } = outcome
       this.#settle(
@@ -230,8 +324,8 @@ export class Writes {
     } else if (told._tag === "Rejected") {
       this.#settle(write, told)
     } else if (tag === "Skipped") {
-      // The caller still waits only if another node has rejected the write, and its reply was lost.
-      this.#settle(write, SKIPPED)
+      // If the caller still waits, a node has shed the write, or a rejection was lost.
+      this.#settle(write, this.#allowsShedding ? OVERLOADED : SKIPPED)
     } else if (tag === "Forgotten") {
       this.#settle(write, UNKNOWN)
     } else if (tag === "Gap" && write !== this.#window[0]) {
@@ -255,7 +349,10 @@ export class Writes {
       if (this.#sent > 0) this.#sent--
     }
     if (this.#congestionWindow < this.#limits.windowWrites) this.#congestionWindow++
+    const now = this.#nowMillis()
+    this.#admission.ended(write.aheadBytes, write.sentAtMillis, now)
     this.#answer(write, outcome)
+    this.#refuseLate(now)
   }
 
   #rowEnded(): void {

@@ -30,6 +30,7 @@ import * as Protocol from "../Protocol.js"
 import type { Asked, Told } from "../Protocol.js"
 import * as Authorization from "./Authorization.js"
 import * as Calls from "./Calls.js"
+import { ClientWrites, withoutCommand } from "./ClientWrites.js"
 import { Invalidations } from "./Invalidations.js"
 import { Pushes } from "./Pushes.js"
 import { ReplyQueue } from "./ReplyQueue.js"
@@ -43,7 +44,7 @@ const REQUEST_BYTES = 1_000
 const WORD_BYTES = 250
 const NAME_BYTES = 64
 
-export type Source = NodeAccess.Source & Pick<Node["Type"], "features">
+export type Source = NodeAccess.Source & Pick<Node["Type"], "features" | "meters">
 
 /** Shows a request to operators, as at least one command. Returns what to call at its reply. */
 export type Account = (calls: Command.Calls) => (told: Told | undefined, error?: string) => void
@@ -112,6 +113,7 @@ export class ClientConnection {
   readonly #access: Access
   readonly #invalidations: Invalidations
   readonly #pushes: Pushes
+  readonly #writes: ClientWrites
   #unanswered = 0
   #unansweredBytes = 0
   /** The reply to a command that is being written over several turns. One is at a time. */
@@ -126,6 +128,10 @@ export class ClientConnection {
     this.#access = NodeAccess.make({ ...node, read: this.#counting(this.#replies.reader()) }, store)
     this.#invalidations = new Invalidations(store, this.#replies, host.limits?.namesBytes)
     this.#pushes = new Pushes(this.#access, store, this.#replies, this.#invalidations, host.rights)
+    this.#writes = new ClientWrites(
+      node,
+      (sequence) => this.#replies.add(Protocol.NOTICE, { _tag: "Shed", sequence })
+    )
   }
 
   /** Whether further messages should wait. It ends only with `onReply` or `take`. */
@@ -186,6 +192,7 @@ export class ClientConnection {
     const { asked, id } = request
     if (asked._tag === "Next") return this.#pushes.next(id)
     if (asked._tag === "Cancel") return this.#pushes.cancel(id)
+    if (asked._tag === "Load") return this.#writes.reported(asked)
     const hindrance = this.#announceHindrance()
     if (hindrance !== undefined) return this.#replies.add(id, hindrance)
     const { length } = message
@@ -231,7 +238,11 @@ export class ClientConnection {
     }
   }
 
-  #start(id: number, asked: Exclude<Asked, Of<"Cancel" | "Next" | "Submit">>, settle: Settle) {
+  #start(
+    id: number,
+    asked: Exclude<Asked, Of<"Cancel" | "Load" | "Next" | "Submit">>,
+    settle: Settle
+  ) {
     switch (asked._tag) {
       case "Hello":
         return settle(this.#welcome())
@@ -280,7 +291,11 @@ export class ClientConnection {
    * A notice goes first if the client's timeouts should stand still. Clients of 0.2.0 ignore it.
    */
   #welcome(): Protocol.Welcome {
-    const { busy, commitIndex, id, leader, suspendsTimeouts } = this.#node.status()
+    const status = this.#node.status()
+    const { busy, commitIndex, id, leader, suspendsTimeouts } = status
+    if (this.#writes.takeProgress(status) || this.isInLongReply) {
+      this.#replies.add(Protocol.NOTICE, Protocol.PROGRESS)
+    }
     if (suspendsTimeouts === true) this.#replies.add(Protocol.NOTICE, Protocol.rejected(busy!))
     return {
       _tag: "Welcome",
@@ -308,7 +323,9 @@ export class ClientConnection {
     const calls = typeof submission === "string" ? [] : submission.calls
     const answer = this.#accounted(asked, calls, settle)
     const logged = typeof submission === "string" ? submission : this.#toLog(submission, bytes)
-    if (typeof logged !== "string") return this.#node.write(logged, (done) => answer(toldOf(done)))
+    if (typeof logged !== "string") {
+      return this.#writes.write(logged, (done) => answer(toldOf(done)))
+    }
     const write = ClientCommand.decode(bytes)
     if (write?._tag === "Once") this.#giveUp(write, Protocol.rejected(logged), answer)
     else answer(Protocol.rejected(logged))
@@ -330,9 +347,9 @@ export class ClientConnection {
    * gap, and only the table knows whether a node with other users has accepted an earlier copy.
    */
   #giveUp(write: ClientCommand.Once, rejected: Failure, answer: Answer): void {
-    const empty = ClientCommand.encode({ ...write, command: new Uint8Array() })
+    const empty = withoutCommand(write)
     if (typeof Submission.decode(empty) === "string") return answer(rejected)
-    this.#node.write(empty, (outcome) => {
+    this.#writes.write(empty, (outcome) => {
       const isSkipped = outcome._tag === "Done" &&
         Outcome.decode(outcome.answer)?._tag === "Skipped"
       answer(isSkipped ? rejected : toldOf(outcome))

@@ -5,24 +5,33 @@
  * session's writes are applied in sequence order, each only once (base/Session.ts), so resending is
  * always safe and numbered writes are never reordered.
  *
- * An urgent write (service/StateMachine.ts) passes those without a number. So while one is
- * expected, only a window of writes has numbers. A follower also has a window at other times, which
- * grows on a fast link (Forwarding.ts).
+ * Only a window of writes has numbers: as many as will end in time (base/Admission.ts). The window
+ * is also limited while an urgent write (service/StateMachine.ts) is expected, which passes those
+ * without a number, and by the link of a follower (Forwarding.ts).
  *
- * At its deadline, an unsent write is refused. A sent write is answered with `UnknownOutcome`, and
- * from then on is resent without its command: the session cannot skip a sequence number.
+ * An unsent write is refused when it is too late to send it. At its deadline, a sent write is
+ * answered with `UnknownOutcome`, and from then on is resent without its command: the session cannot
+ * skip a sequence number.
  */
-import { Queue } from "../../base/Queue.js"
+import { Admission, ENTRY_BYTES } from "../../base/Admission.js"
 import { SequenceMap } from "../../base/SequenceMap.js"
 import { BULK_BYTES, defaultLimits } from "../../raft/Limits.js"
 import type { Limits } from "../../raft/Limits.js"
-import { PENDING_BYTES, PENDING_WRITES } from "../../service/RequestRules.js"
-import type { Urgency } from "../../service/StateMachine.js"
+import {
+  PENDING_BYTES,
+  PENDING_WRITES,
+  REQUEST_TIMEOUT_MILLIS
+} from "../../service/RequestRules.js"
+import type { Trials, Urgency } from "../../service/StateMachine.js"
 import * as Proposal from "../../wire/Proposal.js"
 import type { Bounds } from "../Bounds.js"
 import type { Meters } from "../Meters.js"
 import type { Before, Refused, WriteOutcome } from "../Node.js"
+import { TICK_MILLIS, toTicks } from "../Ticker.js"
 import * as Refusal from "./Refusal.js"
+import type { Sender } from "./Sender.js"
+import { WaitingWrites } from "./WaitingWrites.js"
+import type { Waiting } from "./WaitingWrites.js"
 
 /** Approximate maximum size of the commands that are sent in one batch. The rest waits. */
 const BATCH_BYTES = 8 << 20
@@ -36,22 +45,19 @@ const SPARE_WRITES = 64
  */
 const WINDOW_ROUND_TRIPS = 3
 
-/** What a write counts in the window besides its command: many short ones take long, too. */
-const ENTRY_BYTES = 384
+const PROBE = {
+  command: undefined,
+  bytes: 0,
+  answer: undefined,
+  before: undefined,
+  deadlineAt: 0,
+  sender: undefined,
+  priority: undefined
+}
 
 export type Answer = (outcome: WriteOutcome) => void
 
-interface Waiting {
-  /** Undefined for a log entry without a command. */
-  readonly command: Uint8Array | undefined
-  readonly bytes: number
-  readonly answer: Answer
-  readonly before: Before | undefined
-  /** When to give up the write, in ticks. */
-  readonly deadlineAt: number
-}
-
-interface Sent {
+interface Sent extends Pick<Waiting, "bytes" | "deadlineAt" | "priority" | "sender"> {
   readonly sequence: number
   proposal: Uint8Array
   /** Undefined once the client has been told that the outcome is unknown. */
@@ -61,9 +67,11 @@ interface Sent {
    * unknown, because the write may still be applied.
    */
   before: Before | undefined
-  readonly deadlineAt: number
-  readonly bytes: number
-  readonly isUrgent: boolean
+  /** Whether it may have a later deadline than the writes behind it. */
+  readonly isOutOfTurn: boolean
+  /** When it got its number, and what was under way then, including this write. */
+  readonly sentAt: number
+  readonly aheadBytes: number
 }
 
 export interface SessionId {
@@ -77,17 +85,19 @@ export interface Parts {
   readonly bounds?: Bounds | undefined
   readonly limits?: Pick<Limits, "inflightBytes"> | undefined
   readonly urgency?: Urgency | undefined
-  readonly meters?: Pick<Meters, "unknownWrites">
+  readonly requestTimeoutMillis?: number
+  readonly meters?: Pick<Meters, "overloadRefusals" | "unknownWrites">
   readonly refusal?: Refusal.Refusal
-  readonly trials?: { readonly isVerdict: (command: Uint8Array) => boolean } | undefined
+  readonly trials?: Trials | undefined
 }
 
 export class Writes {
   /** By how much the window is larger while no urgent write is expected. */
   windowGrowthBytes = Infinity
   readonly #session: SessionId
-  readonly #waiting = new Queue<Waiting>()
-  readonly #urgent = new Queue<Waiting>()
+  readonly #admission: Admission
+  readonly #timeoutTicks: number
+  readonly #waiting = new WaitingWrites()
   /**
    * The writes that have a sequence number, by that number: contiguous from `#first` up to, but not
    * including, `#nextSequence`.
@@ -99,44 +109,71 @@ export class Writes {
   #cursor = 1
   #bytes = 0
   #sentBytes = 0
+  #lightBytes = 0
   #appliedBytes = 0
+  /** The time of the last call of `expire`, and that time when a write was last applied. */
+  #now = 0
+  #appliedAt = -Infinity
   readonly #windowBytes: number
   readonly #urgency: Urgency | undefined
   readonly #limit: number
   readonly #limitBytes: number
   readonly #batchBytes: number
-  readonly #meters: Pick<Meters, "unknownWrites">
+  readonly #meters: NonNullable<Parts["meters"]>
   readonly #refusal: Refusal.Refusal
   readonly #trials: Parts["trials"]
 
   constructor(session: SessionId, parts: Parts = {}) {
     const { bounds, limits = defaultLimits, meters, queueBytes, refusal, trials, urgency } = parts
+    const { requestTimeoutMillis = REQUEST_TIMEOUT_MILLIS } = parts
+    this.#admission = new Admission(requestTimeoutMillis, bounds?.firstWindowBytes)
+    this.#timeoutTicks = toTicks(requestTimeoutMillis)
     this.#windowBytes = WINDOW_ROUND_TRIPS * limits.inflightBytes
     this.#urgency = urgency
     this.#limit = bounds?.pendingWrites ?? PENDING_WRITES
     this.#batchBytes = bounds?.batchBytes ?? BATCH_BYTES
     this.#limitBytes = queueBytes ?? PENDING_BYTES
     this.#session = session
-    this.#meters = meters ?? { unknownWrites: 0 }
+    this.#meters = meters ?? { overloadRefusals: 0, unknownWrites: 0 }
     this.#refusal = refusal ?? Refusal.make()
     this.#trials = trials
   }
 
   get pending(): number {
-    return this.#urgent.size + this.#waiting.size + this.#sent.size
+    return this.#waiting.size + this.#sent.size
+  }
+
+  /** How many writes have been applied. */
+  get ended(): number {
+    return this.#first - 1
   }
 
   /** Whether a write can be sent now, for the first time or again. */
   get hasUnsent(): boolean {
-    return this.#cursor < this.#nextSequence || this.#urgent.size > 0 ||
+    return this.#cursor < this.#nextSequence || this.#waiting.hasPassing ||
       (this.#waiting.size > 0 && !this.#isWindowFull())
   }
 
-  #isWindowFull(): boolean {
-    const excessBytes = this.#sentBytes + ENTRY_BYTES * this.#sent.size - this.#windowBytes
+  #isWindowFull(count = this.#sent.size, commandBytes = this.#sentBytes): boolean {
     // Each round trip takes at least one entry, however large.
-    if (this.#sent.size < WINDOW_ROUND_TRIPS || excessBytes <= 0) return false
+    if (count < WINDOW_ROUND_TRIPS) return false
+    const bytes = commandBytes + ENTRY_BYTES * count
+    if (bytes - this.#lightBytes >= this.#admission.windowBytes && !this.#isInLongTrial()) {
+      return true
+    }
+    const excessBytes = bytes - this.#windowBytes
+    if (excessBytes <= 0) return false
     return excessBytes > this.windowGrowthBytes || this.#urgency?.isExpected() === true
+  }
+
+  /** Whether the pending writes are enough to fill the window. */
+  #hasBacklog(): boolean {
+    return this.#isWindowFull(this.pending, this.#bytes)
+  }
+
+  #isInLongTrial(): boolean {
+    const trial = this.#trials?.current()
+    return trial?.isDecided === false && this.#admission.isLongTrial(trial, this.#now * TICK_MILLIS)
   }
 
   /** Whether the writes that were sent and are not applied yet could hold up a slow link. */
@@ -156,18 +193,39 @@ export class Writes {
     return this.#first < this.#nextSequence ? this.#first : undefined
   }
 
-  add(command: Uint8Array | undefined, answer: Answer, deadlineAt: number, before?: Before): void {
+  add(
+    command: Uint8Array | undefined,
+    answer: Answer,
+    deadlineAt: number,
+    before?: Before,
+    sender?: Sender
+  ): void {
+    if (this.pending === 0) this.#admission.reset()
     const bytes = command?.length ?? 0
     const isUrgent = command !== undefined && this.#urgency?.isUrgent(command) === true
     if (this.pending >= this.#limit || this.#bytes + bytes > this.#limitBytes) {
       const isSpared = command !== undefined && this.pending < this.#limit + SPARE_WRITES &&
         this.#bytes < 2 * this.#limitBytes &&
         (isUrgent || this.#trials?.isVerdict(command) === true)
-      if (!isSpared) return answer(this.#refusal("Overloaded"))
+      if (!isSpared) return answer(this.#refusalFor("Overloaded"))
     }
+    const priority = isUrgent ? "Urgent" : this.#isLight(command, sender) ? "Light" : undefined
     this.#bytes += bytes
-    const queue = isUrgent ? this.#urgent : this.#waiting
-    queue.add({ command, bytes, answer, before, deadlineAt })
+    if (priority === "Light") this.#lightBytes += bytes + ENTRY_BYTES
+    this.#waiting.add({ command, bytes, answer, before, deadlineAt, sender, priority })
+    if (sender === undefined) return
+    sender.pending++
+    sender.isCrowded = 2 * this.pending > this.#limit || 2 * this.#bytes > this.#limitBytes
+  }
+
+  #isLight(command: Uint8Array | undefined, sender: Sender | undefined): boolean {
+    if (!this.#hasBacklog()) return false
+    // This is a timed read.
+    if (command === undefined) return true
+    // No write passes one of its own sender, and no verdict the scripts that it is to stop.
+    return sender?.inLine === 0 &&
+      this.#admission.isLight(command.length, sender.pending, this.#lightBytes) &&
+      !(this.#trials?.current() !== undefined && this.#trials.isVerdict(command))
   }
 
   /**
@@ -178,7 +236,7 @@ export class Writes {
     const unsent: Array<Uint8Array> = []
     let bytes = 0
     while (this.hasUnsent && bytes < limitBytes) {
-      if (this.#cursor === this.#nextSequence) this.#number()
+      if (this.#cursor === this.#nextSequence) this.#number(this.#waiting.take())
       const write = this.#sent.get(this.#cursor)
       if (write === undefined) break
       unsent.push(write.proposal)
@@ -188,16 +246,27 @@ export class Writes {
     return unsent
   }
 
-  /** Assigns the next sequence number to the oldest urgent write, or else the oldest of all. */
-  #number(): void {
-    const isUrgent = this.#urgent.size > 0
-    const write = (isUrgent ? this.#urgent : this.#waiting).take()
-    if (write === undefined) return
-    const { answer, before, bytes, command, deadlineAt } = write
+  /** Assigns the next sequence number. */
+  #number(write: Omit<Waiting, "answer"> & Pick<Sent, "answer">): void {
+    const { answer, before, bytes, command, priority, sender } = write
     const sequence = this.#nextSequence++
-    const proposal = this.#encode(sequence, command)
-    this.#sent.add(sequence, { sequence, proposal, answer, before, deadlineAt, bytes, isUrgent })
+    const deadlineAt = sender?.isPatient === true
+      ? this.#now + this.#timeoutTicks
+      : write.deadlineAt
     this.#sentBytes += bytes
+    this.#sent.add(sequence, {
+      sequence,
+      proposal: this.#encode(sequence, command),
+      answer,
+      before,
+      bytes,
+      deadlineAt,
+      priority,
+      sender,
+      isOutOfTurn: priority !== undefined || deadlineAt > write.deadlineAt,
+      sentAt: this.#now,
+      aheadBytes: this.#sentBytes + ENTRY_BYTES * (this.#sent.size + 1)
+    })
   }
 
   /** Marks the writes from `sequence` on as unsent, because they were lost or may have been. */
@@ -216,10 +285,7 @@ export class Writes {
   probe(): void {
     const last = this.#sent.get(this.#nextSequence - 1)!
     if (last.bytes === 0 || last.answer === undefined) return this.resendFrom(last.sequence)
-    const sequence = this.#nextSequence++
-    const proposal = this.#encode(sequence, undefined)
-    const unanswered = { answer: undefined, before: undefined, deadlineAt: 0 }
-    this.#sent.add(sequence, { sequence, proposal, ...unanswered, bytes: 0, isUrgent: false })
+    this.#number(PROBE)
   }
 
   /**
@@ -247,9 +313,11 @@ export class Writes {
     }
     this.#first += 1
     this.#cursor = Math.max(this.#cursor, this.#first)
-    this.#bytes -= write.bytes
+    this.#release(write)
     this.#sentBytes -= write.bytes
     this.#appliedBytes += write.bytes + ENTRY_BYTES
+    this.#appliedAt = this.#now
+    this.#admission.ended(write.aheadBytes, write.sentAt * TICK_MILLIS, this.#now * TICK_MILLIS)
     write.answer?.({ _tag: "Done", answer, index })
   }
 
@@ -262,7 +330,7 @@ export class Writes {
       const write = this.#sent.take(this.#first)
       if (write === undefined) return
       this.#first += 1
-      this.#bytes -= write.bytes
+      this.#release(write)
       this.#sentBytes -= write.bytes
       if (write.answer !== undefined) this.#meters.unknownWrites++
       write.before?.(false)
@@ -271,17 +339,44 @@ export class Writes {
     this.#cursor = Math.max(this.#cursor, this.#first)
   }
 
-  /** Answers every write whose deadline has passed. */
+  /** Answers every write whose deadline has passed, or that it is too late to send. */
   expire(now: number, hasLeader = false): void {
-    const reason = hasLeader && this.#isWindowFull() ? "Overloaded" : "NoLeader"
-    for (const queue of [this.#urgent, this.#waiting]) {
-      while ((queue.first?.deadlineAt ?? Infinity) <= now) this.#refuse(queue.take(), reason)
-    }
+    this.#now = now
+    if (this.#waiting.size > 0) this.#expireWaiting(hasLeader)
     for (const write of this.#sent.values()) {
       if (write.deadlineAt <= now) this.#abandon(write)
-      // An urgent write may have a later deadline than those behind it.
-      else if (!write.isUrgent) break
+      else if (!write.isOutOfTurn) break
     }
+  }
+
+  #expireWaiting(hasLeader: boolean): void {
+    const [now, waiting] = [this.#now, this.#waiting]
+    const isOverloaded = (): boolean => hasLeader && this.#hasBacklog()
+    const isLate = ({ deadlineAt }: Waiting): boolean =>
+      isOverloaded() && this.#admission.isLate(deadlineAt * TICK_MILLIS, now * TICK_MILLIS)
+    const isOver = ({ deadlineAt }: Waiting): boolean => deadlineAt <= now
+    const reason = isOverloaded() ? "Overloaded" : "NoLeader"
+    const refuse = (write: Waiting): void => this.#refuse(write, reason)
+    waiting.remove("passing", isOver, refuse)
+    waiting.remove("line", isLate, (write) => isOver(write) ? refuse(write) : this.#shed(write))
+    waiting.remove("line", isOver, refuse)
+    if (now >= this.#appliedAt + this.#timeoutTicks) waiting.remove("aside", isOver, refuse)
+    // A long bulk load gets the small window of overload, so that the other writes stay fast.
+    if (waiting.firstAside !== undefined && isOver(waiting.firstAside)) {
+      this.#admission.noteOverload(now * TICK_MILLIS)
+    }
+  }
+
+  /** Takes a late write out of the line. A verdict, or the substitute of a write, is sent at once. */
+  #shed(write: Waiting): void {
+    const { command: given, sender } = write
+    const command = given && (this.#trials?.isVerdict(given) ? given : sender?.substitute?.(given))
+    if (command === undefined) return this.#refuse(write, "Overloaded")
+    if (command !== given) this.#meters.overloadRefusals++
+    // An earlier write of the same sender may be among these.
+    while (this.#waiting.hasPassing) this.#number(this.#waiting.take())
+    this.#bytes += command.length - write.bytes
+    this.#number({ ...write, command, bytes: command.length })
   }
 
   /**
@@ -289,16 +384,24 @@ export class Writes {
    * is unknown.
    */
   close(): void {
-    for (const queue of [this.#urgent, this.#waiting]) {
-      while (!queue.isEmpty) this.#refuse(queue.take(), "Stopping")
-    }
+    while (this.#waiting.size > 0) this.#refuse(this.#waiting.take(), "Stopping")
     for (const write of this.#sent.values()) this.#abandon(write)
   }
 
-  #refuse(write: Waiting | undefined, reason: Refused["reason"]): void {
-    if (write === undefined) return
-    this.#bytes -= write.bytes
-    write.answer(this.#refusal(reason))
+  #refuse(write: Waiting, reason: Refused["reason"]): void {
+    this.#release(write)
+    write.answer(this.#refusalFor(reason))
+  }
+
+  #refusalFor(reason: Refused["reason"]): Refused {
+    if (reason === "Overloaded") this.#meters.overloadRefusals++
+    return this.#refusal(reason)
+  }
+
+  #release({ bytes, priority, sender }: Sent | Waiting): void {
+    this.#bytes -= bytes
+    if (priority === "Light") this.#lightBytes -= bytes + ENTRY_BYTES
+    if (sender !== undefined) sender.pending--
   }
 
   #abandon(write: Sent): void {

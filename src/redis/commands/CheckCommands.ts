@@ -2,7 +2,8 @@
 import * as Levels from "../../contract/Levels.js"
 import * as OperatorCommand from "../../contract/OperatorCommand.js"
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import type { Done } from "../../node/Node.js"
+import type { Done, WriteOutcome } from "../../node/Node.js"
+import { Sender } from "../../node/requests/Sender.js"
 import { explain } from "../../service/RequestRules.js"
 import { REFUSALS, UNKNOWN_OUTCOME } from "../server/Refusals.js"
 import { entriesOf } from "./Command.js"
@@ -21,13 +22,15 @@ const write = (
   command: OperatorCommand.OperatorCommand,
   replyOf: (outcome: Done) => number,
   done: Parameters<Task["begin"]>[3]
-): void =>
-  node.write(OperatorCommand.encode(command), (outcome) =>
+): void => {
+  const answer = (outcome: WriteOutcome): void =>
     done((out) => {
       if (outcome._tag === "Done") out.integer(replyOf(outcome))
       else if (outcome._tag === "UnknownOutcome") out.error(UNKNOWN_OUTCOME)
       else out.error(explain(REFUSALS[outcome.reason], outcome))
-    }))
+    })
+  node.write(OperatorCommand.encode(command), answer, undefined, new Sender({ isPatient: true }))
+}
 
 const compare: Task["begin"] = (_words, _client, server, done) =>
   server.status().comparing?.isOn === true

@@ -464,7 +464,7 @@ export class Connection {
       if (isSlow || takesSteps) this.nowMillis = this.shared.loop.monotonicMillis()
       const tookMillis = Math.max(0, this.nowMillis - sinceMillis)
       Accounting.answered(first, tookMillis, out.errors > errorsBefore, client, server)
-      this.unanswered.shift()
+      this.unanswered.answered(this.nowMillis)
     }
     return answered
   }

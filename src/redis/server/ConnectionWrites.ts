@@ -25,7 +25,9 @@ export class ConnectionWrites {
     const { node, server } = this.#shared
     const pending = pendingReply(undefined)
     const before = this.#unanswered.beforeNext()
-    const write = () => node.write(encoded, (outcome) => this.settle(pending, outcome), before)
+    const { sender } = this.#unanswered
+    const write = () =>
+      node.write(encoded, (outcome) => this.settle(pending, outcome), before, sender)
     if (prepare === undefined) write()
     else prepare(this.#client, server, write)
     return pending

@@ -3,9 +3,11 @@
  * may start. Requests take effect in order. node/requests/Pipeline.ts explains how reads and writes
  * keep this order without waiting for each other.
  */
+import { BulkDetector } from "../../base/Admission.js"
 import { endAll, valueBytes } from "../../contract/replies/DeferredReply.js"
 import type { Before } from "../../node/Node.js"
 import { Pipeline } from "../../node/requests/Pipeline.js"
+import { Sender } from "../../node/requests/Sender.js"
 import type { Client, Server } from "../commands/Command.js"
 import { pendingReply } from "./PendingReply.js"
 import type { Outcome, PendingReply } from "./PendingReply.js"
@@ -54,6 +56,8 @@ const MISSED: PendingReply = pendingReply({ _tag: "Refused", reason: "Behind" })
 const SUBSCRIBED: PendingReply = pendingReply({ _tag: "Computed", write: () => {} })
 
 export class UnansweredRequests extends Pipeline<Waiting> {
+  readonly sender = new Sender()
+  readonly #bulk = new BulkDetector()
   readonly #client: Client
   readonly #server: Server
   /** Returns how many push messages have been queued for the client since it connected. */
@@ -82,6 +86,8 @@ export class UnansweredRequests extends Pipeline<Waiting> {
   }
 
   get isFull(): boolean {
+    // Many bulk loads together must not fill the node's queue, which would refuse their writes.
+    if (this.sender.isPatient && this.sender.isCrowded && this.length > 0) return true
     return this.length >= UNANSWERED_LIMIT || this.#heldBytes >= UNANSWERED_LIMIT_BYTES ||
       (this.length > 0 && this.memoryBytes >= this.#server.clientMemory.requestsLimitBytes)
   }
@@ -115,8 +121,12 @@ export class UnansweredRequests extends Pipeline<Waiting> {
   }
 
   override add(waiting: Waiting): void {
+    const { request: { kind, plan }, sinceMillis } = waiting
+    if (kind === "Write" || kind === "Exec") {
+      const firstAt = (this.first ?? waiting).sinceMillis
+      this.sender.isPatient = this.#bulk.isBulk(this.length, this.#heldBytes, firstAt, sinceMillis)
+    }
     super.add(waiting)
-    const { request: { kind, plan } } = waiting
     this.#heldBytes += waiting.heldBytes
     this.#otherBytes += waiting.overheadBytes
     if (kind === "Local") return
@@ -147,6 +157,13 @@ export class UnansweredRequests extends Pipeline<Waiting> {
     }
     this.#subscriptions = 0
     super.clear()
+  }
+
+  /** The first request has got its reply. */
+  answered(nowMillis: number): void {
+    const { request, sinceMillis } = this.first!
+    if (request.kind === "Write") this.#bulk.answered(sinceMillis, nowMillis)
+    this.shift()
   }
 
   override shift(): void {

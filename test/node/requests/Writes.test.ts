@@ -154,7 +154,10 @@ describe("the writes of a node", () => {
   it.each([[{ queueBytes: 3 }, 6], [{ bounds: { pendingWrites: 3 } }, 67]])(
     "exceed %o only by a few verdicts",
     (parts, pending) => {
-      const { add, writes } = make({ ...parts, trials: { isVerdict: () => true } })
+      const { add, writes } = make({
+        ...parts,
+        trials: { current: () => undefined, isVerdict: () => true }
+      })
       for (let i = 0; i < 100; i++) add("v")
       assert.strictEqual(writes.pending, pending)
     }

@@ -52,7 +52,7 @@ export class QueueOracle implements StepOracle {
     if (this.#world.scenario.bounds === undefined) return node
     return {
       ...node,
-      write: (command, answer, before) => {
+      write: (command, answer, ...rest) => {
         const isSpared = this.#trials?.isVerdict(command) === true ||
           this.#urgency?.isUrgent(command) === true
         const calledMicros = this.#world.nowMicros
@@ -66,7 +66,7 @@ export class QueueOracle implements StepOracle {
           if (outcome._tag === "Done") this.#unknown = []
           this.#writes.delete(open)
           answer(outcome)
-        }, before)
+        }, ...rest)
       },
       read: (answer, mode, keys) => {
         const open = { bytes: 0, isSpared: false, ticks: this.#ticks }

@@ -1,0 +1,185 @@
+/**
+ * The policy for overload (docs/adr/0052-admission.md). A sender of writes, which is a node or a
+ * client, keeps only as many writes under way as will end in time. The other writes wait at the
+ * sender, where they can still be refused for certain. All times are in milliseconds.
+ */
+
+/** The window of a node while its writes meet no queue. */
+export const FIRST_WINDOW_BYTES = 1 << 20
+
+/** What a write counts in a window besides its command: many short writes take long, too. */
+export const ENTRY_BYTES = 384
+
+/** This share of the first window is added to each window, so that senders converge on equal rates. */
+const SPARE_SHARE = 1 / 8
+
+/** A window grows at most by this factor in a round trip, because other senders grow, too. */
+const GROWTH = 8
+
+/**
+ * The target is the latency that the writes of a full window should have, as a share of the timeout.
+ * It rises from `least` to `most` if even the fastest write is slow, as with slow fsyncs.
+ */
+const TARGET = { least: 0.5, most: 0.8 }
+const OVERLOADED_TARGET = { least: 0.25, most: 0.5 }
+const TARGET_PER_FASTEST = 1.5
+
+/** A write has met a queue if it took both this share of the timeout, and so many fastest writes. */
+const QUEUED = { share: 1 / 16, fastest: 4 }
+
+/** A lasting latency above this share of the timeout is overload, even if no write waits. */
+const OVERLOADED_SHARE = 0.85
+
+/** A write may always wait for this share of the timeout. */
+const LEAST_WAIT_SHARE = 0.25
+
+/**
+ * Overload begins with a phase that cuts the queue short. Then the queue may grow again, as a probe:
+ * clients that wait for their replies also keep a long queue, but need no refusals. Each phase lasts
+ * so many timeouts.
+ */
+const PHASE_TIMEOUTS = 2
+
+/** In each phase, a waiting write is late if it has less than so many latencies left. */
+const NEEDED_LATENCIES = { Normal: 0.9, Cutting: 4, Probing: 1.4 }
+
+/** A short write of a connection with few others passes the queue, within a share of the window. */
+const LIGHT = { bytes: 2 << 10, writes: 8, share: 1 / 8 }
+
+/**
+ * A verdict stops only the scripts that precede it in the log. So all writes are admitted once a
+ * script has run this long. An ordinary script must not have that effect, least of all in overload.
+ */
+const LONG_TRIAL_MILLIS = { normal: 100, overloaded: 500 }
+
+export class Admission {
+  readonly timeoutMillis: number
+  readonly #firstBytes: number
+  #windowBytes: number
+  #fastest = Infinity
+  /** A round ends with the first write that was sent in it. */
+  #roundAt = -Infinity
+  /** The latest latency of this round, and that of the round before. */
+  #latency = 0
+  #earlierLatency = 0
+  #overloadedAt = -Infinity
+
+  constructor(timeoutMillis: number, firstBytes = FIRST_WINDOW_BYTES) {
+    this.timeoutMillis = timeoutMillis
+    this.#windowBytes = this.#firstBytes = firstBytes
+  }
+
+  get windowBytes(): number {
+    return this.#windowBytes
+  }
+
+  isOverloaded(now: number): boolean {
+    return this.#phase(now) !== "Normal"
+  }
+
+  noteOverload(now: number): void {
+    if (this.#phase(now) !== "Cutting") this.#overloadedAt = now
+  }
+
+  /** A write has ended. When it was sent, `aheadBytes` were under way, including the write itself. */
+  ended(aheadBytes: number, sentAt: number, now: number): void {
+    const { timeoutMillis } = this
+    if (sentAt >= this.#roundAt) {
+      this.#roundAt = now
+      this.#earlierLatency = this.#latency
+    }
+    const took = this.#latency = Math.max(1, now - sentAt)
+    const fastest = this.#fastest = Math.min(this.#fastest, took)
+    if (this.#lastingLatency > OVERLOADED_SHARE * timeoutMillis) this.noteOverload(now)
+    const { least, most } = this.isOverloaded(now) ? OVERLOADED_TARGET : TARGET
+    const target = Math.max(
+      least * timeoutMillis,
+      Math.min(TARGET_PER_FASTEST * fastest, most * timeoutMillis)
+    )
+    const bytes = aheadBytes * Math.min(GROWTH, target / took) + SPARE_SHARE * this.#firstBytes
+    const hasQueued = took > target ||
+      took > Math.max(QUEUED.share * timeoutMillis, QUEUED.fastest * fastest)
+    this.#windowBytes = hasQueued ? bytes : Math.max(bytes, this.#firstBytes)
+  }
+
+  /** Call it when no write is pending. What was measured then says nothing about the next write. */
+  reset(): void {
+    this.#windowBytes = this.#firstBytes
+    this.#fastest = Infinity
+    this.#latency = this.#earlierLatency = 0
+    this.#overloadedAt = -Infinity
+  }
+
+  /** Whether a write that waits for the window should wait no longer. If so, that is overload. */
+  isLate(deadlineAt: number, now: number): boolean {
+    const left = deadlineAt - now
+    if (left >= (1 - LEAST_WAIT_SHARE) * this.timeoutMillis) return false
+    const phase = this.#phase(now)
+    const latency = phase === "Normal"
+      ? this.#lastingLatency
+      : Math.max(this.#latency, this.#earlierLatency)
+    const isLate = left <= NEEDED_LATENCIES[phase] * latency
+    if (isLate) this.noteOverload(now)
+    return isLate
+  }
+
+  /** `pending` counts the writes of the same connection, and `lightBytes` all light writes. */
+  isLight(bytes: number, pending: number, lightBytes: number): boolean {
+    return bytes <= LIGHT.bytes && pending < LIGHT.writes &&
+      lightBytes < LIGHT.share * this.#windowBytes
+  }
+
+  /** A trial that only waits for its verdict usually waits for the overloaded log itself. */
+  isLongTrial(
+    trial: { readonly millis: number; readonly isWaiting: boolean },
+    now: number
+  ): boolean {
+    const { normal, overloaded } = LONG_TRIAL_MILLIS
+    if (trial.isWaiting) return trial.millis >= this.timeoutMillis
+    return trial.millis >= (this.isOverloaded(now) ? overloaded : normal)
+  }
+
+  /** One slow round may be a pause or an election. */
+  get #lastingLatency(): number {
+    return Math.min(this.#latency, this.#earlierLatency)
+  }
+
+  #phase(now: number): keyof typeof NEEDED_LATENCIES {
+    const phases = (now - this.#overloadedAt) / (PHASE_TIMEOUTS * this.timeoutMillis)
+    return phases < 1 ? "Cutting" : phases < 2 ? "Probing" : "Normal"
+  }
+}
+
+/** A connection that starts so many requests or bytes within this time is a bulk load. */
+const BULK = { requests: 256, bytes: 1 << 20, millis: 150 }
+
+/** A bulk load ends with a rest of this length. */
+const BULK_REST_MILLIS = 500
+
+/** After a slow reply, an ordinary client may have a backlog, which arrives like a bulk load. */
+const BACKLOG = { replyMillis: 500, millis: 10_000 }
+
+/**
+ * Recognizes a Redis connection that sends as fast as it is read. Backpressure slows such a client
+ * down, whereas refusals would only make it send faster.
+ */
+export class BulkDetector {
+  #isBulk = false
+  #answeredAt = -Infinity
+  #slowAt = -Infinity
+
+  /**
+   * Call it for each write, with the unanswered requests before it and the start of the first one.
+   * The result turns false again only if there are no such requests.
+   */
+  isBulk(requests: number, bytes: number, firstAt: number, now: number): boolean {
+    if (requests === 0 && now - this.#answeredAt > BULK_REST_MILLIS) this.#isBulk = false
+    return this.#isBulk ||= (requests >= BULK.requests || bytes >= BULK.bytes) &&
+      now - firstAt <= BULK.millis && now >= this.#slowAt + BACKLOG.millis
+  }
+
+  answered(startedAt: number, now: number): void {
+    this.#answeredAt = now
+    if (!this.#isBulk && now - startedAt > BACKLOG.replyMillis) this.#slowAt = now
+  }
+}

@@ -1,0 +1,53 @@
+/**
+ * Passes the writes of one link to the node. In overload, a late write is shed: only its sequence
+ * number is logged. A refusal would leave a gap, and send the client to a node that is as busy.
+ */
+import * as ClientCommand from "../../contract/ClientCommand.js"
+import { isUrgent } from "../../contract/LeaseCommand.js"
+import type { Node, Status, WriteOutcome } from "../../node/Node.js"
+import { Sender } from "../../node/requests/Sender.js"
+import { PENDING_WRITES } from "../../service/RequestRules.js"
+import type { Asked } from "../Protocol.js"
+
+export const withoutCommand = (write: ClientCommand.Once): Uint8Array =>
+  ClientCommand.encode({ ...write, command: new Uint8Array() })
+
+type Target = Pick<Node["Type"], "meters" | "write">
+
+export class ClientWrites {
+  readonly #node: Target
+  readonly #sender = new Sender()
+  #mayShed = false
+  #appliedWrites = 0
+
+  constructor(node: Target, shed: (sequence: number) => void) {
+    this.#node = node
+    this.#sender.substitute = (command) => {
+      const write = ClientCommand.decode(command)
+      if (write?._tag !== "Once" || write.command.length === 0 || isUrgent(write.command)) {
+        return command
+      }
+      if (!this.#mayShed) return undefined
+      shed(write.sequence)
+      return withoutCommand(write)
+    }
+  }
+
+  write(command: Uint8Array, answer: (outcome: WriteOutcome) => void): void {
+    this.#node.write(command, answer, undefined, this.#sender)
+  }
+
+  reported({ isPatient, refused }: Extract<Asked, { readonly _tag: "Load" }>): void {
+    this.#mayShed = true
+    this.#sender.isPatient ||= isPatient
+    const { meters } = this.#node
+    if (meters !== undefined) meters.overloadRefusals += Math.min(refused, PENDING_WRITES)
+  }
+
+  /** Whether writes are pending, and the node's queue has moved since the last call. */
+  takeProgress({ appliedWrites = 0 }: Status): boolean {
+    const hasMoved = appliedWrites > this.#appliedWrites
+    this.#appliedWrites = appliedWrites
+    return hasMoved && this.#sender.pending > 0
+  }
+}
