@@ -6,8 +6,10 @@
  * the shell cannot send it too early.
  */
 import type { Action, Persist } from "./Action.js"
+import * as Quorum from "./election/Quorum.js"
 import type { Entry } from "./Entry.js"
 import type { Index } from "./EntryId.js"
+import { PATIENCE_TIMEOUTS } from "./Limits.js"
 import * as Log from "./Log.js"
 import * as LogTail from "./LogTail.js"
 import * as EffectiveConfiguration from "./membership/EffectiveConfiguration.js"
@@ -59,9 +61,27 @@ export const stalledAt = ({ config, writes }: State): number =>
  */
 const LEADER_PATIENCE_TIMEOUTS = 3
 
-/** The tick at which the leader steps down if its oldest pending write is still not durable. */
-export const leaderStalledAt = ({ config, writes }: State): number =>
-  (writes[0]?.since ?? Infinity) + LEADER_PATIENCE_TIMEOUTS * config.electionTimeoutTicks
+/** After a shared stall, the leader's disk may recover so many election timeouts after the others. */
+const RECOVERY_TIMEOUTS = 2
+
+/**
+ * The earliest tick at which the leader may have to step down, because its oldest pending write is
+ * not durable. Another leader would need a majority of working disks. While there is none, this
+ * leader stays for a bounded time, because it can still confirm reads. A silent voter counts as
+ * working, because another leader might reach it.
+ */
+export const leaderStalledAt = (state: State): number => {
+  const { config: { electionTimeoutTicks, id }, configuration, now, progress, writes } = state
+  const since = writes[0]?.since ?? Infinity
+  const earliestAt = since + LEADER_PATIENCE_TIMEOUTS * electionTimeoutTicks
+  if (now < earliestAt) return earliestAt
+  const workingTicks = Quorum.reached(
+    configuration,
+    (voter) => voter === id ? 0 : now - (progress[voter]?.storingAt ?? -Infinity)
+  )
+  const latestAt = since + PATIENCE_TIMEOUTS * electionTimeoutTicks
+  return Math.min(now - workingTicks + RECOVERY_TIMEOUTS * electionTimeoutTicks, latestAt)
+}
 
 /**
  * Whether a deferred message is still worth sending. Messages of an older term are useless and may

@@ -126,6 +126,7 @@ const dispatch = (current: Step, event: Event): void => {
     case "PeerIntroduced":
       return introduced(current.next, event)
     case "Persisted":
+      Election.allowForOwnDisk(current.next, event.seq)
       Durability.persisted(current, event.seq)
       Election.countOwnVote(current)
       return Replication.advanceCommit(current)
@@ -299,6 +300,7 @@ const receiveAsLeader = (current: Step, from: NodeId, message: Message): void =>
     case "HeartbeatResponse":
       if (message.round === HeartbeatRounds.NO_ROUND) Congestion.receiptArrived(current.next, from)
       HeartbeatRounds.answered(current.next, from, message.round)
+      Replication.noteStoring(current.next, from, message)
       Replication.heartbeatAnswered(current, from, message)
       LeadershipTransfer.advance(current, from)
       return ReadIndex.confirm(current)

@@ -23,6 +23,12 @@ import * as Quorum from "./Quorum.js"
 import * as Rejoining from "./Rejoining.js"
 import * as Vacancy from "./Vacancy.js"
 
+/** The most time that an election gets in addition for slow disks, in election timeouts. */
+const EXTENSION_TIMEOUTS = 10
+
+/** A voter may have to finish another write before it can store its vote. */
+const SYNCS_PER_VOTE = 2
+
 /** Advances the time by `count` ticks and runs the timers that are due. */
 export const tick = (step: Step, count: number): void => {
   const { next } = step
@@ -117,6 +123,7 @@ const startElection = (step: Step, ofTransfer = false): void => {
   StepDown.drawElectionTimeout(next)
   Steps.observe(step, { _tag: "BecameCandidate", term: next.term })
   const last = Log.lastId(next.log)
+  allowForOtherDisks(next, last)
   const { term } = next
   const request: VoteRequest = ofTransfer
     ? { _tag: "VoteRequest", term, last, transfer: true }
@@ -133,6 +140,32 @@ export const startElectionForTransfer = (step: Step): void => {
   if (!mayCampaign(next) || next.rejoining !== undefined) return
   StepDown.forgetLeader(step)
   startElection(step, true)
+}
+
+/**
+ * Extends the election if this node's term or vote was slow to reach its disk, because the other
+ * disks may be as slow. Call it before the writes up to `seq` are recorded as durable.
+ */
+export const allowForOwnDisk = (next: Draft, seq: number): void => {
+  const { config, hardStateSeq, leader, now, writes } = next
+  if (leader !== undefined || seq < hardStateSeq) return
+  const ticks = now - (writes.find((write) => write.seq === hardStateSeq)?.since ?? now)
+  if (ticks > config.heartbeatTicks) extendElection(next, SYNCS_PER_VOTE * ticks)
+}
+
+/**
+ * Extends the election if several have failed in a row, which is the only sign of slow voters that
+ * a node with a fast disk gets. Every leader appends an entry, so the terms after the candidate's
+ * `last` entry count as failed. One failure is usually a split vote, and adds nothing.
+ */
+const allowForOtherDisks = (next: Draft, last: EntryId.EntryId): void => {
+  const failures = next.term - last.term - 1
+  if (failures > 1) extendElection(next, failures * next.config.electionTimeoutTicks)
+}
+
+const extendElection = (next: Draft, ticks: number): void => {
+  const extension = Math.min(ticks, EXTENSION_TIMEOUTS * next.config.electionTimeoutTicks)
+  next.electionDueAt = Math.max(next.electionDueAt, next.now + next.electionTimeout + extension)
 }
 
 /**
@@ -235,6 +268,7 @@ export const voteRequested = (step: Step, from: NodeId, request: VoteRequest): v
     if (next.role === "PreCandidate") StepDown.stepDown(step, term, `voted for ${from}`)
     next.vote = from
     next.electionDueAt = next.now + next.electionTimeout
+    allowForOtherDisks(next, last)
   }
   const condition = Rejoining.conditionOf(next, granted)
   Steps.sendWhenDurable(

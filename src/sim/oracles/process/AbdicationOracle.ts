@@ -1,7 +1,7 @@
 /**
  * Checks that a leader soon steps down if it cannot write to its disk, or no majority answers its
  * heartbeats (thesis 6.2). Data that gets through excuses a voter for one election timeout, and a
- * round for `BUSY_TIMEOUTS` at most.
+ * round for `BUSY_TIMEOUTS` at most. A stalled disk is excused for as long, but only while every majority includes a voter that waits for its disk.
  */
 import * as Quorum from "../../../raft/election/Quorum.js"
 import type { NodeId } from "../../../raft/Event.js"
@@ -18,6 +18,9 @@ const BUSY_TIMEOUTS = 30
 /** How long a leader may continue while a disk write is pending, in election timeouts. */
 const STALLED_TIMEOUTS = 4
 
+/** The same after the other voters have stopped waiting for their disks. */
+const RECOVERY_TIMEOUTS = 2
+
 /** A leader may step down this number of ticks too late, because its clock advances in steps. */
 const LATE_TICKS = 2
 
@@ -25,6 +28,8 @@ const LATE_TICKS = 2
 interface Pending {
   readonly number: number
   readonly since: number
+  /** The index of the last entry of a write, if it has entries. */
+  readonly last?: number | undefined
 }
 
 export class AbdicationOracle implements StepOracle {
@@ -35,6 +40,8 @@ export class AbdicationOracle implements StepOracle {
   readonly #answered = new Map<NodeId, number>()
   /** By follower: the last tick at which data got through. */
   readonly #busyAt = new Map<NodeId, number>()
+  /** By follower: the last tick at which it reported entries that it had not acknowledged. */
+  readonly #storingAt = new Map<NodeId, number>()
   /** The followers that have lost their connection, and have answered no round since. */
   readonly #lost = new Set<NodeId>()
 
@@ -48,14 +55,16 @@ export class AbdicationOracle implements StepOracle {
       this.#writes = this.#writes.filter(({ number }) => number > event.seq)
     }
     for (const action of actions) {
-      if ("seq" in action) this.#writes.push({ number: action.seq, since: now })
+      const last = action._tag === "Persist" ? action.append.at(-1)?.index : undefined
+      if ("seq" in action) this.#writes.push({ number: action.seq, since: now, last })
     }
     if (role !== "Leader") return
     if (before.role !== "Leader") {
       this.#rounds = []
-      for (const each of [this.#answered, this.#busyAt, this.#lost]) each.clear()
+      for (const each of [this.#answered, this.#busyAt, this.#storingAt, this.#lost]) each.clear()
     }
     this.#noteData(stepped)
+    this.#noteStoring(stepped)
     if (after.round > before.round) this.#rounds.push({ number: after.round, since: now })
     if (event._tag === "Receive" && event.message.term === term && "round" in event.message) {
       const { from, message: { round } } = event
@@ -65,7 +74,8 @@ export class AbdicationOracle implements StepOracle {
     if (after.configuration !== before.configuration) this.#dropAnswered(before)
     if (event._tag !== "Tick") return
     this.#dropAnswered(after)
-    this.#checkAge(after, "a disk write", this.#writes[0], STALLED_TIMEOUTS)
+    const diskTimeouts = this.#isReplaceable(after) ? STALLED_TIMEOUTS : BUSY_TIMEOUTS
+    this.#checkAge(after, "a disk write", this.#writes[0], diskTimeouts)
     this.#checkAge(after, "a round of heartbeats", this.#rounds[0], BUSY_TIMEOUTS)
     const excused = Quorum.reached(after.configuration, (voter) => this.#excusedUpTo(after, voter))
     const unexcused = this.#rounds.find(({ number }) => number > excused)
@@ -90,6 +100,22 @@ export class AbdicationOracle implements StepOracle {
     const isArriving = message === undefined ||
       (message._tag === "HeartbeatResponse" && message.term === term && message.round === 0)
     if (hasStored || (isArriving && !this.#lost.has(from))) this.#busyAt.set(from, now)
+  }
+
+  #noteStoring({ after: { now, progress, term }, event }: Stepped): void {
+    if (event._tag !== "Receive") return
+    const { from, message } = event
+    if (message._tag !== "HeartbeatResponse" || message.term !== term) return
+    const awaited = this.#writes.find(({ last }) => last !== undefined)?.last ?? Infinity
+    const stored = progress[from]?.match ?? 0
+    if (stored < Math.min(message.verifiedTo, awaited)) this.#storingAt.set(from, now)
+  }
+
+  /** Whether a majority without the leader shows no sign of a stalled disk. */
+  #isReplaceable({ config, configuration, now, progress }: State): boolean {
+    const since = now - RECOVERY_TIMEOUTS * config.electionTimeoutTicks
+    const isWorking = (peer: NodeId) => (this.#storingAt.get(peer) ?? -Infinity) < since
+    return Quorum.isMajority(configuration, Object.keys(progress).filter(isWorking))
   }
 
   /** The highest round that the voter has answered, or need not have answered yet. */
