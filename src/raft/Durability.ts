@@ -61,7 +61,12 @@ export const stalledAt = ({ config, writes }: State): number =>
  */
 const LEADER_PATIENCE_TIMEOUTS = 3
 
-/** After a shared stall, the leader's disk may recover so many election timeouts after the others. */
+/** The tick from which the oldest pending write has taken too long for a leader. */
+export const leaderStalledAt = ({ config, writes }: State): number =>
+  (writes[0]?.since ?? Infinity) + LEADER_PATIENCE_TIMEOUTS * config.electionTimeoutTicks
+
+/**
+ * After a shared stall, the leader's disk may recover so many election timeouts after the others. */
 const RECOVERY_TIMEOUTS = 2
 
 /**
@@ -70,16 +75,15 @@ const RECOVERY_TIMEOUTS = 2
  * leader stays for a bounded time, because it can still confirm reads. A silent voter counts as
  * working, because another leader might reach it.
  */
-export const leaderStalledAt = (state: State): number => {
+export const stepDownAt = (state: State): number => {
   const { config: { electionTimeoutTicks, id }, configuration, now, progress, writes } = state
-  const since = writes[0]?.since ?? Infinity
-  const earliestAt = since + LEADER_PATIENCE_TIMEOUTS * electionTimeoutTicks
+  const earliestAt = leaderStalledAt(state)
   if (now < earliestAt) return earliestAt
   const workingTicks = Quorum.reached(
     configuration,
     (voter) => voter === id ? 0 : now - (progress[voter]?.storingAt ?? -Infinity)
   )
-  const latestAt = since + PATIENCE_TIMEOUTS * electionTimeoutTicks
+  const latestAt = writes[0]!.since + PATIENCE_TIMEOUTS * electionTimeoutTicks
   return Math.min(now - workingTicks + RECOVERY_TIMEOUTS * electionTimeoutTicks, latestAt)
 }
 

@@ -87,7 +87,7 @@ export const ticksUntilDue = (state: State): number => {
     ? Math.min(
       Replication.sendCommitAt(state),
       heartbeatDueAt,
-      Durability.leaderStalledAt(state),
+      Durability.stepDownAt(state),
       HeartbeatRounds.quorumLostAt(state),
       ReadGrants.expireAt(state),
       ReadIndex.overlapAt(state)

@@ -87,7 +87,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Acknowledged entries are no sign of life",
     source: "analysis",
     file: "raft/replication/Replication.ts",
-    find: "if (match > progress.match) updated.busyAt = next.now",
+    find: "updated.busyAt = ",
     replace: "",
     test: inCore("stays for an election timeout after new entries were acknowledged")
   },
@@ -191,8 +191,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A chunk that is still arriving is sent again",
     source: "analysis",
     file: "raft/replication/Congestion.ts",
-    find: "progress.stream === undefined",
-    replace: "true",
+    find: ", movedAt: next.now",
+    replace: "",
     test: inCluster("from a snapshot whose chunks take long")
   },
   {

@@ -157,7 +157,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A leader whose disk has stalled does not step down",
     source: "analysis",
     file: "raft/election/Election.ts",
-    find: `  if (now >= Durability.leaderStalledAt(next)) {
+    find: `  if (now >= Durability.stepDownAt(next)) {
     return StepDown.stepDown(step, term, "own disk stalled")
   }
 `,

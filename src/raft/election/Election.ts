@@ -54,7 +54,7 @@ export const tick = (step: Step, count: number): void => {
 
 const tickLeader = (step: Step): void => {
   const { next, next: { now, term } } = step
-  if (now >= Durability.leaderStalledAt(next)) {
+  if (now >= Durability.stepDownAt(next)) {
     return StepDown.stepDown(step, term, "own disk stalled")
   }
   if (now >= HeartbeatRounds.quorumLostAt(next)) {

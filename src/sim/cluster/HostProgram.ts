@@ -25,6 +25,7 @@ import { AbdicationOracle } from "../oracles/process/AbdicationOracle.js"
 import { BacklogOracle } from "../oracles/process/BacklogOracle.js"
 import { CatchUpOracle } from "../oracles/process/CatchUpOracle.js"
 import { CompactionOracle } from "../oracles/process/CompactionOracle.js"
+import * as ExtensionOracle from "../oracles/process/ExtensionOracle.js"
 import { NoticeOracle } from "../oracles/process/NoticeOracle.js"
 import { QueueOracle } from "../oracles/process/QueueOracle.js"
 import { RetryOracle } from "../oracles/process/RetryOracle.js"
@@ -92,6 +93,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     TailOracle.make(world),
     new RetryOracle(world, backlog),
     new AbdicationOracle(world),
+    ExtensionOracle.make(world),
     new CatchUpOracle(world),
     notices,
     compaction,

@@ -12,11 +12,8 @@ import type { DurableState } from "./DurableState.js"
 /** How long a transfer may take before it has succeeded or was given up, in election timeouts. */
 const LIMIT_TIMEOUTS = 2
 
-/** The same with all extensions. */
+/** The same with all extensions. process/ExtensionOracle.ts checks the reason for each. */
 const EXTENDED_TIMEOUTS = 30
-
-/** An extension ends at most so many election timeouts after data has got through. */
-const STALL_TIMEOUTS = 3
 
 export class TransferOracle {
   readonly #world: World
@@ -60,13 +57,11 @@ export class TransferOracle {
     }
   }
 
-  #checkExtension(node: number, before: State, { config, progress, transfer }: State): void {
+  #checkExtension(node: number, before: State, { config, transfer }: State): void {
     const { deadlineAt, to } = transfer!
     if (deadlineAt <= before.transfer!.deadlineAt) return
-    const busyAt = Math.max(...[before.progress, progress].map((each) => each[to]?.busyAt ?? 0))
     const latestAt = this.#beganAt.get(node)! + EXTENDED_TIMEOUTS * config.electionTimeoutTicks
-    const stalledAt = busyAt + STALL_TIMEOUTS * config.electionTimeoutTicks
-    if (deadlineAt <= Math.min(stalledAt, latestAt)) return
+    if (deadlineAt <= latestAt) return
     this.#world.violate("transfer-ends", `${nodeId(node)} extends its transfer to ${to} too far`)
   }
 

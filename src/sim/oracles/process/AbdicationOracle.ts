@@ -32,6 +32,18 @@ interface Pending {
   readonly last?: number | undefined
 }
 
+/** Whether the follower has acknowledged new entries or chunks in this step of a leader. */
+export const hasStored = ({ after, before }: Stepped, follower: NodeId): boolean => {
+  const [was, is] = [before.progress[follower], after.progress[follower]]
+  return (is?.match ?? 0) > (was?.match ?? 0) ||
+    (is?.stream?.acknowledged ?? 0) > (was?.stream?.acknowledged ?? 0)
+}
+
+/** Whether the event is a follower's receipt for a part of a message. */
+export const isReceipt = ({ after, event }: Stepped): boolean =>
+  event._tag === "Receive" && event.message._tag === "HeartbeatResponse" &&
+  event.message.term === after.term && event.message.round === 0
+
 export class AbdicationOracle implements StepOracle {
   readonly #world: World
   #writes: Array<Pending> = []
@@ -85,7 +97,8 @@ export class AbdicationOracle implements StepOracle {
     }
   }
 
-  #noteData({ after, after: { now, term }, before, event }: Stepped): void {
+  #noteData(stepped: Stepped): void {
+    const { after: { now }, before, event } = stepped
     if (event._tag === "PeerUnreachable") {
       this.#busyAt.delete(event.peer)
       if (before.progress[event.peer]?.mode === "Replicate") this.#lost.add(event.peer)
@@ -94,12 +107,10 @@ export class AbdicationOracle implements StepOracle {
     const { from } = event
     const message = event._tag === "Receive" ? event.message : undefined
     if (message?._tag === "PreVoteRequest") return void this.#busyAt.delete(from)
-    const [was, is] = [before.progress[from], after.progress[from]]
-    const hasStored = (is?.match ?? 0) > (was?.match ?? 0) ||
-      (is?.stream?.acknowledged ?? 0) > (was?.stream?.acknowledged ?? 0)
-    const isArriving = message === undefined ||
-      (message._tag === "HeartbeatResponse" && message.term === term && message.round === 0)
-    if (hasStored || (isArriving && !this.#lost.has(from))) this.#busyAt.set(from, now)
+    const isArriving = message === undefined || isReceipt(stepped)
+    if (hasStored(stepped, from) || (isArriving && !this.#lost.has(from))) {
+      this.#busyAt.set(from, now)
+    }
   }
 
   #noteStoring({ after: { now, progress, term }, event }: Stepped): void {

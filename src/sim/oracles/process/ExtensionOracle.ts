@@ -1,0 +1,40 @@
+/**
+ * Checks that a leader extends a transfer only while the target receives or stores its data. Data
+ * from the target counts only if the target's answers may be waiting behind it.
+ */
+import type { NodeId } from "../../../raft/Event.js"
+import type { World } from "../../engine/World.js"
+import { hasStored, isReceipt } from "./AbdicationOracle.js"
+import type { StepOracle, Stepped } from "./StepOracle.js"
+
+/** An extension ends at most so many election timeouts after the target's last progress. */
+const STALL_TIMEOUTS = 3
+
+export const make = (world: World): StepOracle => {
+  /** By peer, in ticks: its last progress, its last data, and its last answer to a new round. */
+  const peers = new Map<NodeId, { movedAt: number; sentAt: number; answeredAt?: number }>()
+  const peer = (id: NodeId) =>
+    peers.get(id) ?? peers.set(id, { movedAt: -Infinity, sentAt: -Infinity }).get(id)!
+
+  const check = (stepped: Stepped): void => {
+    const { after: { config, now, progress, role, transfer }, before, event } = stepped
+    if (role !== "Leader") return peers.clear()
+    if (event._tag === "DataArrived") peer(event.from).sentAt = now
+    if (event._tag === "Receive") {
+      const { from } = event
+      if (hasStored(stepped, from) || isReceipt(stepped)) peer(from).movedAt = now
+      if ((progress[from]?.round ?? 0) > (before.progress[from]?.round ?? 0)) {
+        peer(from).answeredAt = now
+      }
+    }
+    if (transfer === undefined || before.transfer === undefined) return
+    const { deadlineAt, ref, to } = transfer
+    if (ref !== before.transfer.ref || deadlineAt <= before.transfer.deadlineAt) return
+    const { answeredAt, movedAt, sentAt } = peer(to)
+    const isDelayed = answeredAt !== undefined && now - answeredAt > config.heartbeatTicks
+    const since = isDelayed ? Math.max(movedAt, sentAt) : movedAt
+    if (deadlineAt <= since + STALL_TIMEOUTS * config.electionTimeoutTicks) return
+    world.violate("transfer-ends", `${config.id} extends its transfer to ${to}, which is stuck`)
+  }
+  return { check }
+}
