@@ -15,6 +15,7 @@ import * as NextEvent from "../../src/sim/cluster/NextEvent.js"
 import * as Chooser from "../../src/sim/engine/Chooser.js"
 import { NO_NODE } from "../../src/sim/engine/Timeline.js"
 import { World } from "../../src/sim/engine/World.js"
+import type { DiskConditions } from "../../src/sim/faults/Scenario.js"
 import { between, range } from "../../src/sim/faults/SwarmFamily.js"
 import { SimNetwork } from "../../src/sim/network/SimNetwork.js"
 import { Oracles } from "../../src/sim/oracles/Oracles.js"
@@ -30,6 +31,8 @@ const standard = {
   roundTripMillis: 10,
   electionTimeoutMillis: 300,
   snapshotBytes: 0,
+  /** For example `{ bytesPerSecond: 2 * MB }`. */
+  disk: {} as Partial<DiskConditions>,
   limits: {} as Partial<Limits>
 }
 
@@ -45,6 +48,7 @@ const scenarioOf = (options: typeof standard) => {
     segmentLimitBytes: 4 << 20,
     snapshotBlockBytes: 1 << 20,
     starts: range(nodes).map(() => [{ featureLevel: NEWEST, electionTimeoutMillis }]),
+    disk: { ...Scenarios.scenario({}).disk, ...options.disk },
     ...Scenarios.network({
       delay: { leastMicros: 500 * roundTripMillis, meanMicros: 20 },
       refusal: { leastMicros: 1_000 * roundTripMillis, meanMicros: 0 },

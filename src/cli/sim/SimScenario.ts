@@ -60,6 +60,7 @@ const disk = (self: DiskConditions): string =>
   list([
     `write ${delay(self.write)}`,
     `sync ${delay(self.sync)}`,
+    self.bytesPerSecond === undefined ? undefined : `${self.bytesPerSecond} bytes a second`,
     self.stallPerMille === 0
       ? undefined
       : `${share(self.stallPerMille)} of syncs stall ${delay(self.stall)}`,

@@ -37,6 +37,10 @@ export class SimDisk {
   readonly #inFlight = new Set<() => void>()
   #freeBytes = Infinity
   #stalledUntilMicros = 0
+  /** When the device has written the bytes of all syncs so far, if it has a throughput. */
+  #idleFromMicros = 0
+  /** By file: the appended bytes that no sync has passed to the device yet. */
+  readonly #dirtyBytes = new Map<string, number>()
   #failSync = false
   #isHealed = false
   #isDamaged = false
@@ -151,6 +155,8 @@ export class SimDisk {
     const { chooser, marks, scenario: { disk: { survival } } } = this.#world
     this.#power += 1
     this.#syncing = 0
+    this.#idleFromMicros = 0
+    this.#dirtyBytes.clear()
     const some = (count: number): number =>
       survival === "none" ? 0 : count - chooser.pick("disk", count + 1)
     const loss = MemoryDisk.crash(this.#medium, {
@@ -275,6 +281,7 @@ export class SimDisk {
           this.#world.marks.hit("segment begun")
         }
         MemoryDisk.append(this.#medium, name, bytes.subarray(0, fits))
+        this.#dirtyBytes.set(name, (this.#dirtyBytes.get(name) ?? 0) + fits)
         return fits === bytes.length
           ? Effect.void
           : Effect.fail(this.#error("append", name, "NoSpace", "the disk is full"))
@@ -287,7 +294,8 @@ export class SimDisk {
       if (!MemoryDisk.exists(this.#medium, name)) {
         return Effect.fail(this.#error("sync", name, "NotFound", "no such file"))
       }
-      const micros = this.#syncMicros()
+      const micros = this.#syncMicros(this.#dirtyBytes.get(name))
+      this.#dirtyBytes.delete(name)
       const commit = MemoryDisk.beginSync(this.#medium, name)
       const sizeBytes = MemoryDisk.sizeBytes(this.#medium, name)
       this.#syncing += 1
@@ -325,12 +333,21 @@ export class SimDisk {
     timeline.after(micros, this.#owner, "crash while writing", crash)
   }
 
-  #syncMicros(): number {
+  #syncMicros(bytes = 0): number {
     const { chooser, nowMicros, scenario: { disk } } = this.#world
     if (this.#isHealed) return HEALED_SYNC_MICROS
     const stall = chooser.chance("disk", disk.stallPerMille) ? this.#micros(disk.stall) : 0
     const stalled = Math.max(0, this.#stalledUntilMicros - nowMicros)
-    return Math.max(1, this.#micros(disk.sync) + stall, stalled)
+    return Math.max(1, this.#enqueue(bytes) + this.#micros(disk.sync) + stall, stalled)
+  }
+
+  /** Queues bytes for the device, which all files share. Returns the time until they are written. */
+  #enqueue(bytes: number): number {
+    const { nowMicros, scenario: { disk: { bytesPerSecond } } } = this.#world
+    if (bytesPerSecond === undefined) return 0
+    const fromMicros = Math.max(nowMicros, this.#idleFromMicros, this.#stalledUntilMicros)
+    this.#idleFromMicros = fromMicros + Math.ceil(1_000_000 * bytes / bytesPerSecond)
+    return this.#idleFromMicros - nowMicros
   }
 
   /** Latency of a read. It is 0 for replay files before version 4, which do not specify it. */

@@ -55,6 +55,11 @@ export interface DiskConditions {
   readonly read?: Delay
   readonly write: Delay
   readonly sync: Delay
+  /**
+   * What each disk writes, until the liveness phase. The syncs of all its files queue for this
+   * throughput, and then take the time `sync`. Default no limit.
+   */
+  readonly bytesPerSecond?: number
   /** Share of syncs that get the extra delay `stall`. */
   readonly stallPerMille: number
   readonly stall: Delay

@@ -48,6 +48,7 @@ const DiskConditions = Schema.Struct({
   read: Schema.optionalWith(Delay, { exact: true }),
   write: Delay,
   sync: Delay,
+  bytesPerSecond: Schema.optionalWith(Positive, { exact: true }),
   stallPerMille: PerMille,
   stall: Delay,
   logReads: Schema.optionalWith(

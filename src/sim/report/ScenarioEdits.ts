@@ -50,6 +50,7 @@ const conditions: ReadonlyArray<Edit> = [
   (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, "bytesPerSecond") }),
   (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "leaseIdleTimeouts") }),
   disk({ stallPerMille: 0 }),
+  (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, "bytesPerSecond") }),
   (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, "read") }),
   (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, "logReads") }),
   (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "tailBytes") }),

@@ -72,6 +72,7 @@ const cluster = ({ decisions, scenario }: Report): string => {
     network.dropPerMille > 0 ? "messages are lost" : undefined,
     network.duplicatePerMille > 0 ? "messages are duplicated" : undefined,
     network.reorderPerMille > 0 || network.isUnordered ? "messages are reordered" : undefined,
+    disk.bytesPerSecond === undefined ? undefined : "disks are slow",
     disk.stallPerMille > 0 ? "disks stall" : undefined,
     scenario.limits.tailBytes === undefined ? undefined : "logs are read back"
   ]
