@@ -20,7 +20,7 @@ const GROWTH = 8
  * The target is the latency that the writes of a full window should have, as a share of the timeout.
  * It rises from `least` to `most` if even the fastest write is slow, as with slow fsyncs.
  */
-const TARGET = { least: 0.5, most: 0.8 }
+const TARGET = { least: 0.4, most: 0.8 }
 const OVERLOADED_TARGET = { least: 0.25, most: 0.5 }
 const TARGET_PER_FASTEST = 1.5
 

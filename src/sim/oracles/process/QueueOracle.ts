@@ -1,8 +1,10 @@
 /**
  * Checks that a node keeps no more requests than `Scenario.bounds` allows, and calls itself
- * overloaded only if the requests that it was given can have filled it.
+ * overloaded only if the requests that it was given can have filled it, or have waited behind a
+ * window.
  */
 import type { Node, ReadOutcome, WriteOutcome } from "../../../node/Node.js"
+import type { Sender } from "../../../node/requests/Sender.js"
 import type { Machine } from "../../Application.js"
 import type { World } from "../../engine/World.js"
 import type { StepOracle, Stepped } from "./StepOracle.js"
@@ -13,8 +15,12 @@ const OWN_READS = 1
 /** A follower's window: so many writes and times `Limits.inflightBytes`, and a write's overhead. */
 const WINDOW = { roundTrips: 3, entryBytes: 384 }
 
+/** Admission has a window of at least this share of the first one, and lets a write wait so long. */
+const ADMISSION = { firstBytes: 1 << 20, leastShare: 1 / 8, waitShare: 1 / 8 }
+
 interface Open {
-  readonly bytes: number
+  readonly command?: Uint8Array
+  bytes: number
   /** A verdict or an urgent write may exceed the bounds. */
   readonly isSpared: boolean
   /** The number of `Tick` events before it. */
@@ -39,6 +45,9 @@ export class QueueOracle implements StepOracle {
   /** As of the last tick. The first write that it expires may be the last request for a lease. */
   #expectsUrgent = false
   #isLeader = false
+  /** The last tick that has found a window full. One tick may refuse all writes behind it. */
+  #fullAt = -1
+  readonly #senders = new WeakSet<Sender>()
 
   constructor(world: World, { trials, urgency }: Machine) {
     const none = { pendingReads: Infinity, pendingWrites: Infinity, queueBytes: Infinity }
@@ -56,10 +65,11 @@ export class QueueOracle implements StepOracle {
         const isSpared = this.#trials?.isVerdict(command) === true ||
           this.#urgency?.isUrgent(command) === true
         const calledMicros = this.#world.nowMicros
-        const open = { bytes: command.length, isSpared, ticks: this.#ticks }
+        const open = { command, bytes: command.length, isSpared, ticks: this.#ticks }
         this.#writes.add(open)
+        this.#watchSubstitutes(rest[1])
         node.write(command, (outcome) => {
-          if (isOverloaded(outcome) && !this.#wasHeldBack(node, open, calledMicros)) {
+          if (isOverloaded(outcome) && !this.#wasHeldBack(node, calledMicros)) {
             this.#checkRefusal(node, "write", this.#mayRefuseWrite(node))
           }
           if (outcome._tag === "UnknownOutcome") this.#unknown.push(open)
@@ -82,20 +92,37 @@ export class QueueOracle implements StepOracle {
     }
   }
 
-  /** A write may wait behind a window until its deadline, by a fast clock. */
-  #wasHeldBack(node: Node["Type"], write: Open, calledMicros: number): boolean {
-    const { nowMicros, scenario } = this.#world
-    return (this.#expectsUrgent || this.#mayFillWindow(node, write)) &&
-      nowMicros - calledMicros > 1_000 * scenario.requestTimeoutMillis / 2
+  /** A write that is shed keeps only the room of its substitute. */
+  #watchSubstitutes(sender: Sender | undefined): void {
+    if (sender?.substitute === undefined || this.#senders.has(sender)) return
+    this.#senders.add(sender)
+    const { substitute } = sender
+    sender.substitute = (command) => {
+      const logged = substitute(command)
+      const open = [...this.#writes].find((each) => each.command === command)!
+      open.bytes = (logged ?? command).length
+      return logged
+    }
   }
 
-  /** Whether the other writes of a follower are enough to fill its window. */
-  #mayFillWindow(node: Node["Type"], refused: Open): boolean {
-    if (this.#isLeader) return false
-    const count = node.status().pendingWrites!
-    const bytes = bytesOf([...this.#writes, ...this.#unknown]) - refused.bytes
-    const windowBytes = WINDOW.roundTrips * this.#world.scenario.limits.inflightBytes
-    return count >= WINDOW.roundTrips && bytes + count * WINDOW.entryBytes > windowBytes
+  /** A write may be refused when it has waited behind a window, by a fast clock. */
+  #wasHeldBack(node: Node["Type"], calledMicros: number): boolean {
+    const { nowMicros, scenario } = this.#world
+    if (this.#mayFillWindow(node)) this.#fullAt = this.#ticks
+    return this.#fullAt === this.#ticks &&
+      nowMicros - calledMicros > 1_000 * scenario.requestTimeoutMillis * ADMISSION.waitShare
+  }
+
+  /** Whether the writes, including the one that is refused now, are enough to fill a window. */
+  #mayFillWindow(node: Node["Type"]): boolean {
+    const { bounds, limits } = this.#world.scenario
+    const count = node.status().pendingWrites! + 1
+    const bytes = bytesOf([...this.#writes, ...this.#unknown])
+    const windowBytes = Math.min(
+      ADMISSION.leastShare * (bounds?.firstWindowBytes ?? ADMISSION.firstBytes),
+      this.#isLeader && !this.#expectsUrgent ? Infinity : WINDOW.roundTrips * limits.inflightBytes
+    )
+    return count >= WINDOW.roundTrips && bytes + count * WINDOW.entryBytes >= windowBytes
   }
 
   /** Timed reads are writes without bytes, so only the node can count its writes. */
