@@ -71,6 +71,14 @@ groups:
           summary: "{{ $labels.instance }} could not tell clients whether their writes took effect"
           runbook: docs/monitoring.md#writes-have-an-unknown-outcome
 
+      - alert: RaftcacheOverloaded
+        expr: increase(raftcache_overload_refusals_total[5m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has refused writes, because it is overloaded"
+          runbook: docs/operations.md#overload
+
       - alert: RaftcacheSlowDisk
         expr: histogram_quantile(0.99, rate(raftcache_sync_duration_seconds_bucket[5m])) > 0.1
         for: 10m

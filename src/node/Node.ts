@@ -262,6 +262,8 @@ export interface Status {
   readonly pendingWrites?: number
   /** Number of writes that this node has proposed and applied since its start. */
   readonly appliedWrites?: number
+  /** Whether this node or one of its clients has refused a write for overload in the last 10 s. */
+  readonly isOverloaded?: boolean
   /**
    * Number of read requests that the Raft core has neither confirmed nor refused. One such request
    * may serve many client reads.

@@ -138,6 +138,7 @@ const statusOf = (shell: Shell, clusterId: string, { localReads }: DirectReads):
     pending: loop.pending,
     pendingWrites: writes.pending,
     appliedWrites: writes.ended,
+    isOverloaded: writes.hasRefusedLately,
     questions: loop.questions
   }
 }

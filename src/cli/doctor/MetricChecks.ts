@@ -71,6 +71,10 @@ export const problems: Readonly<Record<string, MetricCheck>> = {
     const seconds = Number(info["heartbeat_delay_seconds"])
     return seconds > 0 && SlowLeader.describe(id, seconds)
   },
+  overload: (id, info) =>
+    info["overloaded"] === "1" &&
+    `${id} is overloaded: it refuses writes that would time out. Write less, or find out whether ` +
+      "the disks, the CPU or the network are the limit (docs/operations.md#overload)",
   disk: (id, info) => {
     const free = Number(info["disk_free_bytes"]) / Number(info["disk_size_bytes"])
     return free < DISK_FREE_SHARE &&
@@ -112,6 +116,7 @@ export const notes: Readonly<Record<string, MetricCheck>> = {
   "slow-disk": slow("sync_percentiles_usec", "syncs", "Check its disk"),
   pauses: slow("event_loop_delay_percentiles_usec", "timer delays", "Check its processor"),
   "unknown-writes": counted("unknown_writes", "writes with an unknown outcome"),
+  "refused-writes": counted("overload_refusals", "writes refused for overload"),
   snapshots: counted("snapshots_failed", "failed snapshots"),
   "damaged-files": counted("damaged_files", "damaged files, a sign of a failing disk,")
 }

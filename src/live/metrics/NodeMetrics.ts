@@ -283,6 +283,18 @@ const raft: Rows = [
     "Writes that were answered with an unknown outcome.",
     ({ meters }) => meters.unknownWrites
   ),
+  counter(
+    "overload_refusals",
+    "overload_refusals_total",
+    "Writes that were refused for overload, by this node or by its clients of connect().",
+    ({ meters }) => meters.overloadRefusals
+  ),
+  gauge(
+    "overloaded",
+    "overloaded",
+    "1 if a write was refused for overload in the last 10 s, else 0.",
+    ({ status }) => Number(status.isOverloaded === true)
+  ),
   histogram(
     "commit_percentiles_usec",
     "commit_duration_seconds",

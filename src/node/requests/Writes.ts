@@ -45,6 +45,9 @@ const SPARE_WRITES = 64
  */
 const WINDOW_ROUND_TRIPS = 3
 
+/** For so long after a refusal for overload, operators see the node as overloaded. */
+const LATELY_MILLIS = 10_000
+
 const PROBE = {
   command: undefined,
   bytes: 0,
@@ -114,6 +117,8 @@ export class Writes {
   /** The time of the last call of `expire`, and that time when a write was last applied. */
   #now = 0
   #appliedAt = -Infinity
+  /** When the meter of refusals has last grown. Clients add to it, too. */
+  #refusals = { count: 0, at: -Infinity }
   readonly #windowBytes: number
   readonly #urgency: Urgency | undefined
   readonly #limit: number
@@ -141,6 +146,11 @@ export class Writes {
 
   get pending(): number {
     return this.#waiting.size + this.#sent.size
+  }
+
+  /** See `Status.isOverloaded`. */
+  get hasRefusedLately(): boolean {
+    return (this.#now - this.#refusals.at) * TICK_MILLIS < LATELY_MILLIS
   }
 
   /** How many writes have been applied. */
@@ -342,6 +352,8 @@ export class Writes {
   /** Answers every write whose deadline has passed, or that it is too late to send. */
   expire(now: number, hasLeader = false): void {
     this.#now = now
+    const count = this.#meters.overloadRefusals
+    if (count > this.#refusals.count) this.#refusals = { count, at: now }
     if (this.#waiting.size > 0) this.#expireWaiting(hasLeader)
     for (const write of this.#sent.values()) {
       if (write.deadlineAt <= now) this.#abandon(write)

@@ -134,6 +134,8 @@ describe("with a leader, the diagnosis", () => {
     ["note pauses", { event_loop_delay_percentiles_usec: "p99=131072" }, {
       event_loop_delay_percentiles_usec: "p99=9"
     }],
+    ["problem overload", { overloaded: "1" }, { overloaded: "0" }],
+    ["note refused-writes", { overload_refusals: "1" }, { overload_refusals: "0" }],
     ["note unknown-writes", { unknown_writes: "1" }, { unknown_writes: "0" }],
     ["note snapshots", { snapshots_failed: "1" }, { snapshots_failed: "0" }]
   ])("has the %s for %j, but not with %j", (finding, bad, mended) => {

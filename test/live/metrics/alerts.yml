@@ -44,6 +44,8 @@ tests:
       - { series: 'raftcache_slow_member_written_bytes_per_second{instance="sick",member="n2"}', values: 9000000x30 }
       - { series: 'raftcache_heartbeat_delay_seconds{instance="healthy"}', values: 0x30 }
       - { series: 'raftcache_heartbeat_delay_seconds{instance="sick"}', values: 1.2x30 }
+      - { series: 'raftcache_overload_refusals_total{instance="healthy"}', values: 3x30 }
+      - { series: 'raftcache_overload_refusals_total{instance="sick"}', values: 0+1x30 }
     alert_rule_test:
       - alertname: RaftcacheMemberCannotCatchUp
         eval_time: 20m
@@ -57,4 +59,4 @@ tests:
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 20m
-        exp_samples: [{ labels: '{instance="sick"}', value: 12 }]
+        exp_samples: [{ labels: '{instance="sick"}', value: 13 }]
