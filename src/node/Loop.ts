@@ -4,6 +4,7 @@
  * by plain callbacks. Everything here is synchronous. NodeProgram.ts runs a turn whenever an input
  * has arrived, in production and in simulation alike.
  */
+import { BatchSize } from "../base/Admission.js"
 import type { Action, Outcome, ReadEntries, Write } from "../raft/Action.js"
 import type { SyncMode } from "../raft/Configuration.js"
 import * as Configurations from "../raft/Configuration.js"
@@ -39,6 +40,7 @@ import { SnapshotRequests } from "./requests/SnapshotRequests.js"
 import type { Transfers } from "./requests/Transfers.js"
 import type { Writes } from "./requests/Writes.js"
 import type { SnapshotWorker } from "./SnapshotWorker.js"
+import { TICK_MILLIS } from "./Ticker.js"
 import type { Elapsed } from "./Ticker.js"
 
 interface Parts {
@@ -88,6 +90,7 @@ export class Loop {
   #nextRef: Ref
   readonly #snapshotRequests = new SnapshotRequests()
   readonly #forwarding: Forwarding
+  readonly #batchSize = new BatchSize()
   #readsHeldUntil = 0
   #wantsReadLease = false
   #wantsLeaderLease = false
@@ -423,7 +426,7 @@ export class Loop {
 
   #refuseForwarded(): void {
     const { forwarded, outbox } = this.#parts
-    for (const from of new Set(forwarded.takeAll().map((waiting) => waiting.from))) {
+    for (const from of new Set(forwarded.take().map((waiting) => waiting.from))) {
       outbox.add(from, { _tag: "ForwardRefused", reason: "NotLeader" })
     }
   }
@@ -434,25 +437,33 @@ export class Loop {
    */
   #propose(): void {
     const { applier, chores, forwarded, outbox, proposed, writes } = this.#parts
-    const { log, term, transfer, writes: underWay } = this.#state
+    const { log, now, progress, term, transfer, writes: underWay } = this.#state
     // Let commands wait for the next leader during a leadership transfer.
     if (underWay.length > 0 || transfer !== undefined) return
     if (!proposed.prepare(term, () => applier.lookAhead(log, this.#cursor))) return
     this.#proposeVerdict()
     if (this.#parts.applying.isOverwhelmed(this.#state)) return
+    const nextBytes = this.#batchSize.nextBytes(now * TICK_MILLIS)
+    // The batch of a lone node is its own window. A limit would only cost a burst further fsyncs.
+    const limitBytes = Object.keys(progress).length === 0 ? Infinity : nextBytes
+    let batchBytes = 0
     const incomplete: Array<NodeId> = []
     const commands: Array<ProposeItem> = []
     const admit = (from: NodeId | undefined, bytes: Uint8Array): void => {
       const ref = this.#nextRef++
       const verdict = proposed.admit(ref, from, bytes)
+      batchBytes += bytes.length
       if (verdict === "Apply") commands.push({ ref, bytes, from })
       else if (verdict === "Gap" && from !== undefined && !incomplete.includes(from)) {
         incomplete.push(from)
       }
     }
-    for (const bytes of writes.takeUnsent()) admit(undefined, bytes)
+    const ownBytes = forwarded.isEmpty ? limitBytes : limitBytes / 2
+    for (const bytes of writes.takeUnsent(ownBytes)) admit(undefined, bytes)
     const hasOwn = commands.length > 0
-    for (const { from, proposal } of forwarded.takeAll()) admit(from, proposal)
+    const restBytes = limitBytes - Math.min(batchBytes, ownBytes)
+    for (const { from, proposal } of forwarded.take(restBytes)) admit(from, proposal)
+    this.#batchSize.began(batchBytes, now * TICK_MILLIS)
     for (const from of incomplete) outbox.add(from, { _tag: "ForwardRefused", reason: "Gap" })
     // New commands make the leader add an entry with its current time (LeaderChores.ts). Duplicates
     // of commands in the log must not cause such an entry, so `commands` omits them.
@@ -463,8 +474,8 @@ export class Loop {
     const items = own.length === 0 ? commands : own.concat(commands)
     // Append the chores only with the first command: alone, they could take its room at every try.
     if (items.length > 0) this.#step({ _tag: "Propose", items, together: own.length + 1 })
-    // If the log had all own writes of the batch, there may be no disk write to cause a turn.
-    if (!hasOwn && writes.hasUnsent) this.#parts.offer({ _tag: "Wake" })
+    // If the log had all writes of the batch, there may be no disk write to cause a turn.
+    if ((!hasOwn && writes.hasUnsent) || !forwarded.isEmpty) this.#parts.offer({ _tag: "Wake" })
   }
 
   /** Goes before other commands and by itself, so that it gets the first room in a full log. */

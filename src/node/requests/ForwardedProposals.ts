@@ -12,7 +12,7 @@ export interface ForwardedProposal {
 }
 
 export class ForwardedProposals {
-  #waiting: Array<ForwardedProposal> = []
+  readonly #waiting: Array<ForwardedProposal> = []
   #bytes = 0
   readonly #limitBytes: number
 
@@ -34,10 +34,13 @@ export class ForwardedProposals {
     return true
   }
 
-  takeAll(): ReadonlyArray<ForwardedProposal> {
-    const all = this.#waiting
-    this.#waiting = []
-    this.#bytes = 0
-    return all
+  /** Removes the oldest proposals, until their size reaches `limitBytes`. */
+  take(limitBytes = Infinity): ReadonlyArray<ForwardedProposal> {
+    let [count, bytes] = [0, 0]
+    while (count < this.#waiting.length && bytes < limitBytes) {
+      bytes += this.#waiting[count++]!.proposal.length
+    }
+    this.#bytes -= bytes
+    return this.#waiting.splice(0, count)
   }
 }

@@ -5,7 +5,7 @@
 export class Sender {
   /**
    * Whether it sends only as fast as it is answered. Its writes then wait for as long as the log
-   * moves, and their timeout begins when they are sent. It must stay true while any write waits.
+   * moves. It must stay true while any write waits.
    */
   isPatient: boolean
   /** Returns what to log in place of a late write, or undefined to refuse that write. */
@@ -18,5 +18,13 @@ export class Sender {
 
   constructor({ isPatient = false } = {}) {
     this.isPatient = isPatient
+  }
+
+  /**
+   * Whether the timeout of a write begins anew when the write is sent. A client with substitutes has
+   * its own deadlines, and an unknown outcome would only make it send its whole window again.
+   */
+  get isTimedFromSending(): boolean {
+    return this.isPatient || this.substitute !== undefined
   }
 }

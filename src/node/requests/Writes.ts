@@ -242,10 +242,10 @@ export class Writes {
    * Returns the proposals to send now, in order. Their total size is about `limitBytes`. If
    * `hasUnsent`, at least one is returned.
    */
-  takeUnsent(limitBytes: number = this.#batchBytes): ReadonlyArray<Uint8Array> {
+  takeUnsent(limitBytes = Infinity): ReadonlyArray<Uint8Array> {
     const unsent: Array<Uint8Array> = []
     let bytes = 0
-    while (this.hasUnsent && bytes < limitBytes) {
+    while (this.hasUnsent && bytes < Math.min(limitBytes, this.#batchBytes)) {
       if (this.#cursor === this.#nextSequence) this.#number(this.#waiting.take())
       const write = this.#sent.get(this.#cursor)
       if (write === undefined) break
@@ -260,7 +260,7 @@ export class Writes {
   #number(write: Omit<Waiting, "answer"> & Pick<Sent, "answer">): void {
     const { answer, before, bytes, command, priority, sender } = write
     const sequence = this.#nextSequence++
-    const deadlineAt = sender?.isPatient === true
+    const deadlineAt = sender?.isTimedFromSending
       ? this.#now + this.#timeoutTicks
       : write.deadlineAt
     this.#sentBytes += bytes
@@ -370,7 +370,7 @@ export class Writes {
     const reason = isOverloaded() ? "Overloaded" : "NoLeader"
     const refuse = (write: Waiting): void => this.#refuse(write, reason)
     waiting.remove("passing", isOver, refuse)
-    waiting.remove("line", isLate, (write) => isOver(write) ? refuse(write) : this.#shed(write))
+    waiting.remove("line", isLate, (write) => this.#shed(write))
     waiting.remove("line", isOver, refuse)
     if (now >= this.#appliedAt + this.#timeoutTicks) waiting.remove("aside", isOver, refuse)
     // A long bulk load gets the small window of overload, so that the other writes stay fast.

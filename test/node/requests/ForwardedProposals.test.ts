@@ -4,13 +4,13 @@ import { ForwardedProposals } from "../../../src/node/requests/ForwardedProposal
 it("a forwarded proposal is taken once", () => {
   const [forwarded, proposal] = [new ForwardedProposals(), Uint8Array.of(1)]
   forwarded.add("n2", [proposal])
-  expect([forwarded.takeAll(), forwarded.takeAll()]).toEqual([[{ from: "n2", proposal }], []])
+  expect([forwarded.take(), forwarded.takeAll()]).toEqual([[{ from: "n2", proposal }], []])
 })
 
 it("forwarded proposals are refused beyond the limit, until the queue is emptied", () => {
   const forwarded = new ForwardedProposals(4)
   const add = (bytes: number) => forwarded.add("n2", [new Uint8Array(bytes)])
   expect([9, 1].map(add)).toEqual([true, false])
-  forwarded.takeAll()
+  forwarded.take()
   expect([2, 2, 1].map(add)).toEqual([true, true, false])
 })
