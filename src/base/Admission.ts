@@ -10,21 +10,32 @@ export const FIRST_WINDOW_BYTES = 1 << 20
 /** What a write counts in a window besides its command: many short writes take long, too. */
 export const ENTRY_BYTES = 384
 
-/** This share of the first window is added to each window, so that senders converge on equal rates. */
+/**
+ * This share of the first window is added to each window, so that senders converge on equal rates.
+ */
 const SPARE_SHARE = 1 / 8
 
 /** A window grows at most by this factor in a round trip, because other senders grow, too. */
 const GROWTH = 8
 
 /**
- * The target is the latency that the writes of a full window should have, as a share of the timeout.
- * It rises from `least` to `most` if even the fastest write is slow, as with slow fsyncs.
+ * The target is the latency that the writes of a full window should have, as a share of the
+ * timeout. It rises from `least` to `most` if even the fastest write is slow, as with slow fsyncs.
  */
 const TARGET = { least: 0.4, most: 0.8 }
 const OVERLOADED_TARGET = { least: 0.25, most: 0.5 }
 const TARGET_PER_FASTEST = 1.5
 
-/** A write has met a queue if it took both this share of the timeout, and so many fastest writes. */
+/**
+ * Bytes say little about the CPU time of scripts. So the window of a node is also full if applying
+ * it takes this share of the target. The mean time is that of about the last `entries`, of which
+ * one long script must not count in full.
+ */
+const APPLYING = { share: 1 / 3, entries: 32, mostMillis: 50 }
+
+/**
+ * A write has met a queue if it took both this share of the timeout, and so many fastest writes.
+ */
 const QUEUED = { share: 1 / 16, fastest: 4 }
 
 /** A lasting latency above this share of the timeout is overload, even if no write waits. */
@@ -34,9 +45,9 @@ const OVERLOADED_SHARE = 0.85
 const LEAST_WAIT_SHARE = 0.25
 
 /**
- * Overload begins with a phase that cuts the queue short. Then the queue may grow again, as a probe:
- * clients that wait for their replies also keep a long queue, but need no refusals. Each phase lasts
- * so many timeouts.
+ * Overload begins with a phase that cuts the queue short. Then the queue may grow again, as a
+ * probe: clients that wait for their replies also keep a long queue, but need no refusals. Each
+ * phase lasts so many timeouts.
  */
 const PHASE_TIMEOUTS = 2
 
@@ -52,10 +63,15 @@ const LIGHT = { bytes: 2 << 10, writes: 8, share: 1 / 8 }
  */
 const LONG_TRIAL_MILLIS = { normal: 100, overloaded: 500 }
 
+export const isLight = (bytes: number, pending: number): boolean =>
+  bytes <= LIGHT.bytes && pending < LIGHT.writes
+
 export class Admission {
   readonly timeoutMillis: number
   readonly #firstBytes: number
-  #windowBytes: number
+  #windowBytes = 0
+  #targetMillis = 0
+  #entryMillis = 0
   #fastest = Infinity
   /** A round ends with the first write that was sent in it. */
   #roundAt = -Infinity
@@ -66,11 +82,25 @@ export class Admission {
 
   constructor(timeoutMillis: number, firstBytes = FIRST_WINDOW_BYTES) {
     this.timeoutMillis = timeoutMillis
-    this.#windowBytes = this.#firstBytes = firstBytes
+    this.#firstBytes = firstBytes
+    this.reset()
   }
 
-  get windowBytes(): number {
-    return this.#windowBytes
+  /**
+   * How much of the window so many writes fill, whose commands have this size. From 1 on it is
+   * full.
+   */
+  fullness(count: number, bytes: number): number {
+    return Math.max(
+      (bytes + ENTRY_BYTES * count) / this.#windowBytes,
+      count * this.#entryMillis / (APPLYING.share * this.#targetMillis)
+    )
+  }
+
+  /** The node has applied so many entries of any sender in this time. */
+  applied(count: number, millis: number): void {
+    const mean = Math.min(millis / Math.max(1, count), APPLYING.mostMillis)
+    this.#entryMillis += (mean - this.#entryMillis) * Math.min(1, count / APPLYING.entries)
   }
 
   isOverloaded(now: number): boolean {
@@ -81,7 +111,9 @@ export class Admission {
     if (this.#phase(now) !== "Cutting") this.#overloadedAt = now
   }
 
-  /** A write has ended. When it was sent, `aheadBytes` were under way, including the write itself. */
+  /**
+   * A write has ended. When it was sent, `aheadBytes` were under way, including the write itself.
+   */
   ended(aheadBytes: number, sentAt: number, now: number): void {
     const { timeoutMillis } = this
     if (sentAt >= this.#roundAt) {
@@ -90,9 +122,9 @@ export class Admission {
     }
     const took = this.#latency = Math.max(1, now - sentAt)
     const fastest = this.#fastest = Math.min(this.#fastest, took)
-    if (this.#lastingLatency > OVERLOADED_SHARE * timeoutMillis) this.noteOverload(now)
+    if (this.#lastingLatency() > OVERLOADED_SHARE * timeoutMillis) this.noteOverload(now)
     const { least, most } = this.isOverloaded(now) ? OVERLOADED_TARGET : TARGET
-    const target = Math.max(
+    const target = this.#targetMillis = Math.max(
       least * timeoutMillis,
       Math.min(TARGET_PER_FASTEST * fastest, most * timeoutMillis)
     )
@@ -105,6 +137,7 @@ export class Admission {
   /** Call it when no write is pending. What was measured then says nothing about the next write. */
   reset(): void {
     this.#windowBytes = this.#firstBytes
+    this.#targetMillis = TARGET.least * this.timeoutMillis
     this.#fastest = Infinity
     this.#latency = this.#earlierLatency = 0
     this.#overloadedAt = -Infinity
@@ -116,17 +149,17 @@ export class Admission {
     if (left >= (1 - LEAST_WAIT_SHARE) * this.timeoutMillis) return false
     const phase = this.#phase(now)
     const latency = phase === "Normal"
-      ? this.#lastingLatency
+      ? this.#lastingLatency()
       : Math.max(this.#latency, this.#earlierLatency)
     const isLate = left <= NEEDED_LATENCIES[phase] * latency
     if (isLate) this.noteOverload(now)
     return isLate
   }
 
-  /** `pending` counts the writes of the same connection, and `lightBytes` all light writes. */
-  isLight(bytes: number, pending: number, lightBytes: number): boolean {
-    return bytes <= LIGHT.bytes && pending < LIGHT.writes &&
-      lightBytes < LIGHT.share * this.#windowBytes
+  /** `pending` counts the writes of the same connection, and `others` the light writes of all. */
+  mayPass(bytes: number, pending: number, others: { count: number; bytes: number }): boolean {
+    return isLight(bytes, pending) &&
+      this.fullness(others.count, others.bytes) < LIGHT.share
   }
 
   /** A trial that only waits for its verdict usually waits for the overloaded log itself. */
@@ -140,7 +173,7 @@ export class Admission {
   }
 
   /** One slow round may be a pause or an election. */
-  get #lastingLatency(): number {
+  #lastingLatency(): number {
     return Math.min(this.#latency, this.#earlierLatency)
   }
 
@@ -183,14 +216,16 @@ export class BatchSize {
   }
 }
 
-/** A connection that starts so many requests or bytes within this time is a bulk load. */
-const BULK = { requests: 256, bytes: 1 << 20, millis: 150 }
+/**
+ * A connection is a bulk load if it sends one of these amounts without a break between requests.
+ */
+const UNBROKEN = { requests: 256, bytes: 1 << 20, leastRequests: 4 }
 
-/** A bulk load ends with a rest of this length. */
-const BULK_REST_MILLIS = 500
+/** So is one that gets so far ahead in this time. Not even refusals would keep up with it. */
+const AHEAD = { requests: 768, bytes: 3 << 20, millis: 2_000 }
 
 /** After a slow reply, an ordinary client may have a backlog, which arrives like a bulk load. */
-const BACKLOG = { replyMillis: 500, millis: 10_000 }
+const BACKLOG = { replyMillis: 2_000, millis: 10_000 }
 
 /**
  * Recognizes a Redis connection that sends as fast as it is read. Backpressure slows such a client
@@ -198,21 +233,31 @@ const BACKLOG = { replyMillis: 500, millis: 10_000 }
  */
 export class BulkDetector {
   #isBulk = false
-  #answeredAt = -Infinity
+  /** What has arrived since the last break. */
+  #requests = 0
+  #bytes = 0
   #slowAt = -Infinity
+
+  /** A request has started. `hasMore` says whether a part of the next one has arrived. */
+  started(bytes: number, hasMore: boolean): void {
+    this.#requests = hasMore ? this.#requests + 1 : 0
+    this.#bytes = hasMore ? this.#bytes + bytes : 0
+  }
 
   /**
    * Call it for each write, with the unanswered requests before it and the start of the first one.
    * The result turns false again only if there are no such requests.
    */
   isBulk(requests: number, bytes: number, firstAt: number, now: number): boolean {
-    if (requests === 0 && now - this.#answeredAt > BULK_REST_MILLIS) this.#isBulk = false
-    return this.#isBulk ||= (requests >= BULK.requests || bytes >= BULK.bytes) &&
-      now - firstAt <= BULK.millis && now >= this.#slowAt + BACKLOG.millis
+    if (this.#isBulk && requests > 0) return true
+    const isUnbroken = this.#requests >= UNBROKEN.requests ||
+      (this.#bytes >= UNBROKEN.bytes && this.#requests >= UNBROKEN.leastRequests)
+    const isAhead = (requests >= AHEAD.requests || bytes >= AHEAD.bytes) &&
+      now - firstAt <= AHEAD.millis
+    return this.#isBulk = (isUnbroken || isAhead) && now >= this.#slowAt + BACKLOG.millis
   }
 
   answered(startedAt: number, now: number): void {
-    this.#answeredAt = now
     if (!this.#isBulk && now - startedAt > BACKLOG.replyMillis) this.#slowAt = now
   }
 }

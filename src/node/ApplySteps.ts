@@ -54,6 +54,8 @@ export interface Parts {
   readonly offer: (input: Input) => void
   /** Calls its work when the node may take the next step of a trial. */
   readonly rest: AfterIo
+  /** Is told how long it took to apply so many entries. */
+  readonly timed?: (entries: number, millis: number) => void
   readonly reportApplied?: ReportApplied | undefined
 }
 
@@ -62,6 +64,8 @@ export class ApplySteps {
   readonly #verdicts: Verdicts
   #steps: StepsTo<Index> | undefined
   #micros = 0
+  /** The time since `Parts.timed` was last called. */
+  #untoldMicros = 0
   #isResting = false
   #hasDiverged = false
   /** Whether the state machine is of no use until a snapshot is restored. */
@@ -174,7 +178,7 @@ export class ApplySteps {
     const before = applier.applied
     const elapsedMicros = Ticker.stopwatch(clock)
     const step = this.#steps.next()
-    this.#micros += elapsedMicros()
+    this.#count(applier.applied - before, elapsedMicros())
     const index = trials?.current()?.index ?? this.#tried.index
     if (index !== this.#tried.index) {
       const sinceMillis = monotonicMillis(clock)
@@ -193,6 +197,14 @@ export class ApplySteps {
     if (index > before) this.#restBefore(next)
     else if (next._tag !== "Applied" || reportApplied === undefined) offer(next)
     else reportApplied(next, next.index - before, offer)
+  }
+
+  #count(entries: number, micros: number): void {
+    this.#micros += micros
+    this.#untoldMicros += micros
+    if (entries === 0) return
+    this.#parts.timed?.(entries, this.#untoldMicros / 1_000)
+    this.#untoldMicros = 0
   }
 
   /** Looks for the verdict of the current trial. Returns what to log about it. */

@@ -70,6 +70,7 @@ export const make = (
     const applying: ApplySteps = new ApplySteps({
       applier,
       trials,
+      timed: (entries, millis) => writes.noteApplying(entries, millis),
       takeHold: () => {
         const drop = machine.takeDrop?.()
         return drop && SnapshotHold.after(drop, limits, options.bounds?.holdMillis)

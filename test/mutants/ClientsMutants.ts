@@ -106,9 +106,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A write is reported done when it is sent",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: "    this.#sent.add(sequence, { sequence, proposal, answer,",
-    replace: `    answer({ _tag: "Done", answer: new Uint8Array(0), index: 0 })
-    this.#sent.add(sequence, { sequence, proposal, answer: undefined,`
+    find: "      answer,\n      before,",
+    replace: `answer: void answer?.({ _tag: "Done", answer: new Uint8Array(0), index: 0 }), before,`
   },
   {
     id: "X13",
@@ -127,8 +126,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "node/requests/Writes.ts",
     find: `    this.#cursor = Math.max(this.#cursor, this.#first)
-    this.#bytes`,
-    replace: "    this.#bytes"
+    this.#release`,
+    replace: "    this.#release"
   },
   {
     id: "X17",
@@ -164,25 +163,17 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Writes wait forever on a node without a leader",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: "(queue.first?.deadlineAt ?? Infinity) <= now",
-    replace: "(queue.first?.deadlineAt ?? Infinity) <= -now"
+    find: "boolean => deadlineAt <= now",
+    replace: "boolean => deadlineAt <= -now"
   },
   {
     id: "X23",
     title: "A node that shuts down does not answer its pending writes",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: `      while (!queue.isEmpty) this.#refuse(queue.take(), "Stopping")
-    }
-    for (const write of this.#sent.values()) this.#abandon(write)
-`,
-    replace: `      while (!queue.isEmpty) queue.take()
-    }
-`,
-    test: {
-      file: "node/requests/Writes.test.ts",
-      name: "are all answered when the node stops: refused if unsent, else unknown"
-    }
+    find: `this.#refuse(this.#waiting.take(), "Stopping")
+    for (const write of this.#sent.values()) this.#abandon(write)`,
+    replace: "this.#waiting.take()"
   },
   {
     id: "X24",
@@ -234,8 +225,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Forwarded writes are proposed again in every turn",
     source: "analysis",
     file: "node/requests/ForwardedProposals.ts",
-    find: "    this.#waiting = []\n",
-    replace: "",
+    find: "splice(0, count)",
+    replace: "slice(0, count)",
     test: {
       file: "node/requests/ForwardedProposals.test.ts",
       name: "a forwarded proposal is taken once"

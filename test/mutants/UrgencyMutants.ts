@@ -88,7 +88,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A renewal delays the deadlines of the writes that it has passed",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: "else if (!write.isUrgent) break",
+    find: "else if (!write.isOutOfTurn) break",
     replace: "else break",
     test: {
       file: "node/requests/Writes.test.ts",

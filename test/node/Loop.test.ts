@@ -38,7 +38,7 @@ const make = (state: State, ahead = Session.make()) => {
     ...spies("persist", "offer"),
     applier: { lookAhead: () => ahead },
     applying: { ...spies("step", "follow", "verdict", "isOverwhelmed"), hasDiverged: false },
-    writes: new Writes(session, { bounds: { batchBytes: 1 } }),
+    writes: new Writes(session, { bounds: { batchBytes: 1, firstWindowBytes: Infinity } }),
     reads: new Reads(() => 0),
     forwarded: new ForwardedProposals(1),
     proposed: new OwnProposals(session.client),

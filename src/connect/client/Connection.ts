@@ -69,7 +69,9 @@ export class Connection {
   /** Whether a reply has come since the last check, and the oldest request at that check. */
   #wasHeard = false
   #oldestId: number | undefined
-  /** Whether a long message was under way since the last check, or the node has told of progress. */
+  /**
+   * Whether a long message was under way since the last check, or the node has told of progress.
+   */
   #hasProgressed = false
   /** For how long each state has lasted, in milliseconds, as `check` has counted. */
   readonly #lasted = { silent: 0, stalled: 0, leaderless: 0, idle: 0, sound: 0 }

@@ -35,7 +35,7 @@ import type { Registration } from "./Registration.js"
 const WINDOW_BYTES = 4 << 20
 
 /** Far less than that of a node, because a cluster has many clients. */
-const FIRST_WINDOW_BYTES = 16 << 10
+const FIRST_WINDOW_BYTES = 4 << 10
 
 /** From this request timeout on, a client would rather wait than have a node shed its writes. */
 const PATIENT_MILLIS = 2 * REQUEST_TIMEOUT_MILLIS
@@ -100,8 +100,8 @@ export class Writes {
   #unanswered = 0
   #bytes = 0
   #windowBytes = 0
-  /** Whether any node has been allowed to shed writes. */
-  #allowsShedding = false
+  /** The last connection whose node has been allowed to shed writes. */
+  #reportedTo: Failover["connection"]
   #unreportedRefusals = 0
 
   constructor(
@@ -207,11 +207,13 @@ export class Writes {
     if (connection === undefined) return
     const refused = this.#unreportedRefusals
     this.#unreportedRefusals = 0
-    this.#allowsShedding = true
+    this.#reportedTo = connection
     connection.send(NOTICE, { _tag: "Load", isPatient: this.#isPatient, refused })
   }
 
-  /** The node has dropped the command of the copy in flight. If there are others, the row decides. */
+  /**
+   * The node has dropped the command of the copy in flight. If there are others, the row decides.
+   */
   shed(sequence: number): void {
     this.#admission.noteOverload(this.#nowMillis())
     const write = this.#window[sequence - this.#settled - 1]
@@ -227,6 +229,7 @@ export class Writes {
 
   /** Answers the writes whose deadline has passed. Returns the next deadline. */
   expire(nowMillis: number, failure: Failure): number {
+    if (this.#unreportedRefusals > 0 && this.#reportedTo?.isUsable === true) this.reportLoad()
     let nextMillis = Infinity
     // An urgent write may have a later deadline than those behind it.
     for (const write of this.#window.concat(this.#urgent)) {
@@ -267,18 +270,14 @@ export class Writes {
     if (!isUrgent && (!hasRoom || this.#waiting.size === 0)) return false
     const now = this.#nowMillis()
     // Behind a long script, writes go to the log, so that SCRIPT KILL stops those that are scripts.
-    const isHeld = this.#loadBytes >= this.#admission.windowBytes &&
+    const isHeld = this.#admission.fullness(this.#window.length, this.#windowBytes) >= 1 &&
       this.#admission.isOverloaded(now) && this.#failover.connection?.isBusy !== true
     const write = isUrgent || !isHeld ? this.#takeWaiting() : undefined
     if (write === undefined) return false
     this.#window.push(write)
     write.sentAtMillis = now
-    write.aheadBytes = this.#loadBytes
+    write.aheadBytes = this.#windowBytes + ENTRY_BYTES * this.#window.length
     return true
-  }
-
-  get #loadBytes(): number {
-    return this.#windowBytes + ENTRY_BYTES * this.#window.length
   }
 
   /** No node has got a waiting write, so its refusal is certain. */
@@ -325,7 +324,7 @@ export class Writes {
       this.#settle(write, told)
     } else if (tag === "Skipped") {
       // If the caller still waits, a node has shed the write, or a rejection was lost.
-      this.#settle(write, this.#allowsShedding ? OVERLOADED : SKIPPED)
+      this.#settle(write, this.#reportedTo === undefined ? SKIPPED : OVERLOADED)
     } else if (tag === "Forgotten") {
       this.#settle(write, UNKNOWN)
     } else if (tag === "Gap" && write !== this.#window[0]) {

@@ -2,6 +2,7 @@
  * Passes the writes of one link to the node. In overload, a late write is shed: only its sequence
  * number is logged. A refusal would leave a gap, and send the client to a node that is as busy.
  */
+import { isLight } from "../../base/Admission.js"
 import * as ClientCommand from "../../contract/ClientCommand.js"
 import { isUrgent } from "../../contract/LeaseCommand.js"
 import type { Node, Status, WriteOutcome } from "../../node/Node.js"
@@ -18,6 +19,7 @@ export class ClientWrites {
   readonly #node: Target
   readonly #sender = new Sender()
   #mayShed = false
+  #lastBytes = 0
   #appliedWrites = 0
 
   constructor(node: Target, shed: (sequence: number) => void) {
@@ -34,6 +36,7 @@ export class ClientWrites {
   }
 
   write(command: Uint8Array, answer: (outcome: WriteOutcome) => void): void {
+    this.#lastBytes = command.length
     this.#node.write(command, answer, undefined, this.#sender)
   }
 
@@ -44,10 +47,14 @@ export class ClientWrites {
     if (meters !== undefined) meters.overloadRefusals += Math.min(refused, PENDING_WRITES)
   }
 
-  /** Whether writes are pending, and the node's queue has moved since the last call. */
+  /**
+   * Whether the node's queue has moved since the last call, and the client should wait for it. A
+   * light client should rather leave a slow node, because its few copies cost little.
+   */
   takeProgress({ appliedWrites = 0 }: Status): boolean {
     const hasMoved = appliedWrites > this.#appliedWrites
     this.#appliedWrites = appliedWrites
-    return hasMoved && this.#sender.pending > 0
+    const { inLine, pending } = this.#sender
+    return hasMoved && pending > 0 && (inLine > 0 || !isLight(this.#lastBytes, pending))
   }
 }

@@ -1,6 +1,6 @@
 /**
- * One source of writes at a node, such as a connection. Its writes keep their order, but in overload
- * they may pass those of other senders (WaitingWrites.ts).
+ * One source of writes at a node, such as a connection. Its writes keep their order, but in
+ * overload they may pass those of other senders (WaitingWrites.ts).
  */
 export class Sender {
   /**
@@ -21,8 +21,8 @@ export class Sender {
   }
 
   /**
-   * Whether the timeout of a write begins anew when the write is sent. A client with substitutes has
-   * its own deadlines, and an unknown outcome would only make it send its whole window again.
+   * Whether the timeout of a write begins anew when the write is sent. A client with substitutes
+   * has its own deadlines, and an unknown outcome would only make it send its whole window again.
    */
   get isTimedFromSending(): boolean {
     return this.isPatient || this.substitute !== undefined

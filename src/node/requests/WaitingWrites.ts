@@ -1,7 +1,7 @@
 /**
- * The writes of a node that have no sequence number yet (Writes.ts), and the order in which they get
- * one. Most of them stand in line. Some pass the line, and patient ones step aside from its head, so
- * that a bulk load cannot hold up the others for long.
+ * The writes of a node that have no sequence number yet (Writes.ts), and the order in which they
+ * get one. Most of them stand in line. Some pass the line, and patient ones step aside from its
+ * head, so that a bulk load cannot hold up the others for long.
  */
 import { ENTRY_BYTES } from "../../base/Admission.js"
 import { Queue } from "../../base/Queue.js"

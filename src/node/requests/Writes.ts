@@ -10,8 +10,8 @@
  * without a number, and by the link of a follower (Forwarding.ts).
  *
  * An unsent write is refused when it is too late to send it. At its deadline, a sent write is
- * answered with `UnknownOutcome`, and from then on is resent without its command: the session cannot
- * skip a sequence number.
+ * answered with `UnknownOutcome`, and from then on is resent without its command: the session
+ * cannot skip a sequence number.
  */
 import { Admission, ENTRY_BYTES } from "../../base/Admission.js"
 import { SequenceMap } from "../../base/SequenceMap.js"
@@ -112,11 +112,14 @@ export class Writes {
   #cursor = 1
   #bytes = 0
   #sentBytes = 0
-  #lightBytes = 0
+  /** The pending light writes, which have a small window of their own. */
+  readonly #light = { count: 0, bytes: 0 }
   #appliedBytes = 0
   /** The time of the last call of `expire`, and that time when a write was last applied. */
   #now = 0
   #appliedAt = -Infinity
+  /** When writes last waited for the window. */
+  #backlogAt = -Infinity
   /** When the meter of refusals has last grown. Clients add to it, too. */
   #refusals = { count: 0, at: -Infinity }
   readonly #windowBytes: number
@@ -164,14 +167,12 @@ export class Writes {
       (this.#waiting.size > 0 && !this.#isWindowFull())
   }
 
-  #isWindowFull(count = this.#sent.size, commandBytes = this.#sentBytes): boolean {
+  #isWindowFull(count = this.#sent.size, bytes = this.#sentBytes): boolean {
     // Each round trip takes at least one entry, however large.
     if (count < WINDOW_ROUND_TRIPS) return false
-    const bytes = commandBytes + ENTRY_BYTES * count
-    if (bytes - this.#lightBytes >= this.#admission.windowBytes && !this.#isInLongTrial()) {
-      return true
-    }
-    const excessBytes = bytes - this.#windowBytes
+    const fullness = this.#admission.fullness(count - this.#light.count, bytes - this.#light.bytes)
+    if (fullness >= 1 && !this.#isInLongTrial()) return true
+    const excessBytes = bytes + ENTRY_BYTES * count - this.#windowBytes
     if (excessBytes <= 0) return false
     return excessBytes > this.windowGrowthBytes || this.#urgency?.isExpected() === true
   }
@@ -189,6 +190,11 @@ export class Writes {
   /** Whether the writes that were sent and are not applied yet could hold up a slow link. */
   get isBulky(): boolean {
     return this.#sentBytes > BULK_BYTES
+  }
+
+  /** See `Admission.applied`. */
+  noteApplying(entries: number, millis: number): void {
+    this.#admission.applied(entries, millis)
   }
 
   /** Returns how much has left the window since the last call. */
@@ -221,11 +227,16 @@ export class Writes {
     }
     const priority = isUrgent ? "Urgent" : this.#isLight(command, sender) ? "Light" : undefined
     this.#bytes += bytes
-    if (priority === "Light") this.#lightBytes += bytes + ENTRY_BYTES
+    if (priority === "Light") this.#countLight(1, bytes)
     this.#waiting.add({ command, bytes, answer, before, deadlineAt, sender, priority })
     if (sender === undefined) return
     sender.pending++
     sender.isCrowded = 2 * this.pending > this.#limit || 2 * this.#bytes > this.#limitBytes
+  }
+
+  #countLight(count: number, bytes: number): void {
+    this.#light.count += count
+    this.#light.bytes += bytes
   }
 
   #isLight(command: Uint8Array | undefined, sender: Sender | undefined): boolean {
@@ -234,7 +245,7 @@ export class Writes {
     if (command === undefined) return true
     // No write passes one of its own sender, and no verdict the scripts that it is to stop.
     return sender?.inLine === 0 &&
-      this.#admission.isLight(command.length, sender.pending, this.#lightBytes) &&
+      this.#admission.mayPass(command.length, sender.pending, this.#light) &&
       !(this.#trials?.current() !== undefined && this.#trials.isVerdict(command))
   }
 
@@ -363,11 +374,14 @@ export class Writes {
 
   #expireWaiting(hasLeader: boolean): void {
     const [now, waiting] = [this.#now, this.#waiting]
-    const isOverloaded = (): boolean => hasLeader && this.#hasBacklog()
     const isLate = ({ deadlineAt }: Waiting): boolean =>
-      isOverloaded() && this.#admission.isLate(deadlineAt * TICK_MILLIS, now * TICK_MILLIS)
+      hasLeader && this.#hasBacklog() &&
+      this.#admission.isLate(deadlineAt * TICK_MILLIS, now * TICK_MILLIS)
     const isOver = ({ deadlineAt }: Waiting): boolean => deadlineAt <= now
-    const reason = isOverloaded() ? "Overloaded" : "NoLeader"
+    if (this.#hasBacklog()) this.#backlogAt = now
+    const reason = hasLeader && now < this.#backlogAt + this.#timeoutTicks
+      ? "Overloaded"
+      : "NoLeader"
     const refuse = (write: Waiting): void => this.#refuse(write, reason)
     waiting.remove("passing", isOver, refuse)
     waiting.remove("line", isLate, (write) => this.#shed(write))
@@ -379,7 +393,9 @@ export class Writes {
     }
   }
 
-  /** Takes a late write out of the line. A verdict, or the substitute of a write, is sent at once. */
+  /**
+   * Takes a late write out of the line. A verdict, or the substitute of a write, is sent at once.
+   */
   #shed(write: Waiting): void {
     const { command: given, sender } = write
     const command = given && (this.#trials?.isVerdict(given) ? given : sender?.substitute?.(given))
@@ -412,7 +428,7 @@ export class Writes {
 
   #release({ bytes, priority, sender }: Sent | Waiting): void {
     this.#bytes -= bytes
-    if (priority === "Light") this.#lightBytes -= bytes + ENTRY_BYTES
+    if (priority === "Light") this.#countLight(-1, -bytes)
     if (sender !== undefined) sender.pending--
   }
 

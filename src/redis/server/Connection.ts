@@ -323,7 +323,7 @@ export class Connection {
       heldBytes: Requests.heldBytes(request),
       overheadBytes: Requests.overheadBytes(request, this.parser) + this.transaction.takeEnded(),
       isStarted: false
-    })
+    }, this.parser.bufferedBytes > 0)
   }
 
   private start({ command, kind, plan, words }: Request): PendingReply {

@@ -120,12 +120,14 @@ export class UnansweredRequests extends Pipeline<Waiting> {
       this.#client.caching === undefined
   }
 
-  override add(waiting: Waiting): void {
+  /** `hasMore` says whether a part of the next request has arrived. */
+  override add(waiting: Waiting, hasMore = false): void {
     const { request: { kind, plan }, sinceMillis } = waiting
     if (kind === "Write" || kind === "Exec") {
       const firstAt = (this.first ?? waiting).sinceMillis
       this.sender.isPatient = this.#bulk.isBulk(this.length, this.#heldBytes, firstAt, sinceMillis)
     }
+    this.#bulk.started(waiting.heldBytes, hasMore)
     super.add(waiting)
     this.#heldBytes += waiting.heldBytes
     this.#otherBytes += waiting.overheadBytes

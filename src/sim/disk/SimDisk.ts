@@ -341,7 +341,9 @@ export class SimDisk {
     return Math.max(1, this.#enqueue(bytes) + this.#micros(disk.sync) + stall, stalled)
   }
 
-  /** Queues bytes for the device, which all files share. Returns the time until they are written. */
+  /**
+   * Queues bytes for the device, which all files share. Returns the time until they are written.
+   */
   #enqueue(bytes: number): number {
     const { nowMicros, scenario: { disk: { bytesPerSecond } } } = this.#world
     if (bytesPerSecond === undefined) return 0

@@ -1,7 +1,8 @@
 /**
  * Checks that a leader soon steps down if it cannot write to its disk, or no majority answers its
  * heartbeats (thesis 6.2). Data that gets through excuses a voter for one election timeout, and a
- * round for `BUSY_TIMEOUTS` at most. A stalled disk is excused for as long, but only while every majority includes a voter that waits for its disk.
+ * round for `BUSY_TIMEOUTS` at most. A stalled disk is excused for as long, but only while every
+ * majority includes a voter that waits for its disk.
  */
 import * as Quorum from "../../../raft/election/Quorum.js"
 import type { NodeId } from "../../../raft/Event.js"

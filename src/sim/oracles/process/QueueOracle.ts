@@ -15,7 +15,9 @@ const OWN_READS = 1
 /** A follower's window: so many writes and times `Limits.inflightBytes`, and a write's overhead. */
 const WINDOW = { roundTrips: 3, entryBytes: 384 }
 
-/** Admission has a window of at least this share of the first one, and lets a write wait so long. */
+/**
+ * Admission has a window of at least this share of the first one, and lets a write wait so long.
+ */
 const ADMISSION = { firstBytes: 1 << 20, leastShare: 1 / 8, waitShare: 1 / 8 }
 
 interface Open {
@@ -42,11 +44,9 @@ export class QueueOracle implements StepOracle {
   /** Writes with an unknown outcome may keep their room until a later one is applied. */
   #unknown: Array<Open> = []
   #ticks = 0
-  /** As of the last tick. The first write that it expires may be the last request for a lease. */
-  #expectsUrgent = false
-  #isLeader = false
-  /** The last tick that has found a window full. One tick may refuse all writes behind it. */
+  /** The last tick that has found a window full. */
   #fullAt = -1
+  #node: Node["Type"] | undefined
   readonly #senders = new WeakSet<Sender>()
 
   constructor(world: World, { trials, urgency }: Machine) {
@@ -59,6 +59,7 @@ export class QueueOracle implements StepOracle {
 
   watch(node: Node["Type"]): Node["Type"] {
     if (this.#world.scenario.bounds === undefined) return node
+    this.#node = node
     return {
       ...node,
       write: (command, answer, ...rest) => {
@@ -69,7 +70,7 @@ export class QueueOracle implements StepOracle {
         this.#writes.add(open)
         this.#watchSubstitutes(rest[1])
         node.write(command, (outcome) => {
-          if (isOverloaded(outcome) && !this.#wasHeldBack(node, calledMicros)) {
+          if (isOverloaded(outcome) && !this.#wasHeldBack(open, calledMicros)) {
             this.#checkRefusal(node, "write", this.#mayRefuseWrite(node))
           }
           if (outcome._tag === "UnknownOutcome") this.#unknown.push(open)
@@ -106,21 +107,20 @@ export class QueueOracle implements StepOracle {
   }
 
   /** A write may be refused when it has waited behind a window, by a fast clock. */
-  #wasHeldBack(node: Node["Type"], calledMicros: number): boolean {
+  #wasHeldBack({ ticks }: Open, calledMicros: number): boolean {
     const { nowMicros, scenario } = this.#world
-    if (this.#mayFillWindow(node)) this.#fullAt = this.#ticks
-    return this.#fullAt === this.#ticks &&
+    return this.#fullAt >= ticks &&
       nowMicros - calledMicros > 1_000 * scenario.requestTimeoutMillis * ADMISSION.waitShare
   }
 
-  /** Whether the writes, including the one that is refused now, are enough to fill a window. */
-  #mayFillWindow(node: Node["Type"]): boolean {
+  /** Whether the writes are enough to fill a window. */
+  #mayFillWindow(isLeader: boolean): boolean {
     const { bounds, limits } = this.#world.scenario
-    const count = node.status().pendingWrites! + 1
+    const count = this.#node!.status().pendingWrites!
     const bytes = bytesOf([...this.#writes, ...this.#unknown])
     const windowBytes = Math.min(
       ADMISSION.leastShare * (bounds?.firstWindowBytes ?? ADMISSION.firstBytes),
-      this.#isLeader && !this.#expectsUrgent ? Infinity : WINDOW.roundTrips * limits.inflightBytes
+      isLeader && !this.#urgency?.isExpected() ? Infinity : WINDOW.roundTrips * limits.inflightBytes
     )
     return count >= WINDOW.roundTrips && bytes + count * WINDOW.entryBytes >= windowBytes
   }
@@ -138,8 +138,7 @@ export class QueueOracle implements StepOracle {
 
   check({ before: { config, role }, event }: Stepped): void {
     if (event._tag !== "Tick") return
-    this.#expectsUrgent = this.#urgency?.isExpected() === true
-    this.#isLeader = role === "Leader"
+    if (this.#writes.size > 0 && this.#mayFillWindow(role === "Leader")) this.#fullAt = this.#ticks
     // The turn that refuses a request may begin with a tick.
     const isKept = ({ isSpared, ticks }: Open): boolean => !isSpared && ticks < this.#ticks
     const [reads, writes] = [[...this.#reads].filter(isKept), [...this.#writes].filter(isKept)]

@@ -3,8 +3,9 @@ import { QueueOracle } from "../../../../src/sim/oracles/process/QueueOracle.js"
 import { follower, leader, tick } from "../../../raft/Fixtures.js"
 
 it.each([
-  ["a lease was wanted at that tick", true, leader(), 0, []],
-  ["a leader has many writes", false, leader(), 8, ["bounded"]],
+  ["a lease was wanted at that tick", true, leader(), 8, []],
+  ["a leader has filled the least window of admission", false, leader(), 342, []],
+  ["a leader has room in any window", false, leader(), 341, ["bounded"]],
   ["a follower's window is full", false, follower(), 8, []],
   ["a follower's window has room", false, follower(), 7, ["bounded"]]
 ])(
