@@ -41,10 +41,6 @@ export class WaitingWrites {
     return !this.#lanes.passing.isEmpty
   }
 
-  get firstAside(): Waiting | undefined {
-    return this.#lanes.aside.first
-  }
-
   add(write: Waiting): void {
     this.#size++
     if (write.priority !== undefined) return this.#lanes.passing.add(write)

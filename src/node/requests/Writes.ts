@@ -367,9 +367,15 @@ export class Writes {
     if (count > this.#refusals.count) this.#refusals = { count, at: now }
     if (this.#waiting.size > 0) this.#expireWaiting(hasLeader)
     for (const write of this.#sent.values()) {
-      if (write.deadlineAt <= now) this.#abandon(write)
+      const isOver = write.deadlineAt <= now
+      if (isOver && write.sender?.isPatient === true && this.#isMoving()) continue
+      if (isOver) this.#abandon(write)
       else if (!write.isOutOfTurn) break
     }
+  }
+
+  #isMoving(): boolean {
+    return this.#now < this.#appliedAt + this.#timeoutTicks
   }
 
   #expireWaiting(hasLeader: boolean): void {
@@ -386,11 +392,7 @@ export class Writes {
     waiting.remove("passing", isOver, refuse)
     waiting.remove("line", isLate, (write) => this.#shed(write))
     waiting.remove("line", isOver, refuse)
-    if (now >= this.#appliedAt + this.#timeoutTicks) waiting.remove("aside", isOver, refuse)
-    // A long bulk load gets the small window of overload, so that the other writes stay fast.
-    if (waiting.firstAside !== undefined && isOver(waiting.firstAside)) {
-      this.#admission.noteOverload(now * TICK_MILLIS)
-    }
+    if (!this.#isMoving()) waiting.remove("aside", isOver, refuse)
   }
 
   /**
