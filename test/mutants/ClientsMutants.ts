@@ -173,7 +173,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/requests/Writes.ts",
     find: `this.#refuse(this.#waiting.take(), "Stopping")
     for (const write of this.#sent.values()) this.#abandon(write)`,
-    replace: "this.#waiting.take()"
+    replace: "this.#waiting.take()",
+    test: {
+      file: "node/requests/Writes.test.ts",
+      name: "are all answered when the node stops: refused if unsent, else unknown"
+    }
   },
   {
     id: "X24",

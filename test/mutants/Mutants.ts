@@ -2,6 +2,7 @@
  * All bugs that the simulator or a named test must find.
  */
 import { mutants as adapters } from "./AdapterMutants.js"
+import { mutants as admission } from "./AdmissionMutants.js"
 import { mutants as calls } from "./CallMutants.js"
 import { mutants as catchUp } from "./CatchUpMutants.js"
 import { mutants as changes } from "./ChangesMutants.js"
@@ -76,6 +77,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...databases,
   ...waiters,
   ...urgency,
+  ...admission,
   ...catchUp,
   ...congestion,
   ...regressions

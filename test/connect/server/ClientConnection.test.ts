@@ -410,3 +410,12 @@ describe("the keys that a node tracks for a near cache", () => {
     expect([store.observers.has(trackers), trackers.table.size]).toEqual([false, 0])
   })
 })
+
+it("a node tells of progress during a long read, and suspends no timeout", () => {
+  const { apply, grant, send, take } = connected()
+  for (let key = 0; key < 1_000; key++) apply("SET", String(key).padEnd(1_000), "1")
+  send({ _tag: "Command", words: Command.words("KEYS", "*"), mode: "stale", draw: 0, seen: 0 })
+  grant(1)
+  send({ _tag: "Hello" })
+  expect(take()).toMatchObject([Protocol.PROGRESS, { _tag: "Welcome" }])
+})

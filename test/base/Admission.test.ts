@@ -1,0 +1,96 @@
+import { describe, expect, it } from "vitest"
+import { Admission, BatchSize, BulkDetector } from "../../src/base/Admission.js"
+
+const MIB = 1 << 20
+
+/** After rounds of 1 MiB with these latencies, which end at time 0. */
+const after = (...latencies: Array<number>) => {
+  const admission = new Admission(5_000)
+  let now = -latencies.reduce((sum, each) => sum + each, 0)
+  for (const each of latencies) admission.ended(MIB, now, now += each)
+  return admission
+}
+
+describe("admission", () => {
+  it("takes one slow round for a pause, and two for overload", () => {
+    expect([after(10, 3_000), after(3_000, 3_000)].map((each) => each.isLate(2_000, 0)))
+      .toEqual([false, true])
+  })
+
+  it("cuts the queue after a refusal, and lets it grow again ten seconds later", () => {
+    const admission = after(1_200, 1_200)
+    const isLate = (waited: number, now: number) => admission.isLate(now + 5_000 - waited, now)
+    expect([isLate(2_800, 0), isLate(4_000, 0)]).toEqual([false, true])
+    expect([isLate(1_000, 1), isLate(1_300, 1), isLate(2_800, 10_000)]).toEqual([
+      false,
+      true,
+      false
+    ])
+  })
+
+  it("shrinks the window for a queue, but not if even the fastest write is slow", () => {
+    expect(after(10, 3_000).fullness(1, MIB)).toBeGreaterThan(1)
+    expect(after(3_000, 3_000).fullness(1, MIB)).toBeLessThan(1)
+  })
+
+  it("fills the window with a few costly scripts, but not after one long script", () => {
+    const [costly, once] = [after(), after()]
+    costly.applied(100, 1_000)
+    once.applied(1, 60_000)
+    expect([costly, once].map((each) => each.fullness(100, 0) >= 1)).toEqual([true, false])
+  })
+})
+
+it.each([
+  ["stays small on a disk with little throughput", (bytes: number) => bytes / 2_000, false],
+  ["grows on a fast disk", () => 5, true],
+  ["grows if each fsync is slow", () => 600, true]
+])("a leader's batch %s", (_, millisOf, grows) => {
+  const size = new BatchSize()
+  let [bytes, now] = [1_000, 0]
+  for (let round = 0; round < 3; round++) {
+    size.began(bytes, now)
+    bytes = size.nextBytes(now += millisOf(bytes))
+  }
+  expect(bytes > MIB).toBe(grows)
+})
+
+describe("a connection", () => {
+  const sends = (
+    count: number,
+    bytes: number,
+    millis: number,
+    hasMore: boolean,
+    detector = new BulkDetector()
+  ) =>
+    Array.from({ length: count }, (_, sent) => {
+      detector.started(bytes, hasMore)
+      return detector.isBulk(sent, sent * bytes, 0, millis * sent / count)
+    }).at(-1)
+
+  it("is a bulk load if it sends without a break, however slowly, or gets far ahead", () => {
+    expect([
+      sends(300, 10, 9_000, true),
+      sends(30, 50_000, 9_000, true),
+      sends(800, 10, 900, false)
+    ])
+      .toEqual([true, true, true])
+  })
+
+  it("is no bulk load if it keeps its own pace, or sends a large value", () => {
+    expect([sends(80, 50_000, 5_000, false), sends(2, MIB, 1, true)]).toEqual([false, false])
+  })
+
+  it("is no bulk load if slow replies have caused its backlog", () => {
+    const detector = new BulkDetector()
+    detector.answered(-3_000, 0)
+    expect(sends(300, 10, 1, true, detector)).toBe(false)
+  })
+
+  it("stays a bulk load until all its requests are answered", () => {
+    const detector = new BulkDetector()
+    sends(300, 10, 1, true, detector)
+    detector.started(10, false)
+    expect([1, 0].map((left) => detector.isBulk(left, 0, 0, 9_000))).toEqual([true, false])
+  })
+})

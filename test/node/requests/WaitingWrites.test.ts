@@ -1,0 +1,129 @@
+import { describe, expect, it } from "vitest"
+import { Sender } from "../../../src/node/requests/Sender.js"
+import { Writes } from "../../../src/node/requests/Writes.js"
+import type { Trial } from "../../../src/service/StateMachine.js"
+import * as Proposal from "../../../src/wire/Proposal.js"
+
+const TIMEOUT = 500
+const nameOf = (command?: Uint8Array) => new TextDecoder().decode(command).trim()
+
+/** A node whose window is full. A name in capitals stands for a write that is not light. */
+const overloaded = (trial?: Partial<Trial>) => {
+  const meters = { overloadRefusals: 0, unknownWrites: 0 }
+  const writes = new Writes({ client: "00112233445566aa", epoch: 1 }, {
+    bounds: { firstWindowBytes: 8_000, pendingWrites: 30 },
+    meters,
+    trials: { current: () => trial as Trial, isVerdict: (bytes) => nameOf(bytes) === "kill" }
+  })
+  const failed: Array<string> = []
+  const add = (names: string, sender?: Sender, deadlineAt = TIMEOUT) => {
+    for (const name of names.split(" ")) {
+      const command = new TextEncoder().encode(name.padEnd(/^[A-Z]/.test(name) ? 3_000 : 0))
+      writes.add(
+        command,
+        (outcome) => {
+          if (outcome._tag === "Done") return
+          failed.push(`${name} ${outcome._tag === "Refused" ? outcome.reason : outcome._tag}`)
+        },
+        deadlineAt,
+        undefined,
+        sender
+      )
+    }
+  }
+  const send = () =>
+    writes.takeUnsent().map((each) => nameOf(Proposal.decode(each)!.command)).join(" ")
+  const apply = (count = Infinity) => {
+    while (count-- > 0 && writes.oldestSent) writes.applied(writes.oldestSent, 1, Uint8Array.of())
+  }
+  add("X Y Z", undefined, Infinity)
+  send()
+  return { add, apply, failed, meters, send, writes }
+}
+
+describe("while the window of a node is full", () => {
+  it("a light write passes the writes of other senders, but not those of its own", () => {
+    const { add, apply, send } = overloaded()
+    add("A1 a2", new Sender())
+    add("embedded")
+    add("b", new Sender())
+    expect(send()).toBe("b")
+    apply()
+    expect(send()).toBe("A1 a2 embedded")
+  })
+
+  it("only a few light writes pass at a time", () => {
+    const { add, send } = overloaded()
+    for (const name of "abcdef") add(name, new Sender())
+    expect(send()).toBe("a b c")
+  })
+
+  it("a late write is refused, is never sent, and shows as overload for ten seconds", () => {
+    const { add, apply, failed, meters, send, writes } = overloaded()
+    add("A")
+    writes.expire(TIMEOUT, true)
+    apply()
+    expect([failed, send(), meters.overloadRefusals]).toEqual([["A Overloaded"], "", 1])
+    const shown = [1, 1_001].map((
+      ticks
+    ) => (writes.expire(TIMEOUT + ticks), writes.hasRefusedLately))
+    expect(shown).toEqual([true, false])
+  })
+
+  it("a substitute follows the earlier writes of its sender, and gets a new timeout", () => {
+    const { add, failed, send, writes } = overloaded()
+    const sender = new Sender()
+    sender.substitute = () => new TextEncoder().encode("skip")
+    add("a1", sender, TIMEOUT + 9)
+    add("A2", sender)
+    writes.expire(TIMEOUT, true)
+    expect([failed, send()]).toEqual([[], "a1 skip"])
+  })
+
+  it("a bulk load keeps its order, and takes turns with the other writes", () => {
+    const { add, apply, send, writes } = overloaded()
+    const bulk = new Sender({ isPatient: true })
+    add("B1 B2 B3", bulk)
+    writes.expire(1, true)
+    add("B4", bulk)
+    add("A1 A2")
+    apply()
+    expect(send()).toBe("B1 A1 B2 A2 B3 B4")
+  })
+
+  it("a bulk load waits for as long as writes are applied", () => {
+    const { add, apply, failed, writes } = overloaded()
+    add("B", new Sender({ isPatient: true }))
+    writes.expire(400, true)
+    apply(1)
+    writes.expire(399 + TIMEOUT, true)
+    expect(failed).toEqual([])
+    writes.expire(400 + TIMEOUT, true)
+    expect(failed).toEqual(["B Overloaded"])
+  })
+
+  it("a sender learns that the queue is half full", () => {
+    const { add } = overloaded()
+    const sender = new Sender()
+    const crowded = Array.from({ length: 20 }, () => (add("B", sender), sender.isCrowded))
+    expect(crowded.indexOf(true)).toBe(12)
+  })
+
+  it("a long script lets all writes into the log, ahead of a kill", () => {
+    const trial = { isDecided: false, isWaiting: false, millis: 20 }
+    const { add, send } = overloaded(trial)
+    add("S1 S2", new Sender())
+    add("kill", new Sender())
+    expect(send()).toBe("")
+    trial.millis = 100
+    expect(send()).toBe("S1 S2 kill")
+  })
+
+  it("a script that only waits for its verdict lets no write in, except a late kill", () => {
+    const { add, send, writes } = overloaded({ isDecided: false, isWaiting: true, millis: 2_000 })
+    add("S kill")
+    expect(send()).toBe("")
+    writes.expire(TIMEOUT, true)
+    expect(send()).toBe("kill")
+  })
+})
