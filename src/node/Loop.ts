@@ -433,13 +433,14 @@ export class Loop {
 
   /**
    * Proposes the waiting commands as one batch. While a batch is written to disk, new commands wait
-   * for the next one.
+   * for the next one. They do not wait for a compaction: if that stalls, only new entries show
+   * whether the other disks stall, too.
    */
   #propose(): void {
     const { applier, chores, forwarded, outbox, proposed, writes } = this.#parts
     const { log, now, progress, term, transfer, writes: underWay } = this.#state
     // Let commands wait for the next leader during a leadership transfer.
-    if (underWay.length > 0 || transfer !== undefined) return
+    if (underWay.some(({ last }) => last > 0) || transfer !== undefined) return
     if (!proposed.prepare(term, () => applier.lookAhead(log, this.#cursor))) return
     this.#proposeVerdict()
     if (this.#parts.applying.isOverwhelmed(this.#state)) return
