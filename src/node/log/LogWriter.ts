@@ -24,6 +24,7 @@ import type { LogIndex } from "./LogIndex.js"
 import * as Segment from "./Segment.js"
 import * as SnapshotFiles from "./SnapshotFiles.js"
 import * as StorageFailure from "./StorageFailure.js"
+import { UnsyncedLimit } from "./UnsyncedLimit.js"
 
 /**
  * The state of the log after the last write, and the list of segments. A new segment begins with
@@ -57,6 +58,9 @@ export class LogWriter {
   /** The fiber of the latest deferred sync. It may have ended. */
   #syncing: Fiber.Fiber<void, unknown> = Fiber.void
   #isSyncing = false
+  /** Whether the disk is carrying out a deferred sync. `#isSyncing` includes the wait before it. */
+  #isFlushing = false
+  readonly #unsyncedLimit = new UnsyncedLimit()
   /** The latest fiber that removes files that are no longer needed. It may have ended. */
   #removal: Fiber.Fiber<void, unknown> = Fiber.void
   #isRemoving = false
@@ -151,12 +155,14 @@ export class LogWriter {
       return
     }
     const next = advance(this.#tail, writes)
-    const syncsLater = writes.every((write) => write._tag === "Persist" && write.syncsLater)
-    const frame = this.#encode(records, syncsLater)
+    const maySyncLater = writes.every((write) => write._tag === "Persist" && write.syncsLater)
+    const frame = this.#encode(records, maySyncLater)
+    const unsyncedBytes = this.#lastSegment().sizeBytes - this.#syncedBytes + frame.length
+    const syncsLater = maySyncLater && this.#mayLeaveUnsynced(unsyncedBytes)
     const elapsedMicros = syncsLater ? undefined : Ticker.stopwatch(this.#clock)
     const written = (error?: DiskError): void => {
       if (error !== undefined) return done(Exit.fail(this.#fail(error)))
-      if (elapsedMicros !== undefined) this.syncDurations.add(elapsedMicros())
+      if (elapsedMicros !== undefined) this.#measured(unsyncedBytes, elapsedMicros())
       this.#written(records, next, frame.length)
       if (syncsLater) this.#syncSoon()
       else this.#syncedBytes = this.#lastSegment().sizeBytes
@@ -180,6 +186,21 @@ export class LogWriter {
     )
   }
 
+  /** Records how long a sync of `bytes` has taken. */
+  #measured(bytes: number, micros: number): void {
+    this.syncDurations.add(micros)
+    this.#unsyncedLimit.synced(bytes, micros / 1_000)
+  }
+
+  /**
+   * Without a limit, an overloaded disk would seem fast until a new segment has to wait for the whole
+   * backlog. But if a fast disk stalls in a deferred sync, writes go on, because it will catch up.
+   */
+  #mayLeaveUnsynced(bytes: number): boolean {
+    const limit = this.#unsyncedLimit
+    return bytes <= limit.bytes || (this.#isFlushing && !limit.isDiskSlow)
+  }
+
   #isSynced(): boolean {
     return this.#syncedBytes === this.#lastSegment().sizeBytes
   }
@@ -193,13 +214,16 @@ export class LogWriter {
       if (this.#isSynced() || this.#failure !== undefined) return Effect.void
       const { file, sequence, sizeBytes } = this.#lastSegment()
       const elapsedMicros = Ticker.stopwatch(this.#clock)
+      const unsyncedBytes = sizeBytes - this.#syncedBytes
+      this.#isFlushing = true
       // Record a failure here, because an interrupted caller would not.
       const synced = Effect.tapError(
         this.#disk.sync(file),
         (error) => Effect.succeed(this.#fail(error))
       )
       return Effect.map(synced, () => {
-        this.syncDurations.add(elapsedMicros())
+        this.#isFlushing = false
+        this.#measured(unsyncedBytes, elapsedMicros())
         if (sequence !== this.#lastSegment().sequence) return
         this.#syncedBytes = Math.max(this.#syncedBytes, sizeBytes)
       })

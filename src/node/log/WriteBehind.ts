@@ -2,12 +2,13 @@
  * Writes a large file from two buffers: one is filled while the other is written. On a busy node
  * each wait for the disk takes a whole turn of the event loop, so each has to move megabytes.
  */
-import { Effect, Fiber } from "effect"
+import { Duration, Effect, Fiber } from "effect"
 import type { Scope } from "effect"
 import type { Disk, DiskError } from "../../service/Disk.js"
+import { UnsyncedLimit } from "./UnsyncedLimit.js"
 
 /**
- * A large file is synced each time this many bytes were written. The limit is low because syncs of
+ * A large file is synced at the latest when this many bytes were written. The limit is low because syncs of
  * the log have to wait during such a sync, and a leader whose disk takes too long steps down.
  */
 export const UNSYNCED_LIMIT_BYTES = 4 * 1024 * 1024
@@ -29,17 +30,23 @@ export const make = (
     let buffer: Uint8Array | undefined
     let spare: Uint8Array | undefined
     let [filledBytes, unsyncedBytes] = [0, 0]
+    const limit = new UnsyncedLimit()
     let writing: Fiber.Fiber<void, DiskError> = Fiber.void
 
     const write = (bytes: Uint8Array): Effect.Effect<void, DiskError> =>
       Effect.gen(function*() {
-        yield* disk.append(file, bytes)
-        unsyncedBytes += bytes.length
-        if (unsyncedBytes < UNSYNCED_LIMIT_BYTES) return
-        unsyncedBytes = 0
-        const [took] = yield* Effect.timed(disk.sync(file))
-        // The log gets the disk for as long.
-        yield* Effect.sleep(took)
+        for (let at = 0; at < bytes.length;) {
+          const piece = bytes.subarray(at, at + limit.bytes - unsyncedBytes)
+          yield* disk.append(file, piece)
+          at += piece.length
+          unsyncedBytes += piece.length
+          if (unsyncedBytes < Math.min(limit.bytes, UNSYNCED_LIMIT_BYTES)) return
+          const [took] = yield* Effect.timed(disk.sync(file))
+          limit.synced(unsyncedBytes, Duration.toMillis(took))
+          unsyncedBytes = 0
+          // The log gets the disk for as long.
+          yield* Effect.sleep(took)
+        }
       })
 
     const written = Effect.suspend(() => Fiber.join(writing))

@@ -1,0 +1,28 @@
+/**
+ * How many bytes of a file may be unsynced: what the disk syncs in about half a second. Writes to the
+ * log can wait behind such a sync, and a leader whose disk takes much longer than the others steps
+ * down.
+ */
+
+const TARGET_MILLIS = 500
+
+/** Smaller syncs would mostly measure the latency of the disk, and not its throughput. */
+const LEAST_BYTES = 512 << 10
+
+/** A quick sync says little about a much larger one, so it allows only so many times its size. */
+const GROWTH = 2
+
+export class UnsyncedLimit {
+  bytes = LEAST_BYTES
+  /** Whether the duration of the last sync has determined the limit. */
+  isDiskSlow = false
+
+  synced(bytes: number, millis: number): void {
+    this.isDiskSlow = GROWTH * millis > TARGET_MILLIS
+    // One small sync between large ones must not undo all growth.
+    const allowedBytes = this.isDiskSlow
+      ? Math.floor(bytes * TARGET_MILLIS / millis)
+      : Math.max(GROWTH * bytes, Math.floor(this.bytes / GROWTH))
+    this.bytes = Math.max(LEAST_BYTES, allowedBytes)
+  }
+}
