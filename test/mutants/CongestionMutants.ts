@@ -286,5 +286,29 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "? STALL_TIMEOUTS",
     replace: "? 1",
     test: inCore("waits 30 ticks for a target that stalls on a congested link")
+  },
+  {
+    id: "CG31",
+    title: "Forwarded writes extend a transfer to a node whose disk hangs",
+    source: "analysis",
+    file: "raft/election/LeadershipTransfer.ts",
+    find: "Math.min(fedAt, busyAt)",
+    replace: "busyAt",
+    test: {
+      file: "node/SlowDisks.medium.test.ts",
+      name: "a transfer to a node whose disk hangs ends although that node forwards writes"
+    }
+  },
+  {
+    id: "CG32",
+    title: "Forwarded writes extend a transfer to a node that has never answered",
+    source: "analysis",
+    file: "raft/election/LeadershipTransfer.ts",
+    find: "round !== HeartbeatRounds.NO_ROUND",
+    replace: "true",
+    test: {
+      file: "raft/replication/Congestion.test.ts",
+      name: "ends after 10 ticks if the target forwards writes and has never answered"
+    }
   }
 ]

@@ -77,5 +77,26 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/log/LogWriter.ts",
     find: `    const synced = Effect.zipRight(Fiber.interrupt(this.#syncing), this.#syncNow())`,
     replace: `    const synced = Fiber.interrupt(this.#syncing)`
+  },
+  {
+    id: "P10",
+    title: "The unsynced end of the log grows without a bound",
+    source: "analysis",
+    file: "node/log/LogWriter.ts",
+    find: "bytes <= limit.bytes",
+    replace: "true",
+    test: {
+      file: "node/SlowDisks.medium.test.ts",
+      name: "under everysec, while clients write as fast as they can"
+    }
+  },
+  {
+    id: "P11",
+    title: "Writes wait for a deferred sync that stalls on a fast disk",
+    source: "analysis",
+    file: "node/log/LogWriter.ts",
+    find: "this.#isFlushing && ",
+    replace: "false && ",
+    test: { file: "node/SlowDisks.medium.test.ts", name: "writes go on under everysec" }
   }
 ]

@@ -191,5 +191,95 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "raft/election/Election.ts",
     find: "  EntryId.atLeast(last, Log.lastId(next.log))",
     replace: "  last.index >= 0 || next.now < 0"
+  },
+  {
+    id: "V31",
+    title: "An election gets no time for slow fsyncs",
+    source: "analysis",
+    file: "raft/election/Election.ts",
+    find: "ticks > config.heartbeatTicks",
+    replace: "false",
+    test: {
+      file: "node/SlowDisks.medium.test.ts",
+      name: "on 2 survivors of 3 nodes, a dead leader is replaced"
+    }
+  },
+  {
+    id: "V32",
+    title: "A candidate with a fast disk never waits for a slow voter",
+    source: "analysis",
+    file: "raft/election/Election.ts",
+    find: "failures > 1",
+    replace: "false",
+    test: {
+      file: "node/SlowDisks.medium.test.ts",
+      name: "on 1 survivors of 3 nodes, a dead leader is replaced"
+    }
+  },
+  {
+    id: "V33",
+    title: "A leader steps down for a stall that all disks share",
+    source: "analysis",
+    file: "raft/Durability.ts",
+    find: "now < earliestAt",
+    replace: "true",
+    test: { file: "node/SlowDisks.medium.test.ts", name: "reads go on at 3 nodes with 0 down" }
+  },
+  {
+    id: "V34",
+    title: "A shared stall keeps a leader without a bound",
+    source: "analysis",
+    file: "raft/Durability.ts",
+    find: ", latestAt)",
+    replace: ")",
+    test: {
+      file: "raft/election/SlowDisks.test.ts",
+      name: "after 300 ticks if one of two followers waits for its disk, too"
+    }
+  },
+  {
+    id: "V35",
+    title: "A follower that lacks entries excuses the disk of its leader",
+    source: "analysis",
+    file: "raft/replication/Replication.ts",
+    find: " || answer.verifiedTo <= progress.match",
+    replace: "",
+    test: {
+      file: "raft/election/SlowDisks.test.ts",
+      name: "after 30 ticks if one of two followers has not received the entries"
+    }
+  },
+  {
+    id: "V36",
+    title: "A follower that stores later entries excuses the disk of its leader",
+    source: "analysis",
+    file: "raft/replication/Replication.ts",
+    find: "progress.match >= oldest.last",
+    replace: "false",
+    test: {
+      file: "raft/election/SlowDisks.test.ts",
+      name: "after 30 ticks if one of two followers only waits for later entries"
+    }
+  },
+  {
+    id: "V37",
+    title: "A stalled compaction hides that the other disks stall, too",
+    source: "analysis",
+    file: "node/Loop.ts",
+    find: "({ last }) => last > 0",
+    replace: "() => true",
+    test: {
+      file: "node/SlowDisks.medium.test.ts",
+      name: "a leader stays that was compacting its log"
+    }
+  },
+  {
+    id: "V38",
+    title: "A leader syncs so much of a snapshot at once that it steps down",
+    source: "analysis",
+    file: "node/log/WriteBehind.ts",
+    find: "new UnsyncedLimit()",
+    replace: "{ bytes: Infinity, synced: () => {} }",
+    test: { file: "node/SlowDisks.medium.test.ts", name: "while it writes a snapshot" }
   }
 ]

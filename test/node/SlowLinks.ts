@@ -8,6 +8,7 @@ import { onTestFinished } from "vitest"
 import * as MemoryShares from "../../src/base/MemoryShares.js"
 import * as HeapLimit from "../../src/live/memory/HeapLimit.js"
 import { defaults } from "../../src/node/Timeouts.js"
+import type { SyncMode } from "../../src/raft/Configuration.js"
 import { NEWEST } from "../../src/raft/FeatureLevel.js"
 import type { Limits } from "../../src/raft/Limits.js"
 import { Host } from "../../src/sim/cluster/Host.js"
@@ -31,6 +32,8 @@ const standard = {
   roundTripMillis: 10,
   electionTimeoutMillis: 300,
   snapshotBytes: 0,
+  diskRate: Infinity,
+  sync: "always" as SyncMode,
   /** For example `{ bytesPerSecond: 2 * MB }`. */
   disk: {} as Partial<DiskConditions>,
   limits: {} as Partial<Limits>
@@ -45,6 +48,8 @@ const scenarioOf = (options: typeof standard) => {
     nodes,
     electionTimeoutMillis,
     limits: { ...HeapLimit.limits(MemoryShares.ample), ...limits },
+    sync: options.sync,
+    ...Scenarios.disk({ bytesPerSecond: options.diskRate }),
     segmentLimitBytes: 4 << 20,
     snapshotBlockBytes: 1 << 20,
     starts: range(nodes).map(() => [{ featureLevel: NEWEST, electionTimeoutMillis }]),
@@ -196,7 +201,7 @@ export class SlowLinks {
 
   /** While clients write, the leader and a follower each get ten reads a second. */
   #read() {
-    for (const { node } of this.#writers > 0 ? [this.leader, this.followers[0]] : []) {
+    for (const { node } of this.#writers > 0 ? [this.leader, ...this.followers.slice(0, 1)] : []) {
       node?.read(({ _tag }) => this.#failed.reads += Number(_tag !== "Readable"))
     }
     this.#later(0.1, () => this.#read())

@@ -109,7 +109,7 @@ describe("an election", () => {
   })
 
   it("ignores votes of other terms, and votes that arrive after the candidacy", () => {
-    const start = run(candidate({ term: 4 }), persisted(1))[0]
+    const start = run(candidate({ term: 4, log: [4] }), persisted(1))[0]
     equal(run(start, receive("n2", voteResponse(4)))[0].role, "Candidate")
     const [prepared] = run(start, tick(20))
     equal(prepared.role, "PreCandidate")
@@ -236,7 +236,7 @@ describe("a follower that loses the connection to its leader", () => {
 
 describe("a leader steps down", () => {
   it("when its own disk has stalled for three election timeouts", () => {
-    const start = run(leader(), propose(7))[0]
+    const start = run(leader(), propose(7), receive("n2", accepted(1, 2)))[0]
     const answered = (round: number) => [tick(2), receive("n2", heartbeatResponse(1, round, 2))]
     const beats = Array.from({ length: 14 }, (_, at) => answered(at + 1)).flat()
     const [state] = run(start, ...beats, tick(1))

@@ -181,4 +181,18 @@ describe("a transfer while data gets through", () => {
     const events = ({ round }: State) => [receive("n2", heartbeatResponse(1, round, 1)), receipt]
     expect(ticksWhile(begun, (state) => state.transfer !== undefined, events)).toBe(ticks)
   })
+
+  it.each<[number, string, (round: number) => number]>([
+    [10, "answers, but stores nothing", (round) => round],
+    [10, "has never answered", () => 0],
+    [300, "has stopped answering", () => 1]
+  ])("ends after %d ticks if the target forwards writes and %s", (ticks, _, answered) => {
+    const [begun] = run(leader(), ...written, tick(2), transfer(7, "n2"))
+    const events = ({ round }: State) => [
+      receive("n3", heartbeatResponse(1, round, 2)),
+      receive("n2", accepted(1, 1, answered(round))),
+      dataArrived("n2")
+    ]
+    expect(ticksWhile(begun, (state) => state.transfer !== undefined, events)).toBe(ticks)
+  })
 })

@@ -4,6 +4,7 @@ import * as Raft from "../../../../src/raft/Raft.js"
 import { AbdicationOracle } from "../../../../src/sim/oracles/process/AbdicationOracle.js"
 import * as StepOracle from "../../../../src/sim/oracles/process/StepOracle.js"
 import {
+  accepted,
   dataArrived,
   heartbeatResponse,
   leader,
@@ -21,8 +22,23 @@ const forgetful: typeof Raft.step = (state, event) =>
 
 const data = dataArrived("n2")
 
+/** For so many election timeouts, n2 answers that it has received entry 2. */
+const answers = (timeouts: number) =>
+  Array.from(
+    { length: timeouts },
+    (_, at) => [tick(10), receive("n2", heartbeatResponse(1, at + 1, 2))]
+  ).flat()
+
 it.each<[string, Array<Event>, string | undefined]>([
   ["long for its disk", [propose(1), tick(43)], "abdication"],
+  ["long for two disks", [propose(1), ...answers(30)], undefined],
+  ["too long for two disks", [propose(1), ...answers(31)], "abdication"],
+  ["long after a shared stall", [propose(1), ...answers(5), tick(21)], "abdication"],
+  [
+    "beside a working disk",
+    [propose(1), receive("n2", accepted(1, 2)), ...answers(5)],
+    "abdication"
+  ],
   ["briefly for its disk", [propose(1), tick(40)], undefined],
   ["no more for its disk", [propose(1), persisted(leader().seq + 1), tick(43)], undefined],
   ["long for a majority", [tick(2), tick(23)], "abdication"],
