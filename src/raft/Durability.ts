@@ -65,8 +65,7 @@ const LEADER_PATIENCE_TIMEOUTS = 3
 export const leaderStalledAt = ({ config, writes }: State): number =>
   (writes[0]?.since ?? Infinity) + LEADER_PATIENCE_TIMEOUTS * config.electionTimeoutTicks
 
-/**
- * After a shared stall, the leader's disk may recover so many election timeouts after the others. */
+/** After a shared stall, the leader's disk may recover so many election timeouts later. */
 const RECOVERY_TIMEOUTS = 2
 
 /**

@@ -122,16 +122,16 @@ it("a transfer to a node whose disk hangs ends although that node forwards write
   expect(cluster.finish()).toMatchObject(UNHARMED)
 })
 
-describe("on disks of 2 MB/s, a leader stays", () => {
+describe("on disks of 1 MB/s, a leader stays", () => {
   it("under everysec, while clients write as fast as they can", () => {
-    const cluster = start({ diskRate: 2 * MB, sync: "everysec", rate: 20 * MB })
+    const cluster = start({ diskRate: MB, sync: "everysec" })
     cluster.write(cluster.leader, 4, 2)
     expect(cluster.finish()).toMatchObject(UNHARMED)
   })
 
   it("while it writes a snapshot", () => {
-    const cluster = start({ diskRate: 2 * MB, snapshotBytes: 5 * MB })
-    cluster.write(cluster.leader, 1, 3, 50 * KB)
+    const cluster = start({ diskRate: MB, snapshotBytes: 1.5 * MB })
+    cluster.write(cluster.leader, 1, 1, 50 * KB)
     cluster.act(() => cluster.leader.node!.snapshot(() => {}))
     expect(cluster.finish()).toMatchObject(UNHARMED)
   })

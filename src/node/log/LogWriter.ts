@@ -193,8 +193,9 @@ export class LogWriter {
   }
 
   /**
-   * Without a limit, an overloaded disk would seem fast until a new segment has to wait for the whole
-   * backlog. But if a fast disk stalls in a deferred sync, writes go on, because it will catch up.
+   * Without a limit, an overloaded disk would seem fast until a new segment has to wait for the
+   * whole backlog. But if a fast disk stalls in a deferred sync, writes go on, because it will
+   * catch up.
    */
   #mayLeaveUnsynced(bytes: number): boolean {
     const limit = this.#unsyncedLimit

@@ -1,7 +1,7 @@
 /**
- * How many bytes of a file may be unsynced: what the disk syncs in about half a second. Writes to the
- * log can wait behind such a sync, and a leader whose disk takes much longer than the others steps
- * down.
+ * How many bytes of a file may be unsynced: what the disk syncs in about half a second. Writes to
+ * the log can wait behind such a sync, and a leader whose disk takes much longer than the others
+ * steps down.
  */
 
 const TARGET_MILLIS = 500
@@ -14,13 +14,14 @@ const GROWTH = 2
 
 export class UnsyncedLimit {
   bytes = LEAST_BYTES
-  /** Whether the duration of the last sync has determined the limit. */
+  /** Whether a sync was slow, and no large sync has been quick since. */
   isDiskSlow = false
 
   synced(bytes: number, millis: number): void {
-    this.isDiskSlow = GROWTH * millis > TARGET_MILLIS
+    const isSlow = GROWTH * millis > TARGET_MILLIS
+    if (isSlow || bytes >= LEAST_BYTES) this.isDiskSlow = isSlow
     // One small sync between large ones must not undo all growth.
-    const allowedBytes = this.isDiskSlow
+    const allowedBytes = isSlow
       ? Math.floor(bytes * TARGET_MILLIS / millis)
       : Math.max(GROWTH * bytes, Math.floor(this.bytes / GROWTH))
     this.bytes = Math.max(LEAST_BYTES, allowedBytes)

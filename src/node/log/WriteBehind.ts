@@ -8,8 +8,9 @@ import type { Disk, DiskError } from "../../service/Disk.js"
 import { UnsyncedLimit } from "./UnsyncedLimit.js"
 
 /**
- * A large file is synced at the latest when this many bytes were written. The limit is low because syncs of
- * the log have to wait during such a sync, and a leader whose disk takes too long steps down.
+ * A large file is synced at the latest when this many bytes were written. The limit is low because
+ * syncs of the log have to wait during such a sync, and a leader whose disk takes too long steps
+ * down.
  */
 export const UNSYNCED_LIMIT_BYTES = 4 * 1024 * 1024
 

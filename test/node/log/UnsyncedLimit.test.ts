@@ -14,3 +14,13 @@ it.each<[string, Array<[mebibytes: number, millis: number]>, number]>([
   for (const [mebibytes, millis] of syncs) limit.synced(mebibytes * MIB, millis)
   expect(limit.bytes / MIB).toBe(expected)
 })
+
+it.each([[100, true], [MIB, false]])(
+  "after a quick sync of %d bytes, a slow disk is still slow: %s",
+  (bytes, isSlow) => {
+    const limit = new UnsyncedLimit()
+    limit.synced(MIB, 500)
+    limit.synced(bytes, 1)
+    expect(limit.isDiskSlow).toBe(isSlow)
+  }
+)
