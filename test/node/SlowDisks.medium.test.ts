@@ -124,13 +124,13 @@ it("a transfer to a node whose disk hangs ends although that node forwards write
 
 describe("on disks of 1 MB/s, a leader stays", () => {
   it("under everysec, while clients write as fast as they can", () => {
-    const cluster = start({ diskRate: MB, sync: "everysec" })
+    const cluster = start({ disk: { bytesPerSecond: MB }, sync: "everysec" })
     cluster.write(cluster.leader, 4, 2)
     expect(cluster.finish()).toMatchObject(UNHARMED)
   })
 
   it("while it writes a snapshot", () => {
-    const cluster = start({ diskRate: MB, snapshotBytes: 1.5 * MB })
+    const cluster = start({ disk: { bytesPerSecond: MB }, snapshotBytes: 1.5 * MB })
     cluster.write(cluster.leader, 1, 1, 50 * KB)
     cluster.act(() => cluster.leader.node!.snapshot(() => {}))
     expect(cluster.finish()).toMatchObject(UNHARMED)

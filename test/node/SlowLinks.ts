@@ -32,7 +32,6 @@ const standard = {
   roundTripMillis: 10,
   electionTimeoutMillis: 300,
   snapshotBytes: 0,
-  diskRate: Infinity,
   sync: "always" as SyncMode,
   /** For example `{ bytesPerSecond: 2 * MB }`. */
   disk: {} as Partial<DiskConditions>,
@@ -48,8 +47,7 @@ const scenarioOf = (options: typeof standard) => {
     nodes,
     electionTimeoutMillis,
     limits: { ...HeapLimit.limits(MemoryShares.ample), ...limits },
-    sync: options.sync,
-    ...Scenarios.disk({ bytesPerSecond: options.diskRate }),
+    ...options.sync === "everysec" ? { sync: options.sync } : {},
     segmentLimitBytes: 4 << 20,
     snapshotBlockBytes: 1 << 20,
     starts: range(nodes).map(() => [{ featureLevel: NEWEST, electionTimeoutMillis }]),
