@@ -269,8 +269,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "({ last }) => last > 0",
     replace: "() => true",
     test: {
-      file: "node/SlowDisks.medium.test.ts",
-      name: "a leader stays that was compacting its log"
+      file: "node/Loop.test.ts",
+      name: "a leader proposes writes while a compaction is pending"
     }
   },
   {

@@ -120,6 +120,14 @@ describe("a follower", () => {
   })
 })
 
+it("a leader proposes writes while a compaction is pending", () => {
+  const state = leader()
+  const seq = state.seq + 1
+  const { loop, turn } = make({ ...state, seq, writes: [{ seq, last: 0, since: state.now }] })
+  turn([from("n2", forward(1))])
+  expect(loop.state.log.last).toBe(state.log.last + 1)
+})
+
 it("a leader takes forwarded writes for a sign of life", () => {
   const { loop, turn } = make(leader())
   for (const sequence of [1, 2, 3, 4]) turn([from("n2", forward(sequence))], 6)

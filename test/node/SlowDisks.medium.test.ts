@@ -62,16 +62,6 @@ describe("if all disks pause for 3 s", () => {
     }
   )
 
-  it("a leader stays that was compacting its log", () => {
-    const cluster = start()
-    const { hosts, leader } = cluster
-    cluster.act(() => leader.node!.snapshot(() => {}))
-    cluster.wait(1, () => leader.node!.state().writes.length > 0)
-    stall(cluster, hosts, 3)
-    cluster.write(leader, 1, 0, KB)
-    expect(cluster.finish()).toMatchObject(UNHARMED)
-  })
-
   it("writes go on under everysec", () => {
     const cluster = start({ sync: "everysec" })
     stall(cluster, cluster.hosts, 3)
@@ -125,8 +115,11 @@ it("a transfer to a node whose disk hangs ends although that node forwards write
 describe("on disks of 1 MB/s, a leader stays", () => {
   it("under everysec, while clients write as fast as they can", () => {
     const cluster = start({ disk: { bytesPerSecond: MB }, sync: "everysec" })
-    cluster.write(cluster.leader, 4, 2)
-    expect(cluster.finish()).toMatchObject(UNHARMED)
+    cluster.write(cluster.leader, 4, 1.5)
+    const result = cluster.finish()
+    expect(result).toMatchObject(UNHARMED)
+    // The disks take 1.5 MB in this time. The rest is unsynced or in flight.
+    expect(result.writtenBytes).toBeLessThan(3 * MB)
   })
 
   it("while it writes a snapshot", () => {
