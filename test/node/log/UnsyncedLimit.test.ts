@@ -24,3 +24,9 @@ it.each([[100, true], [MIB, false]])(
     expect(limit.isDiskSlow).toBe(isSlow)
   }
 )
+
+it("the limit grows on a disk on which a sync of any size takes 600 ms", () => {
+  const limit = new UnsyncedLimit()
+  for (let round = 0; round < 6; round++) limit.synced(limit.bytes, 600)
+  expect(limit.bytes).toBeGreaterThan(4 << 20)
+})
