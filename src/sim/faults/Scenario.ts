@@ -42,6 +42,11 @@ export interface NetworkConditions {
   readonly silence?: Delay
   /** Time from the loss of a connection to the refusal of the next one. Default never. */
   readonly refusal?: Delay
+  /**
+   * Whether a node dials a peer again after it has lost the connection, as in production. By
+   * default, the node may regard the peer as disconnected, although messages arrive from it.
+   */
+  readonly dialsAgain?: true
   /** What each link carries in each direction, until the liveness phase. Default no limit. */
   readonly bytesPerSecond?: number
 }

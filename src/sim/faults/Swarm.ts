@@ -339,7 +339,8 @@ const drawNetwork = (dice: Dice.Dice, isWide: boolean): NetworkConditions => {
     reorderPerMille: off(1, 200),
     heldBack: { leastMicros: 1_000, meanMicros: 1_000 * dice.oneOf([10, 100, 1_000, 4_000]) },
     isUnordered: dice.chance(300),
-    tellsUnreachable: dice.chance(800)
+    tellsUnreachable: dice.chance(800),
+    dialsAgain: true
   }
 }
 

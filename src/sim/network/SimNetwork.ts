@@ -28,11 +28,11 @@ import * as SimHandshake from "./SimHandshake.js"
 import { HELD_LIMIT, Sockets } from "./Sockets.js"
 import { Wire } from "./Wire.js"
 
-/**
- * For how long messages in transit can still arrive after the conditions of the network have
- * changed.
- */
+/** For how long messages in transit can still arrive after the conditions have changed. */
 export const OVERDUE_MICROS = 500_000
+
+/** The time until a lost connection is dialled again, and between the attempts behind a cut. */
+const DIAL_MICROS = { first: 1_000, later: 500_000 }
 
 export class SimNetwork {
   readonly #world: World
@@ -153,7 +153,7 @@ export class SimNetwork {
       this.#wire(from, to).clear()
       this.#connections.reset(this.#link(from, to), from, this.#delay(), () => {
         notify()
-        if (isRefused) this.#redial(from, to, () => true)
+        if (isRefused) this.#reportRefusal(from, to, () => true)
       })
     }
   }
@@ -169,7 +169,7 @@ export class SimNetwork {
   }
 
   /** `from` has lost its connection to `to`, and learns soon whether a new one is refused. */
-  #redial(from: number, to: number, isRefused: () => boolean): void {
+  #reportRefusal(from: number, to: number, isRefused: () => boolean): void {
     const { refusal, tellsUnreachable } = this.#conditions
     if (refusal === undefined || !tellsUnreachable) return
     const endpoint = this.#sockets.endpointOf(from)
@@ -187,7 +187,7 @@ export class SimNetwork {
     const micros = this.#world.chooser.delay("network", silence.leastMicros, silence.meanMicros)
     const notify = this.#unreachable(from, to)
     this.#connections.notifyLater(this.#link(from, to), from, micros, () => {
-      if (this.isCut(from, to) || this.isCut(to, from)) this.#wire(from, to).clear()
+      if (this.#isSevered(from, to)) this.#wire(from, to).clear()
       notify()
     })
   }
@@ -206,7 +206,25 @@ export class SimNetwork {
         this.#world.marks.hit("connection lost between two running nodes")
       }
       this.#sockets.arrive(from, ({ receiver }) => receiver.unreachable(nodeId(to)))
+      this.#dialAgain(from, to)
     }
+  }
+
+  /** Dials a running peer until the link works, as TcpLink does. A peer that starts dials itself. */
+  #dialAgain(from: number, to: number, micros = DIAL_MICROS.first): void {
+    if (this.#conditions.dialsAgain !== true) return
+    this.#world.timeline.after(
+      micros,
+      from,
+      "connection",
+      () =>
+        this.#sockets.arrive(from, (own) => {
+          const other = this.#sockets.endpointOf(to)
+          if (other === undefined) return
+          if (this.#isSevered(from, to)) this.#dialAgain(from, to, DIAL_MICROS.later)
+          else this.#handshakes.redial([to, other], [from, own])
+        })
+    )
   }
 
   reconnect(links: ReadonlyArray<Link>): void {
@@ -225,7 +243,7 @@ export class SimNetwork {
       const [node, peer] = [Math.floor(link / this.#nodes), link % this.#nodes]
       const other = this.#sockets.endpointOf(peer)
       if (other === undefined) this.#unreachable(node, peer)()
-      else if (peer !== node && !this.isCut(node, peer) && !this.isCut(peer, node)) {
+      else if (peer !== node && !this.#isSevered(node, peer)) {
         this.#sockets.arrive(node, (own) => this.#handshakes.redial([peer, other], [node, own]))
       }
     }
@@ -301,6 +319,11 @@ export class SimNetwork {
     return this.#cuts[this.#link(from, to)]! > 0
   }
 
+  /** A connection needs both directions. */
+  #isSevered(one: number, other: number): boolean {
+    return this.isCut(one, other) || this.isCut(other, one)
+  }
+
   pause(node: number): void {
     this.#sockets.pause(node)
   }
@@ -324,7 +347,8 @@ export class SimNetwork {
       if (peer === node || this.isCut(node, peer)) continue
       const notify = (): void => {
         this.#sockets.arrive(peer, ({ receiver }) => receiver.unreachable(nodeId(node)))
-        this.#redial(peer, node, () => this.#sockets.endpointOf(node) === undefined)
+        this.#dialAgain(peer, node)
+        this.#reportRefusal(peer, node, () => this.#sockets.endpointOf(node) === undefined)
       }
       const isSilent = isMachineDown && this.#conditions.silence !== undefined
       if (isSilent) this.#silence(peer, node)
@@ -424,8 +448,7 @@ export class SimNetwork {
       if (peer === node) continue
       this.#wire(peer, node).flush()
       this.#world.timeline.after(this.#delay(), peer, "connection", () => {
-        const isCut = this.isCut(node, peer) || this.isCut(peer, node)
-        if (isCut || this.#sockets.endpointOf(node) !== endpoint) return
+        if (this.#isSevered(node, peer) || this.#sockets.endpointOf(node) !== endpoint) return
         this.#sockets.arrive(
           peer,
           (other) => this.#handshakes.dial([node, endpoint], [peer, other])
@@ -467,13 +490,10 @@ export class SimNetwork {
   }
 
   #record(tag: "Sent" | "Delivered" | "Lost", message: Message): void {
-    const { recorder } = this.#world
-    if (!recorder.isRecording) return
+    if (!this.#world.recorder.isRecording) return
     const { id, payload, sentMicros } = message
-    const from = nodeId(message.from)
-    const to = nodeId(message.to)
     const text = Payload.describe(payload)
-    const fields = { from, to, id, text }
+    const fields = { from: nodeId(message.from), to: nodeId(message.to), id, text }
     this.#world.record(
       tag === "Delivered" ? { _tag: tag, ...fields, sentMicros } : { _tag: tag, ...fields }
     )

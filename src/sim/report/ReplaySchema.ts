@@ -40,6 +40,7 @@ const NetworkConditions = Schema.Struct({
   isUnordered: Schema.Boolean,
   tellsUnreachable: Schema.Boolean,
   silence: Schema.optionalWith(Delay, { exact: true }),
+  dialsAgain: Schema.optionalWith(Schema.Literal(true), { exact: true }),
   refusal: Schema.optionalWith(Delay, { exact: true }),
   bytesPerSecond: Schema.optionalWith(Positive, { exact: true })
 })

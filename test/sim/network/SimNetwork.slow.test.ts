@@ -592,6 +592,29 @@ describe("a connection between two running processes", () => {
     assert.deepStrictEqual(bench.take(), [5])
   })
 
+  it.each([[{ dialsAgain: true }, true], [{}, false]] as const)(
+    "is dialled again after a reset only if the scenario says so: %o",
+    (conditions, isConnected) => {
+      const bench = new Bench(conditions)
+      bench.network.reportConnections()
+      Scenarios.settle(bench.world)
+      bench.network.reset([[0, 1]])
+      Scenarios.settle(bench.world)
+      assert.strictEqual(bench.n1.connected.has("n2"), isConnected)
+    }
+  )
+
+  it("is dialled again until a cut has ended", () => {
+    const bench = new Bench({ silence, dialsAgain: true })
+    const views = () => [bench.n1.connected.has("n2"), bench.n2.connected.has("n1")]
+    bench.network.cut([[0, 1]])
+    Scenarios.advanceTo(bench.world, 3_000_000)
+    assert.deepStrictEqual(views(), [false, false])
+    bench.network.reconnect([[0, 1]])
+    Scenarios.settle(bench.world)
+    assert.deepStrictEqual(views(), [true, true])
+  })
+
   it("is lost if one direction is cut, which both ends notice after a delay", () => {
     const bench = new Bench({ silence })
     bench.network.cut([[0, 1]])
