@@ -31,6 +31,7 @@ const FILES = new Map([
   ["memory", "memory.mjs"],
   ["metrics", "metrics.mjs"],
   ["next", "../libraries/next.mjs"],
+  ["overload", "overload.mjs"],
   ["reads", "reads.mjs"],
   ["restart", "restart.mjs"],
   ["scripts", "scripts.mjs"],
