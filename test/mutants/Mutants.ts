@@ -40,6 +40,7 @@ import { mutants as types } from "./TypesMutants.js"
 import { mutants as urgency } from "./UrgencyMutants.js"
 import { mutants as votes } from "./VotesMutants.js"
 import { mutants as waiters } from "./WaiterMutants.js"
+import { mutants as waste } from "./WasteMutants.js"
 
 /** Sorted by id. */
 export const mutants: ReadonlyArray<Mutant> = [
@@ -80,5 +81,6 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...admission,
   ...catchUp,
   ...congestion,
+  ...waste,
   ...regressions
 ].sort((one, other) => (one.id < other.id ? -1 : 1))

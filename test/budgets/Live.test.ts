@@ -1,0 +1,68 @@
+/** What the real disk and network use for the work of a node. No count depends on time. */
+import { afterEach, describe, expect, it, vi } from "@effect/vitest"
+import { Context, Effect, Layer, Queue } from "effect"
+import { createHook } from "node:async_hooks"
+import FileSystem from "node:fs"
+import { syncBuiltinESMExports } from "node:module"
+import { Socket } from "node:net"
+import * as NodeDisk from "../../src/live/NodeDisk.js"
+import { Disk } from "../../src/service/Disk.js"
+import { range } from "../../src/sim/faults/SwarmFamily.js"
+import { HEADER_BYTES } from "../../src/wire/Frame.js"
+import { temporaryFolder } from "../live/TemporaryFolder.js"
+import { linked } from "./Link.js"
+
+const TIMES = 10
+
+afterEach(() => {
+  vi.restoreAllMocks()
+  syncBuiltinESMExports()
+})
+
+/** Returns a function that counts the calls of these functions of `node:fs` from now on. */
+const countCalls = (...names: ReadonlyArray<keyof typeof FileSystem>) => {
+  const spies = names.map((name) => vi.spyOn(FileSystem, name as "write"))
+  syncBuiltinESMExports()
+  return () => spies.reduce((sum, spy) => sum + spy.mock.calls.length, 0)
+}
+
+const timersOf = (work: () => void): number => {
+  let timers = 0
+  const init = (_: number, type: string) => timers += Number(/^(Timeout|Immediate)$/.test(type))
+  const hook = createHook({ init }).enable()
+  work()
+  hook.disable()
+  return timers
+}
+
+describe.each([["small", 100], ["large", 300_000]])("for a %s batch,", (_, length) => {
+  const bytes = new Uint8Array(length)
+
+  it.scoped("the disk makes one write and one sync on a file that stays open", () =>
+    Effect.gen(function*() {
+      const disk = Context.get(yield* Layer.build(NodeDisk.layer(yield* temporaryFolder)), Disk)
+      const opens = countCalls("open", "openSync")
+      const writes = countCalls("write", "writeSync")
+      const syncs = countCalls("fsync", "fsyncSync", "fdatasync", "fdatasyncSync")
+      const closes = countCalls("close", "closeSync")
+      for (const _ of range(TIMES)) {
+        yield* Effect.async((resume) => disk.appendAndSync("log", bytes, () => resume(Effect.void)))
+      }
+      yield* disk.remove("log")
+      expect([opens(), writes(), syncs(), closes()]).toEqual([1, TIMES, TIMES, 1])
+    }))
+
+  it.scoped("the network makes one write, adds one header, and sets no timer", () =>
+    Effect.gen(function*() {
+      const { node, peer } = yield* linked
+      const bytesBefore = peer.socket.bytesRead
+      const direct = countCalls("writeSync")
+      const streamed = (["_write", "_writev"] as const).map((name) =>
+        vi.spyOn(Socket.prototype as Required<Socket>, name)
+      )
+      expect(timersOf(() => node.send("n2", bytes))).toBe(0)
+      expect(streamed.reduce((sum, spy) => sum + spy.mock.calls.length, direct())).toBe(1)
+      yield* Queue.take(peer.payloads)
+      expect(peer.socket.bytesRead - bytesBefore).toBe(HEADER_BYTES + length)
+    }))
+})

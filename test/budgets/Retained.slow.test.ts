@@ -1,0 +1,83 @@
+/** Counts all objects on the heap before and after a load. Each count takes a second or more. */
+import { describe, expect, it } from "@effect/vitest"
+import { Effect, Queue } from "effect"
+import { queryObjects } from "node:v8"
+import { connect } from "../../src/promise/index.js"
+import { range } from "../../src/sim/faults/SwarmFamily.js"
+import * as Handshake from "../../src/wire/Handshake.js"
+import { serve } from "../entrances/Connected.js"
+import * as RawPeer from "../live/tcp/RawPeer.js"
+import { RespClient } from "../process/RespClient.js"
+import { turn } from "../Turn.js"
+import { linked } from "./Link.js"
+import { LOADS } from "./Loads.js"
+import { MeteredCluster } from "./MeteredCluster.js"
+
+/** It has room for what the test runner, the engine and the tails of the logs keep. */
+const BUDGET_OBJECTS = 1_000
+
+const ROUNDS = 100
+const BATCH = range(20)
+
+/** Waits for a new task first, because the engine keeps objects that the current task has used. */
+const countObjects = async (): Promise<number> => {
+  await turn()
+  return queryObjects(Object, { format: "count" })
+}
+
+const expectFewRetained = async (load: () => unknown) => {
+  const before = await countObjects()
+  await load()
+  expect(await countObjects() - before).toBeLessThan(BUDGET_OBJECTS)
+}
+
+describe("a cluster retains few objects", () => {
+  it.each(Object.entries(LOADS))("after %s", (_, load) => {
+    const cluster = new MeteredCluster()
+    return expectFewRetained(() => {
+      load(cluster)
+      cluster.run()
+    })
+  })
+})
+
+describe("the live layers retain few objects and timers", () => {
+  it("after the requests and connections of Redis clients", async () => {
+    const port = Number((await serve()).split(":")[1])
+    const pipeline = BATCH.flatMap(() => [["SET", "k", "v"], ["GET", "k"]])
+    const visit = async () => {
+      const client = await RespClient.connect(port)
+      expect(await client.sendAll(pipeline)).toContain("v")
+      client.close()
+    }
+    await visit()
+    await expectFewRetained(async () => {
+      for (const _ of range(ROUNDS)) await visit()
+    })
+  })
+
+  it("after the requests of connect", async ({ onTestFinished }) => {
+    const cache = await connect({ at: await serve() })
+    onTestFinished(() => cache.close())
+    const use = () => Promise.all(BATCH.flatMap(() => [cache.set("k", "v"), cache.get("k")]))
+    await use()
+    await expectFewRetained(async () => {
+      for (const _ of range(ROUNDS)) await use()
+    })
+  })
+
+  it.scopedLive("after connections of a peer", () =>
+    Effect.gen(function*() {
+      const { node, port } = yield* linked
+      const visit = Effect.scoped(Effect.gen(function*() {
+        const peer = yield* RawPeer.dial(port)
+        yield* RawPeer.introduce(peer, Handshake.hello(RawPeer.identity("n2"), "n1"))
+        peer.socket.end()
+        yield* peer.closed
+        yield* Queue.takeAll(node.introduced)
+      }))
+      yield* visit
+      const load = () => Effect.runPromise(Effect.repeatN(visit, ROUNDS))
+      yield* Effect.promise(() => expectFewRetained(load))
+    }))
+})

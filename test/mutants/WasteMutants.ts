@@ -1,0 +1,77 @@
+/** Bugs that only waste resources. Every answer stays right, so budgets find them (test/budgets). */
+import type { Mutant } from "./Mutant.js"
+
+const withLoad = (load: string) => ({ file: "budgets/Node.test.ts", name: `with ${load}` })
+
+export const mutants: ReadonlyArray<Mutant> = [
+  {
+    id: "WS01",
+    title: "An idle node wakes up in every tick",
+    source: "analysis",
+    file: "node/Ticker.ts",
+    find: "const at = countedTo + ticks * TICK_MILLIS",
+    replace: "const at = countedTo + Math.min(ticks, 1) * TICK_MILLIS",
+    test: withLoad("no requests")
+  },
+  {
+    id: "WS02",
+    title: "Each message to a peer travels in a payload of its own",
+    source: "analysis",
+    file: "node/Outbox.ts",
+    find: "PeerMessage.payloadsOf(messages)",
+    replace: "messages.flatMap((each) => PeerMessage.payloadsOf([each]))",
+    test: withLoad("reads")
+  },
+  {
+    id: "WS03",
+    title: "The log syncs each batch twice",
+    source: "analysis",
+    file: "node/log/LogWriter.ts",
+    find: "this.#disk.appendAndSync(this.#lastSegment().file, frame, written)",
+    replace: `this.#disk.appendAndSync(this.#lastSegment().file, frame, (error) => error
+      ? written(error)
+      : this.#disk.appendAndSync(this.#lastSegment().file, new Uint8Array(0), written))`,
+    test: withLoad("large writes")
+  },
+  {
+    id: "WS04",
+    title: "A leader probes a dead follower with every batch",
+    source: "analysis",
+    file: "raft/replication/Replication.ts",
+    find: "if (!progress.paused) progress =",
+    replace: "if (!progress.paused || progress.isLost) progress =",
+    test: withLoad("a dead peer")
+  },
+  {
+    id: "WS05",
+    title: "A leader remembers the origin of every command that it has proposed",
+    source: "analysis",
+    file: "node/requests/OwnProposals.ts",
+    find: "this.#waiting.take(ref)?.done?.()",
+    replace: `const origin = this.#waiting.take(ref)
+    void (this.settledOrigins ??= []).push(origin)
+    origin?.done?.()`,
+    test: { file: "budgets/Retained.slow.test.ts", name: "after small writes" }
+  },
+  {
+    id: "WS06",
+    title: "The timer for pings outlives its connection",
+    source: "analysis",
+    file: "live/tcp/TcpConnection.ts",
+    find: "      stopPings?.()\n",
+    replace: "",
+    test: { file: "budgets/Retained.slow.test.ts", name: "after connections of a peer" }
+  },
+  {
+    id: "WS07",
+    title: "A removed file stays open, and so keeps its space on the disk",
+    source: "analysis",
+    file: "live/NodeDisk.ts",
+    find: "open === undefined ? Effect.void : close(open.handle)",
+    replace: "Effect.void",
+    test: {
+      file: "budgets/Live.test.ts",
+      name: "for a small batch, the disk makes one write and one sync on a file that stays open"
+    }
+  }
+]
