@@ -1,4 +1,4 @@
-/** Bugs that only waste resources. Every answer stays right, so budgets find them (test/budgets). */
+/** Bugs that only waste resources. Every answer stays right, so only counts find them (test/budgets). */
 import type { Mutant } from "./Mutant.js"
 
 const withLoad = (load: string) => ({ file: "budgets/Node.test.ts", name: `with ${load}` })
@@ -20,7 +20,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/Outbox.ts",
     find: "PeerMessage.payloadsOf(messages)",
     replace: "messages.flatMap((each) => PeerMessage.payloadsOf([each]))",
-    test: withLoad("reads")
+    test: { file: "node/Outbox.test.ts", name: "sends each peer one payload for all messages of a turn" }
   },
   {
     id: "WS03",
@@ -73,5 +73,14 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "budgets/Live.test.ts",
       name: "for a small batch, the disk makes one write and one sync on a file that stays open"
     }
+  },
+  {
+    id: "WS08",
+    title: "A read begins a round of heartbeats although one is in flight",
+    source: "analysis",
+    file: "raft/reads/ReadIndex.ts",
+    find: "next.reads.every(({ round }) => round > next.round)",
+    replace: "next.reads.some(({ round }) => round > next.round)",
+    test: withLoad("reads")
   }
 ]

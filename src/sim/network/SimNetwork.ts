@@ -228,8 +228,7 @@ export class SimNetwork {
   }
 
   reconnect(links: ReadonlyArray<Link>): void {
-    for (const [from, to] of links) {
-      const link = this.#link(from, to)
+    for (const link of links.map((each) => this.#link(...each))) {
       this.#cuts[link] = Math.max(0, this.#cuts[link]! - 1)
     }
   }
@@ -306,10 +305,7 @@ export class SimNetwork {
     this.#changedMicros = this.#world.nowMicros
   }
 
-  /**
-   * Whether the message was sent before the last `setConditions`, and `OVERDUE_MICROS` have passed
-   * since that call.
-   */
+  /** Whether the message predates a `setConditions` that was over `OVERDUE_MICROS` ago. */
   #isOverdue({ sentMicros }: Pick<Message, "sentMicros">): boolean {
     return sentMicros < this.#changedMicros &&
       this.#world.nowMicros > this.#changedMicros + OVERDUE_MICROS
