@@ -83,11 +83,16 @@ export class MeteredCluster {
   offer(count: number, send: (node: Service, answer: (outcome: { _tag: string }) => void) => void) {
     this.#unanswered += count
     for (const at of range(count)) {
-      this.#world.timeline.after(Math.floor(1e6 * at / count), NO_NODE, "request", () =>
-        send(at % 2 === 0 ? this.leader : this.followers[0], ({ _tag }) => {
-          assert.oneOf(_tag, ["Done", "Readable"])
-          this.#unanswered -= 1
-        }))
+      this.#world.timeline.after(
+        Math.floor(1e6 * at / count),
+        NO_NODE,
+        "request",
+        () =>
+          send(at % 2 === 0 ? this.leader : this.followers[0], ({ _tag }) => {
+            assert.oneOf(_tag, ["Done", "Readable"])
+            this.#unanswered -= 1
+          })
+      )
     }
   }
 

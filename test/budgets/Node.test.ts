@@ -9,13 +9,15 @@ import { MeteredCluster } from "./MeteredCluster.js"
 const COLUMNS = ["syncs", "diskBytes", "messages", "networkBytes", "timers", "steps"] as const
 
 describe("a cluster stays within its budget", () => {
-  it.each([
-    ["no requests", [0, 0, 950, 26_000, 270, 1_600]],
-    ["small writes", [1_650, 1_200_000, 4_800, 1_060_000, 320, 9_000]],
-    ["large writes", [140, 16_500_000, 1_400, 13_700_000, 270, 2_450]],
-    ["reads", [0, 0, 5_700, 137_000, 270, 8_800]],
-    ["a dead peer", [440, 505_000, 1_330, 405_000, 330, 2_850]]
-  ] as const)("with %s", (load, budget) => {
+  it.each(
+    [
+      ["no requests", [0, 0, 950, 26_000, 270, 1_600]],
+      ["small writes", [1_650, 1_200_000, 4_800, 1_060_000, 320, 9_000]],
+      ["large writes", [140, 16_500_000, 1_400, 13_700_000, 270, 2_450]],
+      ["reads", [0, 0, 5_700, 137_000, 270, 8_800]],
+      ["a dead peer", [440, 505_000, 1_330, 405_000, 330, 2_850]]
+    ] as const
+  )("with %s", (load, budget) => {
     const cluster = new MeteredCluster()
     LOADS[load](cluster)
     const used = cluster.run()

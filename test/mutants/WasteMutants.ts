@@ -20,7 +20,10 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/Outbox.ts",
     find: "PeerMessage.payloadsOf(messages)",
     replace: "messages.flatMap((each) => PeerMessage.payloadsOf([each]))",
-    test: { file: "node/Outbox.test.ts", name: "sends each peer one payload for all messages of a turn" }
+    test: {
+      file: "node/Outbox.test.ts",
+      name: "sends each peer one payload for all messages of a turn"
+    }
   },
   {
     id: "WS03",

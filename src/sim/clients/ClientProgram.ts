@@ -40,6 +40,9 @@ const WORK_MILLIS = 200
 /** A holder leaves up to so many writes unanswered when it releases the lease. */
 const BURST_WRITES = 6
 
+/** The longest burst of a process that overloads the cluster, and the longest gap after a burst. */
+const OVERLOAD = { writes: 60, gapMillis: 1_500 }
+
 export interface Parts {
   /** The number of the machine. */
   readonly number: number
@@ -53,6 +56,8 @@ export interface Parts {
   readonly messages: MessageOracle
   /** Whether the faults have ended. */
   readonly isOver: () => boolean
+  /** Whether the process also sends bursts of writes without waiting for them. */
+  readonly overloads: boolean
 }
 
 const endingOf = (outcome: WriteOutcome): Ending => {
@@ -101,6 +106,7 @@ export class ClientProgram {
       ...this.#parts.near ? [repeat(this.#impatient(this.#readNear), dice.oneOf([40, 300]))] : [],
       ...this.#parts.near && dice.chance(300) ? [repeat(this.#proveNear, 100)] : [],
       ...dice.chance(600) ? [repeat(this.#hold(keeper), 300)] : [],
+      ...this.#parts.overloads ? [repeat(this.#overload, OVERLOAD.gapMillis)] : [],
       this.#parts.loadUsers.run({ ...this.#parts, leases: keeper })
     ], { concurrency: "unbounded" })
     while (!(yield* this.#write)) yield* Effect.sleep(RETRY_MILLIS)
@@ -111,6 +117,10 @@ export class ClientProgram {
   readonly #write: Effect.Effect<boolean> = Effect.async((resume) =>
     this.#add((isDone) => resume(Effect.succeed(isDone)))
   )
+
+  readonly #overload = Effect.sync(() => {
+    for (let left = this.#parts.dice.between(0, OVERLOAD.writes); left > 0; left--) this.#add()
+  })
 
   #add(then?: (isDone: boolean) => void): void {
     const { ended, request } = this.#parts.calls.called(this.#caller, Counter.add)

@@ -119,7 +119,8 @@ export class Fleet {
   }
 
   #run(machine: ClientHost): void {
-    const { requestTimeoutMillis, seed } = this.#world.scenario
+    const { disk, requestTimeoutMillis, seed } = this.#world.scenario
+    const overloads = disk.bytesPerSecond !== undefined
     const dice = Dice.make(seed, `client process ${this.#processes++}`)
     const isOver = () => this.#isOver()
     const { scheduler, scope } = machine.process!
@@ -128,7 +129,9 @@ export class Fleet {
       const { number } = machine
       const maxAgeMillis = dice.oneOf(NEAR_AGES_MILLIS)
       const afterIo = (work: () => void) => scheduler.scheduleTask(work, 0)
-      const { nearBytes = Infinity, ...limits } = FleetLimits.ofProcess(dice)
+      const { nearBytes = Infinity, ...limits } = overloads
+        ? FleetLimits.ofOverloadingProcess(dice)
+        : FleetLimits.ofProcess(dice)
       const { access, hasLeader, near: cache } = yield* Client.make({
         requestTimeoutMillis,
         idleMillis,
@@ -146,6 +149,7 @@ export class Fleet {
         near,
         dice,
         isOver,
+        overloads,
         loadUsers: this.loadUsers,
         ...oracles
       }

@@ -31,6 +31,11 @@ export const ofProcess = (dice: Dice): ProcessLimits => ({
   nearBytes: small(dice, ENTRY_BYTES, 5 * ENTRY_BYTES)
 })
 
+/** Small windows would keep the writes of a process from overloading a node. */
+export const ofOverloadingProcess = (dice: Dice): ProcessLimits => ({
+  patientMillis: small(dice, 1, 1)
+})
+
 export const ofNodes = (dice: Dice): NodeLimits => ({
   unanswered: small(dice, 4, 12),
   roomBytes: small(dice, 1, 500),

@@ -4,6 +4,7 @@
  * nodes. Where that would drop a message, a link sends it again later, or breaks. A process that
  * ends resets its links, or they fall silent, as when its machine loses power.
  */
+import * as Protocol from "../../connect/Protocol.js"
 import { ClientConnection } from "../../connect/server/ClientConnection.js"
 import { trackersOf } from "../../connect/server/Invalidations.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
@@ -147,6 +148,7 @@ export class SimClientNetwork {
     if (status !== "Running" || store === undefined) return this.#tellClosed(connection)
     const flush = (): void => {
       for (const reply of connection.served?.take() ?? []) {
+        this.#markShed(reply)
         this.#send(connection, connection.down, () => connection.handlers?.received(reply))
       }
       this.#read(connection)
@@ -165,6 +167,12 @@ export class SimClientNetwork {
       rights: () => Permissions.ALL,
       settings: () => undefined
     })
+  }
+
+  #markShed(reply: Uint8Array): void {
+    const { marks, scenario } = this.#world
+    if (scenario.disk.bytesPerSecond === undefined) return
+    if (Protocol.decodeReply(reply)?.told._tag === "Shed") marks.hit("write of a client shed")
   }
 
   #send(connection: Connection, pipe: Pipe, arrive: () => void): void {

@@ -33,6 +33,7 @@ import * as StepOracle from "../oracles/process/StepOracle.js"
 import * as TailOracle from "../oracles/process/TailOracle.js"
 import { TickOracle } from "../oracles/process/TickOracle.js"
 import type { OnStep } from "../oracles/SnapshotOracle.js"
+import * as AdmissionMarks from "./AdmissionMarks.js"
 import type { Replica } from "./ReplicaWatch.js"
 import * as ReplicaWatch from "./ReplicaWatch.js"
 
@@ -119,8 +120,8 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     const { store } = replica.machine
     if (store !== undefined) store.ownClock = () => monotonicMillis(clock)
   })
-  const started = Effect.zipRight(setClock, node)
-  return Layer.scoped(Node, Effect.map(started, (each) => queues.watch(each))).pipe(
+  const started = Effect.map(Effect.zipRight(setClock, node), (each) => queues.watch(each))
+  return Layer.scoped(Node, Effect.map(started, (each) => AdmissionMarks.watch(world, each))).pipe(
     Layer.provide(Layer.merge(ports, machine))
   )
 }

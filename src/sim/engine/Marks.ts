@@ -129,6 +129,7 @@ export const required = [
   "hold of snapshots ran out",
   "node too far behind to take entries",
   "full queue refused a request",
+  "write refused before its deadline",
   "snapshot postponed while a follower catches up",
   "crash while taking a snapshot",
   "crash while receiving a snapshot",
@@ -139,7 +140,10 @@ export const required = [
   "changes began anew"
 ] as const
 
-export type Mark = (typeof required)[number]
+/** Only the applications `clients` and `redis` can reach these, so no soak requires them. */
+const ofClients = ["write of a client shed", "bulk load outlasted the timeout"] as const
+
+export type Mark = (typeof required | typeof ofClients)[number]
 
 /**
  * Marks that have been renamed, with their former names. `Marks.counts` has both names, because
@@ -181,7 +185,7 @@ export class Marks {
    */
   get counts(): Readonly<Record<string, number>> {
     const counts: Record<string, number> = {}
-    for (const mark of required) {
+    for (const mark of [...required, ...ofClients]) {
       const count = this.#counts.get(mark)
       if (count === undefined) continue
       counts[mark] = count

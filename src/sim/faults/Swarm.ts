@@ -40,6 +40,7 @@ import * as SwarmLocalReads from "./SwarmLocalReads.js"
 import * as SwarmMembers from "./SwarmMembers.js"
 import * as SwarmMemory from "./SwarmMemory.js"
 import * as SwarmMoves from "./SwarmMoves.js"
+import * as SwarmOverload from "./SwarmOverload.js"
 import * as SwarmPipelines from "./SwarmPipelines.js"
 import * as SwarmQuorums from "./SwarmQuorums.js"
 import * as SwarmReadLeases from "./SwarmReadLeases.js"
@@ -193,11 +194,12 @@ const vary = (scenario: Scenario, isLeaseTest: boolean, application: Application
   const queued = withQueueUsers(Dice.make(seed, "queue users"), synced)
   const tailed = SwarmTails.tune(Dice.make(seed, "tails"), queued)
   const served = SwarmCatchUp.tune(Dice.make(seed, "catch-up"), tailed)
-  // The machine of a user may have commands and snapshots of any size, so it gets no slow links.
+  // The machine of a user may have commands and snapshots of any size, so it gets no rates.
   const isBuiltIn = [cache, types, clients, redis].includes(application)
   const linked = isBuiltIn ? SwarmLinks.allow(Dice.make(seed, "links"), served) : served
   const batched = SwarmBatches.tune(Dice.make(seed, "batches"), linked, application)
-  return SwarmBounds.tune(Dice.make(seed, "bounds"), batched, application)
+  const limited = SwarmBounds.tune(Dice.make(seed, "bounds"), batched, application)
+  return isBuiltIn ? SwarmOverload.tune(Dice.make(seed, "overload"), limited, application) : limited
 }
 
 const withDriftBound = (scenario: Scenario): Scenario => ({

@@ -210,7 +210,7 @@ export class SimNetwork {
     }
   }
 
-  /** Dials a running peer until the link works, as TcpLink does. A peer that starts dials itself. */
+  /** Dials a running peer until the link works, like TcpLink. A peer that starts dials itself. */
   #dialAgain(from: number, to: number, micros = DIAL_MICROS.first): void {
     if (this.#conditions.dialsAgain !== true) return
     this.#world.timeline.after(

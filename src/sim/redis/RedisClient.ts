@@ -23,6 +23,9 @@ const PIPELINE_LENGTHS = [1, 1, 3, 8] as const
 /** A client that does not wait for replies still sends nothing while so many are missing. */
 const UNANSWERED_LIMIT = 12
 
+/** Share of the pipelines that a bulk load follows, if the disks have a throughput. */
+const BULK_PER_MILLE = 100
+
 export interface Parts {
   readonly world: World
   readonly dice: Dice
@@ -98,6 +101,9 @@ export class RedisClient {
       const draw = () => RedisRequests.draw({ dice, habits, nowMillis, tag: nextTag() })
       if (calls.length - this.#answered <= unansweredLimit) {
         this.#send(Array.from({ length: dice.oneOf(PIPELINE_LENGTHS) }, draw).flat())
+        if (world.scenario.disk.bytesPerSecond !== undefined && dice.chance(BULK_PER_MILLE)) {
+          this.#send(RedisRequests.bulkLoad(dice, nextTag))
+        }
       }
       this.#work(gapMicros, unansweredLimit)
     })

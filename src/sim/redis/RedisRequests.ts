@@ -154,5 +154,15 @@ export const draw = (context: Context): ReadonlyArray<Request> => {
   ])()
 }
 
+/** The pings make a pipeline as long as a bulk load (base/Admission.ts), at little cost. */
+const BULK = { pings: 256, writes: 60 }
+
+export const bulkLoad = (dice: Dice, nextTag: () => string): ReadonlyArray<Request> => {
+  const [first, ...rest] = Array.from({ length: BULK.writes }, nextTag).map((tag): Request => (
+    { kind: "write", words: change(dice, dice.oneOf(KEYS), tag), tag }
+  ))
+  return [first!, ...Array.from({ length: BULK.pings }, () => local("PONG", "PING")), ...rest]
+}
+
 export const encode = ({ words }: Request): string =>
   `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`

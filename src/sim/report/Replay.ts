@@ -42,7 +42,7 @@ export const FORMAT = "raftcache replay"
  *   followers, rounds that overlap, and processes that support feature level 10;
  * - 12: links with a rate;
  * - 13: processes that support feature level 11, stores with smaller batches, disks with a
- *   throughput, and nodes that dial again.
+ *   throughput, a smaller window of admission, and nodes that dial again.
  *
  * A file has the lowest version that covers its contents. A release rejects files with a newer
  * version than it supports, because it would ignore the additions.
@@ -54,6 +54,7 @@ const versionOf = (scenario: Scenario): number => {
   const { leaseUsers = [], starts = [] } = scenario
   if (starts.flat().some(({ featureLevel }) => featureLevel > 10)) return 13
   if ((scenario.batches ?? disk.bytesPerSecond ?? network.dialsAgain) !== undefined) return 13
+  if (scenario.bounds?.firstWindowBytes !== undefined) return 13
   const isThrottled = faults.some(({ trouble }) => trouble._tag === "Throttle")
   if (isThrottled || network.bytesPerSecond !== undefined) return 12
   if (scenario.bounds !== undefined || scenario.applyMicros !== undefined) return 11

@@ -128,6 +128,7 @@ const Bounds = Schema.partialWith(
     queueBytes: Positive,
     pendingWrites: Positive,
     batchBytes: Positive,
+    firstWindowBytes: Positive,
     pendingReads: Positive,
     askedRefs: Positive,
     examinedEntries: Positive,

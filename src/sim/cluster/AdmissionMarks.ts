@@ -1,0 +1,26 @@
+/** Counts the marks that show whether a run has reached admission (base/Admission.ts). */
+import type { Node } from "../../node/Node.js"
+import type { World } from "../engine/World.js"
+
+/** A refusal after this share of the timeout is due to neither a full queue nor a deadline. */
+const EARLY = { least: 0.2, most: 0.8 }
+
+export const watch = (world: World, node: Node["Type"]): Node["Type"] => {
+  const { marks, scenario: { disk, requestTimeoutMillis } } = world
+  if (disk.bytesPerSecond === undefined) return node
+  const write: typeof node.write = (command, answer, before, sender) => {
+    const calledMicros = world.nowMicros
+    const answered: typeof answer = (outcome) => {
+      const waited = (world.nowMicros - calledMicros) / (1_000 * requestTimeoutMillis)
+      const isOverloaded = outcome._tag === "Refused" && outcome.reason === "Overloaded"
+      if (isOverloaded && waited > EARLY.least && waited < EARLY.most) {
+        marks.hit("write refused before its deadline")
+      } else if (outcome._tag === "Done" && sender?.isPatient === true && waited > 1) {
+        marks.hit("bulk load outlasted the timeout")
+      }
+      answer(outcome)
+    }
+    node.write(command, answered, before, sender)
+  }
+  return { ...node, write }
+}
