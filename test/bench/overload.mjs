@@ -136,7 +136,7 @@ const measure = async ({ client, factor, load }) => {
   const cluster = await startCluster(LOADS[load])
   const leader = await cluster.agreed()
   const nodes = [leader, ...cluster.others(leader)]
-  const term = async () => Number(await Raftcache.ask(nodes[1].redisPort, "term"))
+  const term = async () => Number(await Raftcache.ask(nodes[1].redisPort, "current_term"))
   const clients = await Promise.all(range(CLIENTS).map((at) => OPEN[client](nodes, at)))
   const write = (prefix, id) =>
     clients[id % CLIENTS].command(["EVAL", SCRIPT, 1, prefix + id % CLIENTS, id, ...words])
