@@ -67,7 +67,7 @@ export const searching: Surcharge = (_, __, bytes) => Math.min(0, SEARCH_BYTES -
  * between replicas, so each edit counts a fraction of that copy. Added bytes count in full.
  */
 const COPIED_BYTES = 16 * 1024
-const SPARED = 31 / 32
+const SPARED = 23 / 24
 
 const editing: Surcharge = (words, store, bytes) => {
   const heldBytes = ofKey(store, keyAt(words, 1))
@@ -96,8 +96,17 @@ const passingQuickly: Surcharge = (words, store, bytes) => {
 /** `ofItems` takes long values for long names. Really long names are charged by their reads. */
 const NAMES_LIMIT_BYTES = 1024 * 1024
 
-const ofFields = (at: number): Surcharge => (...given) =>
-  Math.min(ofItems(at)(...given), NAMES_LIMIT_BYTES)
+/** An undivided hash decodes all its names for any read, so it counts at least this share. */
+const UNDIVIDED_SHARE = 0.4
+
+const ofFields = (at: number): Surcharge => (words, store, bytes) => {
+  const full = ofItems(at)(words, store, bytes)
+  const isDivided = (store.find(keyAt(words, at))?.items ?? 0) > UNDIVIDED_FIELDS
+  return Math.max(
+    Math.min(full, NAMES_LIMIT_BYTES),
+    isDivided ? 0 : Math.ceil(UNDIVIDED_SHARE * full)
+  )
+}
 
 /** Each draw of HRANDFIELD may sort one part of the hash. The other fields count 1 each. */
 const drawing: Surcharge = (words, store, bytes) => {
