@@ -52,7 +52,7 @@ const LEAST_WAIT_SHARE = 0.25
 const PHASE_TIMEOUTS = 2
 
 /** In each phase, a waiting write is late if it has less than so many latencies left. */
-const NEEDED_LATENCIES = { Normal: 0.8, Cutting: 4, Probing: 1.4 }
+const NEEDED_LATENCIES = { Normal: 0.6, Cutting: 4, Probing: 1.4 }
 
 /** A short write of a connection with few others passes the queue, within a share of the window. */
 const LIGHT = { bytes: 2 << 10, writes: 8, share: 1 / 8 }

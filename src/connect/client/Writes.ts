@@ -349,7 +349,8 @@ export class Writes {
     }
     if (this.#congestionWindow < this.#limits.windowWrites) this.#congestionWindow++
     const now = this.#nowMillis()
-    this.#admission.ended(write.aheadBytes, write.sentAtMillis, now)
+    // A shed write has ended early, and says nothing about the capacity.
+    if (write.isCounted) this.#admission.ended(write.aheadBytes, write.sentAtMillis, now)
     this.#answer(write, outcome)
     this.#refuseLate(now)
   }

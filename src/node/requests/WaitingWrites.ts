@@ -18,7 +18,7 @@ export interface Waiting {
   readonly deadlineAt: number
   readonly sender: Sender | undefined
   /** Why it passes the line, if it does. */
-  readonly priority: "Urgent" | "Light" | undefined
+  readonly priority: "Urgent" | "Light" | "Late" | undefined
 }
 
 type Lane = "passing" | "aside" | "line"

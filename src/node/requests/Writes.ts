@@ -114,6 +114,10 @@ export class Writes {
   #sentBytes = 0
   /** The pending light writes, which have a small window of their own. */
   readonly #light = { count: 0, bytes: 0 }
+  /**
+   * The pending writes that `#shed` has sent. If they filled the window, all others would be shed.
+   */
+  #late = 0
   #appliedBytes = 0
   /** The time of the last call of `expire`, and that time when a write was last applied. */
   #now = 0
@@ -170,7 +174,8 @@ export class Writes {
   #isWindowFull(count = this.#sent.size, bytes = this.#sentBytes): boolean {
     // Each round trip takes at least one entry, however large.
     if (count < WINDOW_ROUND_TRIPS) return false
-    const fullness = this.#admission.fullness(count - this.#light.count, bytes - this.#light.bytes)
+    const ordinary = count - this.#light.count - this.#late
+    const fullness = this.#admission.fullness(ordinary, bytes - this.#light.bytes)
     if (fullness >= 1 && !this.#isInLongTrial()) return true
     const excessBytes = bytes + ENTRY_BYTES * count - this.#windowBytes
     if (excessBytes <= 0) return false
@@ -406,7 +411,8 @@ export class Writes {
     // An earlier write of the same sender may be among these.
     while (this.#waiting.hasPassing) this.#number(this.#waiting.take())
     this.#bytes += command.length - write.bytes
-    this.#number({ ...write, command, bytes: command.length })
+    this.#late++
+    this.#number({ ...write, command, bytes: command.length, priority: "Late" })
   }
 
   /**
@@ -431,6 +437,7 @@ export class Writes {
   #release({ bytes, priority, sender }: Sent | Waiting): void {
     this.#bytes -= bytes
     if (priority === "Light") this.#countLight(-1, -bytes)
+    if (priority === "Late") this.#late--
     if (sender !== undefined) sender.pending--
   }
 

@@ -80,6 +80,18 @@ describe("while the window of a node is full", () => {
     expect([failed, send()]).toEqual([[], "a1 skip"])
   })
 
+  it("substitutes take no room from the writes behind them", () => {
+    const { add, apply, send, writes } = overloaded()
+    const sender = new Sender()
+    sender.substitute = () => Uint8Array.of(1)
+    for (let count = 0; count < 20; count++) add("A", sender)
+    writes.expire(TIMEOUT, true)
+    send()
+    apply(3)
+    add("B")
+    expect(send()).toBe("B")
+  })
+
   it("a bulk load keeps its order, and takes turns with the other writes", () => {
     const { add, apply, send, writes } = overloaded()
     const bulk = new Sender({ isPatient: true })
