@@ -26,6 +26,9 @@ const TARGET = { least: 0.4, most: 0.8 }
 const OVERLOADED_TARGET = { least: 0.25, most: 0.5 }
 const TARGET_PER_FASTEST = 1.5
 
+/** A client remembers its fastest write for so many timeouts. */
+const FASTEST_TIMEOUTS = 4
+
 /**
  * Bytes say little about the CPU time of scripts. So the window of a node is also full if applying
  * it takes this share of the target. The mean time is that of about the last `entries`, of which
@@ -73,6 +76,7 @@ export class Admission {
   #targetMillis = 0
   #entryMillis = 0
   #fastest = Infinity
+  #agedAt = -Infinity
   /** A round ends with the first write that was sent in it. */
   #roundAt = -Infinity
   /** The latest latency of this round, and that of the round before. */
@@ -132,6 +136,17 @@ export class Admission {
     const hasQueued = took > target ||
       took > Math.max(QUEUED.share * timeoutMillis, QUEUED.fastest * fastest)
     this.#windowBytes = hasQueued ? bytes : Math.max(bytes, this.#firstBytes)
+  }
+
+  /**
+   * Forgets the fastest write now and then, because the disks may have become slow since. Only for
+   * clients, whose small windows would otherwise stay closed. A node must keep the log's queue
+   * short.
+   */
+  ageFastest(now: number): void {
+    if (now < this.#agedAt + FASTEST_TIMEOUTS * this.timeoutMillis) return
+    this.#agedAt = now
+    this.#fastest = Infinity
   }
 
   /** Call it when no write is pending. What was measured then says nothing about the next write. */

@@ -156,9 +156,9 @@ export class Loop {
     return taken
   }
 
-  turn(inputs: ReadonlyArray<Input>, { heldUp, ticks }: Elapsed): void {
+  turn(inputs: ReadonlyArray<Input>, { heldUp, lagTicks, ticks }: Elapsed): void {
     this.#untaken = inputs.values()
-    if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp })
+    if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp }, lagTicks)
     else if (ticks > 0) this.#advance({ _tag: "Tick", count: ticks })
     this.#parts.applying.step()
     for (const input of this.#untaken) this.#take(input)
@@ -197,8 +197,8 @@ export class Loop {
     this.#snapshotRequests.close()
   }
 
-  #advance(tick: Tick): void {
-    this.#deadlines.advance(this.#state, tick.count, this.#core)
+  #advance(tick: Tick, lagTicks = 0): void {
+    this.#deadlines.advance(this.#state, tick.count, this.#core, lagTicks)
     this.#step(tick)
     const { memberships, reads, transfers, writes } = this.#parts
     const { now } = this.#state

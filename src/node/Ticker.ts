@@ -11,6 +11,9 @@ export const TICK_MILLIS = 10
 
 export const toTicks = (millis: number): number => Math.max(1, Math.ceil(millis / TICK_MILLIS))
 
+/** A longer delay of a turn is a pause of the process. */
+const MOST_LAG_TICKS = 100
+
 export interface Elapsed {
   readonly ticks: number
   /**
@@ -18,6 +21,8 @@ export interface Elapsed {
    * than `ticks` says. The node's leader lease, if it has one, is then no longer valid.
    */
   readonly heldUp: boolean
+  /** The time that `ticks` leaves out, if it was so short that the cause may be a busy CPU. */
+  readonly lagTicks?: number
 }
 
 export interface Ticker {
@@ -100,7 +105,8 @@ export const make = (
         if (late) {
           countedTo = now
           const counted = Math.max(1, Math.min(ticks, ticksUntilDue - graceTicks))
-          return { ticks: counted, heldUp: true }
+          const lag = ticks <= MOST_LAG_TICKS && { lagTicks: ticks - counted }
+          return { ticks: counted, heldUp: true, ...lag }
         }
         countedTo += ticks * TICK_MILLIS
         // The clock of a test may be set back.

@@ -13,14 +13,14 @@ const after = (...latencies: Array<number>) => {
 
 describe("admission", () => {
   it("takes one slow round for a pause, and two for overload", () => {
-    expect([after(10, 3_000), after(3_000, 3_000)].map((each) => each.isLate(2_000, 0)))
+    expect([after(10, 3_000), after(3_000, 3_000)].map((each) => each.isLate(1_500, 0)))
       .toEqual([false, true])
   })
 
   it("cuts the queue after a refusal, and lets it grow again ten seconds later", () => {
     const admission = after(1_200, 1_200)
     const isLate = (waited: number, now: number) => admission.isLate(now + 5_000 - waited, now)
-    expect([isLate(2_800, 0), isLate(4_000, 0)]).toEqual([false, true])
+    expect([isLate(2_800, 0), isLate(4_400, 0)]).toEqual([false, true])
     expect([isLate(1_000, 1), isLate(1_300, 1), isLate(2_800, 10_000)]).toEqual([
       false,
       true,

@@ -349,6 +349,7 @@ export class Writes {
     }
     if (this.#congestionWindow < this.#limits.windowWrites) this.#congestionWindow++
     const now = this.#nowMillis()
+    this.#admission.ageFastest(now)
     // A shed write has ended early, and says nothing about the capacity.
     if (write.isCounted) this.#admission.ended(write.aheadBytes, write.sentAtMillis, now)
     this.#answer(write, outcome)

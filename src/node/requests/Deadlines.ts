@@ -23,6 +23,10 @@ export class Deadlines {
   readonly #applying: Applying
   readonly #timeoutTicks: number
   #suspendedTicks = 0
+  /**
+   * Time that the core has not counted. Without it, a busy node would be slow to notice overload.
+   */
+  #lagTicks = 0
   /** The latest probes. An answer that was long on its way proves nothing about the time since. */
   #probes: ReadonlyArray<{ readonly ref: Ref; readonly at: number }> = []
   #provenAt = 0
@@ -39,7 +43,7 @@ export class Deadlines {
   }
 
   now({ now }: State): number {
-    return now - this.#suspendedTicks
+    return now + this.#lagTicks - this.#suspendedTicks
   }
 
   /** The deadline of a read or a write that arrives now. */
@@ -54,10 +58,11 @@ export class Deadlines {
   }
 
   /** Called before the core's clock advances by `ticks`. */
-  advance(state: State, ticks: number, core: CorePort): void {
+  advance(state: State, ticks: number, core: CorePort, lagTicks = 0): void {
     if (this.#applying.needsVerdict) this.#probe(state, core)
     else this.#provenAt = this.#probedAt = state.now + ticks
     if (this.isSuspended(state)) this.#suspendedTicks += ticks
+    else this.#lagTicks += lagTicks
   }
 
   #probe({ confirmedReads, now }: State, core: CorePort): void {

@@ -101,6 +101,24 @@ describe("a client", () => {
     expect(told.filter(Boolean)).toEqual([4])
   })
 
+  it("recovers from overload, although each write has come to take 2 s", () => {
+    const stage = atSlowNode().increment().run()
+    let answered = 1
+    const round = (millis: number) => {
+      const due = submits(stage.run()).slice(answered)
+      answered += due.length
+      stage.run(millis)
+      for (const { command, id } of due) {
+        stage.visit.tell(id, { _tag: "Applied", answer: stage.apply(command), at: stage.index })
+      }
+      stage.increment(20)
+      return due.length
+    }
+    round(1)
+    stage.visit.tell(NOTICE, { _tag: "Shed", sequence: 99 })
+    expect(Array.from({ length: 30 }, () => round(2_000)).at(-1)).toBe(20)
+  })
+
   it("tells nothing about its load to a node that has not shown that it understands", () => {
     const stage = new Stage().increment(10).run(TIMEOUT_MILLIS)
     expect(stage.visit.asked.map(({ asked }) => asked._tag)).not.toContain("Load")

@@ -59,3 +59,9 @@ it("a long entry suspends no timeouts on a node that has no leader, or whose dis
   )
   assert.deepStrictEqual(suspended, [true, false, false])
 })
+
+it("deadlines count the time that the core of a busy node has left out", () => {
+  const deadlines = new Deadlines({ isBusy: false, needsVerdict: false, searched: 0 }, 500)
+  deadlines.advance({ now: 0 } as never, 1, {} as never, 19)
+  assert.strictEqual(deadlines.now({ now: 1 } as never), 20)
+})
