@@ -154,7 +154,7 @@ export class Admission {
     this.#windowBytes = this.#firstBytes
     this.#targetMillis = TARGET.least * this.timeoutMillis
     this.#fastest = Infinity
-    this.#latency = this.#earlierLatency = 0
+    this.#latency = this.#earlierLatency = this.#entryMillis = 0
     this.#overloadedAt = -Infinity
   }
 

@@ -38,6 +38,8 @@ describe("admission", () => {
     costly.applied(100, 1_000)
     once.applied(1, 60_000)
     expect([costly, once].map((each) => each.fullness(100, 0) >= 1)).toEqual([true, false])
+    costly.reset()
+    expect(costly.fullness(100, 0)).toBeLessThan(1)
   })
 })
 

@@ -40,6 +40,9 @@ const FIRST_WINDOW_BYTES = 4 << 10
 /** From this request timeout on, a client would rather wait than have a node shed its writes. */
 const PATIENT_MILLIS = 2 * REQUEST_TIMEOUT_MILLIS
 
+/** For such a client, a write is slow after this share of the usual timeout. */
+const SLOW_SHARE = 1 / 4
+
 const NO_COMMAND = new Uint8Array(0)
 
 const UNKNOWN: WriteOutcome = { _tag: "UnknownOutcome" }
@@ -80,6 +83,10 @@ export class Writes {
   readonly #admission: Admission
   readonly #nowMillis: () => number
   readonly #isPatient: boolean
+  /**
+   * If a write is under way for longer, the client does not wait for a node to tell of overload.
+   */
+  readonly #slowMillis: number
   readonly #registration: Registration
   readonly #limits: Readonly<Record<"pendingWrites" | "windowBytes" | "windowWrites", number>>
   /** The writes without a sequence number, from `#firstWaiting` on in the order of the calls. */
@@ -114,6 +121,9 @@ export class Writes {
     this.#admission = new Admission(admittedMillis, FIRST_WINDOW_BYTES)
     this.#nowMillis = nowMillis
     this.#isPatient = timeoutMillis >= (limits?.patientMillis ?? PATIENT_MILLIS)
+    // A node sheds no writes of a patient client, and sheds too late for a short timeout.
+    const shortMillis = timeoutMillis < REQUEST_TIMEOUT_MILLIS ? timeoutMillis : Infinity
+    this.#slowMillis = this.#isPatient ? SLOW_SHARE * admittedMillis : shortMillis
     this.#limits = {
       pendingWrites: limits?.pendingWrites ?? PENDING_WRITES,
       windowBytes: limits?.windowBytes ?? WINDOW_BYTES,
@@ -238,13 +248,16 @@ export class Writes {
       else nextMillis = Math.min(nextMillis, write.deadlineAtMillis)
     }
     this.#urgent = this.#urgent.filter(({ answer }) => answer !== undefined)
+    const isOverloaded = this.#failover.connection?.hasLeader === true &&
+      this.#admission.isOverloaded(nowMillis)
     // Not those that the callers add meanwhile.
     for (let left = this.#waiting.size; left > 0; left--) {
       const write = this.#waiting.get(this.#firstWaiting)
       if (write === undefined) break
       if (write.deadlineAtMillis > nowMillis) return Math.min(nextMillis, write.deadlineAtMillis)
       this.#waiting.take(this.#firstWaiting++)
-      this.#giveUp(write, failure)
+      if (isOverloaded) this.#refuseForOverload(write)
+      else this.#giveUp(write, failure)
     }
     return nextMillis
   }
@@ -269,6 +282,8 @@ export class Writes {
       this.#window.length + reserved < this.#limits.windowWrites
     if (!isUrgent && (!hasRoom || this.#waiting.size === 0)) return false
     const now = this.#nowMillis()
+    const oldestMillis = now - (this.#window[0]?.sentAtMillis ?? now)
+    if (oldestMillis > this.#slowMillis) this.#admission.noteOverload(now)
     // Behind a long script, writes go to the log, so that SCRIPT KILL stops those that are scripts.
     const isHeld = this.#admission.fullness(this.#window.length, this.#windowBytes) >= 1 &&
       this.#admission.isOverloaded(now) && this.#failover.connection?.isBusy !== true
@@ -286,9 +301,13 @@ export class Writes {
       const write = this.#waiting.get(this.#firstWaiting)
       if (write === undefined || !this.#admission.isLate(write.deadlineAtMillis, nowMillis)) return
       this.#waiting.take(this.#firstWaiting++)
-      if (write.answer !== undefined) this.#unreportedRefusals++
-      this.#giveUp(write, OVERLOADED)
+      this.#refuseForOverload(write)
     }
+  }
+
+  #refuseForOverload(write: Write): void {
+    if (write.answer !== undefined) this.#unreportedRefusals++
+    this.#giveUp(write, OVERLOADED)
   }
 
   #takeWaiting(): Write | undefined {

@@ -119,6 +119,16 @@ describe("a client", () => {
     expect(Array.from({ length: 30 }, () => round(2_000)).at(-1)).toBe(20)
   })
 
+  it("with a long timeout holds its writes back from a slow node, and names the reason", () => {
+    const stage = new Stage(undefined, 1, { patientMillis: TIMEOUT_MILLIS }).increment().run()
+    stage.script = slow
+    const outcomes: Array<unknown> = []
+    const command = Command.encodeCall(Command.words("DEL", "n"))
+    stage.increment(20).run(2_000).session.write(command, (outcome) => outcomes.push(outcome))
+    stage.run(TIMEOUT_MILLIS)
+    expect(outcomes).toEqual([{ _tag: "Refused", reason: "Overloaded" }])
+  })
+
   it("tells nothing about its load to a node that has not shown that it understands", () => {
     const stage = new Stage().increment(10).run(TIMEOUT_MILLIS)
     expect(stage.visit.asked.map(({ asked }) => asked._tag)).not.toContain("Load")
