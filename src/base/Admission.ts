@@ -234,7 +234,11 @@ export class BatchSize {
 /**
  * A connection is a bulk load if it sends one of these amounts without a break between requests.
  */
-const UNBROKEN = { requests: 256, bytes: 1 << 20, leastRequests: 4 }
+const UNBROKEN = [
+  { requests: 256, bytes: 0 },
+  { requests: 64, bytes: 128 << 10 },
+  { requests: 4, bytes: 1 << 20 }
+]
 
 /** So is one that gets so far ahead in this time. Not even refusals would keep up with it. */
 const AHEAD = { requests: 768, bytes: 3 << 20, millis: 2_000 }
@@ -265,8 +269,9 @@ export class BulkDetector {
    */
   isBulk(requests: number, bytes: number, firstAt: number, now: number): boolean {
     if (this.#isBulk && requests > 0) return true
-    const isUnbroken = this.#requests >= UNBROKEN.requests ||
-      (this.#bytes >= UNBROKEN.bytes && this.#requests >= UNBROKEN.leastRequests)
+    const isUnbroken = UNBROKEN.some((least) =>
+      this.#requests >= least.requests && this.#bytes >= least.bytes
+    )
     const isAhead = (requests >= AHEAD.requests || bytes >= AHEAD.bytes) &&
       now - firstAt <= AHEAD.millis
     return this.#isBulk = (isUnbroken || isAhead) && now >= this.#slowAt + BACKLOG.millis

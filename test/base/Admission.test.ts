@@ -79,6 +79,10 @@ describe("a connection", () => {
       .toEqual([true, true, true])
   })
 
+  it("is a bulk load if it pipes a hundred values of 4 KB", () => {
+    expect(sends(100, 4_000, 9_000, true)).toBe(true)
+  })
+
   it("is no bulk load if it keeps its own pace, or sends a large value", () => {
     expect([sends(80, 50_000, 5_000, false), sends(2, MIB, 1, true)]).toEqual([false, false])
   })
