@@ -446,7 +446,8 @@ export class Loop {
     if (this.#parts.applying.isOverwhelmed(this.#state)) return
     const nextBytes = this.#batchSize.nextBytes(now * TICK_MILLIS)
     // The batch of a lone node is its own window. A limit would only cost a burst further fsyncs.
-    const limitBytes = Object.keys(progress).length === 0 ? Infinity : nextBytes
+    const peers = Object.keys(progress).length
+    const limitBytes = peers === 0 ? Infinity : nextBytes
     let batchBytes = 0
     const incomplete: Array<NodeId> = []
     const commands: Array<ProposeItem> = []
@@ -459,7 +460,8 @@ export class Loop {
         incomplete.push(from)
       }
     }
-    const ownBytes = forwarded.isEmpty ? limitBytes : limitBytes / 2
+    // Each node gets an equal share of a full batch.
+    const ownBytes = Math.max(limitBytes / (peers + 1), limitBytes - forwarded.bytes)
     for (const bytes of writes.takeUnsent(ownBytes)) admit(undefined, bytes)
     const hasOwn = commands.length > 0
     const restBytes = limitBytes - Math.min(batchBytes, ownBytes)

@@ -48,13 +48,13 @@ export class ClientWrites {
   }
 
   /**
-   * Whether the node's queue has moved since the last call, and the client should wait for it. A
-   * light client should rather leave a slow node, because its few copies cost little.
+   * Whether the node's queue has moved since the last call, and the client should wait for it. If a
+   * node is slow although it has only a few small writes, another node may be faster.
    */
-  takeProgress({ appliedWrites = 0 }: Status): boolean {
+  takeProgress({ appliedWrites = 0, pendingWrites = 0 }: Status): boolean {
     const hasMoved = appliedWrites > this.#appliedWrites
     this.#appliedWrites = appliedWrites
     const { inLine, pending } = this.#sender
-    return hasMoved && pending > 0 && (inLine > 0 || !isLight(this.#lastBytes, pending))
+    return hasMoved && pending > 0 && (inLine > 0 || !isLight(this.#lastBytes, pendingWrites))
   }
 }

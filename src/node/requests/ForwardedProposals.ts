@@ -21,6 +21,10 @@ export class ForwardedProposals {
     this.#limitBytes = limitBytes
   }
 
+  get bytes(): number {
+    return this.#bytes
+  }
+
   get isEmpty(): boolean {
     return this.#waiting.length === 0
   }

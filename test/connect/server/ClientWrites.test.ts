@@ -37,11 +37,11 @@ it("a node sheds no renewal of a lease", () => {
   expect(sender.substitute!(renewal)).toBe(renewal)
 })
 
-it("a node keeps a busy client while its queue moves, and lets a light client go", () => {
+it("a node keeps even a light client while its queue moves, unless it has few writes", () => {
   const { sender, writes } = make()
-  const progress = [[20, 1], [20, 1], [1, 2]].map(([pending, appliedWrites]) => {
-    sender.pending = pending!
-    return writes.takeProgress({ appliedWrites } as Status)
+  const progress = [[20, 1], [20, 1], [1, 2]].map(([pendingWrites, appliedWrites]) => {
+    sender.pending = 1
+    return writes.takeProgress({ appliedWrites, pendingWrites } as Status)
   })
   expect(progress).toEqual([true, false, false])
 })
