@@ -56,6 +56,9 @@ const ofBoth: Surcharge = (words, store) =>
 
 const twice: Surcharge = (_, __, bytes) => 2 * bytes
 
+/** The work of comparing or moving long members, which the cost of a short call leaves out. */
+const COMPARED_BYTES = 2 * 1024
+
 /** The most that a search counts before it has examined anything. */
 const SEARCH_BYTES = 4 * 1024
 
@@ -133,6 +136,7 @@ const SINCE_EXAMINED_WORK = byName(
   [["geosearchstore", "georadius", "georadiusbymember"], searching],
   [["sintercard", "xpending", "zintercard"], searching],
   [["append", "bitfield", "setbit", "setrange"], editing],
+  [["zincrby", "zrangebylex", "zremrangebylex", "zrevrangebylex"], () => COMPARED_BYTES],
   [["hrandfield"], drawing],
   [["hscan"], ofFields(1)],
   [["object|encoding"], ofFields(2)]
