@@ -34,8 +34,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A leader that was paused still trusts its lease",
     source: "analysis",
     file: "node/Ticker.ts",
-    find: "return { ticks: counted, heldUp: true }",
-    replace: "return { ticks: counted, heldUp: false }"
+    find: "return { ticks: counted, heldUp: true",
+    replace: "return { ticks: counted, heldUp: false"
   },
   {
     id: "L08",
@@ -50,7 +50,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Reads are served before the clock is read",
     source: "analysis",
     file: "node/Loop.ts",
-    find: `    if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp })
+    find: `    if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp }, lagTicks)
     else if (ticks > 0) this.#advance({ _tag: "Tick", count: ticks })
     this.#parts.applying.step()
     for (const input of this.#untaken) this.#take(input)
@@ -64,7 +64,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     for (const input of this.#untaken) this.#take(input)
     this.#parts.applying.follow(this.#state, this.#core)
     this.#serveReads()
-    if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp })
+    if (heldUp) this.#advance({ _tag: "Tick", count: ticks, heldUp }, lagTicks)
     else if (ticks > 0) this.#advance({ _tag: "Tick", count: ticks })
 `
   },
