@@ -166,12 +166,13 @@ export const meetsOverdue = (store: Store, query: Uint8Array, nowMillis?: number
 
 /**
  * Returns the `Time` command that advances the log's clock to `millis`; undefined if that clock has
- * already reached `millis`. The log's clock shows the time in the last `Time` command.
+ * already reached `millis`, and nothing is left to expire. The log's clock shows the time in the
+ * last `Time` command.
  */
 export const proposeTime = (store: Store, millis: number): Uint8Array | undefined => {
   // The writes that wait behind a long `ResetTime` need their own time.
   const isResetting = store.isChanging && store.timeResetIndex === store.index
-  return millis > store.timeMillis || isResetting
+  return millis > store.timeMillis || isResetting || dueMillis(store) <= millis
     ? Command.encode({ _tag: "Time", millis })
     : undefined
 }

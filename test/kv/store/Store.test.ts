@@ -120,7 +120,8 @@ describe("time", () => {
     assert.strictEqual(store.keys.size, 1)
     assert.isTrue([...store.keys.all()].every(({ name }) => store.get(name) === undefined))
     assert.strictEqual(Machine.dueMillis(store), 10)
-    Machine.apply(store, encode(11), 9_999)
+    // The clock of the leader need not be ahead of that of the log.
+    Machine.apply(store, Machine.proposeTime(store, 10)!, 9_999)
     assert.deepStrictEqual([store.keys.size, Machine.dueMillis(store)], [0, Infinity])
   })
 
