@@ -1,4 +1,5 @@
 /** What the log of a finished run says about the requests of Redis clients (RedisRequests.ts). */
+import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Command from "../../contract/Command.js"
 import type { Application, Committed } from "../Application.js"
 import type { Applied } from "../oracles/History.js"
@@ -25,6 +26,8 @@ interface Span {
   readonly shown: string
 }
 
+const REPEATED_SWAP = /(eval|fcall|swapdb).*swapdb/s
+
 const idOf = (read: Words, database: number): string => `${database} ${read.join()}`
 
 export class LogView {
@@ -32,6 +35,8 @@ export class LogView {
   readonly messages: Array<{ readonly index: number; readonly tag: string }> = []
   readonly #entries = new Map<string, Array<Entry>>()
   readonly #spans = new Map<string, Array<Span>>()
+  /** The entries that may swap databases back and forth, which changes keys without a trace. */
+  readonly #swaps: Array<number> = []
 
   constructor(application: Application, { commands, committed }: Log) {
     const model = application.model()
@@ -54,6 +59,7 @@ export class LogView {
     for (const { answer, command, events, featureLevel, index } of commands) {
       model.apply(command, index, featureLevel)
       look(index)
+      if (REPEATED_SWAP.test(Latin1.decode(command, 0, command.length))) this.#swaps.push(index)
       const tag = RedisRequests.tagIn(command)
       if (tag === undefined) continue
       const { database = 0 } = Command.decode(command) as Command.Call | Command.Transaction
@@ -81,6 +87,11 @@ export class LogView {
   changeAfter(key: string, index: number, database = 0): number {
     const spans = this.#spans.get(idOf(RedisRequests.get(key), database))!
     return spans.find(({ from }) => from > index)?.from ?? Infinity
+  }
+
+  /** The first index after `index` that may have changed keys, and restored their values. */
+  hiddenChangeAfter(index: number): number {
+    return this.#swaps.find((each) => each > index) ?? Infinity
   }
 
   isAbsent(key: string, index: number, database: number): boolean {

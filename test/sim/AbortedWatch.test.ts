@@ -1,0 +1,33 @@
+/** The oracle `watch`, on a transaction that is aborted although its key has kept its value. */
+import { expect, it } from "vitest"
+import * as Command from "../../src/contract/Command.js"
+import { NEWEST } from "../../src/raft/FeatureLevel.js"
+import { ConnectionOracle } from "../../src/sim/redis/ConnectionOracle.js"
+import { LogView } from "../../src/sim/redis/LogView.js"
+import { application } from "../../src/sim/redis/RedisApplication.js"
+
+const TWICE = "for _ = 1, 2 do redis.call(unpack(ARGV)) end"
+
+it.each([
+  ["accepts it after a script has swapped twice", ["eval", TWICE, "0", "swapdb", "0", "1"], []],
+  ["rejects it after another script", ["eval", TWICE, "0", "del", "other"], ["watch"]],
+  ["rejects it after a swap of other databases", ["swapdb", "1", "2"], ["watch"]]
+])("%s", (_, between, expected) => {
+  const commands = [["set", "r:a", "v"], between].map((words, at) => ({
+    index: at + 1,
+    featureLevel: NEWEST,
+    command: Command.encodeCall(Command.words(...words)),
+    answer: Uint8Array.of()
+  }))
+  const call = (kind: string, reply: string | null, committed: number) => ({
+    request: { kind, words: [kind, "r:a"] },
+    sent: { micros: 0, committed },
+    answer: { reply, at: { micros: 0, committed }, pushes: [] }
+  })
+  const found: Array<string> = []
+  const world = { violate: (name: string) => found.push(name), marks: { hit: () => {} } }
+  const log = new LogView(application, { commands, committed: commands })
+  const calls = [call("watch", "OK", 1), call("exec", null, 2)]
+  new ConnectionOracle({ world, log } as never, { habits: {}, calls, pushes: [] } as never).check()
+  expect(found).toEqual(expected)
+})
