@@ -31,10 +31,12 @@ const FASTEST_TIMEOUTS = 4
 
 /**
  * Bytes say little about the CPU time of scripts. So the window of a node is also full if applying
- * it takes this share of the target. The mean time is that of about the last `entries`, of which
- * one long script must not count in full.
+ * it takes a share of the target. The share is small, because reads wait for the windows of all
+ * nodes. It rises to the time of the fastest write, so that the CPU does not idle during slow
+ * fsyncs. The mean time is that of about the last `entries`, of which one long script must not
+ * count in full.
  */
-const APPLYING = { share: 1 / 3, entries: 32, mostMillis: 50 }
+const APPLYING = { least: 1 / 10, most: 1 / 3, entries: 32, mostMillis: 50 }
 
 /**
  * A write has met a queue if it took both this share of the timeout, and so many fastest writes.
@@ -95,16 +97,23 @@ export class Admission {
    * full.
    */
   fullness(count: number, bytes: number): number {
+    const applyingMillis = Math.max(
+      APPLYING.least * this.#targetMillis,
+      Math.min(this.#fastest, APPLYING.most * this.#targetMillis)
+    )
     return Math.max(
       (bytes + ENTRY_BYTES * count) / this.#windowBytes,
-      count * this.#entryMillis / (APPLYING.share * this.#targetMillis)
+      count * this.#entryMillis / applyingMillis
     )
   }
 
   /** The node has applied so many entries of any sender in this time. */
-  applied(count: number, millis: number): void {
+  applied(count: number, millis: number, now: number): void {
     const mean = Math.min(millis / Math.max(1, count), APPLYING.mostMillis)
-    this.#entryMillis += (mean - this.#entryMillis) * Math.min(1, count / APPLYING.entries)
+    // Shed writes cost nothing and come in runs, which must not open the window for scripts.
+    const isDoubtful = 2 * mean < this.#entryMillis && this.isOverloaded(now)
+    const weight = Math.min(1, (isDoubtful ? 1 : count) / APPLYING.entries)
+    this.#entryMillis += (mean - this.#entryMillis) * weight
   }
 
   isOverloaded(now: number): boolean {

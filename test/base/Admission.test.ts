@@ -35,11 +35,28 @@ describe("admission", () => {
 
   it("fills the window with a few costly scripts, but not after one long script", () => {
     const [costly, once] = [after(), after()]
-    costly.applied(100, 1_000)
-    once.applied(1, 60_000)
+    costly.applied(100, 1_000, 0)
+    once.applied(1, 60_000, 0)
     expect([costly, once].map((each) => each.fullness(100, 0) >= 1)).toEqual([true, false])
     costly.reset()
     expect(costly.fullness(100, 0)).toBeLessThan(1)
+  })
+
+  it.each([[10, true], [600, false]])(
+    "if the fastest write takes %i ms, 0.3 s of scripts fill the window: %s",
+    (millis, isFull) => {
+      const admission = after(millis)
+      admission.applied(100, 1_000, 0)
+      expect(admission.fullness(30, 0) >= 1).toBe(isFull)
+    }
+  )
+
+  it("keeps the window of scripts small after a run of shed writes", () => {
+    const admission = after()
+    admission.applied(100, 1_000, 0)
+    admission.noteOverload(0)
+    admission.applied(1_000, 10, 0)
+    expect(admission.fullness(100, 0)).toBeGreaterThan(1)
   })
 })
 

@@ -36,7 +36,10 @@ import type { Waiting } from "./WaitingWrites.js"
 /** Approximate maximum size of the commands that are sent in one batch. The rest waits. */
 const BATCH_BYTES = 8 << 20
 
-/** So many urgent writes and verdicts, which clear the queue, may exceed these limits. */
+/**
+ * So many urgent writes and verdicts, which clear the queue, may exceed these limits. Light writes
+ * may take half of these places.
+ */
 const SPARE_WRITES = 64
 
 /**
@@ -199,7 +202,7 @@ export class Writes {
 
   /** See `Admission.applied`. */
   noteApplying(entries: number, millis: number): void {
-    this.#admission.applied(entries, millis)
+    this.#admission.applied(entries, millis, this.#now * TICK_MILLIS)
   }
 
   /** Returns how much has left the window since the last call. */
@@ -224,13 +227,14 @@ export class Writes {
     if (this.pending === 0) this.#admission.reset()
     const bytes = command?.length ?? 0
     const isUrgent = command !== undefined && this.#urgency?.isUrgent(command) === true
+    const priority = isUrgent ? "Urgent" : this.#isLight(command, sender) ? "Light" : undefined
     if (this.pending >= this.#limit || this.#bytes + bytes > this.#limitBytes) {
+      const isLight = priority === "Light" && this.#light.count < SPARE_WRITES / 2
       const isSpared = command !== undefined && this.pending < this.#limit + SPARE_WRITES &&
         this.#bytes < 2 * this.#limitBytes &&
-        (isUrgent || this.#trials?.isVerdict(command) === true)
+        (isUrgent || isLight || this.#trials?.isVerdict(command) === true)
       if (!isSpared) return answer(this.#refusalFor("Overloaded"))
     }
-    const priority = isUrgent ? "Urgent" : this.#isLight(command, sender) ? "Light" : undefined
     this.#bytes += bytes
     if (priority === "Light") this.#countLight(1, bytes)
     this.#waiting.add({ command, bytes, answer, before, deadlineAt, sender, priority })
@@ -276,7 +280,7 @@ export class Writes {
   #number(write: Omit<Waiting, "answer"> & Pick<Sent, "answer">): void {
     const { answer, before, bytes, command, priority, sender } = write
     const sequence = this.#nextSequence++
-    const deadlineAt = sender?.isTimedFromSending
+    const deadlineAt = priority === "Late" || sender?.isTimedFromSending
       ? this.#now + this.#timeoutTicks
       : write.deadlineAt
     this.#sentBytes += bytes
