@@ -70,8 +70,12 @@ export const equals = (self: Entry, that: Entry): boolean => {
     sameBytes(self.bytes, that.bytes)
 }
 
-const sameBytes = (self: Uint8Array, that: Uint8Array): boolean =>
-  self === that || (self.length === that.length && self.every((byte, at) => byte === that[at]))
+const sameBytes = (self: Uint8Array, that: Uint8Array): boolean => {
+  if (self === that) return true
+  if (self.length !== that.length) return false
+  for (let at = 0; at < self.length; at++) if (self[at] !== that[at]) return false
+  return true
+}
 
 const empty = new Uint8Array(0)
 

@@ -2,6 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import type { TransferOutcome } from "../../src/node/Node.js"
 import { STOP_GRACE_MILLIS } from "../../src/node/NodeProgram.js"
+import { turn } from "../Turn.js"
 import type { Options } from "./SlowLinks.js"
 import { KB, leads, links, MB, SlowLinks } from "./SlowLinks.js"
 
@@ -19,10 +20,14 @@ describe("a congested cluster keeps its leader and fills its links", () => {
     ["24 writers at each node", {}, [24, 24, 24], 5, 0.8],
     ["links of 1 Mbit/s", { rate: 125 * KB }, [1, 1, 1], 20, 0.8],
     ["fast links with a long round trip", far, [0, 200], 2, 0.75]
-  ])("with %s", (_, options, writers, seconds, share) => {
+  ])("with %s", async (_, options, writers, seconds, share) => {
     const cluster = new SlowLinks(options)
     const hosts = [cluster.leader, ...cluster.followers]
     writers.forEach((count, at) => cluster.write(hosts[at]!, count, seconds))
+    for (let slice = 0; slice < 9; slice++) {
+      cluster.wait(seconds / 10)
+      await turn()
+    }
     const result = cluster.finish()
     expect(result).toMatchObject(UNHARMED)
     expect(result.bytesPerSecond).toBeGreaterThan(share * (options.rate ?? 2.5 * MB))
