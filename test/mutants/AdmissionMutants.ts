@@ -143,7 +143,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "if (fullness >= 1",
     replace: "if (false",
     test: {
-      file: "node/Overload.medium.test.ts",
+      file: "node/Overload.slow.test.ts",
       name: "works at its capacity and recovers, at 2 times what its disks carry"
     }
   }

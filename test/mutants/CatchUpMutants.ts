@@ -84,7 +84,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: " || retained?.snapshots.includes(snapshot) === true",
     replace: "",
     test: {
-      file: "node/CatchUp.medium.test.ts",
+      file: "node/CatchUp.slow.test.ts",
       name: "finishes its transfer after a newer snapshot, and then the old file goes"
     }
   },
@@ -96,7 +96,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "runBytes >= RUN_BYTES",
     replace: "runBytes > 0",
     test: {
-      file: "node/CatchUp.medium.test.ts",
+      file: "node/CatchUp.slow.test.ts",
       name: "catches up by one snapshot before the store is overwritten"
     }
   },
@@ -107,7 +107,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/log/LogIndex.ts",
     find: "bytes <= wantedBytes",
     replace: "bytes === 0",
-    test: { file: "node/CatchUp.medium.test.ts", name: "catches up by the log from the disk" }
+    test: { file: "node/CatchUp.slow.test.ts", name: "catches up by the log from the disk" }
   },
   {
     id: "CU12",
