@@ -6,7 +6,7 @@ export const counts = (): string => {
   return [
     "| mutants that | number | checked by |",
     "|---|--:|---|",
-    `| [name a test](#named-tests) | ${byTest} | \`.ci/run\`, which checks all of them |`,
+    `| [name a test](#named-tests) | ${byTest} | \`.ci/long named\`, which checks all of them |`,
     `| name no test | ${mutants.length - byTest} | \`.ci/long\`, which hunts a sample |`
   ].join("\n")
 }
