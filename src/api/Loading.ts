@@ -122,7 +122,7 @@ export interface Load {
 /** A call of `raftcache/effect4`, which needs no signals, and knows in which load it runs. */
 export interface Caller {
   readonly parent: Load | undefined
-  /** Is set by the call. After it, the promise of the call is never settled. */
+  /** Is set by the call. After it, the result of the call means nothing. */
   leave?: (() => void) | void
 }
 

@@ -79,13 +79,13 @@ export const changes = (
     // A position that was never stored may be `null`, which counts as 0.
     const position = (after ?? 0) === 0 ? ALL_KEYS : yield* parse(String(after))
     const requests = yield* Requests.ofService
-    const { lifetime } = requests
+    const { intake } = requests
     const index = yield* CurrentStart
-    if (index === undefined) yield* lifetime.check
+    if (index === undefined) yield* intake.check
     const now: Start = index === undefined ? { _tag: "Now" } : { _tag: "After", index }
     const opened = open(requests, checked, after === undefined ? now : position)
     return Stream.unwrapScoped(Effect.map(opened, (feed) => chunksOf(requests, feed))).pipe(
-      Stream.catchAll((error) => Stream.execute<void, ReadError, never>(lifetime.end ?? error))
+      Stream.catchAll((error) => Stream.execute<void, ReadError, never>(intake.end ?? error))
     )
   }))
 
@@ -117,11 +117,11 @@ const open = (
 
 /** Returns what the feed finds, until the node ends. The stream then fails. */
 const chunksOf = (
-  { lifetime }: Requests.Requests,
+  { intake }: Requests.Requests,
   feed: Feed
 ): Stream.Stream<Change, ReadError> => {
   const next = Effect.async<Chunk.Chunk<Change>, ReadError>((resume) => {
-    const cancel = lifetime.onEnd(() => resume(Effect.as(lifetime.check, Chunk.empty())))
+    const cancel = intake.onEnd(() => resume(Effect.as(intake.check, Chunk.empty())))
     feed.next((outcome) => {
       cancel()
       if (outcome._tag !== "Answered") return resume(CacheError.ofFailure(outcome))
@@ -130,7 +130,7 @@ const chunksOf = (
     })
     return Effect.sync(cancel)
   })
-  return Stream.repeatEffectChunk(Effect.zipRight(lifetime.check, AsyncContext.keep(next)))
+  return Stream.repeatEffectChunk(Effect.zipRight(intake.check, AsyncContext.keep(next)))
 }
 
 /** The log index after which a stream without the option `after` begins; see `beginNow`. */
@@ -148,8 +148,8 @@ class CurrentStart extends Context.Reference<CurrentStart>()("raftcache/ChangesS
 export const beginNow = <A, E>(
   stream: Stream.Stream<A, E, RaftCache>
 ): Effect.Effect<Stream.Stream<A, E | Unavailable, RaftCache>, never, RaftCache> =>
-  Effect.flatMap(Requests.ofService, ({ access, lifetime }) =>
-    Effect.match(lifetime.check, {
+  Effect.flatMap(Requests.ofService, ({ access, intake }) =>
+    Effect.match(intake.check, {
       onFailure: Stream.fail,
       onSuccess: () => Stream.provideService(stream, CurrentStart, access.commitIndex())
     }))

@@ -121,14 +121,14 @@ interface Granted {
  * because this process was cut off while it waited. Only a granted request stays in the scope.
  */
 const request = (
-  { access, leases, lifetime, whenSupported }: Requests.Requests,
+  { access, leases, intake, whenSupported }: Requests.Requests,
   name: string,
   options: Options,
   mode: Mode
 ): Effect.Effect<Option.Option<Granted>, ReadError, Scope.Scope> =>
   Effect.gen(function*() {
     const wanted = yield* check(name, options)
-    yield* lifetime.check
+    yield* intake.check
     yield* whenSupported(Levels.LEASES, "a lease")
     return yield* Effect.uninterruptibleMask((restore) =>
       Effect.gen(function*() {
@@ -136,10 +136,13 @@ const request = (
         const lease = leases.take({ ...wanted, mode })
         yield* Scope.addFinalizer(scope, release(leases, lease))
         const exit = yield* Effect.exit(restore(AsyncContext.keep(Deferred.await(lease.granted))))
-        if (Exit.isSuccess(exit)) return Option.some(grantedOf(name, exit.value, lease, access))
+        if (Exit.isSuccess(exit) && intake.end === undefined) {
+          return Option.some(grantedOf(name, exit.value, lease, access))
+        }
         // A caller that gives up does not wait for the cluster to confirm the release.
         leases.release(lease)
         yield* Scope.close(scope, exit)
+        if (Exit.isSuccess(exit)) return yield* Effect.as(intake.check, Option.none())
         return yield* Effect.catchAll(
           Effect.failCause(exit.cause),
           (refusal): Effect.Effect<Option.Option<never>, ReadError> =>
@@ -331,8 +334,8 @@ export const singleton = <A, E, R>(
   options?: Options
 ): Effect.Effect<A, E | ReadError, R | RaftCache> =>
   Effect.gen(function*() {
-    const { lifetime } = yield* Requests.ofService
-    yield* lifetime.check
+    const { intake } = yield* Requests.ofService
+    yield* intake.check
     let hasWarned = false
     while (true) {
       let isAsking = true
@@ -343,7 +346,7 @@ export const singleton = <A, E, R>(
       const result = yield* Effect.either(hold(name, begin, options))
       if (Either.isRight(result)) return result.right
       // The type has no `undefined`, because programs that use the result must keep compiling.
-      if (lifetime.end !== undefined) return yield* Effect.as(lifetime.end, undefined as A)
+      if (intake.end !== undefined) return yield* Effect.as(intake.end, undefined as A)
       const error = result.left
       if (error instanceof LeaseLost && error.lease === name) continue
       const isOutage = isAsking && error instanceof Unavailable

@@ -62,8 +62,8 @@ const subscribe = (name: string): Channel<string>["subscribe"] =>
   Effect.gen(function*() {
     const wanted = yield* Effect.orDie(Arguments.channel(name))
     const requests = yield* Requests.ofService
-    const { lifetime } = requests
-    if (lifetime.end !== undefined) return Stream.execute(lifetime.check)
+    const { intake } = requests
+    if (intake.end !== undefined) return Stream.execute(intake.check)
     const mailbox = yield* Mailbox.make<string, Unavailable | MessagesLost>()
     let [waiting, length] = [0, 0]
     const fail = (message: string) =>
@@ -82,7 +82,7 @@ const subscribe = (name: string): Channel<string>["subscribe"] =>
       lost: () => fail(`this process has missed messages of the channel ${name}. Subscribe again`)
     })
     yield* Effect.acquireRelease(
-      Effect.sync(() => lifetime.onEnd((end) => mailbox.unsafeDone(end))),
+      Effect.sync(() => intake.onEnd((end) => mailbox.unsafeDone(end))),
       (cancel) => Effect.sync(cancel)
     )
     const next = Effect.matchEffect(AsyncContext.keep(mailbox.takeAll), {

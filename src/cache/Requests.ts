@@ -166,6 +166,8 @@ export interface Requests extends Backend, Loading, Sending {
   /** Lets only one transaction at a time retry after a conflict. */
   readonly repeating: Effect.Semaphore
   readonly lifetime: Lifetime.Lifetime
+  /** For streams and new leases. It ends first while a closing client waits for its calls. */
+  readonly intake: Lifetime.Lifetime
   /** The leases (locks with a TTL) that the application takes in this process. */
   readonly leases: LeaseKeeper.LeaseKeeper
 }
@@ -392,6 +394,8 @@ export const make = (
     const leases = yield* LeaseKeeper.make(access, local?.store, clock)
     const lifetime = yield* Lifetime.make(stopped)
     lifetime.onEnd(() => leases.close())
+    const intake = local === undefined ? new Lifetime.Lifetime() : lifetime
+    lifetime.onEnd((end) => intake.finish(end))
     const asked = ask(local?.node, reads)
     const timer = CallTimer.of(clock, (millis, work) => alarms.after(millis, work))
     const ownWrites = new OwnWrites((work) => timer(requestTimeoutMillis, work))
@@ -420,6 +424,7 @@ export const make = (
       timeoutMillis: requestTimeoutMillis,
       repeating: yield* Effect.makeSemaphore(1),
       lifetime,
+      intake,
       leases,
       ...shared
     }

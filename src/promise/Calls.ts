@@ -13,6 +13,7 @@ import * as Changes from "../cache/Changes.js"
 import * as RequestOptions from "../cache/RequestOptions.js"
 import * as Traces from "../cache/Traces.js"
 import * as Aborts from "./Aborts.js"
+import type { PendingCalls } from "./PendingCalls.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 import type { Code, Details } from "./RaftCacheError.js"
 import type { CallOptions, ReadOptions } from "./Requests.js"
@@ -49,11 +50,12 @@ export const errorOf = (cause: Cause.Cause<Failure>): unknown =>
  * function throws, the effect dies with that error, which `run` passes on unchanged.
  */
 export const compute = <A>(
-  make: (signal: AbortSignal) => A | Promise<A>
+  make: (signal: AbortSignal) => A | Promise<A>,
+  pending: PendingCalls
 ): Either.Either<Effect.Effect<A>, Invalid> =>
   Either.map(
     Arguments.callback("the computation", make),
-    () => Effect.promise(async (signal) => make(signal))
+    () => Effect.promise((signal) => pending.compute(async () => make(signal)))
   )
 
 export const optional = <A, E, R>(effect: Effect.Effect<Option.Option<A>, E, R>) =>
@@ -79,6 +81,8 @@ export interface Calls {
     options?: ReadOptions,
     form?: Forms.Form
   ) => Promise<A>
+  /** Like `run`, for what a closing client does not wait for, such as a lease. */
+  readonly runUncounted: Calls["run"]
   /** Returns an iterator over a stream. The stream is read only while `next` waits for a value. */
   readonly iterate: <A>(
     stream: Stream.Stream<A, Failure, RaftCache>,
@@ -211,14 +215,16 @@ export const runner =
       }
     })
 
-export const make = (runtime: Runtime.Runtime<RaftCache>): Calls => {
+export const make = (runtime: Runtime.Runtime<RaftCache>, pending: PendingCalls): Calls => {
+  const runUncounted = runner(runtime)
   const loop: Calls["iterate"] = (stream, given, form) =>
     Either.match(common(given, form), {
       onLeft: (error) => iterate(runtime, Stream.fail(error)),
       onRight: (options) => iterate(runtime, stream, options)
     })
   return {
-    run: runner(runtime),
+    run: (effect, given, form) => pending.count("plain", () => runUncounted(effect, given, form)),
+    runUncounted,
     iterate: loop,
     follow: (stream, options) => loop(Runtime.runSync(runtime)(Changes.beginNow(stream)), options)
   }

@@ -21,13 +21,14 @@ import * as Traces from "../cache/Traces.js"
 import * as CallTimer from "../live/CallTimer.js"
 import * as Aborts from "./Aborts.js"
 import * as Calls from "./Calls.js"
+import type { PendingCalls } from "./PendingCalls.js"
 import type { RaftCache } from "./PromiseCache.js"
 import type { ReadOptions } from "./Requests.js"
 
 /** What the shortcuts of one cache need. `clock` is that of its effects. */
-export interface Parts {
+export interface Parts extends Pick<Calls.Calls, "run" | "runUncounted"> {
   readonly requests: Requests
-  readonly run: Calls.Calls["run"]
+  readonly pending: PendingCalls
   readonly clock: Clock.Clock
   readonly timer: CallTimer.Timer
 }
@@ -36,9 +37,15 @@ const timer = Effect.withFiberRuntime<CallTimer.Timer>((fiber) =>
   Effect.succeed(CallTimer.ofFiber(fiber))
 )
 
-export const partsOf = (runtime: Runtime.Runtime<Service>, { run }: Calls.Calls): Parts => ({
+export const partsOf = (
+  runtime: Runtime.Runtime<Service>,
+  { run, runUncounted }: Calls.Calls,
+  pending: PendingCalls
+): Parts => ({
   ...Runtime.runSync(runtime)(Effect.all({ requests: ofService, clock: Effect.clock, timer })),
-  run
+  run,
+  runUncounted,
+  pending
 })
 
 const NO_OPTIONS: ReadOptions = {}
@@ -92,7 +99,7 @@ const wait = <A>(
 
 /** Makes a read of `lookupOf`. `convert` gives its result the form that promises have. */
 export const read = <Keys, A, B>(
-  { requests, run, timer }: Parts,
+  { pending, requests, run, timer }: Parts,
   lookupOf: (keys: Keys) => Lookup.Checked<A, Calls.Failure>,
   convert: (result: A) => B
 ): Direct.WithSync<[keys: Keys, options?: ReadOptions], B> => {
@@ -109,12 +116,17 @@ export const read = <Keys, A, B>(
     if (Either.isLeft(lookup) || !needsNoFiber(options)) {
       return convert(await run(Lookup.run(requests, lookup), given, Forms.read))
     }
-    const fetched = await wait<Fetched>(
-      timer,
-      options,
-      (answer) => requests.readThen(lookup.right.query, options.reads, answer, true)
-    )
-    return convert(Calls.orThrow(lookup.right.finish(Calls.orThrow(fetched))))
+    pending.begin("plain")
+    try {
+      const fetched = await wait<Fetched>(
+        timer,
+        options,
+        (answer) => requests.readThen(lookup.right.query, options.reads, answer, true)
+      )
+      return convert(Calls.orThrow(lookup.right.finish(Calls.orThrow(fetched))))
+    } finally {
+      pending.end("plain")
+    }
   }
   const sync = (keys: Keys, given?: ReadOptions): Direct.Answer<B> => {
     // An iterator can be read only once, and the promise may need it.
@@ -131,7 +143,7 @@ type Compute<A> = (signal: AbortSignal) => A | Promise<A>
 
 /** Makes a `getOrSet` that runs `effectOf` only if a direct read finds no fresh value. */
 export const getOrSet = <A, Options extends object | undefined>(
-  { clock, requests, run }: Parts,
+  { clock, pending, requests, runUncounted }: Parts,
   callOf: (key: string, options: Options) => Either.Either<GetOrSet.Call<A>, unknown>,
   effectOf: (
     key: string,
@@ -150,19 +162,24 @@ export const getOrSet = <A, Options extends object | undefined>(
   const promised = async (key: string, make: Compute<A>, given: Options): Promise<A> => {
     const hit = sync(key, make, given)
     if (hit !== undefined) return hit.value
-    const effect = Effect.flatMap(Calls.compute(make), (make) => effectOf(key, make, given))
-    return await run(effect, given)
+    const effect = Effect.flatMap(
+      Calls.compute(make, pending),
+      (make) => effectOf(key, make, given)
+    )
+    return await pending.count("loading", () => runUncounted(effect, given))
   }
   return Object.assign(promised, { [Direct.sync]: sync })
 }
 
 export const set =
-  ({ requests, run, timer }: Parts): RaftCache["set"] => async (key, value, given) => {
+  ({ pending, requests, run, timer }: Parts): RaftCache["set"] => async (key, value, given) => {
     const command = KeyRequests.setCommand(key, value, given)
     const options = accepted(given)
     if (Either.isLeft(command) || !needsNoFiber(options)) {
       return (await run(Effect.flatMap(command, requests.write), given)).index
     }
+    // The client itself waits for a single write.
+    pending.check()
     const applied = await wait<Applied>(
       timer,
       options,

@@ -15,7 +15,7 @@ import type { Held, Lease, LeaseOptions, Work } from "./PromiseCache.js"
  * free.
  */
 const keep = async (
-  { run }: Calls.Calls,
+  { runUncounted }: Calls.Calls,
   request: ReturnType<typeof Effects.acquireIfFree>,
   options: LeaseOptions | undefined
 ): Promise<Held | undefined> => {
@@ -26,7 +26,7 @@ const keep = async (
       Effect.catchAll(lost, (error) => Effect.sync(() => ending.abort(Calls.toError(error))))
     )
   try {
-    const found = await run(
+    const found = await runUncounted(
       Effect.tap(request, Effect.transposeMapOption(abortWhenLost)).pipe(Scope.extend(scope)),
       options
     )
@@ -78,8 +78,8 @@ export const make = (calls: Calls.Calls): Lease => ({
   acquire: (name, options) => acquire(calls, name, options),
   acquireIfFree: (name, options) => keep(calls, Effects.acquireIfFree(name, options), options),
   hold: (name, work, options) =>
-    calls.run(Effects.hold(name, effectOf(work, options?.signal), options), options),
+    calls.runUncounted(Effects.hold(name, effectOf(work, options?.signal), options), options),
   singleton: (name, job, options) =>
-    calls.run(Effects.singleton(name, effectOf(job, options?.signal), options), options),
+    calls.runUncounted(Effects.singleton(name, effectOf(job, options?.signal), options), options),
   holders: (name, options) => calls.run(Effects.holders(name), options, Forms.read)
 })

@@ -39,7 +39,10 @@ class Shelf implements Api.Shelf {
   /** How many calls of `contend` have not ended, by name. */
   readonly #claims = new Map<string, number>()
 
-  constructor({ clock, requests, run }: Parts, { maxWaitMillis, onError, prefix }: Api.Options) {
+  constructor(
+    { clock, requests, runUncounted }: Parts,
+    { maxWaitMillis, onError, prefix }: Api.Options
+  ) {
     const given = { prefix, maxWait: maxWaitMillis, onError: exposing(onError) }
     this.#requests = requests
     this.#settings = {
@@ -48,7 +51,7 @@ class Shelf implements Api.Shelf {
       unpack: ({ payload }) => payload
     }
     this.#binding = new Binding(requests, clock, this.#settings)
-    this.#report = reportOf(requests, this.#settings, run)
+    this.#report = reportOf(requests, this.#settings, runUncounted)
     this.meter = this.#binding.meter
   }
 

@@ -29,9 +29,9 @@ const isUnavailable = (error: unknown): error is RaftCacheError =>
 
 const down = (): Error => toError(CacheError.ofFailure(DOWN))
 
-const bypassOf = ({ requests, run }: Parts, prefix: string): Bypass => {
+const bypassOf = ({ requests, runUncounted }: Parts, prefix: string): Bypass => {
   const { alarms, loading: { outages, turns, unsent }, timeoutMillis } = requests
-  const report = reportOf(requests, { label: prefix, onError: undefined }, run)
+  const report = reportOf(requests, { label: prefix, onError: undefined }, runUncounted)
   let [downMillis, pending] = [0, 0]
   let [isTicking, hasHeard] = [false, false]
   let unwatch: Cancel | undefined

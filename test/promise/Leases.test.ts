@@ -2,9 +2,11 @@ import { assert, describe, expect, it } from "@effect/vitest"
 import { ManagedRuntime } from "effect"
 import { afterAll, beforeAll } from "vitest"
 import * as Effects from "../../src/cache/RaftCache.js"
+import { ofService } from "../../src/cache/Requests.js"
 import * as Calls from "../../src/promise/Calls.js"
 import type { Lease, RaftCache } from "../../src/promise/index.js"
 import * as Leases from "../../src/promise/Leases.js"
+import { PendingCalls } from "../../src/promise/PendingCalls.js"
 import * as Transactions from "../../src/promise/Transactions.js"
 import { endLeases } from "../cache/EndLeases.js"
 
@@ -13,7 +15,10 @@ let lease: Lease
 let transaction: RaftCache["transaction"]
 
 beforeAll(async () => {
-  const calls = Calls.make(await runtime.runtime())
+  const calls = Calls.make(
+    await runtime.runtime(),
+    new PendingCalls(await runtime.runPromise(ofService))
+  )
   lease = Leases.make(calls)
   transaction = Transactions.make(calls)
 })

@@ -29,7 +29,11 @@ const FAREWELL_MILLIS = 2_000
 /** Interval at which a client that closes looks whether its requests have finished. */
 const CLOSING_CHECK_MILLIS = 2
 
-const CLOSED: Unserved = { _tag: "Refused", reason: "Stopping", message: "this client is closed" }
+export const CLOSED: Unserved = {
+  _tag: "Refused",
+  reason: "Stopping",
+  message: "this client is closed"
+}
 
 const FULL: Unserved = { _tag: "Refused", reason: "Overloaded" }
 
