@@ -2,7 +2,7 @@
  * The options of requests. `D` is what an entrance takes as a duration. Each entrance extends these
  * interfaces under names of its own, by which the declarations of an application can refer to them.
  */
-import type { Grant, Position, ReadMode } from "./Data.js"
+import type { Grant, Position, ReadMode, Shapes } from "./Data.js"
 
 /** A duration such as `"500ms"`, `"30s"`, `"5m"`, `"1h"` or `"7d"`. */
 export type ShortDuration = `${number}${"ms" | "s" | "m" | "h" | "d" | "w"}`
@@ -100,6 +100,12 @@ export interface CommandOptions<Bytes extends boolean = false> {
   readonly bytes?: Bytes | undefined
   /** The mode of a command that only reads. Scripts always go through the log. */
   readonly reads?: ReadMode | undefined
+}
+
+/** Options of a `command` whose reply has a known shape. */
+export interface ShapeOptions<As extends keyof Shapes> extends CommandOptions {
+  /** Another reply causes a `TypeError`, or with Effect a defect, after the command has run. */
+  readonly as: As
 }
 
 /** Options of a transaction. */

@@ -1,6 +1,6 @@
 /** `cache.command` as a function, for a cache whose type is `RaftCache`, not `OpenCache`. */
-import type { Reply, Word } from "../api/Data.js"
-import type { CommandOptions, RaftCache } from "./PromiseCache.js"
+import type { Reply, Shapes, Word } from "../api/Data.js"
+import type { CommandOptions, RaftCache, ShapeOptions } from "./PromiseCache.js"
 
 /**
  * Calls `cache.command`. That method is optional in the type `RaftCache`, because a mock may not
@@ -10,7 +10,23 @@ import type { CommandOptions, RaftCache } from "./PromiseCache.js"
  * const length = await command(cache, ["RPUSH", "jobs", "1"])
  * ```
  */
-export const command = async <Bytes extends boolean = false>(
+export const command: {
+  <Bytes extends boolean = false>(
+    cache: RaftCache,
+    words: ReadonlyArray<Word>,
+    options?: CommandOptions<Bytes> & { readonly as?: undefined }
+  ): Promise<Reply<Bytes>>
+  <As extends keyof Shapes>(
+    cache: RaftCache,
+    words: ReadonlyArray<Word>,
+    options: ShapeOptions<As>
+  ): Promise<Shapes[As]>
+  <Bytes extends boolean = false>(
+    cache: RaftCache,
+    words: ReadonlyArray<Word>,
+    options?: CommandOptions<Bytes>
+  ): Promise<Reply<Bytes>>
+} = async <Bytes extends boolean = false>(
   cache: RaftCache,
   words: ReadonlyArray<Word>,
   options?: CommandOptions<Bytes>

@@ -7,7 +7,7 @@ import { start } from "./CacheCalls.js"
 import * as NodeCode from "./NodeCode.js"
 import * as Opening from "./Opening.js"
 import type { ClientOptions, MemoryOptions, Options, Waiting } from "./OpenOptions.js"
-import type { OpenCache, RaftCache } from "./PromiseCache.js"
+import type { RaftCache, RealCache } from "./PromiseCache.js"
 import type { MachineDefinition, MachineOptions, OpenMachine } from "./PromiseMachine.js"
 
 /**
@@ -15,7 +15,7 @@ import type { MachineDefinition, MachineOptions, OpenMachine } from "./PromiseMa
  * is typed with them needs no method that is optional in `RaftCache`.
  */
 export interface Opens<Given extends Array<unknown>, Mocked extends Given = Given> {
-  (...given: Given): Promise<OpenCache>
+  (...given: Given): Promise<RealCache>
   (...given: Mocked): Promise<RaftCache>
 }
 

@@ -11,7 +11,7 @@ import { start } from "../CacheCalls.js"
 import type * as Calls from "../Calls.js"
 import * as Opening from "../Opening.js"
 import type { MemoryOptions, Options, Waiting } from "../OpenOptions.js"
-import type { OpenCache } from "../PromiseCache.js"
+import type { RealCache } from "../PromiseCache.js"
 import * as NodeLayers from "./NodeLayers.js"
 
 /** Finds a wrong file before the node has made its data folder, or has joined a cluster. */
@@ -35,10 +35,10 @@ const layerOf = (given: Options): Layer.Layer<Effects.RaftCache, Calls.Failure> 
 export const open = async (
   options: Options,
   { signal }: Waiting = {}
-): Promise<OpenCache> => {
+): Promise<RealCache> => {
   const cache = await start(layerOf(options), signal)
   return Opening.whenReady(cache, () => cache.ready({ signal }))
 }
 
-export const openMemory = (given: MemoryOptions = {}): Promise<OpenCache> =>
+export const openMemory = (given: MemoryOptions = {}): Promise<RealCache> =>
   start(NodeLayers.memoryLayer(given, "openMemory", Effects.layerMemory))

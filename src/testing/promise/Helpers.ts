@@ -1,7 +1,7 @@
 /** `checkMachine` and `failing` of testing/, for state machines and caches with promises. */
 import * as CacheCalls from "../../promise/CacheCalls.js"
 import * as MachineCalls from "../../promise/node/MachineCalls.js"
-import type { OpenCache } from "../../promise/PromiseCache.js"
+import type { OpenCache, RealCache } from "../../promise/PromiseCache.js"
 import type { MachineDefinition } from "../../promise/PromiseMachine.js"
 import * as Check from "../../sim/Check.js"
 import * as Failing from "../Failing.js"
@@ -52,4 +52,4 @@ export const failing = (
   cache: OpenCache,
   error: "Unavailable" | "UnknownOutcome",
   options?: FailingOptions
-): OpenCache => CacheCalls.within(cache, Failing.failing(error, options))
+): RealCache => CacheCalls.within(cache, Failing.failing(error, options))
