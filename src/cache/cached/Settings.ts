@@ -2,6 +2,7 @@
 import { Either, Predicate } from "effect"
 import type { Definition } from "../../access/loading/Ports.js"
 import type { Invalidation } from "../../access/loading/Unsent.js"
+import * as CachedCalls from "../../api/CachedCalls.js"
 import type * as Loading from "../../api/Loading.js"
 import type { Key } from "../../contract/Key.js"
 import { TAGS_LIMIT } from "../../contract/LeaseCommand.js"
@@ -11,6 +12,7 @@ import type { DurationInput } from "../CacheService.js"
 import * as CallOptions from "../CallOptions.js"
 import type { SchemaOf } from "../Collection.js"
 import { MAX_WAIT_MILLIS } from "../GetOrSet.js"
+import * as CallChecks from "./CallChecks.js"
 import * as Formats from "./Formats.js"
 import * as Names from "./Names.js"
 import * as PlainCopy from "./PlainCopy.js"
@@ -151,6 +153,8 @@ const packingOf = <Id, A>(
 
 export const check = <Id, A>(given: Given<Id, A>): Checked<Settings> =>
   Either.gen(function*() {
+    const hasCalls = Predicate.hasProperty(given, CachedCalls.original)
+    if (hasCalls) yield* CallChecks.options(given[CachedCalls.original])
     const mistake = mistakeIn(yield* CallOptions.check(given, CallOptions.cached))
     if (mistake !== undefined) return yield* Arguments.invalid(mistake)
     for (const name of ["load", "loadMany", "key", "tags", "notFoundTags", "onError"] as const) {
@@ -159,7 +163,7 @@ export const check = <Id, A>(given: Given<Id, A>): Checked<Settings> =>
     const { key, maxWait = MAX_WAIT_MILLIS, retryAfter = RETRY_AFTER_MILLIS, ttl } = given
     if (typeof ttl !== "function") yield* Arguments.millis("ttl", ttl)
     const label = yield* Arguments.text("the prefix", given.prefix)
-    const nameOf = Names.of(key)
+    const nameOf = hasCalls ? CallChecks.nameOf : Names.of(key)
     const keyOf: Settings["keyOf"] = (id) =>
       Either.flatMap(nameOf(id), (name) => Arguments.key(label + name))
     return {

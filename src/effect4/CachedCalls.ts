@@ -1,0 +1,53 @@
+/** `cachedCalls` for Effect 4 (docs/caching.md#cachedcalls). */
+import type { Effect, Scope } from "effect-4"
+import * as Shared from "../api/CachedCalls.js"
+import { cached } from "./Cached.js"
+import type { LoadingCache } from "./Cached.js"
+import type { DurationInput, RaftCache, ReadError } from "./CacheService.js"
+import * as Calls from "./Calls.js"
+
+/** Options of `cachedCalls`. */
+export interface CachedCallsOptions extends Shared.Options<DurationInput> {}
+
+/** A loading cache in which each call brings its loader. */
+export interface CachedCalls
+  extends Pick<LoadingCache<string, never>, "clear" | "invalidate" | "invalidateMany">
+{
+  /** Returns the value, from the cache or else from `load`. `undefined` is not stored. */
+  readonly get: <A, E, R>(
+    key: string,
+    load: Effect.Effect<A, E, R>,
+    options?: Shared.Storing<DurationInput, NoInfer<A>>
+  ) => Effect.Effect<A, E | ReadError, Exclude<R, Scope.Scope> | RaftCache>
+}
+
+/** Stands for the loader of any call, whose errors and services the type of `get` has. */
+type Load = Effect.Effect<unknown>
+
+const withMillis = <O extends Shared.Storing<DurationInput, never>>(given: O | undefined): O =>
+  Calls.merge(
+    {},
+    given,
+    ({ ttl }) => ({ ttl: typeof ttl === "function" ? ttl : Calls.millis(ttl) })
+  ) as O
+
+/**
+ * Makes a loading cache in which each call brings its loader, with the guarantee of `cached`.
+ * Create it once and reuse it. The key of a call must name all that its loader depends on.
+ *
+ * ```ts
+ * const calls = RaftCache.cachedCalls({ prefix: "app:", ttl: "5m" })
+ * const count = yield* calls.get("orders:ann", Effect.succeed(3), { tags: ["orders"] })
+ * ```
+ */
+export const cachedCalls = (options: CachedCallsOptions): CachedCalls => {
+  const all = cached<Shared.Call<DurationInput, Load>, unknown>({
+    ...Shared.optionsOf(withMillis(options)),
+    load: ({ load }) => load
+  })
+  return {
+    ...Shared.invalidationsOf<CachedCalls>(all),
+    get: (key, load, given) =>
+      all.get(Shared.callOf(key, load as never, withMillis(given))) as never
+  }
+}
