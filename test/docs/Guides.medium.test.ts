@@ -56,7 +56,7 @@ describe.each([
 
   it.each(guides.filter((page) => !page.endsWith("/raft-core.md")))("%s succeeds", async (page) => {
     const output = await run(`
-      import { Effect, ${either}, Option, Schema, Stream } from "effect"
+      import { Effect, ${either}, Option, Schedule, Schema, Stream } from "effect"
       import { Keys, Lease, Messages, RaftCache, StateMachine } from "${entryPoint}"
       await Effect.gen(function*() {
         ${adapted(partsOf(page, WITH_EFFECT)[1]!)}

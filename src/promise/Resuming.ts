@@ -1,0 +1,43 @@
+/** A subscription that goes on after it has missed messages (`SubscribeOptions.onGap`). */
+import { Effect, ExecutionStrategy, Exit, Schedule, Scope, Stream } from "effect"
+import type { RaftCache } from "../cache/CacheService.js"
+import type { Channel } from "../cache/Messages.js"
+import * as Requests from "../cache/Requests.js"
+
+/** Precedes each attempt, because a node may refuse at once. */
+const PAUSE_MILLIS = 100
+
+/** Ends when a node answers, even if only to say that the user may not read. */
+const whenServed = ({ alarms, read }: Requests.Requests): Effect.Effect<void> =>
+  Effect.async<void>((resume) => Effect.sync(alarms.after(PAUSE_MILLIS, () => resume(Effect.void))))
+    .pipe(
+      Effect.zipRight(read({ _tag: "Fetch", keys: [], purpose: "Peek" }, "linearizable")),
+      Effect.retry({ while: ({ _tag }) => _tag === "Unavailable" }),
+      Effect.ignore
+    )
+
+export const subscribe = <A>(channel: Channel<A>, onGap: () => unknown): Channel<A>["subscribe"] =>
+  Effect.gen(function*() {
+    const requests = yield* Requests.ofService
+    const { intake } = requests
+    const scope = yield* Effect.scope
+    const open = Effect.gen(function*() {
+      const own = yield* Scope.fork(scope, ExecutionStrategy.sequential)
+      const messages = yield* Scope.extend(channel.subscribe, own)
+      return Stream.ensuring(messages, Scope.close(own, Exit.void))
+    })
+    // `onGap` follows the new subscription, so that no message is lost after it has reread its data.
+    const reopen = whenServed(requests).pipe(
+      Effect.zipRight(open),
+      Effect.tap(Effect.promise(async () => onGap()))
+    )
+    const resumed = intake.bound(reopen).pipe(
+      Effect.catchAllCause((cause) =>
+        intake.end ? Effect.as(intake.end, Stream.empty) : Effect.failCause(cause)
+      ),
+      Stream.unwrap,
+      Stream.retry(Schedule.recurWhile(({ _tag }) => _tag === "MessagesLost")),
+      Stream.provideContext(yield* Effect.context<RaftCache>())
+    )
+    return Stream.catchTag(yield* open, "MessagesLost", () => resumed)
+  })

@@ -1,0 +1,67 @@
+/** `subscribe({ onGap })`. */
+import { describe, expect, it, vi } from "vitest"
+import { connect, openMemory } from "../../src/promise/index.js"
+import type { RealCache, Subscription } from "../../src/promise/index.js"
+import { simulate } from "../../src/testing/promise/index.js"
+
+it("a slow reader gets what has waited, and then all that follows the start of onGap", async () => {
+  await using cache = await openMemory()
+  const channel = cache.messages.channel("news")
+  const subscription = await channel.subscribe({ onGap: () => channel.publish("gap") })
+  for (let round = 0; round < 2; round++) {
+    for (let count = 0; count < 5; count++) await channel.publish("x".repeat(6e6))
+    const next = async () => (await subscription.next()).value.slice(0, 3)
+    expect([await next(), await next(), await next(), await next()]).toEqual([
+      "xxx",
+      "xxx",
+      "xxx",
+      "gap"
+    ])
+  }
+})
+
+describe("a subscription that begins in a long outage", () => {
+  interface Parts {
+    cache: RealCache
+    subscription: Subscription<string>
+    aborting: AbortController
+    restart: () => unknown
+  }
+
+  const nextAfter = async (
+    act: (parts: Parts) => unknown,
+    onGap: (cache: RealCache) => unknown
+  ) => {
+    let result: unknown
+    await simulate({ seeds: 1, nodes: 1 }, async (cluster) => {
+      const [cache, aborting] = [await connect(cluster.url), new AbortController()]
+      await cluster.crash("n1")
+      const subscription = await cache.messages.channel("news")
+        .subscribe({ onGap: () => onGap(cache), signal: aborting.signal })
+      const next = subscription.next().catch((error) => error)
+      await cluster.sleep(20_000)
+      await act({ aborting, cache, restart: () => cluster.restart("n1"), subscription })
+      result = await next
+    })
+    return result
+  }
+
+  it("resumes when the cluster is back", async () => {
+    const onGap = vi.fn((cache: RealCache) => cache.messages.channel("news").publish("back"))
+    expect(await nextAfter(({ restart }) => restart(), onGap)).toMatchObject({ value: "back" })
+    expect(onGap).toHaveBeenCalledOnce()
+  })
+
+  it("rejects with the error of onGap", async () => {
+    expect(await nextAfter(({ restart }) => restart(), () => Promise.reject("own"))).toBe("own")
+  })
+
+  it.each<[string, (parts: Parts) => unknown, unknown]>([
+    ["it is closed", ({ subscription }) => subscription.close(), { done: true }],
+    ["the cache is closed", ({ cache }) => cache.close(), { done: true }],
+    ["it is aborted", ({ aborting }) => aborting.abort("enough"), "enough"]
+  ])("ends if %s meanwhile", async (_, act, result) => {
+    const onGap = vi.fn()
+    expect([await nextAfter(act, onGap), onGap.mock.calls]).toEqual([result, []])
+  })
+})
