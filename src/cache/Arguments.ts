@@ -63,6 +63,10 @@ export const key = (given: string): Checked<Key.Key> => {
 /** What an object without a text of its own shows, also as a part of another. */
 const NO_TEXT = /^\[object |\[object Object]/
 
+const isData = (given: unknown): boolean => Array.isArray(given) || typeOf(given) === "Object"
+
+const BY_FIELDS = ". Build a string from its fields"
+
 /** Effect 3 shows a secret as `<redacted>`, and Effect 4 may add a label. */
 const REDACTED = "<redacted"
 
@@ -70,14 +74,14 @@ const REDACTED = "<redacted"
  * The text of a key of a collection, or of the name of a channel. Besides a string, it may be a
  * number, or an object with a `toString` of its own, such as the id of a database.
  */
-export const name = (what: string, given: unknown): Checked<string> => {
+export const name = (what: string, given: unknown, remedy = BY_FIELDS): Checked<string> => {
   if (typeof given === "string") return Either.right(given)
   if (Number.isFinite(given) || typeof given === "bigint") return Either.right(String(given))
   const hasText = Predicate.isRecord(given) && "toString" in given && !ArrayBuffer.isView(given) &&
     typeOf(given) !== "Date"
   const own = hasText ? String(given) : undefined
   if (own === undefined || NO_TEXT.test(own)) {
-    return invalid(`${what} is ${show(given)}, not a string`)
+    return invalid(`${what} is ${show(given)}, not a string${isData(given) ? remedy : ""}`)
   }
   return own.includes(REDACTED)
     ? invalid(
@@ -129,11 +133,14 @@ export const repeatable = <A>(given: Iterable<unknown>, check: () => A): () => A
   return () => checked
 }
 
+const AS_JSON = ". Pass JSON.stringify(value), or store objects in a collection"
+
 /** Returns bytes that the caller does not have, so that it may reuse its own. */
 export const value = (given: Value): Checked<Uint8Array> => {
   const isBytes = ArrayBuffer.isView(given) && typeOf(given) === "Uint8Array"
   if (typeof given !== "string" && !isBytes) {
-    return invalid(`the value is ${kindOf(given)}, not a string or bytes`)
+    const remedy = typeof given === "number" ? ". Pass String(value)" : isData(given) ? AS_JSON : ""
+    return invalid(`the value is ${kindOf(given)}, not a string or bytes${remedy}`)
   }
   const limit = Command.VALUE_LIMIT_BYTES
   const within = (bytes: Uint8Array) =>

@@ -7,7 +7,7 @@ import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.js"
 import { Program } from "../process/Program.js"
 import { filesIn, read } from "./Markdown.js"
 
-const WITH_OUTPUT = /```js\n(\/\/ \w+\.mjs\n[^]*?)```\n\n```text\n([^]*?)```/
+const WITH_OUTPUT = /```js\n(\/\/ \w+\.mjs\n[^]*?)```\n\n```text\n([^]*?)```/g
 const WITH_EFFECT = /## With Effect\n[^]*?```js\n([^]*?)```/
 
 const guides = filesIn("docs/guides", ".md").filter((page) => !page.endsWith("/effect.md"))
@@ -38,8 +38,19 @@ describe("with promises", () => {
   })
 
   it.each(guides)("%s prints what it shows", async (page) => {
-    const [, code, output] = partsOf(page, WITH_OUTPUT)
-    assert.strictEqual(await run(code!.replace(":6379", `:${port}`)), output)
+    const examples = [...read(page).matchAll(WITH_OUTPUT)]
+    assert.isNotEmpty(examples)
+    for (const [, code, output] of examples) {
+      assert.strictEqual(await run(code!.replace(":6379", `:${port}`)), output)
+    }
+  })
+
+  it("the calls that stand for those of ioredis succeed", async () => {
+    const [table] = partsOf("docs/guides/from-a-redis-client.md", /## Calls[^]*?\n## /)
+    await run(`
+      import { connect, json } from "raftcache/promise"
+      const [cache, key, onGap, work] = [await connect("127.0.0.1:${port}"), "k", String, String]
+      ${table.match(/(?<=`)cache\.[^`]*/g)!.map((call) => `await ${call}`).join("\n")}`)
   })
 })
 

@@ -37,7 +37,24 @@ it("a command in separate arguments is told to be a list", async () => {
     .toContain("not a list of words")
 })
 
-it.each(["host", "url", "keyPrefix", "threads"])("connect has no guess for %s", (name) => {
+it("a call in the manner of a Redis client is told the remedy", async () => {
+  await using cache = await openMemory()
+  expect(await messageOf(cache.command(["MULTI"]))).toMatch(/increment.*transaction.*EVAL/)
+  expect(await messageOf(cache.command(["ping"]))).toContain("use ready")
+  expect(await messageOf(cache.set("a", {} as never))).toMatch(/JSON.stringify.*collection/)
+  expect(await messageOf(cache.cached({ prefix: "", ttl: 1, load: String }).get({})))
+    .toContain("the option key")
+})
+
+it.each([["keyPrefix", "without that prefix"], ["db", "in database 0"]])(
+  "connect says what happens to the keys if it ignores %s",
+  (name, text) =>
+    expect(check(ClientTable.client, { at: "a:1", [name]: "1" }, "connect").warnings[0]).toContain(
+      text
+    )
+)
+
+it.each(["host", "url", "threads"])("connect has no guess for %s", (name) => {
   expect(check(ClientTable.client, { at: "a:1", [name]: "x" }, "connect").warnings)
     .toEqual([`the option "${name}" is ignored, because there is no such option`])
 })

@@ -9,6 +9,8 @@ type Checked<A> = Either.Either<A, Invalid>
 
 const RESULT = "the result of the option key"
 
+const BY_KEY = ". Give cached the option key, as in key: ({ shop, page }) => [shop, page]"
+
 /** Colons join the parts, so a part has none of its own. */
 const escaped = (part: unknown): Checked<string> =>
   Either.map(
@@ -27,7 +29,9 @@ const ofResult = (result: unknown): Checked<string> => {
 export type NameOf = (id: unknown) => Checked<string>
 
 export const of = (key: ((id: never) => unknown) | undefined): NameOf =>
-  key === undefined ? (id) => Arguments.name("the id", id) : (id) => ofResult(key(id as never))
+  key === undefined
+    ? (id) => Arguments.name("the id", id, BY_KEY)
+    : (id) => ofResult(key(id as never))
 
 export const tagKeys = (tags: Iterable<string>): Checked<Array<Key>> =>
   Arguments.list(

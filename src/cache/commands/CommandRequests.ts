@@ -26,14 +26,28 @@ const shown = (name: string): string => name.toUpperCase().replace("|", " ")
 /** The name for a trace. A first word that names no command might be a key. */
 export const nameOf = (words: Words): string => shown(Signatures.find(words)?.name ?? "unknown")
 
+const ATOMIC = "For an atomic change, use increment with a ttl, transaction, or a script with EVAL"
+
+/** What the typed API has in place of a command. */
+const REMEDIES = new Map([
+  ["multi", ATOMIC],
+  ["exec", ATOMIC],
+  ["watch", ATOMIC],
+  ["ping", "To check the connection, use ready"],
+  ["subscribe", "Use subscribe of a channel of messages"]
+])
+
+const GENERAL_REMEDY =
+  `Pass a command on keys or a script, word by word, as in ["RPUSH", "jobs", "1"]. ` +
+  "Commands on connections and on the server, such as INFO, need a Redis client"
+
 const notOnData = (words: Words): CacheError.Invalid => {
   const name = quotable(words[0]!, SHOWN_BYTES).toLowerCase()
   const isContainer = Signatures.all.some((each) => each.name.startsWith(`${name}|`))
   const inner = isContainer && words.length > 1 ? `|${quotable(words[1]!, SHOWN_BYTES)}` : ""
   return new CacheError.Invalid({
-    message: `"${shown(name + inner)}" is not a command on data. Pass a command on keys or a ` +
-      `script, word by word, as in ["RPUSH", "jobs", "1"]. Commands on connections and on the ` +
-      "server, such as MULTI, SUBSCRIBE and INFO, need a Redis client"
+    message: `"${shown(name + inner)}" is not a command on data. ` +
+      (REMEDIES.get(name) ?? GENERAL_REMEDY)
   })
 }
 

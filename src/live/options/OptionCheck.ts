@@ -100,6 +100,15 @@ export const check = <O>(table: Table<O>, given: unknown, entrance: Entrance): O
 /** How many names of a group an error message lists. */
 const EXAMPLE_NAMES = 3
 
+const IN_DATABASE_0 = ". All keys are read and written in database 0. Separate them by a prefix"
+
+/** What ignoring an option of a Redis client does to the data. */
+const CONSEQUENCES = new Map([
+  ["keyPrefix", ". Keys are read and written without that prefix. Add it to the keys yourself"],
+  ["db", IN_DATABASE_0],
+  ["database", IN_DATABASE_0]
+])
+
 const within = (context: Context, name: string): string =>
   context.name === "" ? name : `${context.name}.${name}`
 
@@ -122,7 +131,11 @@ const byName = (
       warn(`${ignored}, because ${entrance} takes only "${names[0]}"`)
     } else if (name === undefined) {
       const hint = Spelling.hint(written, taken, (meant) => `"${within(context, meant)}"`)
-      warn(`${ignored}, because there is no such option${hint}`)
+      warn(
+        `${ignored}, because there is no such option${
+          CONSEQUENCES.get(within(context, written)) ?? hint
+        }`
+      )
     } else if (!taken.includes(name)) warn(`${ignored}, because ${entrance} does not take it`)
     else if (values.get(name) !== undefined) warn(`${ignored}, because "${name}" is set, too`)
     else values.set(name, value)
