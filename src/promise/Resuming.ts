@@ -26,7 +26,7 @@ export const subscribe = <A>(channel: Channel<A>, onGap: () => unknown): Channel
       const messages = yield* Scope.extend(channel.subscribe, own)
       return Stream.ensuring(messages, Scope.close(own, Exit.void))
     })
-    // `onGap` follows the new subscription, so that no message is lost after it has reread its data.
+    // `onGap` follows the new subscription, so that no message is lost after it has begun.
     const reopen = whenServed(requests).pipe(
       Effect.zipRight(open),
       Effect.tap(Effect.promise(async () => onGap()))

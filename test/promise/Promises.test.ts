@@ -38,7 +38,8 @@ describe("a request", () => {
     [
       "a value",
       () => cache.set("a", { name: "ann" } as unknown as string),
-      "the value is an object, not a string or bytes"
+      "the value is an object, not a string or bytes. Pass JSON.stringify(value), or store " +
+      "objects in a collection"
     ],
     [
       "a timeout",

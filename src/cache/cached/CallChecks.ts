@@ -33,7 +33,7 @@ export const nameOf: Names.NameOf = (id) => {
   return CallOptions.check(call.options, CallOptions.cachedCall).pipe(
     Either.flatMap(({ tags, ttl }) =>
       Either.all([
-        ifFixed(ttl, (fixed) => Arguments.millis("ttl", fixed)),
+        ifFixed<DurationInput>(ttl, (fixed) => Arguments.millis("ttl", fixed)),
         ifFixed(tags, Names.tagKeys)
       ])
     ),

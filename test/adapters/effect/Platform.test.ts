@@ -123,7 +123,7 @@ describe("a store in the cache", () => {
       const { set, size } = yield* KeyValueStore.KeyValueStore
       assert.strictEqual(
         (yield* Effect.flip(set({ id: 1 } as never, ""))).description,
-        "the key is an object, not a string"
+        "the key is an object, not a string. Build a string from its fields"
       )
       assert.strictEqual(yield* size, 0)
     }).pipe(Effect.provide(Layer.provide(store, layerCache))))
