@@ -33,6 +33,7 @@ import { effectModules } from "./effect-modules.mjs"
 import { fingerprintOf } from "./fingerprint.mjs"
 import { noticesOf } from "./notices.mjs"
 import { pageBundle } from "./page.mjs"
+import { withWholeStrings } from "./strings.mjs"
 
 const root = join(import.meta.dirname, "..")
 const dist = join(root, "dist")
@@ -241,6 +242,10 @@ const bundle = async () => {
     plugins: [builtinModules]
   })
   rmSync(EMPTY)
+  for (const name of readdirSync(join(aside, "bundle"))) {
+    const file = join(aside, "bundle", name)
+    if (name.endsWith(".cjs")) writeFileSync(file, withWholeStrings(readFileSync(file, "utf8")))
+  }
 }
 
 /**

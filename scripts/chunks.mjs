@@ -42,7 +42,9 @@ const fromRegistry = (exportsByName) => ({
   }
 })
 
-const OWN_URL = `var ownUrl=require("node:url").pathToFileURL(__filename).href;`
+/** An application that is bundled as an ES module has no `__filename`. */
+const OWN_URL = `var ownUrl=require("node:url").pathToFileURL(` +
+  `typeof __filename=="string"?__filename:process.argv[1]??"").href;`
 
 const nameOf = (file) => basename(file, ".js")
 

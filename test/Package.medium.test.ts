@@ -1,4 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
+import { parse, type Token, tokTypes } from "acorn"
 import { Effect } from "effect"
 import { execFile, spawnSync } from "node:child_process"
 import { copyFileSync, cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
@@ -226,6 +227,16 @@ describe("the package (built by npm run build)", () => {
       process.stdout.write(String(await cache.increment("visits")))
       await cache.close()`
     assert.strictEqual(await run(process.execPath, "--input-type=module", "--eval", script), "1")
+  })
+
+  it("continues no string on the next line in CommonJS, which Rollup indents", async () => {
+    for (const path of (await packed).paths.filter((each) => each.endsWith(".cjs"))) {
+      const code = readFileSync(`${root}${path}`, "utf8")
+      const onToken = ({ end, start, type }: Token) => {
+        if (type === tokTypes.string) assert.notInclude(code.slice(start, end), "\n", path)
+      }
+      parse(code, { ecmaVersion: "latest", onToken })
+    }
   })
 
   it("keeps the names of classes and functions, which an uncaught error prints", () => {

@@ -5,7 +5,7 @@
  * Effect 3, Effect 4 and neither, where npm must not print a warning, and also runs on Bun and on
  * Deno. The examples of the manual are installed from Git, by the lines above them.
  * publint, @arethetypeswrong/cli and TypeScript 5 check how other tools resolve the package.
- * webpack, esbuild and Jest must cope with a node that is loaded late.
+ * webpack, esbuild, Rollup and Jest must cope with a node that is loaded late.
  * `--short` only installs the archive without Effect, for which npm fetches nothing.
  */
 import assert from "node:assert/strict"
@@ -217,6 +217,28 @@ const checkLoaders = async (parent, archive) => {
   console.log("the archive: opens a node under Jest, and in bundles of webpack and esbuild")
 }
 
+const ROLLUP = [
+  "@rollup/plugin-commonjs@29.1.2",
+  "@rollup/plugin-node-resolve@16.1.0",
+  "express-session@1.19.0",
+  "rollup@4.68.7"
+]
+
+/** Vite 7 and SvelteKit bundle a server with Rollup and its plugin for CommonJS. */
+const checkRollup = async (parent, archive, effect) => {
+  const cwd = mkdtempSync(join(parent, "rollup-"))
+  writeFileSync(join(cwd, "package.json"), "{}")
+  await npm(cwd, "install", archive, ...ROLLUP, ...(effect ? [effect] : []))
+  const program = programs[effect] ?? readFileSync(join(import.meta.dirname, "bundled.mjs"))
+  writeFileSync(join(cwd, "app.mjs"), program)
+  const flags = ["--file=bundle.mjs", "--plugin=node-resolve", "--plugin=commonjs", "--silent"]
+  await execute(join(cwd, "node_modules/.bin/rollup"), ["app.mjs", ...flags], { cwd })
+  rmSync(join(cwd, "node_modules"), { recursive: true })
+  const words = ["bundle.mjs", "data", await freePort(), await freePort()]
+  assert.match((await execute(process.execPath, words, { cwd })).stdout, /^hello$/m)
+  console.log(`the archive, beside ${effect ?? "neither"}: runs in a bundle of Rollup`)
+}
+
 /** How to run the examples, by the file that their first line names. */
 const RUNNERS = {
   "app.mjs": runMember,
@@ -300,6 +322,9 @@ try {
     for (const effect of Object.keys(programs)) await check(parent, archive, effect)
     await checkTypes(parent, archive)
     await checkLoaders(parent, archive)
+    for (const effect of [undefined, ...Object.keys(programs)]) {
+      await checkRollup(parent, archive, effect)
+    }
     await checkDefaults(parent, archive)
     await checkManual(parent)
     await checkRuntimes(parent, archive)
