@@ -64,6 +64,26 @@ it.each([[-1, 0], [MINUTE_MILLIS, 0], [-1, 5e6]])(
   }
 )
 
+it.each([-1, MINUTE_MILLIS])(
+  "a touch keeps the TTL, unless the request has changed the expires in %i ms",
+  async (leftMillis) => {
+    await touched(leftMillis)
+    // The sessions of Express have this method.
+    const session = Object.assign(await load("a"), { resetMaxAge: () => {} })
+    await store.touch("a", session)
+    expect(await minutesOf("a")).toBe(20)
+    Object.assign(session.cookie as object, { expires: cookieFor(5 * MINUTE_MILLIS).expires })
+    await store.touch("a", session)
+    expect(await minutesOf("a")).toBe(5)
+  }
+)
+
+it("a touch renews a session whose cookie has no expiry", async () => {
+  await touched(0, { cookie: { expires: null } })
+  await store.touch("a", await load("a"))
+  expect(await minutesOf("a")).toBe(24 * 60)
+})
+
 it("a past expires ends a session, also if another request has changed its lifetime", async () => {
   await touched(MINUTE_MILLIS)
   const [one, other] = [await load("a"), await load("a")]

@@ -188,6 +188,40 @@ it.each(BEFORE_SAVE)("a route saves an old rolling session, and %s", async (_, u
   expect((await store.get(id))?.user ?? "").toBe(user)
 })
 
+/** What a route does that must not keep an idle user logged in. */
+const POLLS = [
+  ["only reads", () => {}],
+  ["changes a field", (session) => session.seen = true],
+  ["saves", (session) => new Promise((resolve) => session.save(resolve))]
+]
+
+it.each(POLLS)("a route that disables touch and %s keeps the lifetime", async (_, work) => {
+  const cache = await (await link()).cache()
+  const options = { secret: SECRET, resave: false, saveUninitialized: false }
+  const server = express()
+    .use(expressSession({ ...options, store: new SessionStore(cache), cookie: { maxAge: 9e6 } }))
+    .get("/login", ({ session }, response) => (session.user = "ann", response.send(session.id)))
+    .get("/news", ({ session }, response) => {
+      session.touch = () => session
+      void Promise.resolve(work(session)).then(() => response.send(session.user))
+    })
+    .listen(0, "127.0.0.1")
+  await once(closing(server, (each) => each.close().closeAllConnections()), "listening")
+  const url = `http://127.0.0.1:${server.address().port}`
+  const login = await fetch(`${url}/login`)
+  const [key, [cookie]] = [`sess:${await login.text()}`, login.headers.get("set-cookie").split(";")]
+  const endAfter = async (path) => {
+    await (await fetch(url + path, { headers: { cookie } })).text()
+    return cache.command(["PEXPIRETIME", key])
+  }
+  // The user has read pages for longer than `maxAge`, and has then been idle for a while.
+  const old = (await cache.get(key)).replace(/"expires":"\d+/, `"expires":"2000`)
+  await cache.set(key, old, { ttl: 600_000 })
+  const end = await cache.command(["PEXPIRETIME", key])
+  expect(await endAfter("/news")).toBe(end)
+  expect(await endAfter("/login")).toBeGreaterThan(end)
+})
+
 const fastifyOn = (store) =>
   closing(Fastify())
     .register(fastifyCookie)

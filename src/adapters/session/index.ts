@@ -123,7 +123,12 @@ export class SessionStore extends EventEmitter {
 
   touch(id: string, session: object, callback?: Callback): Promise<void> {
     const touch = async (): Promise<void> => {
-      const ttl = this.#ttlOf(session as Fields)
+      const saved: Fields = JSON.parse(JSON.stringify({ cookie: cookieOf(session as Fields) }))
+      const before = this.#baselineOf(id, session)
+      // Express has renewed `expires` by now, unless the route has disabled `session.touch`. The
+      // loaded `expires` is no guide to the TTL, because it may be older than the last touch.
+      if (before && cookieOf(saved).expires && endAlike(saved, JSON.parse(before.text))) return
+      const ttl = this.#ttlOf(saved)
       await this.#call(id, ttl > 0 ? { _tag: "Touch", ttl } : DESTROY)
     }
     return answer(touch(), callback)
@@ -209,6 +214,11 @@ export class SessionStore extends EventEmitter {
     return answer(result, callback)
   }
 
+  #baselineOf(id: string, session: object): Baseline | undefined {
+    const known = this.#baselines.get(session) ?? Reflect.get(session, BASELINE)
+    return known instanceof Baseline && known.id === id ? known : undefined
+  }
+
   #ttlOf(fields: Fields): number {
     const { expires, originalMaxAge } = cookieOf(fields)
     // Express renews `expires` only with the response. Any change of it also sets `originalMaxAge`.
@@ -221,8 +231,7 @@ export class SessionStore extends EventEmitter {
   async #save(id: string, session: object, generation?: string): Promise<boolean> {
     const text = JSON.stringify(session)
     const saved: Fields = JSON.parse(text)
-    const known = this.#baselines.get(session) ?? Reflect.get(session, BASELINE)
-    const before = known instanceof Baseline && known.id === id ? known : undefined
+    const before = this.#baselineOf(id, session)
     const changed = before?.changesIn(saved)
     const after = new Baseline(id, text, changed)
     this.#baselines.set(session, after)
