@@ -38,6 +38,25 @@ it("in a long outage, Keyv misses at once, and a set that fails ends the old val
     expect(await other.hasMany(["a", "b", "c", "d"])).toEqual([false, false, false, true])
   }))
 
+it.each([2, 3])(
+  "the misses of Keyv emit one error for each outage of %i nodes",
+  (count) =>
+    run(async (cache, cluster) => {
+      const [nodes, errors] = [cluster.nodes.slice(0, count), [] as Array<string>]
+      const store = new KeyvStore(cache).on("error", ({ code }) => errors.push(code))
+      // The store has no call between the outages.
+      for (const _outage of [1, 2]) {
+        await Promise.all(nodes.map((node) => cluster.crash(node)))
+        const reads: Array<unknown> = []
+        while (reads.push(store.get("a")) < 80) await cluster.sleep(250)
+        await Promise.all(reads)
+        expect(errors.splice(0)).toEqual(["Unavailable"])
+        await Promise.all(nodes.map((node) => cluster.restart(node)))
+        await cluster.sleep(10_000)
+      }
+    })
+)
+
 it("Keyv waits for a client that connects and through a pause, and a loop of reads sees an outage end", () =>
   run(async (cache, cluster) => {
     await new KeyvStore(cache).set("a", "1")

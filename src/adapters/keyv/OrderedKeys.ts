@@ -31,16 +31,18 @@ const NO_BYPASS: Bypass = {
 export class OrderedKeys {
   readonly #cache: OpenCache & Provider
   readonly #bypass: Bypass
-  readonly #missed: (error: unknown) => void
+  /** Returns whether the error had a listener. */
+  readonly #report: (error: unknown) => boolean
+  #isOutageReported = false
   /** The calls under way, by key: the last write, and the reads since. */
   readonly #writes = new Map<string, Write>()
   readonly #reads = new Map<string, Set<Promise<unknown>>>()
   /** Stands for the last write of all other keys. */
   #clearing: Write | undefined
 
-  constructor(cache: OpenCache & Provider, prefix: string, missed: (error: unknown) => void) {
+  constructor(cache: OpenCache & Provider, prefix: string, report: (error: unknown) => boolean) {
     this.#cache = cache
-    this.#missed = missed
+    this.#report = report
     this.#bypass = cache[bypass]?.(prefix) ?? NO_BYPASS
   }
 
@@ -49,7 +51,11 @@ export class OrderedKeys {
     if (keys.length === 0) return []
     const follows = keys.some((key) => this.#lastWriteOf(key) || this.#bypass.unsent.has(key))
     const asked = follows ? keys.filter(this.#needsRequest) : keys
-    const request = () => follows ? this.#afterWrites(keys, asked) : textsOf(this.#cache, keys)
+    const request = () => {
+      // After a miss, the bypass makes no request until the outage has ended.
+      this.#isOutageReported = false
+      return follows ? this.#afterWrites(keys, asked) : textsOf(this.#cache, keys)
+    }
     const read = this.#bypass.read(keys[0]!, request, this.#missed)
     for (const key of asked) this.#reads.set(key, (this.#reads.get(key) ?? new Set()).add(read))
     try {
@@ -106,6 +112,11 @@ export class OrderedKeys {
     for await (const entry of entriesOf(this.#cache, prefix)) {
       if (!this.#bypass.unsent.has(prefix + entry[0])) yield entry
     }
+  }
+
+  /** Reports once for each outage, because got fails requests in flight at each `error`. */
+  readonly #missed = (error: unknown): void => {
+    this.#isOutageReported ||= this.#report(error)
   }
 
   readonly #needsRequest = (key: string): boolean =>

@@ -54,7 +54,7 @@ export class KeyvStore extends EventEmitter {
     checkOptions(options, { prefix: "string" })
     this.#prefix = options.prefix ?? "keyv:"
     this.#keys = cacheOf(cache).then((opened) =>
-      new OrderedKeys(opened, this.#prefix, this.#missed)
+      new OrderedKeys(opened, this.#prefix, this.#report)
     )
     // Each call rejects instead.
     this.#keys.catch(() => {})
@@ -113,11 +113,12 @@ export class KeyvStore extends EventEmitter {
     await this.#keys.then((keys) => keys.disconnect(), () => {})
   }
 
-  readonly #missed = (error: unknown): void => {
+  readonly #report = (error: unknown): boolean => {
     try {
-      this.emit("error", error)
+      return this.emit("error", error)
     } catch {
       // Without a listener, this emitter and Keyv 6 throw. The cache has logged a warning.
+      return false
     }
   }
 
