@@ -227,14 +227,14 @@ const ROLLUP = [
 /** Vite 7 and SvelteKit bundle a server with Rollup and its plugin for CommonJS. */
 const checkRollup = async (parent, archive, effect) => {
   const cwd = mkdtempSync(join(parent, "rollup-"))
-  writeFileSync(join(cwd, "package.json"), "{}")
+  writeFileSync(join(cwd, "package.json"), `{ "type": "module" }`)
   await npm(cwd, "install", archive, ...ROLLUP, ...(effect ? [effect] : []))
   const program = programs[effect] ?? readFileSync(join(import.meta.dirname, "bundled.mjs"))
   writeFileSync(join(cwd, "app.mjs"), program)
-  const flags = ["--file=bundle.mjs", "--plugin=node-resolve", "--plugin=commonjs", "--silent"]
+  const flags = ["--dir=dist", "--plugin=node-resolve", "--plugin=commonjs", "--silent"]
   await execute(join(cwd, "node_modules/.bin/rollup"), ["app.mjs", ...flags], { cwd })
   rmSync(join(cwd, "node_modules"), { recursive: true })
-  const words = ["bundle.mjs", "data", await freePort(), await freePort()]
+  const words = ["dist/app.js", "data", await freePort(), await freePort()]
   assert.match((await execute(process.execPath, words, { cwd })).stdout, /^hello$/m)
   console.log(`the archive, beside ${effect ?? "neither"}: runs in a bundle of Rollup`)
 }
