@@ -116,7 +116,7 @@ export class OrderedKeys {
 
   /** Reports once for each outage, because got fails requests in flight at each `error`. */
   readonly #missed = (error: unknown): void => {
-    this.#isOutageReported ||= this.#report(error)
+    if (!this.#isOutageReported) this.#isOutageReported = this.#report(error)
   }
 
   readonly #needsRequest = (key: string): boolean =>
