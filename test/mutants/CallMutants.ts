@@ -104,5 +104,50 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "promise/CallLimits.test.ts",
       name: "need no fibers, share one listener, and leave neither it nor a timer"
     }
+  },
+  {
+    id: "PC01",
+    title: "A client closes before its calls have ended",
+    source: "analysis",
+    file: "promise/PendingCalls.ts",
+    find: "local !== undefined || this.#isDrained()",
+    replace: "true",
+    test: {
+      file: "promise/Closing.medium.test.ts",
+      name: "waits for modify, and refuses new calls"
+    }
+  },
+  {
+    id: "PC02",
+    title: "close waits for the loader that has called it",
+    source: "analysis",
+    file: "promise/PendingCalls.ts",
+    find: "this.#awaitsLoads = false",
+    replace: "this.#awaitsLoads = true",
+    test: {
+      file: "promise/Closing.medium.test.ts",
+      name: "does not wait for the calls whose loader has called it"
+    }
+  },
+  {
+    id: "PC03",
+    title: "Work under a lock begins while its client closes",
+    source: "analysis",
+    file: "cache/Lease.ts",
+    find: " && intake.end === undefined",
+    replace: "",
+    test: {
+      file: "promise/Closing.medium.test.ts",
+      name: "ends loops at once, begins no work under a lock, and keeps the leases of pending calls"
+    }
+  },
+  {
+    id: "PC04",
+    title: "onGap runs while the cluster is still down",
+    source: "analysis",
+    file: "promise/Resuming.ts",
+    find: "_tag === \"Unavailable\"",
+    replace: "false",
+    test: { file: "promise/Resuming.medium.test.ts", name: "resumes when the cluster is back" }
   }
 ]
