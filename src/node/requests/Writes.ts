@@ -36,10 +36,7 @@ import type { Waiting } from "./WaitingWrites.js"
 /** Approximate maximum size of the commands that are sent in one batch. The rest waits. */
 const BATCH_BYTES = 8 << 20
 
-/**
- * So many urgent writes and verdicts, which clear the queue, may exceed these limits. Light writes
- * may take half of these places.
- */
+/** So many urgent writes and verdicts, which clear the queue, may exceed these limits. */
 const SPARE_WRITES = 64
 
 /**
@@ -227,14 +224,13 @@ export class Writes {
     if (this.pending === 0) this.#admission.reset()
     const bytes = command?.length ?? 0
     const isUrgent = command !== undefined && this.#urgency?.isUrgent(command) === true
-    const priority = isUrgent ? "Urgent" : this.#isLight(command, sender) ? "Light" : undefined
     if (this.pending >= this.#limit || this.#bytes + bytes > this.#limitBytes) {
-      const isLight = priority === "Light" && this.#light.count < SPARE_WRITES / 2
       const isSpared = command !== undefined && this.pending < this.#limit + SPARE_WRITES &&
         this.#bytes < 2 * this.#limitBytes &&
-        (isUrgent || isLight || this.#trials?.isVerdict(command) === true)
+        (isUrgent || this.#trials?.isVerdict(command) === true)
       if (!isSpared) return answer(this.#refusalFor("Overloaded"))
     }
+    const priority = isUrgent ? "Urgent" : this.#isLight(command, sender) ? "Light" : undefined
     this.#bytes += bytes
     if (priority === "Light") this.#countLight(1, bytes)
     this.#waiting.add({ command, bytes, answer, before, deadlineAt, sender, priority })
@@ -280,7 +276,7 @@ export class Writes {
   #number(write: Omit<Waiting, "answer"> & Pick<Sent, "answer">): void {
     const { answer, before, bytes, command, priority, sender } = write
     const sequence = this.#nextSequence++
-    const deadlineAt = priority === "Late" || sender?.isTimedFromSending
+    const deadlineAt = sender?.isTimedFromSending
       ? this.#now + this.#timeoutTicks
       : write.deadlineAt
     this.#sentBytes += bytes

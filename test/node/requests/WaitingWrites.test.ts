@@ -58,13 +58,6 @@ describe("while the window of a node is full", () => {
     expect(send()).toBe("a b c")
   })
 
-  it("a light write passes a full queue", () => {
-    const { add, failed, send } = overloaded()
-    for (let count = 0; count < 28; count++) add("A", new Sender())
-    add("b", new Sender())
-    expect([failed, send()]).toEqual([["A Overloaded"], "b"])
-  })
-
   it("a late write is refused, is never sent, and shows as overload for ten seconds", () => {
     const { add, apply, failed, meters, send, writes } = overloaded()
     add("A")
@@ -139,14 +132,10 @@ describe("while the window of a node is full", () => {
   })
 
   it("a script that only waits for its verdict lets no write in, except a late kill", () => {
-    const trial = { isDecided: false, isWaiting: true, millis: 2_000 }
-    const { add, apply, failed, send, writes } = overloaded(trial)
+    const { add, send, writes } = overloaded({ isDecided: false, isWaiting: true, millis: 2_000 })
     add("S kill")
     expect(send()).toBe("")
     writes.expire(TIMEOUT, true)
     expect(send()).toBe("kill")
-    apply(3)
-    writes.expire(TIMEOUT + 1, true)
-    expect(failed).toEqual(["S Overloaded"])
   })
 })
