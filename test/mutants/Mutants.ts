@@ -19,6 +19,7 @@ import { mutants as holders } from "./HolderMutants.js"
 import { mutants as leases } from "./LeaseMutants.js"
 import { mutants as loading } from "./LoadingMutants.js"
 import { mutants as membership } from "./MembershipMutants.js"
+import { mutants as model } from "./ModelMutants.js"
 import type { Mutant } from "./Mutant.js"
 import { mutants as quorums } from "./QuorumMutants.js"
 import { mutants as readLeases } from "./ReadLeaseMutants.js"
@@ -59,6 +60,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...clients,
   ...fleet,
   ...calls,
+  ...model,
   ...loading,
   ...adapters,
   ...simulate,

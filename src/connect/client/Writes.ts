@@ -139,6 +139,14 @@ export class Writes {
     return this.#unanswered
   }
 
+  /** Only for tests, which check the invariants (test/model/WritesInvariants.ts). */
+  inspect() {
+    const waiting = [...this.#urgent, ...this.#waiting.values()]
+    const bytes = { all: this.#bytes, window: this.#windowBytes }
+    const flow = { sent: this.#sent, inFlight: this.#inFlight, allowed: this.#congestionWindow }
+    return { waiting, window: this.#window, bytes, flow, limits: this.#limits }
+  }
+
   hasRoomFor(command: Uint8Array): boolean {
     return isUrgent(command) ||
       (this.#unanswered < this.#limits.pendingWrites &&

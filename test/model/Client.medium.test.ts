@@ -1,0 +1,93 @@
+/** Random calls of the public methods of `connect`, compared with a model. */
+import { expect, it } from "vitest"
+import { connect } from "../../src/promise/index.js"
+import type { OpenCache } from "../../src/promise/index.js"
+import { simulate } from "../../src/testing/promise/index.js"
+import type { Cluster, Fault } from "../../src/testing/promise/index.js"
+import { IS_LONG } from "../Long.js"
+import { turn } from "../Turn.js"
+import { judge, outcomeOf } from "./Oracles.js"
+import { pick, play, readBack } from "./Workload.js"
+import type { Round } from "./Workload.js"
+import { watchWrites } from "./WritesInvariants.js"
+
+const SEEDS = IS_LONG ? 100 : 3
+const ROUNDS_WITH_FAULTS = 40
+const FAULTS: ReadonlyArray<ReadonlyArray<Fault>> = [
+  ["disconnect", "messages", "partition"],
+  ["disconnect", "crash", "pause", "disk", "clock"],
+  ["disconnect", "messages", "partition", "crash", "pause", "disk", "restart", "outage"]
+]
+
+const untilReady = (cache: OpenCache): Promise<void> => cache.ready().catch(() => untilReady(cache))
+
+const playRounds = async (cluster: Cluster): Promise<ReadonlyArray<Round>> => {
+  const rounds: Array<Round> = []
+  const start = async (requestTimeout: number) => {
+    const options = { near: pick(undefined, {}), reads: pick(undefined, "lease", "local") }
+    const cache = await connect({ at: cluster.url, wait: false, requestTimeout, ...options })
+    const round = (phase: Round["phase"]) => {
+      rounds.push({ prefix: `${rounds.length}:`, phase, requestTimeout, calls: [] })
+      return play(cache, rounds.at(-1)!)
+    }
+    return { cache, round }
+  }
+  await Promise.all(
+    ["app1", "app2"].map((name) =>
+      new Promise<void>((done) =>
+        cluster.launch(name, async () => {
+          const { round } = await start(pick(300, 1_000, 5_000, 10_000))
+          while (rounds.length < ROUNDS_WITH_FAULTS) {
+            await Promise.all([round("faults"), round("faults")])
+          }
+          done()
+        })
+      )
+    )
+  )
+  await cluster.heal()
+  await cluster.sleep("5s")
+  await cluster.leader()
+  await cluster.on("app3", async () => {
+    const { cache, round } = await start(1_000)
+    const several = (phase: Round["phase"]) => Promise.all([phase, phase, phase].map(round))
+    await untilReady(cache)
+    await several("healthy")
+    await cluster.partition("app3")
+    // By this failure, the client learns that its connection is dead.
+    await expect(cache.ready()).rejects.toThrow()
+    await several("cut off")
+    await cluster.heal()
+    await untilReady(cache)
+    await several("healthy")
+    await cache.close()
+    await round("closed")
+  })
+  return rounds
+}
+
+it("random calls keep their order, and their errors are true", async () => {
+  const broken = watchWrites()
+  const outcomes = new Set<string>()
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const faults = FAULTS[seed % FAULTS.length]!
+    await simulate({ seed, faults }, async (cluster) => {
+      const rounds = await playRounds(cluster)
+      expect([...broken]).toEqual([])
+      const reader = await connect(cluster.url)
+      for (const round of rounds) judge(round, await readBack(reader, round), faults)
+      for (const call of rounds.flatMap(({ calls }) => calls)) outcomes.add(outcomeOf(call))
+    })
+    await turn()
+  }
+  expect([...outcomes]).toEqual(expect.arrayContaining(["UnknownOutcome", "Aborted", "Invalid"]))
+}, SEEDS * 60_000)
+
+// A known defect: the TTL is a second write. With its fix, remove `mayLackTtl` from Workload.ts.
+it.fails("increment gives an existing key its TTL before the next write", () =>
+  simulate({ nodes: 1 }, async (cluster) => {
+    const cache = await connect(cluster.url)
+    await cache.set("count", "1")
+    await Promise.all([cache.increment("count", 1, { ttl: "1h" }), cache.expire("count", Infinity)])
+    expect(await cache.ttl("count")).toBe(Infinity)
+  }))

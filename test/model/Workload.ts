@@ -1,0 +1,109 @@
+/** Makes random, overlapping calls, and records them. `simulate` seeds `Math.random`. */
+import type { OpenCache } from "../../src/promise/index.js"
+import { HOUR, METHODS } from "./Methods.js"
+import type { Input, Method, Options } from "./Methods.js"
+
+const CALLS = 14
+const TTLS = [0, HOUR, 2 * HOUR, Infinity]
+
+export interface Call extends Method {
+  readonly name: string
+  readonly input: Input
+  readonly wasAborted: boolean
+  /** Positions among all events. `end` stays infinite if the process ends first. */
+  readonly begin: number
+  end: number
+  millis?: number
+  result?: { readonly value: unknown }
+  error?: unknown
+}
+
+/** The calls of one client on keys that no other round uses, so that late effects stay visible. */
+export interface Round {
+  readonly prefix: string
+  readonly phase: "faults" | "healthy" | "cut off" | "closed"
+  readonly requestTimeout: number
+  readonly calls: Array<Call>
+}
+
+export const pick = <const A>(...choices: ReadonlyArray<A>): A =>
+  choices[Math.floor(Math.random() * choices.length)]!
+
+export const revisionIn = ({ result }: Call): number | undefined =>
+  (result?.value as { revision?: number } | undefined)?.revision
+
+const keysOf = ({ prefix }: Round): Array<string> => ["a", "b", "c"].map((name) => prefix + name)
+
+const later = (): AbortSignal => AbortSignal.timeout(pick(0, 3, 50, 500, 9_000))
+
+let events = 0
+
+const record = async (cache: OpenCache, round: Round, name: string, input: Input, options = {}) => {
+  const wasAborted = input.signal?.aborted === true
+  const call: Call = { ...METHODS[name]!, name, input, wasAborted, begin: events++, end: Infinity }
+  const beginMillis = performance.now()
+  round.calls.push(call)
+  await call.call(cache, input, options)
+    .then((value) => call.result = { value }, (error) => call.error = error)
+  call.end = events++
+  call.millis = performance.now() - beginMillis
+}
+
+const inputOf = (round: Round, name: string, key = pick(...keysOf(round))): Input => {
+  const count = name === "deletePrefix" ? 3 : name.endsWith("Many") ? pick(2, 3) : 1
+  const used = [...new Set([key, ...keysOf(round)])].slice(0, count)
+  const revisions = round.calls.filter(({ input }) => input.used.includes(key)).map(revisionIn)
+  const expected = pick(0, ...revisions.filter((revision) => revision !== undefined).slice(-2))
+  // A sum of these values shows which writes it contains.
+  const value = `${3 ** round.calls.length}`
+  return { prefix: round.prefix, key, used, value, expected, newTtl: pick(...TTLS) }
+}
+
+const optionsOf = ({ calls }: Round, name: string, { expected, key, used }: Input): Options => {
+  // `increment` breaks the order if the key exists without a TTL (see the test of this defect).
+  const mayLackTtl = calls.some(({ input, kind }) =>
+    kind !== "read" && input.used.includes(key) && !Number.isFinite(input.ttl)
+  )
+  const all: Required<Options> = {
+    timeout: pick(1, 5, 50, 500, 60_000),
+    signal: pick(() => AbortSignal.abort(), later, later, later, later)(),
+    reads: pick("linearizable", "lease", "local", "stale"),
+    ttl: name !== "increment" ? pick(...TTLS) : mayLackTtl ? Infinity : pick(HOUR, 2 * HOUR),
+    keepTtl: pick(true, false),
+    ifRevision: expected,
+    keys: used
+  }
+  const names = ["timeout", "signal", ...METHODS[name]!.options] as const
+  return Object.fromEntries(names.filter(() => Math.random() < 0.4).map((it) => [it, all[it]]))
+}
+
+export const play = async (cache: OpenCache, round: Round): Promise<void> => {
+  const pending: Array<[Method["kind"], Promise<void>]> = []
+  const awaitAll = (only?: Method["kind"]) =>
+    Promise.all(pending.map(([kind, ended]) => kind === (only ?? kind) && ended))
+  const isPending = (kind: Method["kind"]) =>
+    round.calls.some((call) => call.kind === kind && call.end === Infinity)
+  while (round.calls.length < CALLS) {
+    const name = pick("get", "set", "set", ...Object.keys(METHODS))
+    const { kind } = METHODS[name]!
+    // The manual says not to write to a prefix during its deletion.
+    if (kind !== "read" && isPending("deletePrefix")) await awaitAll("deletePrefix")
+    if (kind === "deletePrefix" && isPending("transaction")) await awaitAll("transaction")
+    const input = inputOf(round, name)
+    const options = optionsOf(round, name, input)
+    pending.push([kind, record(cache, round, name, { ...input, ...options }, options)])
+    if (Math.random() < 0.3) await new Promise((resume) => setTimeout(resume, pick(1, 10, 200)))
+  }
+  await awaitAll()
+}
+
+/** Reads the final state of the round's keys. */
+export const readBack = async (cache: OpenCache, played: Round): Promise<Array<Call>> => {
+  const round: Round = { ...played, calls: [] }
+  await Promise.all(
+    keysOf(round).flatMap((key) =>
+      ["getEntry", "ttl"].map((name) => record(cache, round, name, inputOf(round, name, key)))
+    )
+  )
+  return round.calls
+}
