@@ -55,7 +55,7 @@ const playRounds = async (cluster: Cluster): Promise<ReadonlyArray<Round>> => {
     await several("healthy")
     await cluster.partition("app3")
     // By this failure, the client learns that its connection is dead.
-    await expect(cache.ready()).rejects.toThrow()
+    await expect(cache.ready()).rejects.toMatchObject({ code: "Unavailable" })
     await several("cut off")
     await cluster.heal()
     await untilReady(cache)
