@@ -71,7 +71,8 @@ it("random calls keep their order, and their errors are true", async () => {
   const outcomes = new Set<string>()
   for (let seed = 1; seed <= SEEDS; seed++) {
     const faults = FAULTS[seed % FAULTS.length]!
-    await simulate({ seed, faults }, async (cluster) => {
+    // RAFTCACHE_SEED overrides `seeds`, and then runs with each list of faults.
+    await simulate({ seeds: [seed, seed], faults }, async (cluster) => {
       const rounds = await playRounds(cluster)
       expect([...broken]).toEqual([])
       const reader = await connect(cluster.url)
