@@ -25,7 +25,8 @@ const isJustified = (call: Call, round: Round, faults: ReadonlyArray<Fault>): bo
   if (keepTtl && ttl !== undefined) return outcome === "Invalid"
   if (round.phase === "closed") return outcome === "Unavailable Stopping"
   const limit = round.phase === "healthy" ? timeout : Math.min(timeout, round.requestTimeout)
-  const isLate = Math.round(millis) >= limit
+  // The clock of the client counts whole milliseconds.
+  const isLate = Math.ceil(millis) >= limit
   const causes: Record<string, boolean> = {
     "Done": round.phase !== "cut off",
     "Pending": hasFaults,
