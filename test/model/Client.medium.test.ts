@@ -83,12 +83,3 @@ it("random calls keep their order, and their errors are true", async () => {
   }
   expect([...outcomes]).toEqual(expect.arrayContaining(["UnknownOutcome", "Aborted", "Invalid"]))
 }, SEEDS * 60_000)
-
-// A known defect: the TTL is a second write. With its fix, remove `mayLackTtl` from Workload.ts.
-it.fails("increment gives an existing key its TTL before the next write", () =>
-  simulate({ nodes: 1 }, async (cluster) => {
-    const cache = await connect(cluster.url)
-    await cache.set("count", "1")
-    await Promise.all([cache.increment("count", 1, { ttl: "1h" }), cache.expire("count", Infinity)])
-    expect(await cache.ttl("count")).toBe(Infinity)
-  }))

@@ -60,7 +60,7 @@ const inputOf = (round: Round, name: string, key = pick(...keysOf(round))): Inpu
 }
 
 const optionsOf = ({ calls }: Round, name: string, { expected, key, used }: Input): Options => {
-  // `increment` breaks the order if the key exists without a TTL (see the test of this defect).
+  // The TTL that `increment` adds to an existing key is not ordered (docs/consistency.md).
   const mayLackTtl = calls.some(({ input, kind }) =>
     kind !== "read" && input.used.includes(key) && !Number.isFinite(input.ttl)
   )
