@@ -2,18 +2,8 @@
  * The interfaces that the entrances for Effect 3 and Effect 4 have in common. They name neither
  * version: each entrance passes its own `Types`, and its users see the types of their Effect.
  */
-import type {
-  Change,
-  CompareAndSet,
-  Entry,
-  ReadMode,
-  Reply,
-  Revision,
-  Shapes,
-  Value,
-  Word
-} from "./Data.js"
-import type { ChangesOptions, CommandOptions, ShapeOptions } from "./Options.js"
+import type { Change, CompareAndSet, Entry, ReadMode, Revision, Value } from "./Data.js"
+import type { ChangesOptions } from "./Options.js"
 
 /**
  * The types of an entrance. TypeScript cannot pass a generic type as an argument, so `Effect`,
@@ -266,20 +256,4 @@ export interface LoadingCache<T extends Types, Id, A, E, R> extends Cached<T, Id
   readonly invalidateMany: (ids: Iterable<Id>) => Effect<T, void, T["WriteError"], T["RaftCache"]>
   /** Invalidates all values of this loading cache. This scans every key of the cluster. */
   readonly clear: () => Effect<T, void, T["WriteError"], T["RaftCache"]>
-}
-
-/** Options of the type `any` take the first signature, and a callback takes the last one. */
-export interface Command<T extends Types> {
-  <Bytes extends boolean = false>(
-    words: ReadonlyArray<Word>,
-    options?: CommandOptions<Bytes> & { readonly as?: undefined }
-  ): Effect<T, Reply<Bytes>, T["WriteError"], T["RaftCache"]>
-  <As extends keyof Shapes>(
-    words: ReadonlyArray<Word>,
-    options: ShapeOptions<As>
-  ): Effect<T, Shapes[As], T["WriteError"], T["RaftCache"]>
-  <Bytes extends boolean = false>(
-    words: ReadonlyArray<Word>,
-    options?: CommandOptions<Bytes>
-  ): Effect<T, Reply<Bytes>, T["WriteError"], T["RaftCache"]>
 }
