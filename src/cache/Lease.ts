@@ -135,14 +135,12 @@ const request = (
         const scope = yield* Scope.fork(yield* Effect.scope, ExecutionStrategy.sequential)
         const lease = leases.take({ ...wanted, mode })
         yield* Scope.addFinalizer(scope, release(leases, lease))
+        yield* Scope.addFinalizer(scope, Effect.sync(intake.onEnd(() => dismiss(lease))))
         const exit = yield* Effect.exit(restore(AsyncContext.keep(Deferred.await(lease.granted))))
-        if (Exit.isSuccess(exit) && intake.end === undefined) {
-          return Option.some(grantedOf(name, exit.value, lease, access))
-        }
+        if (Exit.isSuccess(exit)) return Option.some(grantedOf(name, exit.value, lease, access))
         // A caller that gives up does not wait for the cluster to confirm the release.
         leases.release(lease)
         yield* Scope.close(scope, exit)
-        if (Exit.isSuccess(exit)) return yield* Effect.as(intake.check, Option.none())
         return yield* Effect.catchAll(
           Effect.failCause(exit.cause),
           (refusal): Effect.Effect<Option.Option<never>, ReadError> =>
@@ -151,6 +149,12 @@ const request = (
       })
     ).pipe((asking) => Traces.traced(() => "LEASE", asking))
   })
+
+/** Tells the application to stop. The lease itself lasts while a closing client's calls need it. */
+const dismiss = ({ granted, lost }: Lease): void => {
+  Deferred.unsafeDone(granted, Effect.fail({ _tag: "Refused", reason: "Stopping" } as const))
+  Deferred.unsafeDone(lost, Effect.void)
+}
 
 /** Releases before the timeout begins: its fiber may be interrupted before it has run. */
 const release = (leases: LeaseKeeper, lease: Lease): Effect.Effect<void> =>

@@ -166,7 +166,7 @@ export interface Requests extends Backend, Loading, Sending {
   /** Lets only one transaction at a time retry after a conflict. */
   readonly repeating: Effect.Semaphore
   readonly lifetime: Lifetime.Lifetime
-  /** For streams and new leases. It ends first while a closing client waits for its calls. */
+  /** For streams and leases. It ends first while a closing client waits for its calls. */
   readonly intake: Lifetime.Lifetime
   /** The leases (locks with a TTL) that the application takes in this process. */
   readonly leases: LeaseKeeper.LeaseKeeper

@@ -116,6 +116,8 @@ export const read = <Keys, A, B>(
     if (Either.isLeft(lookup) || !needsNoFiber(options)) {
       return convert(await run(Lookup.run(requests, lookup), given, Forms.read))
     }
+    const refusal = pending.refusal()
+    if (refusal !== undefined) return refusal
     pending.begin("plain")
     try {
       const fetched = await wait<Fetched>(
@@ -179,7 +181,8 @@ export const set =
       return (await run(Effect.flatMap(command, requests.write), given)).index
     }
     // The client itself waits for a single write.
-    pending.check()
+    const refusal = pending.refusal()
+    if (refusal !== undefined) return refusal
     const applied = await wait<Applied>(
       timer,
       options,

@@ -3,6 +3,7 @@
  * Meanwhile, only the loaders and computations of those calls may begin new calls.
  */
 import { Exit } from "effect"
+import type { Call } from "../access/loading/Ports.js"
 import * as CacheError from "../cache/CacheError.js"
 import type { Requests } from "../cache/Requests.js"
 import { CLOSED } from "../connect/client/Session.js"
@@ -10,13 +11,18 @@ import * as AsyncContext from "../live/AsyncContext.js"
 import * as Loads from "./Loads.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 
+/** Lets a call fail by its own timeout, which also cancels its request. */
+const MARGIN_MILLIS = 200
+
 /** A `loading` call may wait for a function of the application, which may wait for `close`. */
 export type Kind = "plain" | "loading"
 
 export class PendingCalls {
   readonly #requests: Requests
   readonly #counts: Record<Kind, number> = { plain: 0, loading: 0 }
-  readonly #computing = new AsyncContext.Variable<true>()
+  readonly #computing = new AsyncContext.Variable<object>()
+  /** The loads and computations of this cache that have not ended. */
+  readonly #running = new WeakSet<object>()
   #awaitsLoads = true
   #closed: Promise<void> | undefined
   /** Is set while `close` waits. */
@@ -26,16 +32,15 @@ export class PendingCalls {
     this.#requests = requests
   }
 
-  /** Throws if a new call is refused. */
-  check(): void {
-    if (this.#stopWaiting === undefined || this.#isInLoad()) return
-    const error = CacheError.unavailable(CLOSED)
-    throw new RaftCacheError(error._tag, error.message, error)
+  /** Rejects in a later turn, or a loop that retries would keep the pending calls from ending. */
+  refusal(): Promise<never> | undefined {
+    if (this.#stopWaiting === undefined || this.#isInLoad()) return undefined
+    const failure = CacheError.unavailable(CLOSED)
+    const error = new RaftCacheError(failure._tag, failure.message, failure)
+    return new Promise((_, reject) => this.#requests.loading.turns.first(() => reject(error)))
   }
 
-  /** Unless it throws like `check`, `end` must follow. */
   begin(kind: Kind): void {
-    this.check()
     this.#counts[kind]++
   }
 
@@ -45,6 +50,8 @@ export class PendingCalls {
   }
 
   async count<A>(kind: Kind, call: () => Promise<A>): Promise<A> {
+    const refusal = this.refusal()
+    if (refusal !== undefined) return refusal
     this.begin(kind)
     try {
       return await call()
@@ -55,7 +62,20 @@ export class PendingCalls {
 
   /** Runs the computation of a `getOrSet`. */
   compute<A>(work: () => Promise<A>): Promise<A> {
-    return this.#requests.local === undefined ? this.#computing.within(true, work) : work()
+    if (this.#requests.local !== undefined) return work()
+    this.#running.add(work)
+    return this.#computing.within(work, work).finally(() => this.#running.delete(work))
+  }
+
+  /** Runs the loads of a loading cache. */
+  load(start: Call["load"]): Call["load"] {
+    return (ids, load, answer) => {
+      this.#running.add(load)
+      start(ids, load, (values) => {
+        this.#running.delete(load)
+        answer(values)
+      })
+    }
   }
 
   /**
@@ -74,7 +94,7 @@ export class PendingCalls {
         cancelAlarm()
         resolve(closeNow())
       }
-      const cancelAlarm = alarms.after(timeoutMillis, this.#stopWaiting)
+      const cancelAlarm = alarms.after(timeoutMillis + MARGIN_MILLIS, this.#stopWaiting)
       intake.finish(Exit.void)
     })
   }
@@ -84,6 +104,6 @@ export class PendingCalls {
   }
 
   #isInLoad(): boolean {
-    return (Loads.current() ?? this.#computing.get()) !== undefined
+    return [Loads.current(), this.#computing.get()].some((each) => each && this.#running.has(each))
   }
 }

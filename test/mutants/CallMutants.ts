@@ -134,8 +134,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Work under a lock begins while its client closes",
     source: "analysis",
     file: "cache/Lease.ts",
-    find: " && intake.end === undefined",
-    replace: "",
+    find: "() => dismiss(lease)",
+    replace: "() => {}",
     test: {
       file: "promise/Closing.medium.test.ts",
       name: "ends loops at once, begins no work under a lock, and keeps the leases of pending calls"

@@ -3,6 +3,7 @@ import { expect, it } from "vitest"
 import { connect, json } from "../../src/promise/index.js"
 import type { OpenCache } from "../../src/promise/index.js"
 import { simulate } from "../../src/testing/promise/index.js"
+import { serve } from "../entrances/Connected.js"
 
 const STOPPING = { code: "Unavailable", reason: "Stopping" }
 const ttl = "1h"
@@ -95,4 +96,32 @@ it.each<[string, (cache: OpenCache, work: () => Promise<string>) => Promise<unkn
       for (const each of [call(cache, work), call(cache, work)]) void failureOf(each)
     })
     expect(seconds).toBe(0)
+  }))
+
+it("tells the work under a lock at once that it is lost", () =>
+  withClients(async (cache) => {
+    const { lost } = await cache.lease.acquire("a")
+    const held = failureOf(cache.lease.hold("b", async ({ lost }) => {
+      while (!lost.aborted) await cache.increment("n")
+    }))
+    void loading(cache, () => after(3_000)).get(1)
+    await after(500)
+    const closed = cache.close()
+    expect([await held, lost.aborted]).toMatchObject([{ code: "LeaseLost" }, true])
+    await closed
+  }))
+
+it("lets the event loop run between the refusals of a loop that retries", async () => {
+  const cache = await connect(await serve())
+  void cache.keys.deletePrefix("a")
+  let [isOpen, tries] = [true, 0]
+  void cache.close().then(() => isOpen = false)
+  for (; tries < 100_000; tries++) if (!await failureOf(cache.get("a")).then(() => isOpen)) break
+  expect(isOpen).toBe(false)
+})
+
+it("waits for loads if a timer of a finished loader calls it", () =>
+  withClients(async (cache) => {
+    await loading(cache, () => void after(500).then(cache.close)).get(1)
+    expect(await loading(cache, () => after(2_000).then(() => "tea")).get(2)).toBe("tea")
   }))
