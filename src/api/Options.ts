@@ -2,7 +2,7 @@
  * The options of requests. `D` is what an entrance takes as a duration. Each entrance extends these
  * interfaces under names of its own, by which the declarations of an application can refer to them.
  */
-import type { Grant, Position, ReadMode, Shapes } from "./Data.js"
+import type { Grant, Position, ReadMode, Shape } from "./Data.js"
 
 /** A duration such as `"500ms"`, `"30s"`, `"5m"`, `"1h"` or `"7d"`. */
 export type ShortDuration = `${number}${"ms" | "s" | "m" | "h" | "d" | "w"}`
@@ -102,10 +102,12 @@ export interface CommandOptions<Bytes extends boolean = false> {
   readonly reads?: ReadMode | undefined
 }
 
-/** Options of a `command` whose reply has a known shape. */
-export interface ShapeOptions<As extends keyof Shapes> extends CommandOptions {
+/** Options of `command`, with the shape of its reply. */
+export interface ShapeOptions<Bytes extends boolean, As extends Shape>
+  extends CommandOptions<Bytes>
+{
   /** Another reply causes a `TypeError`, or with Effect a defect, after the command has run. */
-  readonly as: As
+  readonly as?: As
 }
 
 /** Options of a transaction. */

@@ -9,6 +9,9 @@ import * as Calls from "./Calls.js"
 /** Options of `cachedCalls`. */
 export interface CachedCallsOptions extends Shared.Options<DurationInput> {}
 
+/** Options of one call of `CachedCalls.get`. */
+export interface CachedCallOptions<A> extends Shared.Storing<DurationInput, A> {}
+
 /** A loading cache in which each call brings its loader. */
 export interface CachedCalls
   extends Pick<LoadingCache<string, never>, "clear" | "invalidate" | "invalidateMany">
@@ -17,7 +20,7 @@ export interface CachedCalls
   readonly get: <A, E, R>(
     key: string,
     load: Effect.Effect<A, E, R>,
-    options?: Shared.Storing<DurationInput, NoInfer<A>>
+    options?: CachedCallOptions<NoInfer<A>>
   ) => Effect.Effect<A, E | ReadError, Exclude<R, Scope.Scope> | RaftCache>
 }
 

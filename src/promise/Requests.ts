@@ -4,7 +4,17 @@
 import type { ReadMode } from "../api/Data.js"
 import type * as Options from "../api/Options.js"
 
-export type { CompareAndSet, Entry, ReadMode, Reply, Shapes, Value, Word } from "../api/Data.js"
+export type {
+  CompareAndSet,
+  Entry,
+  ReadMode,
+  Reply,
+  Shape,
+  ShapedReply,
+  Shapes,
+  Value,
+  Word
+} from "../api/Data.js"
 
 type Unit = "milli" | "second" | "minute" | "hour" | "day" | "week"
 

@@ -50,6 +50,13 @@ describe("cachedCalls", () => {
     expect(await calls.get("a", () => 2)).toBe(2)
   })
 
+  it("takes tags from an iterator", async () => {
+    const { cache, calls } = await opened()
+    await calls.get("a", () => 1, { tags: ["old"].values() as never })
+    await cache.invalidateTags(["old"])
+    expect(await calls.get("a", () => 2)).toBe(2)
+  })
+
   it.each([
     [{}, 60, `Pass { ttl: "60 seconds" }`],
     [{}, { ttl: "soon" }, "ttl"],

@@ -55,8 +55,9 @@ it.each([{ as: "toString" }, { as: "number", bytes: true }])(
 
 it("gives the reply its type, and asks nothing new of mocks and untyped options", async () => {
   const mock: Pick<OpenCache, "cachedCalls" | "command"> = { command: async () => null }
+  const wrapped: typeof cache.command = (words, options) => cache.command(words, options)
   const words = returning("nil")
-  expectTypeOf(await cache.command(words, { as: "strings" })).toEqualTypeOf<Array<string>>()
+  expectTypeOf(await wrapped(words, { as: "strings" })).toEqualTypeOf<Array<string>>()
   expectTypeOf(await cache.command(words, JSON.parse("{}"))).toEqualTypeOf<Reply>()
   expectTypeOf(await command(mock as RaftCache, words, { as: "string" })).toEqualTypeOf<
     string | null

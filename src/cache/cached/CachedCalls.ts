@@ -8,6 +8,9 @@ import type { LoadingCache } from "./Cached.js"
 /** Options of `cachedCalls`. */
 export interface CachedCallsOptions extends Shared.Options<DurationInput> {}
 
+/** Options of one call of `CachedCalls.get`. */
+export interface CachedCallOptions<A> extends Shared.Storing<DurationInput, A> {}
+
 /** A loading cache in which each call brings its loader. */
 export interface CachedCalls
   extends Pick<LoadingCache<string, never>, "clear" | "invalidate" | "invalidateMany">
@@ -16,7 +19,7 @@ export interface CachedCalls
   readonly get: <A, E, R>(
     key: string,
     load: Effect.Effect<A, E, R>,
-    options?: Shared.Storing<DurationInput, NoInfer<A>>
+    options?: CachedCallOptions<NoInfer<A>>
   ) => Effect.Effect<A, E | ReadError, Exclude<R, Scope.Scope> | RaftCache>
 }
 
