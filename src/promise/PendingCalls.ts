@@ -24,6 +24,7 @@ export class PendingCalls {
   /** The loads and computations of this cache that have not ended. */
   readonly #running = new WeakSet<object>()
   #awaitsLoads = true
+  #isClosing = false
   #closed: Promise<void> | undefined
   /** Is set while `close` waits. */
   #stopWaiting: (() => void) | undefined
@@ -32,12 +33,17 @@ export class PendingCalls {
     this.#requests = requests
   }
 
-  /** Rejects in a later turn, or a loop that retries would keep the pending calls from ending. */
+  /** Rejects in a later turn, or a loop that retries would keep `close` from ending. */
   refusal(): Promise<never> | undefined {
-    if (this.#stopWaiting === undefined || this.#isInLoad()) return undefined
+    if (!this.#isClosing || this.#isInLoad()) return undefined
     const failure = CacheError.unavailable(CLOSED)
     const error = new RaftCacheError(failure._tag, failure.message, failure)
-    return new Promise((_, reject) => this.#requests.loading.turns.first(() => reject(error)))
+    return new Promise((_, reject) => {
+      const fail = (): void => reject(error)
+      this.#requests.loading.turns.first(fail)
+      // The turns may end with the client.
+      this.#closed?.then(fail, fail)
+    })
   }
 
   begin(kind: Kind): void {
@@ -83,12 +89,12 @@ export class PendingCalls {
    */
   close(closeNow: () => Promise<void>): Promise<void> {
     const { alarms, intake, local, timeoutMillis } = this.#requests
+    if (local !== undefined) return closeNow()
     if (this.#isInLoad()) this.#awaitsLoads = false
-    if (local !== undefined || this.#isDrained()) {
-      this.#stopWaiting?.()
-      return this.#closed ??= closeNow()
-    }
-    return this.#closed ??= new Promise((resolve) => {
+    if (this.#isDrained()) this.#stopWaiting?.()
+    return this.#closed ??= new Promise<void>((resolve) => {
+      this.#isClosing = true
+      if (this.#isDrained()) return resolve(closeNow())
       this.#stopWaiting = () => {
         this.#stopWaiting = undefined
         cancelAlarm()
@@ -96,7 +102,7 @@ export class PendingCalls {
       }
       const cancelAlarm = alarms.after(timeoutMillis + MARGIN_MILLIS, this.#stopWaiting)
       intake.finish(Exit.void)
-    })
+    }).finally(() => this.#isClosing = false)
   }
 
   #isDrained(): boolean {

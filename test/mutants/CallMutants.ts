@@ -110,8 +110,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A client closes before its calls have ended",
     source: "analysis",
     file: "promise/PendingCalls.ts",
-    find: "local !== undefined || this.#isDrained()",
-    replace: "true",
+    find: "if (this.#isDrained()) return resolve",
+    replace: "if (true) return resolve",
     test: {
       file: "promise/Closing.medium.test.ts",
       name: "waits for modify, and refuses new calls"

@@ -62,7 +62,7 @@ describe("cachedCalls", () => {
     [{ load: String }, {}, "no option load"],
     [{ tags: ["a"] }, {}, "no option tags"]
   ])("with %o refuses a call with %o before it loads", async (more, given, text) => {
-    const load = vi.fn()
+    const load = vi.fn<() => void>()
     await expect((await opened(more)).calls.get("a", load, given as never))
       .rejects.toMatchObject({ code: "Invalid", message: expect.stringContaining(text) })
     expect(load).not.toHaveBeenCalled()

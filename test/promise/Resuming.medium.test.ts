@@ -47,7 +47,9 @@ describe("a subscription that begins in a long outage", () => {
   }
 
   it("resumes when the cluster is back", async () => {
-    const onGap = vi.fn((cache: RealCache) => cache.messages.channel("news").publish("back"))
+    const onGap = vi.fn<(cache: RealCache) => unknown>((cache) =>
+      cache.messages.channel("news").publish("back")
+    )
     expect(await nextAfter(({ restart }) => restart(), onGap)).toMatchObject({ value: "back" })
     expect(onGap).toHaveBeenCalledOnce()
   })
@@ -61,7 +63,7 @@ describe("a subscription that begins in a long outage", () => {
     ["the cache is closed", ({ cache }) => cache.close(), { done: true }],
     ["it is aborted", ({ aborting }) => aborting.abort("enough"), "enough"]
   ])("ends if %s meanwhile", async (_, act, result) => {
-    const onGap = vi.fn()
+    const onGap = vi.fn<() => void>()
     expect([await nextAfter(act, onGap), onGap.mock.calls]).toEqual([result, []])
   })
 })
