@@ -25,10 +25,10 @@ const countObjects = async (): Promise<number> => {
   return queryObjects(Object, { format: "count" })
 }
 
-const expectFewRetained = async (load: () => unknown) => {
+const expectFewRetained = async (load: () => unknown, budget = BUDGET_OBJECTS) => {
   const before = await countObjects()
   await load()
-  expect(await countObjects() - before).toBeLessThan(BUDGET_OBJECTS)
+  expect(await countObjects() - before).toBeLessThan(budget)
 }
 
 describe("a cluster retains few objects", () => {
@@ -61,9 +61,10 @@ describe("the live layers retain few objects and timers", () => {
     onTestFinished(() => cache.close())
     const use = () => Promise.all(BATCH.flatMap(() => [cache.set("k", "v"), cache.get("k")]))
     await use()
+    // The count rises and falls by about one budget, whatever the number of requests.
     await expectFewRetained(async () => {
-      for (const _ of range(ROUNDS)) await use()
-    })
+      for (const _ of range(4 * ROUNDS)) await use()
+    }, 3 * BUDGET_OBJECTS)
   })
 
   it.scopedLive("after connections of a peer", () =>
