@@ -189,7 +189,8 @@ export const recover = {
     placeholder: "INDEX",
     help: "leave out this entry of the log, and all later ones"
   },
-  force: { ...Flag.toggle, help: "do it. Without this, only report what would be lost" }
+  force: { ...Flag.toggle, help: "do it. Without this, only report what would be lost" },
+  json: operate.json
 } satisfies Flags.Table
 
 export const restore = {

@@ -4,7 +4,7 @@
  * Without `--force` it changes nothing, and only reports which members still answer and what may be
  * lost.
  */
-import { Data, Effect, Either, Layer } from "effect"
+import { Data, Effect, Either, Layer, Struct } from "effect"
 import * as Path from "node:path"
 import { isVerdict } from "../kv/scripts/Trial.js"
 import * as FolderReader from "../live/FolderReader.js"
@@ -43,7 +43,10 @@ interface OtherVoter {
 
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
-    const options = yield* Flags.ofCommand(argv, CommandFlags.recover)
+    const given = yield* Flags.given(argv, CommandFlags.recover)
+    const options = yield* Flags.read(Struct.omit(CommandFlags.recover, "json"), given)
+    // RAFTCACHE_JSON does not count, because released copies of rescue.sh parse the first line.
+    const isJson = given.has("json")
     const [from, to] = [Path.resolve(options.data), Path.resolve(options.to)]
     if (!(yield* FolderReader.holds(from, DataFolder.FILE))) {
       return yield* new RecoverError({ message: `${from} does not contain the data of a node` })
@@ -57,16 +60,19 @@ export const run = (argv: ReadonlyArray<string>) =>
       const others = yield* probeOthers(survivor)
       const { before, force } = options
       if (before !== undefined) yield* requireInLog(survivor, before)
-      yield* print(describe(from, survivor, others, before))
+      let created: DataFolder.DataFolder | undefined
+      yield* isJson
+        ? Effect.addFinalizer(() => print(toJson(from, survivor, others, created)))
+        : print(describe(from, survivor, others, before))
       yield* before === undefined
         ? requireLostMajority(survivor, others, force)
         : requireStopped(others, force)
       const old = { ...survivor, keeps: keepsBefore(before ?? Infinity) }
       const target = NodeDisk.layer(to)
-      const folder = yield* Effect.provide(NewCluster.make(old, source, self), target).pipe(
+      created = yield* Effect.provide(NewCluster.make(old, source, self), target).pipe(
         Effect.mapError(explainErrors(to))
       )
-      yield* print(nextSteps(to, folder, self))
+      if (!isJson) yield* print(nextSteps(to, created, self))
     })).pipe(Effect.mapError(explainErrors(from)))
   })
 
@@ -94,6 +100,23 @@ const probeOthers = ({ configuration, folder }: NewCluster.Survivor) =>
     },
     { concurrency: "unbounded" }
   )
+
+const toJson = (
+  location: string,
+  { clusterId, folder, last, snapshot }: NewCluster.Survivor,
+  others: ReadonlyArray<OtherVoter>,
+  created: DataFolder.DataFolder | undefined
+): string =>
+  JSON.stringify({
+    folder: location,
+    node_id: folder.nodeId,
+    cluster_id: clusterId,
+    snapshot_index: snapshot.id.index,
+    last_index: last.index,
+    last_term: last.term,
+    other_voters: others.map((voter) => ({ ...voter, reachable: voter.failure === undefined })),
+    new_cluster_id: created?.clusterId ?? null
+  }) + "\n"
 
 const describe = (
   location: string,

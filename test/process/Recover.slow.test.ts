@@ -67,6 +67,27 @@ describe("raftcache recover", () => {
     for (const each of [client, joined, old]) each.close()
   })
 
+  it("prints one line of JSON with --json, but not for the variable of other commands", async () => {
+    const { nodes } = await filled()
+    await Promise.all(nodes.map((node) => node.end("SIGKILL")))
+    const words = ["recover", "--data", nodes[0]!.folder, "--to", `${temporaryFolder()}/new`]
+    const outputOf = async (code: number, ...flags: ReadonlyArray<string>) => {
+      const program = new Program([...words, ...flags], { environment: { RAFTCACHE_JSON: "true" } })
+      assert.strictEqual((await program.ended).code, code)
+      return program.standardOutput
+    }
+    const [, index, term] = /^.* up to (\d+) \(term (\d+)\)\n/.exec(await outputOf(1))!.map(Number)
+    const report = JSON.parse(await outputOf(1, "--json"))
+    assert.include(report, {
+      node_id: "n1",
+      last_index: index,
+      last_term: term,
+      new_cluster_id: null
+    })
+    assert.include(report.other_voters[0], { id: "n2", reachable: false })
+    assert.match(JSON.parse(await outputOf(0, "--json", "--force")).new_cluster_id, /^\w{16}$/)
+  })
+
   it("does nothing while a majority is available", async () => {
     const cluster = await filled()
     const [n1, n2, n3] = cluster.nodes as [Node, Node, Node]
