@@ -88,12 +88,8 @@ const orSilence = (request: string) => (probe: Effect.Effect<string | undefined>
  * The first node in `--at` that reaches a quorum, or else the first that answers. It is found by
  * reads, so the command itself goes to one node only, and no change can happen twice.
  */
-export const of = (
-  options: Options,
-  given: Flags.Given
-): Effect.Effect<RedisClient.Address, Flags.UsageError> =>
+export const choose = (addresses: Addresses): Effect.Effect<RedisClient.Address> =>
   Effect.gen(function*() {
-    const addresses = yield* all(options, given)
     let answering: RedisClient.Address | undefined
     for (const address of addresses.length > 1 ? addresses : []) {
       const silence = yield* silenceAt(address)
@@ -104,6 +100,12 @@ export const of = (
     }
     return answering ?? addresses[0]
   })
+
+export const of = (
+  options: Options,
+  given: Flags.Given
+): Effect.Effect<RedisClient.Address, Flags.UsageError> =>
+  Effect.flatMap(all(options, given), choose)
 
 const LOGIN = "Give the user's password with --password-file or RAFTCACHE_PASSWORD, and the user " +
   "name with --user"

@@ -62,6 +62,24 @@ describe("raftcache doctor", () => {
     assert.strictEqual(json.code, 1)
   })
 
+  it("reports addresses in --at that belong to different clusters", async () => {
+    const [one, other] = [await Cluster.start({ parents: roomy() }), await Cluster.start()]
+    await says(one.nodes[0]!, /^all is well/)
+    const [unused] = await freePorts(1)
+    const checksAt = async (...nodes: ReadonlyArray<Node>) => {
+      const ports = [unused, ...nodes.map(({ redisPort }) => redisPort)]
+      const program = new Program([
+        "doctor",
+        "--json",
+        "--at",
+        ports.map((port) => `127.0.0.1:${port}`).join()
+      ])
+      return [(await program.ended).code, JSON.parse(program.standardOutput).summary]
+    }
+    assert.match((await checksAt(...one.nodes)).join(), /^0,all is well/)
+    assert.match((await checksAt(...one.nodes, other.nodes[0]!)).join(), /^1,.* different clusters/)
+  })
+
   it("does not wait for a paused node, but names it", async () => {
     const cluster = await Cluster.start({ parents: roomy() })
     const leader = await cluster.agreed()

@@ -2,7 +2,7 @@
 import { Record } from "effect"
 import * as ComparisonRules from "../../node/checks/ComparisonRules.js"
 import type { Status } from "../../node/Node.js"
-import type { Member, Report } from "./Examination.js"
+import type { Listed, Member, Report } from "./Examination.js"
 import * as MetricChecks from "./MetricChecks.js"
 
 export interface Finding {
@@ -45,6 +45,7 @@ type Examined = Member & { readonly report: Report }
 interface Cluster {
   readonly members: ReadonlyArray<Member>
   readonly examined: ReadonlyArray<Examined>
+  readonly listed: ReadonlyArray<Listed>
   /** The members that do not answer, and to which no node that answers is connected. */
   readonly down: ReadonlyArray<Member>
   readonly comparison: Comparison | undefined
@@ -130,8 +131,16 @@ const clocks: Check = ({ examined }) => {
   ]
 }
 
+const clusters: Check = ({ listed }) =>
+  new Set(listed.map(({ clusterId }) => clusterId)).size <= 1 ? [] : [
+    "the addresses in --at belong to different clusters: " +
+    listed.map(({ address, clusterId }) => `${address} is in ${clusterId}`).join(", ") +
+    ". If clients use all of them, this is a split brain: stop the nodes of all clusters but one"
+  ]
+
 /** In the order of their importance. */
 const problems: Readonly<Record<string, Check>> = {
+  clusters,
   leader: (cluster) => cluster.leader === undefined ? [`no leader: ${whyNoLeader(cluster)}`] : [],
   replicas: ({ comparison }) =>
     comparison?.result === "differ" ? [ComparisonRules.describe(comparison)] : [],
@@ -188,7 +197,11 @@ const comparisonOf = (examined: ReadonlyArray<Examined>): Comparison | undefined
     .sort((a, b) => b.index - a.index || b.members.length - a.members.length)[0]
 
 /** At least one of `members` has a report. */
-export const of = (members: ReadonlyArray<Member>, uncompared?: string): Diagnosis => {
+export const of = (
+  members: ReadonlyArray<Member>,
+  uncompared?: string,
+  listed: ReadonlyArray<Listed> = []
+): Diagnosis => {
   const examined = members.filter((member): member is Examined => member.report !== undefined)
   const lists = examined.map(({ report }) => report.unconnected).filter((ids) => ids !== undefined)
   const down = members.filter(({ failure, id, report }) =>
@@ -197,7 +210,7 @@ export const of = (members: ReadonlyArray<Member>, uncompared?: string): Diagnos
   )
   const leader = leaderOf(examined)
   const comparison = comparisonOf(examined)
-  const cluster = { members, examined, down, leader, comparison, uncompared }
+  const cluster = { members, examined, listed, down, leader, comparison, uncompared }
   const find = (checks: Readonly<Record<string, Check>>, severity: Finding["severity"]) =>
     Object.entries(checks).flatMap(([check, run]) =>
       run(cluster).map((message) => ({ check, severity, message }))

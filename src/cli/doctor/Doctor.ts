@@ -42,10 +42,14 @@ export const run = (
   Effect.gen(function*() {
     const given = yield* Flags.given(argv, CommandFlags.doctor)
     const { compare, json, ...options } = yield* Flags.read(CommandFlags.doctor, given)
-    const at = yield* Target.of(options, given)
+    const addresses = yield* Target.all(options, given)
+    const [at, listed] = yield* Effect.all(
+      [Target.choose(addresses), Examination.identify(addresses.length > 1 ? addresses : [])],
+      { concurrency: "unbounded" }
+    )
     const uncompared = compare ? yield* Comparing.run(at) : undefined
     const diagnosis = yield* Effect.match(Examination.examine(at), {
-      onSuccess: (members) => Diagnosis.of(members, uncompared),
+      onSuccess: (members) => Diagnosis.of(members, uncompared, listed),
       onFailure: unexamined
     })
     const { comparison, findings, leader = "", members, summary } = diagnosis

@@ -32,6 +32,12 @@ export interface Member {
   readonly failure: string | undefined
 }
 
+/** An address in `--at`, and the cluster of the node that answers there. */
+export interface Listed {
+  readonly address: string
+  readonly clusterId: string
+}
+
 /** A node that takes longer counts as not answering. */
 const PATIENCE_MILLIS = 3_000
 
@@ -50,6 +56,18 @@ const membersAt = (at: Address) =>
     const fields = RedisClient.fieldsOf(reply)
     return { clusterId: String(fields["cluster_id"]), members: listOf(fields["members"]) }
   })
+
+/** Leaves out the addresses that do not answer. */
+export const identify = (addresses: ReadonlyArray<Address>): Effect.Effect<ReadonlyArray<Listed>> =>
+  Effect.allSuccesses(
+    addresses.map((at) =>
+      Effect.map(
+        membersAt(at),
+        ({ clusterId }) => ({ address: Members.formatAddress(at), clusterId })
+      )
+    ),
+    { concurrency: "unbounded" }
+  )
 
 export const infoAt = (at: Address) =>
   Effect.map(ask(at, ["INFO"]), (reply) => MetricChecks.infoOf(String(reply)))
