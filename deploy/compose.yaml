@@ -18,14 +18,19 @@ x-node: &node
   restart: unless-stopped
   depends_on:
     first-start: { condition: service_completed_successfully }
-  # A node can create a cluster only once after first-start has marked its volume. Otherwise it can
-  # only join.
+  # A node can create a cluster only while its volume has the mark of first-start. Otherwise it can
+  # only join. The mark stays until the node has saved its peers, so that an interrupted first start
+  # can be repeated.
   entrypoint:
     - sh
     - -c
     - |
-      if [ -e /data/first-start ]; then export RAFTCACHE_PEERS=n1=n1:7101,n2=n2:7101,n3=n3:7101; fi
-      rm -f /data/first-start
+      if [ -e /data/first-start ]; then
+        export RAFTCACHE_PEERS=n1=n1:7101,n2=n2:7101,n3=n3:7101
+        while kill -0 $$$$ && sleep 1; do
+          if [ -e /data/node/peers ]; then rm /data/first-start && break; fi
+        done &
+      fi
       exec raftcache "$$@"
     - raftcache
   # /readyz, so that other services can wait for a quorum. Compose restarts no unhealthy container.

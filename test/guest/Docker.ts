@@ -8,7 +8,7 @@ import { IN_PACKAGE, TIMEOUTS } from "./Manual.js"
  */
 export const START_DOCKER = `systemctl start docker
   ${IN_PACKAGE}
-  programs=$(echo /usr/local/bin/node /usr/bin/env /bin/{sh,ln,mkdir,chown,mv,rm,sync,head,redis-cli})
+  programs=$(echo /usr/local/bin/node /usr/bin/env /bin/{sh,ln,mkdir,chown,mv,rm,sync,sleep,stat,head,redis-cli})
   tar -ch $programs $(ldd $programs | grep -oE '/lib\\S+' | sort -u) |
     docker import --change 'ENV ${
   TIMEOUTS.join(" ")

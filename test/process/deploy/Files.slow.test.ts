@@ -1,13 +1,14 @@
-/** The Dockerfile and the systemd unit of deploy/. test/guest runs them under Docker and systemd. */
+/** The image, the unit and the Compose file. test/guest runs them under Docker and systemd. */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { writeFileSync } from "node:fs"
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs"
 import * as Path from "node:path"
 import { VERSION } from "../../../src/live/Version.js"
 import { cleanUp, freePorts, temporaryFolder } from "../Cluster.js"
-import { Program } from "../Program.js"
+import { eventually } from "../Eventually.js"
+import { MAIN, Program } from "../Program.js"
 import { RespClient } from "../RespClient.js"
 import * as Tool from "../Tool.js"
-import { readDeployFile } from "./Pods.js"
+import { readDeployFile } from "./Recipes.js"
 
 afterEach(cleanUp)
 
@@ -92,29 +93,46 @@ describe("the systemd unit", () => {
   })
 })
 
-describe("a rollout", () => {
-  /** Stands in for a cluster whose pods all crash until they are evicted. */
-  const KUBECTL = `#!/bin/sh
-case "$*" in
-  *eviction*) cat >> evicted ;;
-  *statefulset*) echo default 2/2 new 2 $([ -f evicted ] && echo 2) ;;
-  *revision-hash*) [ -f evicted ] || echo a b ;;
-  *Ready*) echo a False; echo b ;;
-esac`
+describe("the scripts of the Compose file", () => {
+  const IDS = ["n1", "n2", "n3"]
+  const [entrypoint, firstStart] = Array.from(
+    readDeployFile("compose.yaml").matchAll(/^( +)- \|\n((?:\1 .*\n)+)/gm),
+    (found) => found[2]!.replaceAll("$$", "$")
+  )
 
-  it("may evict pods that are not ready, and says what it waits for", async () => {
-    assert.include(readDeployFile("kubernetes.yaml"), "unhealthyPodEvictionPolicy: AlwaysAllow")
-    const workingFolder = temporaryFolder()
-    writeFileSync(Path.join(workingFolder, "kubectl"), KUBECTL, { mode: 0o700 })
-    const rollout = new Program(["-c", readDeployFile("rollout.sh")], {
-      command: "sh",
-      workingFolder,
-      environment: { PATH: `${workingFolder}:${process.env["PATH"]}` }
-    })
-    assert.strictEqual((await rollout.ended).code, 0)
-    assert.include(
-      rollout.output,
-      "b is being replaced\nwaiting: 0 of 2 pods are ready. Not ready: a b."
+  it("repeat an interrupted first start, but create no cluster after a loss of data", async () => {
+    const [programs, volumes, ports] = [temporaryFolder(), temporaryFolder(), await freePorts(6)]
+    for (const id of IDS) mkdirSync(`${volumes}/${id}`)
+    writeFileSync(`${programs}/chown`, "", { mode: 0o700 })
+    writeFileSync(`${programs}/raftcache`, `exec \${HANG:-node ${MAIN}}`, { mode: 0o700 })
+    const run = (script: string, id = "", HANG = "") => {
+      const here = `export RAFTCACHE_ID=${id} RAFTCACHE_DATA=/data/node RAFTCACHE_LISTEN=${id}:7101
+        export RAFTCACHE_REDIS=${id}:6379 RAFTCACHE_JOIN=n1:6379,n2:6379,n3:6379\n${script}`
+        .replace(/\/volumes|\/data/g, `${volumes}/${id}`)
+        .replace(
+          /n(\d):(\d+)/g,
+          (_, n, port) => `127.0.0.1:${ports[n - 1 + (port === "6379" ? 3 : 0)]}`
+        )
+      const environment = { HANG, PATH: `${programs}:${process.env["PATH"]}` }
+      return new Program(["-c", here], { command: "sh", environment })
+    }
+    const up = async (...hanging: Array<string>) => {
+      await run(firstStart!).ended
+      return IDS.map((id) => run(entrypoint!, id, hanging.includes(id) ? "sleep 100" : ""))
+    }
+    const down = (nodes: Array<Program>) => Promise.all(nodes.map((node) => node.signal("SIGKILL")))
+
+    const interrupted = await up("n2", "n3")
+    await interrupted[0]!.said(/ready for Redis clients/)
+    await down(interrupted)
+    const nodes = await up()
+    await Promise.all(nodes.map((node) => node.said(/serves requests/)))
+    await eventually(async () =>
+      IDS.every((id) => !existsSync(`${volumes}/${id}/first-start`)) || undefined
     )
+    await down(nodes)
+
+    for (const id of IDS.slice(1)) rmSync(`${volumes}/${id}/node`, { recursive: true })
+    for (const node of (await up()).slice(1)) await node.said(/is already a member/)
   })
 })

@@ -9,3 +9,5 @@ export const recipesOf = (heading: string, page = "deployment"): ReadonlyArray<s
   return [...section.matchAll(/^```\w+\n([^]*?)\n```/gm)]
     .map(([, code]) => code!.replace(/^\$ /gm, ""))
 }
+
+export const readDeployFile = (name: string): string => read(`deploy/${name}`)
