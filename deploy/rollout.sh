@@ -1,53 +1,138 @@
 #!/bin/sh
-# Replaces the pods of deploy/kubernetes.yaml that are older than their StatefulSet. It evicts them,
-# so the disruption budget lets a ready pod go only while all others are ready. A pod that is not
-# ready goes at once.
-#
-#   sh deploy/rollout.sh [options of kubectl, such as --namespace NAME]
+# Replaces the pods of deploy/kubernetes.yaml that are older than their StatefulSet: see
+# docs/deployment.md. It evicts them, so the disruption budget lets a ready pod go only while all
+# others are ready. The budget does not protect a pod that is briefly not ready, so the script also
+# waits until the new pods work.
 set -eu
 
-ROUNDS=900
-PAUSE_SECONDS=2
-EVICTION='{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%s"}}'
-STATE='{.metadata.namespace} {.metadata.generation}/{.spec.replicas} {.status.updateRevision}'
-STATE="$STATE {.status.observedGeneration} {.status.readyReplicas}"
-READINESS='{range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}'
-READINESS="$READINESS"'{"\n"}{end}'
+USAGE='Usage: sh deploy/rollout.sh [--pause SECONDS] [options of kubectl, such as --namespace NAME]'
 
-# Without the budget, all pods would go at once.
+ROUNDS=900
+ROUND_SECONDS=2
+# A new container has started if it runs for this many rounds. A wrong flag ends it sooner.
+START_ROUNDS=5
+EVICTION='{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%s"}}'
+STATE='{.metadata.namespace},{.metadata.generation},{.status.observedGeneration},{.spec.replicas}'
+STATE=$STATE',{.status.updateRevision},{.spec.template.spec.containers[?(@.name=="raftcache")].command}'
+SECRETS='{range .spec.template.spec.volumes[*]}{.secret.optional}:{.secret.secretName} {end}'
+STATUS='.status.containerStatuses[?(@.name=="raftcache")]'
+POD='{.metadata.name},{.metadata.labels.controller-revision-hash},{.metadata.deletionTimestamp}'
+POD=$POD',{.status.conditions[?(@.type=="Ready")].status},{.spec.nodeName}'
+POD=$POD",{.status.phase}{$STATUS.state.waiting.reason}{$STATUS.state.terminated.exitCode}"
+POD=$POD",{$STATUS.restartCount}"
+
+fail() { echo "$*" >&2 && exit 1; }
+contains() { case " $1 " in *" $2 "*) ;; *) return 1 ;; esac }
+
+# Prints a line for each pod: its name, "old" or "new", its state, and its number of restarts.
+list_pods() {
+  lines=$(kubectl "$@" get pods --selector app.kubernetes.io/name=raftcache \
+    --output "jsonpath={range .items[*]}$POD{\"\\n\"}{end}") || exit
+  echo "$lines" | awk -F , -v revision="$revision" 'NF {
+    state = $3 ? "terminating" : $4 == "True" ? "ready" : $6 == "Running" ? "running" : "failing"
+    print $1, ($2 == revision ? "new" : "old"), ($5 == "" ? "unscheduled" : state), $7
+  }'
+}
+
+# Prints the names of the pods whose lines match the pattern $1.
+named() { echo "$pods" | awk "/ $1 / { printf \"%s%s\", gap, \$1; gap = \" \" }"; }
+
+# Fails if the successor of $pod is known not to start. What the user may not read is not checked.
+require_successor() {
+  case $command in *http.createServer*)
+    fail "rescue.sh has stopped the nodes. Run its action \"start\" first" ;;
+  esac
+  for secret in $(kubectl "$@" get statefulset raftcache --output "jsonpath=$SECRETS"); do
+    case $secret in true:* | *:) continue ;; esac
+    case $(kubectl "$@" get secret "${secret#*:}" 2>&1) in *NotFound*)
+      fail "$pod is kept, because a new pod needs the Secret ${secret#*:}. Create it" ;;
+    esac
+  done
+  deleted='jsonpath={.metadata.deletionTimestamp}'
+  [ -z "$(kubectl "$@" get pvc "data-$pod" --output "$deleted" 2>/dev/null)" ] ||
+    fail "$pod is kept, because its claim is being deleted, so it would lose its data." \
+      "See \"A pod that lost its volume\" in docs/deployment.md"
+}
+
+evict() {
+  require_successor "$@"
+  # shellcheck disable=SC2059
+  if said=$(printf "$EVICTION" "$pod" | kubectl "$@" create --filename - \
+    --raw "/api/v1/namespaces/$namespace/pods/$pod/eviction" 2>&1); then
+    echo "$pod is being replaced"
+    replaced=yes must_pause=yes
+  else
+    case $said in *TooManyRequests* | *NotFound*) ;; *) fail "$said" ;; esac
+  fi
+}
+
+# Prints the outdated pods that may go now.
+choose_pods() {
+  # No pod is ready without a quorum, so the repair of a cluster cannot wait for a ready pod.
+  broken='' chosen=''
+  if [ "$steady" -ge "$START_ROUNDS" ]; then
+    broken=$(named 'old (unscheduled|failing|running)')
+  elif [ -z "$(named 'new (failing|running)')" ]; then
+    broken=$(named 'old (unscheduled|failing)')
+  fi
+  for pod in $broken; do contains "$worked" "$pod" || chosen="$chosen $pod"; done
+  [ -z "$chosen" ] || { echo "$chosen" && return; }
+  # Otherwise one pod goes, when the previous replacement is complete. Ready pods go last.
+  settled=$(named '(new ready|old (unscheduled|failing|running|ready))' | wc -w)
+  if [ "$settled" -ge "$replicas" ]; then
+    echo "$(named 'old (unscheduled|failing|running)') $(named 'old ready')" | awk '{ print $1 }'
+  fi
+}
+
+pause=0 previous=''
+for word; do
+  shift
+  case $previous,$word in
+    --pause,* | *,--pause=*) pause=${word#--pause=} ;;
+    *,--pause) pause='' ;;
+    *,--help | *,-h) echo "$USAGE" && exit ;;
+    *) set -- "$@" "$word" ;;
+  esac
+  previous=$word
+done
+case $pause in '' | *[!0-9]*) echo "$USAGE" >&2 && exit 2 ;; esac
+
+# Without the budget, a drain could stop a second pod.
 kubectl "$@" get poddisruptionbudget raftcache >/dev/null
 
-told=
+told='' worked='' started='' steady=0 replaced='' must_pause=yes
 for _ in $(seq "$ROUNDS"); do
   state=$(kubectl "$@" get statefulset raftcache --output "jsonpath=$STATE")
-  read -r namespace wanted revision observed ready <<END
+  IFS=, read -r namespace generation observed replicas revision command <<END
 $state
 END
-  outdated=$(kubectl "$@" get pods --output 'jsonpath={.items[*].metadata.name}' \
-    --selector "app.kubernetes.io/name=raftcache,controller-revision-hash!=$revision")
-  if [ -z "$outdated" ] && [ "$observed/$ready" = "$wanted" ]; then
+  # Until the controller has seen the last change, the revision is outdated.
+  [ "$observed" = "$generation" ] || { sleep "$ROUND_SECONDS" && continue; }
+  pods=$(list_pods "$@")
+  outdated=$(named old) ready=$(($(named ready | wc -w)))
+  if [ -z "$outdated" ] && [ "$ready" = "$replicas" ]; then
+    [ -n "$replaced" ] || echo "no pod was replaced. After a change of a Secret, first run:" \
+      "kubectl rollout restart statefulset raftcache"
     echo "all pods are up to date and ready"
     exit 0
   fi
-  for pod in $outdated; do
-    # shellcheck disable=SC2059
-    if said=$(printf "$EVICTION" "$pod" | kubectl "$@" create --filename - \
-      --raw "/api/v1/namespaces/$namespace/pods/$pod/eviction" 2>&1); then
-      echo "$pod is being replaced"
-    else
-      case $said in
-        *TooManyRequests* | *NotFound*) ;;
-        *) echo "$said" >&2 && exit 1 ;;
-      esac
-    fi
-  done
-  unready=$(kubectl "$@" get pods --selector app.kubernetes.io/name=raftcache \
-    --output "jsonpath=$READINESS" | awk '$2 != "True" { printf "%s ", $1 }')
-  waiting="waiting: ${ready:-0} of ${wanted#*/} pods are ready"
-  waiting="$waiting${unready:+. Not ready: ${unready% }}${outdated:+. Outdated: $outdated}"
+  if [ "$pause" != 0 ] && [ "$must_pause $ready" = "yes $replicas" ] && [ -n "$(named new)" ]; then
+    echo "pausing for $pause s before the next pod"
+    sleep "$pause"
+    must_pause='' && continue
+  fi
+
+  for pod in $(named 'old ready'); do contains "$worked" "$pod" || worked="$worked $pod"; done
+  running=$(echo "$pods" | awk '/ new (running|ready) / { print $1, $4 }')
+  if [ -n "$running" ] && [ "$running" = "$started" ]; then steady=$((steady + 1)); else steady=0; fi
+  started=$running
+  for pod in $(choose_pods); do evict "$@"; done
+
+  unready=$(named '(terminating|unscheduled|failing|running)')
+  waiting="waiting: $ready of $replicas pods are ready"
+  waiting="$waiting${unready:+. Not ready: $unready}${outdated:+. Outdated: $outdated}"
   [ "$waiting" = "$told" ] || echo "$waiting"
   told=$waiting
-  sleep "$PAUSE_SECONDS"
+  sleep "$ROUND_SECONDS"
 done
-echo "the rollout is not complete, because a pod does not get ready: see kubectl get pods" >&2
-exit 1
+fail "the rollout is not complete, because a pod does not get ready: see kubectl get pods"
