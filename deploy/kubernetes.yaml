@@ -53,6 +53,8 @@ spec:
   template:
     metadata:
       labels: { app.kubernetes.io/name: raftcache }
+      # For `kubectl exec`, if a sidecar is injected.
+      annotations: { kubectl.kubernetes.io/default-container: raftcache }
     spec:
       automountServiceAccountToken: false
       # The variables of service links, such as RAFTCACHE_PORT, would be read as flags.

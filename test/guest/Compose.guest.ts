@@ -137,6 +137,13 @@ describe("the Compose file", () => {
     expect([await countOldFolders(1), await countOldFolders(2)]).toEqual(["1", "2"])
   })
 
+  it("stops no node for a restore if the image is mistyped", async () => {
+    const mistyped = "sed 's/&image raftcache:/&x/' deploy/compose.yaml > deploy/mistyped.yaml"
+    await expect(run(mistyped, `${restore} --file deploy/mistyped.yaml`))
+      .rejects.toThrow(/no container starts/)
+    expect(await run("docker ps --quiet | wc -l")).toBe("3")
+  })
+
   it("creates no empty cluster after a restore into new volumes has failed", async () => {
     await run(`${COMPOSE} down --volumes`, "truncate --size -1 cache.backup")
     await expect(run(restore)).rejects.toThrow(/Use another backup/)
