@@ -29,6 +29,8 @@ jobs:
       - if: github.event_name != 'schedule'
         run: .ci/run
       - if: github.event_name == 'schedule'
+        uses: mamba-org/setup-micromamba@v2
+      - if: github.event_name == 'schedule'
         run: .ci/long
 
   # The lines of the README, on the systems that users have.

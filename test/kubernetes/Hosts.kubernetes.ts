@@ -1,0 +1,77 @@
+/** deploy/rescue.sh while hosts are down. */
+import { existsSync } from "node:fs"
+import { basename } from "node:path"
+import { expect, it } from "vitest"
+import { recipesOf } from "../process/deploy/Recipes.js"
+import { api } from "./Api.js"
+import { BACK_UP, INSPECT, RECOVER, RESTORE, Site, START, STOP } from "./Site.js"
+
+const [recipe = "", doctor = ""] = recipesOf("Hosts that are unreachable")
+const [retire = ""] = recipe.split("\n")
+
+it("with one host down, a restore stops no node, but stop and start work", async () => {
+  const site = await Site.installed()
+  await site.run(BACK_UP)
+  await site.expectRefusal(retire, /the host of raftcache-0 is reachable/)
+  const powerOn = await site.cutPower(2)
+  await site.expectRefusal(RESTORE, /nothing was changed.*raftcache-2/)
+  await site.expectReady(0, 1)
+  for (const failing of ["", "FAILING='get node'"]) {
+    await site.expectRefusal(`${failing} ${RESTORE}`, /the host of raftcache-2, is unreachable/)
+  }
+
+  expect(await site.run(STOP)).toContain("warning: raftcache-2 is unreachable")
+  for (const pod of [0, 1]) expect(site.logOf(pod)).toBe("started\n")
+  await site.run(START)
+  await site.expectReady(0, 1)
+  const started = await site.podIds()
+  await site.run(START)
+  expect(await site.podIds()).toEqual(started)
+  powerOn()
+  await site.expectEverywhere("hello")
+})
+
+it("with two hosts down, a cluster that was scaled to one pod is not recovered", async () => {
+  const site = await Site.installed()
+  const powerOn = await site.cutPower(1, 2)
+  await site.expectReady()
+  await site.run("kubectl scale statefulset raftcache --replicas 1")
+  await site.expectRefusal(RECOVER.replace("-1", "-0"), /data-raftcache-1 has no pod/)
+  await site.run("kubectl scale statefulset raftcache --replicas 3")
+  await expect(site.run(STOP)).rejects.toThrow(/may still run, and form a quorum/)
+  await site.run(START)
+  powerOn()
+  await site.expectEverywhere("hello")
+})
+
+it.each([
+  ["without spare hosts", 3, [1]],
+  ["with spare hosts", 5, [0, 1, 2]]
+])("retired volumes keep their data, and never serve again, %s", async (_, hosts, serving) => {
+  const site = await Site.installed(hosts)
+  const volumes = [await site.volumeOf(0), await site.volumeOf(2)]
+  const powerOn = await site.cutPower(0, 2)
+  await site.expectReady()
+  await site.expectRefusal(INSPECT, /is unreachable/)
+  await site.expectRefusal(retire.replace("--host-is-off", ""), /--host-is-off is missing/)
+  await site.expectRefusal(`IGNORED='patch pv' ${retire}`, /is not Retain/)
+  expect(site.countCalls("delete pvc")).toBe(0)
+
+  await site.run(recipe)
+  await site.expectEverywhere("hello", serving)
+  await site.ask(1, "SET", "greeting", "later")
+  powerOn()
+  await site.run(
+    `kubectl wait nodes --selector namespace=${site.kubelet.namespace} --for condition=ready`
+  )
+  await site.expectEverywhere("later")
+  // A full disk of this machine would be a finding, too.
+  expect(await site.run(`${doctor} || :`)).toMatch(
+    /^(?![^]*different clusters)([^]*:6379 +(leader|follower)){3}/
+  )
+  for (const folder of volumes) {
+    const { spec, status } = await api("GET", `persistentvolumes/${basename(folder)}`)
+    expect([status.phase, spec.claimRef.namespace]).toEqual(["Released", site.kubelet.namespace])
+    expect(existsSync(`${folder}/node/identity`)).toBe(true)
+  }
+})

@@ -1,0 +1,117 @@
+/** deploy/rollout.sh, and the recipes that use it. */
+import * as Path from "node:path"
+import { expect, it } from "vitest"
+import { VERSION } from "../../src/live/Version.js"
+import { recipesOf } from "../process/deploy/Recipes.js"
+import * as ReleasedProgram from "../process/ReleasedProgram.js"
+import { APPLY, RECOVER, Site, STOP, THREE } from "./Site.js"
+
+const [rollOut = ""] = recipesOf("Roll out a change")
+const SCRIPT = "sh deploy/rollout.sh"
+const IMAGE = `raftcache:${VERSION}`
+
+/** Waits until the script has looked at the pods more often than it needs to trust a new pod. */
+const awaitRounds = async (site: Site) => {
+  const before = site.countCalls("get pods")
+  await expect.poll(() => site.countCalls("get pods")).toBeGreaterThan(before + 7)
+}
+
+it.each([
+  ["image", IMAGE, "raftcache:mistyped"],
+  ["flag", "--max-memory", "--mistyped"]
+])(
+  "a mistyped %s costs one pod, even if another restarts, and can be undone",
+  async (_, right, wrong) => {
+    const site = await Site.installed()
+    const [, ...working] = await site.podIds()
+    site.edit(right, wrong)
+    const first = site.start(APPLY, `exec ${SCRIPT}`)
+    await first.said(/2 of 3 pods are ready. Not ready: raftcache-0. Outdated: raftcache-1/)
+    await site.crash(1)
+    await site.expectReady()
+    // This run has never seen the old pods ready.
+    const second = site.start(`exec ${SCRIPT}`)
+    await first.signal("SIGTERM")
+    await awaitRounds(site)
+    await second.signal("SIGTERM")
+    expect((await site.podIds()).slice(1)).toEqual(working)
+    site.pod(1).isHeld = false
+    await site.expectReady(1, 2)
+
+    site.edit(wrong, right)
+    await site.run(rollOut)
+    await site.expectEverywhere("hello")
+  }
+)
+
+it("keeps the pods that have worked while a new pod runs but does not get ready", async () => {
+  const site = await Site.installed()
+  const [, ...working] = await site.podIds()
+  site.edit("--cluster-secret-file=/etc/raftcache/cluster-secret", "--log-level=info")
+  await site.start(APPLY, `exec ${SCRIPT}`).said(/Outdated: raftcache-1/)
+  await site.crash(1)
+  await awaitRounds(site)
+  expect((await site.podIds()).slice(1)).toEqual(working)
+})
+
+it("repairs a cluster whose pods all lack their image, crash, or cannot connect", async () => {
+  const site = await Site.installed()
+  for (
+    const [right, wrong] of [[IMAGE, "mistyped"], ["--max-memory", "--mistyped"], [
+      "0.0.0.0:7101",
+      "0.0.0.0:7102"
+    ]] as const
+  ) {
+    site.edit(right, wrong)
+    await site.run(APPLY, "kubectl delete pods --all")
+    await expect.poll(() => site.run("kubectl get pods")).toMatch(/((BackOff|Running)[^]*){3}/)
+    site.edit(wrong, right)
+    await site.run(rollOut)
+    await site.expectEverywhere("hello")
+  }
+})
+
+it("changes the password, but replaces no pod whose successor cannot start", async () => {
+  const site = await Site.installed()
+  expect(await site.run(rollOut)).toMatch(/no pod was replaced.*rollout restart/)
+  const old = await site.password()
+  await site.run(...recipesOf("Change a Secret"))
+  expect(await site.password()).not.toBe(old)
+  await site.expectEverywhere("hello")
+
+  await site.run("kubectl rollout restart statefulset raftcache")
+  for (const flag of ["--pause", "--pause soon"]) {
+    await site.expectRefusal(`${SCRIPT} ${flag}`, /Usage/)
+  }
+  await site.run("kubectl delete pvc data-raftcache-0 --wait=false")
+  await site.expectRefusal(SCRIPT, /its claim is being deleted/)
+  await site.run("kubectl delete secret raftcache")
+  await site.expectRefusal(SCRIPT, /needs the Secret raftcache/)
+  await site.expectRefusal(`FAILING='delete pods' ${STOP}`, /unreachable/)
+  await site.expectRefusal(SCRIPT, /Run its action "start"/)
+})
+
+it("recovers and upgrades a cluster of 0.7.0, whose rescue.sh still works then", async (context) => {
+  const site = await Site.make()
+  const release = Path.join(ReleasedProgram.build(context, "c4e1350b"), "../..")
+  site.kubelet.images.set("raftcache:0.7.0", release)
+  site.edit(IMAGE, "raftcache:0.7.0")
+  await site.install()
+  const recoverWith = async (command: string) => {
+    await site.loseData(0, 2)
+    await site.expectReady()
+    expect(await site.run(command)).toMatch(/^raftcache-1: .*entries up to \d+/m)
+    await site.expectEverywhere("hello")
+  }
+  await recoverWith(RECOVER)
+
+  site.edit("raftcache:0.7.0", IMAGE)
+  const said = await site.run(`${rollOut} --namespace ${site.kubelet.namespace} --pause 1`)
+  expect(said.match(/replaced|pausing/g)!.join(" ")).toBe(
+    "replaced pausing replaced pausing replaced"
+  )
+  for (const pod of THREE) {
+    expect(await site.ask(pod, "INFO")).toContain(`raftcache_version:${VERSION}`)
+  }
+  await recoverWith(RECOVER.replace("deploy", `${release}/deploy`))
+})
