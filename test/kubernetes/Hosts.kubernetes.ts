@@ -36,6 +36,7 @@ it("with two hosts down, a cluster that was scaled to one pod is not recovered",
   const powerOn = await site.cutPower(1, 2)
   await site.expectReady()
   await site.run("kubectl scale statefulset raftcache --replicas 1")
+  await expect.poll(() => site.podIds()).toHaveLength(1)
   await site.expectRefusal(RECOVER.replace("-1", "-0"), /data-raftcache-1 has no pod/)
   await site.run("kubectl scale statefulset raftcache --replicas 3")
   await expect(site.run(STOP)).rejects.toThrow(/may still run, and form a quorum/)
