@@ -74,7 +74,8 @@ statefulset() {
 kubernetes_nodes() {
   replicas=$(statefulset .spec.replicas "$@") || exit
   [ "$replicas" -gt 0 ] || fail "the StatefulSet has no replicas. Scale it to its usual size"
-  seq -s ' ' -f raftcache-%g 0 $((replicas - 1))
+  first=$(statefulset .spec.ordinals.start "$@") || exit
+  seq -s ' ' -f raftcache-%g "${first:-0}" $((${first:-0} + replicas - 1))
 }
 kubernetes_address() {
   statefulset ".spec.template.spec.$CONTAINER.args" "$@" | grep -qF "$node.raftcache-peers:" ||
@@ -111,7 +112,7 @@ kubernetes_check() {
 kubernetes_stop() {
   set_command "[\"node\", \"-e\", \"$IDLE\", \"--\"]" "$@"
   stopping=''
-  for node in $all_nodes; do
+  for node in $nodes; do
     read_pod "$@"
     [ "$state" = idle ] || stopping="$stopping $node"
   done
@@ -124,7 +125,7 @@ kubernetes_start() {
   fi
   # Pods that already run their nodes are not replaced.
   starting=''
-  for node in $all_nodes; do
+  for node in $nodes; do
     read_pod "$@"
     if is_idle "$command"; then starting="$starting $node"; fi
   done
@@ -155,7 +156,7 @@ END
 }
 
 # Every volume must be reached, because a volume that is left out could start the old cluster again.
-# A claim that still waits for a volume has no data, so its pod is dropped from $nodes.
+# A claim that still waits for a volume has no data.
 check_claims() {
   fields='{.metadata.name},{.status.phase}{.spec.volumeName},{.metadata.deletionTimestamp}'
   claims=$(kubectl "$@" get pvc --output "jsonpath={range .items[*]}$fields {end}")
@@ -163,14 +164,13 @@ check_claims() {
     name=${claim%%,*} && node=${name#data-}
     case ${name#data-raftcache-} in *[!0-9]* | "$name") continue ;; esac
     case $claim in
-      *,Pending,) nodes=$(echo " $nodes " | sed "s/ $node / /" | xargs) && continue ;;
+      *,Pending,) continue ;;
       *Z) refuse "the claim $name is being deleted, so stopping $node could delete its data." \
         "Set the reclaim policy of its volume to Retain, and delete the pod" ;;
     esac
     contains "$nodes" "$node" || refuse "the claim $name has no pod, and its data could start the" \
       "old cluster again. Scale the StatefulSet back, or retire $node. $HOSTS_HELP"
   done
-  [ -n "$nodes" ] || refuse "no pod has a volume yet: see kubectl describe pvc"
 }
 
 # A pod keeps running when its Secret is deleted, but a new pod does not start.
@@ -250,7 +250,7 @@ retire_volume() {
   case $state in unreachable | unscheduled) ;; *)
     refuse "the host of $node is reachable. If the host has only just failed, wait a minute" ;;
   esac
-  volume=$(kubectl "$@" get pvc "data-$node" --output 'jsonpath={.spec.volumeName}')
+  volume=$(kubectl "$@" get pvc "data-$node" --ignore-not-found --output 'jsonpath={.spec.volumeName}')
   [ -n "$volume" ] || { echo "$node has no volume" && return; }
   policy=persistentVolumeReclaimPolicy
   advice="No data was deleted. Correct the error, and run this command again."
@@ -261,8 +261,6 @@ retire_volume() {
   kubectl "$@" delete pvc "data-$node" --wait=false
   kubectl "$@" delete pod "$node" --force --ignore-not-found
   kubectl "$@" wait pv "$volume" --for jsonpath=.status.phase=Released --timeout 2m
-  # A pod that was created while the old claim still existed would wait for that claim.
-  kubectl "$@" delete pod "$node" --ignore-not-found --wait=false
   echo "kept the old data of $node in the volume $volume. Do not remove its claimRef"
 }
 
@@ -293,7 +291,6 @@ require_valid_backup() {
 # Refuses with the reason $1 if $script fails on the volume of $source. A stopped node is skipped.
 require_on_source() {
   reason=$1 node=$source && shift
-  contains "$nodes" "$node" || refuse "$node has no volume"
   ! contains "$running" "$node" || "${platform}_run" "$@" </dev/null || refuse "$reason"
 }
 
@@ -375,8 +372,8 @@ trap 'exit 1' HUP INT TERM
 stamp=$(date -u +%Y%m%dT%H%M%SZ)-$$
 data='"$RAFTCACHE_DATA"'
 new=$data.new-$stamp old=$data.old-$stamp
-all_nodes=$("${platform}_nodes" "$@")
-nodes=$all_nodes running=''
+nodes=$("${platform}_nodes" "$@")
+running=''
 
 # The output of `restore` and `recover` explains how to start a node by hand, and is left out.
 case $action in

@@ -7,7 +7,7 @@ import { api } from "./Api.js"
 import { BACK_UP, INSPECT, RECOVER, RESTORE, Site, START, STOP } from "./Site.js"
 
 const [recipe = "", doctor = ""] = recipesOf("Hosts that are unreachable")
-const [retire = ""] = recipe.split("\n")
+const [retire] = /^sh .*--host-is-off/m.exec(recipe)!
 
 it("with one host down, a restore stops no node, but stop and start work", async () => {
   const site = await Site.installed()
@@ -45,11 +45,21 @@ it("with two hosts down, a cluster that was scaled to one pod is not recovered",
   await site.expectEverywhere("hello")
 })
 
-it.each([
-  ["without spare hosts", 3, [1]],
-  ["with spare hosts", 5, [0, 1, 2]]
-])("retired volumes keep their data, and never serve again, %s", async (_, hosts, serving) => {
-  const site = await Site.installed(hosts)
+it("a pod whose volume was retired joins again when it has a host", async () => {
+  const site = await Site.installed()
+  const powerOn = await site.cutPower(0)
+  await site.expectReady(1, 2)
+  await site.run(retire, "touch cache.backup")
+  await expect.poll(() => site.podIds()).toHaveLength(3)
+  // If the other pods were replaced now, this pod could take the host of one of their volumes.
+  await site.expectRefusal(RESTORE, /raftcache-0 is unscheduled/)
+  await site.run("kubectl exec raftcache-1 -- raftcache members remove raftcache-0")
+  powerOn()
+  await site.expectEverywhere("hello")
+})
+
+it("retired volumes keep their data, and do not serve when their hosts return", async () => {
+  const site = await Site.installed()
   const volumes = [await site.volumeOf(0), await site.volumeOf(2)]
   const powerOn = await site.cutPower(0, 2)
   await site.expectReady()
@@ -59,7 +69,7 @@ it.each([
   expect(site.countCalls("delete pvc")).toBe(0)
 
   await site.run(recipe)
-  await site.expectEverywhere("hello", serving)
+  await site.expectEverywhere("hello", [1])
   await site.ask(1, "SET", "greeting", "later")
   powerOn()
   await site.run(
