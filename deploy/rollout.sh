@@ -19,28 +19,42 @@ STATUS='.status.containerStatuses[?(@.name=="raftcache")]'
 POD='{.metadata.name},{.metadata.labels.controller-revision-hash},{.metadata.deletionTimestamp}'
 POD=$POD',{.status.conditions[?(@.type=="Ready")].status},{.spec.nodeName}'
 POD=$POD",{.status.phase}{$STATUS.state.waiting.reason}{$STATUS.state.terminated.exitCode}"
-POD=$POD",{$STATUS.restartCount}"
+POD=$POD",{$STATUS.restartCount},{.metadata.creationTimestamp}"
+POD=$POD',{.status.conditions[?(@.type=="Ready")].lastTransitionTime}'
 
 fail() { echo "$*" >&2 && exit 1; }
 contains() { case " $1 " in *" $2 "*) ;; *) return 1 ;; esac }
 
-# Prints a line for each pod: its name, "old" or "new", its state, and its number of restarts.
+# Prints a line for each pod: its name, "old" or "new", its state, its number of restarts, and the
+# times of its creation and of the last change of its readiness.
 list_pods() {
   lines=$(kubectl "$@" get pods --selector app.kubernetes.io/name=raftcache \
     --output "jsonpath={range .items[*]}$POD{\"\\n\"}{end}") || exit
   echo "$lines" | awk -F , -v revision="$revision" 'NF {
     state = $3 ? "terminating" : $4 == "True" ? "ready" : $6 == "Running" ? "running" : "failing"
-    print $1, ($2 == revision ? "new" : "old"), ($5 == "" ? "unscheduled" : state), $7
+    print $1, ($2 == revision ? "new" : "old"), ($5 == "" ? "unscheduled" : state), $7 + 0, $8, $9
   }'
 }
 
 # Prints the names of the pods whose lines match the pattern $1.
 named() { echo "$pods" | awk "/ $1 / { printf \"%s%s\", gap, \$1; gap = \" \" }"; }
 
+# Prints the outdated pods that are ready, or were still ready when a new pod was created.
+working_pods() {
+  since=$(echo "$pods" | awk '/ new / { print $5 }' | sort | tail -n 1)
+  echo "$pods" | awk -v since="$since" '/ old ready / || / old / && $5 < since && since < $6 { print $1 }'
+}
+
+# Prints the field $2 of the object $1. Fails silently, because the user may lack the permission.
+field() {
+  object=$1 path=$2 && shift 2
+  kubectl "$@" get "${object%/*}" "${object#*/}" --output "jsonpath={$path}" 2>/dev/null
+}
+
 # Fails if the successor of $pod is known not to start. What the user may not read is not checked.
 require_successor() {
   case $command in *http.createServer*)
-    fail "rescue.sh has stopped the nodes. Run its action \"start\" first" ;;
+    fail "rescue.sh has stopped the nodes. Finish the recovery, or run its action \"start\"" ;;
   esac
   for secret in $(kubectl "$@" get statefulset raftcache --output "jsonpath=$SECRETS"); do
     case $secret in true:* | *:) continue ;; esac
@@ -48,8 +62,19 @@ require_successor() {
       fail "$pod is kept, because a new pod needs the Secret ${secret#*:}. Create it" ;;
     esac
   done
-  deleted='jsonpath={.metadata.deletionTimestamp}'
-  [ -z "$(kubectl "$@" get pvc "data-$pod" --output "$deleted" 2>/dev/null)" ] ||
+  mounted=$(field statefulset/raftcache '..volumes[?(@.name=="secrets")].secret.secretName' "$@" || :)
+  if [ -n "$mounted" ] && keys=$(field "secret/$mounted" .data "$@"); then
+    for key in $(field statefulset/raftcache .spec.template.spec "$@" |
+      grep -oE '/etc/raftcache/(password|cluster-secret)"'); do
+      case $keys in *\""${key##*/}"*) ;; *) fail "$pod is kept, because its Secret lacks \"${key##*/}" ;; esac
+    done
+  fi
+  if host=$(field "pod/$pod" .spec.nodeName "$@") && [ -n "$(field "node/$host" .spec.unschedulable "$@")" ]; then
+    case $(field "pv/$(field "pvc/data-$pod" .spec.volumeName "$@")" .spec.nodeAffinity "$@") in *\""$host"\"*)
+      fail "$pod is kept, because its volume is on $host, which is cordoned. Uncordon the host" ;;
+    esac
+  fi
+  [ -z "$(field "pvc/data-$pod" .metadata.deletionTimestamp "$@")" ] ||
     fail "$pod is kept, because its claim is being deleted, so it would lose its data." \
       "See \"A pod that lost its volume\" in docs/deployment.md"
 }
@@ -72,7 +97,7 @@ choose_pods() {
   broken='' chosen=''
   if [ "$steady" -ge "$START_ROUNDS" ]; then
     broken=$(named 'old (unscheduled|failing|running)')
-  elif [ -z "$(named 'new (failing|running)')" ]; then
+  elif [ -z "$(named 'new (unscheduled|failing|running)')" ]; then
     broken=$(named 'old (unscheduled|failing)')
   fi
   for pod in $broken; do contains "$worked" "$pod" || chosen="$chosen $pod"; done
@@ -122,7 +147,7 @@ END
     must_pause='' && continue
   fi
 
-  for pod in $(named 'old ready'); do contains "$worked" "$pod" || worked="$worked $pod"; done
+  for pod in $(working_pods); do contains "$worked" "$pod" || worked="$worked $pod"; done
   running=$(echo "$pods" | awk '/ new (running|ready) / { print $1, $4 }')
   if [ -n "$running" ] && [ "$running" = "$started" ]; then steady=$((steady + 1)); else steady=0; fi
   started=$running

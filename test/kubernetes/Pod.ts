@@ -35,6 +35,7 @@ export class Pod {
   #isReady = false
   #restartAt = 0
   #reported = ""
+  #readiness = { ready: false, since: new Date() }
 
   constructor(kubelet: Kubelet, resource: Resource) {
     this.#kubelet = kubelet
@@ -155,6 +156,7 @@ export class Pod {
   async #report(phase: string, state: object): Promise<void> {
     const { metadata: { name, namespace, uid }, spec } = this.resource
     const ready = this.isRunning && this.#isReady
+    if (ready !== this.#readiness.ready) this.#readiness = { ready, since: new Date() }
     const own = { ready, state, restartCount: Math.max(0, this.programs.length - 1) }
     const status = {
       phase,
@@ -162,7 +164,8 @@ export class Pod {
       podIPs: [{ $patch: "replace" }, { ip: this.link.ip }],
       conditions: ["Ready", "ContainersReady"].map((type) => ({
         type,
-        status: ready ? "True" : "False"
+        status: ready ? "True" : "False",
+        lastTransitionTime: this.#readiness.since
       })),
       containerStatuses: spec.containers.map((each: Resource) => ({
         name: each.name,

@@ -18,7 +18,10 @@ const awaitRounds = async (site: Site) => {
 
 it.each([
   ["image", IMAGE, "raftcache:mistyped"],
-  ["flag", "--max-memory", "--mistyped"]
+  ["flag", "--max-memory", "--mistyped"],
+  ["amount of memory", "memory: 1Gi", "memory: 16Gi"],
+  // This pod runs, but never gets ready.
+  ["port", "0.0.0.0:7101", "0.0.0.0:7102"]
 ])(
   "a mistyped %s costs one pod, even if another restarts, and can be undone",
   async (_, right, wrong) => {
@@ -43,16 +46,6 @@ it.each([
     await site.expectEverywhere("hello")
   }
 )
-
-it("keeps the pods that have worked while a new pod runs but does not get ready", async () => {
-  const site = await Site.installed()
-  const [, ...working] = await site.podIds()
-  site.edit("--cluster-secret-file=/etc/raftcache/cluster-secret", "--log-level=info")
-  await site.start(APPLY, `exec ${SCRIPT}`).said(/Outdated: raftcache-1/)
-  await site.crash(1)
-  await awaitRounds(site)
-  expect((await site.podIds()).slice(1)).toEqual(working)
-})
 
 it("repairs a cluster whose pods all lack their image, crash, or cannot connect", async () => {
   const site = await Site.installed()
@@ -85,10 +78,14 @@ it("changes the password, but replaces no pod whose successor cannot start", asy
   }
   await site.run("kubectl delete pvc data-raftcache-0 --wait=false")
   await site.expectRefusal(SCRIPT, /its claim is being deleted/)
+  await site.run(`kubectl cordon ${site.pod(0).resource.spec.nodeName}`)
+  await site.expectRefusal(SCRIPT, /which is cordoned/)
+  await site.run(`kubectl patch secret raftcache --patch '{"data": {"cluster-secret": null}}'`)
+  await site.expectRefusal(SCRIPT, /its Secret lacks "cluster-secret"/)
   await site.run("kubectl delete secret raftcache")
   await site.expectRefusal(SCRIPT, /needs the Secret raftcache/)
   await site.expectRefusal(`FAILING='delete pods' ${STOP}`, /unreachable/)
-  await site.expectRefusal(SCRIPT, /Run its action "start"/)
+  await site.expectRefusal(SCRIPT, /run its action "start"/)
 })
 
 it("recovers and upgrades a cluster of 0.7.0, whose rescue.sh still works then", async (context) => {
