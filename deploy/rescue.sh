@@ -37,6 +37,7 @@ READY='{.status.conditions[?(@.type=="Ready")].status}'
 POD="{.spec.nodeName},{.metadata.deletionTimestamp},{.metadata.labels.controller-revision-hash}"
 POD="$POD,{.status.phase}{$STATUS.waiting.reason}{$STATUS.terminated.exitCode},$READY"
 POD="$POD{.status.conditions[?(@.type==\"ContainersReady\")].status},{.spec.$CONTAINER.command}"
+HOST=$READY',{.spec.taints[?(@.effect=="NoSchedule")].key}'
 HOSTS_HELP='See "Hosts that are unreachable" in docs/deployment.md'
 
 usage() { echo "$USAGE" >&2 && exit 2; }
@@ -90,7 +91,8 @@ kubernetes_run() { kubectl "$@" exec --stdin --container raftcache "$node" -- sh
 kubernetes_check() {
   check_claims "$@"
   check_secrets "$@"
-  wanted=$(statefulset .status.updateRevision "$@") old_states='' new_states=''
+  wanted=$(statefulset .status.updateRevision "$@") old_states='' new_states='' unstarted=''
+  tolerated=$(statefulset 'range .spec.template.spec.tolerations[*]}:{.key} {end' "$@")
   for node in $nodes; do
     check_pod "$@"
     if [ "$revision" = "$wanted" ]; then
@@ -99,6 +101,9 @@ kubernetes_check() {
       old_states="$old_states $state"
     fi
   done
+  # If no node runs, new pods make nothing worse.
+  case $old_states$new_states in *ready* | *running*) ;; *) return ;; esac
+  [ -z "$unstarted" ] || refuse "$unstarted. Wait until it runs, or see kubectl describe pods"
   # After an interrupted run, the temporary command is the only change.
   if is_idle "$(statefulset ".spec.template.spec.$CONTAINER.command" "$@")"; then return; fi
   # A pod with the current template must have got as far as the best outdated pod.
@@ -106,7 +111,8 @@ kubernetes_check() {
     if contains "$new_states" "$state"; then return; fi
     ! contains "$old_states" "$state" ||
       refuse "the StatefulSet has a change with which no pod is $state yet, so new pods may not" \
-        "start. Undo the change, or roll it out with rollout.sh"
+        "start. Run rollout.sh, or kubectl rollout undo statefulset raftcache. If you know that the" \
+        "change is harmless, run the action \"stop\" first"
   done
 }
 kubernetes_stop() {
@@ -134,25 +140,25 @@ kubernetes_start() {
 
 is_idle() { case $1 in *http.createServer*) ;; *) return 1 ;; esac }
 
-# Sets $state, $host, $cordoned, $revision and $command for the pod $node. A user who may not read
+# Sets $state, $host, $taints, $revision and $command for the pod $node. A user who may not read
 # Nodes still sees most lost hosts: their pods lose the condition Ready, but keep ContainersReady.
 read_pod() {
   fields=$(kubectl "$@" get pod "$node" --ignore-not-found --output "jsonpath=$POD") || exit
   IFS=, read -r host deleted revision phase conditions command <<END
 $fields
 END
-  fields=${host:+$(kubectl "$@" get node "$host" --output "jsonpath=$READY,{.spec.unschedulable}" \
-    2>/dev/null || :)}
-  cordoned=${fields#*,}
+  fields=${host:+$(kubectl "$@" get node "$host" --output "jsonpath=$HOST" 2>/dev/null || :)}
+  taints=${fields#*,}
   case ${host:+scheduled},${fields%,*},$conditions,$deleted,$phase in
     ,*) state=unscheduled ;;
     scheduled,Unknown,* | scheduled,False,* | scheduled,,FalseTrue,*) state=unreachable ;;
     *,TrueTrue,,Running) state=ready ;;
-    *,,Running) if is_idle "$command"; then state=idle; else state=running; fi ;;
+    *,,Running) state=running ;;
     *,,RunningCrashLoopBackOff | *,,Running[0-9]*) state=crashing ;;
     *Z,*) state=terminating ;;
     *) state='not started' ;;
   esac
+  if contains 'ready running' "$state" && is_idle "$command"; then state=idle; fi
 }
 
 # Every volume must be reached, because a volume that is left out could start the old cluster again.
@@ -189,17 +195,21 @@ check_pod() {
   files=$(statefulset ".spec.template.spec.$CONTAINER.args[*]" "$@" | tr ' ' '\n' |
     sed -n 's|^--[a-z-]*-file=\([A-Za-z0-9/._-]*\)$|\1|p' | xargs)
   script="for file in $files \${RAFTCACHE_REQUIREPASS_FILE-}; do : <\"\$file\"; done"
-  # The first attempts may meet a pod that is just being replaced, or a container that crashes.
+  # The first attempts may meet a pod that is just being created, or a container that crashes.
   for _ in 1 2 3; do
     read_pod "$@"
     [ "$state" != unreachable ] || refuse "$host, the host of $node, is unreachable. $HOSTS_HELP"
-    [ -z "$cordoned" ] || refuse "$host is cordoned, so $node may not start again. Uncordon the host"
+    for taint in $taints; do
+      contains "$tolerated" ":$taint" || contains "$tolerated" : ||
+        refuse "$host is cordoned or tainted ($taint), so $node may not start again. Remove the taint"
+    done
     case $state in
       crashing) return ;;
       ready | running | idle)
         if kubernetes_run "$@" </dev/null; then running="$running $node" && return; fi
         problem="cannot run a command, or lacks a file of its Secret" ;;
-      *) problem="is $state" ;;
+      unscheduled) problem="is unscheduled" ;;
+      *) unstarted="$node is $state" && return ;;
     esac
     sleep "$PAUSE_SECONDS"
   done
@@ -238,7 +248,7 @@ await_idle() {
   done
   [ -n "$late" ] || return 0
   [ "$action" = stop ] || fail "not all volumes can be reached:$late See kubectl describe pods"
-  echo "warning:$late A node on an unreachable host stops when the host returns" >&2
+  echo "warning:$late See kubectl describe pods" >&2
   [ $((2 * $(echo "$unconfirmed" | wc -w))) -le "$(echo "$nodes" | wc -w)" ] ||
     fail "these nodes may still run, and form a quorum:$unconfirmed. Turn their hosts off"
 }

@@ -1,12 +1,12 @@
-/** deploy/rescue.sh while hosts are down. */
+/** deploy/rescue.sh while hosts are down or tainted. */
 import { existsSync } from "node:fs"
 import { basename } from "node:path"
 import { expect, it } from "vitest"
 import { recipesOf } from "../process/deploy/Recipes.js"
 import { api } from "./Api.js"
-import { BACK_UP, INSPECT, RECOVER, RESTORE, Site, START, STOP } from "./Site.js"
+import { APPLY, BACK_UP, INSPECT, RECOVER, RESTORE, Site, START, STOP } from "./Site.js"
 
-const [recipe = "", doctor = ""] = recipesOf("Hosts that are unreachable")
+const [recipe = "", grow = ""] = recipesOf("Hosts that are unreachable")
 const [retire] = /^sh .*--host-is-off/m.exec(recipe)!
 
 it("with one host down, a restore stops no node, but stop and start work", async () => {
@@ -75,14 +75,31 @@ it("retired volumes keep their data, and do not serve when their hosts return", 
   await site.run(
     `kubectl wait nodes --selector namespace=${site.kubelet.namespace} --for condition=ready`
   )
-  await site.expectEverywhere("later")
   // A full disk of this machine would be a finding, too.
-  expect(await site.run(`${doctor} || :`)).toMatch(
+  expect(await site.run(`${grow} || :`)).toMatch(
     /^(?![^]*different clusters)([^]*:6379 +(leader|follower)){3}/
   )
+  await site.expectEverywhere("later")
   for (const folder of volumes) {
     const { spec, status } = await api("GET", `persistentvolumes/${basename(folder)}`)
     expect([status.phase, spec.claimRef.namespace]).toEqual(["Released", site.kubelet.namespace])
     expect(existsSync(`${folder}/node/identity`)).toBe(true)
   }
+})
+
+it("a restore works on dedicated hosts, with another probe, and after a corrected image", async () => {
+  const site = await Site.make()
+  site.edit(
+    "      affinity:",
+    "      tolerations: [{ key: cache, operator: Exists }]\n      affinity:"
+  )
+  await site.install()
+  site.edit("/readyz", "/livez")
+  site.edit("image: raftcache", "image: mistyped")
+  const taint =
+    `kubectl taint nodes --selector namespace=${site.kubelet.namespace} cache:NoSchedule`
+  expect(await site.run(BACK_UP, taint, APPLY, STOP)).toContain("raftcache-0 is not started")
+  site.edit("image: mistyped", "image: raftcache")
+  await site.run(APPLY, RESTORE)
+  expect(await site.countOldFolders()).toEqual([1, 1, 1])
 })

@@ -56,7 +56,9 @@ describe("a restore", () => {
     const host = site.pod(1).resource.spec.nodeName
     await site.run(APPLY, `kubectl cordon ${host}`)
     await site.expectRefusal(RESTORE, /is cordoned/)
-    await site.run(`kubectl uncordon ${host}`)
+    await site.run(`kubectl uncordon ${host}`, `kubectl taint node ${host} repair:NoSchedule`)
+    await site.expectRefusal(RESTORE, /tainted \(repair\)/)
+    await site.run(`kubectl taint node ${host} repair-`)
 
     const inPod = `nsenter --target ${site.pod(0).programs[0]!.pid} --mount --root --wd`
     await site.run(`${inPod} sh -c 'mount -t tmpfs -o size=4k full /data && echo > /data/file'`)

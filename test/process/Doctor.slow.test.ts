@@ -74,6 +74,7 @@ describe("raftcache doctor", () => {
         "--at",
         ports.map((port) => `127.0.0.1:${port}`).join()
       ])
+      await program.said(new RegExp(`the cluster of 127.0.0.1:${unused} is unknown`))
       return [(await program.ended).code, JSON.parse(program.standardOutput).summary]
     }
     assert.match((await checksAt(...one.nodes)).join(), /^0,all is well/)

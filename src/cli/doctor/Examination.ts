@@ -57,15 +57,18 @@ const membersAt = (at: Address) =>
     return { clusterId: String(fields["cluster_id"]), members: listOf(fields["members"]) }
   })
 
-/** Leaves out the addresses that do not answer. */
+/** Leaves out the addresses that do not answer, with a warning. */
 export const identify = (addresses: ReadonlyArray<Address>): Effect.Effect<ReadonlyArray<Listed>> =>
   Effect.allSuccesses(
-    addresses.map((at) =>
-      Effect.map(
-        membersAt(at),
-        ({ clusterId }) => ({ address: Members.formatAddress(at), clusterId })
+    addresses.map((at) => {
+      const address = Members.formatAddress(at)
+      return membersAt(at).pipe(
+        Effect.map(({ clusterId }) => ({ address, clusterId })),
+        Effect.tapError(({ message }) =>
+          Effect.logWarning(`--at: the cluster of ${address} is unknown: ${message}`)
+        )
       )
-    ),
+    }),
     { concurrency: "unbounded" }
   )
 
