@@ -53,8 +53,14 @@ interface Parsed {
   readonly given: Given
 }
 
+const UNSET = "If the value comes from a shell variable, check that the variable is set"
+
 /** Shortens an error of `parseArgs`, and suggests a flag in place of an unknown one. */
 const explain = (message: string, flags: Table): string => {
+  const [, bare] = /^Option '([\w-]+).*' argument (missing|is ambiguous)/.exec(message) ?? []
+  if (bare !== undefined) {
+    return `${bare} needs a value. ${UNSET}. Write a value that begins with "-" as ${bare}=VALUE`
+  }
   const [, problem, argument] = /^(Unknown option|Unexpected argument) '([^']*)/.exec(message) ?? []
   if (argument === undefined) return message.split(". ")[0]!
   const [typed, named] = [Suggestions.nameIn(argument), byName(flags)]
@@ -155,7 +161,8 @@ const valueOf = (
     warn("is empty, so it has no effect and protects nothing. Give it a value, or leave it out")
     return unset
   }
-  return Either.orElse(parseTyped(flag, text, warn), (why) => {
+  return Either.orElse(parseTyped(flag, text, warn), (problem) => {
+    const why = text === "" ? `${problem}. ${UNSET}` : problem
     if (source.has(name) || flag.isSecret === true) return Either.left(`${origin}: ${why}`)
     return flag.sharesVariable ? unset : Either.left(`--${name}: ${why} (from ${variable})`)
   })

@@ -49,6 +49,12 @@ const node = interruptible(() => import("./NodeCommand.js"))
 const operate = Effect.promise(() => import("./Operate.js"))
 
 const unknown = (name: string, known: ReadonlyArray<string>): UsageError => {
+  if (Suggestions.isRedisCommand(name)) {
+    return new UsageError({
+      message: `there is no command "${name}". Send Redis commands with a Redis client, as in: ` +
+        `redis-cli -p 6379 ${name} ...`
+    })
+  }
   const meant = /^(node|run|server?|start)$/.test(name)
     ? "--id ID --peers LIST"
     : Suggestions.meantBy(name, [...known, "help", "--version"])
@@ -56,9 +62,18 @@ const unknown = (name: string, known: ReadonlyArray<string>): UsageError => {
   return new UsageError({ message: `there is no command "${name}"${hint}` })
 }
 
+/** Finds a command behind its options, as in `--at HOST:PORT status`. */
+const misplacedCommand = (argv: ReadonlyArray<string>): UsageError | undefined => {
+  const parsed = Flags.parse(argv, Flags.byName(...CommandFlags.all))
+  const name = Either.getOrUndefined(parsed)?.positionals[0] ?? ""
+  return name !== "node" && Object.hasOwn(Help.texts, name)
+    ? new UsageError({ message: `the command must come first: raftcache ${name} [options]` })
+    : undefined
+}
+
 export const command: Run = (argv) => {
   const [first, ...rest] = argv
-  if (first === undefined || first.startsWith("-")) return node(argv)
+  if (first === undefined || first.startsWith("-")) return misplacedCommand(argv) ?? node(argv)
   if (Object.hasOwn(commands, first)) return commands[first]!(rest)
   return Effect.flatMap(operate, ({ names, run }) =>
     names.includes(first)

@@ -1,4 +1,5 @@
 /** What a user may have meant by a flag or a command that does not exist. */
+import * as Signatures from "../contract/Signatures.js"
 import * as Spelling from "../live/options/Spelling.js"
 
 /** Names of Redis, redis-cli, etcd and etcdctl. The first of ours that the command has is meant. */
@@ -30,6 +31,9 @@ const FOREIGN = new Map<string, ReadonlyArray<string>>(Object.entries({
 
 export const meantBy = (name: string, known: ReadonlyArray<string>): string | undefined =>
   FOREIGN.get(name)?.find((each) => known.includes(each)) ?? Spelling.nearest(name, known)
+
+export const isRedisCommand = (typed: string): boolean =>
+  [...Signatures.all.map(({ name }) => name), "ping", "config"].includes(typed.toLowerCase())
 
 /** What follows the name within one argument may be a password, as in "--requirepass secret". */
 export const nameIn = (argument: string): string => argument.split(/[\s=:]/)[0]!

@@ -50,6 +50,13 @@ describe("the command line", () => {
       /several addresses/
     ],
     ["a list for one node", ["snapshot", "--at", "a:1,b:1"], /acts on one particular node/],
+    ["a command behind its options", ["--at", "a:1", "status"], /come first: raftcache status/],
+    ["a command behind a toggle", ["--json", "members", "list"], /come first: raftcache members/],
+    ["an id that is also a command", ["--id", "status"], /--peers is missing/],
+    ["a command of Redis", ["get", "key"], /redis-cli -p 6379 get/],
+    ["a value that is missing", ["status", "--at"], /--at needs a value.*variable is set/],
+    ["a flag in place of a value", ["--peers", "--id", "n1"], /--peers needs a value.*is set/],
+    ["an empty value", ["--id", "n1", "--peers", ""], /--peers: .*variable is set/],
     ["a flag of Redis", ["--maxmemory", "1gb"], /Did you mean --max-memory\?/],
     ["a flag of etcd", ["--data-dir=x"], /'--data-dir'. Did you mean --data\?/],
     ["a flag of etcdctl", ["status", "--endpoints", "a:1"], /Did you mean --at\?/],
