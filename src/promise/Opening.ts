@@ -20,8 +20,9 @@ export const defaultLog = (): Log => {
 
 /** Passes the log messages of a node or a client to `log`. */
 export const logTo = (log: Log = defaultLog()): Layer.Layer<never> => {
-  const logger = Logger.make<unknown, void>(({ logLevel, message }) => {
-    const text = Array.isArray(message) ? message.join(" ") : String(message)
+  const logger = Logger.make<unknown, void>(({ cause, logLevel, message }) => {
+    const why = Cause.isEmpty(cause) ? "" : `: ${Cause.pretty(cause, { renderErrorCause: true })}`
+    const text = (Array.isArray(message) ? message.join(" ") : String(message)) + why
     if (LogLevel.greaterThanEqual(logLevel, LogLevel.Error)) log("error", text)
     else if (LogLevel.greaterThanEqual(logLevel, LogLevel.Warning)) log("warn", text)
     else if (LogLevel.greaterThanEqual(logLevel, LogLevel.Info)) log("info", text)
