@@ -10,7 +10,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} knows no leader, and refuses writes"
+          summary: "{{ $labels.instance }} knows no leader, and refuses writes: check the quorum"
           runbook: docs/operations.md#a-lost-majority
 
       - alert: RaftcacheMemberDown
@@ -39,9 +39,9 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.member }} cannot catch up: it takes {{ humanize $value }}B/s, and clients write
+            {{ $labels.member }} cannot catch up: it replicates only {{ humanize $value }}B/s, and clients write
             {{ with printf "avg_over_time(raftcache_slow_member_written_bytes_per_second{instance=%q,member=%q}[1m])" $labels.instance $labels.member | query }}{{ first . | value | humanize }}B/s{{ end }}.
-            Give it a faster link, disk or processor, or write less
+            Give it a faster link, disk or CPU, or write less
           runbook: docs/monitoring.md#a-node-cannot-catch-up
 
       - alert: RaftcacheLeaderCongested
@@ -79,13 +79,30 @@ groups:
           summary: "{{ $labels.instance }} has refused writes, because it is overloaded"
           runbook: docs/operations.md#overload
 
+      - alert: RaftcacheLongScript
+        expr: raftcache_running_script_seconds >= 2
+        for: 15s
+        labels:
+          severity: warning
+        annotations:
+          summary: "A Lua script blocks the requests to {{ $labels.instance }}. SCRIPT KILL ends it"
+          runbook: docs/scripts.md#long-scripts
+
+      - alert: RaftcacheConnectionsRejected
+        expr: increase(raftcache_rejected_connections_total[5m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} rejects clients, because of --max-clients or its memory"
+          runbook: docs/monitoring.md#writes-are-refused
+
       - alert: RaftcacheSlowDisk
         expr: histogram_quantile(0.99, rate(raftcache_sync_duration_seconds_bucket[5m])) > 0.1
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "1 in 100 syncs of {{ $labels.instance }} takes more than 100 ms"
+          summary: "The p99 fsync time of {{ $labels.instance }} is above 100 ms"
           runbook: docs/monitoring.md#a-node-is-slow
 
       - alert: RaftcacheEventLoopBlocked
@@ -113,11 +130,14 @@ groups:
         expr: >-
           raftcache_memory_used_bytes > 0.9 * (raftcache_memory_max_effective_bytes > 0)
           unless increase(raftcache_evicted_keys_total[10m]) > 0
+          or max_over_time(raftcache_out_of_memory[1m]) == 1
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "The keys of {{ $labels.instance }} take 90% of the limit, and none are evicted"
+          summary: >-
+            The keys of {{ $labels.instance }} take 90% of the limit, and none are evicted, or writes
+            are refused with -OOM
           runbook: docs/operations.md#limit-the-memory
 
       - alert: RaftcacheCertificateExpires

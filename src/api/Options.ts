@@ -29,7 +29,8 @@ export interface Request<D> {
   readonly reads?: ReadMode | undefined
   /**
    * Time limit for each request, if it is shorter than the layer's `requestTimeout`. After this
-   * time, a read fails with `Unavailable`, and a write with `UnknownOutcome`.
+   * time, a read fails with `Unavailable`, and a write with `UnknownOutcome`. A write that has
+   * certainly reached no node fails with `Unavailable`.
    */
   readonly timeout?: D | undefined
 }

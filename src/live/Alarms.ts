@@ -14,7 +14,18 @@ const POLL_MILLIS = 500
 /** An alarm that lasts is logged again after so many polls: ten minutes. */
 const REPEAT_POLLS = 1_200
 
+/** A problem that has not ended by itself in this time needs an operator. */
+const LASTING_MILLIS = 60_000
+
+/** A cache at its limit can switch between full and not full with every write. */
+const FULL_MILLIS = 10_000
+
+export const OUT_OF_MEMORY = "the cluster is out of memory, and refuses writes with -OOM. Raise " +
+  "--max-memory or the memory of the nodes, delete keys, or change --max-memory-policy: a " +
+  "volatile-* policy evicts only keys with a TTL (docs/operations.md#memory-limit-and-eviction)"
+
 type LogTime = Pick<Store, "timeMillis">
+type Watched = Pick<Store, "isFull" | "timeMillis">
 
 /** By how much the log's time is ahead of the node's; 0 if that is within the tolerance. */
 export const logAheadMillis = ({ nowMillis = Infinity }: Status, { timeMillis }: LogTime): number =>
@@ -25,13 +36,15 @@ export const describeLogAhead = (seconds: number, node: string): string =>
   "until the leader's clock gets there. If the clocks are right, run: raftcache reset-time"
 
 interface Alarm {
-  readonly level: LogLevel.LogLevel
-  readonly find: (status: Status, store: LogTime) => string | false
+  /** Until it has lasted this long, the alarm is a warning, or is not logged if it `isQuiet`. */
+  readonly errorAfterMillis: number
+  readonly isQuiet?: true
+  readonly find: (status: Status, store: Watched) => string | false
   readonly ended: string
 }
 
 const alarms: ReadonlyArray<Alarm> = [{
-  level: LogLevel.Warning,
+  errorAfterMillis: LASTING_MILLIS,
   find: ({ clockErrorMillis: millis = 0 }) =>
     millis !== 0 &&
     `the clock of this machine is ${Math.round(Math.abs(millis) / 1_000)} s ` +
@@ -39,31 +52,38 @@ const alarms: ReadonlyArray<Alarm> = [{
       "their time. Synchronize the clock",
   ended: "uses its own clock again"
 }, {
-  level: LogLevel.Warning,
+  errorAfterMillis: LASTING_MILLIS,
   find: (status, store) => {
     const millis = logAheadMillis(status, store)
     return millis > 0 && describeLogAhead(millis / 1_000, "this node")
   },
   ended: "the log's time is no longer ahead"
 }, {
-  level: LogLevel.Error,
+  errorAfterMillis: 0,
   find: ({ comparing }) =>
     ComparisonRules.isAlarm(comparing?.last) && ComparisonRules.describe(comparing!.last!),
   ended: "the replicas agree again"
 }, {
-  level: LogLevel.Error,
-  find: ({ busy, hasDiverged = false }) => hasDiverged && `requests fail, because ${busy}`,
+  errorAfterMillis: 0,
+  find: ({ busy, hasDiverged = false }) =>
+    hasDiverged && "this replica has diverged: a Lua script ran differently than on the leader. " +
+      `Its requests fail, because ${busy}`,
   ended: "applies the log again"
 }, {
-  level: LogLevel.Warning,
+  errorAfterMillis: LASTING_MILLIS,
   find: ({ slowFollowers = [] }) =>
     slowFollowers.length > 0 && slowFollowers.map(SlowFollowers.describe).join(". "),
   ended: "no longer has a follower that is too slow for the writes"
 }, {
-  level: LogLevel.Warning,
+  errorAfterMillis: LASTING_MILLIS,
   find: ({ heartbeatDelayMillis: millis = 0, id }) =>
     millis > 0 && SlowLeader.describe(id, millis / 1_000),
   ended: "no longer leads over congested links"
+}, {
+  errorAfterMillis: FULL_MILLIS,
+  isQuiet: true,
+  find: (_, { isFull }) => isFull && OUT_OF_MEMORY,
+  ended: "the cluster has memory for writes again"
 }]
 
 /** Numbers change all the time, so they do not make a message new. */
@@ -79,12 +99,15 @@ const reportDefect = ({ stopped }: Node["Type"]): Effect.Effect<void> =>
   })
 
 /** A state machine of an application has no `store`. */
-export const layerOf = (store: LogTime = { timeMillis: 0 }): Layer.Layer<never, never, Node> =>
+export const layerOf = (
+  store: Watched = { isFull: false, timeMillis: 0 }
+): Layer.Layer<never, never, Node> =>
   Layer.scopedDiscard(
     Effect.forkScoped(Effect.gen(function*() {
       const node = yield* Node
       yield* Effect.fork(reportDefect(node))
       const logged = new Map<Alarm, string>()
+      const firstPolls = new Map<Alarm, number>()
       for (let poll = 1;; poll++) {
         yield* Effect.sleep(POLL_MILLIS)
         const status = node.status()
@@ -92,10 +115,17 @@ export const layerOf = (store: LogTime = { timeMillis: 0 }): Layer.Layer<never, 
           const message = alarm.find(status, store)
           if (message === false) {
             if (logged.delete(alarm)) yield* Effect.logInfo(alarm.ended)
-          } else if (logged.get(alarm) !== gistOf(message) || poll % REPEAT_POLLS === 0) {
-            logged.set(alarm, gistOf(message))
-            yield* Effect.logWithLevel(alarm.level, message)
+            firstPolls.delete(alarm)
+            continue
           }
+          if (!firstPolls.has(alarm)) firstPolls.set(alarm, poll)
+          const isError = (poll - firstPolls.get(alarm)!) * POLL_MILLIS >= alarm.errorAfterMillis
+          if (alarm.isQuiet && !isError) continue
+          const level = isError ? LogLevel.Error : LogLevel.Warning
+          const gist = level.label + gistOf(message)
+          if (logged.get(alarm) === gist && poll % REPEAT_POLLS !== 0) continue
+          logged.set(alarm, gist)
+          yield* Effect.logWithLevel(level, message)
         }
       }
     }))

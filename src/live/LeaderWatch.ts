@@ -1,6 +1,6 @@
 /**
- * Logs warnings while a node knows no leader, because it then refuses writes and linearizable
- * reads. A normal election ends before the first warning.
+ * Logs a warning, and then errors, while a node knows no leader, because it then refuses writes and
+ * linearizable reads. A normal election ends before the first warning.
  */
 import { Effect, Layer } from "effect"
 import { Node } from "../node/Node.js"
@@ -10,6 +10,9 @@ import { Endpoints } from "../service/Endpoints.js"
 /** The first warning comes after this many election timeouts, but not before `FIRST_MILLIS`. */
 const FIRST_TIMEOUTS = 10
 export const FIRST_MILLIS = 5_000
+
+/** The first error comes after this many times the wait for the warning. */
+const LASTING_FACTOR = 3
 
 export const INTERVAL_MILLIS = 60_000
 
@@ -58,8 +61,10 @@ export const layer = (electionTimeoutMillis: number): Layer.Layer<never, never, 
       }
       leaderlessMillis += POLL_MILLIS
       if (leaderlessMillis < dueMillis) return Effect.void
-      dueMillis = leaderlessMillis + INTERVAL_MILLIS
-      return Effect.logWarning(describe(status, isConnected, leaderlessMillis / 1_000))
+      const isFirst = dueMillis === firstMillis
+      dueMillis = isFirst ? LASTING_FACTOR * firstMillis : leaderlessMillis + INTERVAL_MILLIS
+      const log = isFirst ? Effect.logWarning : Effect.logError
+      return log(describe(status, isConnected, leaderlessMillis / 1_000))
     })
     yield* Effect.forkScoped(Effect.forever(Effect.delay(check, POLL_MILLIS)))
   }))

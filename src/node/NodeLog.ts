@@ -95,7 +95,7 @@ export class NodeLog {
         return [[LogLevel.Warning, `requests wait, because ${event.description}`]]
       case "UndecodableMessage":
         return [[
-          LogLevel.Warning,
+          LogLevel.Error,
           `cannot decode messages from ${event.from}. Run the same raftcache version on every node`
         ]]
     }
@@ -134,13 +134,13 @@ const failures: Readonly<Record<TransferFailure, string>> = {
 }
 
 /**
- * Warns if this node is not a member according to its own Raft log. A removed node may never be
- * told to stop, because the members may have forgotten it.
+ * Logs an error if this node is not a member according to its own Raft log. A removed node may
+ * never be told to stop, because the members may have forgotten it.
  */
 export const warnIfRemoved = ({ config: { id }, configuration }: State): Effect.Effect<void> => {
   const members = Configurations.members(configuration)
   if (members.length === 0 || members.includes(id)) return Effect.void
-  return Effect.logWarning(
+  return Effect.logError(
     `${id} is not a member of the cluster according to its log: members are ` +
       `${
         members.join(", ")

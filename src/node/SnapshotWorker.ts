@@ -121,7 +121,7 @@ const take = (
     Effect.map((snapshot) => offer({ _tag: "SnapshotTaken", snapshot })),
     Effect.catchAll(({ message }) =>
       Effect.map(
-        Effect.logWarning(`${message} The node will try again.`),
+        Effect.logError(`${message} The node will try again.`),
         () => offer({ _tag: "SnapshotNotTaken", id })
       )
     ),

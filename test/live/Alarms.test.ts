@@ -4,18 +4,23 @@ import * as Alarms from "../../src/live/Alarms.js"
 import { Node } from "../../src/node/Node.js"
 
 /** The log of a node that reports these statuses, and then nothing unusual. */
-const logOf = (statuses: Array<object>) =>
+const logOf = (statuses: Array<object>, isFull = () => false) =>
   Effect.gen(function*() {
     const status = () => statuses.shift() ?? {}
     const lines: Array<string> = []
     const logger = Logger.make(({ logLevel, message }) =>
       lines.push(`${logLevel.label} ${message}`)
     )
-    yield* Layer.build(Alarms.layerOf()).pipe(
+    yield* Layer.build(Alarms.layerOf({
+      timeMillis: 10_000,
+      get isFull() {
+        return isFull()
+      }
+    })).pipe(
       Effect.provideService(Node, { status, stopped: Effect.never } as never),
       Effect.provide(Logger.replace(Logger.defaultLogger, logger))
     )
-    yield* TestClock.adjust("3 seconds")
+    yield* TestClock.adjust("2 minutes")
     return lines
   })
 
@@ -40,5 +45,28 @@ describe("a leader with congested links", () => {
       )
       assert.match(warning!, /^WARN .* n1 are congested: .* 1\.2 s .* raftcache transfer ID/)
       assert.deepStrictEqual(rest, ["INFO no longer leads over congested links"])
+    }))
+})
+
+describe("an operator is needed", () => {
+  const levelsOf = (...given: Parameters<typeof logOf>) =>
+    Effect.map(logOf(...given), (lines) => lines.map((line) => line.split(" ")[0]).join(" "))
+
+  it.scoped.each([
+    { clockErrorMillis: 9_000 },
+    { nowMillis: 0 },
+    { slowFollowers: [{ id: "n3", taken: 1e6, written: 9e6 }] },
+    { heartbeatDelayMillis: 900 }
+  ])("if %j lasts for a minute without a break", (status) =>
+    Effect.gen(function*() {
+      const statuses = [...Array(80).fill(status), {}, ...Array(121).fill(status)]
+      assert.strictEqual(yield* levelsOf(statuses), "WARN INFO WARN ERROR INFO")
+    }))
+
+  it.scoped("if the memory stays full, but not if it is full for moments", () =>
+    Effect.gen(function*() {
+      let polls = 0
+      assert.strictEqual(yield* levelsOf([], () => polls++ % 4 > 0), "")
+      assert.strictEqual(yield* levelsOf([], () => true), "ERROR")
     }))
 })

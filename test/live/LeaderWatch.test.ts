@@ -6,10 +6,12 @@ import { Node } from "../../src/node/Node.js"
 import { Endpoints } from "../../src/service/Endpoints.js"
 
 describe("a node without a leader", () => {
-  it.scoped("warns after some seconds, then once a minute, and names the missing members", () =>
+  it.scoped("warns after some seconds, then logs errors, and names the missing members", () =>
     Effect.gen(function*() {
       const lines: Array<string> = []
-      const logger = Logger.make(({ message }) => void lines.push(String(message)))
+      const logger = Logger.make(({ logLevel, message }) =>
+        lines.push(`${logLevel.label} ${message}`)
+      )
       let leader: string | undefined
       const status = () => ({ id: "n1", members: ["n1", "n2", "n3"], leader })
       yield* Layer.build(LeaderWatch.layer(300)).pipe(
@@ -25,17 +27,19 @@ describe("a node without a leader", () => {
       yield* TestClock.adjust(LeaderWatch.FIRST_MILLIS - 1)
       assert.isEmpty(lines, "an election may take that long")
       yield* TestClock.adjust(1)
-      assert.match(lines.join(), /^no leader for 5 s: no connection to n3\. Writes and linear/)
+      assert.match(lines.join(), /^WARN no leader for 5 s: no connection to n3\. Writes and linear/)
       yield* TestClock.adjust(LeaderWatch.INTERVAL_MILLIS)
       assert.lengthOf(lines, 2)
-      assert.match(lines[1]!, /^no leader for 65 s/)
+      assert.match(lines[1]!, /^ERROR no leader for 15 s.*quorum/)
+      yield* TestClock.adjust(LeaderWatch.INTERVAL_MILLIS)
+      assert.match(lines.pop()!, /^ERROR no leader for 75 s/)
       leader = "n2"
       yield* TestClock.adjust(LeaderWatch.INTERVAL_MILLIS)
       leader = undefined
       yield* TestClock.adjust(LeaderWatch.FIRST_MILLIS - 1)
       assert.lengthOf(lines, 2)
       yield* TestClock.adjust(1_000)
-      assert.match(lines[2]!, /^no leader for 5 s/)
+      assert.match(lines[2]!, /^WARN no leader for 5 s/)
     }))
 
   it("is told what to check if no member connects to it, or all do", () => {

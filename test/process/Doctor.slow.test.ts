@@ -81,6 +81,44 @@ describe("raftcache doctor", () => {
     assert.match((await checksAt(...one.nodes, other.nodes[0]!)).join(), /^1,.* different clusters/)
   })
 
+  it("reports a full cache that refuses writes, but not one that evicts", async () => {
+    const flags = [
+      "--max-memory",
+      "1mb",
+      "--max-memory-policy",
+      "volatile-lru",
+      "--http",
+      "127.0.0.1:0"
+    ]
+    const cluster = await Cluster.start({ flags, parents: roomy() })
+    const [node] = cluster.others(await cluster.agreed())
+    const client = await node.connect()
+    const [, url] = await node.program.said(/HTTP at (http:[\d/.:]+)/)
+    const fill = async (...ttl: Array<string>) => {
+      for (let key = 0; key < 60; key++) {
+        await client.send("SET", `${key}`, "x".repeat(50_000), ...ttl)
+      }
+      return (await fetch(url!)).text()
+    }
+    assert.notInclude(await fill("EX", "999"), "out of memory")
+    await says(node, /^all is well/)
+    assert.include(await fill(), "out of memory")
+    assert.strictEqual((await says(node, /out of memory/)).code, 1)
+    await node.program.said(/ERROR.*out of memory/)
+  })
+
+  it("finds all well after a failover and a rolling restart, which log no error", async () => {
+    const cluster = await Cluster.start({ parents: roomy() })
+    const programs = cluster.nodes.map(({ program }) => program)
+    for (const [step, node] of [await cluster.agreed(), ...cluster.nodes].entries()) {
+      await node.end(step === 0 ? "SIGKILL" : "SIGTERM")
+      await node.start()
+      programs.push(node.program)
+      await says(node, /^all is well/)
+    }
+    for (const { output } of programs) assert.notInclude(output, "ERROR")
+  })
+
   it("does not wait for a paused node, but names it", async () => {
     const cluster = await Cluster.start({ parents: roomy() })
     const leader = await cluster.agreed()

@@ -2,7 +2,7 @@
  * The checks that need only the `INFO` of one member. Their limits are those of deploy/alerts.yml.
  * Each returns a message if it finds something. A field that an older version lacks finds nothing.
  */
-import { describeLogAhead } from "../../live/Alarms.js"
+import { describeLogAhead, OUT_OF_MEMORY } from "../../live/Alarms.js"
 import * as SlowFollowers from "../../node/checks/SlowFollowers.js"
 import * as SlowLeader from "../../node/checks/SlowLeader.js"
 
@@ -34,6 +34,13 @@ export const idsOf = (field = ""): ReadonlyArray<string> => field === "" ? [] : 
 
 export const hasLongScript = (info: Info): boolean =>
   partOf(info["running_script"], "seconds") >= SCRIPT_SECONDS
+
+const canEvict = ({ maxmemory_policy: policy = "", ...info }: Info): boolean =>
+  policy.startsWith("volatile-")
+    ? Object.entries(info).some(([name, field]) =>
+      /^db\d/.test(name) && partOf(field, "expires") > 0
+    )
+    : policy !== "noeviction"
 
 const percent = (share: number): string => `${Math.round(100 * share)}%`
 
@@ -81,14 +88,18 @@ export const problems: Readonly<Record<string, MetricCheck>> = {
       `the disk of ${id} is ${percent(1 - free)} full. Free space: a full disk stops the node`
   },
   memory: (id, info, isMain) => {
+    if (info["out_of_memory"] === "1") return isMain && OUT_OF_MEMORY
     const limitBytes = Number(info["maxmemory_effective"] ?? info["maxmemory"])
     const used = Number(info["used_memory"]) / (limitBytes || Infinity)
-    return isMain && info["maxmemory_policy"] === "noeviction" &&
-      used > MEMORY_SHARE &&
+    return isMain && !canEvict(info) && used > MEMORY_SHARE &&
       `the keys take ${percent(used)} of the memory limit of ${id}, and none can be evicted. ` +
         (limitBytes === Number(info["maxmemory"]) ? "Raise --max-memory" : "Give it more memory") +
         ", or delete keys"
   },
+  "max-clients": (id, info) =>
+    Number(info["connected_clients"]) >= Number(info["maxclients"]) &&
+    `${id} has reached its limit of ${info["maxclients"]} clients, and refuses new connections. ` +
+      "Look for a connection leak, or raise --max-clients",
   certificate: (id, info) => {
     const end = new Date(1_000 * Number(info["tls_certificate_expiry"]))
     return end.getTime() - Date.now() < CERTIFICATE_DAYS * 86_400_000 &&

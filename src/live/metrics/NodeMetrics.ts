@@ -119,6 +119,12 @@ const memory: Rows = [
         ? memory.limitBytes
         : Math.min(memory.limitBytes || Infinity, keysBytes)
   ),
+  gauge(
+    "out_of_memory",
+    "out_of_memory",
+    "1 while writes that need memory are refused with `-OOM`, else 0.",
+    ({ store }) => Number(store.isFull)
+  ),
   text(
     "maxmemory_policy",
     "Which keys are evicted at the limit.",

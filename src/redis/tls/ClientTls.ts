@@ -122,7 +122,7 @@ export const make = (options: ServerTls): Effect.Effect<ClientTls, string> =>
   Effect.gen(function*() {
     const contents = yield* read(options)
     if (hasExpired(contents)) {
-      yield* Effect.logWarning(
+      yield* Effect.logError(
         `the TLS certificate in ${options.certFile} expired at ${endOf(contents)}, so clients ` +
           "refuse it. Replace the file"
       )

@@ -122,6 +122,11 @@ describe("with a leader, the diagnosis", () => {
     ["problem disk", { disk_free_bytes: "9", disk_size_bytes: "100" }, { disk_free_bytes: "10" }],
     ["problem memory", limited, { maxmemory: "0" }],
     ["problem memory", limited, { maxmemory_policy: "allkeys-lru" }],
+    ["problem memory", { ...limited, maxmemory_policy: "volatile-lru", db0: "keys=9,expires=0" }, {
+      db3: "keys=9,expires=9"
+    }],
+    ["problem memory", { out_of_memory: "1" }, { out_of_memory: "0" }],
+    ["problem max-clients", { connected_clients: "9", maxclients: "9" }, { maxclients: "10" }],
     ["problem lag", { member_n2: "connected=1,behind=10001" }, {
       member_n2: "connected=1,behind=9"
     }],

@@ -46,6 +46,13 @@ tests:
       - { series: 'raftcache_heartbeat_delay_seconds{instance="sick"}', values: 1.2x30 }
       - { series: 'raftcache_overload_refusals_total{instance="healthy"}', values: 3x30 }
       - { series: 'raftcache_overload_refusals_total{instance="sick"}', values: 0+1x30 }
+      - { series: 'raftcache_running_script_seconds{instance="healthy"}', values: 0x30 }
+      - { series: 'raftcache_running_script_seconds{instance="sick"}', values: 9x30 }
+      - { series: 'raftcache_rejected_connections_total{instance="healthy"}', values: 3x30 }
+      - { series: 'raftcache_rejected_connections_total{instance="sick"}', values: 0+1x30 }
+      - { series: 'raftcache_out_of_memory{instance="healthy"}', values: 0x30 }
+      - { series: 'raftcache_out_of_memory{instance="full"}', values: 1x30 }
+      - { series: 'raftcache_evicted_keys_total{instance="full"}', values: 0+9x30 }
     alert_rule_test:
       - alertname: RaftcacheMemberCannotCatchUp
         eval_time: 20m
@@ -53,10 +60,10 @@ tests:
           - exp_labels: { instance: sick, member: n2, severity: warning }
             exp_annotations:
               summary: >-
-                n2 cannot catch up: it takes 2.5MB/s, and clients write 9MB/s.
-                Give it a faster link, disk or processor, or write less
+                n2 cannot catch up: it replicates only 2.5MB/s, and clients write 9MB/s.
+                Give it a faster link, disk or CPU, or write less
               runbook: docs/monitoring.md#a-node-cannot-catch-up
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 20m
-        exp_samples: [{ labels: '{instance="sick"}', value: 13 }]
+        exp_samples: [{ labels: '{instance="sick"}', value: 15 }, { labels: '{instance="full"}', value: 1 }]
