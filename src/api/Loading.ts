@@ -86,13 +86,13 @@ export interface Options<D, Schema, Id, A, Found = Exclude<A, undefined>> {
 
 /** The name of each metric, after `raftcache_`, and its meaning. All have the label `prefix`. */
 export const metrics = {
-  hits: ["cached_hits_total", "Fresh values that were found."],
+  hits: ["cached_hits_total", "Cache hits with a fresh value."],
   staleHits: ["cached_stale_hits_total", "Stale values that were returned."],
-  misses: ["cached_misses_total", "Values for which a caller had to wait."],
-  loads: ["cached_loads_total", "Calls of the source."],
-  loadErrors: ["cached_load_errors_total", "Calls of the source that have failed."],
+  misses: ["cached_misses_total", "Cache misses: values for which a caller had to wait."],
+  loads: ["cached_loads_total", "Calls of the loader."],
+  loadErrors: ["cached_load_errors_total", "Calls of the loader that have failed."],
   notStored: ["cached_not_stored_total", "Loaded values that were not stored."],
-  loadSeconds: ["cached_load_duration_seconds", "Time of a call of the source."]
+  loadSeconds: ["cached_load_duration_seconds", "Duration of a call of the loader."]
 } as const
 
 export type Measure = keyof typeof metrics

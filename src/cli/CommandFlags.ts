@@ -43,7 +43,7 @@ export const ofProcess = {
     ...Flag.refine(Flag.anyText("SECRET"), ClusterSecret.parse),
     isSecret: true,
     section: "cluster",
-    help: "that secret, instead of --cluster-secret-file"
+    help: "the cluster secret, instead of --cluster-secret-file"
   },
   redis: {
     ...redisAddress,
@@ -53,28 +53,28 @@ export const ofProcess = {
   requirepassFile: {
     ...file,
     section: "clients",
-    help: `its first line is the password of the user "default". Give all nodes the same ` +
-      "passwords and users"
+    help: `a file whose first line is the password of the user "default". Give all nodes the ` +
+      "same passwords and users"
   },
   requirepass: {
     ...secret,
     section: "clients",
-    help: "that password, instead of --requirepass-file"
+    help: "the password itself, instead of --requirepass-file"
   },
   users: {
     ...file,
     section: "clients",
-    help: `more users, one a line: the name, the hash that "raftcache hash-password" prints, ` +
-      "and any rules, such as +@read ~app:*"
+    help: `an ACL file with one user per line: the name, the hash that "raftcache ` +
+      `hash-password" prints, and any rules, such as +@read ~app:*`
   },
-  user: { ...user, section: "join", help: "the user that adds this node" },
+  user: { ...user, section: "join", help: "the user to log in as for --join" },
   passwordFile: {
     ...file,
     section: "join",
-    help: "its first line is the password of that user. Without it, the password of " +
+    help: "a file whose first line is the password of --user. Without it, the password of " +
       "--requirepass-file is used"
   },
-  password: { ...secret, section: "join", help: "that password, instead of --password-file" },
+  password: { ...secret, section: "join", help: "the password itself, instead of --password-file" },
   http: {
     ...Flag.address("HOST:PORT"),
     section: "tuning",
@@ -116,7 +116,7 @@ export const operate = {
   user: { ...user, help: "user to log in as" },
   passwordFile: {
     ...file,
-    help: "its first line is the password of that user. Or set RAFTCACHE_PASSWORD"
+    help: "a file whose first line is the password of --user. Or set RAFTCACHE_PASSWORD"
   },
   ...Flags.ofOptions(TlsOptions.client),
   json: { ...Flag.toggle, help: "print one line of JSON" },
@@ -182,21 +182,24 @@ export const recover = {
   listen: {
     ...listen,
     otherwise: "as before",
-    help: "where new nodes reach this one"
+    help: "the peer address at which other nodes reach this node"
   },
   before: {
     ...positive,
     placeholder: "INDEX",
-    help: "leave out this entry of the log, and all later ones"
+    help: "discard this log entry and all later entries"
   },
-  force: { ...Flag.toggle, help: "do it. Without this, only report what would be lost" },
+  force: {
+    ...Flag.toggle,
+    help: "create the cluster. Without --force, a dry run reports what would be lost"
+  },
   json: operate.json
 } satisfies Flags.Table
 
 export const restore = {
   data: { ...folder, help: "data of the new cluster: an empty or a new folder" },
-  id: { ...Flag.text("ID"), help: "the name of its first node" },
-  listen: { ...listen, help: "where new nodes reach that one" },
+  id: { ...Flag.text("ID"), help: "the id of the new cluster's first node" },
+  listen: { ...listen, help: "the peer address at which other nodes reach the first node" },
   check: { ...Flag.toggle, help: "only verify the backup. Exit code 1: it is not usable" }
 } satisfies Flags.Table
 
@@ -209,9 +212,9 @@ export const importing = {
       "path of an RDB file, which may be gzipped. Without /DATABASE, all databases are copied. " +
       "Set RAFTCACHE_FROM instead to hide the password from other users"
   },
-  fromTlsCa: { ...file, help: "the authority of the source's certificate" },
-  fromTlsCert: { ...file, help: "a certificate to show to the source" },
-  fromTlsKey: { ...file, help: "the key of that certificate" },
+  fromTlsCa: { ...file, help: "CA certificate for verifying the source" },
+  fromTlsCert: { ...file, help: "client certificate for the source (mTLS)" },
+  fromTlsKey: { ...file, help: "private key of --from-tls-cert" },
   follow: { ...Flag.toggle, help: "go on copying the keys that change, until Ctrl-C" },
   clusters: {
     ...Flag.refine(Flag.text("LIST"), parseUrls),
@@ -285,7 +288,7 @@ export const sim = {
 } satisfies Flags.Table
 
 export const demo = {
-  seed: { ...seed, default: 1, help: "another course of events" },
+  seed: { ...seed, default: 1, help: "the random seed: each seed gives a different run" },
   nodes: {
     ...Flag.refine(Flag.choice(["3", "5"]), (count) => Either.right(Number(count) as 3 | 5)),
     placeholder: "N",

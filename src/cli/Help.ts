@@ -15,7 +15,7 @@ Run a cluster
 Operate a cluster
   raftcache status                  show the state of a node
   raftcache members                 list, add, remove or replace members
-  raftcache transfer                hand leadership over to another node
+  raftcache transfer                transfer leadership to another node
   raftcache snapshot                make a node write a snapshot
   raftcache hash-password           hash a password for --users
 
@@ -26,10 +26,10 @@ Copy data
   raftcache export                  write an RDB file, from which Redis starts
 
 When something is broken
-  raftcache doctor                  say why there is no leader, or all is well
-  raftcache reset-time              set the log's time back after a wrong clock
+  raftcache doctor                  check the health of the cluster
+  raftcache reset-time              repair key expiry after clock skew
   raftcache wal                     read or check the log in a data folder
-  raftcache recover                 start anew after the loss of a majority
+  raftcache recover                 recover from quorum loss
 
 Simulate
   raftcache sim                     test simulated clusters under faults
@@ -105,7 +105,7 @@ Example:
   raftcache members remove n3 --at 10.0.0.1:6379
 `
 
-const transfer = `Hand leadership over to another node, for example before maintenance
+const transfer = `Transfer leadership to another node, for example before maintenance
 
   raftcache transfer [ID] [options]
 
@@ -125,12 +125,12 @@ Example:
   raftcache snapshot --at 10.0.0.1:6379
 `
 
-const resetTime = `Set the log's time back to the clock, after a wrong clock has moved it ahead
+const resetTime = `Repair key expiry after clock skew has moved the log time into the future
 
   raftcache reset-time [options]
 
-Correct the clocks first. What has expired is removed. Deadlines that were set
-while the time was ahead stay late.
+Correct the clocks first. Expired keys are removed. Keys that got a TTL while
+the clock was ahead will expire too late.
 ${CONNECTION}
 Example:
 
@@ -222,8 +222,8 @@ const doctor = `Examine all members of a cluster, through any of its nodes
 
   raftcache doctor [options]
 
-The first line says why there is no leader, what else is wrong, or that all is
-well. Nothing is changed. Exit code 1: something is wrong.
+The first line says why there is no leader, what else is wrong, or that the
+cluster is healthy. Nothing is changed. Exit code 1: something is wrong.
 
 ${FlagsHelp.of(CommandFlags.doctor)}
 
@@ -237,7 +237,7 @@ const wal = `Read or check the log in the data folder of a node
   raftcache wal inspect --data FOLDER [options]
       Print the records of the log, with terms, votes and entries.
   raftcache wal verify --data FOLDER [--json]
-      Check everything that the node reads when it starts. Exit code 1: damaged.
+      Check everything that the node reads when it starts. Exit code 1: corrupt.
   raftcache wal replay --data FOLDER [--to N]
       Apply the log of a cache, and print each entry before it is applied.
   raftcache wal keys --data FOLDER [--to N]
@@ -252,14 +252,14 @@ Example:
   raftcache wal verify --data ./data/n1
 `
 
-const recover = `Make a new cluster from one node, after a majority was lost for ever
+const recover = `Make a new cluster from one node, after permanent quorum loss
 
   raftcache recover --data FOLDER --to FOLDER [options]
 
 Writes that only the lost nodes have are lost. If the lost nodes can still be
 started with their data, start them instead.
 
-With --before, it gets past an entry that stops every node, or takes back a
+With --before, it discards a log entry that crashes every node, or undoes a
 mistaken write. All nodes must be stopped.
 
 ${FlagsHelp.of(CommandFlags.recover)}

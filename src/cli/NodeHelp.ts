@@ -46,7 +46,7 @@ password of the user that --user names.
 Without --cluster-secret-file, traffic between nodes is neither encrypted nor
 authenticated: let only the other nodes reach the peer port.
 
-Stop a node with SIGTERM: a leader hands leadership over first. Exit codes:
+SIGTERM shuts a node down gracefully, after a leadership transfer. Exit codes:
   0 stopped by a signal     1 an error, which is printed     2 wrong usage
   3 the cluster has removed this node: do not start it again
 `

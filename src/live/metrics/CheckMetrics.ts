@@ -27,13 +27,13 @@ export const rows: ReadonlyArray<Row<Source>> = [
   gauge(
     "clock_error_seconds",
     "clock_error_seconds",
-    "How far the node's clock is ahead of a majority's, whose time it then uses; 0 within 3 s.",
+    "Clock skew: how far the node's clock is ahead of the majority's clocks; 0 within 3 s.",
     ({ status }) => (status.clockErrorMillis ?? 0) / 1_000
   ),
   gauge(
     "log_time_ahead_seconds",
     "log_time_ahead_seconds",
-    "How far the log's time is ahead of the node's; 0 within 3 s.",
+    "How far the log time, by which keys expire, is ahead of the node's clock; 0 within 3 s.",
     ({ status, store }) => logAheadMillis(status, store) / 1_000
   ),
   text(
@@ -44,13 +44,13 @@ export const rows: ReadonlyArray<Row<Source>> = [
   gauge(
     "",
     "replicas_differ",
-    "1 if that is `differ`.",
+    "1 if the last comparison found that the replicas have different data.",
     (each) => Number(resultOf(each) === "differ")
   ),
   gauge(
     "comparison_age_seconds",
     "comparison_age_seconds",
-    "Its age; -1 if there is none.",
+    "Time since the last comparison of the replicas; -1 if there is none.",
     ({ status: { comparing, nowMillis = 0 } }) =>
       comparing?.last === undefined
         ? -1
@@ -58,15 +58,15 @@ export const rows: ReadonlyArray<Row<Source>> = [
   ),
   text(
     "comparison_index",
-    "Its entry of the log.",
+    "Log index of the last comparison.",
     ({ status }) => status.comparing?.last?.index ?? 0
   ),
-  ids("members", "The members that took part."),
-  ids("suspects", "The members that may be wrong."),
-  ids("outvoted", "The suspects that a majority contradicts."),
+  ids("members", "The members that took part in the last comparison."),
+  ids("suspects", "The members whose data may be wrong."),
+  ids("outvoted", "The members whose data differ from the data of a majority."),
   text(
     "comparison_running",
-    "The members that are at work on a comparison.",
+    "The members that are hashing their data for a comparison.",
     ({ status }) => status.comparing?.digesting.join(",") ?? ""
   ),
   gauge(
@@ -79,13 +79,13 @@ export const rows: ReadonlyArray<Row<Source>> = [
     gauge(
       "taken",
       "slow_member_taken_bytes_per_second",
-      "Bytes a second that a member takes. Only the leader has it, if the member cannot catch up.",
+      "Replication rate of a member that cannot catch up. Only the leader reports it.",
       ({ taken }) => taken
     ),
     gauge(
       "written",
       "slow_member_written_bytes_per_second",
-      "Bytes a second that clients write meanwhile.",
+      "Write rate of the clients while a member cannot catch up.",
       ({ written }) => written
     )
   ])

@@ -6,10 +6,15 @@ import * as Prometheus from "./Prometheus.js"
 
 const table: Table<NearCache> = {
   Stats: [
-    counter("", "near_hits_total", "Reads that the near cache has answered.", ({ hits }) => hits),
-    counter("", "near_misses_total", "Reads that it has passed on.", ({ misses }) => misses),
+    counter("", "near_hits_total", "Near cache hits.", ({ hits }) => hits),
+    counter("", "near_misses_total", "Near cache misses.", ({ misses }) => misses),
     gauge("", "near_keys", "Keys in the near cache.", ({ entries }) => entries.size),
-    gauge("", "near_bytes", "Their estimated size.", ({ entries }) => entries.sizeBytes)
+    gauge(
+      "",
+      "near_bytes",
+      "Estimated memory usage of the near cache.",
+      ({ entries }) => entries.sizeBytes
+    )
   ]
 }
 

@@ -41,7 +41,7 @@ const human = (bytes: number): string => {
 /** A size in bytes, and the same for people. */
 const size = (field: string, metric: string, help: string, read: (source: Source) => number) => [
   gauge(field, metric, help, read),
-  gauge(`${field}_human`, "", "The same, with a unit.", read, human)
+  gauge(`${field}_human`, "", `\`${field}\` in human-readable form.`, read, human)
 ]
 
 /** Undefined if the system does not tell: that must not fail a request for the other metrics. */
@@ -62,19 +62,19 @@ const memory: Rows = [
   ...size(
     "used_memory",
     "memory_used_bytes",
-    "Estimated size of the keys, which `maxmemory` limits.",
+    "Estimated memory usage of keys and values, which `maxmemory` limits.",
     ({ store }) => store.usedBytes
   ),
   ...size(
     "used_memory_rss",
     "memory_rss_bytes",
-    "Memory of the whole process.",
+    "Resident memory (RSS) of the process.",
     ({ system }) => system.processBytes()
   ),
   ...size(
     "used_memory_peak",
     "memory_used_peak_bytes",
-    "Largest size of the keys since the start.",
+    "Peak memory usage of keys and values since startup.",
     ({ store }) => Math.max(store.peakBytes, store.usedBytes)
   ),
   ...size(
@@ -89,11 +89,16 @@ const memory: Rows = [
     "Used part of the pages that hold keys and short values.",
     ({ store }) => store.total("takenBytes")
   ),
-  gauge("allocator_active", "", "Size of these pages.", ({ store }) => store.total("heldBytes")),
+  gauge(
+    "allocator_active",
+    "",
+    "Size of the pages that hold keys and short values.",
+    ({ store }) => store.total("heldBytes")
+  ),
   gauge(
     "allocator_frag_ratio",
     "",
-    "Their size, divided by the used part.",
+    "`allocator_active` divided by `allocator_allocated`.",
     ({ store }) => store.total("heldBytes") / Math.max(1, store.total("takenBytes")),
     decimals(2)
   ),
@@ -107,13 +112,13 @@ const memory: Rows = [
   ...size(
     "maxmemory",
     "memory_max_bytes",
-    "Limit of the size of the keys; 0 for none.",
+    "Configured memory limit for keys and values; 0 for none.",
     ({ store }) => store.memory.limitBytes
   ),
   gauge(
     "maxmemory_effective",
     "memory_max_effective_bytes",
-    "That limit, or the keys' share of the machine or container if it is lower.",
+    "Effective memory limit: the lower of `maxmemory` and the automatic limit.",
     ({ store: { memory, shares: { keysBytes } } }) =>
       keysBytes === Infinity
         ? memory.limitBytes
@@ -127,19 +132,19 @@ const memory: Rows = [
   ),
   text(
     "maxmemory_policy",
-    "Which keys are evicted at the limit.",
+    "The eviction policy.",
     ({ store }) => store.memory.policy
   ),
   gauge(
     "mem_log",
     "memory_log_bytes",
-    "Entries of the log that are in memory.",
+    "Memory usage of Raft log entries.",
     ({ status }) => status.logMemoryBytes ?? 0
   ),
   gauge(
     "mem_frozen_views",
     "memory_frozen_views_bytes",
-    "Replaced values that snapshots and long replies still need.",
+    "Memory usage of old values that snapshots and large replies still need.",
     ({ store }) => store.frozenBytes
   ),
   text("mem_not_counted_for_evict", "Always 0.", () => 0),
@@ -161,17 +166,22 @@ const persistence: Rows = [
     "Free space on the disk of the data folder.",
     diskBytes("bavail")
   ),
-  gauge("disk_size_bytes", "disk_size_bytes", "Size of that disk.", diskBytes("blocks")),
+  gauge(
+    "disk_size_bytes",
+    "disk_size_bytes",
+    "Size of the disk of the data folder.",
+    diskBytes("blocks")
+  ),
   histogram(
     "sync_percentiles_usec",
     "sync_duration_seconds",
-    "Time to sync the log to disk.",
+    "Duration of an fsync of the write-ahead log.",
     ({ meters }) => meters.syncs
   ),
   gauge(
     "snapshot_index",
     "snapshot_index",
-    "Last entry in the latest snapshot.",
+    "Index of the last log entry in the latest snapshot.",
     ({ status }) => status.snapshotIndex
   ),
   counter(
@@ -183,19 +193,19 @@ const persistence: Rows = [
   counter(
     "snapshots_received",
     "snapshots_received_total",
-    "Snapshots that it has received from a leader.",
+    "Snapshots that the node has received from a leader.",
     ({ meters }) => meters.snapshotsReceived
   ),
   counter(
     "snapshots_failed",
     "snapshots_failed_total",
-    "Snapshots that it could not write.",
+    "Snapshots that the node could not write.",
     ({ meters }) => meters.snapshotsFailed
   ),
   counter(
     "damaged_files",
     "damaged_files_total",
-    "Files of the data folder that it has found damaged while it ran.",
+    "Corrupt files that the running node has found in its data folder.",
     ({ meters }) => meters.damagedFiles
   )
 ]
@@ -243,17 +253,22 @@ const raft: Rows = [
     ({ status }) => status.term
   ),
   gauge("num_nodes", "members", "Number of members.", ({ status }) => status.members.length),
-  gauge("current_index", "last_index", "Last entry of the log.", ({ status }) => status.lastIndex),
+  gauge(
+    "current_index",
+    "last_index",
+    "Index of the last entry in the Raft log.",
+    ({ status }) => status.lastIndex
+  ),
   gauge(
     "commit_index",
     "commit_index",
-    "Last entry that is known to be committed.",
+    "Index of the last log entry that is known to be committed.",
     ({ status }) => status.commitIndex
   ),
   gauge(
     "last_applied_index",
     "applied_index",
-    "Last entry that the node has applied.",
+    "Index of the last log entry that the node has applied.",
     ({ status }) => status.appliedIndex
   ),
   gauge(
@@ -265,7 +280,7 @@ const raft: Rows = [
   gauge(
     "pending_writes",
     "pending_writes",
-    "The writes among them.",
+    "Writes in progress.",
     ({ status }) => status.pendingWrites
   ),
   text(
@@ -280,7 +295,7 @@ const raft: Rows = [
   gauge(
     "",
     "running_script_seconds",
-    "For how long that script has run; 0 if there is none.",
+    "For how long the current long Lua script has run; 0 if there is none.",
     ({ status, store }) => status.hasDiverged ? 0 : (store.trials.current?.millis ?? 0) / 1000
   ),
   counter(
@@ -318,7 +333,8 @@ const raft: Rows = [
   ),
   text(
     "read_lease_holders",
-    "The followers for which writes wait. The leader lists all, a follower only itself.",
+    "The followers with a read lease, for which writes wait. The leader lists all, a follower " +
+      "only itself.",
     ({ status }) => status.readLeaseHolders?.join(",") ?? ""
   ),
   gauge(
@@ -342,7 +358,7 @@ const raft: Rows = [
   gauge(
     "local_reads_from_memory_percent",
     "",
-    "Their share.",
+    "Percentage of local reads that needed no other node.",
     ({ status }) => fromMemoryPercent(status)
   ),
   ...CheckMetrics.rows,
@@ -357,7 +373,7 @@ const raft: Rows = [
     gauge(
       "behind",
       "member_lag_entries",
-      "Entries that the member has not confirmed. Only the leader has it.",
+      "Replication lag of the member, in log entries. Only the leader reports it.",
       ({ behind }) => behind
     )
   ])
@@ -370,7 +386,7 @@ export const table: Table<Source> = {
   Server: [
     text("raftcache_version", "Version of raftcache.", () => VERSION),
     text("node_version", "Version of Node.js.", ({ system }) => system.nodeVersion),
-    text("os", "Operating system and processor.", ({ system }) => system.os),
+    text("os", "Operating system and CPU architecture.", ({ system }) => system.os),
     text("arch_bits", "Always 64.", () => 64),
     text("process_id", "Id of the process.", ({ system }) => system.pid)
   ],
@@ -384,7 +400,7 @@ export const table: Table<Source> = {
     gauge(
       "client_outcomes_bytes",
       "client_outcomes_bytes",
-      "Size of the outcomes of writes that the cluster keeps for such clients.",
+      "Size of the replies that are kept to deduplicate retried writes of `connect` clients.",
       ({ store }) => store.clients.keptBytes
     )
   ],
@@ -434,21 +450,21 @@ export const table: Table<Source> = {
     counter(
       "used_cpu_sys",
       "cpu_system_seconds_total",
-      "Processor time of the process in the kernel.",
+      "System CPU time of the process.",
       ({ system }) => system.cpuUsage().system / 1e6,
       decimals(6)
     ),
     counter(
       "used_cpu_user",
       "cpu_user_seconds_total",
-      "Processor time of the process outside the kernel.",
+      "User CPU time of the process.",
       ({ system }) => system.cpuUsage().user / 1e6,
       decimals(6)
     ),
     histogram(
       "event_loop_delay_percentiles_usec",
       "event_loop_delay_seconds",
-      "By how much the node's timer rang late, to the millisecond.",
+      "Event loop delay, with a resolution of 1 ms.",
       ({ meters }) => meters.timerDelays
     )
   ],
@@ -463,7 +479,7 @@ export const table: Table<Source> = {
     ),
     group("db", "database", databasesWithKeys, [
       gauge("keys", "database_keys", "Number of keys in a database.", ({ size }) => size),
-      gauge("expires", "", "Number of those with a TTL.", ({ ttlCount }) => ttlCount),
+      gauge("expires", "", "Number of keys with a TTL in a database.", ({ ttlCount }) => ttlCount),
       text("avg_ttl", "Always 0.", () => 0)
     ])
   ]

@@ -158,7 +158,7 @@ export const table: Table<Checked> = {
       placeholder: "FOLDER",
       otherwise: "./data/ID",
       section: "cluster",
-      help: "data of this node alone"
+      help: "the data folder. Each node needs its own folder"
     }
   },
   // Without the option, a cluster keeps the mode in its log. A wrong value must not do that:
@@ -168,10 +168,10 @@ export const table: Table<Checked> = {
     ifWrong: { use: "always" },
     flag: {
       section: "cluster",
-      help: "when a write is synced to disk. always: before it is acknowledged. everysec: within " +
-        "a second, which is faster; if a majority of the machines lose their power at once, the " +
-        "last second can be lost. Give all nodes the same mode. Without --sync, the cluster " +
-        "keeps its mode; a new cluster begins with always"
+      help: "when a write is flushed to disk with fsync. always: before it is acknowledged. " +
+        "everysec: within a second, which is faster; if a majority of the machines lose their " +
+        "power at once, the last second can be lost. Give all nodes the same mode. Without " +
+        "--sync, the cluster keeps its mode; a new cluster begins with always"
     }
   },
   secret: { kind: Kinds.secrets, ifWrong: "refuse" },
@@ -214,7 +214,8 @@ export const table: Table<Checked> = {
       help: "how this node answers reads, unless the client chooses. linearizable: always with " +
         "the newest value. lease: faster, but when the machine was paused, values can be " +
         "outdated for one election timeout. local: like lease, but on every node; writes wait " +
-        "for the nodes that read so. stale: with its own copy, which may be outdated"
+        "for each node that serves local reads. stale: with its own copy, which may be " +
+        "outdated"
     }
   },
   maxMemoryBytes: {
@@ -226,7 +227,7 @@ export const table: Table<Checked> = {
       name: "max-memory",
       otherwise: "none",
       section: "memory",
-      help: "limit for the keys, such as 100mb or 1gb"
+      help: "memory limit for keys and values, such as 100mb or 1gb"
     }
   },
   maxMemoryPolicy: {
@@ -237,8 +238,8 @@ export const table: Table<Checked> = {
     flag: {
       placeholder: "P",
       section: "memory",
-      help: "what to do at the limit: noeviction refuses writes; allkeys-lru and the other " +
-        "policies of Redis evict keys, as do allkeys-lrfu and volatile-lrfu"
+      help: "the eviction policy: noeviction refuses writes; allkeys-lru and the other policies " +
+        "of Redis evict keys, as do allkeys-lrfu and volatile-lrfu"
     }
   },
   machineMemoryBytes: {
@@ -258,7 +259,7 @@ export const table: Table<Checked> = {
     flag: {
       otherwise: "60s",
       section: "clients",
-      help: "time after which a script is stopped and undone. The leader's value counts"
+      help: "time after which a script is stopped and undone. The leader's setting applies"
     }
   },
   compareReplicas: {

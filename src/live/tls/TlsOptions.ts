@@ -36,12 +36,12 @@ const files = (help: Readonly<Record<keyof Files, string>>): Table<Files> => ({
   caFile: file("tls-ca", "tls-ca-cert-file", help.caFile)
 })
 
-const KEY = "the private key of that certificate"
+const KEY = "private key of --tls-cert"
 
 export const client: Table<Files> = files({
-  certFile: "a certificate to show, if the node asks for one",
+  certFile: "client certificate, if the node requires mTLS",
   keyFile: KEY,
-  caFile: "use TLS, and verify the node by these authorities"
+  caFile: "use TLS, and verify the node with these CA certificates"
 })
 
 /** As in `tls.connect`: a text, its bytes, or a list of them. No message quotes the value. */
@@ -92,7 +92,7 @@ export const ofJoin: Table<Files & TlsClientSettings> = {
   servername: setting(Kinds.text),
   checkServerIdentity: setting(Kinds.callback()),
   rejectUnauthorized: satisfying(
-    "true, but nodes are always verified. Give their authority as caFile",
+    "true, but nodes are always verified. Pass their CA certificate as caFile",
     (given) => given === true
   ),
   ALPNProtocols: satisfying(
@@ -132,9 +132,9 @@ export const ofConnect: Kind<Given | boolean> = {
 
 export const server: Table<ServerTls> = {
   ...files({
-    certFile: "serve clients with TLS, and show this certificate",
+    certFile: "server certificate, which enables TLS for clients",
     keyFile: KEY,
-    caFile: "the authorities that verify clients, and the member in --join"
+    caFile: "CA certificates for verifying client certificates (mTLS) and the server in --join"
   }),
   ...settings,
   authClients: {
@@ -144,7 +144,7 @@ export const server: Table<ServerTls> = {
       name: "tls-auth-clients",
       otherwise: "yes with --tls-ca",
       section: "clients",
-      help: "whether clients must show a certificate: yes, no or optional"
+      help: "whether clients must present a certificate (mTLS): yes, no or optional"
     }
   },
   mode: {

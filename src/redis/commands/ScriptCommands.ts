@@ -89,7 +89,8 @@ export const commands: ReadonlyArray<RedisCommand> = [
   }, [
     ...subcommandsOf("function").map(completed),
     local("function|stats", "", 2, "7.0.0", stats, "Shows the running function, and counts all.", {
-      differs: "Shows what this node has applied, also in a transaction."
+      differs:
+        "Answers from this node's copy of the data, which may be outdated, even in a transaction."
     })
   ])
 ]

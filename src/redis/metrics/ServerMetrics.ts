@@ -54,7 +54,7 @@ const stats: Rows = [
   gauge(
     "instantaneous_ops_per_sec",
     "",
-    "The same per second, of late.",
+    "Recent rate of commands per second.",
     ({ server }) => Math.floor(server.rates.commands.perSecond)
   ),
   counter(
@@ -72,21 +72,21 @@ const stats: Rows = [
   gauge(
     "instantaneous_input_kbps",
     "",
-    "KiB received per second, of late.",
+    "Recent network input, in KiB per second.",
     ({ server }) => server.rates.inputBytes.perSecond / 1024,
     decimals(2)
   ),
   gauge(
     "instantaneous_output_kbps",
     "",
-    "KiB sent per second, of late.",
+    "Recent network output, in KiB per second.",
     ({ server }) => server.rates.outputBytes.perSecond / 1024,
     decimals(2)
   ),
   counter(
     "rejected_connections",
     "rejected_connections_total",
-    "Connections beyond `--max-clients`, or beyond the memory.",
+    "Connections that were rejected because of `--max-clients` or a lack of memory.",
     ({ server }) => server.totals.rejectedConnections
   ),
   counter(
@@ -128,7 +128,7 @@ const stats: Rows = [
   gauge(
     "tracking_total_items",
     "",
-    "Pairs of such a key and a client.",
+    "Tracked keys, counted once for each client.",
     ({ server }) => server.tracking.items
   ),
   gauge(
@@ -146,7 +146,7 @@ const stats: Rows = [
   gauge(
     "near_tracking_items",
     "",
-    "Pairs of such a key and a near cache.",
+    "Tracked keys, counted once for each near cache.",
     ({ server }) => trackersOf(server.store).table.items
   ),
   counter(
@@ -164,13 +164,13 @@ const stats: Rows = [
   counter(
     "total_writes_processed",
     "",
-    "Writes to these sockets.",
+    "Writes to the sockets of clients.",
     ({ server }) => server.totals.outputs
   ),
   counter(
     "acl_access_denied_auth",
     "denied_passwords_total",
-    "Attempts with a wrong password.",
+    "Authentication attempts with a wrong password.",
     ({ server }) => server.totals.deniedPasswords
   )
 ]
@@ -230,20 +230,32 @@ const replication: Rows = [
     (source) => replicas(source).length
   ),
   group<Source, Replica>("slave", "number", replicas, [
-    text("ip", "The host of such a member.", ({ endpoint }) => endpoint.host),
-    text("port", "Its port.", ({ endpoint }) => endpoint.port),
+    text("ip", "Host of a connected follower.", ({ endpoint }) => endpoint.host),
+    text("port", "Redis port of the follower.", ({ endpoint }) => endpoint.port),
     text("state", "Always `online`.", () => "online"),
-    text("offset", "The last entry that it has confirmed.", ({ offset }) => offset),
+    text(
+      "offset",
+      "Index of the last log entry that the follower has acknowledged.",
+      ({ offset }) => offset
+    ),
     text("lag", "Always 0.", () => 0)
   ]),
-  text("master_repl_offset", "Last entry of the log.", ({ server }) => server.status().lastIndex)
+  text(
+    "master_repl_offset",
+    "Index of the last entry in the Raft log.",
+    ({ server }) => server.status().lastIndex
+  )
 ]
 
 const commands = ({ server }: Source) => server.stats.commands
 
 export const table: Table<Source> = {
   Server: [
-    text("redis_version", "The version of Redis whose commands it has.", () => REDIS_VERSION),
+    text(
+      "redis_version",
+      "The version of Redis whose commands the node implements.",
+      () => REDIS_VERSION
+    ),
     text("redis_mode", "Always `standalone`.", () => "standalone"),
     text(
       "run_id",
@@ -260,7 +272,7 @@ export const table: Table<Source> = {
     gauge(
       "uptime_in_days",
       "",
-      "The same in days.",
+      "Uptime in days.",
       (source) => Math.floor(uptimeSeconds(source) / 86_400)
     ),
     gauge(
@@ -280,7 +292,7 @@ export const table: Table<Source> = {
     gauge(
       "maxclients",
       "max_clients",
-      "Limit of these connections.",
+      "Maximum number of client connections.",
       ({ server }) => server.connectionsLimit
     ),
     gauge(
@@ -306,19 +318,19 @@ export const table: Table<Source> = {
     gauge(
       "mem_tracking",
       "memory_tracking_bytes",
-      "Tables of the keys that Redis clients and near caches have read.",
+      "Memory usage for tracking the keys that Redis clients and near caches have read.",
       trackingBytes
     ),
     gauge(
       "mem_clients_normal",
       "memory_clients_bytes",
-      "Buffers, transactions and subscriptions of all connections.",
+      "Memory usage of the buffers, transactions and subscriptions of all connections.",
       ({ server }) => server.clientMemory.bytes
     ),
     gauge(
       "mem_other",
       "memory_other_bytes",
-      "The rest of the process: the program, garbage, and memory that is free for reuse.",
+      "Other memory of the process: the program, garbage, and memory that is free for reuse.",
       otherBytes
     ),
     gauge(
@@ -336,7 +348,7 @@ export const table: Table<Source> = {
     gauge(
       "number_of_libraries",
       "libraries",
-      "The libraries of these functions.",
+      "Number of loaded function libraries.",
       ({ server }) => server.store.scripts.libraries.size
     )
   ],
@@ -352,14 +364,14 @@ export const table: Table<Source> = {
     counter(
       "usec",
       "",
-      "Sum of their durations, in microseconds.",
+      "Total duration of the command's calls, in microseconds.",
       ({ durations }) => durations.sumMicros,
       decimals(0)
     ),
     gauge(
       "usec_per_call",
       "",
-      "Their mean.",
+      "Mean duration of a call, in microseconds.",
       ({ durations }) => durations.sumMicros / Math.max(1, durations.count),
       decimals(2)
     ),

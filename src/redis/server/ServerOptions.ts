@@ -148,7 +148,8 @@ export const table: Table<Checked> = {
     flag: {
       otherwise: "none",
       section: "clients",
-      help: "work after which a script that this node has received is stopped and undone"
+      help: "limit for the work of a Lua script that is sent to this node. A script that " +
+        "exceeds it is stopped and undone"
     }
   },
   notifyKeyspaceEvents: {
