@@ -11,7 +11,7 @@ import type { Access, Answer, Cancel, Failure } from "./Access.js"
 const LATE: Failure = {
   _tag: "Refused",
   reason: "Behind",
-  message: "no answer within requestTimeout: the read has waited for this program's earlier " +
+  message: "the read timed out (requestTimeout) while it waited for this program's earlier " +
     "writes of its keys. Check that the cluster is up, or begin fewer writes at once"
 }
 

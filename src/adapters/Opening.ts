@@ -7,7 +7,7 @@ import type { OpenCache } from "../promise/PromiseCache.js"
  */
 export type Given = OpenCache | PromiseLike<OpenCache>
 
-const NO_CACHE = "this is no cache of raftcache. Pass one of connect, open or openMemory"
+const NO_CACHE = "expected the cache that connect(), open() or openMemory() returns"
 
 /** If it rejects, each use does, and nothing is unhandled. */
 export const cacheOf = (given: Given): Promise<OpenCache> => {

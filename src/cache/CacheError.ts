@@ -100,11 +100,13 @@ export class Undecodable extends Data.TaggedError("Undecodable")<{
 }> {}
 
 const why: Record<Unavailable["reason"], string> = {
-  NoLeader: "no leader was found in time. Check that a majority of the nodes runs and is reachable",
+  NoLeader: "no leader was found in time. Check that a quorum (a majority of the nodes) runs " +
+    "and is reachable",
   Overloaded: "too many requests are waiting. Try again later",
   Behind: "this node is behind the leader and has not caught up in time. Ask another node",
   Stopping: "this node is stopping. Ask another node",
-  OutOfMemory: "the write does not fit under the memory limit. Delete keys, or raise the limit"
+  OutOfMemory:
+    "the write does not fit under the memory limit (OOM). Delete keys, or raise the limit"
 }
 
 export const unavailable = (

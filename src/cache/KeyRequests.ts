@@ -30,7 +30,9 @@ export const entryOf = (
   const { revision, value } = stored
   return typeof value !== "string"
     ? Either.right(Option.some({ value, revision }))
-    : Arguments.invalid(`${name} holds a ${value}`)
+    : Arguments.invalid(
+      `WRONGTYPE: the key ${name} holds a ${value}, not a string. Use command() to read it`
+    )
 }
 
 export const copyOf = ({ revision, value }: Entry): Entry => ({

@@ -355,7 +355,11 @@ export const singleton = <A, E, R>(
       if (error instanceof LeaseLost && error.lease === name) continue
       const isOutage = isAsking && error instanceof Unavailable
       if (!isOutage) return yield* Effect.fail(error as E | ReadError)
-      if (!hasWarned) yield* Effect.logWarning(`the singleton ${name} waits: ${error.message}`)
+      if (!hasWarned) {
+        yield* Effect.logWarning(
+          `the singleton ${name} waits, because it cannot acquire its lease: ${error.message}`
+        )
+      }
       hasWarned = true
       yield* Effect.sleep(ASK_AGAIN_MILLIS)
     }

@@ -8,12 +8,12 @@ import { INTERVAL_MILLIS } from "../live/Warnings.js"
 const SHOWN_CHARACTERS = 400
 
 const WHAT: Readonly<Record<Mishap, string>> = {
-  Unavailable: "is taken from its source, without the cache",
-  Undecodable: "cannot be decoded, and is taken from its source",
+  Unavailable: "is loaded without caching, because the cache is unavailable",
+  Undecodable: "cannot be decoded, and is loaded again",
   NotStored: "is returned, but not stored",
   Altered: "will not come back from the cache as it was loaded",
   NotRefreshed: "could not be refreshed, and the old one stays in use",
-  NotLoaded: "could not be loaded, after its callers had gone",
+  NotLoaded: "could not be loaded, and no caller was still waiting",
   NotInvalidated: "may not have been invalidated"
 }
 

@@ -185,10 +185,10 @@ export interface Settings {
 
 const NO_ANSWER = "no answer within the timeout of the call. Try again, or raise the timeout"
 
-const LATE = "no answer in time: the write may have happened, or may still happen"
+const LATE = "the write timed out. It may have been applied, or may still be applied"
 
-const REPLY_LOST = "the write has happened, but its long reply was lost with the connection, " +
-  "or did not fit the node's memory. Read the keys again"
+const REPLY_LOST = "the write was applied, but its large reply was lost with the connection, or " +
+  "did not fit the node's memory. Read the keys again"
 
 const tooLong = ({ length }: Uint8Array): Invalid | undefined =>
   length > Command.LIMIT_BYTES

@@ -72,7 +72,8 @@ const portTaken = (port: number): RedisServer.RedisServerError =>
   new RedisServer.RedisServerError({
     reason: "AddressInUse",
     message:
-      `port ${port} of ${HOST} is taken by another process. Stop it, or choose another --port`,
+      `port ${port} of ${HOST} is already in use (EADDRINUSE). Stop the process that uses it, ` +
+      "or choose another --port",
     cause: undefined
   })
 

@@ -28,7 +28,9 @@ export const starting = (
     )
     const otherwise = source === MachineMemory.OPTION ? "" : ". --machine-memory overrules that"
     const mebibytes = Math.floor(bytes / 2 ** 20)
-    yield* Effect.logInfo(`has ${mebibytes} MiB of memory, according to ${source}${otherwise}`)
+    yield* Effect.logInfo(
+      `this node has ${mebibytes} MiB of memory, according to ${source}${otherwise}`
+    )
   })
 
 /**
@@ -67,7 +69,9 @@ export const hangUps: Effect.Effect<ReloadRequests["Type"]> = Effect.map(
   Queue.dropping<void>(1),
   (signals) => {
     process.on("SIGHUP", () => void signals.unsafeOffer())
-    const log = Effect.logInfo("received SIGHUP, and reads any users file and certificates again")
+    const log = Effect.logInfo(
+      "received SIGHUP: reloading the users file and TLS certificates, if any"
+    )
     return { next: Effect.zipRight(signals.take, log) }
   }
 )
@@ -85,8 +89,8 @@ export const untilStopped = <A, E, R>(run: Effect.Effect<A, E, R>) =>
       process.prependOnceListener(signal, remember)
     }
     return run.pipe(
-      Effect.onInterrupt(() => Effect.logInfo(`received ${received}, and stops`)),
+      Effect.onInterrupt(() => Effect.logInfo(`received ${received}: shutting down`)),
       Effect.scoped,
-      Effect.onInterrupt(() => Effect.logInfo("has stopped"))
+      Effect.onInterrupt(() => Effect.logInfo("shutdown complete: this node has stopped"))
     )
   })

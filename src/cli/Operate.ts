@@ -122,10 +122,9 @@ const unexpectedArguments = (name: string, operands: ReadonlyArray<string>): str
 const describeReset = (millis: number): string =>
   millis === 0
     ? "the log's time is not ahead, so nothing was changed\n"
-    : `removed all that had expired, and set the log's time back by ${
-      Math.ceil(millis / 1000)
-    } s\n` +
-      "Deadlines that were set meanwhile stay late: delete such locks, or set their TTLs again\n"
+    : `removed all expired data, and set the log's time back by ${Math.ceil(millis / 1000)} ` +
+      "s\nKeys that got a TTL while the clock was ahead will expire too late: delete them, or " +
+      "set their TTLs again\n"
 
 const requests: Readonly<Record<string, (operands: ReadonlyArray<string>) => Request | string>> = {
   status: (operands) =>

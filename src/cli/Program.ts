@@ -96,8 +96,9 @@ export const describe = (
 ): string => {
   const failure = Cause.failureOption(cause)
   if (failure._tag === "None") {
-    return `raftcache: stopped by a defect, please report it:\n${Cause.pretty(cause)}\n` +
-      `raftcache ${VERSION}, Node.js ${process.version}, ${process.platform} ${process.arch}\n`
+    return "raftcache: crashed because of a bug, please report " +
+      `it:\n${Cause.pretty(cause)}\nraftcache ${VERSION}, Node.js ${process.version}, ` +
+      `${process.platform} ${process.arch}\n`
   }
   const hint = isUsage(failure.value) ? `\nsee ${helpFor(argv)}` : ""
   return `raftcache: ${TypedText.conceal(failure.value.message)}${hint}\n`

@@ -170,7 +170,7 @@ const requireLostMajority = (
     return new RecoverError({
       message: alive.length === 0
         ? `no recovery is needed, because ${nodeId} is the only voter. Start it`
-        : `no recovery is needed, because ${nodeId} and ${alive.join(" and ")} are a majority. ` +
+        : `no recovery is needed, because ${nodeId} and ${alive.join(" and ")} are a quorum. ` +
           `Start ${nodeId}, and no data will be lost${lostPowerHint(configuration, others)}`
     })
   }
@@ -213,7 +213,7 @@ const requireStopped = (
   return new RecoverError({
     message: alive.length > 0
       ? `nothing was changed, because the old cluster still runs. Stop ${alive.join(" and ")}`
-      : "nothing was changed, because --force is missing. Add it to give up these entries"
+      : "nothing was changed, because --force is missing. Add it to discard these entries"
   })
 }
 

@@ -21,9 +21,9 @@ export class WalError extends Data.TaggedError("WalError")<{ readonly message: s
 const ACTIONS = ["inspect", "verify", "replay", "keys"] as const
 
 const WHILE_RUNNING =
-  "the check has failed, but the node runs, and may have replaced a file meanwhile. " +
-  "Do not stop it: \"raftcache backup\" at this node makes it check and mend its files. " +
-  "Then verify again"
+  "the check has failed, but the node runs, and may have replaced a file meanwhile. Do not stop " +
+  `it: "raftcache backup" at this node makes it check and repair its files. Then verify ` +
+  "again"
 
 export const run = (
   argv: ReadonlyArray<string>

@@ -233,7 +233,7 @@ const verdict = ({ isRunning, survey }: Report): ReadonlyArray<string> => {
     `${many(bytes, "byte")}, ${last}, ${describeHardState(hardState)}`,
     ...(snapshot === undefined ? [] : [
       `snapshot ${snapshot.file}: up to entry ${snapshot.id.index} of term ${snapshot.id.term}, ` +
-      `${many(snapshot.sizeBytes, "byte")}, sound${withoutEntries(baseIndex)}`
+      `${many(snapshot.sizeBytes, "byte")}, intact${withoutEntries(baseIndex)}`
     ]),
     ...(torn === undefined ? [] : [
       `${torn.file}, byte ${torn.wholeBytes}: ${torn.sizeBytes - torn.wholeBytes} bytes ` +

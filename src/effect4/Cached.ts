@@ -58,7 +58,8 @@ const exposed = (error: unknown): unknown => {
   return error instanceof RaftCacheError ? CacheError.of(error) : error
 }
 
-const NO_EFFECT = "the load is not an effect. Return one such as Effect.promise(() => load(id))"
+const NO_EFFECT =
+  "the result of load is not an effect. Return one such as Effect.promise(() => load(id))"
 
 /** The load in which an effect runs. */
 const CurrentLoad = Context.Reference<Loading.Load | undefined>("raftcache/CurrentLoad", {

@@ -33,7 +33,8 @@ export const logAheadMillis = ({ nowMillis = Infinity }: Status, { timeMillis }:
 
 export const describeLogAhead = (seconds: number, node: string): string =>
   `the log's time is ${Math.round(seconds)} s ahead of the clock of ${node}, and no key expires ` +
-  "until the leader's clock gets there. If the clocks are right, run: raftcache reset-time"
+  "until the leader's clock reaches that time. If the clocks are right, run: raftcache " +
+  "reset-time"
 
 interface Alarm {
   /** Until it has lasted this long, the alarm is a warning, or is not logged if it `isQuiet`. */
@@ -48,16 +49,16 @@ const alarms: ReadonlyArray<Alarm> = [{
   find: ({ clockErrorMillis: millis = 0 }) =>
     millis !== 0 &&
     `the clock of this machine is ${Math.round(Math.abs(millis) / 1_000)} s ` +
-      `${millis > 0 ? "ahead of" : "behind"} those of a majority of the voters, so the node uses ` +
-      "their time. Synchronize the clock",
-  ended: "uses its own clock again"
+      `${millis > 0 ? "ahead of" : "behind"} the clocks of a majority of the voters, so the ` +
+      "node uses their time. Correct the clock skew with NTP",
+  ended: "the clock skew has ended: this node uses its own clock again"
 }, {
   errorAfterMillis: LASTING_MILLIS,
   find: (status, store) => {
     const millis = logAheadMillis(status, store)
     return millis > 0 && describeLogAhead(millis / 1_000, "this node")
   },
-  ended: "the log's time is no longer ahead"
+  ended: "the log's time is no longer ahead of the clock: keys expire normally again"
 }, {
   errorAfterMillis: 0,
   find: ({ comparing }) =>
@@ -68,17 +69,17 @@ const alarms: ReadonlyArray<Alarm> = [{
   find: ({ busy, hasDiverged = false }) =>
     hasDiverged && "this replica has diverged: a Lua script ran differently than on the leader. " +
       `Its requests fail, because ${busy}`,
-  ended: "applies the log again"
+  ended: "this node applies the log again"
 }, {
   errorAfterMillis: LASTING_MILLIS,
   find: ({ slowFollowers = [] }) =>
     slowFollowers.length > 0 && slowFollowers.map(SlowFollowers.describe).join(". "),
-  ended: "no longer has a follower that is too slow for the writes"
+  ended: "this node no longer has a follower that is too slow for the writes"
 }, {
   errorAfterMillis: LASTING_MILLIS,
   find: ({ heartbeatDelayMillis: millis = 0, id }) =>
     millis > 0 && SlowLeader.describe(id, millis / 1_000),
-  ended: "no longer leads over congested links"
+  ended: "this node is no longer a leader with congested network links"
 }, {
   errorAfterMillis: FULL_MILLIS,
   isQuiet: true,
@@ -94,7 +95,7 @@ const gistOf = (message: string): string => message.replace(/[\d.]+ s |[\d.]+ MB
  */
 const reportDefect = ({ stopped }: Node["Type"]): Effect.Effect<void> =>
   Effect.catchAllDefect(Effect.ignore(stopped), (defect) => {
-    const text = `version ${VERSION} was stopped by a defect, please report it`
+    const text = `raftcache ${VERSION} crashed because of a bug, please report it`
     return Effect.delay(Effect.logError(`${text}: ${Cause.pretty(Cause.die(defect))}`), POLL_MILLIS)
   })
 

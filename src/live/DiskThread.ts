@@ -64,9 +64,9 @@ export const make: Effect.Effect<Calls, never, Scope.Scope> = Effect.suspend(() 
     Effect.catchAll(({ message }) =>
       Effect.as(
         Effect.logWarning(
-          `cannot start a thread for the log (${message}). Its syncs wait in the thread pool of ` +
-            "Node.js, behind the application's work with crypto, zlib and files. If writes are " +
-            "slow, raise UV_THREADPOOL_SIZE"
+          `cannot start a thread for the write-ahead log (${message}). Its fsyncs wait in the ` +
+            "thread pool of Node.js, behind the application's work with crypto, zlib and " +
+            "files. If writes are slow, raise UV_THREADPOOL_SIZE"
         ),
         pool
       )
@@ -95,7 +95,10 @@ const callsOf = (thread: Worker): Calls => {
     ending ??= error
     for (const done of waiting.splice(0)) done(ending)
   }
-  thread.on("error", end).on("exit", () => end(new Error("the thread of the log has ended")))
+  thread.on("error", end).on(
+    "exit",
+    () => end(new Error("the worker thread of the write-ahead log has exited"))
+  )
   thread.on("message", (failure: Failure | null) => {
     waiting.shift()?.(failure && Object.assign(new Error(failure.message), failure))
   })

@@ -39,8 +39,8 @@ export const describe = (
     ? `no leader for ${seconds} s, although connected to all members (${others.join(", ")}). ` +
       `Check their log output. ${consequence}`
     : `no leader for ${seconds} s: no connection to ${missing.join(" and ")}. ${consequence}. ` +
-      "Start the members that are down: a majority must run. If they run, read their warnings, " +
-      "and check that this machine can reach their addresses"
+      "Start the members that are down: a quorum (a majority of the voters) must run. If they " +
+      "run, read their warnings, and check that this machine can reach their addresses"
 }
 
 export const layer = (electionTimeoutMillis: number): Layer.Layer<never, never, Node | Endpoints> =>

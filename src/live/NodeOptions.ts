@@ -225,7 +225,8 @@ export const warnOfOpenPort = ({ bind, options }: Valid): Effect.Effect<void> =>
   const isClosed = secret !== undefined && clusterTls === "require"
   if (isClosed || HostName.isLoopback(bind.host)) return Effect.void
   return Effect.logWarning(
-    `whoever reaches ${Members.formatAddress(bind)} can read and change all data, because this ` +
+    `anyone who can connect to ${Members.formatAddress(bind)} can read and change all data, ` +
+      "because this " +
       (secret === undefined
         ? "node has no secret. Give all nodes one with --cluster-secret-file (option secret), " +
           "or let only the members reach this port"
@@ -246,9 +247,9 @@ export const warnOfSync = (
   const { configuration } = EffectiveConfiguration.recovered(first, entries)
   if (sync !== undefined || configuration.sync === undefined) return Effect.void
   return Effect.logWarning(
-    "the cluster syncs its logs only once a second, because a leader had the option sync. This " +
-      "node does not have it, and keeps that mode. Set sync (--sync) on all nodes: to everysec " +
-      "if the mode is intended, and otherwise to always"
+    "the cluster fsyncs its logs only once a second, because a leader was started with --sync " +
+      "everysec. This node has no sync option, and keeps that mode. Set sync (--sync) on all " +
+      "nodes: to everysec if the mode is intended, and otherwise to always"
   )
 }
 

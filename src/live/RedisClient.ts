@@ -72,7 +72,7 @@ const noAnswer = (
 const WRONG_PORT = "Use the node's Redis port (--redis), not its peer port"
 
 /** Why a connection is closed before any reply. A container's published port is such a proxy. */
-const BEHIND_PROXY = "A proxy does that while its node is down. Check that the node runs"
+const BEHIND_PROXY = "A proxy closes connections while its node is down. Check that the node runs"
 
 const CHECK_PORT = "If it does, check that this is its Redis port (--redis)"
 
@@ -83,8 +83,8 @@ const CHECK_TLS = "If the server does not speak TLS, write the address as redis:
 
 const needsTls = (address: Address): string => {
   const at = Members.formatAddress(address)
-  return `${at} requires TLS. Write the address as rediss://${at}, and give the authority of ` +
-    "its certificate with --tls-ca"
+  return `${at} requires TLS. Write the address as rediss://${at}, and pass the CA certificate ` +
+    "with --tls-ca"
 }
 
 /** How the error begins with which a node answers a client that does not speak TLS. */
@@ -112,7 +112,7 @@ const TLS_ADVICE: ReadonlyArray<readonly [code: RegExp, advice: string]> = [
   [/_ALERT_/, GIVE_CERTIFICATE],
   [/ALTNAME/, "Use a name or an address that the server's certificate lists"],
   [/CERT_HAS_EXPIRED|CERT_NOT_YET_VALID/, "Renew the server's certificate, or correct the clock"],
-  [/CERT|SIGNATURE|INVALID_CA/, "Give the authority of the server's certificate with --tls-ca"]
+  [/CERT|SIGNATURE|INVALID_CA/, "Pass the CA certificate with --tls-ca"]
 ]
 
 const refused = (message: string) => new RedisClientError({ reason: "Refused", message })

@@ -194,7 +194,7 @@ const addressesOf = ({ at, password, user }: Options, tls: TlsFiles.Given | unde
     // What the first address says holds for the others, too, unless they say it themselves.
     const isTls = first.isTls ?? tls !== undefined
     if (urls.some((url) => (url.isTls ?? isTls) !== isTls) || (tls !== undefined && !isTls)) {
-      return yield* Either.left("redis:// does not go with TLS. Write rediss:// in each address")
+      return yield* Either.left("redis:// cannot be used with TLS. Write rediss:// in each address")
     }
     const login = { user: first.user ?? user, password: first.password ?? password }
     if (login.user !== undefined && login.password === undefined) {

@@ -40,7 +40,7 @@ export class NodeLog {
         this.#isLeader = true
         return [info("is now the leader")]
       case "LeaderKnown":
-        return [info(`accepts ${event.leader} as leader`)]
+        return [info(`this node accepts ${event.leader} as leader`)]
       case "BecameFollower": {
         const wasLeader = this.#isLeader
         this.#isLeader = false
@@ -64,19 +64,24 @@ export class NodeLog {
         return [info(`${event.to} is far behind: sending it the snapshot up to ${event.snapshot}`)]
       case "Installed":
         return [
-          info(`was far behind: loaded the leader's snapshot up to entry ${event.snapshot}`)
+          info(
+            `this node was far behind: loaded the leader's snapshot up to entry ${event.snapshot}`
+          )
         ]
       case "ConfigurationChanged":
         return this.#membersChanged(event)
       case "TransferBegun":
-        return [info(`hands leadership over to ${event.to}`)]
+        return [info(`transferring leadership to ${event.to}`)]
       case "Transferred":
-        return [info(`handed leadership over to ${event.to}`)]
+        return [info(`transferred leadership to ${event.to}`)]
       case "TransferAbandoned":
-        return [info(`could not hand leadership over to ${event.to}: ${failures[event.why]}`)]
+        return [info(`could not transfer leadership to ${event.to}: ${failures[event.why]}`)]
       case "Rejoined":
         return [
-          info("has caught up after a possible loss of entries: its vote counts normally again")
+          info(
+            "this node has caught up after a possible loss of entries: its vote counts " +
+              "normally again"
+          )
         ]
       case "MayHaveLostEntries":
         return [[
@@ -155,7 +160,7 @@ export const warnIfRemoved = ({ config: { id }, configuration }: State): Effect.
  */
 export const warnIfIncomplete = ({ log, rejoining }: State): Effect.Effect<void> =>
   rejoining === undefined ? Effect.void : Effect.logWarning(
-    "this machine may have lost power, or a sync of the log has failed. The log is synced once " +
-      `a second, so it may lack entries after ${log.last}. Until the node has caught up with a ` +
-      "leader, its vote counts only if all members vote for the same node"
+    "this machine may have lost power, or an fsync of the log has failed. The log is synced " +
+      `once a second, so it may lack entries after ${log.last}. Until the node has caught up ` +
+      "with a leader, its vote counts only if all members vote for the same node"
   )

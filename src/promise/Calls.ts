@@ -139,7 +139,7 @@ export const run = async <A, R>(
 }
 
 /** The abort reason when a loop over a stream is left. A pending `next()` then returns `DONE`. */
-const LEFT = Symbol("the loop was left")
+const LEFT = Symbol("the for await loop has ended")
 
 const DONE = { done: true, value: undefined } as const
 

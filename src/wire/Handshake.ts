@@ -228,10 +228,8 @@ export const NOT_A_NODE = "the other side is not a raftcache node, or this is th
 const wrongNode = (from: string, wanted: string, found: string): Refused =>
   refuse(
     "WrongNode",
-    `${from} looks for ${printable(wanted)} at the address of ${
-      printable(found)
-    }. Correct the address of ` +
-      `${printable(wanted)} in --peers of ${from}`
+    `${from} tried to connect to ${printable(wanted)}, but reached ${printable(found)} at that ` +
+      `address. Correct the address of ${printable(wanted)} in --peers of ${from}`
   )
 
 const FOREIGN_TEXT_LIMIT = 64

@@ -43,5 +43,5 @@ it("beyond the tags that can wait for the first connection, pages are still inva
     await expect(connection.invalidate(tags, 0)).rejects.toThrow("not open yet")
     await cluster.sleep(3_000)
     expect(await cache.getMany(keys)).toEqual([undefined, undefined, undefined, "old"])
-    expect(errors.join()).toContain("too many tags")
+    expect(errors.join()).toContain("too many tag invalidations")
   }))

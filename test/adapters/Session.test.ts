@@ -164,7 +164,9 @@ it.each([
 })
 
 it("refuses what is no cache, and a wrong option", () => {
-  expect(() => new SessionStore({ client: cache } as never)).toThrow(/no cache of raftcache/)
+  expect(() => new SessionStore({ client: cache } as never)).toThrow(
+    /expected the cache that connect/
+  )
   expect(() => new SessionStore(cache, { client: 1 } as never)).toThrow(/no option client/)
   expect(() => new SessionStore(cache, { ttl: "1d" } as never)).toThrow(/Pass milliseconds/)
 })

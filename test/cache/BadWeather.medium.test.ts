@@ -94,7 +94,7 @@ describe("cached", () => {
           const strict = RaftCache.cached({ ...options, ifUnavailable: "fail" })
           expect((yield* Effect.flip(on(process, strict.get(1))))._tag).toBe("Unavailable")
           expect(yield* millisOf(on(process, get(1)))).toBeLessThan(110)
-          expect(warnings).toEqual([expect.stringMatching(/"p:1" is taken from its source/)])
+          expect(warnings).toEqual([expect.stringMatching(/"p:1" is loaded without caching/)])
           yield* Effect.zipRight(ClusterTest.heal, Effect.sleep("6 seconds"))
           expect(yield* on(process, get(1))).toBe(1)
         })
@@ -181,7 +181,7 @@ describe("cached", () => {
         const steps = [["n1", 0], ["n1", 2_500], ["c1", 100], ["c1", 1_200]] as const
         const calls = steps.map(([process, millis]) => Effect.delay(on(process, get(1)), millis))
         expect(yield* Effect.all(calls)).toEqual([1, 1, 1, 3])
-        expect(warnings).toEqual([expect.stringContaining("has not answered within maxWait")])
+        expect(warnings).toEqual([expect.stringContaining("has not returned within maxWait")])
       })
   )
 
@@ -234,7 +234,7 @@ describe("getOrSet", () => {
         expect(yield* on("c1", getOrSet("a", make, { ttl: "1s", staleFor: "1h" }))).toBe("old")
         yield* Effect.sleep("6 seconds")
       }
-      expect(warnings).toEqual([expect.stringContaining("has not answered within maxWait")])
+      expect(warnings).toEqual([expect.stringContaining("has not returned within maxWait")])
     }))
 
   scenario("computes again if two computations hang", () =>

@@ -181,7 +181,7 @@ describe("a key holds the value of its own id", () => {
       expect(yield* anywhere(0, Effect.timeout(calls, 3 * REQUESTS))).toEqual(
         Array.replicate(1, 10)
       )
-      expect(errors[0]).toMatch(/its id has changed/)
+      expect(errors[0]).toMatch(/the id object was mutated/)
     })
   )
 })

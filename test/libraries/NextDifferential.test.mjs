@@ -306,7 +306,7 @@ describe.each(["classic", "components"])("a site with the model %s", (model) => 
 
     await cache.keys.deletePrefix(prefix)
     expect([await statuses(one), await statuses(one)]).toEqual([[500, 500, 500], [200, 200, 200]])
-    await until(() => one.child.output.match(/onError .* that of the build/g)?.length === 3)
+    await until(() => one.child.output.match(/onError .* `next build` is served/g)?.length === 3)
 
     await other.change({}, "path", "/")
     await until(async () => (await one.ask("/")).status === 500)

@@ -31,8 +31,8 @@ describe("a follower that cannot catch up", () => {
         slowFollowers: [{ id: "n3", taken, written: 9e6 }]
       })))
       assert.deepStrictEqual(lines.map((line) => line.split(". ")[0]), [
-        "WARN n3 cannot catch up: it takes 2.5 MB/s, and clients write 9 MB/s",
-        "INFO no longer has a follower that is too slow for the writes"
+        "WARN n3 cannot catch up: it replicates only 2.5 MB/s, and clients write 9 MB/s",
+        "INFO this node no longer has a follower that is too slow for the writes"
       ])
     }))
 })
@@ -44,7 +44,9 @@ describe("a leader with congested links", () => {
         [1_200, 900].map((heartbeatDelayMillis) => ({ id: "n1", heartbeatDelayMillis }))
       )
       assert.match(warning!, /^WARN .* n1 are congested: .* 1\.2 s .* raftcache transfer ID/)
-      assert.deepStrictEqual(rest, ["INFO no longer leads over congested links"])
+      assert.deepStrictEqual(rest, [
+        "INFO this node is no longer a leader with congested network links"
+      ])
     }))
 })
 

@@ -42,8 +42,8 @@ describe("the option at", () => {
     [
       [{ at: "" }, /give an address/],
       [{ at: "redis://a/2" }, /only the database 0/],
-      [{ at: "rediss://a,redis://b" }, /does not go with TLS/],
-      [{ at: "redis://a", tls: {} }, /does not go with TLS/],
+      [{ at: "rediss://a,redis://b" }, /cannot be used with TLS/],
+      [{ at: "redis://a", tls: {} }, /cannot be used with TLS/],
       [{ at: "a:1", user: "ann" }, /no password/],
       [{ at: "redis://ann:hidden%@a" }, /^at: the URL is not like(?!.*hidden)/]
     ] as const
@@ -79,9 +79,9 @@ describe("a link that cannot be used", () => {
           closed: ({ message }) => resume(Effect.succeed(message))
         })
       )
-      expect(yield* failure).toMatch(/A proxy does that.*check that this is its Redis port/)
+      expect(yield* failure).toMatch(/A proxy closes.*check that this is its Redis port/)
       expect(yield* failure).toMatch(/The connection was lost/)
-      expect(yield* failure).toMatch(/A proxy does that.*Check that the node runs$/)
+      expect(yield* failure).toMatch(/A proxy closes.*Check that the node runs$/)
     }))
 
   it.scopedLive("says what is wrong with the user", () =>

@@ -68,7 +68,7 @@ describe("the log of a node", () => {
         why: "Unreachable"
       } as const
       assert.deepStrictEqual(yield* linesOf(abandoned), [
-        "could not hand leadership over to n2: it does not answer"
+        "could not transfer leadership to n2: it does not answer"
       ])
     }))
 })

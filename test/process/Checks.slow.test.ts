@@ -65,7 +65,7 @@ describe("a clock that is a day ahead", () => {
     const { n1, n3 } = await withOddNode("n3")
     await send(n3, "SET", "session", "ann", "EX", "3600")
     await setClock(n3, true)
-    await n3.program.said(/clock of this machine is 8640. s ahead of those of a majority/)
+    await n3.program.said(/clock of this machine is 8640. s ahead of the clocks of a majority/)
     const [seconds] = await send(n3, "TIME") as Array<string>
     expect(Math.abs(Number(seconds) - Date.now() / 1_000)).toBeLessThan(3_600)
     expect((await run(`doctor ${at(n1)}`)).text).toMatch(
@@ -97,7 +97,7 @@ describe("a replica that differs", () => {
     expect(await run(`doctor --compare ${at(n1)}`))
       .toMatchObject({ code: 1, text: expect.stringMatching("the data of n3 differ") })
     for (const { program } of cluster.nodes) await program.said(/the data of n3 differ/)
-    await n3.program.said(/handed leadership over/)
+    await n3.program.said(/transferred leadership/)
     expect(await Http.get(n3, "/readyz")).toEqual([503, expect.stringMatching("n3 differ")])
 
     await send(n1, "RAFT", "SNAPSHOT")

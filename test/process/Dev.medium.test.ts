@@ -89,7 +89,7 @@ describe("raftcache dev", () => {
     assert.deepStrictEqual(await ready(program), [wanted!])
     const second = new Program(words)
     assert.deepStrictEqual(await second.ended, { code: 1, signal: null })
-    assert.include(second.output, `port ${wanted} of 127.0.0.1 is taken by another process`)
+    assert.include(second.output, `port ${wanted} of 127.0.0.1 is already in use (EADDRINUSE)`)
     assert.deepStrictEqual(await program.signal("SIGINT"), { code: 0, signal: null })
   })
 })

@@ -102,7 +102,7 @@ describe("a node with --http", () => {
     assert.strictEqual((await program.ended.finally(() => other.close())).code, 1)
     assert.include(
       program.output,
-      `raftcache: port ${port} of 127.0.0.1 is taken by another process`
+      `raftcache: port ${port} of 127.0.0.1 is already in use (EADDRINUSE)`
     )
   })
 })

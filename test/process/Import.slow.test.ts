@@ -162,7 +162,7 @@ describe("import --follow", () => {
     await program.said(FOLLOWING)
     await master.redis.signal("SIGKILL")
     assert.strictEqual((await program.signal("SIGINT")).code, 1)
-    assert.include(program.output, "a replica that does not hear from its master")
+    assert.include(program.output, "a replica that has lost the link to its master")
   })
 
   it("follows all masters of a Redis Cluster", async (context) => {

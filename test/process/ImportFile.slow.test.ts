@@ -94,7 +94,7 @@ describe("import from a file", () => {
     writeFileSync(file, bytes.subarray(0, -1_000))
     const cut = importing(file, node)
     assert.strictEqual((await cut.ended).code, 1)
-    assert.match(cut.output, /dump.rdb: at byte \d+: .*cut off.* came as far as 2 keys/)
+    assert.match(cut.output, /dump.rdb: at byte \d+: .*cut off.* 2 keys were imported/)
     assert.deepStrictEqual(await target.sendAll([["DBSIZE"], ["SELECT", "1"], ["DBSIZE"]]), [
       2,
       "OK",
@@ -104,7 +104,7 @@ describe("import from a file", () => {
     writeFileSync(file, bytes)
     const damaged = importing(file, node)
     assert.strictEqual((await damaged.ended).code, 1)
-    assert.match(damaged.output, /the checksum is wrong.* came as far as 3 keys/)
+    assert.match(damaged.output, /the checksum is wrong.* 3 keys were imported/)
   })
 
   it("reads a pipe, and gzip unless it is cut off", async (context) => {

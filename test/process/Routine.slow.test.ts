@@ -35,10 +35,12 @@ describe.runIf(Certificates.hasOpenssl)("SIGHUP", () => {
     writeFileSync(users, textOf({ bob: "" }))
     for (const file of ["certFile", "keyFile"] as const) copyFileSync(renewed[file], pair[file])
     void node.program.signal("SIGHUP")
-    await node.program.said(/read the users file again[^]*read the files for TLS again/)
+    await node.program.said(/reloaded the users file[^]*reloaded the TLS files/)
     writeFileSync(users, "")
     void node.program.signal("SIGHUP")
-    await node.program.said(/the previous users stay in force: the file lists no users/)
+    await node.program.said(
+      /cannot reload the users file, so the previous users stay in force: the file lists no users/
+    )
     assert.strictEqual(await (await node.connect()).send("AUTH", "bob", PASSWORD), "OK")
   })
 })

@@ -127,6 +127,6 @@ describe("the shop", () => {
     for (const program of new Set([leader, ...shop.programs.values()])) {
       assert.deepStrictEqual(await program.signal("SIGTERM"), { code: 0, signal: null })
     }
-    assert.match(leader.output, /hands leadership over to n\d/)
+    assert.match(leader.output, /transferring leadership to n\d/)
   })
 })

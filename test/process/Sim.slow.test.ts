@@ -61,7 +61,7 @@ describe("raftcache sim (built by npm run build)", () => {
   it.each([
     ["--seed all", /^raftcache: --seed: .*\nsee raftcache sim --help\n$/],
     ["--replay none.json", /^raftcache: --replay: none.json: .*no such file.*\nsee raftcache/],
-    ["--seed 1 --minutes 1", /--seed and --minutes do not go together/]
+    ["--seed 1 --minutes 1", /--seed and --minutes cannot be used together/]
   ])("exits with code 2 for: %s", async (words, why) => {
     const { code, output } = await simulate(words)
     assert.strictEqual(code, 2, output)

@@ -128,7 +128,7 @@ describe("a node in a small container", () => {
       for (let batch = 0; batch < 24; batch++) await write(client, batch)
       await once(await stall(node, encode(["MGET", ...times(3_000, String)])), "readable")
     }
-    await node.program.said(/its long reply/)
+    await node.program.said(/large reply/)
   })
 
   it("outlives a message that matches many patterns with many sets", async () => {
@@ -138,7 +138,7 @@ describe("a node in a small container", () => {
     await reaches(client, "pubsub_patterns", (count) => count === patterns.length)
     await client.send("PUBLISH", "a".repeat(81), text(15_000))
     await reaches(client, "pubsub_patterns", (count) => count === 0)
-    await node.program.said(/bytes of messages wait for it/)
+    await node.program.said(/bytes of messages wait in its output buffer/)
   })
 
   it("bounds short writes that store much, in a transaction, a script or a pipeline", async () => {

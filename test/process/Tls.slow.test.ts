@@ -57,7 +57,7 @@ describe.runIf(Certificates.hasOpenssl)("a node with TLS", () => {
     await eventually(() => answersAs("localhost"))
 
     copyFileSync(renewed.keyFile, server.keyFile)
-    await node.program.said(/read the files for TLS again/)
+    await node.program.said(/reloaded the TLS files/)
     await eventually(() => answersAs("renewed.test"))
 
     issue("node", { days: -1 })

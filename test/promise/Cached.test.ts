@@ -454,7 +454,7 @@ describe("a load", () => {
 })
 
 it.each([
-  [{ load: undefined }, /nothing that loads/],
+  [{ load: undefined }, /load or loadMany is missing/],
   [{ ttl: undefined }, /ttl: undefined is not a duration/],
   [{ prefix: 1 }, /the prefix is a number/],
   [{ stalefor: 1 }, /no option stalefor.*staleFor/],

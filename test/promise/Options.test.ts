@@ -73,7 +73,7 @@ describe("a cluster whose log has the sync mode everysec", () => {
       const data = yield* temporaryFolder
       assert.deepStrictEqual(yield* run(alone(data, { sync: "everysec" }), "everysec"), [])
       const unset = yield* run(alone(data, {}), "everysec")
-      assert.match(unset.join("\n"), /^the cluster syncs its logs only once a second.*always$/)
+      assert.match(unset.join("\n"), /^the cluster fsyncs its logs only once a second.*always$/)
       const wrong = yield* run(alone(data, { sync: "alwys" }), "always")
       assert.match(wrong.join("\n"), /^sync: "alwys" .* The node uses "always"$/)
       assert.deepStrictEqual(yield* run(alone(data, {}), "always"), [])

@@ -52,7 +52,12 @@ const encodeAlone = (command: Exclude<Batched, { _tag: "ShareClaim" }>): Uint8Ar
   return Command.encode({ _tag: "Guarded", name: claimOf(key), token, command: set })
 }
 
-const UNSUPPORTED: WriteOutcome = { _tag: "Rejected", message: "ERR the cluster is too old" }
+const UNSUPPORTED: WriteOutcome = {
+  _tag: "Rejected",
+  message:
+    "ERR the cluster runs an older version of raftcache, which lacks this feature. Upgrade every " +
+    "node"
+}
 
 export class Batches {
   readonly #cluster: Cluster

@@ -125,8 +125,8 @@ export const BYPASSED: Event = { _tag: "Bypassed" }
 const LATE = "this process did not reach the cluster for seconds during the load. Check whether " +
   "its event loop was blocked"
 
-const ID_CHANGED = "its id has changed since the call, and does not give this key any more. Pass " +
-  "a copy of an id that you change later, and do not edit the id in the load"
+const ID_CHANGED = "the id object was mutated after the call, and no longer maps to this key. " +
+  "Pass a copy of an id that you change later, and do not edit the id in the load"
 
 const [RELEASE, SHARE, PAUSE] = [{ _tag: "Release" }, { _tag: "Share" }, { _tag: "Pause" }] as const
 

@@ -30,7 +30,7 @@ const NESTING_LIMIT = 16
 
 const ENDLESS: Failure = {
   _tag: "Rejected",
-  message: "the load of a value asks for that same value, without end. Read the source instead"
+  message: "infinite recursion: `load` calls `get` for its own id. Query your database in `load`"
 }
 
 export class Flights {

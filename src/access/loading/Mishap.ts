@@ -13,5 +13,5 @@ export type Mishap =
 
 export type Report = (mishap: Mishap, key: Key, cause: Cause.Cause<unknown>) => void
 
-export const SLOW_REFRESH = "the source has not answered within maxWait. Give its requests a " +
-  "timeout, or raise maxWait"
+export const SLOW_REFRESH =
+  "the loader has not returned within maxWait. Give its requests a timeout, or raise maxWait"

@@ -19,8 +19,8 @@ const PROBE: Fetch = { _tag: "Fetch", keys: [], purpose: "Peek" }
 export const DOWN: Failure = {
   _tag: "Refused",
   reason: "NoLeader",
-  message: "the cluster has no leader, or does not answer. Check that a majority of the nodes " +
-    "runs and is reachable"
+  message: "the cluster has no leader, or does not answer. Check that a quorum (a majority of " +
+    "the nodes) runs and is reachable"
 }
 
 export const LATE: Failure = {

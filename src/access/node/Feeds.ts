@@ -64,7 +64,9 @@ export const follow = (node: Source, store: Store): Access["follow"] =>
           : answer(mark))
     }
     const { history: changes } = store
-    if (changes === undefined) throw new Error("this node records no changes")
+    if (changes === undefined) {
+      throw new Error("this node has no change history, so it cannot serve a change stream")
+    }
     const look = (): Feed => {
       // The feed may begin with all keys, and those must not have expired.
       OverdueKeys.meetAll(store)

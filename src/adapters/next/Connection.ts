@@ -26,8 +26,9 @@ export const UNSENT_KEYS = 10_000
 
 const NOT_OPEN = "the cache is not open yet. The invalidation will be sent when it is"
 
-const OVERFLOW = "too many tags wait for a connection. Their pages will be invalidated, but not " +
-  "their values of cached. Clear those when the cluster is back"
+const OVERFLOW = "too many tag invalidations wait for a connection. Their pages will be " +
+  "invalidated, but not the values of cached() with these tags. Clear those values when the " +
+  "cluster is back"
 
 type State =
   | { readonly _tag: "Opening" }
@@ -110,8 +111,8 @@ export class Connection {
     }).catch((error: unknown) => {
       this.#state = { _tag: "Failed", error }
       this.#mayOpen = !this.#isInstance
-      const message = `Next.js runs without a cache, because that could not be opened: ${error}. ` +
-        "With connect, pass wait: false"
+      const message = "Next.js runs without a cache, because the cache could not be opened: " +
+        `${error}. To start while the cluster is down, pass wait: false to connect()`
       this.#warn("Failed", { message })
     }).finally(() => {
       for (const goOn of this.#waiting) goOn()

@@ -8,8 +8,8 @@ export { command } from "../../promise/Commands.js"
 export { json } from "../../promise/Json.js"
 export { RaftCacheError } from "../../promise/RaftCacheError.js"
 
-const NO_SOCKETS = "raftcache cannot reach its cluster from the edge runtime of Next.js. Use the " +
-  "Node.js runtime, which proxy.js has in place of middleware.js"
+const NO_SOCKETS = "raftcache cannot reach its cluster from the edge runtime of Next.js. Use " +
+  "the Node.js runtime, for example by moving the code from middleware.js to proxy.js"
 
 const refuse = (): never => {
   throw new Error(NO_SOCKETS)

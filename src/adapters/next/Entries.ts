@@ -62,6 +62,8 @@ export const decode = (payload: Uint8Array): Entry => {
   }
   const isWhole = version === 1 && at === bytes.length && typeof entry.born.time === "number" &&
     entry.tags.every((tag) => typeof tag === "string")
-  if (!isWhole) throw new Error("it is damaged, or was stored by a later version of raftcache/next")
+  if (!isWhole) {
+    throw new Error("the entry is corrupt, or was stored by a later version of raftcache/next")
+  }
   return entry
 }

@@ -15,8 +15,9 @@ const RETRY_MILLIS = 60_000
 
 const TELL_AGAIN_MILLIS = 1_000
 
-const FAILED = "the page cannot be rendered again, so that of the build is served. If it is " +
-  "outdated, deploy again. Otherwise, give the server what the build had"
+const FAILED = "the page cannot be rendered again, so the version from `next build` is served. " +
+  "If it is outdated, redeploy. Check for files or environment variables that existed only " +
+  "during the build"
 
 export interface Prerender extends Seed {
   /** The last of its tags, which no other page has. Rendering the page again invalidates it. */

@@ -93,7 +93,9 @@ export class Store {
 
   constructor(cache: OpenCache & Shelves.Provider, options: Shelves.Options) {
     const make = cache[Shelves.shelf]
-    if (make === undefined) throw new TypeError("the cache is of an older version of raftcache")
+    if (make === undefined) {
+      throw new TypeError("the cache object comes from an older version of raftcache")
+    }
     this.shelf = make(options)
     this.#maxWaitMillis = options.maxWaitMillis
     this.tags = new Tags(cache, this.shelf.repeat, options.prefix)

@@ -72,7 +72,8 @@ const meterOf = (label: string): Loading.Meter => {
   return (measure, amount) => metrics[measure].unsafeUpdate(amount, [])
 }
 
-const NO_EFFECT = "the load is not an effect. Return one such as Effect.promise(() => load(id))"
+const NO_EFFECT =
+  "the result of load is not an effect. Return one such as Effect.promise(() => load(id))"
 
 /** The load in which an effect runs. */
 class CurrentLoad extends Context.Reference<CurrentLoad>()("raftcache/CurrentLoad", {

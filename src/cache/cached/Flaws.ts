@@ -38,15 +38,16 @@ export const flawOf = (value: unknown): string | undefined => {
   if (typeof value !== "object" || value === null) return undefined
   // Those of Prisma, which have this key, list all their fields.
   if (types.isProxy(value) && !(inspect.custom in value)) {
-    return "a proxy in it is stored with only the fields that it lists. Load plain data"
+    return "the value contains a Proxy, which is stored with only the fields that it lists. " +
+      "Load plain data"
   }
   const common = COMMON.get(value.constructor)
   const type = common ?? typeOf(value)
   if (common === undefined && isSubclass(value, type)) {
     const name = Arguments.show(value.constructor?.name)
-    return `an instance of ${name} in it is stored as a plain ${type}. ${ADVICE}`
+    return `the value has an instance of ${name}, which is stored as a plain ${type}. ${ADVICE}`
   }
   const name = lostProperty(value, type)
   return name &&
-    `one ${type} in it is stored without its property ${Arguments.show(name)}. ${ADVICE}`
+    `one ${type} in the value is stored without its property ${Arguments.show(name)}. ${ADVICE}`
 }

@@ -104,7 +104,7 @@ const mistakeInTypes = (types: Readonly<Record<string, Loading.Type>>): string |
 const mistakeIn = <Id, A>(options: Partial<Given<Id, A>>): string | undefined => {
   const { codec, ifUnavailable = "load", load, loadMany, schema, types } = options
   if (load === undefined && loadMany === undefined) {
-    return `there is nothing that loads a value. Pass ${CallOptions.cached.example}`
+    return `the option load or loadMany is missing. Pass ${CallOptions.cached.example}`
   }
   if (ifUnavailable !== "load" && ifUnavailable !== "fail") {
     return `ifUnavailable: ${Arguments.show(ifUnavailable)} is neither "load" nor "fail"`

@@ -34,7 +34,7 @@ const REMEDIES = new Map([
   ["exec", ATOMIC],
   ["watch", ATOMIC],
   ["ping", "To check the connection, use ready"],
-  ["subscribe", "Use subscribe of a channel of messages"]
+  ["subscribe", "For pub/sub, call subscribe on a channel from messages()"]
 ])
 
 const GENERAL_REMEDY =

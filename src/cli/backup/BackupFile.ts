@@ -29,7 +29,7 @@ export const read = ({ read }: Source, offset: number, lengthBytes: number) => {
 const unusable = ({ name }: Source, why: string): CommandError =>
   new CommandError({ message: `the backup ${name} is ${why}. Use another backup` })
 
-const damaged = (source: Source): CommandError => unusable(source, "damaged: a checksum is wrong")
+const damaged = (source: Source): CommandError => unusable(source, "corrupt: checksum mismatch")
 
 const tooNew = ({ name }: Source, what: string): CommandError =>
   new CommandError({

@@ -74,12 +74,13 @@ const whyNoLeader = ({ down, examined, members }: Cluster): string => {
   }
   if (voters.length - missing.length < majority) {
     return `${namesOf(missing)} cannot be reached, and an election needs ${majority} of ` +
-      `${voters.length} voters. Start the nodes that are down. If one of them runs, read its log`
+      `${voters.length} voters: the quorum is lost. Start the nodes that are down. If one of ` +
+      "them runs, read its log"
   }
   const reachesMajority = ({ report }: Examined): boolean =>
     voters.filter(({ id }) => !report.unconnected?.includes(id)).length >= majority
   if (!examined.some(reachesMajority)) {
-    return `${namesOf(examined)} run, but none is connected to a majority. Their logs say why: ` +
+    return `${namesOf(examined)} run, but none is connected to a quorum. Their logs say why: ` +
       "check the peer ports and the cluster secret"
   }
   const unsure = examined.filter((member) => numberOf(member, "may_lack_entries") === 1)
@@ -92,7 +93,7 @@ const whyNoLeader = ({ down, examined, members }: Cluster): string => {
     return `an election needs ${namesOf(silent)}, whose connections are open but silent. Check ` +
       "for a paused process or machine, and for a broken network"
   }
-  return "a majority is connected, but no election has succeeded yet. If that lasts, raise " +
+  return "a quorum is connected, but no election has succeeded yet. If that lasts, raise " +
     "--election-timeout and --heartbeat"
 }
 
@@ -126,8 +127,8 @@ const clocks: Check = ({ examined }) => {
   )[0]!
   const millis = ahead.report.clockOffset.min - behind.report.clockOffset.max
   return millis <= CLOCK_DIFFERENCE_MILLIS ? [] : [
-    `the clock of ${ahead.id} is at least ${(millis / 1000).toFixed(1)} s ahead of that of ` +
-    `${behind.id}, so keys may expire early or late. Synchronize the clocks`
+    `the clock of ${ahead.id} is at least ${(millis / 1000).toFixed(1)} s ahead of the clock of ` +
+    `${behind.id}, so keys may expire early or late. Correct the clock skew with NTP`
   ]
 }
 
@@ -154,7 +155,9 @@ const problems: Readonly<Record<string, Check>> = {
   }),
   clients: ({ down, members }) =>
     members.filter((member) => member.failure !== undefined && !down.includes(member))
-      .map(({ failure, id }) => `${id} cannot be asked, although it is connected: ${failure}`),
+      .map(({ failure, id }) =>
+        `${id} cannot be queried on its Redis port, although its peers reach it: ${failure}`
+      ),
   "catch-up": ({ examined }) =>
     examined.flatMap(({ report }) => MetricChecks.slowMembers(report.info)),
   follows: ofEach(({ id, report }, { leader }) =>
@@ -166,8 +169,12 @@ const problems: Readonly<Record<string, Check>> = {
   ),
   ...ofMetrics(MetricChecks.problems),
   clocks,
-  "election-timeout": differing("election_timeout_ms", "--election-timeout", "Give all the same"),
-  heartbeat: differing("heartbeat_ms", "--heartbeat", "Give all the same"),
+  "election-timeout": differing(
+    "election_timeout_ms",
+    "--election-timeout",
+    "Use the same value on all nodes"
+  ),
+  heartbeat: differing("heartbeat_ms", "--heartbeat", "Use the same value on all nodes"),
   version: differing("raftcache_version", "the version", "Complete the upgrade"),
   compare: ({ uncompared }) => uncompared === undefined ? [] : [uncompared]
 }

@@ -46,7 +46,7 @@ const percent = (share: number): string => `${Math.round(100 * share)}%`
 
 const slow = (field: string, what: string, advice: string): MetricCheck => (id, info) => {
   const millis = Math.round(partOf(info[field], "p99") / 1_000)
-  return millis > SLOW_MILLIS && `1 in 100 ${what} of ${id} took about ${millis} ms. ${advice}`
+  return millis > SLOW_MILLIS && `the p99 ${what} of ${id} is about ${millis} ms. ${advice}`
 }
 
 const counted = (field: string, what: string): MetricCheck => (id, info) =>
@@ -85,7 +85,8 @@ export const problems: Readonly<Record<string, MetricCheck>> = {
   disk: (id, info) => {
     const free = Number(info["disk_free_bytes"]) / Number(info["disk_size_bytes"])
     return free < DISK_FREE_SHARE &&
-      `the disk of ${id} is ${percent(1 - free)} full. Free space: a full disk stops the node`
+      `the disk of ${id} is ${percent(1 - free)} full. Free up disk space: a full disk stops ` +
+        "the node"
   },
   memory: (id, info, isMain) => {
     if (info["out_of_memory"] === "1") return isMain && OUT_OF_MEMORY
@@ -110,7 +111,7 @@ export const problems: Readonly<Record<string, MetricCheck>> = {
       name.startsWith("member_") && partOf(field, "connected") === 1 &&
       partOf(field, "behind") > LAG_ENTRIES
     ).map(([name, field]) =>
-      `${name.slice("member_".length)} lacks ${partOf(field, "behind")} entries`
+      `${name.slice("member_".length)} lags by ${partOf(field, "behind")} log entries`
     )
     return lagging.length > 0 && `${lagging.join(", ")}. If that lasts, check disk and network`
   }
@@ -124,10 +125,10 @@ export const notes: Readonly<Record<string, MetricCheck>> = {
       `${id} has seen ${info["leader_changes"]} leaders in ${info["uptime_in_seconds"]} s. If no ` +
         "node has failed, raise --election-timeout and --heartbeat"
   },
-  "slow-disk": slow("sync_percentiles_usec", "syncs", "Check its disk"),
-  pauses: slow("event_loop_delay_percentiles_usec", "timer delays", "Check its processor"),
+  "slow-disk": slow("sync_percentiles_usec", "fsync time", "Check its disk"),
+  pauses: slow("event_loop_delay_percentiles_usec", "event loop delay", "Check its CPU usage"),
   "unknown-writes": counted("unknown_writes", "writes with an unknown outcome"),
   "refused-writes": counted("overload_refusals", "writes refused for overload"),
   snapshots: counted("snapshots_failed", "failed snapshots"),
-  "damaged-files": counted("damaged_files", "damaged files, a sign of a failing disk,")
+  "damaged-files": counted("damaged_files", "corrupt files, a sign of a failing disk,")
 }

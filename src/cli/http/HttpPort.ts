@@ -32,7 +32,8 @@ export class HttpPortError extends Data.TaggedError("HttpPortError")<{
 const cannotListen = ({ host, port }: Endpoint, cause: Error): HttpPortError =>
   new HttpPortError({
     message: codeOf(cause) === "EADDRINUSE"
-      ? `port ${port} of ${host} is taken by another process. Stop it, or give --http another port`
+      ? `port ${port} of ${host} is already in use (EADDRINUSE). Stop the process that uses it, ` +
+        "or give --http another port"
       : `cannot listen for HTTP on ${host} port ${port} (${cause.message}). Give --http an ` +
         "address of this machine and a port that this user may open"
   })
@@ -86,7 +87,7 @@ export const open = (address: Endpoint): Effect.Effect<HttpPort, HttpPortError, 
     server.maxConnections = CONNECTIONS_LIMIT
     server.timeout = PATIENCE_MILLIS
     const bound = yield* listen(server, address)
-    yield* Effect.logInfo(`serves HTTP at http://${Members.formatAddress(bound)}`)
+    yield* Effect.logInfo(`this node serves HTTP at http://${Members.formatAddress(bound)}`)
     const attach = Effect.gen(function*() {
       const [node, monitor] = [yield* Node, yield* Monitor.current]
       const catchingUp = yield* Effect.forkScoped(NodeReports.caughtUp(node))

@@ -76,8 +76,8 @@ class FileImport {
     return this.#pass().pipe(
       Effect.catchIf((error) => isPipe && isTransient(error), () =>
         new CommandError({
-          message: "an election has interrupted a large key, and a pipe cannot be read again. " +
-            "Import again, best from a file"
+          message: "a leader election has interrupted the import of a large key, and a pipe " +
+            "cannot be read again. Import again, preferably from a file"
         })),
       Effect.retry({ while: isTransient }),
       Effect.mapError(toError),
@@ -145,8 +145,8 @@ class FileImport {
   #damaged({ message }: RdbError): CommandError {
     const advice = this.#keys === 0
       ? "No key was imported. Check the file"
-      : `The import came as far as ${this.#keys} keys, which may be wrong, too. ` +
-        "Import a sound copy of the file into an empty cluster"
+      : `${this.#keys} keys were imported before the error, and may be corrupt. Import an ` +
+        "intact copy of the file into an empty cluster"
     return new CommandError({ message: `${this.#file.name}: ${message}. ${advice}` })
   }
 
@@ -190,7 +190,7 @@ class FileImport {
 
 const failureOf = (cause: unknown): string =>
   Gzip.isDamage(codeOf(cause))
-    ? `the gzip data is cut off or damaged (${(cause as Error).message})`
+    ? `the gzip data is truncated or corrupt (${(cause as Error).message})`
     : `a read has failed (${codeOf(cause)})`
 
 const isDamage = (error: unknown): error is RdbError => error instanceof RdbError

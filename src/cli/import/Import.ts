@@ -180,7 +180,9 @@ const finish = (
   Effect.gen(function*() {
     if (masters.missing !== undefined) omit(masters.missing)
     if ((yield* Masters.find(shards[0]!.source, address)).layout !== masters.layout) {
-      doubts.add("slots of the source have moved meanwhile. Import again when they stand still")
+      doubts.add(
+        "slots of the source have moved meanwhile. Import again when the resharding is complete"
+      )
     }
     yield* close(masters.addresses.map(Members.formatAddress).join(", "))
   })

@@ -64,7 +64,7 @@ export const open = (
         if (doubts.size > 0) return yield* new CommandError({ message: [...doubts].join("; ") })
       })
     if (ownKeys !== 0) {
-      say(`The ${noun} has ${ownKeys} keys. Those whose names the source lacks will stay.`)
+      say(`The ${noun} has ${ownKeys} keys. Keys that the source does not have are kept.`)
     }
     return { say, warn, omit, doubts, close }
   })

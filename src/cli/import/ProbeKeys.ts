@@ -8,8 +8,9 @@ import type { Server } from "./Server.js"
 /** An import that fails or is interrupted leaves its marks to expire. */
 const MARK_SECONDS = 60
 
-const LOST = "a cluster has lost the key by which the import tells it from others. It may be " +
-  "full, or be the source. Import into empty clusters, and keep clients away from them"
+const LOST = "a cluster has lost the marker key that identifies it during the import. The " +
+  "cluster may be full, or be the source. Import into empty clusters, and keep clients away " +
+  "from them"
 
 /** PTTL goes through the log, so it sees the mark in any read mode. */
 const has = ({ ask }: Server, mark: string): Effect.Effect<boolean, CommandError> =>

@@ -158,7 +158,7 @@ const copyLibraries = ({ destination, source }: Shard): Effect.Effect<boolean, C
   })
 
 const cutOff = ({ address }: Shard): string =>
-  `${Members.formatAddress(address)} is a replica that does not hear from its master, so its ` +
+  `${Members.formatAddress(address)} is a replica that has lost the link to its master, so its ` +
   "data may be outdated. Import from the master"
 
 /** Waits until a replica hears from its master, because a broken link counts as up for a minute. */

@@ -129,7 +129,7 @@ const ofError = (key: string, message: string): Effect.Effect<Outcome, CommandEr
     return Effect.succeed(refused(key, `the source refuses to read it: ${message}`))
   }
   const advice = reason === "Moved"
-    ? ". Its slots have moved. Import again when they stand still"
+    ? ". Its slots have moved. Import again when the resharding is complete"
     : ""
   return new CommandError({ message: `the source refuses a read: ${message}${advice}` })
 }

@@ -41,7 +41,7 @@ const conflictOf = (given: Read): string | undefined => {
   const named = (names: ReadonlyArray<keyof Read>) =>
     names.filter((name) => given[name] !== undefined && given[name] !== false)
   const beside = (first: string, others: ReadonlyArray<string>) =>
-    others[0] === undefined ? undefined : `--${first} and --${others[0]} do not go together`
+    others[0] === undefined ? undefined : `--${first} and --${others[0]} cannot be used together`
   if (given.replay !== undefined) {
     return beside("replay", named(["seed", "seeds", "minutes", "application", "nodes", "twice"]))
   }

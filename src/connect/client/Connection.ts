@@ -20,11 +20,11 @@ export interface Trouble {
 }
 
 const TROUBLES: Record<Refused["reason"] | "Moving" | "Silent", string> = {
-  NoLeader: "has no leader. Check that a majority of the nodes runs and is reachable",
+  NoLeader: "has no leader. Check that a quorum (a majority of the nodes) runs and is reachable",
   Overloaded: "has too many requests waiting. Try again later",
   Behind: "is still starting, or is behind the leader",
   Stopping: "is stopping",
-  Moving: "is left for the first node of this client",
+  Moving: "is no longer used, because this client returns to its preferred node",
   Silent: "does not answer in time. Check that it runs and is reachable"
 }
 

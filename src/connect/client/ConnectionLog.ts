@@ -20,7 +20,7 @@ export class ConnectionLog {
     if (reason === "Moving") return
     this.#log(
       reason === "Stopping" ? LogLevel.Info : LogLevel.Warning,
-      `${isLoss ? "lost its node" : "cannot use a node"}: ${message}`
+      `${isLoss ? `disconnected from ${address}, reconnecting` : "cannot use a node"}: ${message}`
     )
   }
 

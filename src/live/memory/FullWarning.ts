@@ -12,7 +12,8 @@ const POLL_MILLIS = 1_000
 /** Evictions keep the keys just below a limit, so the warning comes at this fraction of it. */
 const NEARLY = 0.95
 
-const EFFECT = "At that size, this node evicts keys or refuses writes with -OOM while it leads"
+const EFFECT =
+  "At that size, this node evicts keys or refuses writes with -OOM while it is the leader"
 
 const warningOf = (store: Store): string | undefined => {
   const { memory: { heapLimitBytes = Infinity, limitBytes }, shares: { keysBytes } } = store
@@ -22,8 +23,8 @@ const warningOf = (store: Store): string | undefined => {
       `correct the size of the memory with ${MachineMemory.OPTION}`
   }
   if (store.total("heapBytes") <= NEARLY * heapLimitBytes) return undefined
-  return `the keys are reaching what fits the JavaScript heap. ${EFFECT}. Raise the heap's limit ` +
-    "with --max-old-space-size in NODE_OPTIONS"
+  return `the keys have almost filled their share of the JavaScript heap. ${EFFECT}. Raise the ` +
+    "heap's limit with --max-old-space-size in NODE_OPTIONS"
 }
 
 /** Logs each warning once, because full is the normal state of a cache. */

@@ -98,8 +98,8 @@ export const protection = (secrets: ReadonlyArray<string>, mode: Mode = "require
 
 const GIVE_ALL = "Give all nodes the same --cluster-secret-file (option secret)"
 
-const BY_STEPS = `${GIVE_ALL}. A running cluster changes to a secret by --cluster-tls accept, ` +
-  "then send, then require"
+const BY_STEPS = `${GIVE_ALL}. To add a secret to a running cluster, restart all nodes with ` +
+  "--cluster-tls accept, then send, then require"
 
 /** Why a node refuses a hello in the clear. Both ends log it. */
 export const notEncrypted = (nodeId: string): string =>
@@ -121,8 +121,8 @@ export interface Explanation {
 export const explain = (code: string | undefined): Explanation | undefined => {
   if (code === undefined) return undefined
   if (code === "ECONNRESET") {
-    const message = "it closed the connection during the TLS handshake, as a node does that " +
-      "stops, or whose version is too old for a secret"
+    const message = "it closed the connection during the TLS handshake, so it may be shutting " +
+      "down, or its version may be too old for a cluster secret"
     return { reason: "TlsAborted", message }
   }
   if (code.includes("_ALERT_")) {

@@ -43,9 +43,9 @@ export const warnOfLoopback = (
 ): Effect.Effect<void> =>
   isName(host) && !/(^|\.)localhost\.?$/i.test(host) && isLoopback(bound.address)
     ? Effect.logWarning(
-      `other machines cannot reach ${host}:${bound.port}, because on this one ${host} is the ` +
-        `loopback address ${bound.address}. Correct the name in /etc/hosts, or say where to ` +
-        `listen: ${flag} 0.0.0.0:${bound.port}`
+      `other machines cannot reach ${host}:${bound.port}, because on this machine ${host} is ` +
+        `the loopback address ${bound.address}. Correct the name in /etc/hosts, or say where ` +
+        `to listen: ${flag} 0.0.0.0:${bound.port}`
     )
     : Effect.void
 
@@ -90,7 +90,7 @@ export const repeated = (host: string): Effect.Effect<Found, string> => {
     Deferred.await(underWay ?? start()).pipe(
       Effect.timeoutFail({
         duration: previous === undefined ? FIRST_WAIT_MILLIS : REFRESH_WAIT_MILLIS,
-        onTimeout: () => `the look-up of ${host} takes more than ${FIRST_WAIT_MILLIS} ms`
+        onTimeout: () => `the DNS lookup of ${host} takes more than ${FIRST_WAIT_MILLIS} ms`
       }),
       Effect.catchAll((why) => previous === undefined ? Effect.fail(why) : Effect.succeed(previous))
     )

@@ -91,7 +91,8 @@ export const serve = (options: Options): Effect.Effect<Listener, NetworkError, S
       } else {
         socket.destroy()
         const message =
-          `refused a connection: ${unidentifiedLimit} others have not completed their handshake yet`
+          `refused a connection: ${unidentifiedLimit} other connections have not completed ` +
+          "their handshake yet"
         fork(warn({ reason: "TooManyStrangers", peer: UNIDENTIFIED, message }))
       }
     }
@@ -227,7 +228,7 @@ const handle = (
       peer = id
       own = { connection, notes: options.notes(version), hasSentPayloads: false }
       inbound.unidentified -= 1
-      inbound.established.get(peer)?.connection.close("Replaced", "the peer connected anew")
+      inbound.established.get(peer)?.connection.close("Replaced", "the peer has reconnected")
       inbound.established.set(peer, own)
       connection.establish(version)
       connection.write(Handshake.accepted(self, peer, offeredVersions))
@@ -301,10 +302,9 @@ const toNetworkError = (host: string, port: number, cause: Error): NetworkError 
   return SystemError.codeOf(cause) === "EADDRINUSE"
     ? new NetworkError({
       reason: "AddressInUse",
-      message:
-        `cannot listen for other nodes on ${address}: another process uses this address. Stop ` +
-        "that process, or give this node another address: in --peers of every node, or in " +
-        "--listen if the node was added with --join",
+      message: `cannot listen for other nodes on ${address}: another process uses this address ` +
+        "(EADDRINUSE). Stop that process, or give this node another address: in --peers of " +
+        "every node, or in --listen if the node was added with --join",
       cause
     })
     : new NetworkError({

@@ -123,7 +123,7 @@ export const make = (
 
 const TOO_MANY = {
   reason: "TooManyHandshakes",
-  message: "too many others have not completed their handshake yet"
+  message: "too many other connections have not completed their handshake yet"
 } as const
 
 /** The connection that carries `secured`. Node.js does not document this field. */

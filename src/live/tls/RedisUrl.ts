@@ -37,8 +37,8 @@ const problemOf = (text: string): string => {
     return "the URL has a query (?name=value), which raftcache does not read. Leave it out"
   }
   if (/^\w+\s*=/.test(text)) {
-    return "a part is like name=value, as in a connection string. Give only addresses, each as " +
-      `host:port or ${FORM}`
+    return "the address contains name=value, as in a connection string. Give only addresses, " +
+      `each as host:port or ${FORM}`
   }
   return /@|:\/\//.test(text)
     ? `the URL is not like ${FORM}. Write "%" in a password as "%25"`

@@ -78,7 +78,7 @@ const certificatesOf = (
   }
   return Either.try({
     try: () => blocks.map((block) => new X509Certificate(block)),
-    catch: () => `${where} has a certificate that is cut off or damaged. Copy the file again`
+    catch: () => `${where} has a certificate that is truncated or corrupt. Copy the file again`
   })
 }
 
@@ -123,7 +123,7 @@ const checkSettings = (settings: Tls.SecureContextOptions): Either.Either<unknow
   Either.try({
     try: () => (settings.pfx ?? settings.secureProtocol) && Tls.createSecureContext(settings),
     catch: (cause) =>
-      `the options do not go together (${(cause as Error).message}). Check that \`passphrase\` ` +
+      `the TLS options conflict (${(cause as Error).message}). Check that \`passphrase\` ` +
       "belongs to `pfx`, and that no version is set beside `secureProtocol`"
   })
 
@@ -133,7 +133,7 @@ export const read = (files: Given): Effect.Effect<Contents, string> =>
     const cert = yield* textOf("TLS certificate", files.certFile, files.cert)
     const key = yield* textOf("TLS key", files.keyFile, files.key)
     const ca = yield* textOf("TLS authorities", files.caFile, files.ca)
-    const where = files.ca === undefined ? `the file of TLS authorities ${files.caFile}` : "`ca`"
+    const where = files.ca === undefined ? `the TLS CA file ${files.caFile}` : "`ca`"
     if (ca !== undefined) yield* certificatesOf(ca, where)
     const settings = Struct.pick(files, ...CONTEXT_SETTINGS) as Tls.SecureContextOptions
     yield* checkSettings(settings)

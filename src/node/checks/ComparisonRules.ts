@@ -56,4 +56,5 @@ export const describe = ({ outvoted, suspects }: Omit<ComparisonRules, "members"
   (outvoted.length > 0
     ? `the data of ${outvoted.join(" and ")} differ from those of the majority`
     : `the data of ${suspects.join(" and ")} differ, and no majority agrees`) +
-  ". That is a defect of raftcache or of a machine. Follow docs/operations.md#replicas-differ"
+  ". The replicas have diverged, because of a bug in raftcache or faulty hardware. Follow " +
+  "docs/operations.md#replicas-differ"

@@ -51,7 +51,10 @@ export const make = (
         }
       }).pipe(Effect.catchAllDefect((defect) =>
         Effect.as(
-          Effect.logError("cannot digest its data, please report this defect", Cause.die(defect)),
+          Effect.logError(
+            "this node cannot hash its data to compare the replicas, please report this bug",
+            Cause.die(defect)
+          ),
           undefined
         )
       ))

@@ -76,8 +76,8 @@ const scrub = (parts: Parts, part: Part, mode: CheckMode): Work =>
     if (damage === undefined || (part === "snapshot" && latest !== state().snapshots.latest)) return
     meters.damagedFiles++
     yield* Effect.logWarning(
-      `${damage}. The node has its data in memory, and writes a snapshot in place of the file. ` +
-        "Do not stop it before that, and check its disk"
+      `${damage}. The node has its data in memory, and writes a snapshot in place of the ` +
+        "corrupt file. Do not stop the node before that, and check its disk"
     )
     const upTo = part === "log"
       ? Math.max(1, fileChecks.retireLog(), state().log.last)
@@ -85,7 +85,10 @@ const scrub = (parts: Parts, part: Part, mode: CheckMode): Work =>
     yield* repair(parts, upTo)
   }).pipe(
     Effect.catchAllDefect((defect) =>
-      Effect.logError("cannot check its files, please report this defect", Cause.die(defect))
+      Effect.logError(
+        "this node cannot check its files for corruption, please report this bug",
+        Cause.die(defect)
+      )
     )
   )
 

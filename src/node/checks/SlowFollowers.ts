@@ -53,8 +53,9 @@ interface Watch {
 const megabytes = (rate: number): string => `${Number((rate / 1e6).toPrecision(2))} MB/s`
 
 export const describe = ({ id, taken, written }: SlowFollower): string =>
-  `${id} cannot catch up: it takes ${megabytes(taken)}, and clients write ${megabytes(written)}. ` +
-  "It needs twice the rate of the writes. Give it a faster link, disk or processor, or write less"
+  `${id} cannot catch up: it replicates only ${megabytes(taken)}, and clients write ` +
+  `${megabytes(written)}. It needs twice the rate of the writes. Give it a faster link, ` +
+  "disk or CPU, or write less"
 
 const neededRatio = ({ match }: Progress, { hasBegunAgain = false, period }: Watch): number => {
   if (hasBegunAgain) return SUFFICIENT_RATIO

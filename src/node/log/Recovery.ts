@@ -162,7 +162,7 @@ const removeTorn = ({ file, sizeBytes, wholeBytes }: Torn) =>
   Effect.gen(function*() {
     const disk = yield* Disk
     yield* Effect.logWarning(
-      `the last write to ${file} was interrupted before its sync and is incomplete: the node ` +
+      `the last write to ${file} was interrupted before its fsync and is incomplete: the node ` +
         `removes the last ${sizeBytes - wholeBytes} bytes of the file`
     )
     yield* wholeBytes === 0 ? disk.remove(file) : disk.truncate(file, wholeBytes)
@@ -206,7 +206,11 @@ const replay = (log: Log, bytes: Uint8Array, segment: Segment.Segment, visitor: 
     const record = LogRecord.decode(frame.body)
     if (record?._tag === "OtherFormat") return { ...record, offset }
     if (record === undefined) {
-      return { _tag: "Damaged", why: "there is no valid record at this offset", offset }
+      return {
+        _tag: "Damaged",
+        why: "the log is corrupt: there is no valid record at this offset",
+        offset
+      }
     }
     const why = add(log, record, offset)
     if (why !== undefined) return { _tag: "Damaged", why, offset }
@@ -269,7 +273,7 @@ const addEntries = (log: Log, { append, hardState, truncateFrom }: LogRecord.Ent
   }
   for (const entry of append) {
     if (entry.index !== log.entries.lastIndex + 1) {
-      return "the entries at this offset do not follow the previous ones"
+      return "the log has a gap: the entries at this offset do not follow the previous ones"
     }
     log.entries.add(entry)
   }

@@ -134,8 +134,9 @@ export const corrupt = (location: string, where: string, why: string): StorageEr
     reason: "Corrupt",
     message:
       `The data folder ${location} is damaged: ${where}: ${why}. Votes and entries that this ` +
-      "node has acknowledged may be lost, so the node must not use this folder. Do not edit the " +
-      "folder: move it away, check the disk, and start a new node in place of this one: " +
+      "node has acknowledged may be lost, so the node must not use this corrupt folder. Do " +
+      "not edit the folder: move it away, check the disk, and start a new node in place of " +
+      "this one: " +
       JoinCommand.replace("ID")
   })
 

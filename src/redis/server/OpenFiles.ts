@@ -62,9 +62,9 @@ export const limitClients = (wanted: number): Effect.Effect<number> =>
     const needed = wanted + files.open + DATA_FILES + PEER_FILES
     return Effect.as(
       Effect.logWarning(
-        `accepts at most ${allowed} Redis clients instead of ${wanted}, because the system lets ` +
-          `this process open only ${files.limit} files. Raise the limit to ${needed} ` +
-          "(ulimit -n), or lower --max-clients"
+        `this node accepts at most ${allowed} Redis clients instead of ${wanted}, because the ` +
+          `system lets this process open only ${files.limit} files. Raise the limit to ` +
+          `${needed} (ulimit -n), or lower --max-clients`
       ),
       allowed
     )

@@ -18,7 +18,7 @@ import type { Shared } from "./ServerContext.js"
 const PUSH_BYTES = 100
 const PART_BYTES = 400
 
-const UNREAD = `more than ${PUSHED_LIMIT_BYTES} bytes of messages wait for it`
+const UNREAD = `more than ${PUSHED_LIMIT_BYTES} bytes of messages wait in its output buffer`
 
 export class Output {
   readonly #socket: Socket

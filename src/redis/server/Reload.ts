@@ -13,8 +13,9 @@ export class ReloadRequests extends Context.Tag("raftcache/ReloadRequests")<Relo
 
 const reloadUsers = (server: Server): Effect.Effect<void> =>
   server.users.reload === undefined ? Effect.void : Effect.matchEffect(Login.reload(server), {
-    onFailure: (why) => Effect.logError(`the previous users stay in force: ${why}`),
-    onSuccess: () => Effect.logInfo(`read the users file again: ${server.users.names.length} users`)
+    onFailure: (why) =>
+      Effect.logError(`cannot reload the users file, so the previous users stay in force: ${why}`),
+    onSuccess: () => Effect.logInfo(`reloaded the users file: ${server.users.names.length} users`)
   })
 
 export const follow = (

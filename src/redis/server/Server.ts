@@ -156,8 +156,8 @@ const toError = ({ host, port }: Endpoint, cause: Error): RedisServerError =>
   codeOf(cause) === "EADDRINUSE"
     ? new RedisServerError({
       reason: "AddressInUse",
-      message: `port ${port} of ${host} is taken by another process. Stop it, or choose another ` +
-        "port for Redis clients (0 takes any free one)",
+      message: `port ${port} of ${host} is already in use (EADDRINUSE). Stop the process that ` +
+        "uses it, or choose another port for Redis clients (0 takes any free one)",
       cause
     })
     : new RedisServerError({

@@ -119,13 +119,19 @@ export class ClientMemory {
       const [oldest] = this.#ceilings.keys()
       this.#close(
         oldest!,
-        `its long reply was the oldest, and frozen views held ${frozenBytes} bytes`
+        `it had the oldest unfinished large reply, and such replies kept ${frozenBytes} bytes ` +
+          "of old data in memory"
       )
     }
     const newCeiling = Math.max(SHORT, fullness + Math.max((1 - fullness) / 2, LEAST_GROWTH))
     for (const [holder, ceiling] of this.#ceilings) {
       if (ceiling === undefined) this.#ceilings.set(holder, newCeiling)
-      else if (fullness > ceiling) this.#close(holder, "the process grew during its long reply")
+      else if (fullness > ceiling) {
+        this.#close(
+          holder,
+          "the memory usage of the node grew while this client received a large reply"
+        )
+      }
     }
   }
 
@@ -135,7 +141,11 @@ export class ClientMemory {
     if (this.#bytes <= clientsBytes || this.#fullness() < CROWDED) return
     for (const holder of [...this.#holders].sort((one, other) => other.bytes - one.bytes)) {
       if (this.#bytes <= RELIEVED * clientsBytes) return
-      this.#close(holder, `it held ${holder.bytes} bytes, and all clients may hold ${clientsBytes}`)
+      this.#close(
+        holder,
+        `its buffers held ${holder.bytes} bytes, and the limit for all ` +
+          `clients together is ${clientsBytes}`
+      )
     }
   }
 

@@ -31,7 +31,7 @@ export const read = (tls: ServerTls): Effect.Effect<TlsFiles.Contents, string> =
   }
   // Node.js would accept every client that has a certificate from a public authority.
   if (tls.caFile === undefined && authClientsOf(tls) !== "no") {
-    return Effect.fail("to verify clients, TLS needs their authority (--tls-ca, caFile)")
+    return Effect.fail("to verify clients, TLS needs their CA certificate (--tls-ca, caFile)")
   }
   return TlsFiles.read(tls)
 }
@@ -105,7 +105,7 @@ export class ClientTls {
       this.#inUse = contents
       this.#problem = undefined
       yield* Effect.logInfo(
-        `read the files for TLS again. The certificate is valid until ${endOf(contents)}`
+        `reloaded the TLS files. The certificate is valid until ${endOf(contents)}`
       )
     })
   }

@@ -28,8 +28,9 @@ import * as Turns from "./Turns.js"
 const LOOK_MICROS = 1_000_000
 
 const OTHER_WAITS =
-  "A promise also stays pending if it is of a process that has ended, or of a client that was " +
-  "opened before the simulation. In place of a waitFor or a poll, loop with cluster.sleep."
+  "A promise also stays pending if it belongs to a process that has ended, or to a client that " +
+  "was opened before the simulation. In place of a waitFor or a poll, loop with " +
+  "cluster.sleep."
 
 export class Run {
   readonly settings: Settings

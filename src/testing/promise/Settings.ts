@@ -41,7 +41,9 @@ const PORT_LIMIT = 65_535
 export const millisOf = (time: unknown): number => {
   const millis = Quantities.toMillis(time)
   if (millis >= 0) return millis
-  throw new RangeError(`${String(time)} is no duration. Pass milliseconds, or a text such as "10s"`)
+  throw new RangeError(
+    `${String(time)} is not a duration. Pass milliseconds, or a text such as "10s"`
+  )
 }
 
 const faultsOf = (given: Options["faults"] = false): ReadonlyArray<Fault> => {

@@ -302,7 +302,10 @@ export class SimProcess {
   /** Code of a process that runs between turns was woken by the real world, at a real time. */
   checkTurn(): void {
     if (Turns.isInTurn()) return
-    this.refuse("a promise from outside of the simulation, as of a client that was opened before")
+    this.refuse(
+      "a promise from outside of the simulation, for example from a client that was " +
+        "opened before the run"
+    )
   }
 
   /**
@@ -334,7 +337,11 @@ export class SimProcess {
     if (fault === undefined && this.#borrowers.has(user)) return
     this.#borrowers.add(user)
     const use = `${user.name} uses a client of ${this.name}, ${currentLine()}`
-    if (fault === undefined) this.parts.warn(`${use}. Its faults do not reach that. ${OWN_CLIENTS}`)
-    else this.parts.fail(new Error(`${use}, although it ${fault}. ${OWN_CLIENTS}`))
+    if (fault === undefined) {
+      this.parts.warn(
+        `${use}. Faults that are injected into the calling ` +
+          `process do not affect that client. ${OWN_CLIENTS}`
+      )
+    } else this.parts.fail(new Error(`${use}, although it ${fault}. ${OWN_CLIENTS}`))
   }
 }

@@ -17,14 +17,15 @@ const SETTLING_MILLIS = 200
 
 const DIFFERENT =
   "the same seed led to a different run. The test depends on something outside of the " +
-  "simulation, such as the state of a module, or a Date.now or Math.random that was taken before."
+  "simulation, such as the state of a module, or a Date.now or Math.random that was saved " +
+  "in a variable before the run."
 
 /** These kinds are no events: they hold for a whole run. A reduced run names them like faults. */
 const CONDITIONS: ReadonlyArray<string> = ["messages", "clock"]
 
 const MAY_SHRINK = "To reduce this to the faults that it needs, set the option shrinkRuns: 30."
 
-const FOR_FAULTS = "Faults strike the requests of programs, so start the work with " +
+const FOR_FAULTS = "Faults are injected into the requests of programs, so start the work with " +
   "cluster.launch, or let more time pass"
 
 interface Attempt<A> {
@@ -133,7 +134,9 @@ export const simulate = async <A>(
   test: (cluster: Cluster) => A | PromiseLike<A>
 ): Promise<A> => {
   if (typeof test !== "function") {
-    throw new TypeError("the test is no function. Call simulate({ seeds: 20 }, (cluster) => ...)")
+    throw new TypeError(
+      "the test is not a function. Call simulate({ seeds: 20 }, (cluster) => ...)"
+    )
   }
   const file = FailureReport.currentFile()
   const settings = Settings.of(options)

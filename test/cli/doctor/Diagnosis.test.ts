@@ -46,7 +46,7 @@ describe("the reason for no leader", () => {
       silent("n2"),
       { ...leaderless("n3", ["n2"]), isVoter: false }
     ]],
-    ["n1 and n2 run, but none is connected to a majority", [
+    ["n1 and n2 run, but none is connected to a quorum", [
       leaderless("n1", ["n2", "n3"]),
       leaderless("n2", ["n1", "n3"]),
       silent("n3")
@@ -62,7 +62,7 @@ describe("the reason for no leader", () => {
       silent("n3")
     ]],
     ["no member has connected to n4", [{ ...leaderless("n4", []), isVoter: false }]],
-    ["a majority is connected", [leaderless("n1", []), leaderless("n2", [])]]
+    ["a quorum is connected", [leaderless("n1", []), leaderless("n2", [])]]
   ])("can be that %s", (reason, members) => {
     assert.include(Diagnosis.of(members).summary, `no leader: ${reason}`)
   })
@@ -152,7 +152,7 @@ describe("with a leader, the diagnosis", () => {
     const leader = member("n1", { slow_member_n2: "taken=2460000,written=31000000" })
     assert.include(
       Diagnosis.of([leader, member("n2", {}, { readFailure: "it is behind" })]).summary,
-      "n2 cannot catch up: it takes 2.5 MB/s, and clients write 31 MB/s"
+      "n2 cannot catch up: it replicates only 2.5 MB/s, and clients write 31 MB/s"
     )
   })
 

@@ -34,12 +34,12 @@ describe("the options of raftcache sim", () => {
     ["--minutes 0", /^--minutes: Expected a number above 0/],
     ["--nodes 10", /^--nodes: Expected a number from 1 to 9/],
     ["--workers 0", /^--workers: /],
-    ["--seed 1 --minutes 1", /^--seed and --minutes do not go together$/],
-    ["--seed 1 --seeds 1..2", /^--seed and --seeds do not go together$/],
-    ["--replay a.json --nodes 3", /^--replay and --nodes do not go together$/],
-    ["--replay a.json --application types", /^--replay and --application do not go together$/],
+    ["--seed 1 --minutes 1", /^--seed and --minutes cannot be used together$/],
+    ["--seed 1 --seeds 1..2", /^--seed and --seeds cannot be used together$/],
+    ["--replay a.json --nodes 3", /^--replay and --nodes cannot be used together$/],
+    ["--replay a.json --application types", /^--replay and --application cannot be used together$/],
     ["--application type", /^--application: .*Did you mean "types"/],
-    ["--replay a.json --twice", /^--replay and --twice do not go together$/],
+    ["--replay a.json --twice", /^--replay and --twice cannot be used together$/],
     ["--sed 1", /'--sed'/]
   ])("are refused: %s", ([argv, why]) =>
     Effect.gen(function*() {

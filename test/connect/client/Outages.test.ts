@@ -175,7 +175,7 @@ it("a client logs each node of an outage once, and the node that ends it", () =>
   stage.visit.cut()
   stage.run(60_000).script = working
   same(stage.run(2_000).logged, [
-    `Warning: lost its node: ${first} is down`,
+    `Warning: disconnected from ${first}, reconnecting: ${first} is down`,
     `Warning: cannot use a node: ${other} is down`,
     `Info: connected to the node n at ${stage.visit.address}`
   ])

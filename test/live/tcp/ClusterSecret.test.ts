@@ -104,7 +104,10 @@ describe("a node that requires a secret", () => {
       const unfinished = yield* RawPeer.dial(n2.port)
       unfinished.socket.write(Uint8Array.of(0x16))
       yield* (yield* RawPeer.dial(n2.port)).closed
-      assert.include(yield* n2.logged, "too many others have not completed their handshake")
+      assert.include(
+        yield* n2.logged,
+        "too many other connections have not completed their handshake"
+      )
     }))
 
   it.scopedLive("says what may be the cause if a peer hangs up, as version 0.1.0 does", () =>
@@ -113,7 +116,7 @@ describe("a node that requires a secret", () => {
       const n1 = yield* start("n1", "A", { n2: `${host}:${old.port}` })
       const { socket } = yield* old.accepted
       socket.end()
-      assert.include(yield* n1.logged, "whose version is too old for a secret; trying again")
+      assert.include(yield* n1.logged, "may be too old for a cluster secret; trying again")
     }))
 })
 

@@ -413,7 +413,8 @@ describe("the Redis server", () => {
       const error = yield* Effect.flip(serve({ port: where.port }))
       expect(error.reason).toBe("AddressInUse")
       expect(error.message).toBe(
-        `port ${where.port} of 127.0.0.1 is taken by another process. Stop it, or choose another ` +
+        `port ${where.port} of 127.0.0.1 is already in use (EADDRINUSE). ` +
+          `Stop the process that uses it, or choose another ` +
           "port for Redis clients (0 takes any free one)"
       )
     }))

@@ -95,8 +95,8 @@ describe.runIf(Certificates.hasOpenssl)("a client with TLS", () => {
     Effect.gen(function*() {
       const { caFile, issue, other, server } = yield* certificates
       const cases: ReadonlyArray<readonly [Certificates.Pair, Files, RegExp]> = [
-        [server, {}, /unable to verify .* Give the authority .* --tls-ca$/],
-        [server, { caFile: other().caFile }, /Give the authority .* --tls-ca$/],
+        [server, {}, /unable to verify .* Pass the CA certificate .* --tls-ca$/],
+        [server, { caFile: other().caFile }, /Pass the CA certificate .* --tls-ca$/],
         [issue("elsewhere", { names: "DNS:elsewhere.test" }), { caFile }, /certificate lists$/],
         [issue("old", { days: -1 }), { caFile }, /has expired.* Renew/]
       ]

@@ -147,5 +147,5 @@ it("a Node.js whose private fields differ gets a clear error", async () => {
   Reflect.deleteProperty(prototype, "_listen2")
   const message = await failureOf(run(() => net.createServer().listen(0, "127.0.0.1")))
   Object.defineProperty(prototype, "_listen2", field)
-  expect(message).toMatch(/does not fit Node.js v.*Server has no _listen2/)
+  expect(message).toMatch(/does not support Node.js v.*Server has no _listen2/)
 })

@@ -118,7 +118,7 @@ it.each(Object.entries(CHANGES))(
       "shared.cjs": ""
     })
     expect(printedBy(file)).toContain(
-      `n1 Error: simulate does not fit Node.js ${process.version}, whose implementation of ${name}`
+      `n1 Error: simulate does not support Node.js ${process.version}, whose implementation of ${name}`
     )
   }
 )

@@ -14,8 +14,8 @@ export type Callback = (...given: Array<unknown>) => void
 
 export const misfit = (difference: string): Error =>
   new Error(
-    `simulate does not fit Node.js ${process.version}, whose ${difference}. Run the tests on an ` +
-      "earlier Node.js, or use a newer raftcache"
+    `simulate does not support Node.js ${process.version}, whose ${difference}. Run the tests ` +
+      "on an earlier Node.js, or use a newer raftcache"
   )
 
 /** Also fails the test, because the program may catch the error. */

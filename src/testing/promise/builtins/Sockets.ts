@@ -137,7 +137,9 @@ const connect = (process: SimProcess, socket: net.Socket, given: ReadonlyArray<u
     throw Object.assign(error, { code: "ERR_SOCKET_BAD_PORT" })
   }
   if (NodeInternals.isOfOwnClient(captureCallers().stack())) {
-    throw process.refuse("a WebSocket of Node.js, or a fetch that was taken before the run")
+    throw process.refuse(
+      "a WebSocket of Node.js, or a fetch that was saved in a variable before the run"
+    )
   }
   if (socket.destroyed) {
     Assumptions.relyOn("closed sockets")
