@@ -1,4 +1,4 @@
-/** `raftcache export`, as docs/operations.md describes it. */
+/** `raftcache export`, as docs/migration.md describes it. */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import * as FileSystem from "node:fs"
 import * as Path from "node:path"

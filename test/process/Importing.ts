@@ -12,7 +12,7 @@ import * as Tool from "./Tool.js"
 
 export const FAR_MILLIS = 4_102_444_800_000
 
-const MANUAL = readFileSync(new URL("../../docs/operations.md", import.meta.url), "utf8")
+const MANUAL = readFileSync(new URL("../../docs/migration.md", import.meta.url), "utf8")
 
 /** The rights that the manual names for the user of the source. */
 const RIGHTS = /Its user needs `(.*?)`, and for `--follow` `(.*?)`/
