@@ -20,6 +20,8 @@ const FOREIGN_FLAGS = [
   "max-semi-space-size",
   "only",
   "namespace",
+  "cascade",
+  "pause",
   "disable-hot-restart"
 ]
 
