@@ -96,6 +96,15 @@ groups:
           summary: "{{ $labels.instance }} rejects clients, because of --max-clients or its memory"
           runbook: docs/monitoring.md#writes-are-refused
 
+      - alert: RaftcacheDiskStalled
+        expr: raftcache_disk_wait_seconds >= 5
+        for: 15s
+        labels:
+          severity: critical
+        annotations:
+          summary: "A write or fsync of {{ $labels.instance }} has waited {{ $value }} s for the disk"
+          runbook: docs/monitoring.md#writes-are-refused
+
       - alert: RaftcacheSlowDisk
         expr: histogram_quantile(0.99, rate(raftcache_sync_duration_seconds_bucket[5m])) > 0.1
         for: 10m

@@ -36,6 +36,13 @@ export const describeLogAhead = (seconds: number, node: string): string =>
   "until the leader's clock reaches that time. If the clocks are right, run: raftcache " +
   "reset-time"
 
+export const DISK_STALL_SECONDS = 5
+
+export const findDiskStall = (seconds: number, node: string): string | false =>
+  seconds >= DISK_STALL_SECONDS &&
+  `the disk of ${node} is stalled: a write or fsync has waited ${Math.round(seconds)} s so far. ` +
+    "Writes to this node time out. Check the disk and the kernel's log"
+
 interface Alarm {
   /** Until it has lasted this long, the alarm is a warning, or is not logged if it `isQuiet`. */
   readonly errorAfterMillis: number
@@ -80,6 +87,10 @@ const alarms: ReadonlyArray<Alarm> = [{
   find: ({ heartbeatDelayMillis: millis = 0, id }) =>
     millis > 0 && SlowLeader.describe(id, millis / 1_000),
   ended: "this node is no longer a leader with congested network links"
+}, {
+  errorAfterMillis: LASTING_MILLIS,
+  find: ({ diskWaitMillis = 0, id }) => findDiskStall(diskWaitMillis / 1_000, id),
+  ended: "the disk of this node is no longer stalled"
 }, {
   errorAfterMillis: FULL_MILLIS,
   isQuiet: true,

@@ -244,6 +244,8 @@ export interface Status {
    * refuses requests.
    */
   readonly hasDiverged?: boolean
+  /** The age of the oldest write to the log that the disk has not completed, or 0. */
+  readonly diskWaitMillis?: number
   readonly comparing?: Comparing
   /** The members that cannot catch up. Only the leader knows them. */
   readonly slowFollowers?: ReadonlyArray<SlowFollower>

@@ -107,7 +107,7 @@ const REFS_PER_START = 2 ** 32
 
 const statusOf = (shell: Shell, clusterId: string, { localReads }: DirectReads): Status => {
   const { applier, applying, comparisons, featureLevels, loop, time, writes } = shell
-  const { commit, config, leader, log, role, snapshots, term } = loop.state
+  const { commit, config, leader, log, now, role, snapshots, term } = loop.state
   const membership = MemberStatus.make(loop.state)
   return {
     id: config.id,
@@ -133,6 +133,7 @@ const statusOf = (shell: Shell, clusterId: string, { localReads }: DirectReads):
     comparing: comparisons.status,
     slowFollowers: shell.slowFollowers.found(),
     heartbeatDelayMillis: shell.slowLeader.delayMillis,
+    diskWaitMillis: (now - (loop.state.writes[0]?.since ?? now)) * Ticker.TICK_MILLIS,
     nowMillis: time.nowMillis(),
     clockErrorMillis: time.errorMillis(),
     pending: loop.pending,

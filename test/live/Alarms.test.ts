@@ -57,6 +57,7 @@ describe("an operator is needed", () => {
   it.scoped.each([
     { clockErrorMillis: 9_000 },
     { nowMillis: 0 },
+    { diskWaitMillis: 5_000 },
     { slowFollowers: [{ id: "n3", taken: 1e6, written: 9e6 }] },
     { heartbeatDelayMillis: 900 }
   ])("if %j lasts for a minute without a break", (status) =>

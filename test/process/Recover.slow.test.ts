@@ -100,7 +100,7 @@ describe("raftcache recover", () => {
     const { code, text } = await recover(n1, to, "--force")
     assert.strictEqual(code, 1)
     assert.match(text, /n2 at 127\.0\.0\.1:\d+ answers\n/)
-    assert.match(text, /no recovery is needed, because n1 and n2 are a majority\. Start n1/)
+    assert.match(text, /no recovery is needed, because n1 and n2 are a quorum\. Start n1/)
     await n1.start()
     await cluster.leader(n2)
   })

@@ -2,7 +2,7 @@
  * The checks that need only the `INFO` of one member. Their limits are those of deploy/alerts.yml.
  * Each returns a message if it finds something. A field that an older version lacks finds nothing.
  */
-import { describeLogAhead, OUT_OF_MEMORY } from "../../live/Alarms.js"
+import { describeLogAhead, findDiskStall, OUT_OF_MEMORY } from "../../live/Alarms.js"
 import * as SlowFollowers from "../../node/checks/SlowFollowers.js"
 import * as SlowLeader from "../../node/checks/SlowLeader.js"
 
@@ -70,6 +70,7 @@ export const problems: Readonly<Record<string, MetricCheck>> = {
       `requests to ${id} wait for the script ${textOf(script, "sha")}, which has run for ` +
         `${partOf(script, "seconds")} s. SCRIPT KILL at any node ends it and undoes its writes`
   },
+  "disk-stall": (id, info) => findDiskStall(Number(info["disk_wait_seconds"]), id),
   "log-time": (id, info) => {
     const seconds = Number(info["log_time_ahead_seconds"])
     return info["state"] === "leader" && seconds > 0 && describeLogAhead(seconds, id)

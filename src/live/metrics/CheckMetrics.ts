@@ -75,6 +75,12 @@ export const rows: ReadonlyArray<Row<Source>> = [
     "How long the leader's heartbeats wait behind data; 0 unless its links stay congested.",
     ({ status }) => (status.heartbeatDelayMillis ?? 0) / 1_000
   ),
+  gauge(
+    "disk_wait_seconds",
+    "disk_wait_seconds",
+    "For how long the oldest pending write or fsync of the log has waited for the disk.",
+    ({ status }) => (status.diskWaitMillis ?? 0) / 1_000
+  ),
   group<Source, SlowFollower>("slow_member_", "member", slowFollowers, [
     gauge(
       "taken",

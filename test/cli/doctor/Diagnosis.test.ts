@@ -127,6 +127,7 @@ describe("with a leader, the diagnosis", () => {
     }],
     ["problem memory", { out_of_memory: "1" }, { out_of_memory: "0" }],
     ["problem max-clients", { connected_clients: "9", maxclients: "9" }, { maxclients: "10" }],
+    ["problem disk-stall", { disk_wait_seconds: "5" }, { disk_wait_seconds: "0.2" }],
     ["problem lag", { member_n2: "connected=1,behind=10001" }, {
       member_n2: "connected=1,behind=9"
     }],

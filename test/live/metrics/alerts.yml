@@ -53,6 +53,8 @@ tests:
       - { series: 'raftcache_out_of_memory{instance="healthy"}', values: 0x30 }
       - { series: 'raftcache_out_of_memory{instance="full"}', values: 1x30 }
       - { series: 'raftcache_evicted_keys_total{instance="full"}', values: 0+9x30 }
+      - { series: 'raftcache_disk_wait_seconds{instance="healthy"}', values: 0.1x30 }
+      - { series: 'raftcache_disk_wait_seconds{instance="sick"}', values: 9x30 }
     alert_rule_test:
       - alertname: RaftcacheMemberCannotCatchUp
         eval_time: 20m
@@ -66,4 +68,4 @@ tests:
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 20m
-        exp_samples: [{ labels: '{instance="sick"}', value: 15 }, { labels: '{instance="full"}', value: 1 }]
+        exp_samples: [{ labels: '{instance="sick"}', value: 16 }, { labels: '{instance="full"}', value: 1 }]
