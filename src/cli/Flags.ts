@@ -53,7 +53,7 @@ interface Parsed {
   readonly given: Given
 }
 
-const UNSET = "If the value comes from a shell variable, check that the variable is set"
+export const UNSET = "If the value comes from a shell variable, check that the variable is set"
 
 /** Shortens an error of `parseArgs`, and suggests a flag in place of an unknown one. */
 const explain = (message: string, flags: Table): string => {

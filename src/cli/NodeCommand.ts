@@ -30,7 +30,9 @@ const clusterOptionsOf = (
   const usage = (message: string) => Either.left(new Flags.UsageError({ message }))
   if (at === undefined) {
     if (peers === undefined) {
-      return usage("--peers is missing: a node needs either --peers (new cluster) or --join")
+      return usage(
+        `--peers is missing: a node needs either --peers (new cluster) or --join. ${Flags.UNSET}`
+      )
     }
     const hasJoinFlags = listen !== undefined || replaces !== undefined
     return hasJoinFlags

@@ -60,7 +60,7 @@ export const run = (argv: ReadonlyArray<string>) =>
       const others = yield* probeOthers(survivor)
       const { before, force } = options
       if (before !== undefined) yield* requireInLog(survivor, before)
-      let created: DataFolder.DataFolder | undefined
+      let created: DataFolder.DataFolder | undefined = undefined
       yield* isJson
         ? Effect.addFinalizer(() => print(toJson(from, survivor, others, created)))
         : print(describe(from, survivor, others, before))

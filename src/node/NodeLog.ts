@@ -63,11 +63,7 @@ export class NodeLog {
       case "Streaming":
         return [info(`${event.to} is far behind: sending it the snapshot up to ${event.snapshot}`)]
       case "Installed":
-        return [
-          info(
-            `this node was far behind: loaded the leader's snapshot up to entry ${event.snapshot}`
-          )
-        ]
+        return [info(`loaded the leader's snapshot up to entry ${event.snapshot}, to catch up`)]
       case "ConfigurationChanged":
         return this.#membersChanged(event)
       case "TransferBegun":

@@ -27,7 +27,7 @@ it("reads the stored form of this version", () => {
 it("refuses an entry that is cut off anywhere, or is longer", () => {
   const bytes = Entries.encode(entry)
   for (let end = 0; end < bytes.length; end++) {
-    expect(() => Entries.decode(bytes.subarray(0, end))).toThrow(/JSON|damaged/)
+    expect(() => Entries.decode(bytes.subarray(0, end))).toThrow(/JSON|corrupt/)
   }
   expect(() => Entries.decode(Buffer.concat([bytes, Buffer.alloc(1)]))).toThrow(/damaged/)
 })

@@ -42,6 +42,8 @@ describe("a cluster to try out", () => {
   it.scopedLive("refuses a --port at which a server accepts connections", () =>
     Effect.gen(function*() {
       const { members, start } = yield* clusterWith({ 6379: "connect" }, 6379)
-      expect((yield* Effect.flip(start(members[0]!))).message).toMatch(/^port 6379 .* is taken/)
+      expect((yield* Effect.flip(start(members[0]!))).message).toMatch(
+        /^port 6379 .* is already in use/
+      )
     }))
 })

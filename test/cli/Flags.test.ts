@@ -62,7 +62,8 @@ describe("flags", () => {
       )
       assert.strictEqual(
         yield* refusal(["--data"]),
-        "Option '--data <value>' argument missing"
+        "--data needs a value. If the value comes from a shell variable, check that the variable " +
+          `is set. Write a value that begins with "-" as --data=VALUE`
       )
     }))
 

@@ -119,7 +119,7 @@ describe.runIf(Certificates.hasOpenssl)("the option tls", () => {
 
   it("never skips the verification of the authority", () =>
     expect(connects(node.at, { ...node.tls, caFile: undefined, rejectUnauthorized: false })).rejects
-      .toThrow(/authority/))
+      .toThrow(/CA certificate/))
 
   it("applies to a node that joins", () => {
     const tls = { ...node.tls, checkServerIdentity: () => new Error("not pinned") }

@@ -10,6 +10,7 @@ export const readControlFile = (name: string): string =>
 const authorization = `Bearer ${readControlFile("token")}`
 
 /** An object of Kubernetes. The API server checks its fields. */
+// oxlint-disable-next-line typescript/no-explicit-any
 export type Resource = any
 
 /** Resolves to undefined if the object is gone, or if another change came first. */

@@ -60,7 +60,7 @@ describe("the thread of the log", () => {
     Effect.gen(function*() {
       const handle = yield* opened(`${yield* temporaryFolder}/file`)
       const thread = yield* Effect.scoped(DiskThread.make)
-      assert.match(String(yield* outcome((done) => thread.fsync(handle, done))), /has ended/)
+      assert.match(String(yield* outcome((done) => thread.fsync(handle, done))), /has exited/)
     }))
 
   it.scoped("is replaced by the thread pool, with a warning, if it cannot be started", () =>

@@ -41,7 +41,7 @@ describe("the log of a node", () => {
       assert.deepStrictEqual(lines, [
         "is now the leader",
         "is no longer the leader: n2 is in term 2",
-        "accepts n2 as leader"
+        "this node accepts n2 as leader"
       ])
     }))
 

@@ -145,6 +145,20 @@ describe.concurrent("a node", () => {
       assert.strictEqual(yield* elapse(cluster.read("n1", "n")), "1")
     }))
 
+  it.scoped("reports for how long its disk has stalled", () =>
+    Effect.gen(function*() {
+      const cluster = yield* TestCluster.make(["n1"], 1)
+      yield* elapse(cluster.write("n1", increment("n")))
+      const gate = cluster.gate("n1")
+      yield* Effect.addFinalizer(() => gate.open)
+      yield* gate.close
+      yield* elapse(Effect.zip(cluster.write("n1", increment("n")), Effect.sleep(2_000)))
+      assert.isAbove(cluster.status("n1").diskWaitMillis!, 5_000)
+      yield* gate.open
+      yield* elapse(Effect.sleep(1_000))
+      assert.strictEqual(cluster.status("n1").diskWaitMillis, 0)
+    }))
+
   it.scoped("that is removed while its disk stalls answers pending requests, then stops", () =>
     Effect.gen(function*() {
       const cluster = yield* three

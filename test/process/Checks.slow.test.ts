@@ -83,7 +83,7 @@ describe("a clock that is a day ahead", () => {
     await setClock(node, false)
     await node.program.said(/log's time is 86\d+ s ahead.*raftcache reset-time/)
     expect((await run(`doctor ${at(node)}`)).text).toMatch("run: raftcache reset-time")
-    expect((await run(`reset-time ${at(node)}`)).text).toMatch(/back by 86\d+ s\n.*stay late/)
+    expect((await run(`reset-time ${at(node)}`)).text).toMatch(/back by 86\d+ s\n.*expire too late/)
     await send(node, "SET", "lock", "mine", "PX", "50")
     await until(async () => await send(node, "GET", "lock") === null)
     expect((await run(`reset-time ${at(node)}`)).text).toMatch("nothing was changed")

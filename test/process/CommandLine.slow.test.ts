@@ -80,7 +80,10 @@ describe("the command line", () => {
     await first.said(/ready/)
     const sameRedis = await say(words("n2", redisPort!, otherPeerPort!))
     assert.strictEqual(sameRedis.code, 1)
-    assert.match(sameRedis.output, new RegExp(`^raftcache: port ${redisPort} .* is taken`, "m"))
+    assert.match(
+      sameRedis.output,
+      new RegExp(`^raftcache: port ${redisPort} .* is already in use`, "m")
+    )
     const samePeer = await say(words("n2", otherRedisPort!, peerPort!))
     assert.strictEqual(samePeer.code, 1)
     assert.match(

@@ -123,7 +123,7 @@ describe("import from a file", () => {
     writeFileSync(packed, bytes.subarray(0, -1))
     const cut = importing(packed, node)
     assert.strictEqual((await cut.ended).code, 1)
-    assert.include(cut.output, "the gzip data is cut off")
+    assert.include(cut.output, "the gzip data is truncated")
   })
 
   it("does not take the base of an AOF for all data", async (context) => {

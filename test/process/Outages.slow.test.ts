@@ -181,6 +181,6 @@ it.runIf(Certificates.hasOpenssl)("a client takes the options of tls.connect", a
   }
   await (await connected({ at, tls: { ...tls, servername: "localhost" } })).set("k", "1")
   await expect(connected({ at, tls: { ...tls, servername: "other" } })).rejects.toThrow(/altnames/)
-  await expect(connected({ at, tls: true })).rejects.toThrow(/authority/)
+  await expect(connected({ at, tls: true })).rejects.toThrow(/CA certificate/)
   await expect(connected({ at, tls: { ca: caFile } })).rejects.toThrow(/use tls.caFile/)
 })

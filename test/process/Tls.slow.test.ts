@@ -73,7 +73,7 @@ describe.runIf(Certificates.hasOpenssl)("a node with TLS", () => {
     const cases: ReadonlyArray<readonly [ReadonlyArray<string>, RegExp]> = [
       [TlsCluster.flagsOf({ ...pair, keyFile: caFile }), /ca.crt has no complete private key/],
       [["--tls", "optional"], /TLS needs a certificate \(--tls-cert/],
-      [[...TlsCluster.flagsOf(pair), "--tls-auth-clients", "yes"], /authority \(--tls-ca/]
+      [[...TlsCluster.flagsOf(pair), "--tls-auth-clients", "yes"], /CA certificate \(--tls-ca/]
     ]
     for (const [flags, message] of cases) {
       const node = (await Cluster.make({ flags, size: 1 })).nodes[0]!

@@ -410,7 +410,7 @@ describe("a load", () => {
 
   it("that always asks for its own id fails", async () => {
     const endless: LoadingCache<number, unknown> = make({ load: (id) => endless.get(id) })
-    await expect(endless.get(1)).rejects.toThrow(/without end/)
+    await expect(endless.get(1)).rejects.toThrow(/infinite recursion/)
   })
 
   it("of another cache is shared by the loads that ask for it", async () => {

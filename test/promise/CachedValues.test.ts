@@ -33,7 +33,7 @@ const PARTS: ReadonlyArray<readonly [part: unknown, isStored: boolean, error?: R
   [Object.assign([1], { count: 1 }), true, /without its property "count"/],
   [Object.assign(new Map(), { total: 1 }), true, /without its property "total"/],
   [Object.defineProperty({}, "hidden", { value: 1 }), true, /without its property "hidden"/],
-  [new Proxy({}, {}), true, /a proxy/],
+  [new Proxy({}, {}), true, /a Proxy/],
   [{ [Symbol.for("mark")]: 1 }, false, /symbolic keys/],
   [Math.abs, false, /a function/]
 ]

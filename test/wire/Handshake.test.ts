@@ -59,7 +59,8 @@ describe("a handshake", () => {
     for (const { message } of [answer, hello]) {
       assert.strictEqual(
         message,
-        "n1 looks for n2 at the address of n3. Correct the address of n2 in --peers of n1"
+        "n1 tried to connect to n2, but reached n3 at that address. " +
+          "Correct the address of n2 in --peers of n1"
       )
     }
   })

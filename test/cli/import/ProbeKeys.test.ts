@@ -17,6 +17,6 @@ describe("a source that lacks the mark of a cluster", () => {
   it.effect("may be that cluster, if the mark was evicted", () =>
     Effect.gen(function*() {
       const error = yield* Effect.flip(ProbeKeys.isAmong(source, [serverOf({ PTTL: -2 })]))
-      assert.include(error.message, "has lost the key")
+      assert.include(error.message, "has lost the marker key")
     }))
 })

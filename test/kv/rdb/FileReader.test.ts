@@ -178,7 +178,7 @@ describe("the reader of files", () => {
     fails(fileOf([], "*1\r\n$4\r\nP"), "at byte 9: this is not an RDB file")
     fails(fileOf([], "REDIS0099"), "at byte 9: version 99 of RDB is newer")
     fails(fileOf(key).with(12, 0), "at byte 26: the checksum is wrong")
-    fails(fileOf([Type.STRING, "k", 2n ** 50n]), "at byte 21: the data is truncated or corrupt")
+    fails(fileOf([Type.STRING, "k", 2n ** 50n]), "at byte 21: the data is cut off or damaged")
     fails(fileOf([Type.MODULE_PRE_GA, "k", moduleId]), "a value of the type ReJSON-RL")
   })
 

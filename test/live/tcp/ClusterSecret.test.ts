@@ -195,8 +195,8 @@ describe("the option secret", () => {
   })
 
   it.effect.each<readonly [object, RegExp]>([
-    [{}, /^whoever reaches 10\.0\.0\.1:1 can read .* has no secret/],
-    [{ peers: "n1=127.0.0.1:1", bind: "0.0.0.0:1" }, /^whoever reaches 0\.0\.0\.0:1/],
+    [{}, /^anyone who can connect to 10\.0\.0\.1:1 can read .* has no secret/],
+    [{ peers: "n1=127.0.0.1:1", bind: "0.0.0.0:1" }, /^anyone who can connect to 0\.0\.0\.0:1/],
     [{ secret: A, clusterTls: "accept" }, /--cluster-tls send, then with require$/],
     [{ secret: A, clusterTls: "send" }, /--cluster-tls require$/],
     [{ secret: A }, /^$/],

@@ -72,7 +72,7 @@ describe("a failure", () => {
     [{ shrinkRuns: -1 }, /a number of runs/],
     [{ nodes: 0 }, /1 to 9 nodes/],
     [{ seeds: 0 }, /first seed/],
-    [{ timeLimit: "soon" }, /no duration/],
+    [{ timeLimit: "soon" }, /not a duration/],
     [{ machine: { name: "seats" } }, /"command" of the state machine/]
   ])("is the result of the options %j", async (options, expected) => {
     expect(await failure(() => {}, options as Options)).toMatch(expected)
