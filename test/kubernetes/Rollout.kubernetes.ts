@@ -21,7 +21,7 @@ it.each([
   ["flag", "--max-memory", "--mistyped"],
   ["amount of memory", "memory: 1Gi", "memory: 16Gi"],
   // This pod runs, but never gets ready.
-  ["port", "0.0.0.0:7101", "0.0.0.0:7102"]
+  ["secret", "file=/etc/raftcache/cluster-secret", "file=/etc/raftcache/password"]
 ])(
   "a mistyped %s costs one pod, even if another restarts, and can be undone",
   async (_, right, wrong) => {
