@@ -158,7 +158,7 @@ const valueOf = (
     warn("is given more than once, and only its last value is used. Give it once")
   }
   if (text === "" && flag.ignoresEmpty === true) {
-    warn("is empty, so it has no effect and protects nothing. Give it a value, or leave it out")
+    warn(`is empty, so it has no effect. Give it a value, or leave it out. ${UNSET}`)
     return unset
   }
   return Either.orElse(parseTyped(flag, text, warn), (problem) => {

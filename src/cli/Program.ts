@@ -64,11 +64,14 @@ const unknown = (name: string, known: ReadonlyArray<string>): UsageError => {
 
 /** Finds a command behind its options, as in `--at HOST:PORT status`. */
 const misplacedCommand = (argv: ReadonlyArray<string>): UsageError | undefined => {
-  const parsed = Flags.parse(argv, Flags.byName(...CommandFlags.all))
-  const name = Either.getOrUndefined(parsed)?.positionals[0] ?? ""
-  return name !== "node" && Object.hasOwn(Help.texts, name)
-    ? new UsageError({ message: `the command must come first: raftcache ${name} [options]` })
-    : undefined
+  const parsed = Either.getOrUndefined(Flags.parse(argv, Flags.byName(...CommandFlags.all)))
+  const [name = ""] = parsed?.positionals ?? []
+  const isKnown = name !== "node" && Object.hasOwn(Help.texts, name)
+  if (!isKnown && !parsed?.given.has("at")) return undefined
+  const usage = `raftcache ${isKnown ? name : "COMMAND"} [options]`
+  return Suggestions.isRedisCommand(name) && !isKnown
+    ? unknown(name, [])
+    : new UsageError({ message: `the command must come first: ${usage}` })
 }
 
 export const command: Run = (argv) => {
@@ -84,9 +87,12 @@ export const command: Run = (argv) => {
 const isUsage = (error: unknown): boolean => error instanceof UsageError || error instanceof Invalid
 
 /** The command that prints the help for this command line. */
-const helpFor = ([first = ""]: ReadonlyArray<string>): string => {
+const helpFor = (argv: ReadonlyArray<string>): string => {
+  const [first = ""] = argv
   if (Object.hasOwn(Help.texts, first)) return `raftcache ${first} --help`
-  return first.startsWith("-") ? "raftcache help node" : "raftcache --help"
+  return first.startsWith("-") && !misplacedCommand(argv)
+    ? "raftcache help node"
+    : "raftcache --help"
 }
 
 /** The message of an expected error, or all details of a defect, for a bug report. */

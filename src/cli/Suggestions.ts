@@ -24,6 +24,7 @@ const FOREIGN = new Map<string, ReadonlyArray<string>>(Object.entries({
   "cacert": ["tls-ca"],
   "health": ["doctor"],
   "endpoint": ["doctor", "at"],
+  "dump": ["backup"],
   "info": ["status"],
   "move-leader": ["transfer"],
   "failover": ["transfer"]
@@ -32,8 +33,11 @@ const FOREIGN = new Map<string, ReadonlyArray<string>>(Object.entries({
 export const meantBy = (name: string, known: ReadonlyArray<string>): string | undefined =>
   FOREIGN.get(name)?.find((each) => known.includes(each)) ?? Spelling.nearest(name, known)
 
+const OF_SERVERS = ["acl", "client", "cluster", "config", "monitor", "ping", "subscribe"]
+
 export const isRedisCommand = (typed: string): boolean =>
-  [...Signatures.all.map(({ name }) => name), "ping", "config"].includes(typed.toLowerCase())
+  !FOREIGN.has(typed) &&
+  [...Signatures.all.map(({ name }) => name), ...OF_SERVERS].includes(typed.toLowerCase())
 
 /** What follows the name within one argument may be a password, as in "--requirepass secret". */
 export const nameIn = (argument: string): string => argument.split(/[\s=:]/)[0]!

@@ -53,6 +53,8 @@ describe("the command line", () => {
     ["a command behind its options", ["--at", "a:1", "status"], /come first: raftcache status/],
     ["a command behind a toggle", ["--json", "members", "list"], /come first: raftcache members/],
     ["an id that is also a command", ["--id", "status"], /--peers is missing/],
+    ["no command", ["--at", "status"], /come first: raftcache COMMAND.*\nsee raftcache --help/],
+    ["a late command of Redis", ["--at", "a:1", "monitor"], /redis-cli -p 6379 monitor/],
     ["a command of Redis", ["get", "key"], /redis-cli -p 6379 get/],
     ["a value that is missing", ["status", "--at"], /--at needs a value.*variable is set/],
     ["a flag in place of a value", ["--peers", "--id", "n1"], /--peers needs a value.*is set/],
