@@ -31,7 +31,8 @@ export const entryOf = (
   return typeof value !== "string"
     ? Either.right(Option.some({ value, revision }))
     : Arguments.invalid(
-      `WRONGTYPE: the key ${name} holds a ${value}, not a string. Use command() to read it`
+      `WRONGTYPE: the key ${JSON.stringify(name)} holds a ${value}, not a string. Use command() ` +
+        "to read it"
     )
 }
 

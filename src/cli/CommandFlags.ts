@@ -64,8 +64,8 @@ export const ofProcess = {
   users: {
     ...file,
     section: "clients",
-    help: `an ACL file with one user per line: the name, the hash that "raftcache ` +
-      `hash-password" prints, and any rules, such as +@read ~app:*`
+    help: `a file of ACL users, one per line: the name, the hash that "raftcache hash-password" ` +
+      "prints, and any rules, such as +@read ~app:*"
   },
   user: { ...user, section: "join", help: "the user to log in as for --join" },
   passwordFile: {

@@ -222,8 +222,8 @@ const doctor = `Examine all members of a cluster, through any of its nodes
 
   raftcache doctor [options]
 
-The first line says why there is no leader, what else is wrong, or that the
-cluster is healthy. Nothing is changed. Exit code 1: something is wrong.
+The first line says why there is no leader, what else is wrong, or that all is
+well. Nothing is changed. Exit code 1: something is wrong.
 
 ${FlagsHelp.of(CommandFlags.doctor)}
 

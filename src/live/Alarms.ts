@@ -17,7 +17,7 @@ const REPEAT_POLLS = 1_200
 /** A problem that has not ended by itself in this time needs an operator. */
 const LASTING_MILLIS = 60_000
 
-/** A cache at its limit can switch between full and not full with every write. */
+/** Each key that expires makes room for a moment, so a cache counts as full for this long. */
 const FULL_MILLIS = 10_000
 
 export const OUT_OF_MEMORY = "the cluster is out of memory, and refuses writes with -OOM. Raise " +
@@ -41,7 +41,7 @@ export const DISK_STALL_SECONDS = 5
 export const findDiskStall = (seconds: number, node: string): string | false =>
   seconds >= DISK_STALL_SECONDS &&
   `the disk of ${node} is stalled: a write or fsync has waited ${Math.round(seconds)} s so far. ` +
-    "Writes to this node time out. Check the disk and the kernel's log"
+    "Writes time out, or are not durable. Check the disk and the kernel's log"
 
 interface Alarm {
   /** Until it has lasted this long, the alarm is a warning, or is not logged if it `isQuiet`. */
@@ -74,8 +74,8 @@ const alarms: ReadonlyArray<Alarm> = [{
 }, {
   errorAfterMillis: 0,
   find: ({ busy, hasDiverged = false }) =>
-    hasDiverged && "this replica has diverged: a Lua script ran differently than on the leader. " +
-      `Its requests fail, because ${busy}`,
+    hasDiverged && "this replica has diverged from the leader in a Lua script. Its requests " +
+      `fail, because ${busy}`,
   ended: "this node applies the log again"
 }, {
   errorAfterMillis: LASTING_MILLIS,
@@ -92,7 +92,7 @@ const alarms: ReadonlyArray<Alarm> = [{
   find: ({ diskWaitMillis = 0, id }) => findDiskStall(diskWaitMillis / 1_000, id),
   ended: "the disk of this node is no longer stalled"
 }, {
-  errorAfterMillis: FULL_MILLIS,
+  errorAfterMillis: 1.5 * FULL_MILLIS,
   isQuiet: true,
   find: (_, { isFull }) => isFull && OUT_OF_MEMORY,
   ended: "the cluster has memory for writes again"
@@ -120,11 +120,15 @@ export const layerOf = (
       yield* Effect.fork(reportDefect(node))
       const logged = new Map<Alarm, string>()
       const firstPolls = new Map<Alarm, number>()
+      let fullPoll = -Infinity
       for (let poll = 1;; poll++) {
         yield* Effect.sleep(POLL_MILLIS)
         const status = node.status()
+        if (store.isFull) fullPoll = poll
+        const isFull = (poll - fullPoll) * POLL_MILLIS < FULL_MILLIS
+        if (node.meters !== undefined) node.meters.wasFullLately = isFull
         for (const alarm of alarms) {
-          const message = alarm.find(status, store)
+          const message = alarm.find(status, { isFull, timeMillis: store.timeMillis })
           if (message === false) {
             if (logged.delete(alarm)) yield* Effect.logInfo(alarm.ended)
             firstPolls.delete(alarm)

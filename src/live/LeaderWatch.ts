@@ -35,6 +35,7 @@ export const describe = (
       `Check that they can reach it at the address of --listen, and that it has their cluster ` +
       `secret, if they have one. ${consequence}`
   }
+  if (others.length === 0) return `no leader for ${seconds} s. Check the disk. ${consequence}`
   return missing.length === 0
     ? `no leader for ${seconds} s, although connected to all members (${others.join(", ")}). ` +
       `Check their log output. ${consequence}`

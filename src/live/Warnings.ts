@@ -27,7 +27,8 @@ const ERRORS: ReadonlyArray<string> = [
   "WrongNode",
   "WrongIncarnation",
   "WentBack",
-  "RefusedByPeer"
+  "RefusedByPeer",
+  "connections"
 ]
 
 export type Warnings = (warning: Warning) => Effect.Effect<void>

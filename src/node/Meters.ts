@@ -17,6 +17,8 @@ export class Meters {
   snapshotsReceived = 0
   snapshotsFailed = 0
   damagedFiles = 0
+  /** Set by live/Alarms.ts. */
+  wasFullLately = false
   /** From the arrival of a write until this node has applied it. */
   readonly commits = new Histogram()
   /** By how much the node's timer rang late. */

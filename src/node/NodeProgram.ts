@@ -32,6 +32,7 @@ import type { Bounds } from "./Bounds.js"
 import { Checkups } from "./checks/Checkups.js"
 import { Comparisons } from "./checks/Comparisons.js"
 import type { Mode as ComparisonMode } from "./checks/Comparisons.js"
+import * as DiskWait from "./checks/DiskWait.js"
 import * as Scrubber from "./checks/Scrubber.js"
 import { SlowFollowers } from "./checks/SlowFollowers.js"
 import { SlowLeader } from "./checks/SlowLeader.js"
@@ -107,7 +108,7 @@ const REFS_PER_START = 2 ** 32
 
 const statusOf = (shell: Shell, clusterId: string, { localReads }: DirectReads): Status => {
   const { applier, applying, comparisons, featureLevels, loop, time, writes } = shell
-  const { commit, config, leader, log, now, role, snapshots, term } = loop.state
+  const { commit, config, leader, log, role, snapshots, term } = loop.state
   const membership = MemberStatus.make(loop.state)
   return {
     id: config.id,
@@ -133,7 +134,7 @@ const statusOf = (shell: Shell, clusterId: string, { localReads }: DirectReads):
     comparing: comparisons.status,
     slowFollowers: shell.slowFollowers.found(),
     heartbeatDelayMillis: shell.slowLeader.delayMillis,
-    diskWaitMillis: (now - (loop.state.writes[0]?.since ?? now)) * Ticker.TICK_MILLIS,
+    diskWaitMillis: shell.diskWaitMillis(loop.state),
     nowMillis: time.nowMillis(),
     clockErrorMillis: time.errorMillis(),
     pending: loop.pending,
@@ -150,6 +151,7 @@ interface Shell extends Replica.Replica {
   readonly comparisons: Comparisons
   readonly slowFollowers: SlowFollowers
   readonly slowLeader: SlowLeader
+  readonly diskWaitMillis: (state: State) => number
   readonly loop: Loop.Loop
   readonly inbox: Inbox.Inbox
   readonly ticker: Ticker.Ticker
@@ -326,6 +328,7 @@ const makeShell = (
       log: new NodeLog.NodeLog(),
       writer,
       fork: Runtime.runFork(yield* Effect.runtime<never>()),
+      diskWaitMillis: DiskWait.make(storage),
       hasRejoined: orWarn(storage.hasRejoined),
       refuse: (peer) =>
         Effect.map(storage.knownPeers.wentBack(peer), () => network.disconnect(peer)),

@@ -66,10 +66,11 @@ describe("an operator is needed", () => {
       assert.strictEqual(yield* levelsOf(statuses), "WARN INFO WARN ERROR INFO")
     }))
 
-  it.scoped("if the memory stays full, but not if it is full for moments", () =>
+  it.scoped("if the memory is full again and again, but not if it is full for a moment", () =>
     Effect.gen(function*() {
       let polls = 0
-      assert.strictEqual(yield* levelsOf([], () => polls++ % 4 > 0), "")
+      assert.strictEqual(yield* levelsOf([], () => polls++ < 4), "")
+      assert.strictEqual(yield* levelsOf([], () => polls++ % 8 === 0), "ERROR")
       assert.strictEqual(yield* levelsOf([], () => true), "ERROR")
     }))
 })

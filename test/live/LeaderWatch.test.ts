@@ -45,6 +45,7 @@ describe("a node without a leader", () => {
   it("is told what to check if no member connects to it, or all do", () => {
     const text = (members: ReadonlyArray<string>) =>
       LeaderWatch.describe({ id: "n4", members }, () => true, 5)
+    assert.include(text(["n4"]), "Check the disk")
     assert.include(text([]), "Check that they can reach it at the address of --listen")
     assert.include(text(["n1", "n4"]), "although connected to all members (n1). Check their log")
   })

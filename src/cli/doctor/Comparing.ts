@@ -16,7 +16,7 @@ export const run = (at: RedisClient.Address): Effect.Effect<string | undefined> 
   const progress = ProgressBar.status(process.stderr)
   return Effect.gen(function*() {
     const index = Number(yield* RedisClient.ask(at, ["RAFT", "COMPARE"]))
-    progress.show("the members compare their data")
+    progress.show("comparing the replicas")
     for (let idle = 0;;) {
       yield* Effect.sleep(POLL_MILLIS)
       const info = yield* infoAt(at)

@@ -64,7 +64,8 @@ const namesOf = (members: ReadonlyArray<Member>): string =>
 
 const numberOf = ({ report }: Examined, field: string): number => Number(report.info[field])
 
-const whyNoLeader = ({ down, examined, members }: Cluster): string => {
+const whyNoLeader = (cluster: Cluster): string => {
+  const { down, examined, members } = cluster
   const voters = members.filter(({ isVoter }) => isVoter)
   const majority = Math.floor(voters.length / 2) + 1
   const missing = voters.filter((voter) => down.includes(voter))
@@ -93,8 +94,10 @@ const whyNoLeader = ({ down, examined, members }: Cluster): string => {
     return `an election needs ${namesOf(silent)}, whose connections are open but silent. Check ` +
       "for a paused process or machine, and for a broken network"
   }
-  return "a quorum is connected, but no election has succeeded yet. If that lasts, raise " +
-    "--election-timeout and --heartbeat"
+  const [stall] = metricProblems["disk-stall"]!(cluster)
+  return stall ??
+    "a quorum is connected, but no election has succeeded yet. If that lasts, raise " +
+      "--election-timeout and --heartbeat"
 }
 
 /** Returns a message for each finding. */
@@ -110,6 +113,8 @@ const ofMetrics = (checks: typeof MetricChecks.problems): Readonly<Record<string
       const main = examined.find(({ report }) => report.info["state"] === "leader") ?? examined[0]
       return check(member.id, member.report.info, member === main)
     }))
+
+const metricProblems = ofMetrics(MetricChecks.problems)
 
 /** Finds members that differ in a field of `INFO`. */
 const differing = (field: string, what: string, advice: string): Check => ({ examined }) => {
@@ -158,6 +163,7 @@ const problems: Readonly<Record<string, Check>> = {
       .map(({ failure, id }) =>
         `${id} cannot be queried on its Redis port, although its peers reach it: ${failure}`
       ),
+  "disk-stall": metricProblems["disk-stall"]!,
   "catch-up": ({ examined }) =>
     examined.flatMap(({ report }) => MetricChecks.slowMembers(report.info)),
   follows: ofEach(({ id, report }, { leader }) =>
@@ -167,7 +173,7 @@ const problems: Readonly<Record<string, Check>> = {
   reads: ofEach(({ id, report: { readFailure } }) =>
     readFailure !== undefined && `${id} cannot serve a linearizable read: ${readFailure}`
   ),
-  ...ofMetrics(MetricChecks.problems),
+  ...metricProblems,
   clocks,
   "election-timeout": differing(
     "election_timeout_ms",

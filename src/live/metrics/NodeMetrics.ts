@@ -86,13 +86,13 @@ const memory: Rows = [
   gauge(
     "allocator_allocated",
     "",
-    "Used part of the pages that hold keys and short values.",
+    "Bytes in use in the allocator for keys and small values.",
     ({ store }) => store.total("takenBytes")
   ),
   gauge(
     "allocator_active",
     "",
-    "Size of the pages that hold keys and short values.",
+    "Bytes that the allocator for keys and small values has reserved.",
     ({ store }) => store.total("heldBytes")
   ),
   gauge(
@@ -127,8 +127,8 @@ const memory: Rows = [
   gauge(
     "out_of_memory",
     "out_of_memory",
-    "1 while writes that need memory are refused with `-OOM`, else 0.",
-    ({ store }) => Number(store.isFull)
+    "1 if the memory is so full that writes get `-OOM`, or was in the last 10 s, else 0.",
+    ({ meters, store }) => Number(store.isFull || meters.wasFullLately)
   ),
   text(
     "maxmemory_policy",

@@ -233,7 +233,6 @@ const oldCopy = (peer: string, self: string): Admission =>
 const earlierProcess = (peer: string, self: string): Admission =>
   refused(
     "Replaced",
-    `${self} has already been connected to a newer instance of ${peer}. If that node was ` +
-      "restored from a VM snapshot, stop it, and replace the node: " +
-      `${JoinCommand.replace(peer)}`
+    `${self} has already been connected to a newer instance of ${peer}. If ${peer} was restored ` +
+      `from a VM snapshot, stop it, and replace the node: ${JoinCommand.replace(peer)}`
   )

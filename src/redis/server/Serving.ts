@@ -151,7 +151,7 @@ const acceptorOf = (
         socket.writeAll([TOO_MANY])
         socket.destroySoon()
         const message = `${connections.size} Redis clients are connected: more are refused`
-        return warning("connections", isAtLimit ? message : message + FOR_MEMORY)
+        return warning("connections", message + (isAtLimit ? ". Raise --max-clients" : FOR_MEMORY))
       }
       totals.connections++
       connections.add(new Connection(socket, ++lastId, shared))

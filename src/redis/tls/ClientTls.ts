@@ -117,7 +117,7 @@ export class ClientTls {
   }
 }
 
-/** An expired certificate is only a warning: the cluster needs the node, also without clients. */
+/** An expired certificate is only logged: the cluster needs the node, also without clients. */
 export const make = (options: ServerTls): Effect.Effect<ClientTls, string> =>
   Effect.gen(function*() {
     const contents = yield* read(options)

@@ -9,8 +9,8 @@ const CONTEXT_EVENTS = 3
 /** Number of bytes that are shown on each side of the first byte that differs. */
 const CONTEXT_BYTES = 30
 
-const UNSEEN = "The runs differ at or before the last of these events, in something that the " +
-  "history does not keep, such as the time at which a connection was opened."
+const UNSEEN = "The runs differ at or before the last of these events. The event log does not " +
+  "show the difference, which may be the time at which a connection was opened."
 
 /** Ways to show a line. The first one that tells it from the other line is used. */
 const VIEWS: ReadonlyArray<(line: Line, other: Line) => string> = [

@@ -163,6 +163,13 @@ describe("with a leader, the diagnosis", () => {
     assert.isEmpty(findingsOf(member("n1", { heartbeat_delay_seconds: "0" })))
   })
 
+  it("names a stalled disk before its consequences", () => {
+    const stall = { disk_wait_seconds: "9" }
+    assert.match(Diagnosis.of([leaderless("n1", [], stall)]).summary, /^no leader: the disk of n1/)
+    const follower = member("n2", stall, { readFailure: "it is behind" })
+    assert.match(Diagnosis.of([member("n1"), follower]).summary, /but the disk of n2 is stalled/)
+  })
+
   it("has the limits of the alert rules", () => {
     const rules = readFileSync(new URL("../../../deploy/alerts.yml", import.meta.url), "utf8")
     const { DISK_FREE_SHARE, ELECTIONS, LAG_ENTRIES, MEMORY_SHARE, SLOW_MILLIS } = MetricChecks
