@@ -47,6 +47,10 @@ export const build = (
     platform: "node",
     format: "esm",
     target: "node20",
+    // For the CommonJS modules behind --http.
+    banner: {
+      js: `var require = process.getBuiltinModule("module").createRequire(import.meta.url);`
+    },
     // The bundle lacks the trace page of the simulator, which only its own build makes.
     logLevel: "error"
   })
