@@ -288,20 +288,27 @@ require_quorum_loss() {
   fi
 }
 
+# A check that has failed says nothing if the container of $node has crashed in the meantime.
+still_runs() (script='raftcache --version' && "${platform}_run" "$@" </dev/null >/dev/null 2>&1)
+
 # A corrupt backup must not stop a cluster that works. Any node that runs can verify the backup.
 require_valid_backup() {
   [ -n "$running" ] || return 0
-  script="raftcache restore - --check"
+  script="raftcache restore - --check" rejected=''
   for node in $running; do
     if "${platform}_run" "$@" <"$argument"; then return; fi
+    if still_runs "$@"; then rejected=yes; fi
   done
-  refuse "no node could verify $argument"
+  if [ -n "$rejected" ] || "${platform}_has_quorum" "$@"; then
+    refuse "no node could verify $argument"
+  fi
 }
 
 # Refuses with the reason $1 if $script fails on the volume of $source. A stopped node is skipped.
 require_on_source() {
   reason=$1 node=$source && shift
-  ! contains "$running" "$node" || "${platform}_run" "$@" </dev/null || refuse "$reason"
+  if ! contains "$running" "$node" || "${platform}_run" "$@" </dev/null; then return; fi
+  if still_runs "$@" || "${platform}_has_quorum" "$@"; then refuse "$reason"; fi
 }
 
 # Prints a line for each folder that matches $folders, on each volume. Log messages are skipped. An

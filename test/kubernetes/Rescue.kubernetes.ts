@@ -36,9 +36,13 @@ describe("a restore", () => {
     await site.run(BACK_UP, "truncate --size -1 cache.backup")
     await site.ask(0, "SET", "greeting", "later")
     await site.expectRefusal(RESTORE, /Use another backup[^]*nothing was changed/)
-    await site.crash(...THREE)
+    // As if each container crashed while it verifies the backup.
+    const crashing = `FAILING='-ec raftcache' ${RESTORE}`
+    await site.expectRefusal(crashing, /no node could verify/)
+    await site.crash(1, 2)
     await site.expectReady()
-    await expect(site.run(RESTORE)).rejects.toThrow(/Use another backup[^]*No data was changed/)
+    await site.expectRefusal(RESTORE, /no node could verify/)
+    await expect(site.run(crashing)).rejects.toThrow(/Use another backup[^]*No data was changed/)
     await site.run(START)
     await site.expectEverywhere("later")
   })
