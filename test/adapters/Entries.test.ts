@@ -29,5 +29,5 @@ it("refuses an entry that is cut off anywhere, or is longer", () => {
   for (let end = 0; end < bytes.length; end++) {
     expect(() => Entries.decode(bytes.subarray(0, end))).toThrow(/JSON|corrupt/)
   }
-  expect(() => Entries.decode(Buffer.concat([bytes, Buffer.alloc(1)]))).toThrow(/damaged/)
+  expect(() => Entries.decode(Buffer.concat([bytes, Buffer.alloc(1)]))).toThrow(/corrupt/)
 })

@@ -56,7 +56,7 @@ describe.runIf(Certificates.hasOpenssl)("the files for TLS", () => {
         [{ caFile: file("large", "x".repeat(TlsFiles.FILE_LIMIT_BYTES + 1)) }, /of at most/],
         [{ certFile: good.keyFile }, /node.key has no certificate/],
         [{ certFile: file("chain", cert + cert.slice(0, 200)) }, /chain has a .* truncated/],
-        [{ caFile: file("empty", "") }, /authorities .*empty has no certificate/],
+        [{ caFile: file("empty", "") }, /CA file .*empty has no certificate/],
         [{ keyFile: good.certFile }, /node.crt has no complete private key/],
         [{ keyFile: file("half", key.slice(0, 100)) }, /half has no complete private key/],
         [{ keyFile: file("locked", locked) }, /locked is protected by a passphrase/],
