@@ -59,7 +59,7 @@ describe("the network over TCP", () => {
       assert.strictEqual(error.reason, "AddressInUse")
       assert.include(
         error.message,
-        `127.0.0.1:${other.port}: another process uses this address. Stop`
+        `127.0.0.1:${other.port}: another process uses this address (EADDRINUSE). Stop`
       )
     }))
 

@@ -80,7 +80,7 @@ describe("under seeds", () => {
         await cluster.partition("n1")
         await expect(seats.read((all) => all, { timeout: "100ms" })).rejects.toThrow("timeout")
         await expect(seats.submit({ seat: "1a", guest: "ann" }, { timeout: 100 })).rejects.toThrow(
-          "no answer in time"
+          "the write timed out"
         )
         expect(await seats.read((all) => all, { reads: "stale" })).toEqual({})
         expect(Date.now() - began).toBeLessThan(250)
