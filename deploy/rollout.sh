@@ -15,6 +15,9 @@ EVICTION='{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "
 STATE='{.metadata.namespace},{.metadata.generation},{.status.observedGeneration},{.spec.replicas}'
 STATE=$STATE',{.status.updateRevision},{.spec.template.spec.containers[?(@.name=="raftcache")].command}'
 SECRETS='{range .spec.template.spec.volumes[*]}{.secret.optional}:{.secret.secretName} {end}'
+# Only the names, so that `sh -x` prints no secret.
+# shellcheck disable=SC2016
+KEYS='go-template={{range $key, $_ := .data}}"{{$key}}"{{end}}'
 STATUS='.status.containerStatuses[?(@.name=="raftcache")]'
 POD='{.metadata.name},{.metadata.labels.controller-revision-hash},{.metadata.deletionTimestamp}'
 POD=$POD',{.status.conditions[?(@.type=="Ready")].status},{.spec.nodeName}'
@@ -63,7 +66,7 @@ require_successor() {
     esac
   done
   mounted=$(field statefulset/raftcache '..volumes[?(@.name=="secrets")].secret.secretName' "$@" || :)
-  if [ -n "$mounted" ] && keys=$(field "secret/$mounted" .data "$@"); then
+  if [ -n "$mounted" ] && keys=$(kubectl "$@" get secret "$mounted" --output "$KEYS" 2>/dev/null); then
     for key in $(field statefulset/raftcache .spec.template.spec "$@" |
       grep -oE '/etc/raftcache/(password|cluster-secret)"'); do
       case $keys in *\""${key##*/}"*) ;; *) fail "$pod is kept, because its Secret lacks \"${key##*/}" ;; esac

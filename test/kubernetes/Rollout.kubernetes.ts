@@ -78,6 +78,8 @@ it("changes the password, but replaces no pod whose successor cannot start", asy
   }
   await site.run("kubectl delete pvc data-raftcache-0 --wait=false")
   await site.expectRefusal(SCRIPT, /its claim is being deleted/)
+  const trace = await site.run("sh -x deploy/rollout.sh || :")
+  expect(trace).not.toContain(btoa(await site.password()))
   await site.run(`kubectl cordon ${site.pod(0).resource.spec.nodeName}`)
   await site.expectRefusal(SCRIPT, /which is cordoned/)
   await site.run(`kubectl patch secret raftcache --patch '{"data": {"cluster-secret": null}}'`)
