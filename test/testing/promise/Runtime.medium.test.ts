@@ -11,6 +11,9 @@ afterAll(cleanUp)
 const BUNDLE = join(import.meta.dirname, "../../../dist/bundle/promise-testing.cjs")
 const HEAD = `const { entry, simulate } = require(${JSON.stringify(BUNDLE)});`
 
+/** Ends a program that would wait forever. */
+const HANG_MILLIS = 40_000
+
 const printedBy = (file: string, env = {}) =>
   String(execFileSync(process.execPath, ["--expose-gc", file], { cwd: dirname(file), env })).trim()
 
@@ -46,6 +49,23 @@ it("coverage is that of Node.js for unchanged CommonJS, and absent for other fil
   expect(coverageOf(test, all)).toEqual(real)
   expect(coverageOf(test, all, { VITEST: "true" })).toEqual([])
 })
+
+it.each(["Request", "Response", "Headers", "FormData"])(
+  "the real fetch works after a run that was the first to use %s",
+  (use) => {
+    const file = application({
+      "test.cjs": `${HEAD} const http = require("http")
+    const server = http.createServer((_, response) => response.end("served"))
+    server.listen(0, "127.0.0.1", async () => {
+      setTimeout(process.exit, ${HANG_MILLIS})
+      await simulate({ nodes: 1 }, () => void ${use})
+      console.log(await (await fetch("http://127.0.0.1:" + server.address().port)).text())
+      process.exit()
+    })`
+    })
+    expect(printedBy(file)).toBe("served")
+  }
+)
 
 it("a program that monitors the event loop can list the handles after a collection", () => {
   const code = `${HEAD} simulate({ nodes: 1 }, async ({ sleep }) => {

@@ -6,9 +6,11 @@ import crypto from "node:crypto"
 import dns from "node:dns"
 import fs from "node:fs"
 import { isIP } from "node:net"
+import { captureCallers } from "../../RealWaits.js"
 import { HOST } from "../RedisPorts.js"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
+import { isOfOwnClient } from "./NodeInternals.js"
 import type { Callback } from "./NodeInternals.js"
 import * as OpenFiles from "./OpenFiles.js"
 import type { Route } from "./Routing.js"
@@ -67,6 +69,13 @@ const replaceFiles = (route: Route): void => {
   )
 }
 
+/**
+ * The first use of `Headers` or a related class compiles the parser of the real `fetch`. That must
+ * finish even if the process ends first, or every later `fetch` outside of a run would hang.
+ */
+const compile = (process: SimProcess, _: unknown, work: () => unknown): unknown =>
+  isOfOwnClient(captureCallers().stack()) ? Turns.inRealWorld(work) : process.real(work)
+
 export const replace = (route: Route): void => {
   replaceFiles(route)
   for (const name of ["randomBytes", "randomFill", "randomInt"]) {
@@ -80,7 +89,7 @@ export const replace = (route: Route): void => {
   const subtle = Object.keys(Object.getPrototypeOf(crypto.subtle))
   for (const name of subtle) route(crypto.subtle, name, (process, _, work) => process.real(work))
   for (const name of ["compile", "instantiate"]) {
-    route(Reflect.get(globalThis, "WebAssembly"), name, (process, _, work) => process.real(work))
+    route(Reflect.get(globalThis, "WebAssembly"), name, compile)
   }
   route(dns, "lookup", (process, given) => {
     const found = lookUp(String(given[0]))
