@@ -64,6 +64,12 @@ const divergedCluster = async (context: TestContext): Promise<Cluster> => {
   await cluster.compare()
   const fill = "for key = 1, 5000 do redis.call('set', key, 1, 'pxat', ARGV[1]) end return 1"
   expect(await send(n1, "EVAL", fill, 0, start + 1)).toBe(1)
+  // Two seconds of applying cause a snapshot, which also reads all strings. On a busy machine, the
+  // script takes most of that time. A snapshot after the script starts the count again.
+  for (const node of cluster.nodes) {
+    expect(await send(node, "EXISTS", 1)).toBe(1)
+    await snapshot(node)
+  }
   for (const key of BITMAPS) {
     await send(n1, "SETBIT", key, 800_000, 1)
     await send(n1, "PEXPIREAT", key, start + 2)
