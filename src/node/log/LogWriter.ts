@@ -15,6 +15,7 @@ import type { Index } from "../../raft/EntryId.js"
 import type { Snapshot } from "../../raft/snapshots/Snapshot.js"
 import { Disk } from "../../service/Disk.js"
 import type { DiskError } from "../../service/Disk.js"
+import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { StorageError } from "../../service/Storage.js"
 import * as Bytes from "../../wire/Bytes.js"
 import * as LogFrame from "../../wire/LogFrame.js"
@@ -24,7 +25,7 @@ import type { LogIndex } from "./LogIndex.js"
 import * as Segment from "./Segment.js"
 import * as SnapshotFiles from "./SnapshotFiles.js"
 import * as StorageFailure from "./StorageFailure.js"
-import { UnsyncedLimit } from "./UnsyncedLimit.js"
+import { SyncPace } from "./SyncPace.js"
 
 /**
  * The state of the log after the last write, and the list of segments. A new segment begins with
@@ -34,9 +35,6 @@ export interface Tail extends Omit<LogRecord.Head, "_tag"> {
   /** Oldest first. */
   readonly segments: ReadonlyArray<Segment.LogSegment>
 }
-
-/** Maximum time between a write that is not synced at once and the start of its sync. */
-const SYNC_DELAY_MILLIS = 1_000
 
 export class LogWriter {
   /** A sync that directly follows its write is timed together with that write. */
@@ -58,9 +56,7 @@ export class LogWriter {
   /** The fiber of the latest deferred sync. It may have ended. */
   #syncing: Fiber.Fiber<void, unknown> = Fiber.void
   #isSyncing = false
-  /** Whether the disk is carrying out a deferred sync. `#isSyncing` includes the wait before it. */
-  #isFlushing = false
-  readonly #unsyncedLimit = new UnsyncedLimit()
+  readonly #pace = new SyncPace(() => monotonicMillis(this.#clock))
   /** The latest fiber that removes files that are no longer needed. It may have ended. */
   #removal: Fiber.Fiber<void, unknown> = Fiber.void
   #isRemoving = false
@@ -158,11 +154,11 @@ export class LogWriter {
     const maySyncLater = writes.every((write) => write._tag === "Persist" && write.syncsLater)
     const frame = this.#encode(records, maySyncLater)
     const unsyncedBytes = this.#lastSegment().sizeBytes - this.#syncedBytes + frame.length
-    const syncsLater = maySyncLater && this.#mayLeaveUnsynced(unsyncedBytes)
-    const elapsedMicros = syncsLater ? undefined : Ticker.stopwatch(this.#clock)
+    const syncsLater = maySyncLater && this.#pace.mayLeaveUnsynced(unsyncedBytes)
+    const synced = syncsLater ? undefined : this.#measure(unsyncedBytes)
     const written = (error?: DiskError): void => {
       if (error !== undefined) return done(Exit.fail(this.#fail(error)))
-      if (elapsedMicros !== undefined) this.#measured(unsyncedBytes, elapsedMicros())
+      synced?.()
       this.#written(records, next, frame.length)
       if (syncsLater) this.#syncSoon()
       else this.#syncedBytes = this.#lastSegment().sizeBytes
@@ -172,34 +168,30 @@ export class LogWriter {
     else this.#disk.appendAndSync(this.#lastSegment().file, frame, written)
   }
 
-  /** Syncs the log a second from now, unless such a sync is already planned or in progress. */
+  /** Syncs the log within a second, unless such a sync is already planned or in progress. */
   #syncSoon(): void {
-    if (this.#isSyncing) return
+    // A write that is being synced makes all earlier ones durable, too.
+    const isNeeded = (): boolean => !this.#isSynced() && !this.#pace.isSyncing
+    if (this.#isSyncing || !isNeeded()) return
     this.#isSyncing = true
     this.#syncing = this.#fork(
-      Effect.delay(this.#syncNow(), SYNC_DELAY_MILLIS).pipe(
+      Effect.delay(Effect.when(this.#syncNow(), isNeeded), this.#pace.delayMillis).pipe(
         Effect.ensuring(Effect.sync(() => void (this.#isSyncing = false))),
         // Sync once more if something was written during the sync.
-        Effect.tap(() => this.#isSynced() ? undefined : this.#syncSoon()),
+        Effect.map(() => this.#failure === undefined ? this.#syncSoon() : undefined),
         Effect.mapError(this.#fail)
       )
     )
   }
 
-  /** Records how long a sync of `bytes` has taken. */
-  #measured(bytes: number, micros: number): void {
-    this.syncDurations.add(micros)
-    this.#unsyncedLimit.synced(bytes, micros / 1_000)
-  }
-
-  /**
-   * Without a limit, an overloaded disk would seem fast until a new segment has to wait for the
-   * whole backlog. But if a fast disk stalls in a deferred sync, writes go on, because it will
-   * catch up.
-   */
-  #mayLeaveUnsynced(bytes: number): boolean {
-    const limit = this.#unsyncedLimit
-    return bytes <= limit.bytes || (this.#isFlushing && !limit.isDiskSlow)
+  /** Call it when a sync of `bytes` begins, and the returned function when it has succeeded. */
+  #measure(bytes: number): () => void {
+    const elapsedMicros = Ticker.stopwatch(this.#clock)
+    this.#pace.began(bytes)
+    return () => {
+      this.syncDurations.add(elapsedMicros())
+      this.#pace.ended()
+    }
   }
 
   #isSynced(): boolean {
@@ -214,17 +206,14 @@ export class LogWriter {
     return Effect.uninterruptible(Effect.suspend(() => {
       if (this.#isSynced() || this.#failure !== undefined) return Effect.void
       const { file, sequence, sizeBytes } = this.#lastSegment()
-      const elapsedMicros = Ticker.stopwatch(this.#clock)
-      const unsyncedBytes = sizeBytes - this.#syncedBytes
-      this.#isFlushing = true
+      const measured = this.#measure(sizeBytes - this.#syncedBytes)
       // Record a failure here, because an interrupted caller would not.
       const synced = Effect.tapError(
         this.#disk.sync(file),
         (error) => Effect.succeed(this.#fail(error))
       )
       return Effect.map(synced, () => {
-        this.#isFlushing = false
-        this.#measured(unsyncedBytes, elapsedMicros())
+        measured()
         if (sequence !== this.#lastSegment().sequence) return
         this.#syncedBytes = Math.max(this.#syncedBytes, sizeBytes)
       })

@@ -4,10 +4,10 @@
  * steps down.
  */
 
-const TARGET_MILLIS = 500
+export const TARGET_MILLIS = 500
 
 /** Smaller syncs would mostly measure the latency of the disk, and not its throughput. */
-const LEAST_BYTES = 512 << 10
+export const LEAST_BYTES = 512 << 10
 
 /** A quick sync says little about a much larger one, so it allows only so many times its size. */
 const GROWTH = 2
@@ -17,6 +17,12 @@ const GROWTH = 2
  */
 const TARGET_PER_SMALLEST = 1.5
 
+/** One small sync between large ones must not undo the growth, so it keeps this much. */
+const KEPT_SHARE = 7 / 8
+
+/** Whether a sync has taken too long for the limit to grow fully. */
+export const isSlow = (millis: number): boolean => GROWTH * millis > TARGET_MILLIS
+
 export class UnsyncedLimit {
   bytes = LEAST_BYTES
   /** Whether a sync was slow, and no large sync has been quick since. */
@@ -24,14 +30,12 @@ export class UnsyncedLimit {
   #smallestMillis = 0
 
   synced(bytes: number, millis: number): void {
-    const isSlow = GROWTH * millis > TARGET_MILLIS
-    if (isSlow || bytes >= LEAST_BYTES) this.isDiskSlow = isSlow
+    if (isSlow(millis) || bytes >= LEAST_BYTES) this.isDiskSlow = isSlow(millis)
     if (bytes <= LEAST_BYTES || millis < this.#smallestMillis) this.#smallestMillis = millis
     const targetMillis = Math.max(TARGET_MILLIS, TARGET_PER_SMALLEST * this.#smallestMillis)
-    // One small sync between large ones must not undo all growth.
-    const allowedBytes = isSlow
+    const allowedBytes = isSlow(millis)
       ? Math.floor(bytes * targetMillis / millis)
-      : Math.max(GROWTH * bytes, Math.floor(this.bytes / GROWTH))
+      : Math.max(GROWTH * bytes, Math.floor(KEPT_SHARE * this.bytes))
     this.bytes = Math.max(LEAST_BYTES, allowedBytes)
   }
 }

@@ -6,7 +6,7 @@ const MIB = 1 << 20
 it.each<[string, Array<[mebibytes: number, millis: number]>, number]>([
   ["begins at half a MiB", [], 0.5],
   ["is twice the size of a quick sync", [[4, 0]], 8],
-  ["is only halved by a small sync", [[4, 1], [0, 1]], 4],
+  ["is only a little lower after a small sync", [[4, 1], [0, 1]], 7],
   ["is what a slow disk syncs in half a second", [[32, 1], [8, 2_000]], 2],
   ["stays at half a MiB after a stall", [[1, 9_000]], 0.5]
 ])("the limit of unsynced bytes %s", (_, syncs, expected) => {
