@@ -2,7 +2,7 @@
  * Passes the writes of one link to the node. In overload, a late write is shed: only its sequence
  * number is logged. A refusal would leave a gap, and send the client to a node that is as busy.
  */
-import { isLight } from "../../base/Admission.js"
+import { LIGHT } from "../../base/Admission.js"
 import * as ClientCommand from "../../contract/ClientCommand.js"
 import { isUrgent } from "../../contract/LeaseCommand.js"
 import type { Node, Status, WriteOutcome } from "../../node/Node.js"
@@ -12,6 +12,9 @@ import type { Asked } from "../Protocol.js"
 
 export const withoutCommand = (write: ClientCommand.Once): Uint8Array =>
   ClientCommand.encode({ ...write, command: new Uint8Array() })
+
+/** Fewer light writes than this do not explain why a node is slow. */
+const FEW_WRITES = 8
 
 type Target = Pick<Node["Type"], "meters" | "write">
 
@@ -55,6 +58,7 @@ export class ClientWrites {
     const hasMoved = appliedWrites > this.#appliedWrites
     this.#appliedWrites = appliedWrites
     const { inLine, pending } = this.#sender
-    return hasMoved && pending > 0 && (inLine > 0 || !isLight(this.#lastBytes, pendingWrites))
+    const isBusy = inLine > 0 || pendingWrites >= FEW_WRITES || this.#lastBytes > LIGHT.bytes
+    return hasMoved && pending > 0 && isBusy
   }
 }

@@ -3,6 +3,8 @@
  * overload they may pass those of other senders (WaitingWrites.ts).
  */
 export class Sender {
+  /** Whether it is the connection of a Redis client. */
+  readonly isConnection: boolean
   /**
    * Whether it sends only as fast as it is answered. Its writes then wait for as long as the log
    * moves. It must stay true while any write waits.
@@ -15,9 +17,24 @@ export class Sender {
   inLine = 0
   /** Set by the node: whether the node's queue was half full at the last write of this sender. */
   isCrowded = false
+  /** Set by the node, and called if the sender leaves while it has writes in line. */
+  onLeft: (() => void) | undefined
+  #hasEnded = false
 
-  constructor({ isPatient = false } = {}) {
+  constructor({ isConnection = false, isPatient = false } = {}) {
+    this.isConnection = isConnection
     this.isPatient = isPatient
+  }
+
+  /** The client has closed the connection, or its sending side. */
+  end(): void {
+    this.#hasEnded = true
+    if (this.hasLeft && this.inLine > 0) this.onLeft?.()
+  }
+
+  /** Whether the client may have given its writes up. A bulk load closes its side, and waits. */
+  get hasLeft(): boolean {
+    return this.#hasEnded && !this.isPatient
   }
 
   /**

@@ -72,6 +72,16 @@ export class WaitingWrites {
     }
   }
 
+  /** Looks at a whole lane in order, and hands each write to the function that is chosen for it. */
+  sift(lane: Lane, choose: (write: Waiting) => ((write: Waiting) => void) | undefined): void {
+    const queue = this.#lanes[lane]
+    for (let left = queue.size; left > 0; left--) {
+      const end = choose(queue.first!)
+      if (end === undefined) queue.add(queue.take()!)
+      else end(this.#take(lane))
+    }
+  }
+
   #stepAside(): void {
     const { aside, line } = this.#lanes
     while (line.first?.sender?.isPatient === true) aside.add(line.take()!)
