@@ -27,6 +27,7 @@ const FILES = new Map([
   ["jobs", "../libraries/jobs.mjs"],
   ["keys", "keys.mjs"],
   ["large-store", "large-store.mjs"],
+  ["loads", "loads.mjs"],
   ["maintenance", "maintenance.mjs"],
   ["memory", "memory.mjs"],
   ["metrics", "metrics.mjs"],

@@ -2,29 +2,19 @@
  * The processes of a benchmark. They are started as those of the tests (test/process), and they end
  * with the benchmark, which also removes their temporary folders.
  */
-import { buildSync } from "esbuild"
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs"
 import { delimiter, join, resolve } from "node:path"
-import { fileURLToPath } from "node:url"
+import { importSources } from "./Sources.mjs"
 
-const HARNESS = new URL("../process/", import.meta.url)
-
-// Node.js 20 cannot load TypeScript.
-const { outputFiles: [bundle] } = buildSync({
-  stdin: {
-    contents: ["Cluster", "Embedded", "Eventually", "Program", "RespClient", "../live/Certificates"]
-      .map((name) => `export * from "./${name}.js"`).join("\n"),
-    resolveDir: fileURLToPath(HARNESS)
-  },
-  define: { "import.meta.url": JSON.stringify(HARNESS) },
-  // Stack traces show this name instead of the whole text.
-  footer: { js: "//# sourceURL=test/process" },
-  bundle: true,
-  platform: "node",
-  format: "esm",
-  write: false
-})
-const harness = await import(`data:text/javascript,${encodeURIComponent(bundle.text)}`)
+const MODULES = [
+  "Cluster",
+  "Embedded",
+  "Eventually",
+  "Program",
+  "RespClient",
+  "../live/Certificates"
+]
+const harness = await importSources("process", MODULES)
 harness.exitOnSignals()
 
 export const {

@@ -1,0 +1,170 @@
+/**
+ * Nodes of the cache in virtual time, with the limits of production and without oracles. Disks and
+ * links have a capacity, and the CPU has none. Times are in seconds since the cluster was ready.
+ */
+import { Cause, Context, Effect, Layer, Scope } from "effect"
+import * as LocalStore from "../../src/access/node/LocalStore.js"
+import * as MemoryShares from "../../src/base/MemoryShares.js"
+import * as HeapLimit from "../../src/live/memory/HeapLimit.js"
+import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.js"
+import { Node } from "../../src/node/Node.js"
+import * as NodeProgram from "../../src/node/NodeProgram.js"
+import * as Timeouts from "../../src/node/Timeouts.js"
+import { ClientNetwork } from "../../src/service/ClientNetwork.js"
+import { ClientHost } from "../../src/sim/clients/ClientHost.js"
+import { SimClientNetwork } from "../../src/sim/clients/SimClientNetwork.js"
+import * as Chooser from "../../src/sim/engine/Chooser.js"
+import * as Dice from "../../src/sim/engine/Dice.js"
+import { NO_NODE } from "../../src/sim/engine/Timeline.js"
+import { World } from "../../src/sim/engine/World.js"
+import { nodeId } from "../../src/sim/faults/Scenario.js"
+import { range } from "../../src/sim/faults/SwarmFamily.js"
+import { SimNetwork } from "../../src/sim/network/SimNetwork.js"
+import * as Scenarios from "../sim/Scenarios.js"
+import { Device } from "./Device.js"
+import type { Speed } from "./Device.js"
+
+export interface Setup extends Partial<NodeProgram.Options> {
+  readonly nodes?: number
+  /** The speed of all disks from time 0 on. */
+  readonly disk?: Speed
+  readonly linkBytesPerSecond?: number
+  readonly roundTrip?: number
+}
+
+/** The first election and the rise of the feature level are over by then. */
+const START_SECONDS = 10
+const LIMIT_SECONDS = 180
+
+const EXACT_CLOCK = { skewMillis: 0, driftPartsPerMillion: 0 }
+
+export class LoadCluster {
+  /** The first leader comes first. */
+  readonly members
+  readonly #world: World
+  readonly #network: SimNetwork
+  readonly #dice: Dice.Dice
+  readonly #machines: Array<ClientHost> = []
+  #unfinished = 0
+  #failure: string | undefined
+
+  constructor(seed: number, setup: Setup) {
+    const { disk = {}, linkBytesPerSecond, nodes = 3, roundTrip = 0.002, ...options } = setup
+    const network = Scenarios.network({
+      delay: { leastMicros: 1e6 * roundTrip / 2, meanMicros: 20 },
+      ...linkBytesPerSecond && { bytesPerSecond: linkBytesPerSecond }
+    })
+    const scenario = Scenarios.scenario({ seed, nodes, ...network })
+    this.#world = new World(scenario, Chooser.random(seed), undefined)
+    // Hashing all bytes for the trace would take most of the time.
+    this.#world.recorder.mixBytes = () => {}
+    this.#network = new SimNetwork(this.#world, () => {})
+    this.#dice = Dice.make(seed, "load")
+    const started = range(nodes).map((number) => this.#startNode(number, options))
+    Scenarios.advanceTo(this.#world, 1e6 * START_SECONDS)
+    const rank = ({ node }: typeof started[0]) => node.state().role === "Leader" ? 0 : 1
+    this.members = started.toSorted((one, other) => rank(one) - rank(other))
+    this.changeDisks(0, disk)
+  }
+
+  get now(): number {
+    return this.#world.nowMicros / 1e6 - START_SECONDS
+  }
+
+  get term(): number {
+    return Math.max(...this.members.map(({ node }) => node.state().term))
+  }
+
+  node(nth: number): Node["Type"] {
+    return this.members[nth % this.members.length]!.node
+  }
+
+  random(): number {
+    return this.#dice.below(1e6) / 1e6
+  }
+
+  later(seconds: number, call: () => void): void {
+    this.#world.timeline.after(Math.ceil(1e6 * seconds), NO_NODE, "load", call)
+  }
+
+  /** The run does not end before the returned function was called. */
+  awaited<A = void>(call: (value: A) => void): (value: A) => void {
+    this.#unfinished++
+    return (value) => (this.#unfinished--, call(value))
+  }
+
+  after(seconds: number, call: () => void): void {
+    this.later(seconds, this.awaited(call))
+  }
+
+  /** Calls at a fixed rate, each time at a random moment of its interval. */
+  every(perSecond: number, from: number, to: number, call: (nth: number) => void): void {
+    for (const nth of range(Math.round(perSecond * (to - from)))) {
+      this.after(from + (nth + this.random()) / perSecond, () => call(nth))
+    }
+  }
+
+  changeDisks(at: number, speed: Speed, members = this.members): void {
+    this.later(at, () => members.forEach(({ device }) => device.change(speed)))
+  }
+
+  /** Starts a process that can connect, and tries the member `first` before the others. */
+  startClient(first: number, program: Effect.Effect<void, never, ClientNetwork | Scope.Scope>) {
+    const { members } = this
+    const hosts = members.map((_, step) => members[(first + step) % members.length])
+    const options = { canReach: () => true }
+    const links = new SimClientNetwork(this.#world, this.#network, hosts as never, options)
+    this.#start((machine) => Effect.provideService(program, ClientNetwork, links.of(machine)))
+  }
+
+  /** Runs until all that is awaited has happened. */
+  run(): void {
+    while (this.#unfinished > 0 && this.now < LIMIT_SECONDS) Scenarios.step(this.#world)
+    for (const machine of this.#machines) machine.discard()
+    if (this.#failure !== undefined) throw new Error(this.#failure)
+    if (this.#unfinished > 0) throw new Error(`${this.#unfinished} calls have not ended`)
+  }
+
+  #start<E>(program: (machine: ClientHost) => Effect.Effect<unknown, E, Scope.Scope>): ClientHost {
+    const hooks = { started: () => {}, ended: () => {} }
+    const machine = new ClientHost(this.#machines.length, this.#world, EXACT_CLOCK, hooks)
+    this.#machines.push(machine)
+    machine.start()
+    const running = Effect.matchCause(Scope.extend(program(machine), machine.process!.scope), {
+      onFailure: (cause) => void (this.#failure ??= Cause.pretty(cause)),
+      onSuccess: () => {}
+    })
+    this.#world.tasks.run(() => machine.run(running))
+    return machine
+  }
+
+  /** The result has what `SimClientNetwork` needs of a `Host`. */
+  #startNode(number: number, options: Partial<NodeProgram.Options>) {
+    const ids = range(this.#world.scenario.nodes).map(nodeId)
+    const members = Object.fromEntries(ids.map((id) => [id, ""]))
+    const folder = { clusterId: "0123456789abcdef", nodeId: nodeId(number), members }
+    const limits = HeapLimit.limits(MemoryShares.ample)
+    const device: Device = new Device(this)
+    const layer = NodeProgram.layer({ ...Timeouts.defaults, limits, ...options }).pipe(
+      Layer.provide(this.#network.layer(number)),
+      Layer.provide(Layer.provide(WriteAheadLog.layer(folder), device.layer())),
+      Layer.provideMerge(LocalStore.layer())
+    )
+    let services: Context.Context<LocalStore.LocalStore | Node>
+    const { process } = this.#start(() =>
+      Effect.flatMap(Layer.build(layer), (built) => Context.get(services = built, Node).stopped)
+    )
+    return {
+      id: nodeId(number),
+      status: "Running",
+      device,
+      process,
+      get node() {
+        return Context.get(services, Node)
+      },
+      get replica() {
+        return { machine: { store: Context.get(services, LocalStore.LocalStore) } }
+      }
+    }
+  }
+}
