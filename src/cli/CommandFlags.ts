@@ -5,6 +5,7 @@
 import { Either, LogLevel, Struct } from "effect"
 import { availableParallelism } from "node:os"
 import * as Flag from "../live/options/Flag.js"
+import * as Kinds from "../live/options/OptionKinds.js"
 import * as OptionTable from "../live/options/OptionTable.js"
 import { toNumber } from "../live/options/Quantities.js"
 import * as ClusterSecret from "../live/tcp/ClusterSecret.js"
@@ -13,6 +14,7 @@ import * as TlsOptions from "../live/tls/TlsOptions.js"
 import * as ServerOptions from "../redis/server/ServerOptions.js"
 import * as Users from "../redis/state/Users.js"
 import * as Members from "../service/Members.js"
+import { REQUEST_TIMEOUT_MILLIS } from "../service/RequestRules.js"
 import { APPLICATIONS } from "../sim/faults/Scenario.js"
 import * as Flags from "./Flags.js"
 import * as RdbFile from "./import/RdbFile.js"
@@ -28,6 +30,9 @@ const redisAddress = {
   ...Flag.address("HOST:REDIS-PORT"),
   default: { host: "127.0.0.1", port: 6379 }
 }
+
+/** A shorter request timeout would not even outlast an election. */
+const LEAST_TIMEOUT_MILLIS = 500
 
 /** The flags of a node that are no options of an embedded node. */
 export const ofProcess = {
@@ -75,6 +80,15 @@ export const ofProcess = {
       "--requirepass-file is used"
   },
   password: { ...secret, section: "join", help: "the password itself, instead of --password-file" },
+  requestTimeout: {
+    ...Flag.within(Kinds.time, LEAST_TIMEOUT_MILLIS, REQUEST_TIMEOUT_MILLIS),
+    placeholder: "MS",
+    default: REQUEST_TIMEOUT_MILLIS,
+    warnsOfVariable: true,
+    section: "tuning",
+    help: "time limit for the reads and writes of clients. If your clients give up sooner and " +
+      "retry, lower it to their timeout"
+  },
   http: {
     ...Flag.address("HOST:PORT"),
     section: "tuning",

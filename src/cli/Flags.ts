@@ -164,7 +164,9 @@ const valueOf = (
   return Either.orElse(parseTyped(flag, text, warn), (problem) => {
     const why = text === "" ? `${problem}. ${UNSET}` : problem
     if (source.has(name) || flag.isSecret === true) return Either.left(`${origin}: ${why}`)
-    return flag.sharesVariable ? unset : Either.left(`--${name}: ${why} (from ${variable})`)
+    if (flag.warnsOfVariable) warn(`is ignored: ${why}`)
+    if (flag.sharesVariable || flag.warnsOfVariable) return unset
+    return Either.left(`--${name}: ${why} (from ${variable})`)
   })
 }
 

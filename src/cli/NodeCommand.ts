@@ -86,7 +86,10 @@ export const run = (argv: ReadonlyArray<string>) =>
       (message) => new Flags.UsageError({ message })
     )
     // No application competes for the thread pool here, so the log needs no thread of its own.
-    const world: RaftCache.World = { storage: (folder) => NodeDisk.layerStorage(data, folder) }
+    const world: RaftCache.World = {
+      storage: (folder) => NodeDisk.layerStorage(data, folder),
+      shortTimeoutMillis: own.requestTimeout
+    }
     const served = Layer.provideMerge(RedisServer.layer(redis), RaftCache.layer(settings, world))
     const memory = MachineMemory.of(valid.machineMemoryBytes)
     yield* Effect.fork(GarbageLimit.collectEarly(memory.bytes))

@@ -25,6 +25,7 @@ import * as SnapshotWorker from "./SnapshotWorker.js"
 /** See `NodeProgram.Options`. */
 interface Options {
   readonly requestTimeoutMillis: number
+  readonly shortTimeoutMillis?: number | undefined
   readonly limits?: States.Limits
   readonly queueBytes?: number
   readonly afterIo?: AfterIo

@@ -39,7 +39,7 @@ const disk = { bytesPerSecond: 2 * MB, latency: 0.01, jitter: 0.004 }
 const sync = "everysec"
 
 /** What `--request-timeout 1000` sets. */
-const SHORT_TIMEOUT = { requestTimeoutMillis: 1_000 }
+const SHORT_TIMEOUT = { shortTimeoutMillis: 1_000 }
 
 const percent = (calls: Array<Call>, is: (call: Call) => boolean) =>
   100 * calls.filter(is).length / calls.length

@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 import type { Scope } from "effect"
 import * as RedisClient from "../../live/RedisClient.js"
+import { IMPORT_NAME } from "../../service/RequestRules.js"
 import { isError, reasonOf } from "../../wire/RespValue.js"
 import type { ErrorReply, Value } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"
@@ -52,6 +53,8 @@ export const open = (
     )
     const options = { stringLimitBytes: VALUE_LIMIT_BYTES, takePush }
     const { ask, send } = yield* named(RedisClient.open(address, options))
+    // Unlike CLIENT SETNAME, this needs no permission. A proxy may refuse it, which does no harm.
+    if (name === "the cluster") yield* named(send([["HELLO", "2", "SETNAME", IMPORT_NAME]]))
     let selected = 0
     const select: Server["select"] = (database) =>
       Effect.gen(function*() {

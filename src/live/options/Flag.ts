@@ -41,6 +41,8 @@ export interface Flag<A> extends Syntax<A> {
   readonly isSecret?: true
   /** Another command reads the variable differently, so a wrong value in it is ignored. */
   readonly sharesVariable?: true
+  /** Releases started with any value in the variable, so a wrong one causes only a warning. */
+  readonly warnsOfVariable?: true
 }
 
 export type Section = "cluster" | "join" | "clients" | "memory" | "tuning"

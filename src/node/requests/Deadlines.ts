@@ -10,6 +10,7 @@ import type { Ref } from "../../raft/Event.js"
 import type { State } from "../../raft/State.js"
 import type { ApplySteps } from "../ApplySteps.js"
 import type { CorePort } from "../CorePort.js"
+import type { Sender } from "./Sender.js"
 
 /** A proof lasts for one request timeout, in which the node asks for so many new ones. */
 const PROBES_PER_TIMEOUT = 4
@@ -22,6 +23,7 @@ type Applying = Pick<ApplySteps, "isBusy" | "needsVerdict" | "searched">
 export class Deadlines {
   readonly #applying: Applying
   readonly #timeoutTicks: number
+  readonly #shortTicks: number
   #suspendedTicks = 0
   /**
    * Time that the core has not counted. Without it, a busy node would be slow to notice overload.
@@ -32,14 +34,15 @@ export class Deadlines {
   #provenAt = 0
   #probedAt = 0
 
-  constructor(applying: Applying, timeoutTicks: number) {
+  constructor(applying: Applying, timeoutTicks: number, shortTicks = timeoutTicks) {
     this.#applying = applying
     this.#timeoutTicks = timeoutTicks
+    this.#shortTicks = shortTicks
   }
 
   /** The longest time for which a node with waiting requests may sleep. */
   get checkTicks(): number {
-    return Math.ceil(this.#timeoutTicks / CHECKS_PER_TIMEOUT)
+    return Math.ceil(this.#shortTicks / CHECKS_PER_TIMEOUT)
   }
 
   now({ now }: State): number {
@@ -47,8 +50,8 @@ export class Deadlines {
   }
 
   /** The deadline of a read or a write that arrives now. */
-  next(state: State): number {
-    return this.now(state) + this.#timeoutTicks
+  next(state: State, sender?: Sender): number {
+    return this.now(state) + (sender?.hasShortTimeout ? this.#shortTicks : this.#timeoutTicks)
   }
 
   isSuspended(state: State): boolean {

@@ -10,6 +10,7 @@ import type { State } from "../../raft/State.js"
 import type { LocalReads, ReadMode } from "../Node.js"
 import type { Ticker } from "../Ticker.js"
 import type { Answer } from "./Reads.js"
+import type { Sender } from "./Sender.js"
 import type { UnappliedKeys } from "./UnappliedKeys.js"
 
 /** The store's keys that a read looks at. Undefined if they are not known beforehand. */
@@ -30,13 +31,14 @@ export interface Parts {
   readonly correct: (wallMillis: number) => number
   readonly afterIo: AfterIo
   /** Passes a read to the node's loop. */
-  readonly submit: (answer: Answer, mode: ReadMode) => void
+  readonly submit: (answer: Answer, mode: ReadMode, sender?: Sender) => void
 }
 
 interface Waiting {
   readonly answer: Answer
   readonly mode: ReadMode
   readonly keys: Keys
+  readonly sender: Sender | undefined
 }
 
 export class DirectReads {
@@ -73,11 +75,13 @@ export class DirectReads {
    * See `Node.read`. A read under a lease that only a spent slice keeps from being direct waits for
    * the event loop, which is quicker than asking the leader.
    */
-  soon(answer: Answer, mode: ReadMode, keys: Keys): void {
+  soon(answer: Answer, mode: ReadMode, keys: Keys, sender?: Sender): void {
     const isLeased = mode !== "stale" && this.peek(mode, keys) !== undefined
-    if (isLeased && this.#slices.isSpent) return void this.#waiting.push({ answer, mode, keys })
+    if (isLeased && this.#slices.isSpent) {
+      return void this.#waiting.push({ answer, mode, keys, sender })
+    }
     this.#count(mode, isLeased)
-    this.#parts.submit(answer, mode)
+    this.#parts.submit(answer, mode, sender)
   }
 
   /**
@@ -109,11 +113,11 @@ export class DirectReads {
   #renew(): void {
     const waiting = this.#waiting
     this.#waiting = []
-    for (const { answer, keys, mode } of waiting) {
+    for (const { answer, keys, mode, sender } of waiting) {
       const nowMillis = this.#readAt(mode, keys, this.#parts.wallMillis())
       this.#count(mode, nowMillis !== undefined)
       if (nowMillis !== undefined) answer({ _tag: "Readable", nowMillis })
-      else this.#parts.submit(answer, mode)
+      else this.#parts.submit(answer, mode, sender)
     }
   }
 }

@@ -3,7 +3,7 @@
  * overload they may pass those of other senders (WaitingWrites.ts).
  */
 export class Sender {
-  /** Whether it is the connection of a Redis client. */
+  /** @internal Whether it is the connection of a Redis client. */
   readonly isConnection: boolean
   /**
    * Whether it sends only as fast as it is answered. Its writes then wait for as long as the log
@@ -17,24 +17,32 @@ export class Sender {
   inLine = 0
   /** Set by the node: whether the node's queue was half full at the last write of this sender. */
   isCrowded = false
-  /** Set by the node, and called if the sender leaves while it has writes in line. */
+  /** @internal Set by the node, and called if the sender leaves while it has writes in line. */
   onLeft: (() => void) | undefined
-  #hasEnded = false
+  /** @internal */
+  hasEnded = false
+  /** @internal Whether it belongs to `raftcache import`. */
+  isImport = false
 
   constructor({ isConnection = false, isPatient = false } = {}) {
     this.isConnection = isConnection
     this.isPatient = isPatient
   }
 
-  /** The client has closed the connection, or its sending side. */
+  /** @internal The client has closed the connection, or its sending side. */
   end(): void {
-    this.#hasEnded = true
+    this.hasEnded = true
     if (this.hasLeft && this.inLine > 0) this.onLeft?.()
   }
 
-  /** Whether the client may have given its writes up. A bulk load closes its side, and waits. */
+  /** @internal Whether the client may have given up. A bulk load closes its side, and waits. */
   get hasLeft(): boolean {
-    return this.#hasEnded && !this.isPatient
+    return this.hasEnded && !this.isPatient
+  }
+
+  /** @internal Whether `NodeProgram.Options.shortTimeoutMillis` applies to its requests. */
+  get hasShortTimeout(): boolean {
+    return (this.isConnection || this.substitute !== undefined) && !this.isPatient && !this.isImport
   }
 
   /**

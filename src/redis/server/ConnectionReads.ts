@@ -4,11 +4,11 @@
  *
  * Reads that arrive together share one confirmation, unless it holds only for the keys of one read.
  */
-import * as StoreReads from "../../access/node/StoreReads.js"
 import { WORDS_AT_ONCE } from "../../base/Steps.js"
 import type { Key } from "../../contract/Key.js"
-import { namesAllKeys } from "../../contract/KeyPositions.js"
+import { namesAllKeys, namesKeys } from "../../contract/KeyPositions.js"
 import type { Node, ReadMode, ReadOutcome } from "../../node/Node.js"
+import type { Sender } from "../../node/requests/Sender.js"
 import type { Runnable, Words } from "../commands/Command.js"
 import { keysOf } from "../commands/DataCommands.js"
 import { pendingReply } from "./PendingReply.js"
@@ -18,38 +18,42 @@ type Resolve = (pending: PendingReply, outcome: ReadOutcome) => void
 
 export class ConnectionReads {
   readonly #node: Node["Type"]
+  readonly #sender: Sender
   readonly #resolve: Resolve
   /** The last confirmation for all keys that was asked for in this turn, and its mode. */
   #shared: PendingReply | undefined
   #sharedMode: ReadMode = "linearizable"
 
   /** `resolve` receives the outcomes that are not known at once. */
-  constructor(node: Node["Type"], resolve: Resolve) {
+  constructor(node: Node["Type"], sender: Sender, resolve: Resolve) {
     this.#node = node
+    this.#sender = sender
     this.#resolve = resolve
   }
 
   /** Returns what a read waits for. It may have its outcome already. */
   start(mode: ReadMode, command: Runnable | undefined, words: Words): PendingReply {
     if (this.#shared !== undefined && mode === this.#sharedMode) return this.#shared
-    if (mode === "linearizable") return this.ask(mode)
+    if (mode === "linearizable") return this.ask(mode, command)
     const forAllKeys = this.#now(mode, undefined)
     if (forAllKeys !== undefined) return this.#share(forAllKeys, mode)
     const keys = keysRead(command, words)
-    return (keys && this.#now(mode, keys)) ?? this.ask(mode)
+    return (keys && this.#now(mode, keys)) ?? this.ask(mode, command)
   }
 
   /** Passes a new read request to the node. */
-  ask(mode: ReadMode): PendingReply {
+  ask(mode: ReadMode, command?: Runnable): PendingReply {
     const pending = pendingRead(mode, undefined)
-    this.#node.read((outcome) => this.#resolve(pending, outcome), mode)
+    // Operators' commands read with DBSIZE and SCAN, and must keep the long timeout.
+    const sender = command === undefined || namesKeys(command) ? this.#sender : undefined
+    this.#node.read((outcome) => this.#resolve(pending, outcome), mode, undefined, sender)
     return this.#share(pending, mode)
   }
 
   /** Makes the granted reads that share `pending` wait for the leader's current time. */
   awaitTime(pending: PendingReply): void {
     pending.outcome = undefined
-    StoreReads.repeat(this.#node, (outcome) => this.#resolve(pending, outcome))
+    this.#node.read((outcome) => this.#resolve(pending, outcome), "timed", undefined, this.#sender)
   }
 
   /** Ends the sharing: a confirmation says nothing about requests that arrive after it. */

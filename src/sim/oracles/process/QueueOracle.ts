@@ -79,7 +79,7 @@ export class QueueOracle implements StepOracle {
           answer(outcome)
         }, ...rest)
       },
-      read: (answer, mode, keys) => {
+      read: (answer, ...rest) => {
         const open = { bytes: 0, isSpared: false, ticks: this.#ticks }
         this.#reads.add(open)
         const answered = (outcome: ReadOutcome): void => {
@@ -88,7 +88,7 @@ export class QueueOracle implements StepOracle {
           this.#reads.delete(open)
           answer(outcome)
         }
-        node.read(answered, mode, keys)
+        node.read(answered, ...rest)
       }
     }
   }
