@@ -56,7 +56,7 @@ export class LogWriter {
   /** The fiber of the latest deferred sync. It may have ended. */
   #syncing: Fiber.Fiber<void, unknown> = Fiber.void
   #isSyncing = false
-  readonly #pace = new SyncPace(() => monotonicMillis(this.#clock))
+  readonly #pace: SyncPace
   /** The latest fiber that removes files that are no longer needed. It may have ended. */
   #removal: Fiber.Fiber<void, unknown> = Fiber.void
   #isRemoving = false
@@ -78,6 +78,7 @@ export class LogWriter {
     clock: Clock.Clock
   ) {
     this.#clock = clock
+    this.#pace = new SyncPace(() => monotonicMillis(clock))
     this.#disk = disk
     this.#incarnation = incarnation
     this.#tail = recovered

@@ -34,10 +34,11 @@ export class SyncPace {
   #latencyMillis = 0
   #last: Sync = { bytes: 0, millis: 0 }
   /** Syncs that overlap wait for each other, so they are measured as one. */
-  readonly #running = { count: 0, bytes: 0, since: -Infinity }
+  readonly #running = { count: 0, bytes: 0, since: 0 }
 
   constructor(now: () => number) {
     this.#now = now
+    this.#running.since = now()
   }
 
   /**
