@@ -15,6 +15,10 @@ export class Queue<A> {
     return this.#taken.at(-1) ?? this.#added[0]
   }
 
+  all(): ReadonlyArray<A> {
+    return [...this.#taken.toReversed(), ...this.#added]
+  }
+
   add(item: A): void {
     this.#added.push(item)
   }

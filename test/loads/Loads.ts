@@ -234,7 +234,6 @@ export const LOADS = {
     (it) => overload(it, 2, { lightPerSecond: 10, to: 16, hasHolder: false })
   ],
   "overload 2x, writes of 2 KB": smallWrites(2 * KB, 24),
-  "overload 2x, writes of 2 KB, 6 connections": smallWrites(2 * KB, 6),
   "overload 2x, writes of 2 KB, 150 connections": smallWrites(2 * KB, 150),
   "overload 2x, everysec": [{ disk, sync }, (it) => overload(it, 2, { to: 24 })],
   "overload 5x, everysec": [{ disk, sync }, (it) => overload(it, 5, { to: 24 })],

@@ -12,7 +12,7 @@ import type { Overdue } from "../../kv/store/Overdue.js"
 import type { Node, ReadMode, ReadOutcome } from "../../node/Node.js"
 import type { Answer, Freshness } from "../Access.js"
 
-/** The result of a read that must be repeated, by `repeat`. */
+/** The result of a read that must be repeated as a timed read. */
 export const NEEDS_TIME = Symbol("the read has met an overdue key")
 
 /** Runs a read that the node has granted at `nowMillis`. */
@@ -25,11 +25,6 @@ export const attempt = <A>(
   const result = overdue.hide(nowMillis, look)
   return overdue.wasMet && mode !== "stale" ? NEEDS_TIME : result
 }
-
-export const repeat = (
-  node: Pick<Node["Type"], "read">,
-  granted: (outcome: ReadOutcome) => void
-): void => node.read(granted, "timed")
 
 /**
  * Whether a command would need the time. It cannot be tried, because it writes its reply at once.
@@ -57,7 +52,7 @@ const until = <A>(
   const granted = (outcome: ReadOutcome): void => {
     if (outcome._tag === "Refused") return answer(outcome)
     const result = look(outcome.nowMillis)
-    if (result === NEEDS_TIME) repeat(node, granted)
+    if (result === NEEDS_TIME) node.read(granted, "timed")
     else answer({ _tag: "Answered", result })
   }
   node.read(granted, isCurrent === true ? "stale" : mode, keys)

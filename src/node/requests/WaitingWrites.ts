@@ -41,6 +41,10 @@ export class WaitingWrites {
     return !this.#lanes.passing.isEmpty
   }
 
+  all(): ReadonlyArray<Waiting> {
+    return Object.values(this.#lanes).flatMap((lane) => lane.all())
+  }
+
   add(write: Waiting): void {
     this.#size++
     if (write.priority !== undefined) return this.#lanes.passing.add(write)

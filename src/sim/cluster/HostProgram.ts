@@ -26,6 +26,7 @@ import { BacklogOracle } from "../oracles/process/BacklogOracle.js"
 import { CatchUpOracle } from "../oracles/process/CatchUpOracle.js"
 import { CompactionOracle } from "../oracles/process/CompactionOracle.js"
 import * as ExtensionOracle from "../oracles/process/ExtensionOracle.js"
+import { LineOracle } from "../oracles/process/LineOracle.js"
 import { NoticeOracle } from "../oracles/process/NoticeOracle.js"
 import { QueueOracle } from "../oracles/process/QueueOracle.js"
 import { RetryOracle } from "../oracles/process/RetryOracle.js"
@@ -57,12 +58,10 @@ export interface Options {
   readonly reportApplied: ReportApplied
 }
 
-export const layer = (options: Options): Layer.Layer<Node, NetworkError | StorageError> => {
-  const { disk, network, number, onStep, oracles, replica, rest, start, world } = options
-  const { scenario } = world
+const folderOf = ({ number, world: { scenario } }: Options): WriteAheadLog.Options => {
   const members = scenario.nodes - scenario.spares
   const isMember = number < members
-  const folder: WriteAheadLog.Options = {
+  return {
     clusterId: CLUSTER_ID,
     nodeId: nodeId(number),
     members: Object.fromEntries(
@@ -72,7 +71,12 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     snapshotBlockBytes: scenario.snapshotBlockBytes,
     readBytes: scenario.disk.logReads?.bytes ?? Infinity
   }
-  const storage = Layer.provide(WriteAheadLog.layer(folder), disk.layer())
+}
+
+export const layer = (options: Options): Layer.Layer<Node, NetworkError | StorageError> => {
+  const { disk, network, number, onStep, oracles, replica, rest, start, world } = options
+  const { scenario } = world
+  const storage = Layer.provide(WriteAheadLog.layer(folderOf(options)), disk.layer())
   const watched = Layer.effect(
     Storage,
     Effect.map(Storage, (service) => oracles.watchStorage(number, service, onStep))
@@ -81,6 +85,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   const compaction = new CompactionOracle(world, replica)
   const backlog = new BacklogOracle(world, replica.machine.trials)
   const queues = new QueueOracle(world, replica.machine)
+  const line = new LineOracle(world, replica.machine)
   const ports = Layer.effect(Network, Effect.map(Network, (each) => notices.watch(each))).pipe(
     Layer.provide(network.layer(number)),
     Layer.provideMerge(Layer.provide(watched, storage))
@@ -99,7 +104,8 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     notices,
     compaction,
     backlog,
-    queues
+    queues,
+    line
   ]
   const { bounds, heartbeatMillis, limits, requestTimeoutMillis } = scenario
   const node = NodeProgram.make({
@@ -113,6 +119,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     bounds,
     rest,
     reportApplied: options.reportApplied,
+    watchWrites: (writes) => void (line.writes = writes),
     scrubMillis: scenario.audit?.scrubMillis,
     step: oracles.watchSteps(number, StepOracle.watch(stepOracles, Assertions.step))
   })
@@ -120,7 +127,10 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     const { store } = replica.machine
     if (store !== undefined) store.ownClock = () => monotonicMillis(clock)
   })
-  const started = Effect.map(Effect.zipRight(setClock, node), (each) => queues.watch(each))
+  const started = Effect.map(
+    Effect.zipRight(setClock, node),
+    (each) => line.watch(queues.watch(each))
+  )
   return Layer.scoped(Node, Effect.map(started, (each) => AdmissionMarks.watch(world, each))).pipe(
     Layer.provide(Layer.merge(ports, machine))
   )

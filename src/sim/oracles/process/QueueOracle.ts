@@ -46,6 +46,8 @@ export class QueueOracle implements StepOracle {
   #ticks = 0
   /** The last tick that has found a window full. */
   #fullAt = -1
+  /** When a write last came to an idle node. */
+  #busyMicros = 0
   #node: Node["Type"] | undefined
   readonly #senders = new WeakSet<Sender>()
 
@@ -67,10 +69,12 @@ export class QueueOracle implements StepOracle {
           this.#urgency?.isUrgent(command) === true
         const calledMicros = this.#world.nowMicros
         const open = { command, bytes: command.length, isSpared, ticks: this.#ticks }
+        const isIdle = this.#writes.size === 0 && node.status().pendingWrites === 0
+        if (isIdle) this.#busyMicros = calledMicros
         this.#writes.add(open)
         this.#watchSubstitutes(rest[1])
         node.write(command, (outcome) => {
-          if (isOverloaded(outcome) && !this.#wasHeldBack(open, calledMicros)) {
+          if (isOverloaded(outcome) && !this.#wasHeldBack(open, calledMicros, rest[1])) {
             this.#checkRefusal(node, "write", this.#mayRefuseWrite(node))
           }
           if (outcome._tag === "UnknownOutcome") this.#unknown.push(open)
@@ -106,11 +110,16 @@ export class QueueOracle implements StepOracle {
     }
   }
 
-  /** A write may be refused when it has waited behind a window, by a fast clock. */
-  #wasHeldBack({ ticks }: Open, calledMicros: number): boolean {
+  /**
+   * A write may be refused when it has waited behind a window, by a fast clock. If its client has
+   * left, it is enough that the node has been busy for so long.
+   */
+  #wasHeldBack({ ticks }: Open, calledMicros: number, sender: Sender | undefined): boolean {
     const { nowMicros, scenario } = this.#world
+    const isOrphan = sender?.hasEnded === true && !sender.isPatient
+    const waitedMicros = nowMicros - (isOrphan ? this.#busyMicros : calledMicros)
     return this.#fullAt >= ticks &&
-      nowMicros - calledMicros > 1_000 * scenario.requestTimeoutMillis * ADMISSION.waitShare
+      waitedMicros > 1_000 * scenario.requestTimeoutMillis * ADMISSION.waitShare
   }
 
   /** Whether the writes are enough to fill a window. */

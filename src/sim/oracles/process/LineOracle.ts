@@ -1,0 +1,84 @@
+/**
+ * Checks the pending writes of a node (node/requests/Writes.ts): its counters must equal the sums
+ * over those writes, and no write of a Redis connection may pass that of a client that had left.
+ */
+import type { Node } from "../../../node/Node.js"
+import type { Sender } from "../../../node/requests/Sender.js"
+import type { Writes } from "../../../node/requests/Writes.js"
+import type { Machine } from "../../Application.js"
+import type { World } from "../../engine/World.js"
+import type { StepOracle, Stepped } from "./StepOracle.js"
+
+interface Open {
+  readonly sender: Sender
+  isPassed: boolean
+}
+
+const bytesOf = (all: ReadonlyArray<{ readonly bytes: number }>): number =>
+  all.reduce((sum, { bytes }) => sum + bytes, 0)
+
+export class LineOracle implements StepOracle {
+  writes: Pick<Writes, "inspect"> | undefined
+  readonly #world: World
+  readonly #trials: Machine["trials"]
+  readonly #open = new Set<Open>()
+  /** The senders that have had writes since the last check. */
+  readonly #senders = new Set<Sender>()
+
+  constructor(world: World, { trials }: Machine) {
+    this.#world = world
+    this.#trials = trials
+  }
+
+  watch(node: Node["Type"]): Node["Type"] {
+    const write: typeof node.write = (command, answer, before, sender) => {
+      if (sender !== undefined) this.#senders.add(sender)
+      if (sender?.isConnection !== true || this.#trials?.isVerdict(command) === true) {
+        return node.write(command, answer, before, sender)
+      }
+      const orphans = [...this.#open].filter((each) => each.sender.hasEnded)
+      const open = { sender, isPassed: false }
+      this.#open.add(open)
+      const answered: typeof answer = (outcome) => {
+        this.#open.delete(open)
+        if (outcome._tag === "Done") this.#applied(node, open, orphans)
+        answer(outcome)
+      }
+      node.write(command, answered, before, sender)
+    }
+    return { ...node, write }
+  }
+
+  #applied(node: Node["Type"], { isPassed, sender }: Open, orphans: ReadonlyArray<Open>): void {
+    for (const orphan of orphans) orphan.isPassed = true
+    if (!isPassed || sender.isPatient) return
+    const what = "applies a write of a closed connection after a write that came later"
+    this.#world.violate("pipeline-order", `${node.status().id} ${what}`)
+  }
+
+  check({ before: { config }, event }: Stepped): void {
+    if (event._tag !== "Tick" || this.writes === undefined) return
+    const expect = (name: string, counted: number, sum: number): void => {
+      if (counted === sum) return
+      this.#world.violate("bounded", `${config.id} counts ${counted} ${name}, but has ${sum}`)
+    }
+    const { bytes, late, light, sent, sentBytes, waiting } = this.writes.inspect()
+    const unsent = waiting.all()
+    const all = [...unsent, ...sent]
+    const passing = all.filter(({ priority }) => priority === "Light")
+    expect("waiting writes", waiting.size, unsent.length)
+    expect("pending bytes", bytes, bytesOf(all))
+    expect("sent bytes", sentBytes, bytesOf(sent))
+    expect("light writes", light.count, passing.length)
+    expect("light bytes", light.bytes, bytesOf(passing))
+    expect("late writes", late, all.filter(({ priority }) => priority === "Late").length)
+    for (const { sender } of all) if (sender !== undefined) this.#senders.add(sender)
+    for (const sender of this.#senders) {
+      const own = all.filter((write) => write.sender === sender)
+      const inLine = unsent.filter((write) => write.sender === sender && !write.priority)
+      expect("writes of a sender", sender.pending, own.length)
+      expect("writes of a sender in line", sender.inLine, inLine.length)
+      if (own.length === 0) this.#senders.delete(sender)
+    }
+  }
+}
