@@ -118,6 +118,12 @@ describe("a variable as people save it", () => {
     assert.notInclude(warnings.join(), "marker")
   })
 
+  it("still starts a node if it has a request timeout that the flag refuses", () => {
+    const { value, warnings } = peek("request-timeout", "30s")
+    assert.strictEqual(value, 5_000)
+    assert.match(warnings.join(), /RAFTCACHE_REQUEST_TIMEOUT is ignored.*500 to 5000/)
+  })
+
   it.each(["requirepass", "requirepass-file", "users", "tls-cert", "tls-ca", "data"])(
     "causes a warning if it is empty: %s",
     (name) => {

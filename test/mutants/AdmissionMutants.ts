@@ -6,7 +6,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "OV01",
     title: "A light write passes an earlier write of its connection",
     source: "analysis",
-    file: "node/requests/Writes.ts",
+    file: "node/requests/LightWrites.ts",
     find: "sender?.inLine === 0 &&",
     replace: "sender !== undefined &&",
     test: {
@@ -146,5 +146,218 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "node/Overload.slow.test.ts",
       name: "works at its capacity and recovers, at 2 times what its disks carry"
     }
+  },
+  {
+    id: "OV13",
+    title: "A light write passes the write of a closed connection",
+    source: "analysis",
+    file: "node/requests/LightWrites.ts",
+    find: "sender.isConnection && this.#mayHaveOrphans",
+    replace: "false",
+    test: {
+      file: "loads/Loads.medium.test.ts",
+      name: "executes the write of a closed connection, and does so before a later write"
+    }
+  },
+  {
+    id: "OV14",
+    title: "A write that reaches the node after its connection has ended is passed",
+    source: "analysis",
+    file: "node/requests/LightWrites.ts",
+    find: "sender?.hasLeft === true",
+    replace: "false",
+    test: {
+      file: "node/requests/WaitingWrites.test.ts",
+      name: "is not passed if the node learns of the end before it"
+    }
+  },
+  {
+    id: "OV15",
+    title: "The node does not learn that a connection has ended",
+    source: "analysis",
+    file: "redis/server/ConnectionWrites.ts",
+    find: "this.#unanswered.sender.end()",
+    replace: "",
+    test: { file: "redis/server/Server.medium.test.ts", name: "leaves orphans behind after end" }
+  },
+  {
+    id: "OV16",
+    title: "The write of a closed connection is refused without overload",
+    source: "analysis",
+    file: "node/requests/Writes.ts",
+    find: "isOverloaded ? refuse : undefined",
+    replace: "refuse",
+    test: {
+      file: "node/requests/WaitingWrites.test.ts",
+      name: "is not passed if the node learns of the end after it"
+    }
+  },
+  {
+    id: "OV17",
+    title: "The writes of closed connections hold up light writes in overload",
+    source: "analysis",
+    file: "node/requests/Writes.ts",
+    find: "isOverloaded ? refuse : undefined",
+    replace: "undefined",
+    test: {
+      file: "node/requests/WaitingWrites.test.ts",
+      name: "is refused in overload, and then holds up no light write"
+    }
+  },
+  {
+    id: "OV18",
+    title: "A review lets a write pass one of its own sender",
+    source: "analysis",
+    file: "node/requests/LightWrites.ts",
+    find: "!staying.has(sender) && ",
+    replace: "",
+    test: {
+      file: "node/requests/WaitingWrites.test.ts",
+      name: "passes once the earlier writes of its sender have left the line"
+    }
+  },
+  {
+    id: "OV19",
+    title: "A sender that has once stood in line stays there",
+    source: "analysis",
+    file: "node/requests/LightWrites.ts",
+    find: "return pass",
+    replace: "return void staying.add(sender)",
+    test: {
+      file: "node/requests/WaitingWrites.test.ts",
+      name: "passes once the earlier writes of its sender have left the line"
+    }
+  },
+  {
+    id: "OV20",
+    title: "A write that passes late waits for the deadline of another",
+    source: "analysis",
+    file: "node/requests/Writes.ts",
+    find: "waiting.sift(\"passing\", (write) => isOver(write) ? refuse : undefined)",
+    replace: "",
+    test: { file: "node/requests/WaitingWrites.test.ts", name: "keeps its deadline when it passes" }
+  },
+  {
+    id: "OV21",
+    title: "A counter may have only eight pending writes",
+    source: "analysis",
+    file: "base/Admission.ts",
+    find: "return bytes <= LIGHT.bytes",
+    replace: "return pending < 8 && bytes <= LIGHT.bytes",
+    test: {
+      file: "loads/Loads.medium.test.ts",
+      name: "of one node confirms every write of a counter"
+    }
+  },
+  {
+    id: "OV22",
+    title: "One quick write opens the window",
+    source: "analysis",
+    file: "base/Admission.ts",
+    find: "Math.max(took, this.#earlierLatency)",
+    replace: "took",
+    test: {
+      file: "base/Admission.test.ts",
+      name: "does not open the window for one quick write after a slow round"
+    }
+  },
+  {
+    id: "OV23",
+    title: "A leader's batch does not grow with slow fsyncs",
+    source: "analysis",
+    file: "base/Admission.ts",
+    find: "readyBytes / 2",
+    replace: "0",
+    test: {
+      file: "loads/Loads.medium.test.ts",
+      name: "confirms every write: leader's fsync 0.7 s, all at the leader"
+    }
+  },
+  {
+    id: "OV24",
+    title: "A write with the short timeout waits for the deadline of a pop",
+    source: "analysis",
+    file: "node/requests/Writes.ts",
+    find: " && write.deadlineAt - this.#cutTicks > now",
+    replace: "",
+    test: {
+      file: "node/requests/WaitingWrites.test.ts",
+      name: "a short timeout ends only ordinary writes with UnknownOutcome"
+    }
+  },
+  {
+    id: "OV25",
+    title: "The latency of a disk is taken for a lack of throughput",
+    source: "analysis",
+    file: "node/log/SyncPace.ts",
+    find: "sync.millis - this.#latencyMillis",
+    replace: "sync.millis",
+    test: {
+      file: "loads/Loads.medium.test.ts",
+      name: "lets no write wait for the disk: everysec, fsync 1.5 s before load"
+    }
+  },
+  {
+    id: "OV26",
+    title: "One slow sync makes a disk slow",
+    source: "analysis",
+    file: "node/log/SyncPace.ts",
+    find: "hasKeptUp && ",
+    replace: "false && ",
+    test: {
+      file: "node/log/SyncPace.test.ts",
+      name: "writes go on if the usual sync is suddenly slow"
+    }
+  },
+  {
+    id: "OV27",
+    title: "A burst floods the disk during a deferred sync",
+    source: "analysis",
+    file: "node/log/SyncPace.ts",
+    find: "REFILL_MILLIS = 125",
+    replace: "REFILL_MILLIS = 1",
+    test: {
+      file: "node/log/SyncPace.test.ts",
+      name: "a burst waits if the disk has only had small syncs"
+    }
+  },
+  {
+    id: "OV28",
+    title: "A sync that overlaps another is timed from its own start",
+    source: "analysis",
+    file: "node/log/SyncPace.ts",
+    find: "this.#running.count++ === 0",
+    replace: "++this.#running.count",
+    test: {
+      file: "node/log/SyncPace.test.ts",
+      name: "a second sync that has little left to do does not make the disk seem fast"
+    }
+  },
+  {
+    id: "OV29",
+    title: "The bytes of light writes stay counted",
+    source: "analysis",
+    application: "redis",
+    file: "node/requests/LightWrites.ts",
+    find: "this.bytes -= bytes",
+    replace: ""
+  },
+  {
+    id: "OV30",
+    title: "Shed writes stay counted",
+    source: "analysis",
+    application: "clients",
+    file: "node/requests/Writes.ts",
+    find: "this.#late--",
+    replace: "void 0"
+  },
+  {
+    id: "OV31",
+    title: "A sender's writes stay counted as in line",
+    source: "analysis",
+    application: "redis",
+    file: "node/requests/WaitingWrites.ts",
+    find: "write.sender.inLine--",
+    replace: "void 0"
   }
 ]

@@ -163,8 +163,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Writes wait forever on a node without a leader",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: "boolean => deadlineAt <= now",
-    replace: "boolean => deadlineAt <= -now"
+    find: "boolean => this.#deadlineOf(write) <= now",
+    replace: "boolean => this.#deadlineOf(write) <= -now"
   },
   {
     id: "X23",

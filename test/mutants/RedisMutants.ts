@@ -114,7 +114,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "N16",
     "A client that has left keeps waiting for an item",
     "server/Connection.ts",
-    "    this.cancellation?.abort()\n    this.client.blocked?.leave()\n",
+    "    this.cancellation?.abort()\n    this.writes.end()\n",
     "    this.cancellation?.abort()\n"
   ),
   own(

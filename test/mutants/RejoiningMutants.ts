@@ -83,7 +83,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The unsynced end of the log grows without a bound",
     source: "analysis",
     file: "node/log/LogWriter.ts",
-    find: "bytes <= limit.bytes",
+    find: "this.#pace.mayLeaveUnsynced(unsyncedBytes)",
     replace: "true",
     test: {
       file: "node/SlowDisks.medium.test.ts",
@@ -94,9 +94,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "P11",
     title: "Writes wait for a deferred sync that stalls on a fast disk",
     source: "analysis",
-    file: "node/log/LogWriter.ts",
-    find: "this.#isFlushing && ",
-    replace: "false && ",
+    file: "node/log/SyncPace.ts",
+    find: "!this.isSyncing || ",
+    replace: "true || ",
     test: { file: "node/SlowDisks.medium.test.ts", name: "writes go on under everysec" }
   }
 ]

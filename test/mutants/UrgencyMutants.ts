@@ -88,8 +88,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A renewal delays the deadlines of the writes that it has passed",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: "else if (!write.isOutOfTurn) break",
-    replace: "else break",
+    find: "!write.isOutOfTurn && ",
+    replace: "",
     test: {
       file: "node/requests/Writes.test.ts",
       name: "does not delay the deadlines of those that it has passed"

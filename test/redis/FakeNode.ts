@@ -21,6 +21,7 @@ import type {
   WriteOutcome
 } from "../../src/node/Node.js"
 import type { Change } from "../../src/node/requests/Memberships.js"
+import type { Sender } from "../../src/node/requests/Sender.js"
 import * as Configurations from "../../src/raft/Configuration.js"
 import * as FeatureLevel from "../../src/raft/FeatureLevel.js"
 import * as States from "../../src/raft/State.js"
@@ -45,6 +46,8 @@ export class FakeNode {
   }
   /** Every request that the node has received, in order. */
   readonly calls: Array<Call> = []
+  /** The sender of every write, in order. */
+  readonly senders: Array<Sender | undefined> = []
   /** The consistency of every read that the node has received, in order. */
   readonly modes: Array<string> = []
   /** Whether the node lets a caller read these keys at once. */
@@ -153,13 +156,15 @@ export class FakeNode {
         this.grantedNow.push([mode, ...keys ?? []].join(" "))
         return this.clocks.own
       },
-      write: (command, answer, before) =>
+      write: (command, answer, before, sender) => {
+        this.senders.push(sender)
         this.received("write", (outcome) => {
           // If the outcome is unknown, so is the state before, as when a snapshot replaces the
           // command.
           if (outcome?._tag !== "Refused") before?.(outcome === undefined)
           answer(outcome ?? this.apply(command))
         })
+      }
     })
   )
 

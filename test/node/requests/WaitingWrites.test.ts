@@ -6,13 +6,15 @@ import * as Proposal from "../../../src/wire/Proposal.js"
 
 const TIMEOUT = 500
 const nameOf = (command?: Uint8Array) => new TextDecoder().decode(command).trim()
+const connection = (isPatient = false) => new Sender({ isConnection: true, isPatient })
 
 /** A node whose window is full. A name in capitals stands for a write that is not light. */
-const overloaded = (trial?: Partial<Trial>) => {
+const overloaded = (trial?: Partial<Trial>, parts = {}) => {
   const meters = { overloadRefusals: 0, unknownWrites: 0 }
   const writes = new Writes({ client: "00112233445566aa", epoch: 1 }, {
     bounds: { firstWindowBytes: 8_000, pendingWrites: 30 },
     meters,
+    ...parts,
     trials: { current: () => trial as Trial, isVerdict: (bytes) => nameOf(bytes) === "kill" }
   })
   const failed: Array<string> = []
@@ -139,3 +141,95 @@ describe("while the window of a node is full", () => {
     expect(send()).toBe("kill")
   })
 })
+
+describe("a write that stands in line", () => {
+  it("passes once the earlier writes of its sender have left the line", () => {
+    const { add, send, writes } = overloaded()
+    const sender = connection()
+    add("A1", sender, 9)
+    add("B", connection())
+    add("a2", sender)
+    writes.expire(1, true)
+    expect(send()).toBe("")
+    writes.expire(9, true)
+    expect(send()).toBe("a2")
+  })
+
+  it("keeps its deadline when it passes", () => {
+    const { add, failed, writes } = overloaded()
+    const sender = connection()
+    add("A1", sender, 9)
+    add("a2", sender, 20)
+    add("b", connection())
+    for (const now of [9, 20]) writes.expire(now, true)
+    expect(failed).toEqual(["A1 Overloaded", "a2 Overloaded"])
+  })
+})
+
+describe("the waiting write of a closed connection", () => {
+  const closed = (names: string, sender = connection(), node = overloaded()) => {
+    node.add(names, sender)
+    sender.end()
+    return node
+  }
+
+  it.each(["after", "before"])("is not passed if the node learns of the end %s it", (when) => {
+    const { add, apply, failed, send, writes } = overloaded()
+    const sender = connection()
+    if (when === "before") sender.end()
+    add("SET", sender)
+    if (when === "after") sender.end()
+    add("del", connection())
+    writes.expire(1, true)
+    expect(send()).toBe("")
+    apply()
+    expect([failed, send()]).toEqual([[], "SET del"])
+  })
+
+  it("is refused in overload, and then holds up no light write", () => {
+    const node = overloaded()
+    node.add("LATE", connection(), 1)
+    const { add, failed, send, writes } = closed("SET", connection(), node)
+    add("del", connection())
+    writes.expire(1, true)
+    expect([failed, send()]).toEqual([["LATE Overloaded", "SET Overloaded"], "del"])
+  })
+
+  it("is passed by connect and by a kill", () => {
+    const { add, send } = closed("SET")
+    add("connect", new Sender())
+    add("kill", connection())
+    expect(send()).toBe("connect kill")
+  })
+
+  it.each([["BULK", true], ["kill", false]])(
+    "is neither refused nor waited for: %s",
+    (name, isPatient) => {
+      const node = overloaded({ isDecided: false, isWaiting: true, millis: 0 })
+      node.add("LATE", connection(), 1)
+      node.add("OTHER", connection())
+      const { add, failed, send, writes } = closed(name, connection(isPatient), node)
+      add("del", connection())
+      writes.expire(1, true)
+      expect([failed, send()]).toEqual([["LATE Overloaded"], "del"])
+    }
+  )
+})
+
+it.each([["NoLeader", false], ["UnknownOutcome", true]])(
+  "a short timeout ends only ordinary writes with %s",
+  (outcome, isSent) => {
+    const { add, apply, failed, send, writes } = overloaded(undefined, {
+      shortTimeoutMillis: 1_000
+    })
+    apply()
+    const bulk = connection()
+    add("pop", new Sender())
+    add("bulk", bulk)
+    add("set", connection())
+    if (isSent) send()
+    bulk.isPatient = true
+    const counts = [99, 100, TIMEOUT - 1, TIMEOUT].map((now) => (writes.expire(now), failed.length))
+    expect([counts, failed[0]]).toEqual([[0, 1, 1, 3], `set ${outcome}`])
+  }
+)

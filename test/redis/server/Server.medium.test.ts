@@ -53,6 +53,24 @@ describe("a client of the Redis server", () => {
       )
     }))
 
+  it.scopedLive.each(["end", "resetAndDestroy"] as const)(
+    "leaves orphans behind after %s",
+    (leave) =>
+      Effect.gen(function*() {
+        const { connect, node } = yield* serve()
+        const [client, other] = [yield* connect, yield* connect]
+        node.held = true
+        client.send(request("SET", "a", "1"))
+        const [call] = yield* called(node, 1)
+        expect(node.senders[0]).toMatchObject({ isConnection: true, hasEnded: false })
+        client.socket[leave]()
+        for (const round of [1, 2, 3]) yield* ping(other, round)
+        const { hasLeft } = node.senders[0]!
+        call!.answer()
+        expect(hasLeft).toBe(true)
+      })
+  )
+
   it.scopedLive("receives the same replies if its bytes arrive one by one", () =>
     Effect.gen(function*() {
       const { connect } = yield* serve()
