@@ -1,6 +1,6 @@
 /**
  * Steps the core as every node does: with checks of the shell (ShellContract.ts), and of those
- * invariants of the core that take constant time. They hold whatever messages arrive, so a breach
+ * invariants of the core that are cheap to check. They hold whatever messages arrive, so a breach
  * is a bug or faulty memory. A node that went on could spread it to its disk and to its peers.
  */
 import type { Action, ReadEntries } from "./Action.js"
@@ -55,9 +55,8 @@ export const breachOf = (
   }
   if (commit < before.commit) return "the commit index has gone back"
   if (applied < before.applied) return "the applied index has gone back"
-  // A step has at most one `Persist`, as its first action (Durability.ts).
-  const first = actions[0]
-  const truncateFrom = first?._tag === "Persist" ? first.truncateFrom ?? Infinity : Infinity
+  // A step has at most one `Persist`, which follows its other writes (Durability.ts).
+  const truncateFrom = actions.find((action) => action._tag === "Persist")?.truncateFrom ?? Infinity
   if (log.last < commit || truncateFrom <= before.commit) return "a committed entry is cut off"
   if (stable > log.last) return "an entry beyond the log counts as durable"
   if (applied > applying || applying > commit || applying > stable) {

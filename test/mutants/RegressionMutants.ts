@@ -41,5 +41,17 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "kv/store/EditedStrings.test.ts",
       name: "that has expired stays gone while it waits for removal, at level 1: setbit map 7 1"
     }
+  },
+  {
+    id: "G19",
+    title: "The assertions look for a truncation only in the first action of a step",
+    source: "raftcache 82c4abb7",
+    file: "raft/Assertions.ts",
+    find: "actions.find(",
+    replace: "actions.slice(0, 1).find(",
+    test: {
+      file: "raft/Assertions.test.ts",
+      name: "if it replaces a committed entry after a compaction, but not another one"
+    }
   }
 ]

@@ -31,6 +31,13 @@ describe("a step of the core is refused", () => {
     assert.deepStrictEqual([from(3), from(4)], ["a committed entry is cut off", undefined])
   })
 
+  it("if it replaces a committed entry after a compaction, but not another one", () => {
+    const compact = { _tag: "Compact", seq: 1, snapshot: snapshots.latest, upTo: log.base } as const
+    const from = (truncateFrom: number) =>
+      Assertions.breachOf(before, before, [compact, persist(2, { truncateFrom })])
+    assert.deepStrictEqual([from(3), from(4)], ["a committed entry is cut off", undefined])
+  })
+
   it("with a report of the event and the state", () => {
     assert.throws(
       () => Assertions.step({ ...before, commit: 6 }, receive("n2", heartbeat(2, 1))),
