@@ -12,5 +12,5 @@ export const linked = Effect.gen(function*() {
   const peer = yield* RawPeer.accept(listener, "n2", "n1")
   node.send("n2", Uint8Array.of(1))
   yield* Queue.take(peer.payloads)
-  return { node, peer, port }
+  return { listener, node, peer, port }
 })

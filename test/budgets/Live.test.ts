@@ -1,6 +1,6 @@
 /** What the real disk and network use for the work of a node. No count depends on time. */
 import { afterEach, describe, expect, it, vi } from "@effect/vitest"
-import { Context, Effect, Layer, Queue } from "effect"
+import { Clock, Context, Duration, Effect, Layer, Queue } from "effect"
 import { createHook } from "node:async_hooks"
 import FileSystem from "node:fs"
 import { syncBuiltinESMExports } from "node:module"
@@ -9,6 +9,8 @@ import * as NodeDisk from "../../src/live/NodeDisk.js"
 import { Disk } from "../../src/service/Disk.js"
 import { range } from "../../src/sim/faults/SwarmFamily.js"
 import { HEADER_BYTES } from "../../src/wire/Frame.js"
+import * as Handshake from "../../src/wire/Handshake.js"
+import * as RawPeer from "../live/tcp/RawPeer.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 import { linked } from "./Link.js"
 
@@ -66,3 +68,30 @@ describe.each([["small", 100], ["large", 300_000]])("for a %s batch,", (_, lengt
       expect(peer.socket.bytesRead - bytesBefore).toBe(HEADER_BYTES + length)
     }))
 })
+
+/** A clock that advances only by the sleeps that are not interrupted. They take no real time. */
+const skippingClock = (): Clock.Clock => {
+  let now = 0
+  return Object.assign(Clock.make(), {
+    unsafeCurrentTimeMillis: () => now,
+    sleep: (duration: Duration.Duration) =>
+      Effect.async<void>((resume) => void setImmediate(resume, Effect.void)).pipe(
+        Effect.map(() => void (now += Duration.toMillis(duration)))
+      )
+  })
+}
+
+it.scoped("the network dials a peer that has died at most 30 times in ten seconds", () =>
+  Effect.gen(function*() {
+    const { listener, peer, port } = yield* linked
+    const incoming = yield* RawPeer.dial(port)
+    yield* RawPeer.introduce(incoming, Handshake.hello(RawPeer.identity("n2"), "n1"))
+    yield* Effect.sleep("1 minute")
+    for (const { socket } of [incoming, peer]) socket.destroy()
+    const until = (yield* Clock.currentTimeMillis) + 10_000
+    for (let dials = 1; (yield* Clock.currentTimeMillis) < until; dials++) {
+      const { socket } = yield* Queue.take(listener.accepted)
+      socket.destroy()
+      expect(dials).toBeLessThanOrEqual(30)
+    }
+  }).pipe(Effect.withClock(skippingClock())))

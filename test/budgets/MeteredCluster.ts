@@ -79,12 +79,16 @@ export class MeteredCluster {
     this.#network.detach(number)
   }
 
-  /** Sends requests evenly over a second, in turn to the leader and a follower. All must succeed. */
-  offer(count: number, send: (node: Service, answer: (outcome: { _tag: string }) => void) => void) {
+  /** Sends requests evenly over `micros`, in turn to the leader and a follower. All must succeed. */
+  offer(
+    count: number,
+    send: (node: Service, answer: (outcome: { _tag: string }) => void) => void,
+    micros = 1e6
+  ) {
     this.#unanswered += count
     for (const at of range(count)) {
       this.#world.timeline.after(
-        Math.floor(1e6 * at / count),
+        Math.floor(micros * at / count),
         NO_NODE,
         "request",
         () =>

@@ -3,6 +3,11 @@ import type { Mutant } from "./Mutant.js"
 
 const withLoad = (load: string) => ({ file: "budgets/Node.test.ts", name: `with ${load}` })
 
+const DEAD_PEER = {
+  file: "budgets/Live.test.ts",
+  name: "the network dials a peer that has died at most 30 times in ten seconds"
+}
+
 export const mutants: ReadonlyArray<Mutant> = [
   {
     id: "WS01",
@@ -85,5 +90,32 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "next.reads.every(({ round }) => round > next.round)",
     replace: "next.reads.some(({ round }) => round > next.round)",
     test: withLoad("reads")
+  },
+  {
+    id: "WS09",
+    title: "A batch of a node's own writes has 8 KiB instead of 8 MiB",
+    source: "analysis",
+    file: "node/requests/Writes.ts",
+    find: "const BATCH_BYTES = 8 << 20",
+    replace: "const BATCH_BYTES = 8 << 10",
+    test: withLoad("a burst of writes")
+  },
+  {
+    id: "WS10",
+    title: "A node dials without backoff, once the peer has connected to it",
+    source: "analysis",
+    file: "live/tcp/TcpLink.ts",
+    find: "yield* peerSeen.close\n      const { address",
+    replace: "const { address",
+    test: DEAD_PEER
+  },
+  {
+    id: "WS11",
+    title: "A node dials without backoff, once it has had a lasting connection to the peer",
+    source: "analysis",
+    file: "live/tcp/TcpLink.ts",
+    find: "if (ending.established && lastedMillis >= BACK_OFF_MIN_MILLIS)",
+    replace: "if (routes.hasLasted ||= ending.established && lastedMillis >= BACK_OFF_MIN_MILLIS)",
+    test: DEAD_PEER
   }
 ]
