@@ -17,7 +17,9 @@ it.each([
   ["0b98ee61/effect4", ["effect-4"]],
   ["96e9922a", ["effect-4"]],
   ["a33fc930", ["effect-4", "esbuild"]],
-  ["c4e1350b", ["effect"]]
+  ["c4e1350b", ["effect"]],
+  ["82c4abb7/effect3", ["effect"]],
+  ["82c4abb7/effect4", ["effect-4"]]
 ])("the application %s compiles and runs", async (name, packages) => {
   const ports = await freePorts(2)
   withApplication(["@types/node", ...packages], (folder) => {
