@@ -1,17 +1,12 @@
 /**
- * The data folders and the backup of c4e1350b. They have values of `"use cache"`, sessions that
- * were touched and then saved, a `deletePrefix`, and scripts. The keys `s:` were written before a
- * snapshot, which n2 lacks, and `l:` after it. n3 was killed.
+ * The data folders and the backup of 82c4abb7. They have scripts on the large keys of database 1,
+ * edits of expired strings, writes that were refused in overload, and values of `cachedCalls`. The
+ * keys `s:` were written before a snapshot, which n2 lacks, and `l:` after it. n3 was killed.
  */
-import { afterEach, assert, expect } from "@effect/vitest"
-import { isDeepStrictEqual } from "node:util"
-import { nextCache } from "../../src/adapters/next/index.js"
-import { SessionStore } from "../../src/adapters/session/index.js"
+import { afterEach, assert } from "@effect/vitest"
 import { connect } from "../../src/promise/index.js"
-import type { OpenCache } from "../../src/promise/PromiseCache.js"
 import { cleanUp } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
 import { testDataOf } from "./ReleasedFolders.js"
 import type { Held } from "./ReleasedFolders.js"
 
@@ -19,54 +14,45 @@ const held: Held = [
   ["DBSIZE", 23],
   ["GET last", "write"],
   ...["s", "l"].flatMap((part): Held => [
-    // Of four keys, only this one was written again during `deletePrefix`.
-    [`KEYS ${part}:cleared:*`, [`${part}:cleared:2`]],
-    // A script of a tracking client copied that key without declaring it.
-    [`MGET ${part}:cleared:2 ${part}:copied`, ["new", "new"]],
-    // In a full cluster, only the script with `allow-oom` could write.
-    [`MGET ${part}:allowed ${part}:refused`, ["1", null]]
+    // Each of 22 scripts ran just below and just above the work from which it is long. `SCRIPT
+    // KILL` undid the long runs, so the list shows if the work is counted differently.
+    [`LLEN ${part}:around`, 22],
+    // These strings had 17 KiB, and were edited after they had expired, but before their removal.
+    [`MGET ${part}:setbit ${part}:setrange ${part}:bitfield`, ["\x10", "\0\0new", "\x01"]],
+    [`LINDEX ${part}:admitted -1`, "after"]
   ]),
-  ["PEXPIRETIME s:next:use:fresh", 4_072_908_804_167],
-  // A touch set these deadlines, and two later saves kept them.
-  ["PEXPIRETIME sess:ann", 6_375_529_792_467],
-  ["PEXPIRETIME l:sess:ann", 6_375_529_792_461]
+  // The writes between these were refused, and their session went on.
+  ["LRANGE s:admitted 52 53", ["52", "82"]],
+  ["LRANGE l:admitted 45 46", ["45", "80"]],
+  ["PEXPIRETIME l:calls:tagged", 4_071_513_815_466],
+  ["SELECT 1", "OK"],
+  ["DBSIZE", 8],
+  // This string expired after the snapshot, and was then edited like those above.
+  ["GET bits", "\x10"]
 ]
 
-/** The `revalidate` with which the values were stored, in seconds. */
-const FRESH = 1_000_000
+/** What the loader returns, which runs if the cache finds no valid value. */
+const MISS = "miss"
 
-/** The `revalidate` that makes Next.js compute a value again. */
-const STALE = -1
-
-const assertNextValues = async (cache: OpenCache, prefix: string): Promise<void> => {
-  const errors: Array<unknown> = []
-  const next = nextCache(cache, { prefix, onError: (error) => errors.push(error) })
-  /** The handler takes a slow reply for an outage. Only then is the lookup repeated. */
-  const assertFinds = async (key: string, revalidate: number | undefined): Promise<void> => {
-    const expected = revalidate && [`Größe ${key}`, [key], revalidate]
-    await eventually(async () => {
-      const before = errors.length
-      const entry = await next.get(key, [])
-      const found = entry && [await new Response(entry.value).text(), entry.tags, entry.revalidate]
-      if (errors.length === 0) assert.deepStrictEqual(found, expected, prefix + key)
-      return errors.length === before && isDeepStrictEqual(found, expected) || undefined
-    }, () => [prefix + key, ...new Set(errors.map(String))])
-  }
-  await assertFinds("fresh", FRESH)
-  await assertFinds("stale", STALE)
-  await assertFinds("gone", undefined)
-  await next.invalidate(["fresh"])
-  await assertFinds("fresh", undefined)
+const STORED = {
+  plain: { at: new Date(0), größe: 1n },
+  null: null,
+  tagged: [7],
+  deleted: MISS,
+  invalidated: MISS
 }
 
 const assertCached = async ({ redisPort }: Node): Promise<void> => {
   const at = `127.0.0.1:${redisPort}`
   const cache = await connect({ at, requestTimeout: "1 minute", log: () => {} })
   try {
-    for (const prefix of ["s:next:", "l:next:"]) await assertNextValues(cache, prefix)
-    for (const prefix of ["sess:", "l:sess:"]) {
-      const session = await new SessionStore(cache, { prefix }).get("ann")
-      expect(session).toMatchObject({ user: "Änn", cart: [1], visits: 1 })
+    for (const part of ["s", "l"]) {
+      const calls = cache.cachedCalls({ prefix: `${part}:calls:`, ttl: 0, ifUnavailable: "fail" })
+      const find = (key: string) => calls.get<unknown>(key, () => MISS)
+      const found = await Promise.all(Object.keys(STORED).map(find))
+      assert.deepStrictEqual(found, Object.values(STORED), part)
+      await cache.invalidateTags([`${part}:shop:7`])
+      assert.strictEqual(await find("tagged"), MISS, part)
     }
   } finally {
     await cache.close()
@@ -75,4 +61,4 @@ const assertCached = async ({ redisPort }: Node): Promise<void> => {
 
 afterEach(cleanUp)
 
-testDataOf("c4e1350b", held, assertCached)
+testDataOf("82c4abb7", held, assertCached)

@@ -1,5 +1,5 @@
 /**
- * Nodes of the last release and of this version in one cluster. Each leader has a follower of each
+ * Nodes of a release and of this version in one cluster. Each leader has a follower of each
  * version, so writes are forwarded and replicated between all pairs of versions.
  */
 import { afterEach, assert, it } from "@effect/vitest"
@@ -11,7 +11,10 @@ import { eventually } from "./Eventually.js"
 import { Program } from "./Program.js"
 import * as ReleasedProgram from "./ReleasedProgram.js"
 
-const COMMIT = "c4e1350b"
+const LAST_RELEASE = "82c4abb7"
+
+/** The last release that lacks the feature level `Levels.EXAMINED_WORK`. */
+const OLD_WORK_RELEASE = "c4e1350b"
 
 const CLIENTS_PER_NODE = 3
 const PIPELINES = 4
@@ -54,12 +57,12 @@ const assertWritten = async (node: Node, name: string): Promise<void> => {
 }
 
 /** `version` is the version of the leader. */
-const mixedCluster = async (context: TestContext, version: string) => {
-  const released = ReleasedProgram.build(context, COMMIT)
+const mixedCluster = async (context: TestContext, commit: string, version: string) => {
+  const released = ReleasedProgram.build(context, commit)
   const cluster = await Cluster.make({ flags: FLAGS })
   const [leader, oldFollower] = cluster.nodes as [Node, Node, Node]
   oldFollower.script = released
-  if (version === COMMIT) leader.script = released
+  if (version === commit) leader.script = released
   await cluster.complete()
   await leader.raised()
   const operator = await leader.connect()
@@ -103,11 +106,11 @@ const levelAt = async (node: Node): Promise<number> => {
 
 afterEach(cleanUp)
 
-it.for([COMMIT, "this version"])(
+it.for([LAST_RELEASE, "this version"])(
   "a mixed cluster with a leader of %s loses no pipelined write of any node",
   { timeout: LIMIT_MILLIS },
   async (version, context) => {
-    const { cluster, leader } = await mixedCluster(context, version)
+    const { cluster, leader } = await mixedCluster(context, LAST_RELEASE, version)
     const writers = cluster.nodes.flatMap((node) =>
       Array.from({ length: CLIENTS_PER_NODE }, (_, at) => ({ node, name: `${node.id}:${at}` }))
     )
@@ -121,11 +124,11 @@ it.for([COMMIT, "this version"])(
   }
 )
 
-it.for([COMMIT, "this version"])(
+it.for([OLD_WORK_RELEASE, "this version"])(
   "a mixed cluster with a leader of %s agrees on short scripts on large keys",
   { timeout: LIMIT_MILLIS },
   async (version, context) => {
-    const { cluster, leader } = await mixedCluster(context, version)
+    const { cluster, leader } = await mixedCluster(context, OLD_WORK_RELEASE, version)
     const client = await leader.connect()
     assert.strictEqual(await client.send("EVAL", LARGE_KEYS, "0"), 1)
     client.close()

@@ -201,3 +201,4 @@ describe("a rolling upgrade from a08cf7f7", () => {
 testUpgradeFrom("0b98ee61")
 testUpgradeFrom("96e9922a")
 testUpgradeFrom("a33fc930")
+testUpgradeFrom("c4e1350b")

@@ -5,4 +5,4 @@ import { testUpgradeFrom } from "./UpgradeWithClients.js"
 
 afterEach(cleanUp)
 
-testUpgradeFrom("c4e1350b")
+testUpgradeFrom("82c4abb7", { hasSameLevel: true })

@@ -16,7 +16,11 @@ const A_WHILE = 30
 /** The test starts nine processes. */
 const LIMIT_MILLIS = 300_000
 
-const upgrade = async (context: TestContext, commit: string): Promise<void> => {
+const upgrade = async (
+  context: TestContext,
+  commit: string,
+  hasSameLevel: boolean
+): Promise<void> => {
   const released = ReleasedProgram.build(context, commit, "src/promise/index.ts")
   const cluster = await Cluster.make()
   const [first, second, third] = cluster.nodes as [Node, Node, Node]
@@ -72,6 +76,7 @@ const upgrade = async (context: TestContext, commit: string): Promise<void> => {
   await load.stop()
   const leader = await cluster.agreed()
   await leader.end("SIGKILL")
+  if (hasSameLevel) leader.script = released
   await leader.start()
   await cluster.agreed()
   const { outdated, reads } = await localReads.stop()
@@ -83,9 +88,10 @@ const upgrade = async (context: TestContext, commit: string): Promise<void> => {
   assert.deepStrictEqual(others, [content, content])
 }
 
-export const testUpgradeFrom = (commit: string): void =>
+/** A release with the feature level of this version allows a rollback even after the upgrade. */
+export const testUpgradeFrom = (commit: string, { hasSameLevel = false } = {}): void =>
   it(
     `a rolling upgrade from ${commit} loses no write, and shows no outdated value`,
-    (context) => upgrade(context, commit),
+    (context) => upgrade(context, commit, hasSameLevel),
     LIMIT_MILLIS
   )
