@@ -117,5 +117,17 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "if (ending.established && lastedMillis >= BACK_OFF_MIN_MILLIS)",
     replace: "if (routes.hasLasted ||= ending.established && lastedMillis >= BACK_OFF_MIN_MILLIS)",
     test: DEAD_PEER
+  },
+  {
+    id: "WS12",
+    title: "A replica keeps every program that it has compiled",
+    source: "analysis",
+    file: "kv/scripts/Script.ts",
+    find: "this.#scripts.delete(oldest)",
+    replace: "",
+    test: {
+      file: "kv/scripts/Script.test.ts",
+      name: "a replica keeps only the programs that it has compiled last"
+    }
   }
 ]
