@@ -113,10 +113,14 @@ const everysec = (
   })
 }]
 
-const slowLeader = (nodes: number): Load => [{ electionTimeoutMillis: 1_000 }, (it) => {
-  it.changeDisks(1, { latency: 0.7 }, it.members.slice(0, 1))
-  const writers = range(nodes).map((nth) => writerAt(it, nth))
-  return ordinary(paced(it, { perSecond: 10, to: 12, bytes: 400 * KB, writers }))
+const slowLeader = (
+  nodes: Array<number>,
+  latency = 0.7,
+  perSecond = 10
+): Load => [{ electionTimeoutMillis: 1_000 }, (it) => {
+  it.changeDisks(1, { latency }, it.members.slice(0, 1))
+  const writers = nodes.map((nth) => writerAt(it, nth))
+  return ordinary(paced(it, { perSecond, to: 12, bytes: 400 * KB, writers }))
 }]
 
 const burst = (
@@ -171,8 +175,13 @@ export const LOADS = {
   "everysec, fsync 0.6 s before load": everysec({ 0: { latency: 0.6 } }),
   "everysec, fsync 1.5 s before load": everysec({ 0: { latency: 1.5 } }),
   "everysec, fsync 0-1.8 s before load": everysec({ 0: { jitter: 1.8 } }),
-  "leader's fsync 0.7 s": slowLeader(3),
-  "leader's fsync 0.7 s, all at the leader": slowLeader(1),
+  "leader's fsync 0.7 s": slowLeader([0, 1, 2]),
+  "leader's fsync 0.7 s, all at the leader": slowLeader([0]),
+  "leader's fsync 0.7 s, 8 MB/s at the leader": slowLeader([0], 0.7, 20),
+  "leader's fsync 1.2 s": slowLeader([0, 1, 2], 1.2),
+  "leader's fsync 1.2 s, all at the leader": slowLeader([0], 1.2),
+  "leader's fsync 0.7 s, 8 MB/s at a follower": slowLeader([1], 0.7, 20),
+  "leader's fsync 1.2 s, all at a follower": slowLeader([1], 1.2),
   "fsync 0.7 s": [
     { disk: { latency: 0.7 } },
     (it) => ordinary(paced(it, { perSecond: 8, to: 20 }))

@@ -12,6 +12,7 @@ export interface ForwardedProposal {
 }
 
 export class ForwardedProposals {
+  readonly bytesByNode = new Map<NodeId, number>()
   readonly #waiting: Array<ForwardedProposal> = []
   #bytes = 0
   readonly #limitBytes: number
@@ -33,7 +34,7 @@ export class ForwardedProposals {
   add(from: NodeId, proposals: ReadonlyArray<Uint8Array>): boolean {
     const bytes = proposals.reduce((sum, proposal) => sum + proposal.length, 0)
     if (!this.isEmpty && this.#bytes + bytes > this.#limitBytes) return false
-    this.#bytes += bytes
+    this.#count(from, bytes)
     for (const proposal of proposals) this.#waiting.push({ from, proposal })
     return true
   }
@@ -42,9 +43,16 @@ export class ForwardedProposals {
   take(limitBytes = Infinity): ReadonlyArray<ForwardedProposal> {
     let [count, bytes] = [0, 0]
     while (count < this.#waiting.length && bytes < limitBytes) {
-      bytes += this.#waiting[count++]!.proposal.length
+      const { from, proposal } = this.#waiting[count++]!
+      this.#count(from, -proposal.length)
+      bytes += proposal.length
     }
-    this.#bytes -= bytes
+    if (this.#bytes === 0) this.bytesByNode.clear()
     return this.#waiting.splice(0, count)
+  }
+
+  #count(from: NodeId, bytes: number): void {
+    this.#bytes += bytes
+    this.bytesByNode.set(from, (this.bytesByNode.get(from) ?? 0) + bytes)
   }
 }
