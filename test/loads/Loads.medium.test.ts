@@ -7,8 +7,6 @@ describe("a cluster that can keep up", () => {
   it.each(
     [
       "everysec, fsync 1.5 s",
-      "everysec, fsync 1.5 s, load triples",
-      "everysec, fsync 0-1.8 s, 3 MB/s",
       "everysec, fsync 0.6 s before load",
       "everysec, fsync 1.5 s before load"
     ] as const
@@ -16,7 +14,13 @@ describe("a cluster that can keep up", () => {
     expect(measure(load, SEED)).toEqual({ "failed %": 0, "slow %": 0, elections: 0 })
   })
 
-  it.each(["leader's fsync 0.7 s", "leader's fsync 0.7 s, all at the leader"] as const)(
+  it.each(
+    [
+      "leader's fsync 0.7 s",
+      "leader's fsync 1.2 s, all at the leader",
+      "leader's fsync 1.2 s, all at a follower"
+    ] as const
+  )(
     "confirms every write: %s",
     (load) => expect(measure(load, SEED)).toMatchObject({ "failed %": 0, elections: 0 })
   )

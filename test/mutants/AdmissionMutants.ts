@@ -263,14 +263,14 @@ export const mutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "OV23",
-    title: "A leader's batch does not grow with slow fsyncs",
+    title: "A leader splits the window of one node over several slow fsyncs",
     source: "analysis",
     file: "base/Admission.ts",
-    find: "readyBytes / 2",
-    replace: "0",
+    find: "...readyBytes, ",
+    replace: "",
     test: {
       file: "loads/Loads.medium.test.ts",
-      name: "confirms every write: leader's fsync 0.7 s, all at the leader"
+      name: "confirms every write: leader's fsync 1.2 s, all at a follower"
     }
   },
   {
@@ -359,5 +359,17 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/requests/WaitingWrites.ts",
     find: "write.sender.inLine--",
     replace: "void 0"
+  },
+  {
+    id: "OV32",
+    title: "A leader begins a slow fsync before the last batch has freed its window",
+    source: "analysis",
+    file: "node/Loop.ts",
+    find: "isApplying && writes.exceedsWindow",
+    replace: "false",
+    test: {
+      file: "loads/Loads.medium.test.ts",
+      name: "confirms every write: leader's fsync 1.2 s, all at the leader"
+    }
   }
 ]
