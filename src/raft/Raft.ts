@@ -172,6 +172,8 @@ const tick = (current: Step, event: Tick): void => {
   if (!(Number.isSafeInteger(event.count) && event.count >= (event.heldUp ? 0 : 1))) return
   if (event.heldUp) LeaderLease.interrupt(current.next)
   if (event.heldUp) ReadLease.end(next)
+  // The followers have counted the whole pause, and another pause may follow.
+  if (event.heldUp && event.count > 0 && next.role === "Leader") next.heartbeatDueAt = next.now
   Election.tick(current, event.count)
   if (next.role === "Leader") ReadGrants.sample(next, Replication.heldByMajority(next))
   if (ReadGrants.expire(next)) grantEnded(current)
