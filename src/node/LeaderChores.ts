@@ -54,10 +54,12 @@ export class LeaderChores {
 
   /**
    * If this node is the leader, updates the time that has passed since its election. Called after
-   * each batch of inputs (Loop.ts).
+   * each batch of inputs (Loop.ts). `lagTicks` have passed since the previous turn, but `now` omits
+   * them. Never add older lag: it would count against leases that were renewed after it.
    */
-  turn({ now, role, term }: Pick<State, "now" | "role" | "term">): void {
+  turn({ now, role, term }: Pick<State, "now" | "role" | "term">, lagTicks = 0): void {
     if (role !== "Leader") return
+    this.#electedAt -= lagTicks
     if (term !== this.#term) {
       this.#term = term
       this.#electedAt = now

@@ -11,8 +11,14 @@ export const TICK_MILLIS = 10
 
 export const toTicks = (millis: number): number => Math.max(1, Math.ceil(millis / TICK_MILLIS))
 
-/** A longer delay of a turn is a pause of the process. */
+/**
+ * A longer delay of a turn is a pause of the process. No delay counts for more against a lease: the
+ * shortest lease has 1.3 s left when its renewal is due.
+ */
 const MOST_LAG_TICKS = 100
+
+/** Late turns belong to one series, unless the node has run for this long between them. */
+const SERIES_GAP_MILLIS = 5_000
 
 export interface Elapsed {
   readonly ticks: number
@@ -21,8 +27,13 @@ export interface Elapsed {
    * than `ticks` says. The node's leader lease, if it has one, is then no longer valid.
    */
   readonly heldUp: boolean
-  /** The time that `ticks` leaves out, if it was so short that the cause may be a busy CPU. */
+  /** The time that `ticks` leaves out, if it is short or repeated, as with a busy CPU. */
   readonly lagTicks?: number
+  /**
+   * The time that `ticks` leaves out, as far as an earlier turn of the series was as late. So a
+   * single pause adds nothing, and a throttled node misses only its longest delay.
+   */
+  readonly repeatedLagTicks?: number
 }
 
 export interface Ticker {
@@ -86,6 +97,8 @@ export const make = (
     let countedTo = monotonicMillis(clock)
     let wallMillis = clock.unsafeCurrentTimeMillis()
     let monotonicAtWall = countedTo
+    let lateAt = -Infinity
+    let longestLagTicks = 0
     /**
      * Whether the machine was suspended since the last turn. The monotonic clock may have stopped
      * during that time, but not the wall clock.
@@ -103,10 +116,13 @@ export const make = (
         // Several turns may run before an overdue alarm rings. Only the first of them is late.
         const late = now - Math.max(armedFor, countedTo) > graceTicks * TICK_MILLIS
         if (late) {
-          countedTo = now
+          if (countedTo - lateAt >= SERIES_GAP_MILLIS) longestLagTicks = 0
+          countedTo = lateAt = now
           const counted = Math.max(1, Math.min(ticks, ticksUntilDue - graceTicks))
-          const lag = ticks <= MOST_LAG_TICKS && { lagTicks: ticks - counted }
-          return { ticks: counted, heldUp: true, ...lag }
+          const repeatedLagTicks = Math.min(ticks - counted, longestLagTicks, MOST_LAG_TICKS)
+          longestLagTicks = Math.max(longestLagTicks, ticks - counted)
+          const lagTicks = ticks <= MOST_LAG_TICKS ? ticks - counted : repeatedLagTicks
+          return { ticks: counted, heldUp: true, lagTicks, repeatedLagTicks }
         }
         countedTo += ticks * TICK_MILLIS
         // The clock of a test may be set back.

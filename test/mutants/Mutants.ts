@@ -21,6 +21,7 @@ import { mutants as loading } from "./LoadingMutants.js"
 import { mutants as membership } from "./MembershipMutants.js"
 import { mutants as model } from "./ModelMutants.js"
 import type { Mutant } from "./Mutant.js"
+import { mutants as pauses } from "./PauseMutants.js"
 import { mutants as quorums } from "./QuorumMutants.js"
 import { mutants as readLeases } from "./ReadLeaseMutants.js"
 import { mutants as reads } from "./ReadsMutants.js"
@@ -74,6 +75,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...store,
   ...tails,
   ...time,
+  ...pauses,
   ...transfers,
   ...trials,
   ...types,

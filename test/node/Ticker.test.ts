@@ -69,12 +69,31 @@ describe("a node's ticker", () => {
       const afterPause = { ticks: DUE_TICKS - GRACE_TICKS, heldUp: true }
       turn()
       yield* TestClock.adjust(5_000)
-      assert.deepStrictEqual(turn(), afterPause)
+      assert.deepStrictEqual(turn(), { ...afterPause, lagTicks: 0, repeatedLagTicks: 0 })
       assert.deepStrictEqual(turn(), { ticks: 0, heldUp: false })
       yield* TestClock.adjust(10)
       assert.deepStrictEqual(turn(), { ticks: 1, heldUp: false })
       yield* TestClock.adjust(5_000)
-      assert.deepStrictEqual(turn(), afterPause)
+      assert.deepStrictEqual(turn(), { ...afterPause, lagTicks: 100, repeatedLagTicks: 100 })
+    }))
+
+  it.scoped("reports lag as repeated only up to the longest of its series, and up to 1 s", () =>
+    Effect.gen(function*() {
+      const { pass, ticker } = yield* make
+      const turn = (millis: number, dueTicks = 1) =>
+        Effect.suspend(() => {
+          ticker.arm(dueTicks)
+          return Effect.map(pass(millis), () => ticker.elapsed(dueTicks, GRACE_TICKS))
+        }).pipe(Effect.map(({ repeatedLagTicks }) => repeatedLagTicks))
+      const series = yield* Effect.forEach(
+        [160, 160, 910, 110, 910, 9_000, 9_000],
+        (millis) => turn(millis)
+      )
+      assert.deepStrictEqual(series, [0, 15, 15, 10, 90, 90, 100])
+      yield* turn(4_000, 400)
+      assert.strictEqual(yield* turn(990), 98)
+      yield* turn(5_000, 500)
+      assert.strictEqual(yield* turn(990), 0)
     }))
 
   it.scoped("counts the planned sleep in full", () =>
@@ -110,7 +129,9 @@ describe("a node's ticker", () => {
       assert.deepStrictEqual(after(10, -60_000), { ticks: 1, heldUp: false })
       assert.deepStrictEqual(after(5_000, 5_000), {
         ticks: DUE_TICKS - GRACE_TICKS,
-        heldUp: true
+        heldUp: true,
+        lagTicks: 0,
+        repeatedLagTicks: 0
       })
     }))
 })
