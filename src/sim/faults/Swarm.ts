@@ -280,6 +280,7 @@ const drawFaults = (
   const args = [nodes, safetyMicros, electionTimeoutMillis] as const
   return sorted([
     ...SwarmFaults.draw(Dice.make(seed, "faults"), ...args),
+    ...SwarmFaults.drawShortPauses(Dice.make(seed, "short pauses"), ...args),
     ...SwarmTransfers.draw(Dice.make(seed, "transfers"), ...args),
     ...SwarmReplays.draw(Dice.make(seed, "echoes"), ...args)
   ])

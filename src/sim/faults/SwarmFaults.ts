@@ -332,3 +332,15 @@ export const draw = (
   }
   return faults.sort((one, other) => one.atMicros - other.atMicros)
 }
+
+/** In some runs, pauses one node again and again, as a CPU limit or a busy application does. */
+export const drawShortPauses: typeof draw = (dice, nodes, safetyMicros, electionTimeoutMillis) => {
+  if (!dice.chance(150)) return []
+  const trouble = { _tag: "Pause", node: dice.chance(700) ? "leader" : dice.below(nodes) } as const
+  const forMicros = electionTimeoutMillis * dice.between(200, 800)
+  const periodMicros = forMicros + dice.between(1_000, 30_000)
+  const fromMicros = dice.below(safetyMicros)
+  return range(dice.between(5, 40))
+    .map((nth) => ({ atMicros: fromMicros + nth * periodMicros, forMicros, trouble }))
+    .filter(({ atMicros }) => atMicros < safetyMicros)
+}
